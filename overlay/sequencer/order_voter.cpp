@@ -119,7 +119,8 @@ void OrderVoter::flush(Time now, Effects& fx) {
 bool OrderVoter::lacking() const {
   for (std::size_t i = 0; i < places_max; ++i) {
     const Voter& v = voters_[i];
-    const bool more = v.epoch > promised_ || (v.epoch == promised_ && v.end > log_.tail());
+    // A log of an older epoch lacks the first entry of this one, however long it is.
+    const bool more = v.epoch > promised_ || (v.epoch == promised_ && (v.end > log_.tail() || !following()));
     if (more && v.end > 0 && link(i)) return true;
   }
   return false;

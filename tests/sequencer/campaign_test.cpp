@@ -35,5 +35,10 @@ TEST(Campaign, EverySeedHoldsAllInvariantsAndSettles) {
             << " failed\n";
 }
 
+// Voter 3 has 449 entries of an epoch that is over, the new holder 447, and nothing more is published.
+TEST(FoundByTheCampaign, ALongerLogOfAnOlderEpochIsMended) {
+  EXPECT_EQ(play(3000389423, 10000).violation, "");
+}
+
 }  // namespace
 }  // namespace boato::lab
