@@ -78,7 +78,7 @@ struct MulticastConfig {
   std::uint32_t select_above = 65536 / 4, select_below = 65536 * 15 / 100;
   std::size_t select_batches = 64;
   Duration select_after = std::chrono::seconds{10};
-  // Parts whose members have no link with us wait for one, if no more than so many do.
+  // Parts whose members have no link with us wait for one: for so many links at most.
   std::size_t awaited_max = 8;
   std::size_t cold_max =
       256;  // x 16 B: members that carriers were needed for; needed again, they are dialled
@@ -90,7 +90,7 @@ struct MulticastConfig {
   // ... and, while numbers are heard of that nothing is known about, after vouch_every, doubling to
   // vouch_rest while nothing was missing, or to vouch_apart for each member if that is longer.
   Duration vouch_every = std::chrono::seconds{1};
-  Duration vouch_rest = std::chrono::seconds{10};
+  Duration vouch_rest = std::chrono::seconds{8};
   Duration vouch_apart = std::chrono::milliseconds{2};
   std::size_t vouch_events_max = 4096;                  // looked at for one answer
   std::size_t vouch_bytes_max = std::size_t{64} << 10;  // of batches sent with one answer

@@ -13,11 +13,14 @@
 namespace boato {
 namespace {
 
-constexpr Duration dial_patience = std::chrono::milliseconds{500};  // then carriers have their turn ...
+constexpr Duration dial_patience = std::chrono::milliseconds{750};  // then carriers have their turn ...
 constexpr Duration dial_within = std::chrono::seconds{3};           // ... if there are any
 constexpr Duration hand_patience = std::chrono::seconds{1};         // another member waits for its turn
 constexpr std::size_t pending_max = 256;                            // x 200 B, and 16 B for each recipient
 constexpr std::size_t cold_dialled_max = 64;
+constexpr std::size_t heads_least = 4;  // of a short list: 16 members are two hops away
+
+bool scattered(std::size_t cold) { return cold > cold_dialled_max / 2; }  // each event is for others
 
 // Where each event is for others, so many that a peer cannot keep links to all, a link is let go before it is
 // used again, and events wait for it: then carriers bring them.
@@ -63,97 +66,108 @@ void Courier::bring(Time now, std::span<const Recipient> list, const Duty& duty,
                     Effects& fx) {
   if (list.empty()) return;
   see_links(duty);
-  parts_.clear();
-  over_.clear();
-  carried_.clear();
+  std::erase_if(cold_, [&](const Cold& c) { return now - c.at > context_.config.cold_for; });
+  heads_.clear();
   if (list.size() <= parts_max)
-    assign_few(list);
+    head_few(list);
   else
-    assign_many(list);
-  for (const std::uint32_t i : carried_) {
-    const bool again = cold_again(now, list[i].name) && keeps_links(context_, cold_.size());
-    const MemberRecord* m = again ? member(list[i].name) : nullptr;
-    if (m && m->dialable && !context_.links.find(m->id)) fx.dial({m->id, m->addresses()});
+    head_many(list);
+  // Who has no dials to spare may be one of a long chain of such: the ring is shorter.
+  if (heads_.size() == 1 && list.size() > heads_least &&
+      (scattered(cold_.size()) || duty.hops >= heads_least))
+    heads_.clear();
+  std::ranges::sort(heads_, {}, &Head::recipient);
+  parts_.clear();
+  if (heads_.empty()) carry(now, list, duty, publisher, fx);
+  for (std::size_t h = 0, first = 0; h < heads_.size(); ++h) {
+    const Head& head = heads_[h];
+    const std::size_t last =
+        h + 1 < heads_.size() ? (head.slice.last + heads_[h + 1].slice.first) / 2 : list.size();
+    if (!head.link) {
+      cold_again(now, list[head.recipient].name);
+      await(now, list.subspan(first, last - first), list[head.recipient].name, duty, publisher, fx);
+    }
+    for (; first < last; ++first)
+      if (head.link) parts_.push_back({head.link->id, static_cast<std::uint32_t>(first)});
   }
-  for (const Slice& s : over_)
-    await(now, list.subspan(s.first, s.last - s.first), list[s.head].name, duty, publisher, fx);
   if (BOATO_MUTANT(223) && duty.hops > 0 && !parts_.empty()) parts_.pop_back();  // a relay forgets its last
   send_parts(now, list, duty, fx);
 }
 
-// Each that we are linked with has its own copy from us; the others go by way of one of those if it is much
-// nearer than we are. Else a link of their own costs two round trips, as much as the way by carriers, and
-// nobody a copy that he has no use for.
-void Courier::assign_few(std::span<const Recipient> list) {
-  const std::uint64_t me = name_of(context_.own_place());
-  heads_.clear();
-  for (const Recipient& r : list) {
-    const auto at = std::ranges::lower_bound(near_, r.name, {}, &Near::name);
-    heads_.push_back({r.name, at != near_.end() && at->name == r.name ? at->link : nullptr});
-  }
-  for (std::uint32_t i = 0; i < list.size(); ++i) {
-    if (heads_[i].link) {
-      parts_.push_back({heads_[i].link->id, i});
-      continue;
-    }
-    const std::uint64_t ours = apart(me, list[i].name);
-    const Near* head = nullptr;
-    for (const Near& h : heads_)
-      if (h.link && apart(h.name, list[i].name) < (head ? apart(head->name, list[i].name) : ours)) head = &h;
-    const LinkInfo* carrier = nearest(list[i].name, ours);
-    if (head && (!carrier || apart(head->name, list[i].name) < ours / 8)) {
-      parts_.push_back({head->link->id, i});
-    } else if (carrier && !may_await(list[i].name)) {
-      parts_.push_back({carrier->id, i});
-      carried_.push_back(i);
-    } else {
-      over_.push_back({i, i + 1, i});
-    }
-  }
+const LinkInfo* Courier::link_to(std::uint64_t name) const {
+  const auto at = std::ranges::lower_bound(near_, name, {}, &Near::name);
+  return at != near_.end() && at->name == name ? at->link : nullptr;
 }
 
-// Slices of equal rank, each for one of its members.
-void Courier::assign_many(std::span<const Recipient> list) {
+// Each that we are linked with has its own copy from us. A few heads are enough for the rest.
+void Courier::head_few(std::span<const Recipient> list) {
+  const std::size_t k = std::min(list.size(), heads_least);
+  for (std::size_t i = 0; i < list.size(); ++i)
+    if (const LinkInfo* link = link_to(list[i].name)) heads_.push_back({i, {i, i + 1}, link});
+  head_others(list, k);
+}
+
+// Slices of equal rank, each for one of its members: the same one each time, for it has its links to the
+// others after the first event.
+void Courier::head_many(std::span<const Recipient> list) {
   const std::size_t k =
       std::max(context_.config.fan_out, (list.size() + wire::recipients_max - 1) / wire::recipients_max);
   const std::uint64_t me = name_of(context_.own_place());
   for (std::size_t s = 0; s < k; ++s) {
-    const std::size_t from = list.size() * s / k, to = list.size() * (s + 1) / k;
-    // The same one each time: it has its links to the others after the first event.
-    const LinkInfo *head = nullptr, *shy = nullptr;
-    std::uint64_t best = 0, best_shy = 0;
-    for (std::size_t i = from; i < to; ++i) {
-      const auto at = std::ranges::lower_bound(near_, list[i].name, {}, &Near::name);
-      if (at == near_.end() || at->name != list[i].name) continue;
-      const bool good =
-          (at->link->flags & (wire::flag_weak | wire::flag_guest | wire::flag_no_inbound)) == 0 &&
-          !context_.roster.suspected(at->link->peer);
-      const std::uint64_t rank = mix(me ^ list[i].name);
-      if (good && rank >= best) {
-        head = at->link;
+    Head head{0, {list.size() * s / k, list.size() * (s + 1) / k}, nullptr};
+    std::pair<bool, std::uint64_t> best;
+    for (std::size_t i = head.slice.first; i < head.slice.last; ++i) {
+      const LinkInfo* link = link_to(list[i].name);
+      if (!link) continue;
+      const bool good = (link->flags & (wire::flag_weak | wire::flag_guest | wire::flag_no_inbound)) == 0 &&
+                        !context_.roster.suspected(link->peer);
+      if (const std::pair rank{good, mix(me ^ list[i].name)}; rank >= best) {
         best = rank;
-      } else if (!good && rank >= best_shy) {
-        shy = at->link;
-        best_shy = rank;
+        head = {i, head.slice, link};
       }
     }
-    if (!head) head = shy;
-    if (!head && from < to) {
-      const auto one = static_cast<std::uint32_t>(from + to_await(list.subspan(from, to - from)));
-      if (may_await(list[one].name)) {
-        over_.push_back({static_cast<std::uint32_t>(from), static_cast<std::uint32_t>(to), one});
-        continue;
-      }
+    if (head.link) heads_.push_back(head);
+  }
+  head_others(list, k);
+}
+
+// Of k slices, those without a head get one that is dialled: two round trips, as much as the way by carriers,
+// and nobody has a copy that he has no use for. Dials are few a second, so a list that has some head leaves
+// most of them to lists that have none, and all of them where each event is for others.
+void Courier::head_others(std::span<const Recipient> list, std::size_t k) {
+  if (!keeps_links(context_, cold_.size()) || pending_.size() + k > pending_max) return;
+  std::size_t dials = awaited();
+  const std::size_t spare = scattered(cold_.size()) ? 0 : heads_least;
+  for (std::size_t s = 0; s < k; ++s) {
+    const Slice slice{list.size() * s / k, list.size() * (s + 1) / k};
+    const auto inside = [&](const Head& h) { return h.recipient >= slice.first && h.recipient < slice.last; };
+    if (std::ranges::any_of(heads_, inside)) continue;
+    const auto members = list.subspan(slice.first, slice.last - slice.first);
+    // What follows an event that waits for a link waits as well, so that it does not come before it.
+    auto head = std::ranges::find_if(members, [&](const Recipient& r) { return awaits(r.name); });
+    if (head == members.end()) {
+      head = members.begin() + static_cast<std::ptrdiff_t>(rng_.below(members.size()));
+      if (dials >= (heads_.empty() ? context_.config.awaited_max : spare) || !may_dial(head->name)) continue;
+      ++dials;
     }
-    for (std::size_t i = from; i < to; ++i) {
-      const LinkInfo* link = head ? head : nearest(list[i].name, apart(me, list[i].name));
-      const auto index = static_cast<std::uint32_t>(i);
-      if (!link)
-        over_.push_back({index, index + 1, index});
-      else
-        parts_.push_back({link->id, index});
-      if (link && !head && name_of(ring_place(link->peer)) != list[i].name) carried_.push_back(index);
+    heads_.push_back({slice.first + static_cast<std::size_t>(head - members.begin()), slice, nullptr});
+  }
+}
+
+// Each goes to the member nearest to it on the ring, whatever that one wants.
+void Courier::carry(Time now, std::span<const Recipient> list, const Duty& duty, const PeerId& publisher,
+                    Effects& fx) {
+  const std::uint64_t me = name_of(context_.own_place());
+  for (std::size_t i = 0; i < list.size(); ++i) {
+    const std::uint64_t name = list[i].name;
+    const LinkInfo* carrier = nearest(name, apart(me, name));
+    if (!carrier) {
+      await(now, list.subspan(i, 1), name, duty, publisher, fx);
+      continue;
     }
+    parts_.push_back({carrier->id, static_cast<std::uint32_t>(i)});
+    if (!link_to(name) && cold_again(now, name) && keeps_links(context_, cold_.size()) && may_dial(name))
+      fx.dial({member(name)->id, member(name)->addresses()});
   }
 }
 
@@ -177,27 +191,21 @@ void Courier::refuse(const Recipient& to, Duty duty) {
   refused_.push_back(std::move(duty));
 }
 
-// What follows an event that waits for a link waits as well, so that it does not come before it.
-bool Courier::may_await(std::uint64_t name) const {
-  if (pending_.size() + over_.size() >= pending_max || !keeps_links(context_, cold_.size())) return false;
+bool Courier::may_dial(std::uint64_t name) const {
   const MemberRecord* m = member(name);
-  if (!m || !m->dialable || context_.links.find(m->id) || context_.roster.suspected(m->id)) return false;
-  std::size_t others = over_.size();
-  for (const Pending& p : pending_) {
-    if (p.child == m->id) return true;
-    others += p.duty.in_person ? 0 : 1;
-  }
-  return others < context_.config.awaited_max;
+  return m && m->dialable && !context_.links.find(m->id) && !context_.roster.suspected(m->id);
 }
 
-// Of the list, one that is awaited already, else any one.
-std::size_t Courier::to_await(std::span<const Recipient> list) {
-  for (const Pending& p : pending_) {
-    const auto at = std::ranges::lower_bound(list, name_of(ring_place(p.child)), {}, &Recipient::name);
-    if (at != list.end() && at->name == name_of(ring_place(p.child)))
-      return static_cast<std::size_t>(at - list.begin());
-  }
-  return rng_.below(list.size());
+bool Courier::awaits(std::uint64_t name) const {
+  return std::ranges::any_of(pending_,
+                             [&](const Pending& p) { return name_of(ring_place(p.child)) == name; });
+}
+
+std::size_t Courier::awaited() const {
+  std::size_t links = 0;
+  for (auto p = pending_.begin(); p != pending_.end() && links < context_.config.awaited_max; ++p)
+    if (!p->duty.in_person && std::ranges::find(pending_, p->child, &Pending::child) == p) ++links;
+  return links;
 }
 
 void Courier::await(Time now, std::span<const Recipient> list, std::uint64_t head, const Duty& duty,
@@ -286,7 +294,14 @@ void Courier::take_over(Time now, const Duty& duty, const PeerId& publisher, Eff
   Duty again = duty;
   again.flags |= wire::cast_takeover;
   fx.count(Counter::takeovers);
-  const std::vector<Recipient> list = list_;  // bring() may not walk what it reuses
+  std::vector<Recipient> list = list_;  // bring() may not walk what it reuses
+  // A child whose link stands is mostly late, and else asks. Its own copy by way of carriers would be several
+  // frames that may be late in turn. A publisher sends it all the same: it needs the receipt.
+  if (duty.hops > 0 && duty.takeovers > 0 && duty.takeovers <= std::size(duty.tried)) {
+    const MemberRecord* child = member(name_of(duty.tried[duty.takeovers - 1]));
+    if (const LinkInfo* link = child ? context_.links.find(child->id) : nullptr; link && !link->lagging)
+      std::erase_if(list, [&](const Recipient& r) { return r.name == name_of(ring_place(child->id)); });
+  }
   bring(now, list, again, publisher, fx);
 }
 
@@ -308,10 +323,8 @@ std::optional<LinkId> Courier::toward(std::uint64_t place, Effects& fx) const {
   return std::nullopt;
 }
 
-// Whether carriers were needed for it lately; they are now.
+// Whether a link to it was missing lately; it is now.
 bool Courier::cold_again(Time now, std::uint64_t name) {
-  if (cold_.size() > cold_dialled_max)
-    std::erase_if(cold_, [&](const Cold& c) { return now - c.at > context_.config.cold_for; });
   const auto at = std::ranges::find(cold_, name, &Cold::name);
   if (at != cold_.end()) return now - std::exchange(at->at, now) <= context_.config.cold_for;
   if (cold_.size() < context_.config.cold_max) {

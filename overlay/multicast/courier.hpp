@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Brings batches to members that are listed by name, and short messages to one member. A list is cut by the
-// links there are: each part goes to one of its members that we are linked with, who hands on the rest; where
-// there is none, one of them is dialled and the part waits. If too many wait already, it goes to a member
-// that lies nearer on the ring (a carrier, which wants nothing of it), and whoever needs carriers again soon
-// is dialled beside. Parts get shorter or nearer with each hop, so nothing runs in circles. Knows links and
-// names; does not know interests, streams or why somebody is listed. Whoever calls has checked the signature.
+// links there are: each part goes to one of its members that we are linked with, its head, who hands on the
+// rest; where there is none, one of them is dialled and the part waits, or it joins the next part. Only a
+// list without any head goes to members that lie nearer on the ring (carriers, which want nothing of it), and
+// whoever needs carriers again soon is dialled beside. Parts get shorter or nearer with each hop, so nothing
+// runs in circles. Knows links and names; does not know interests, streams or why somebody is listed. Whoever
+// calls has checked the signature.
 #pragma once
 
 #include "overlay/base/rng.hpp"
@@ -56,8 +57,13 @@ class Courier {
     std::uint64_t name = 0;
     Time at{};
   };
-  struct Slice {  // of a list; nobody in it has a link
-    std::uint32_t first = 0, last = 0, head = 0;
+  struct Slice {  // [first, last) of a list
+    std::size_t first = 0, last = 0;
+  };
+  struct Head {  // a recipient that hands on to those of its slice, and to its half of those between slices
+    std::size_t recipient = 0;
+    Slice slice;
+    const LinkInfo* link = nullptr;  // null: it is dialled
   };
   struct Pending {  // a part that waits for a link to one of its recipients
     PeerId child;
@@ -68,10 +74,15 @@ class Courier {
   };
   void see_links(const Duty& duty);
   [[nodiscard]] const LinkInfo* nearest(std::uint64_t name, std::uint64_t within) const;
-  void assign_few(std::span<const Recipient> list);
-  void assign_many(std::span<const Recipient> list);
-  [[nodiscard]] bool may_await(std::uint64_t name) const;
-  [[nodiscard]] std::size_t to_await(std::span<const Recipient> list);
+  [[nodiscard]] const LinkInfo* link_to(std::uint64_t name) const;  // of near_
+  void head_few(std::span<const Recipient> list);
+  void head_many(std::span<const Recipient> list);
+  void head_others(std::span<const Recipient> list, std::size_t k);
+  void carry(Time now, std::span<const Recipient> list, const Duty& duty, const PeerId& publisher,
+             Effects& fx);
+  [[nodiscard]] bool may_dial(std::uint64_t name) const;
+  [[nodiscard]] bool awaits(std::uint64_t name) const;
+  [[nodiscard]] std::size_t awaited() const;  // links, counted up to awaited_max
   void await(Time now, std::span<const Recipient> list, std::uint64_t head, const Duty& duty,
              const PeerId& publisher, Effects& fx);
   void settle(Time now, const PeerId& child, const LinkInfo* link, Effects& fx);
@@ -91,10 +102,9 @@ class Courier {
   std::vector<Cold> cold_;
   std::size_t next_cold_ = 0;
   // Of bring(): reused.
-  std::vector<Near> near_, heads_;
+  std::vector<Near> near_;
+  std::vector<Head> heads_;
   std::vector<Part> parts_;
-  std::vector<Slice> over_;             // wait for a link
-  std::vector<std::uint32_t> carried_;  // recipients that go by a carrier
   std::vector<Recipient> list_, group_;
 };
 

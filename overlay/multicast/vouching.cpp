@@ -84,7 +84,10 @@ void Multicast::vouch(Time now, const wire::Vouch& m, bool settled, Effects& fx,
   Seq seen = from;  // up to here we hold all, or said that we do not
   const LinkInfo* link_to_asker = context_.links.find(askers.front().record->id);
   const auto comes = [&](const CachedBatch& b, Seq seq) {
-    return (settled && ours && now - b.at < context_.config.vouch_after) ||
+    // An event may wait for links at several hops; but nothing that came later would be there before it.
+    const bool overtaken = !have_entry_.runs.empty() && have_entry_.runs.span().back().last > seq;
+    const Duration way = overtaken ? context_.config.vouch_after : context_.config.vouch_every;
+    return (settled && ours && now - b.at < way) ||
            (link_to_asker && ledger_.under_way(link_to_asker->id, context_.tag, b.bytes, seq));
   };
   const bool in_a_row = !ours || context_.kept;  // else there are no holes
