@@ -119,9 +119,7 @@ void ArgumentParser::add_pub() {
                   "what to wait for: accepted, stored, ordered or all; default: as the contract says")
       ->type_name("LEVEL");
   add_number(app, "--copies", args_.pub.copies, "stored: held by so many other peers")->type_name("K");
-  add_number(app, "--wait-subs", args_.pub.wait_subs,
-             "first wait until so many subscribe; replicas of a total order count")
-      ->type_name("K");
+  add_number(app, "--wait-subs", args_.pub.wait_subs, "first wait until so many subscribe")->type_name("K");
   app->add_option("-W,--within", within_, "give up after this time without a subscriber or a receipt (10s)")
       ->type_name("TIME");
   app->add_option("--rate", args_.pub.rate, "events per second")->type_name("R");

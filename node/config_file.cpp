@@ -49,8 +49,8 @@ Result<void> ConfigFile::read(const std::string& path, Config& into) {
                  place(path, error.source().begin) + ": " + std::string{error.description()}};
   }
   const std::vector<std::string> known = config_key_names();
-  static const std::vector<std::string> tables{"node",   "network",  "http",  "log",
-                                               "limits", "replicas", "topics"};
+  static const std::vector<std::string> tables{"node",     "network", "http",     "log",
+                                               "interest", "limits",  "replicas", "topics"};
   for (const auto& [table_key, table_node] : root) {
     const std::string table{table_key.str()};
     const std::string table_at = place(path, table_key.source().begin);

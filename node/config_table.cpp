@@ -33,6 +33,9 @@ constexpr ConfigKey keys[] = {
     {"log.level", Kind::level, "info", true, "trace, debug, info, warn or error"},
     {"log.format", Kind::format, "text", true, "text or json"},
 
+    {"interest.routed", Kind::flag, "true", false,
+     "false: no other peer sees the predicates of this one, which is sent everything and filters"},
+
     {"replicas.replace_after", Kind::duration, "10m", false,
      "a replica that is away so long is replaced by another node with a data folder"},
     {"replicas.grow_after", Kind::duration, "30s", false,

@@ -46,6 +46,7 @@ target_sources(boato PRIVATE
   membership/views.cpp
   membership/watching.cpp
   roster/farewell.cpp
+  roster/gather.cpp
   roster/join.cpp
   roster/member.cpp
   roster/record_pool.cpp

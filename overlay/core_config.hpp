@@ -32,7 +32,8 @@ struct CoreConfig {
   MulticastConfig multicast;
   ReplicationConfig replication;
   PastConfig past;
-  std::size_t hold_bytes_max = std::size_t{64} << 20;   // events held back for order, all topics together
+  std::size_t hold_bytes_max = std::size_t{64} << 20;  // events held back for order, all topics together
+  bool interest_routed = true;  // false: no other peer sees our predicates, and we are sent everything
   Duration narrow_after = std::chrono::seconds{10};     // an interest that only lets go is told so late
   Duration attributes_every = std::chrono::seconds{1};  // what a peer says of itself is told so often at most
   std::size_t topics_max = 1024;                        // open at one peer

@@ -94,6 +94,7 @@ void PeerCore::on_link_up(Time now, const LinkUp& up) {
       follow_roster(now, *topic);
     }
     if (topic->outside) care_outside(now, *topic);
+    if (topic->replication) topic->replication->wake(now);
     if (topic->replica()) {
       topic->replication->holder->on_link_up(link);
       topic->replication->holder->tell(fx_);
@@ -123,11 +124,12 @@ void PeerCore::drop_link(Time now, const LinkInfo& link, CloseReason why) {
   std::vector<Duty> duties;
   casts_.on_link_down(link.id, duties);
   dialer_.on_link_down(now, link, why);
+  turned_away_ |= !settled() && turned_away(now, link, why);
   membership_.on_link_down(now, link, why, fx_);
   for (auto& topic : topics_) {
     topic->multicast.on_link_down(now, link.id);
     if (topic->replica()) topic->replication->holder->on_link_down(link.id);
-    if (topic->replication) topic->replication->settling.on_link_down(link.peer);
+    if (topic->replication) topic->replication->on_link_down(now, link.peer);
     if (topic->telling) topic->telling->teller.on_link_down(link.id);
     if (topic->telling && topic->telling->inheritance)
       topic->telling->inheritance->on_link_down(now, link.id);
@@ -174,7 +176,10 @@ void PeerCore::on_frame(Time now, LinkId id, Flow, const Frame& frame) {
   wire::Kind kind{};
   std::uint32_t fields = 0;
   const bool whole = wire::open_frame(in, kind, fields);
-  if (whole && is_work(kind)) link->last_work = now;
+  if (whole && is_work(kind)) {
+    membership_.on_work(now, *link);
+    link->last_work = now;
+  }
   const LinkInfo from = *link;  // handlers may change the table
   if (whole)
     dispatch(now, from, frame, kind, in, fields);
@@ -314,8 +319,9 @@ void PeerCore::sweep_links(Time now) {
     bool used = false, watched = false;
     for (const auto& topic : topics_) {
       used |= topic->multicast.uses(link.id);
-      used |= topic->replication && topic->replication->links.uses(link.peer);
-      watched |= topic->multicast.mesh().has(link.id);
+      const bool to_replica = topic->replication && topic->replication->links.uses(link.peer);
+      used |= to_replica;
+      watched |= to_replica || topic->multicast.mesh().has(link.id);
     }
     membership_.set_busy(link.id, used, watched);
     const bool ours = used || membership_.uses(link.id) || link.backlog > 0 || casts_.open(link.id);
@@ -331,7 +337,7 @@ void PeerCore::sweep_links(Time now) {
 void PeerCore::settle(Time now) {
   settled_ = now;
   hear_ourselves(now);
-  directory_.on_active(now, active_links(), fx_);
+  if (membership_.take_active_changed()) directory_.on_active(now, active_links(), fx_);
   if (!directory_.changes().empty()) follow_directory(now);
   if (!membership_.deaths().empty()) {
     for (const PeerId& peer : membership_.deaths())

@@ -208,6 +208,7 @@ class PeerCore {
   // How long to wait for that before a topic is founded: some while if there is anybody, for thousands may be
   // joining.
   [[nodiscard]] Duration settle_within() const {
+    if (turned_away_) return std::chrono::minutes{1};  // they are
     return met_anybody_ ? std::chrono::seconds{10} : std::chrono::seconds{2};
   }
   [[nodiscard]] bool topic_ready(TopicTag topic) const;
@@ -371,6 +372,7 @@ class PeerCore {
   void tell_numbers(Time now, TopicState& topic, std::span<const OrderedRun> runs);
   void take_numbers(Time now, TopicState& channel, const Arrived& arrived);
   void take_runs(TopicState& channel, const wire::BatchView& batch, std::span<const SeqRange> fresh);
+  void become_aware(Time now, TopicState& topic);
   void begin_numbers(Time now, TopicState& topic);
   void tell_live(TopicState& topic);
   void ask_back(Time now, TopicState& topic);
@@ -469,7 +471,7 @@ class PeerCore {
   Time next_sweep_ = never;
   Time settled_{};         // the last turn
   Time expected_ = never;  // when the next deadline was to come, as of the last one
-  bool met_anybody_ = false;
+  bool met_anybody_ = false, turned_away_ = false;
   bool leaving_ = false;
 };
 

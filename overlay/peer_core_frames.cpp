@@ -144,9 +144,11 @@ void PeerCore::vouch_to_multicast(Time now, const LinkInfo& from, wire::Cursor& 
   if (!read(from, in, fields, m)) return;
   TopicState* topic = find(m.topic);
   if (!topic || !topic->started) return no_topic(from, m.topic);
-  const Bytes shown = frame.body && !frame.whole ? frame.body.bytes() : in.rest();
+  Bytes shown = frame.body && !frame.whole ? frame.body.bytes() : in.rest();
   if (m.to == ring_place(self_.id) && !shown.empty()) {
+    const std::uint64_t before = topic->roster.roster().revision();
     if (!topic->roster.learn(now, from, shown, fx_)) return;
+    if (topic->roster.roster().revision() == before) shown = {};  // we have chosen by it already
     follow_roster(now, *topic);
   }
   topic->multicast.on(now, from, m, shown.empty() ? EventRef{} : body_of(frame, in), fx_);
@@ -264,6 +266,7 @@ void PeerCore::dispatch(Time now, const LinkInfo& from, const Frame& frame, wire
     case Kind::roster_fetch: return to_roster<wire::RosterFetch>(now, from, in, fields, frame);
     case Kind::roster_ranges: return to_roster<wire::RosterRanges>(now, from, in, fields, frame);
     case Kind::roster_want: return to_roster<wire::RosterWant>(now, from, in, fields, frame);
+    case Kind::roster_gather: return to_roster<wire::RosterGather>(now, from, in, fields, frame);
     case Kind::roster_spread: return to_roster<wire::RosterSpread>(now, from, in, fields, frame);
 
     case Kind::topic_push: return to_directory<wire::TopicPush>(now, from, in, fields);

@@ -12,10 +12,9 @@ std::string entry_text(const Predicate& wanted) {
   return wanted.takes_none() ? std::string{interest_nothing} : wanted.text();
 }
 
-// A replica keeps everything, whatever the application here wants.
 OwnEntry PeerCore::own_entry(const TopicState& topic) const {
-  if (topic.replica()) return {interest_everything, self_.attributes};
-  return {topic.delivers() ? std::string_view{topic.announced} : interest_nothing, self_.attributes};
+  const std::string_view shown = config_.interest_routed ? topic.announced : interest_everything;
+  return {topic.delivers() ? shown : interest_nothing, self_.attributes, topic.replica()};
 }
 
 Result<void, Errc> PeerCore::set_interest(Time now, TopicTag tag, std::string_view text) {
@@ -29,10 +28,7 @@ Result<void, Errc> PeerCore::set_interest(Time now, TopicTag tag, std::string_vi
     const auto announced = Predicate::parse(topic->announced);
     BOATO_CHECK(announced.has_value());
     const bool told = topic->started && topic->delivers();
-    if (topic->replica())
-      topic->announced = topic->interest;  // its entry says more already
-    else if (told &&
-             (provably_narrower(*announced, *wanted) || BOATO_MUTANT(228)))  // 228: widening waits as well
+    if (told && (provably_narrower(*announced, *wanted) || BOATO_MUTANT(228)))  // 228: widening waits as well
       topic->narrow_at = now + config_.narrow_after;
     else
       announce(now, *topic);
@@ -45,7 +41,7 @@ Result<void, Errc> PeerCore::set_interest(Time now, TopicTag tag, std::string_vi
 void PeerCore::announce(Time now, TopicState& topic) {
   topic.narrow_at = never;
   topic.announced = topic.interest;
-  if (!topic.started || !topic.wants_events()) return;
+  if (!topic.started || !topic.wants_events() || topic.roster.wants_as(own_entry(topic))) return;
   topic.roster.set_own(now, own_entry(topic), fx_);
   follow_roster(now, topic);
   topic.multicast.on_interest(now);

@@ -18,6 +18,7 @@ constexpr std::size_t record_bytes_max = std::size_t{16} << 10;  // of one event
 // Runs of what was decided before a voter had its seat.
 constexpr std::size_t told_again_max = 64;
 constexpr std::size_t refused_max = 4096;  // remembered; of others a later holder speaks once more
+constexpr Duration unaware_most = std::chrono::seconds{3};  // the other voters may be gone
 
 }  // namespace
 
@@ -52,6 +53,9 @@ void PeerCore::begin_voting(Time now, TopicState& topic, const TopicRecord& reco
     o.channel->multicast.raise_mark({view.generation, view.number});
   } else {
     o.recovered = o.channel->multicast.mark();  // who comes later has not seen what was told before
+    const bool came_back = record.created_us < self_.incarnation.raw() && o.recovered == 0;
+    if (came_back && topic.delivery.total() && !topic.delivery.total()->begun() && !BOATO_MUTANT(568))
+      o.unaware_until = now + unaware_most;
   }
   // Its log may know less than the topic's record.
   o.sequencer->appoint(now, topic.replication->number, topic.replication->set, true);
@@ -154,6 +158,7 @@ void PeerCore::number(Time now, TopicState& topic) {
   Ordering& o = *topic.ordering;
   o.due = false;
   if (!o.sequencer || !topic.replica()) return;
+  if (leaving_) return touch(now, topic);  // who has said goodbye could tell no member
   OrderVoter& sequencer = *o.sequencer;
   tell_held(now, topic);
   sequencer.flush(now, fx_);
@@ -168,6 +173,7 @@ void PeerCore::number(Time now, TopicState& topic) {
       order_later(topic);
     }
   spread_voters(now, topic);
+  if (o.unaware_until != never && sequencer.seated()) become_aware(now, topic);
   // Who has started anew gets the log at once, and would hear of old payload in its own time: by then the
   // last one that has it may have died.
   if (const auto lacks = sequencer.lacks())
@@ -253,6 +259,7 @@ void PeerCore::take_numbers(Time now, TopicState& channel, const Arrived& arrive
       !(record && record->had(arrived.batch.publisher)))
     return fx_.drop(DropReason::unwanted, topic.tag, arrived.batch.publisher, arrived.batch.count);
   take_runs(channel, arrived.batch, arrived.fresh.ranges());
+  if (arrived.hops > 0) become_aware(now, topic);  // what repair brings may be old
   order_later(topic);
   hand_out(now, topic);
   if (topic.replay) begin_numbers(now, topic);
@@ -310,6 +317,11 @@ void PeerCore::take_runs(TopicState& channel, const wire::BatchView& batch, std:
       if (total && topic.delivers()) total->on_run(run, fx_);
     }
   }
+}
+
+// A voter that has come back has its seat, or has heard a number that was just given.
+void PeerCore::become_aware(Time now, TopicState& topic) {
+  if (std::exchange(topic.ordering->unaware_until, never) != never) tell_ready(now, topic);
 }
 
 // The application is owed what is numbered from here on; of a topic that it waited for, everything.

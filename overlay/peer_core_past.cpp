@@ -32,6 +32,7 @@ Result<ReaderId, Errc> PeerCore::open_reader(Time now, TopicTag tag, PastStart s
   if (!topic->replication) return Errc::not_allowed;
   const bool causal = order == Order::causal && !topic->ordering;
   if (causal) where.clear();  // an event that is left out may stand between two that are not
+  if (!config_.interest_routed) where.clear();
   if (topic->readings.size() >= config_.past.readers_max) return Errc::too_large;
   const ReaderId id{++readers_};
   const wire::ReplicaSet& set = topic->replication->set;

@@ -123,6 +123,7 @@ void PeerCore::replace_replicas(Time now, TopicState& topic, const TopicRecord& 
   r.lost = lost;
   r.whole = (r.number == 1 && !lost) || topic.contract.durability == Durability::memory ? r.number : 0;
   if (r.succession) r.succession->on_change(now);
+  r.wake(now);
   r.settling.restart();
   for (auto& reading : topic.readings) reading->ask_anew(now);
   if (const auto own = topic.streams.find(topic.multicast.own_tag()); own && topic.next_own > Seq{1})

@@ -140,6 +140,7 @@ void PeerCore::change_replicas(Time now, TopicState& topic, const TopicRecord& r
   r.settling.reseat(before);
   for (auto& reading : topic.readings) reading->ask_anew(now);
   if (r.succession) r.succession->on_change(now);
+  r.wake(now);
   if (!r.holder && r.set.has(self_.id) && !topic.numbers) become_replica(now, topic, record);
   if (topic.contract.durability == Durability::memory) r.whole = r.number;
   if (topic.replica()) {

@@ -165,6 +165,8 @@ void PeerCore::use(Time now, TopicState& topic) {
     } else {
       topic.multicast.stop_taking();
     }
+  } else if (topic.replica() && topic.own_roster) {
+    announce(now, topic);  // it is sent everything anyway, but others ask who subscribes
   }
   tell_ready(now, topic);
   touch(now, topic);
@@ -477,6 +479,7 @@ void PeerCore::on_topic_deadline(Time now, TopicState& topic) {
     topic.ordering->sequencer->on_deadline(now, fx_);
     order_later(topic);
   }
+  if (topic.ordering && topic.ordering->unaware_until <= now) become_aware(now, topic);
   if (topic.ordering && topic.ordering->read_at <= now) read_unread(topic);
   if (topic.replicas_deadline() <= now) on_replication_deadline(now, topic);
   follow_mesh(now, topic);

@@ -215,6 +215,7 @@ bool PeerCore::topic_ready(TopicTag tag) const {
   const TopicState* topic = find(tag);
   if (!topic) return false;
   if (topic->outside) return topic->multicast.caster().entry().has_value();
+  if (topic->ordering && topic->ordering->unaware_until != never && topic->delivers()) return false;
   return topic->started && topic->roster.ready() && (!topic->wants_events() || topic->multicast.started()) &&
          (!topic->ordering || topic->ordering->channel->multicast.started());
 }

@@ -42,7 +42,9 @@ struct Ordering {
   std::vector<StreamSpan> unread{};
   Time read_at = never;  // the store was busy
   unsigned reads = 0;    // in vain
-  bool due = false;      // the sequencer has something to do at the end of the turn
+  // A voter without its memory does not know where numbers stand: subscribers wait for that, until then.
+  Time unaware_until = never;
+  bool due = false;  // the sequencer has something to do at the end of the turn
 };
 
 struct TopicState {
@@ -166,7 +168,7 @@ struct TopicState {
                              ordering && ordering->sequencer ? ordering->sequencer->next_deadline() : never});
     for (const auto& reading : readings) soonest = std::min(soonest, reading->next_deadline());
     for (const auto& reader : number_readers) soonest = std::min(soonest, reader->next_deadline());
-    return ordering ? std::min(soonest, ordering->read_at) : soonest;
+    return ordering ? std::min({soonest, ordering->read_at, ordering->unaware_until}) : soonest;
   }
 };
 

@@ -105,7 +105,7 @@ class Publication {
 
 struct Member {
   PeerId id;
-  bool receives = false;  // false: publishes only, or takes other topics of the domain alone
+  bool receives = false;  // false: only publishes or keeps it, or takes other topics of the domain alone
   std::string
       interest;  // its predicate, merged over its subscriptions; "true" = everything, "false" = nothing
   std::vector<Attribute> attributes{};  // what it says of itself; views into `memory`

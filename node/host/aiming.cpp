@@ -39,8 +39,7 @@ Result<Bytes> aim(const TopicHandle& topic, const Target& to, const wire::EventV
       return core.meant(topic.tag, where, event) > 0 ? Found::members : Found::nobody;
     if (to.kind() == Target::Kind::any) {
       keys = core.pick(topic.tag, to.pick(), where, event);
-    } else if (const MemberRecord* member = roster->find(to.id());
-               member && member->interest != Interest::nothing) {
+    } else if (const MemberRecord* member = roster->find(to.id()); member && member->subscribes()) {
       keys.push_back(to.id());
     }
     return keys.empty() ? Found::nobody : Found::members;

@@ -215,17 +215,15 @@ bool LocalTopics::settle(Time now) {
     return true;
   });
   std::erase_if(member_waits_, [&](const MembersWait& wait) {
-    auto view = core_.topic(wait.request->topic);
-    if (view && core_.domains().has(view->name)) {  // of all who take part in the domain, who wants this one
-      view->receivers = other_receivers(core_.roster(view->tag), common_.id, wait.request->name);
-      view->subscribed = false;
-    }
+    const auto view = core_.topic(wait.request->topic);
+    const bool shared = view && core_.domains().has(view->name);  // its members may want other topics
+    const std::size_t others = other_receivers(core_.roster(wait.request->topic), common_.id,
+                                               shared ? std::string_view{wait.request->name} : "");
     if (!view) {
       wait.request->answer.give(Error{Errc::closed, "the topic is closed"});
-    } else if (view->receivers >= wait.request->count + (view->subscribed ? 1 : 0)) {
+    } else if (others >= wait.request->count) {
       wait.request->answer.give({});
     } else if (now >= wait.until) {
-      const std::size_t others = view->receivers - (view->subscribed && view->receivers > 0 ? 1 : 0);
       wait.request->answer.give(Error{Errc::timeout, wait.request->name + " has " + std::to_string(others) +
                                                          " other members that want events, not " +
                                                          std::to_string(wait.request->count)});

@@ -13,8 +13,8 @@ namespace boato {
 // Whether a member may take events of a topic. `one_of`: the topic, if its domain has others, whose members
 // are the same; empty: all members are its own.
 [[nodiscard]] inline bool may_receive(const MemberRecord& member, std::string_view one_of) {
-  if (member.interest == Interest::nothing) return false;
-  if (one_of.empty() || member.interest == Interest::everything) return true;
+  if (!member.subscribes()) return false;
+  if (one_of.empty()) return true;
   const auto interest = Predicate::parse(member.interest_text());
   return !interest || reaches(*interest, one_of);
 }

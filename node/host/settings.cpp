@@ -154,6 +154,8 @@ constexpr Key keys[]{
     key(
         "replicas.rotation", [](Settings& s) -> auto& { return s.core.sequencer.rotation; }),
     key(
+        "interest.routed", [](Settings& s) -> auto& { return s.core.interest_routed; }),
+    key(
         "network.open", [](Settings& s) -> auto& { return s.open; }),
 };
 

@@ -67,6 +67,7 @@ inline constexpr std::size_t flows = 4;
 // Place of a peer on the ring of keys: the first 8 bytes of its key, big-endian.
 [[nodiscard]] constexpr std::uint64_t ring_place(const PeerId& id) {
   std::uint64_t place = 0;
+#pragma GCC unroll 8  // to one load
   for (int i = 0; i < 8; ++i) place = place << 8 | id.raw[static_cast<std::size_t>(i)];
   return place;
 }

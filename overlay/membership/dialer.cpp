@@ -12,6 +12,11 @@ bool has_peer(const DialWish& wish) { return wish.peer != PeerId{}; }
 
 }  // namespace
 
+bool turned_away(Time now, const LinkInfo& link, CloseReason why) {
+  return why == CloseReason::full && link.dialed && link.rtt == Duration{0} &&
+         now - link.since < std::chrono::seconds{3};
+}
+
 Dialer::Dialer(const DialerConfig& config, const Self& self, const LinkTable& links, Rng rng)
     : config_{config}, self_{self}, links_{links}, rng_{rng} {
   fresh_bucket_.tokens = config_.fresh_per_second * token;
@@ -188,6 +193,10 @@ void Dialer::on_link_down(Time now, const LinkInfo& link, CloseReason why) {
   const std::uint64_t key = ring_place(link.peer);
   switch (why) {
     case CloseReason::full:
+      back_off(now, key,
+               turned_away(now, link, why) ? rng_.jitter(config_.after_turned_away) : config_.after_full,
+               false);
+      break;
     case CloseReason::idle: back_off(now, key, config_.after_full, false); break;
     case CloseReason::protocol: back_off(now, key, config_.after_protocol, false); break;
     case CloseReason::denied: back_off(now, key, config_.after_denied, false); break;

@@ -32,11 +32,15 @@ struct DialerConfig {
   Duration retry_first = std::chrono::milliseconds{500};
   Duration retry_max = std::chrono::seconds{10};
   Duration after_full = std::chrono::seconds{10};
+  Duration after_turned_away = std::chrono::seconds{2};  // seeds give links back as soon
   // Shorter than what is owed is kept: who is surrounded by liars must be able to ask each of them again. A
   // liar costs us a handshake and a signature in this time.
   Duration after_protocol = std::chrono::seconds{10};
   Duration after_denied = std::chrono::seconds{60};
 };
+
+// The link has ended before its first answer, for the other end has no room: many are joining there.
+[[nodiscard]] bool turned_away(Time now, const LinkInfo& link, CloseReason why);
 
 class Dialer {
  public:

@@ -4,6 +4,7 @@
 #include "overlay/base/mutant.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace boato {
 namespace {
@@ -42,17 +43,17 @@ void Liveness::set_active(LinkId link, bool active) {
   State* state = find(link);
   if (!state || state->active == active) return;
   state->active = active;
-  if (active) next_check_ = Time{};  // at once
+  if (active) look_at_once(*state);
 }
 
 void Liveness::set_busy(LinkId link, bool busy, bool watched) {
   State* state = find(link);
   if (!state) return;
-  state->watched = watched;
+  if (!std::exchange(state->watched, watched) && watched) look_at_once(*state);
   if (state->busy == busy) return;
   state->busy = busy;
   state->tell = true;
-  next_check_ = Time{};  // at once
+  look_at_once(*state);
 }
 
 bool Liveness::busy(LinkId link) const {
@@ -78,7 +79,11 @@ void Liveness::doubt(LinkId link) {
   State* state = find(link);
   if (!state || state->doubted) return;
   state->doubted = true;
-  next_check_ = Time{};  // at once
+  look_at_once(*state);
+}
+
+void Liveness::on_work(LinkId link) {
+  if (State* state = find(link)) look_at_once(*state);
 }
 
 Duration Liveness::on_pong(Time now, LinkId link, std::uint32_t token) {
@@ -92,7 +97,7 @@ Duration Liveness::on_pong(Time now, LinkId link, std::uint32_t token) {
   if (state->rtt_us == 0) {
     state->rtt_us = static_cast<std::uint32_t>(sample);
     state->rtt_var_us = static_cast<std::uint32_t>(sample / 2);
-    next_check_ = std::min(next_check_, now);  // it was to be looked at after answer_first
+    look_at_once(*state);  // it was to be looked at after answer_first
   } else {
     const std::int64_t off = sample - state->rtt_us;
     state->rtt_us = static_cast<std::uint32_t>(std::max<std::int64_t>(1, state->rtt_us + off / 8));
@@ -115,7 +120,10 @@ void Liveness::on_lateness(Duration late) {
   const auto steps = static_cast<std::uint32_t>(std::min<std::int64_t>(late / late_step, config_.health_max));
   health_ = std::min(config_.health_max, health_ + steps);
   for (State& state : states_)  // whoever did not answer meanwhile is asked again: we were away, not they
-    if (state.stage != Stage::ended) state.stage = Stage::calm;
+    if (state.stage != Stage::ended) {
+      state.stage = Stage::calm;
+      state.due = Time{};
+    }
 }
 
 Duration Liveness::answer_within(const State& state) const {
@@ -129,9 +137,9 @@ Duration Liveness::silence_allowed(Time now, const State& state, const LinkInfo&
   if (state.doubted) return config_.answer_least;
   const bool awake = now - link.last_work < config_.quiet_after;
   Duration silence = config_.ping_spare;
-  if ((state.active || state.busy) && awake) {
+  if ((state.active || state.watched) && awake) {
     silence = config_.ping_active;
-  } else if (state.active || state.watched) {
+  } else if (state.active || state.watched || (state.busy && awake)) {  // a silent child is doubted anyway
     silence = config_.ping_quiet;
   }
   const bool lower = self_.id < link.peer;
@@ -197,9 +205,14 @@ void Liveness::on_deadline(Time now, std::vector<LivenessStep>& steps) {
   steps.clear();
   if (now < next_check_) return;
   next_check_ = never;
-  for (State& state : states_)
-    if (const LinkInfo* link = links_.find(state.link))
-      next_check_ = std::min(next_check_, step(now, state, *link, steps));
+  for (State& state : states_) {
+    // What is due soon is looked at as well: mostly it has been heard of since, and need not wake us.
+    if (state.due <= now + config_.ping_active / 4) {
+      const LinkInfo* link = links_.find(state.link);
+      state.due = link ? step(now, state, *link, steps) : never;
+    }
+    next_check_ = std::min(next_check_, state.due);
+  }
 }
 
 }  // namespace boato

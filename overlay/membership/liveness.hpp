@@ -48,6 +48,8 @@ class Liveness {
   // There is reason to think that the peer is dead: a second of silence is enough to ask it, and few seconds
   // tell.
   void doubt(LinkId link);
+  // Events flow on a link that has rested.
+  void on_work(LinkId link);
   // The measured round trip, smoothed; zero if the token is not that of our last ping.
   Duration on_pong(Time now, LinkId link, std::uint32_t token);
   void on_probe_result(std::uint32_t token, bool alive);
@@ -68,6 +70,7 @@ class Liveness {
     std::uint32_t probe_token = 0;
     Time sent{};   // the last ping
     Time since{};  // the stage began
+    Time due{};    // nothing is to be done before, unless the use of the link changes
     std::uint32_t rtt_us = 0, rtt_var_us = 0;
     Stage stage = Stage::calm;
     bool active = false, busy = false, alive_told = false, doubted = false, used_there = false;
@@ -75,6 +78,7 @@ class Liveness {
     bool tell = false;  // the other end does not know yet how we use the link
   };
   State* find(LinkId link);
+  void look_at_once(State& state) { state.due = next_check_ = Time{}; }
   [[nodiscard]] const State* find(LinkId link) const;
   [[nodiscard]] Duration silence_allowed(Time now, const State& state, const LinkInfo& link) const;
   [[nodiscard]] Duration answer_within(const State& state) const;

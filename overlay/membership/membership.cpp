@@ -66,6 +66,7 @@ bool Membership::activate(Time now, const LinkInfo& link, std::uint32_t their_de
   }
   if (active_.size() >= cap() && !BOATO_MUTANT(100)) return false;  // membership: the view has no cap
   active_.push_back({link.peer, link.id, their_degree});
+  active_changed_ = true;
   passive_.remove(link.peer);
   ghosts_.remove(link.peer);
   liveness_.set_active(link.id, true);
@@ -77,6 +78,7 @@ bool Membership::activate(Time now, const LinkInfo& link, std::uint32_t their_de
 
 void Membership::deactivate(Time now, LinkId link) {
   if (std::erase_if(active_, [&](const ActivePeer& a) { return a.link == link; }) == 0) return;
+  active_changed_ = true;
   liveness_.set_active(link, false);
   if (const LinkInfo* info = links_.find(link)) saw(now, *info);
   hurry_fill(now);
@@ -166,6 +168,7 @@ void Membership::on_link_down(Time now, const LinkInfo& link, CloseReason why, E
   std::erase_if(doubts_, [&](const Doubt& d) { return d.asker != LinkId{} && d.asker == link.id; });
   const bool was_active = active_at(link.id) != nullptr;
   std::erase_if(active_, [&](const ActivePeer& a) { return a.link == link.id; });
+  active_changed_ |= was_active;
   if (leaving_) return;
   if (was_active) hurry_fill(now);
   switch (why) {
@@ -222,6 +225,7 @@ void Membership::leave(Time now, Effects& fx) {
   }
   leaving_ = true;
   active_.clear();
+  active_changed_ = true;
   asks_.clear();
   splices_.clear();
   doubts_.clear();

@@ -23,6 +23,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 namespace boato {
@@ -79,10 +80,16 @@ class Membership {
   [[nodiscard]] CloseReason seen_here(LinkId link, CloseReason why) const;
   // Others cannot reach the peer, or it does not do its part: asked at once, whatever the link's role.
   void doubt_link(LinkId link) { liveness_.doubt(link); }
+  // A frame of events has come; the link's last_work is still that of the one before.
+  void on_work(Time now, const LinkInfo& link) {
+    if (now - link.last_work >= config_.quiet_after) liveness_.on_work(link.id);
+  }
 
   // Has a neighbour, or never had a seed to ask.
   [[nodiscard]] bool joined() const { return !active_.empty() || (started_ && seeds_.empty()); }
   [[nodiscard]] std::span<const ActivePeer> active() const { return active_; }
+  // Whether it is another than at the last call.
+  [[nodiscard]] bool take_active_changed() { return std::exchange(active_changed_, false); }
   // The link has a role in the overlay graph, or is being asked for one.
   [[nodiscard]] bool uses(LinkId link) const;
   [[nodiscard]] std::span<const KnownPeer> passive() const { return passive_.all(); }
@@ -214,7 +221,8 @@ class Membership {
   Rng rng_;
   Liveness liveness_;
   std::vector<ActivePeer> active_;  // in order of arrival
-  PeerSet passive_, ghosts_;        // of a ghost, `heard` is when it was given up
+  bool active_changed_ = true;
+  PeerSet passive_, ghosts_;  // of a ghost, `heard` is when it was given up
   std::vector<Seed> seeds_;
   std::vector<Ask> asks_;
   std::vector<Splicing> splices_;

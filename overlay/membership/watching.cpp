@@ -176,6 +176,9 @@ void Membership::expire_doubts(Time now, Effects& fx) {
 void Membership::note_death(Time now) {
   std::erase_if(recent_deaths_, [&](Time at) { return now - at > config_.mass_window; });
   if (recent_deaths_.size() < 512) recent_deaths_.push_back(now);
+  // Several at once are seldom all: links that rest would hide their dead for half a minute.
+  if (recent_deaths_.size() == config_.mass_least)
+    for (const LinkInfo& link : links_.all()) liveness_.doubt(link.id);
   const std::size_t open = links_.size() + recent_deaths_.size();
   const bool mass = recent_deaths_.size() >= config_.mass_least && 5 * recent_deaths_.size() >= open;
   if (mass || mass_death(now)) mass_until_ = now + config_.mass_for;

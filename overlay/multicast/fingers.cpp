@@ -10,6 +10,7 @@ bool Fingers::uses(LinkId link) const { return std::ranges::binary_search(links_
 void Fingers::on_deadline(Time now, const WarmLinks& warm, Effects& fx) {
   if (next_care_ > now) return;
   const std::size_t members = context_.receivers().size();
+  cut_for_ = members;
   if (members > tried_with_ + tried_with_ / 16) {
     tries_ = context_.config.finger_tries;
     tried_with_ = members;

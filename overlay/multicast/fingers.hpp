@@ -25,6 +25,10 @@ class Fingers {
   }
   void stop() { next_care_ = never; }
   void on_change(Time now) { next_care_ = std::min(next_care_, now + context_.config.finger_every); }
+  // Slices are cut by rank: what a member wants or says moves none.
+  void on_member_changed(Time now) {
+    if (context_.receivers().size() != cut_for_) on_change(now);
+  }
   void on_link_down(Time now, LinkId link) {
     if (uses(link)) on_change(now);
   }
@@ -45,6 +49,7 @@ class Fingers {
   std::size_t seen_ = 0;  // members at seen_at_
   Time seen_at_{};
   bool growing_ = true;
+  std::size_t cut_for_ = 0;     // members in the round before
   std::size_t tries_ = 0;       // links still to be tried in the hope of a faster one
   std::size_t tried_with_ = 0;  // members when the tries began
   Time next_care_ = never;

@@ -35,7 +35,7 @@ bool Multicast::absent(const wire::BatchView& batch) const {
   const wire::Target target = target_of(batch);
   if (target.count() == 0) return false;
   const MemberRecord* member = context_.roster.find(target.key(0));
-  return !member || !context_.receives(*member);
+  return !member || !member->subscribes();
 }
 
 // The batch is for one member, and `list` is that one and replicas.

@@ -277,7 +277,10 @@ void Mesh::care(Time now, Effects& fx) {
     return !n.confirmed && n.asked + context_.config.mesh_ask_timeout < now;
   });
   const Roster& roster = context_.roster;
-  if (roster.size() < 2) return;
+  if (roster.size() < 2) {
+    if (neighbours_.empty()) next_care_ = never;  // until somebody joins
+    return;
+  }
   const Neighbours ring = roster.neighbours(context_.self.id);
   for (const MemberRecord* neighbour : {ring.before, ring.after})
     if (neighbour && !backs_off(now, neighbour->id)) ask(now, *neighbour, fx);

@@ -383,6 +383,7 @@ void Multicast::on(Time now, const LinkInfo& from, const wire::Mesh& mesh, Effec
 
 void Multicast::on_member_joined(Time now, const PeerId& peer) {
   mesh_.on_member_joined(now);
+  fingers_.on_change(now);
   on_member_changed(now, peer);
 }
 
@@ -392,7 +393,7 @@ void Multicast::on_member_changed(Time now, const PeerId& peer) {
   if (const auto link = caster_.on_member_changed(peer); link && context_.reliable)
     mesh_.on_interest(now, *link);
   mesh_.on_member_changed(now);
-  fingers_.on_change(now);
+  fingers_.on_member_changed(now);
 }
 
 std::uint32_t Multicast::roles(LinkId link) const {

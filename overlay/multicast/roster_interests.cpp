@@ -2,6 +2,7 @@
 #include "overlay/multicast/roster_interests.hpp"
 
 #include "overlay/base/mutant.hpp"
+#include "overlay/wire/records.hpp"
 #include "overlay/wire/target.hpp"
 
 #include <algorithm>
@@ -17,6 +18,13 @@ void erase_sorted(std::vector<std::uint64_t>& places, std::uint64_t place) {
   const auto at = std::ranges::lower_bound(places, place);
   BOATO_CHECK(at != places.end() && *at == place);
   places.erase(at);
+}
+
+// It is sent the event as a replica, and its application does not want it. There are a handful of them.
+bool only_keeps(const MemberRecord& member, const Subject& event) {
+  if ((member.flags & wire::flag_replica) == 0) return false;
+  const auto wanted = Predicate::parse(member.interest_text());
+  return wanted && !wanted->matches(event);
 }
 
 }  // namespace
@@ -214,13 +222,16 @@ void RosterInterests::wanting(const Subject& event, std::string_view where,
                               std::vector<const MemberRecord*>& out) {
   out.clear();
   mark(event);
+  const auto offer = [&](const Entry& entry) {
+    if (!marked(entry)) return;
+    const MemberRecord* record = member(entry).record;
+    if (!only_keeps(*record, event)) out.push_back(record);
+  };
   if (where.empty()) {
-    for (const Entry& entry : entries_)
-      if (marked(entry)) out.push_back(member(entry).record);
+    for (const Entry& entry : entries_) offer(entry);
     return;
   }
-  for (const std::uint64_t place : targets_.places(where, roster_.receivers()))
-    if (const Entry& entry = *find(place); marked(entry)) out.push_back(member(entry).record);
+  for (const std::uint64_t place : targets_.places(where, roster_.receivers())) offer(*find(place));
 }
 
 void RosterInterests::gather(std::vector<Chosen>& out) const {

@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <utility>
 
 namespace boato {
 
@@ -22,16 +23,23 @@ class ReplicaLinks {
       : config_{config}, set_{set}, self_{self}, links_{links} {}
 
   void start(Time now) {
-    if (due_ == never && !set_.empty()) due_ = now;
+    if (!set_.empty() && !std::exchange(wanted_, true)) due_ = now;
   }
-  void stop() { due_ = below_since_ = never; }
+  void stop() {
+    wanted_ = false;
+    due_ = below_since_ = never;
+  }
+  // While all are linked it has no deadline.
+  void wake(Time now) {
+    if (wanted_ && reachable() < set_.size()) due_ = std::min(due_, now + config_.dial_every / 2);
+  }
   [[nodiscard]] Time next_deadline() const { return due_; }
 
   // Dials those that are missing; find(peer) answers with their addresses, none if it knows none.
   template <class Find>
   void on_deadline(Time now, Find&& find, Effects& fx) {
     if (due_ > now) return;
-    due_ = now + config_.dial_every;
+    due_ = reachable() == set_.size() ? never : now + config_.dial_every;
     for (const PeerId& peer : set_.voters()) {
       if (peer == self_ || links_.find(peer)) continue;
       const wire::AddressList addresses = find(peer);
@@ -49,7 +57,7 @@ class ReplicaLinks {
     return static_cast<std::size_t>(std::ranges::count_if(
         set_.voters(), [&](const PeerId& peer) { return peer == self_ || links_.find(peer); }));
   }
-  [[nodiscard]] bool uses(const PeerId& peer) const { return due_ != never && set_.has(peer); }
+  [[nodiscard]] bool uses(const PeerId& peer) const { return wanted_ && set_.has(peer); }
   // Fewer than a quorum are, and were not for a while.
   [[nodiscard]] bool minority() const { return minority_; }
 
@@ -59,7 +67,7 @@ class ReplicaLinks {
   const PeerId self_;
   const LinkTable& links_;
   Time due_ = never, below_since_ = never;
-  bool minority_ = false;
+  bool wanted_ = false, minority_ = false;
 };
 
 }  // namespace boato

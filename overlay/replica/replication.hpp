@@ -40,6 +40,15 @@ struct Replication {
   bool lost = false;                     // its disk is gone, and it has not heard yet what was there
   bool told_minority = false;            // publishers were
 
+  // Links or replicas are others than before: machines that rest look again.
+  void wake(Time now) {
+    links.wake(now);
+    if (succession) succession->start(now);
+  }
+  void on_link_down(Time now, const PeerId& peer) {
+    settling.on_link_down(peer);
+    if (set.has(peer)) wake(now);
+  }
   [[nodiscard]] bool is_whole() const { return whole == number; }
   [[nodiscard]] Time next_deadline() const {
     return std::min({settling.next_deadline(), links.next_deadline(),

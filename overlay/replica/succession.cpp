@@ -102,6 +102,17 @@ void Succession::on_saved(std::uint64_t mark, bool kept, Effects& fx) {
 
 // --- the proposer
 
+bool Succession::enough() const {
+  const std::size_t most = std::min<std::size_t>(context_.wanted, wire::voters_max);
+  return context_.set.size() >= most - (most % 2 == 0 ? 1 : 0);
+}
+
+// Nobody is away, and nobody is wanted or to be had.
+bool Succession::may_rest() const {
+  return std::ranges::all_of(context_.set.voters(), [&](const PeerId& voter) { return here(voter); }) &&
+         (enough() || context_.links.size() == 0);
+}
+
 // Those who stay, if others are to keep the topic with them. Only the first that is here looks: the others
 // follow when it is gone.
 std::optional<std::vector<PeerId>> Succession::look(Time now) {
@@ -119,8 +130,7 @@ std::optional<std::vector<PeerId>> Succession::look(Time now) {
     if (away_since_[i] == never || now - away_since_[i] < context_.config.replace_after)
       stay.push_back(voters[i]);
   }
-  const std::size_t most = std::min<std::size_t>(context_.wanted, wire::voters_max);
-  if (stay.size() == voters.size() && voters.size() >= most - (most % 2 == 0 ? 1 : 0)) return std::nullopt;
+  if (stay.size() == voters.size() && enough()) return std::nullopt;
   return stay;
 }
 

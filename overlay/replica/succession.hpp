@@ -76,6 +76,7 @@ class Succession {
   [[nodiscard]] std::vector<std::byte> on(Time now, const LinkInfo& from, const wire::Nominated& m,
                                           Effects& fx);
   [[nodiscard]] Time next_deadline() const { return due_; }
+  // Also after a change of links: it has no deadline while nothing else can make a change due.
   void start(Time now) {
     if (due_ == never) due_ = now + rng_.jitter(context_.config.look_every);
   }
@@ -86,6 +87,7 @@ class Succession {
     due_ = now + rng_.jitter(context_.config.look_every);
     if (step_) return ask_again(now, fx);
     if (const auto stay = look(now); stay && whole) propose(now, choose(std::span<const PeerId>{*stay}), fx);
+    if (!step_ && may_rest()) due_ = never;
   }
   // Proposes that these follow the present ones.
   void propose(Time now, wire::ReplicaSet next, Effects& fx);
@@ -108,6 +110,8 @@ class Succession {
   [[nodiscard]] bool here(const PeerId& peer) const {
     return peer == context_.self.id || context_.links.find(peer);
   }
+  [[nodiscard]] bool enough() const;  // as many as the contract asks for
+  [[nodiscard]] bool may_rest() const;
   [[nodiscard]] std::optional<std::vector<PeerId>> look(Time now);
   [[nodiscard]] std::vector<std::byte> signed_word(const wire::Nominate& m, const Epoch& ballot) const;
   // Of a statement about the next configuration; null if it is none.

@@ -12,9 +12,7 @@ namespace boato {
 void RosterMachine::start(Time now, const OwnEntry& own, std::span<const Bytes> contacts, Effects& fx) {
   BOATO_CHECK(phase_ == Phase::idle);
   phase_ = Phase::joining;
-  interest_ = own.interest;
-  attributes_.assign(own.attributes.begin(), own.attributes.end());
-  sign_own(now, 0);
+  adopt(now, own);
   for (Bytes contact : contacts) on_contact(now, contact, fx);
   if (contacts_.empty()) {
     change(RosterChange::Kind::announce_contact, self_.id);
@@ -33,11 +31,34 @@ void RosterMachine::stay_hopeful(Time now) {
   if (alone_at_ != never) alone_at_ = std::max(alone_at_, std::min(alone_latest_, now + config_.alone_after));
 }
 
+// Eight contacts cannot let thousands in. But where thousands join, those whom we are linked with anyway are
+// likely members: one is asked for its own entry, which it has if it is.
+void RosterMachine::ask_around(Time now, Effects& fx) {
+  if (phase_ != Phase::joining || welcomed_by_ != LinkId{} || links_.size() == 0) return;
+  stay_hopeful(now);
+  const LinkInfo& link = links_.all()[rng_.below(links_.size())];
+  wire::RosterWant want{tag_, {}};
+  want.places.push_back(ring_place(link.peer));
+  fx.send(link.id, Flow::control, want);
+}
+
+void RosterMachine::take_for_contact(Time now, const PeerId& peer, Effects& fx) {
+  if (phase_ != Phase::joining || welcomed_by_ != LinkId{}) return;
+  const MemberRecord* member = roster_.find(peer);
+  if (!member || std::ranges::any_of(contacts_, [&](const Contact& c) { return c.record->id == peer; }))
+    return;
+  if (contacts_.size() >= config_.contacts_max) {
+    const auto far = std::ranges::find_if(contacts_, [&](const Contact& c) { return !linked(c.record->id); });
+    if (far == contacts_.end()) return;
+    contacts_.erase(far);
+  }
+  contacts_.insert(contacts_.begin(), {RecordRef{records_, member}, Contact::State::fresh, {}, false});
+  try_contacts(now, fx);
+}
+
 void RosterMachine::set_own(Time now, const OwnEntry& own, Effects& fx) {
   BOATO_CHECK(phase_ == Phase::joining || phase_ == Phase::ready);
-  interest_ = own.interest;
-  attributes_.assign(own.attributes.begin(), own.attributes.end());
-  sign_own(now, 0);
+  adopt(now, own);
   spread_later(now, own_, fx);
 }
 
@@ -45,7 +66,7 @@ Bytes RosterMachine::leave(Time now, Effects& fx) {
   if (phase_ == Phase::idle || phase_ == Phase::left) return own_statement();
   sign_own(now, wire::flag_leaving);
   spread_later(now, own_, fx);
-  spread_outbox(fx);
+  spread_outbox(now, fx);
   phase_ = Phase::left;
   contacts_.clear();
   fetches_.clear();
@@ -56,10 +77,18 @@ Bytes RosterMachine::leave(Time now, Effects& fx) {
   return own_statement();
 }
 
+void RosterMachine::adopt(Time now, const OwnEntry& own) {
+  interest_ = own.interest;
+  attributes_.assign(own.attributes.begin(), own.attributes.end());
+  replica_ = own.replica;
+  sign_own(now, 0);
+}
+
 // Versions rise within one incarnation even if a topic is left and opened again, for time does.
 void RosterMachine::sign_own(Time now, std::uint32_t flags) {
   own_version_ = std::max(own_version_ + 1, static_cast<std::uint64_t>(now.time_since_epoch().count()));
   std::array<std::byte, wire::statement_bytes_max> room;
+  if (replica_) flags |= wire::flag_replica;
   const wire::RosterEntry entry{topic_, self_.addresses, self_.flags | flags, interest_, attributes_};
   Interned own = records_.take_own(now, sign_entry(self_, entry, own_version_, room));
   BOATO_CHECK(own.verdict == Verdict::good);

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string_view>
 
 namespace boato {
@@ -39,8 +40,8 @@ struct MemberRecord {
   std::uint32_t flags = 0;
   mutable std::uint32_t refs = 0;  // RecordPool's
   std::uint16_t statement_bytes = 0;
-  Interest interest = Interest::everything;
-  bool dialable = false;  // it has addresses
+  Interest interest = Interest::everything;  // what it is sent: a replica everything
+  bool dialable = false;                     // it has addresses
 
   [[nodiscard]] EntryVersion entry_version() const { return {incarnation, version}; }
   [[nodiscard]] Bytes statement() const {  // as it travels
@@ -49,8 +50,9 @@ struct MemberRecord {
   [[nodiscard]] Bytes body() const;  // of the statement
   [[nodiscard]] TopicId topic() const;
   [[nodiscard]] wire::AddressList addresses() const;
-  [[nodiscard]] std::string_view interest_text() const;  // inside the statement
+  [[nodiscard]] std::string_view interest_text() const;  // of its application; inside the statement
   [[nodiscard]] Bytes attributes() const;                // inside the statement
+  [[nodiscard]] bool subscribes() const { return interest_text() != interest_nothing; }
 };
 static_assert(sizeof(MemberRecord) == 80);
 
@@ -60,6 +62,9 @@ struct RingMember {
   const MemberRecord* record = nullptr;
 };
 static_assert(sizeof(RingMember) == 16);
+
+// How many members of `ring` (sorted by place) lie before `place`.
+[[nodiscard]] std::size_t rank_of(std::span<const RingMember> ring, std::uint64_t place);
 
 // [lo, hi) on the ring of places; hi = 0 stands for 2^64. lo = hi = 0 is the whole ring.
 struct Interval {

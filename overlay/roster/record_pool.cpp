@@ -164,7 +164,8 @@ Verdict RecordPool::make_record(Time now, const wire::StatementView& statement, 
   record->incarnation = statement.incarnation;
   record->version = statement.version;
   record->flags = entry.flags;
-  record->interest = interest_of(entry.interest);
+  record->interest =
+      (entry.flags & wire::flag_replica) != 0 ? Interest::everything : interest_of(entry.interest);
   record->dialable = !entry.addresses.empty();
   const Bytes whole = record->statement();
   record->hash =

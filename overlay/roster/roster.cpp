@@ -6,6 +6,7 @@
 #include "overlay/wire/records.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace boato {
@@ -17,10 +18,14 @@ bool before(const RingMember& a, const RingMember& b) {
 
 // Index of the first member at or behind `peer`; *found tells whether it is `peer`.
 std::size_t locate(std::span<const RingMember> ring, const PeerId& peer, bool* found) {
-  auto at = std::ranges::lower_bound(ring, ring_place(peer), {}, &RingMember::place);
-  while (at != ring.end() && at->place == ring_place(peer) && at->record->id < peer) ++at;
-  *found = at != ring.end() && at->record->id == peer;
-  return static_cast<std::size_t>(at - ring.begin());
+  const std::uint64_t place = ring_place(peer);
+  std::size_t at = rank_of(ring, place);
+  *found = false;
+  for (; at < ring.size() && ring[at].place == place; ++at) {
+    *found = ring[at].record->id == peer;
+    if (*found || peer < ring[at].record->id) break;
+  }
+  return at;
 }
 
 std::size_t locate(std::span<const Suspect> suspects, const PeerId& peer, bool* found) {
@@ -108,8 +113,9 @@ Merge Roster::merge_one(Time now, const MemberRecord* record) {
     replace(known, record);
     return Merge::updated;
   }
-  const auto twin =
-      std::ranges::find_if(added_, [&](const RingMember& m) { return m.record->id == record->id; });
+  const auto twin = std::ranges::find_if(added_, [&, place = ring_place(record->id)](const RingMember& m) {
+    return m.place == place && m.record->id == record->id;
+  });
   if (twin != added_.end()) {
     if (!newer(*record, *twin->record)) return Merge::older;
     if (!leaving(*record)) {
@@ -160,11 +166,13 @@ void Roster::settle() {
 }
 
 void Roster::insert(std::vector<RingMember>& ring, std::span<const RingMember> sorted) {
-  std::size_t from = ring.size(), left = sorted.size();
-  ring.resize(from + left);
-  for (std::size_t to = ring.size(); left > 0;) {  // from behind: what stands behind all new ones stays
-    const bool old = from > 0 && before(sorted[left - 1], ring[from - 1]);
-    ring[--to] = old ? ring[--from] : sorted[--left];
+  const auto known = std::ssize(ring);
+  ring.resize(ring.size() + sorted.size());
+  auto from = ring.begin() + known, to = ring.end();
+  for (const RingMember& member : sorted | std::views::reverse) {  // from behind: each known one moves once
+    const auto at = std::upper_bound(ring.begin(), from, member, before);
+    to = std::move_backward(at, std::exchange(from, at), to);
+    *--to = member;
   }
 }
 
@@ -298,9 +306,8 @@ void Roster::clear_suspicion(const PeerId& peer) {
 }
 
 std::size_t Roster::gone_at(const PeerId& peer) const {
-  const auto place = [](const Gone& g) { return ring_place(g.last->id); };
-  auto at = std::ranges::lower_bound(gone_, ring_place(peer), {}, place);
-  while (at != gone_.end() && place(*at) == ring_place(peer) && at->last->id != peer) ++at;
+  auto at = std::ranges::lower_bound(gone_, ring_place(peer), {}, &Gone::place);
+  while (at != gone_.end() && at->place == ring_place(peer) && at->last->id != peer) ++at;
   if (at == gone_.end() || at->last->id != peer) return gone_.size();
   return static_cast<std::size_t>(at - gone_.begin());
 }
@@ -316,8 +323,8 @@ void Roster::bury(Time now, const MemberRecord* last, const Accusers& accusers) 
     const auto oldest = std::ranges::min_element(gone_, {}, &Gone::since);
     unbury(static_cast<std::size_t>(oldest - gone_.begin()));
   }
-  const auto place = [](const Gone& g) { return ring_place(g.last->id); };
-  gone_.insert(std::ranges::upper_bound(gone_, ring_place(last->id), {}, place), Gone{last, now, accusers});
+  const std::uint64_t place = ring_place(last->id);
+  gone_.insert(std::ranges::upper_bound(gone_, place, {}, &Gone::place), Gone{place, last, now, accusers});
 }
 
 void Roster::unbury(std::size_t at) {

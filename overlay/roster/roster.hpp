@@ -49,6 +49,7 @@ struct Suspect {
 
 // A member that is no more: `last` and older entries of it are not news.
 struct Gone {
+  std::uint64_t place = 0;
   const MemberRecord* last = nullptr;
   Time since{};
   Accusers accusers;  // none: it left, or its entry expired

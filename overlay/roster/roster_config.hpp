@@ -11,9 +11,9 @@
 namespace boato {
 
 struct RosterConfig {
-  std::size_t members_max = 65536;    // x 16 B here, x about 500 B in the pool
-  std::size_t gone_max = 4096;        // x 40 B; the oldest is forgotten
-  std::size_t suspicions_max = 4096;  // x 48 B; further ones are dropped
+  std::size_t members_max = 65536;     // x 16 B here, x about 500 B in the pool
+  std::size_t gone_max = 16384;        // x 48 B; the oldest is forgotten
+  std::size_t suspicions_max = 16384;  // x 96 B; further ones are dropped
   std::size_t contacts_max = 8;
   std::size_t fetches_max = 16;        // ranges under way at once
   std::size_t waiting_joins_max = 64;  // links that asked while we were joining ourselves
@@ -25,7 +25,9 @@ struct RosterConfig {
 
   std::size_t k = 8;  // parts of a spread
   Duration collect = std::chrono::milliseconds{50};
-  Duration answer_after = std::chrono::seconds{1};   // a contact or a fetch without answer: the next
+  std::size_t rush_members = 128;  // from so many on a rush of news is gathered, ...
+  Duration collect_in_rush = std::chrono::milliseconds{400};  // ... for so long by whoever spreads it
+  Duration answer_after = std::chrono::seconds{1};            // a contact or a fetch without answer: the next
   Duration alone_after = std::chrono::seconds{3};    // no contact answered: go on alone, and keep trying
   Duration alone_latest = std::chrono::seconds{20};  // while some contact shows a sign of life
   Duration retry_first = std::chrono::seconds{5};    // doubles to retry_max

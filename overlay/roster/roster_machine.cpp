@@ -4,6 +4,7 @@
 #include "overlay/wire/records.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace boato {
 
@@ -55,6 +56,9 @@ void RosterMachine::on_link_down(Time now, const LinkInfo& link, CloseReason why
       contact.state = Contact::State::failed;
       if (why == CloseReason::full || why == CloseReason::idle) stay_hopeful(now);
     }
+  if (why == CloseReason::full &&
+      std::ranges::any_of(contacts_, [&](const Contact& c) { return c.record->id == link.peer; }))
+    ask_around(now, fx);
   lose_fetches(now, link.id, fx);
   if (!contacts_.empty()) try_contacts(now, fx);
 }
@@ -146,7 +150,7 @@ void RosterMachine::reach_out(Time now, Effects& fx) {
 Time RosterMachine::next_deadline() const {
   if (phase_ != Phase::joining && phase_ != Phase::ready) return never;
   Time at = std::min({alone_at_, retry_at_, refresh_at_, spread_at_, refute_at_, suspicions_at_, ghost_at_,
-                      expire_at_, digest_at_});
+                      expire_at_, digest_at_, after_rush_at_});
   for (const Contact& c : contacts_)
     if (c.state == Contact::State::dialling || c.state == Contact::State::asked) at = std::min(at, c.until);
   for (const Fetch& f : fetches_) at = std::min(at, f.until);
@@ -177,7 +181,8 @@ void RosterMachine::on_deadline(Time now, Effects& fx) {
     sign_own(now, 0);
     spread_later(now, own_, fx);
   }
-  if (now >= spread_at_) spread_outbox(fx);
+  if (now >= spread_at_) spread_outbox(now, fx);
+  if (now >= after_rush_at_) digest_at_ = std::exchange(after_rush_at_, never);
   if (now >= digest_at_) {
     // The reconciler compares all topics now and then; what is being looked for goes on from here.
     digest_at_ = reach_outs_.empty() ? never : now + rng_.jitter(config_.digest_every);
@@ -204,6 +209,7 @@ void RosterMachine::set_members(Time now, std::span<const MemberRecord* const> r
   retry_at_ = never;
   roster_.set(records);
   roster_.merge(now, own_);
+  joined_as_ = own_version_;
   if (phase_ != Phase::ready) return become_ready(now, LinkId{}, fx);
   for (const LinkInfo& link : links_.all()) change(RosterChange::Kind::updated, link.peer);
 }

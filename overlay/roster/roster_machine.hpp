@@ -3,6 +3,7 @@
 // and compares its roster with others' now and then, so that all become equal.
 //   join.cpp       contacts, welcome, fetching the roster
 //   spread.cpp     news down the computed tree to all members
+//   gather.cpp     in a rush of news: up to one member first, who spreads many in one frame
 //   suspicion.cpp  who is dead: accusers, refutation, the way back
 //   sync.cpp       digests, ranges (base/ranges.hpp), pages
 // Knows the links and the members; does not know events, the overlay graph or the directory. Never dials:
@@ -13,6 +14,7 @@
 #include "overlay/effects/link_table.hpp"
 #include "overlay/effects/self.hpp"
 #include "overlay/roster/roster.hpp"
+#include "overlay/roster/rush.hpp"
 #include "overlay/wire/roster_messages.hpp"
 
 #include <array>
@@ -28,6 +30,7 @@ namespace boato {
 struct OwnEntry {
   std::string_view interest;
   Bytes attributes;
+  bool replica = false;  // is sent everything all the same
 };
 
 // What peer_core passes on to other machines.
@@ -40,7 +43,7 @@ struct RosterChange {
     updated,     // `peer` has a newer entry
     left,        // `peer` left, is gone, or its entry expired
     announce_contact,  // the directory should name us: own_statement() is what to tell
-    doubted,  // others cannot reach `peer`, and we are linked with it by `link`: it should be tested now
+    doubted,           // `link` to `peer` should be tested now: others cannot reach it, or much depends on it
   };
   Kind kind{};
   PeerId peer;
@@ -59,6 +62,10 @@ class RosterMachine {
   // Makes a new version of our entry and tells everybody. Interest and attributes within the limits
   // (checked).
   void set_own(Time now, const OwnEntry& own, Effects& fx);
+  // Whether our entry has this interest, and says so of being a replica.
+  [[nodiscard]] bool wants_as(const OwnEntry& own) const {
+    return interest_ == own.interest && replica_ == own.replica;
+  }
   // Ends the membership and tells everybody at once. Returns the leaving entry, which also takes us off the
   // directory's contacts; valid while the machine lives. The machine is silent afterwards.
   [[nodiscard]] Bytes leave(Time now, Effects& fx);
@@ -71,6 +78,7 @@ class RosterMachine {
   void on(Time now, const LinkInfo& from, const wire::RosterRanges& m, Bytes body, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::RosterWant& m, Bytes body, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::RosterSpread& m, Bytes body, Effects& fx);
+  void on(Time now, const LinkInfo& from, const wire::RosterGather& m, Bytes body, Effects& fx);
 
   // A member shows its entry (one statement) along with what it asks. False: it was refused.
   bool learn(Time now, const LinkInfo& from, Bytes body, Effects& fx);
@@ -140,6 +148,7 @@ class RosterMachine {
   enum class Source : std::uint8_t { spread, page };
 
   // join.cpp
+  void adopt(Time now, const OwnEntry& own);
   void sign_own(Time now, std::uint32_t flags);
   void try_contacts(Time now, Effects& fx);
   void ask_to_join(Time now, Contact& contact, LinkId link, Effects& fx);
@@ -150,16 +159,24 @@ class RosterMachine {
   void ask_fetch(Time now, Fetch& fetch, Effects& fx);
   void take_page(Time now, LinkId from, Interval covered, Effects& fx);
   void stay_hopeful(Time now);
+  void ask_around(Time now, Effects& fx);
+  void take_for_contact(Time now, const PeerId& peer, Effects& fx);
   void lose_fetches(Time now, LinkId link, Effects& fx);  // of a link; LinkId{}: those whose time is over
   [[nodiscard]] LinkId any_member_link(LinkId except);
 
   // spread.cpp
   void spread_later(Time now, RecordRef record, Effects& fx);
   void spread_later(Time now, AccusationRef accusation, Effects& fx);
-  void spread_outbox(Effects& fx);
+  void plan_spread(Time now, Effects& fx);
+  void spread_outbox(Time now, Effects& fx);
   void forward(const wire::RosterSpread& m, Bytes body, Effects& fx);
   [[nodiscard]] LinkId choose(const wire::RosterSpread& m, const Part& part);
   [[nodiscard]] bool served(const wire::RosterSpread& m, const RingMember& member) const;
+  [[nodiscard]] bool fit_to_relay(const MemberRecord& member) const;
+
+  // gather.cpp
+  [[nodiscard]] bool in_rush(Time now) const;
+  [[nodiscard]] const LinkInfo* gatherer() const;  // null: we are
 
   // suspicion.cpp
   void accuse(Time now, Effects& fx);
@@ -181,6 +198,8 @@ class RosterMachine {
             Effects& fx);  // into batch_ and heard_; false: closed
   void merge_batch(Time now, Source source, LinkId from, Effects& fx);
   void hear_batch(Time now, Source source, LinkId from, Effects& fx);
+  void plan_comparison(Time now, Source source, bool newcomers);
+  [[nodiscard]] bool worth_comparing(Time now, std::uint64_t their_members);
   void send_digest(LinkId link, Effects& fx) { send_ranges(link, {}, fx); }
   void send_ranges(LinkId link, Bytes ranges, Effects& fx);
   void send_members(Time now, const LinkInfo& to, std::span<const RingMember> members, Effects& fx);
@@ -214,6 +233,7 @@ class RosterMachine {
 
   std::string interest_;
   std::vector<std::byte> attributes_;
+  bool replica_ = false;
   RecordRef own_;
   std::uint64_t own_version_ = 0;
   std::uint64_t accusation_version_ = 0;
@@ -231,6 +251,8 @@ class RosterMachine {
   std::vector<RecordRef> outbox_;  // at most one body
   std::vector<AccusationRef> outbox_accusations_;
   Time spread_at_ = never;
+  Rush rush_;
+  Time after_rush_at_ = never;  // then rosters are compared
 
   std::vector<Waiting> waiting_;
   // By an own link; it counts once that link turns out dead, or once the accused, told of it over that link,

@@ -25,10 +25,9 @@ struct Part {
 // The members of `ring` (sorted by place) inside `interval`.
 [[nodiscard]] inline std::span<const RingMember> members_in(std::span<const RingMember> ring,
                                                             Interval interval) {
-  const auto first = std::ranges::lower_bound(ring, interval.lo, {}, &RingMember::place);
-  const auto last =
-      interval.hi == 0 ? ring.end() : std::ranges::lower_bound(ring, interval.hi, {}, &RingMember::place);
-  return first < last ? std::span<const RingMember>{first, last} : std::span<const RingMember>{};
+  const std::size_t first = rank_of(ring, interval.lo);
+  const std::size_t last = interval.hi == 0 ? ring.size() : rank_of(ring, interval.hi);
+  return first < last ? ring.subspan(first, last - first) : std::span<const RingMember>{};
 }
 
 // Calls emit(Part) for each part of `interval`: up to parts_max members to serve give a part each, more give

@@ -16,23 +16,31 @@ constexpr std::size_t roster_late_hops = wire::roster_hops_max / 2;
 }  // namespace
 
 void RosterMachine::spread_later(Time now, RecordRef record, Effects& fx) {
-  const auto older = std::ranges::find_if(outbox_, [&](const RecordRef& r) { return r->id == record->id; });
-  if (older != outbox_.end())
-    *older = std::move(record);
-  else
+  const auto same = std::ranges::find_if(outbox_, [&](const RecordRef& r) { return r->id == record->id; });
+  if (same == outbox_.end())
     outbox_.push_back(std::move(record));
-  spread_at_ = std::min(spread_at_, now + config_.collect);
-  if (outbox_.size() + outbox_accusations_.size() >= wire::roster_statements_max) spread_outbox(fx);
+  else if ((*same)->entry_version() < record->entry_version())
+    *same = std::move(record);
+  plan_spread(now, fx);
 }
 
 void RosterMachine::spread_later(Time now, AccusationRef accusation, Effects& fx) {
   outbox_accusations_.push_back(std::move(accusation));
-  spread_at_ = std::min(spread_at_, now + config_.collect);
-  if (outbox_.size() + outbox_accusations_.size() >= wire::roster_statements_max) spread_outbox(fx);
+  plan_spread(now, fx);
 }
 
-void RosterMachine::spread_outbox(Effects& fx) {
+void RosterMachine::plan_spread(Time now, Effects& fx) {
+  if (spread_at_ == never)
+    spread_at_ = now + (in_rush(now) && !gatherer() ? config_.collect_in_rush : config_.collect);
+  if (outbox_.size() + outbox_accusations_.size() >= wire::roster_statements_max) spread_outbox(now, fx);
+}
+
+void RosterMachine::spread_outbox(Time now, Effects& fx) {
   spread_at_ = never;
+  const std::size_t statements = outbox_.size() + outbox_accusations_.size();
+  if (statements == 0) return;
+  const LinkInfo* up = statements < wire::roster_statements_max && in_rush(now) ? gatherer() : nullptr;
+  rush_.on_news(now, statements);
   wire::RosterSpread m{tag_, 0, 0, {}, 0};
   m.except.push_back(ring_place(self_.id));
   static_assert(wire::roster_body_bytes_max + wire::statement_bytes_max + 512 <= 64 << 10);
@@ -46,7 +54,12 @@ void RosterMachine::spread_outbox(Effects& fx) {
   };
   for (const RecordRef& r : outbox_) add(r->statement());
   for (const AccusationRef& a : outbox_accusations_) add(a->statement);
-  if (!body.empty()) forward(m, body, fx);
+  if (up) {
+    fx.send(up->id, Flow::control, wire::RosterGather{tag_}, slabs_.copy(body));
+    change(RosterChange::Kind::doubted, up->peer, up->id);  // all our news depends on it
+  } else {
+    forward(m, body, fx);
+  }
   outbox_.clear();
   outbox_accusations_.clear();
 }
@@ -109,15 +122,19 @@ void RosterMachine::forward(const wire::RosterSpread& m, Bytes body, Effects& fx
   }
 }
 
+bool RosterMachine::fit_to_relay(const MemberRecord& member) const {
+  constexpr std::uint32_t shy = wire::flag_guest | wire::flag_weak | wire::flag_no_inbound;
+  return (member.flags & shy) == 0 && !roster_.suspected(member.id);
+}
+
 // Any linked member of the part, at random; guests, weak peers and suspects only if there is nobody else, and
 // when the part has others to be served from there.
 LinkId RosterMachine::choose(const wire::RosterSpread& m, const Part& part) {
-  constexpr std::uint32_t shy = wire::flag_guest | wire::flag_weak | wire::flag_no_inbound;
   LinkId best, second;
   std::uint64_t seen_best = 0, seen_second = 0;
   const auto offer = [&](const LinkInfo& link, const RingMember& member) {
     if (served(m, member)) return;
-    const bool good = (member.record->flags & shy) == 0 && !roster_.suspected(member.record->id);
+    const bool good = fit_to_relay(*member.record);
     if (good && rng_.below(++seen_best) == 0) best = link.id;
     if (!good && rng_.below(++seen_second) == 0) second = link.id;
   };
@@ -136,6 +153,7 @@ LinkId RosterMachine::choose(const wire::RosterSpread& m, const Part& part) {
 void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterSpread& m, Bytes body, Effects& fx) {
   if (phase_ != Phase::joining && phase_ != Phase::ready) return;
   if (!take(now, from, body, fx)) return;
+  rush_.on_news(now, batch_.size() + heard_.size());
   // Newcomers are served by the new roster, the accused by the one in which they still are.
   merge_batch(now, Source::spread, from.id, fx);
   forward(m, body, fx);

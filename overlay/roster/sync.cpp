@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Comparing rosters: a digest; where it differs, ranges (base/ranges.hpp) until the entries that differ are
-// known; then those. A side that has next to nothing fetches all.
+// known; then those. A side that has far less fetches all.
 #include "overlay/base/mutant.hpp"
 #include "overlay/base/ranges_answer.hpp"
 #include "overlay/roster/roster_machine.hpp"
@@ -13,6 +13,11 @@ namespace boato {
 namespace {
 
 constexpr std::size_t few = 128;  // entries that are cheaper to compare than to fetch
+
+// One comparison finds some hundred differences; who lacks an eighth has them sooner by fetching all.
+bool far_more(std::uint64_t members, std::uint64_t than) {
+  return members > than && members - than > than / 8 + 2 * few;
+}
 
 std::vector<RangeEntry> entries_of(std::span<const RingMember> ring) {
   std::vector<RangeEntry> entries;
@@ -81,6 +86,7 @@ void RosterMachine::merge_batch(Time now, Source source, LinkId from, Effects& f
   }
 
   bool news = false;
+  const std::size_t members = roster_.size();
   roster_.merge(now, batch_, [&](const MemberRecord& record, Merge result) {
     switch (result) {
       case Merge::added:
@@ -109,16 +115,33 @@ void RosterMachine::merge_batch(Time now, Source source, LinkId from, Effects& f
       case Merge::older: break;
     }
   });
-  if (news && source == Source::spread) {
-    news_at_ = now;
-    // A spread is sent without receipts: whoever missed a part of it, we or our neighbour, is found by one
-    // comparison, and need not wait for the reconciler, whose rounds may be minutes apart.
-    if (phase_ == Phase::ready && !BOATO_MUTANT(154))  // 154: trusts its relays
-      digest_at_ = std::min(digest_at_, now + rng_.jitter(config_.digest_after_spread));
-  }
-  if (news && source == Source::page && phase_ == Phase::ready)
-    digest_at_ = std::min(digest_at_, now + rng_.jitter(config_.digest_after_news));
+  if (news) plan_comparison(now, source, roster_.size() > members + few / 8);
   batch_.clear();
+}
+
+// A spread is sent without receipts: whoever missed a part of it, we or our neighbour, is found by one
+// comparison, and need not wait for the reconciler, whose rounds may be minutes apart. What a comparison has
+// brought goes on at once; but in a rush each one brings something, so the next waits for its end.
+void RosterMachine::plan_comparison(Time now, Source source, bool newcomers) {
+  if (source == Source::spread) news_at_ = now;
+  if (phase_ != Phase::ready || (source == Source::spread && BOATO_MUTANT(154))) return;  // trusts its relays
+  if (in_rush(now)) after_rush_at_ = rush_.until() + rng_.jitter(config_.digest_after_news);
+  const bool soon = source == Source::page && (!in_rush(now) || newcomers);
+  digest_at_ =
+      std::min(digest_at_, now + rng_.jitter(soon ? config_.digest_after_news : config_.digest_after_spread));
+}
+
+// While members come and go by the second, rosters differ by what is on its way: not every neighbour's digest
+// is worth a comparison.
+bool RosterMachine::worth_comparing(Time now, std::uint64_t their_members) {
+  if (calm(now)) return true;
+  const auto [less, more] = std::minmax<std::uint64_t>({their_members, roster_.size()});
+  const bool alike = in_rush(now) && more - less < few;
+  if (compared_at_ != Time{} &&
+      now - compared_at_ < (alike ? config_.digest_every : config_.digest_after_news))
+    return false;
+  compared_at_ = now;
+  return true;
 }
 
 void RosterMachine::send_ranges(LinkId link, Bytes ranges, Effects& fx) {
@@ -131,21 +154,17 @@ void RosterMachine::send_single(LinkId link, std::span<const Bytes> statements, 
 
 void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterRanges& m, Bytes, Effects& fx) {
   if (phase_ != Phase::ready || m.digest == roster_.digest()) return;
-  // While members come and go by the second, rosters differ by what is on its way: not every neighbour's
-  // digest is worth a comparison.
-  if (m.ranges.empty() && !calm(now)) {
-    if (compared_at_ != Time{} && now - compared_at_ < config_.digest_after_news) return;
-    compared_at_ = now;
-  }
+  if (m.ranges.empty() && !worth_comparing(now, m.members)) return;
   if (!afford(now, from, ranges_bytes_max, fx)) return;
   const auto ring = roster_.all();
   std::array<std::byte, ranges_bytes_max> room;
   ByteWriter out{room};
   if (m.ranges.empty()) {
-    if (m.members / 2 > ring.size() + few) {
-      send_members(now, from, ring, fx);
+    const std::size_t known = ring.size() + roster_.gone().size();
+    if (far_more(m.members, known)) {
+      if (m.members / 2 > ring.size()) send_members(now, from, ring, fx);
       fetch(now, {}, from.id, false, fx);
-    } else if (ring.size() / 2 > m.members + few) {
+    } else if (far_more(ring.size(), m.members)) {
       send_digest(from.id, fx);
     } else {
       begin_ranges(entries_of(ring), static_cast<std::uint32_t>(rng_.next()), out);
@@ -161,8 +180,7 @@ void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterRanges&
       if (i->record->hash == entry.hash) ours.push_back(*i);
   };
   const auto has = [&](const RangeEntry& entry) {
-    const auto grave = std::ranges::lower_bound(roster_.gone(), entry.place, {},
-                                                [](const Gone& g) { return ring_place(g.last->id); });
+    const auto grave = std::ranges::lower_bound(roster_.gone(), entry.place, {}, &Gone::place);
     if (grave != roster_.gone().end() && grave->last->hash == entry.hash)
       tell_reason(from.id, *grave, fx);
     else if (!want.places.full())
@@ -205,6 +223,7 @@ void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterPage& m
   merge_batch(now, Source::page, from.id, fx);
   hear_batch(now, Source::page, from.id, fx);
   take_page(now, from.id, {m.lo, m.hi}, fx);
+  take_for_contact(now, from.peer, fx);
 }
 
 void RosterMachine::send_pages(Time now, const LinkInfo& to, Interval interval, std::size_t pages,

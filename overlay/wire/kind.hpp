@@ -37,6 +37,7 @@ enum class Kind : std::uint8_t {
   roster_ranges = 36,
   roster_spread = 37,
   roster_want = 39,
+  roster_gather = 40,
   // multicast: events and their repair
   cast = 48,
   taken = 49,

@@ -17,6 +17,7 @@ enum PeerFlags : std::uint32_t {
   flag_weak = 4,  // asks for small parts of the work
   flag_leaving = 8,   // roster entry: membership ends with this version
   flag_storage = 16,  // keeps a store, and is willing to be a replica
+  flag_replica = 32,  // roster entry: is sent everything, whatever interest its application has
 };
 
 // Statement type 1. Travels in the handshake's identity payload.

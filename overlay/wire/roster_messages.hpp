@@ -72,8 +72,8 @@ struct RosterPage {
 
 // What the sender has: how many entries and the sum of their hashes; mesh neighbours exchange this now and
 // then. `ranges`: claims and lists of base/ranges.hpp over the map place -> hash of the entry; empty at
-// first. Receiver: nothing if it has the same digest. Else it fetches all if it has next to nothing, tells
-// its own digest if the sender has next to nothing, and goes on with ranges otherwise: it sends what a list
+// first. Receiver: nothing if it has the same digest. Else it fetches all if it has far fewer, tells
+// its own digest if the sender has far fewer, and goes on with ranges otherwise: it sends what a list
 // lacks, and asks for what it lacks itself.
 struct RosterRanges {
   static constexpr Kind kind = Kind::roster_ranges;
@@ -103,6 +103,14 @@ struct RosterSpread {
   std::uint8_t hops = 0;                          // links crossed before this one; at 32 it ends
   static constexpr auto fields = Fields<&RosterSpread::topic, &RosterSpread::lo, &RosterSpread::hi,
                                         &RosterSpread::except, &RosterSpread::hops>{};
+};
+
+// Body: news that has not been spread. Sent to a lower place on the ring only, so it cannot go round.
+// Receiver: merge, and pass it on together with its own, by RosterGather or RosterSpread.
+struct RosterGather {
+  static constexpr Kind kind = Kind::roster_gather;
+  TopicTag topic;
+  static constexpr auto fields = Fields<&RosterGather::topic>{};
 };
 
 }  // namespace boato::wire

@@ -179,6 +179,17 @@ class Sub(lab.LabTest):
         info = json.loads(self.lab.run("topic", "info", "t", "--json", "--set", "node.name=a").text)
         self.assertEqual((info["filtered"], info["selective"]), (5, True))
 
+    def test_a_predicate_that_is_not_routed_stays_at_its_node(self):
+        self.lab.node("b", "--set", "interest.routed=false", join=self.a)
+        sub = self.lab.sub("s", "t", "-w", "secret = 2", "-C", "1", "--set", "node.name=b")
+        for n in range(3):
+            self.lab.run("pub", "t", f"e{n}", "-a", f"secret:i64={n}", "--wait-subs", "1", "--set", "node.name=a")
+            if n == 0:
+                self.assertNotIn("secret", self.lab.run("peers", "--topic", "t", "--set", "node.name=a").text)
+        self.assertEqual((sub.wait(), sub.out()), (0, "e2\n"))
+        counters = json.loads(self.lab.run("status", "--json", "--set", "node.name=b").text)["counters"]
+        self.assertEqual(counters["boato_core_total{counter=events_received}"], 3)
+
     def test_subscriptions_of_a_node_are_one_interest(self):
         for predicate in ("n > 5", "n > 7", "room = 'lab'"):
             self.lab.sub("s" + predicate, "t", "-w", predicate, "--set", "node.name=a")

@@ -77,6 +77,20 @@ class Targets(lab.LabTest):
             self.assertTrue(150 <= each[name] <= 380, each)
         self.assertLess(sum(each.values()), 1050, each)  # at least once, and seldom more
 
+    def test_a_replica_is_no_subscriber(self):
+        nodes = self.nodes("abc")
+        self.assertEqual(self.lab.run("topic", "create", "t", "--order", "total", "--set", "node.name=a").code, 0)
+        lab.until(lambda: len(self.members()) == 3, "all three keep the topic")
+        self.need_exit(self.pub("x", "--wait-subs", "1", "-W", "200ms"), 6, "nothing was published")
+        self.need_exit(self.pub("x", "--any", "random"), 5, "no member of t")
+        self.need_exit(self.pub("x", "--to", nodes["b"].id), 5, "does not subscribe to t")
+        self.sub("b", "-w", "urgent = TRUE")
+        worker = self.sub("c", "-C", "21")
+        self.known(2)
+        jobs = [f"n{i}" for i in range(20)]
+        self.assertEqual(self.pub("--lines", "--any", "random", stdin="\n".join(jobs).encode()).code, 0)
+        self.assertEqual((worker.wait(), worker.out().split()), (0, ["hello", *jobs]))
+
     def test_to_those_in_an_area(self):
         def at(place):
             return ["--attr", f"lat:f64={place[0]}", "--attr", f"lon:f64={place[1]}"]

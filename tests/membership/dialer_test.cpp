@@ -162,11 +162,24 @@ TEST(Dialer, AFailedPeerWaitsLongerEachTimeUpToTenSeconds) {
   EXPECT_GE(last, 8s);
 }
 
+TEST(Dialer, WhoIsTurnedAwayAtTheDoorComesAgainWithinThreeSeconds) {
+  Lab lab;
+  lab.link_down(lab.link_up(Lab::to(1), 1), CloseReason::full);
+  lab.dialer.on_wish(lab.now, Lab::to(1));
+
+  lab.now += 1s;
+  EXPECT_EQ(lab.take_all(), 0u);
+  lab.now += 2s;
+  EXPECT_EQ(lab.take_all(), 1u);
+}
+
 TEST(Dialer, TheSameTwoDoNotRelinkForTenSecondsAfterFullOrProtocolAndAMinuteAfterDenied) {
   DialerConfig config;
   config.wish_life = 100s;
   Lab lab{config};
-  lab.link_down(lab.link_up(Lab::to(1), 1), CloseReason::full);
+  const LinkInfo old = lab.link_up(Lab::to(1), 1);
+  lab.now += 5s;
+  lab.link_down(old, CloseReason::full);
   lab.link_down(lab.link_up(Lab::to(2), 2), CloseReason::protocol);
   lab.link_down(lab.link_up(Lab::to(3), 3), CloseReason::denied);
   for (const std::uint16_t peer : {std::uint16_t{1}, std::uint16_t{2}, std::uint16_t{3}})

@@ -84,6 +84,22 @@ TEST(Liveness, ALinkWithoutARoleIsAskedAtOnceWhenOthersDoubtThePeer) {
   }
 }
 
+TEST(Liveness, ThreeDeathsAtOnceHaveLinksAskedThatRest) {
+  for (const std::size_t deaths : {2, 3}) {
+    Lab lab;
+    lab.link(9);
+    lab.pass(10ms);
+    for (const auto& [link, ping] : lab.sent<wire::Ping>())
+      lab.hear(*lab.links.find(link), wire::Pong{ping.token, 8, 0});
+    lab.fx.clear();
+
+    for (std::uint8_t i = 1; i <= deaths; ++i) lab.drop(lab.link(i), CloseReason::dead);
+    lab.pass(1100ms);
+
+    EXPECT_THAT(lab.sent<wire::Ping>(), SizeIs(deaths - 2));
+  }
+}
+
 TEST(Liveness, ADoubtedPeerThatSpeaksIsLeftInPeace) {
   Lab lab;
   const LinkInfo spare = lab.link(1);

@@ -37,6 +37,28 @@ TEST(Reconcile, AnIdleTopicHasNoTimerOfItsOwn) {
   for (std::size_t i = 0; i < 3; ++i) EXPECT_EQ(idle.lab.at(i).counts[Counter::topic_deadlines], 0U) << i;
 }
 
+TEST(Reconcile, AnIdleOrderHasNoTimerEitherUntilAVoterGoes) {
+  for (const std::size_t peers : {1, 3}) {
+    Lab lab{peers};
+    lab.pass(seconds{5});
+    for (std::size_t i = 0; i < peers; ++i) {
+      lab.open(i, Use::subscribe, Contract{.order = Order::total});
+      lab.pass(seconds{1});
+    }
+    lab.pass(minutes{2});
+    auto& deadlines = lab.at(0).counts[Counter::topic_deadlines];
+    deadlines = 0;
+
+    lab.pass(minutes{8});
+
+    EXPECT_EQ(deadlines, 0U) << peers;
+    if (peers == 1) continue;
+    lab.kill(2);
+    lab.pass(minutes{1});
+    EXPECT_GE(deadlines, 50U);  // it is dialled every second
+  }
+}
+
 TEST(Reconcile, ARoundOverAHundredEqualTopicsCostsOneSmallFrame) {
   ManyTopics idle{2, 100};
   std::size_t rounds = 0, worst = 0;

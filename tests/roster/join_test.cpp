@@ -266,5 +266,24 @@ TEST(RosterJoin, ATopicLeftAndOpenedAgainInOneIncarnationIsJoinedAgain) {
   EXPECT_EQ(lab[2].roster().size(), 3U);
 }
 
+TEST(RosterJoinStorm, WhoseContactIsFullIsLetInByAMemberThatItIsLinkedWith) {
+  Lab lab{3};
+  lab.start(0);
+  lab.start(1, {0});
+  lab.pass(seconds{1});
+  lab.connect_all();
+  lab[0].alive = false;  // answers nothing
+  lab.start(2, {0});
+
+  const LinkInfo door = *lab[2].links.find(lab.link(2, 0));
+  lab[2].links.remove(door.id);
+  lab.call(2, [&](RosterMachine& m, Effects& fx) { m.on_link_down(lab.now, door, CloseReason::full, fx); });
+  lab.pass(milliseconds{500});
+
+  EXPECT_TRUE(lab[2].machine->ready());
+  EXPECT_EQ(lab[1].roster().size(), 3U);
+  EXPECT_EQ(lab[2].roster().size(), 3U);
+}
+
 }  // namespace
 }  // namespace boato

@@ -321,6 +321,7 @@ struct Lab {
       case wire::Kind::roster_page: return give(wire::RosterPage{});
       case wire::Kind::roster_fetch: return give(wire::RosterFetch{});
       case wire::Kind::roster_ranges: return give(wire::RosterRanges{});
+      case wire::Kind::roster_gather: return give(wire::RosterGather{});
       case wire::Kind::roster_want: return give(wire::RosterWant{});
       case wire::Kind::roster_spread: return give(wire::RosterSpread{});
       default: BOATO_CHECK(!"a kind that is not the roster's");

@@ -20,6 +20,22 @@ std::vector<RingMember> ring_of(std::size_t size, Rng& rng) {
   return ring;
 }
 
+TEST(Rank, IsThatOfABinarySearchHoweverKeysCrowd) {
+  Rng rng{1};
+  for (int round = 0; round < 400; ++round) {
+    std::vector<RingMember> ring = ring_of(rng.below(300), rng);
+    const std::uint64_t from = rng.next(), narrower = rng.below(64);
+    for (RingMember& m : ring) m.place = from + (m.place >> narrower);
+    std::ranges::sort(ring, {}, &RingMember::place);
+    std::vector<std::uint64_t> places{0, rng.next(), ~std::uint64_t{0}};
+    for (const RingMember& m : ring) places.insert(places.end(), {m.place, m.place + 1});
+
+    for (const std::uint64_t place : places)
+      ASSERT_EQ(static_cast<std::ptrdiff_t>(rank_of(ring, place)),
+                std::ranges::lower_bound(ring, place, {}, &RingMember::place) - ring.begin());
+  }
+}
+
 struct Cover {
   std::size_t parts = 0;
   bool tiles = true, members_fit = true;

@@ -14,7 +14,7 @@ struct Whole : Lab {
     connect_all();
     start(0);
     for (std::size_t i = 1; i < count; ++i) start(i, {0}), pass(milliseconds{3});
-    pass(seconds{2});
+    pass(seconds{4});  // and their rush is over
     BOATO_CHECK(all_equal() && peers[0]->roster().size() == count);
     for (auto& peer : peers) peer->changes.clear();
     forget_counts();
@@ -45,6 +45,30 @@ TEST(RosterSpreads, ChangesWithinTheCollectTimeTravelTogether) {
   lab.pass(milliseconds{200});
   EXPECT_EQ(lab.received(wire::Kind::roster_spread), 19U);
   EXPECT_EQ(lab[7].roster().find(lab[3].self.id)->interest_text(), "a = 2");
+}
+
+TEST(RosterSpreads, InARushTheNewsOfManyTravelsTogether) {
+  RosterConfig config;
+  config.rush_members = 40;
+  Whole lab{40, config};
+  const auto all_want = [&](std::string_view interest) {
+    for (std::size_t i = 0; i < 40; ++i)
+      lab.call(i, [&](RosterMachine& m, Effects& fx) { m.set_own(lab.now, {interest, {}}, fx); });
+    lab.pass(milliseconds{600});
+  };
+  all_want("a = 1");
+  lab.forget_counts();
+
+  all_want("a = 2");
+
+  EXPECT_TRUE(lab.all_equal());
+  EXPECT_EQ(lab.received(wire::Kind::roster_gather), 39U);
+  EXPECT_EQ(lab.received(wire::Kind::roster_spread), 39U);  // not 40 x 39
+
+  lab.pass(seconds{3});
+  lab.forget_counts();
+  all_want("a = 3");
+  EXPECT_EQ(lab.received(wire::Kind::roster_gather), 0U);  // it was over
 }
 
 TEST(RosterSpreads, PublishOnlyMembersHearTheNewsToo) {
