@@ -74,6 +74,19 @@ TEST(Scenarios, Quiet) {
   EXPECT_LE(report.figures.get("redundancy"), 0.01);
   EXPECT_LE(report.figures.get("last_hop"), 5);
 }
+TEST(Scenarios, MembersThatAreIntroducedKnowEachOtherAtOnce) {
+  Scenario s = small("select-10", 100);
+  s.introduced = true;
+  sim::Run run{s, {}};
+
+  run.until(std::chrono::milliseconds{14'999});
+  EXPECT_LT(run.world().rosters_filled(), 0.01);
+  run.until(std::chrono::seconds{15});
+  EXPECT_EQ(run.world().rosters_filled(), 1);
+
+  const Report report = run.finish();
+  EXPECT_TRUE(report.good()) << to_text(report);
+}
 TEST(Scenarios, LossAndCrash) { expect_good("loss-crash-1000", 60); }
 TEST(Scenarios, VanishingFramesAndCrash) { expect_good("vanish-crash-1000", 60); }
 TEST(Scenarios, SilentCrash) { expect_good("silent-crash", 40); }
@@ -89,7 +102,11 @@ TEST(Scenarios, DurableWithDiskTroubles) { expect_good("durable-faults", 24); }
 TEST(Scenarios, HalvesApartOnDisk) { expect_good("partition-disk", 40); }
 TEST(Scenarios, FiltersOnDisk) { expect_good("select-disk", 300); }
 TEST(Scenarios, FiltersOnDiskWithTroubles) { expect_good("select-disk-faults", 40); }
-TEST(Scenarios, VotersReturn) { expect_good("voters-return", 4, 2); }
+TEST(Scenarios, VotersReturn) {
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) expect_good("voters-return", 4, seed);
+}
+TEST(Scenarios, VotersSubscribe) { expect_good("voters-subscribe", 8, 2); }
+TEST(Scenarios, FiltersChangeUnderChurn) { expect_good("select-churn", 160); }
 TEST(Scenarios, FullLinks) { expect_good("full-links", 16); }
 TEST(Scenarios, AnswersHaveHigherNumbers) { expect_good("answers", 12); }
 TEST(Scenarios, Domains) { expect_good("domains", 40); }

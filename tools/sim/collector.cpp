@@ -52,14 +52,16 @@ wire::Kind Collector::carried(const Carried& carried) {
   std::uint32_t fields = 0;
   const bool known = wire::open_frame(in, kind, fields);
   const std::size_t k = known && static_cast<std::size_t>(kind) < 128 ? static_cast<std::size_t>(kind) : 0;
-  const std::uint64_t head = std::uint64_t{carried.envelope_bytes} + carried.overhead_bytes;
+  const std::uint64_t events = of_roster(kind) || kind == wire::Kind::vouch ? 0 : carried.body_bytes;
+  const std::uint64_t head =
+      std::uint64_t{carried.envelope_bytes} + carried.overhead_bytes + carried.body_bytes - events;
   const auto flow = static_cast<std::size_t>(carried.flow);
   ++traffic_.frames[k];
   traffic_.bytes[k] += head;
   ++traffic_.flow_frames[flow];
-  traffic_.flow_bytes[flow] += head + carried.body_bytes;
-  traffic_.body_bytes += carried.body_bytes;
-  if (kind != wire::Kind::cast && kind != wire::Kind::repair) return kind;
+  traffic_.flow_bytes[flow] += head + events;
+  traffic_.body_bytes += events;
+  if (kind != wire::Kind::cast && kind != wire::Kind::cast_to && kind != wire::Kind::repair) return kind;
   if (payload_sends_.size() <= carried.from) payload_sends_.resize(carried.from + std::size_t{1});
   ++payload_sends_[carried.from];
   return kind;
@@ -93,6 +95,7 @@ std::string_view name_of(wire::Kind kind) {
     case Kind::roster_fetch: return "roster_fetch";
     case Kind::roster_ranges: return "roster_ranges";
     case Kind::roster_spread: return "roster_spread";
+    case Kind::roster_gather: return "roster_gather";
     case Kind::roster_want: return "roster_want";
     case Kind::cast: return "cast";
     case Kind::taken: return "taken";
@@ -117,6 +120,15 @@ std::string_view name_of(wire::Kind kind) {
     case Kind::expired: return "expired";
     case Kind::start_ask: return "start_ask";
     case Kind::start_tell: return "start_tell";
+    case Kind::order: return "order";
+    case Kind::ordered: return "ordered";
+    case Kind::grant_turn: return "grant_turn";
+    case Kind::canvass: return "canvass";
+    case Kind::canvassed: return "canvassed";
+    case Kind::prepare: return "prepare";
+    case Kind::promise: return "promise";
+    case Kind::order_snapshot: return "order_snapshot";
+    case Kind::settled: return "settled";
     case Kind::nominate: return "nominate";
     case Kind::nominated: return "nominated";
     case Kind::decided: return "decided";

@@ -40,8 +40,12 @@ class Histogram {
   std::uint64_t count_ = 0, sum_ = 0, worst_ = 0;
 };
 
+[[nodiscard]] constexpr bool of_roster(wire::Kind kind) {
+  return kind >= wire::Kind::roster_join && kind < wire::Kind::cast;
+}
+
 struct Traffic {
-  std::array<std::uint64_t, 128> frames{}, bytes{};  // by kind; bytes without bodies
+  std::array<std::uint64_t, 128> frames{}, bytes{};  // by kind; bytes without the events that frames carry
   std::array<std::uint64_t, flows> flow_frames{}, flow_bytes{};
   std::uint64_t body_bytes = 0;
   [[nodiscard]] std::uint64_t total_frames() const;

@@ -257,7 +257,28 @@ selectivity = 12%
 
 [timeline]
 at 15s partition 1 for 40s
-at 60s partition 1 for 40s
+at 80s partition 1 for 30s
+)";
+
+// Everybody has news for everybody.
+inline constexpr std::string_view rush = R"(
+peers = 200
+joining = 2s
+duration = 25s
+quiet = 20s
+check_every = 0
+
+[topic t]
+members = all
+publishers = 1
+publish = 12s .. 25s
+selectivity = 5%
+
+[timeline]
+each 1s from 15s to 25s refilter 1
+
+[gates]
+frames <= 300000
 )";
 
 }  // namespace boato::sim::filter_scenes

@@ -18,7 +18,7 @@ constexpr std::array rows{
     GateRow{"M1", "reached in 10 s, 80 % die", "1", "crash-80", "reached_10s"},
     GateRow{"M1", "reached in 10 s, 90 % die", "1", "crash-90", "reached_10s"},
     GateRow{"M1", "reached in 10 s, 95 % die", "0.90", "crash-95", "reached_10s"},
-    GateRow{"M2", "lost in 60 s, replicas help", "none", "", "needs replicas"},
+    GateRow{"M2", "lost in 60 s, one replica is left", "none", "crash-95-disk", "lost"},
     GateRow{"M2", "lost for good, 95 %, no replica", "none", "crash-95", "lost"},
     GateRow{"M3", "copies - 1, one source", "0.2", "quiet-1000", "redundancy"},
     GateRow{"M3", "copies - 1, rotating sources", "1", "many-sources", "redundancy"},
@@ -64,18 +64,25 @@ constexpr std::array rows{
     GateRow{"M17", "members restarted: ready, part", "never", "restart-members", "rejoined_part"},
     GateRow{"M17", "seeds restarted: ready, s", "never", "restart-seeds", "rejoin_worst"},
     GateRow{"M17", "seeds restarted: ready, part", "never", "restart-seeds", "rejoined_part"},
-    GateRow{"M17", "replicas restarted", "never", "", "needs replicas"},
+    GateRow{"M17", "replicas restarted: events, ms", "never", "restart-replicas", "latency_worst"},
+    GateRow{"M17", "replicas restarted: ready, part", "never", "restart-replicas", "rejoined_part"},
     GateRow{"M18", "100 equal topics, B a session", "330", "equal-topics", "equal_session"},
     GateRow{"M19", "1 of 100 streams missing, B", "1,877", "missing-1-of-100", "catchup_session"},
     GateRow{"M19", "1 of 1,000 streams missing, B", "1,877", "missing-1-of-1000", "catchup_session"},
     GateRow{"M19", "1,000 in a row missing, B each", "23", "missing-1000", "catchup_each"},
-    GateRow{"M20", "catch-up of 10k in 10M, B each", "69", "", "needs durable logs"},
+    GateRow{"M20", "catch-up of 10k in 1M, B", "690,000", "missing-in-log", "catchup_bytes"},
     GateRow{"M21", "copies too many a match, 0.1 %", "3.3", "select-0.1", "redundancy"},
     GateRow{"M21", "the same, 1 %", "2.1", "select-1", "redundancy"},
     GateRow{"M21", "the same, 10 %", "1.0", "select-10", "redundancy"},
+    GateRow{"M21", "the same, 1 %, others each time", "2.1", "select-scattered", "redundancy"},
+    GateRow{"M22", "missed while filters change", "some", "select-churn", "lost"},
+    GateRow{"M23", "a lost last event: p99, ms", "none", "select-tail", "trouble_p99"},
+    GateRow{"M24", "events/s against 10,000 filters", "1,000,000", "", "see boato-bench-interest"},
+    GateRow{"M25", "a change of interest, B a member", "none", "refilter", "roster_change_bytes"},
     GateRow{"M26", "slow member: p99 of others by", "none", "slow-member", "trouble_ratio"},
     GateRow{"M26", "slow member: lost", "all", "slow-member", "lost"},
     GateRow{"M26", "1 MB/s too much: lost", "all", "overload", "lost"},
+    GateRow{"M27", "memory a member, B", "some 100", "", "see boato-bench-memory"},
     GateRow{"M28", "real peers in one process", "10,000", "big-10000", "peers"},
     GateRow{"M28", "happenings per s and core", "none", "big-10000", "happenings_rate"},
 };
@@ -145,8 +152,8 @@ std::string line_of(const GateRow& row, const GateMeasured& m) {
 }
 
 std::string line_of_open(const GateRow& row) {
-  return column(row.id, 5) + column(row.what, 33) + column(row.anchor, 12) + column("", 36) +
-         column("open", 14) + std::string{row.figure};
+  return column(row.id, 5) + column(row.what, 33) + column(row.anchor, 12) + column("", 36) + column("", 14) +
+         std::string{row.figure};
 }
 
 std::string json_of(const GateRow& row, const GateMeasured& m) {

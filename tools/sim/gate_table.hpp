@@ -19,7 +19,7 @@ struct GateRow {
   std::string_view id;  // of the goal; several rows may belong to one
   std::string_view what;
   std::string_view anchor;    // best known elsewhere; "none": nothing published found
-  std::string_view scenario;  // empty: nothing measures it yet, `figure` says why
+  std::string_view scenario;  // empty: the simulator cannot measure it, `figure` says what does
   std::string_view figure;
   [[nodiscard]] bool open() const { return scenario.empty(); }
 };

@@ -87,7 +87,7 @@ struct Options {
   unsigned jobs = 1;
   std::string range = "8-24";
   bool json = false, trace = false, quiet = false, show = false, baselines = false, disks = false,
-       causal = false, total = false, uniform = false, targets = false, domains = false;
+       causal = false, total = false, uniform = false, targets = false, domains = false, introduced = false;
   std::string at = "20s", format = "svg", topic, row;
   int only = 0;
 };
@@ -99,7 +99,8 @@ int fail_usage(const std::string& what) {
 
 std::string command_for(const Options& o) {
   return "boato-sim run " + o.scenario + " --seed " + std::to_string(o.seed) +
-         (o.peers != 0 ? " --peers " + std::to_string(o.peers) : "") + (o.baselines ? " --baselines" : "");
+         (o.peers != 0 ? " --peers " + std::to_string(o.peers) : "") + (o.baselines ? " --baselines" : "") +
+         (o.introduced ? " --introduced" : "");
 }
 
 // With the command line's own number of peers. Nothing: the fault has been told.
@@ -108,6 +109,10 @@ std::optional<Scenario> chosen(const Options& o, const std::string& name) {
   auto scenario = load_scenario(name, o.folder, error);
   if (!scenario) fail_usage(error.text);
   if (scenario && o.peers != 0) scenario->peers = o.peers;
+  if (scenario && o.introduced) {
+    scenario->introduced = true;
+    scenario->seeds = std::max(scenario->seeds, scenario->peers / 1000);
+  }
   return scenario;
 }
 
@@ -373,7 +378,7 @@ int main(int argc, char** argv) {
 
   auto* mutants_command =
       app.add_subcommand("mutants", "Plant known faults and see whether a judge finds each");
-  mutants_command->add_option("--seeds", o.seeds, "Worlds tried per fault at most")->default_val(500);
+  mutants_command->add_option("--seeds", o.seeds, "Worlds tried per fault at most")->default_str("500");
   mutants_command->add_option("--from", o.from, "The first seed")->capture_default_str();
   mutants_command->add_option("--jobs", o.jobs, "Worlds played side by side")->capture_default_str();
   mutants_command->add_option("--fault", o.only, "One fault by its number");
@@ -391,7 +396,7 @@ int main(int argc, char** argv) {
 
   auto* gates_command =
       app.add_subcommand("gates", "Measure every goal of the overlay beside what is known elsewhere");
-  gates_command->add_option("--seeds", o.seeds, "Runs per scenario")->default_val(8);
+  gates_command->add_option("--seeds", o.seeds, "Runs per scenario")->default_str("8");
   gates_command->add_option("--from", o.from, "The first seed")->capture_default_str();
   gates_command->add_option("--row", o.row, "One goal, such as M3");
   gates_command->add_option("--peers", o.peers, "Another number of peers than the scenarios have");
@@ -408,6 +413,11 @@ int main(int argc, char** argv) {
       "  boato-sim gates --json | jq '.[] | select(.verdict == \"missed\")'\n"
       "Exit codes: 0 all held, 2 usage, 7 a goal was missed.");
 
+  for (auto* command : {run_command, gates_command})
+    command->add_flag(
+        "--introduced", o.introduced,
+        "Skip the join storm: a seed for each 1,000 peers, and members are handed their rosters");
+
   auto* figures_command = app.add_subcommand("figures", "List the figures that gates may name");
 
   try {
@@ -415,6 +425,8 @@ int main(int argc, char** argv) {
   } catch (const CLI::ParseError& e) {
     return app.exit(e) == 0 ? 0 : exit_usage;
   }
+  if (*mutants_command && mutants_command->count("--seeds") == 0) o.seeds = 500;
+  if (*gates_command && gates_command->count("--seeds") == 0) o.seeds = 8;
   std::signal(SIGABRT, on_abort);
   if (*list_command) return list(o);
   if (*run_command) return play(o);

@@ -30,8 +30,9 @@ std::uint64_t bytes_of(const Traffic& traffic, std::initializer_list<wire::Kind>
 }
 std::uint64_t roster_bytes(const Traffic& traffic) {
   using wire::Kind;
-  return bytes_of(traffic, {Kind::roster_join, Kind::roster_welcome, Kind::roster_page, Kind::roster_fetch,
-                            Kind::roster_ranges, Kind::roster_spread, Kind::roster_want});
+  return bytes_of(traffic,
+                  {Kind::roster_join, Kind::roster_welcome, Kind::roster_page, Kind::roster_fetch,
+                   Kind::roster_ranges, Kind::roster_spread, Kind::roster_want, Kind::roster_gather});
 }
 
 template <class T>

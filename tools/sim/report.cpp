@@ -42,7 +42,7 @@ std::string to_text(const Report& r) {
            std::string{unit} + "\n";
   }
   if (r.baselines) out += "\n" + comparison_text(r.figures);
-  out += "\n  kind                frames      bytes without bodies\n";
+  out += "\n  kind                frames      bytes without events\n";
   for (const auto& k : r.kinds)
     out += "  " + padded(k.kind, 20) + padded(std::to_string(k.frames), 12) + std::to_string(k.bytes) + "\n";
   out += "\n";

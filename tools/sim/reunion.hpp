@@ -31,7 +31,7 @@ class Reunion {
   void carried(Time now, const Carried& carried, wire::Kind kind) {
     if (healed_ == never || now > healed_ + lasts) return;
     const std::uint64_t bytes = std::uint64_t{carried.envelope_bytes} + carried.overhead_bytes;
-    if (kind >= wire::Kind::roster_join && kind < wire::Kind::cast) roster_bytes_ += bytes;
+    if (of_roster(kind)) roster_bytes_ += bytes + carried.body_bytes;
     if (carried.from != alone_ && carried.to != alone_) return;
     Session& with = sessions_[carried.from ^ carried.to ^ alone_];
     if (kind == wire::Kind::reconcile) with.claim = bytes;

@@ -12,7 +12,8 @@ namespace boato::sim {
 namespace {
 constexpr Duration tick = std::chrono::seconds{1};
 constexpr Duration calm_after = std::chrono::seconds{90};
-constexpr Duration rest = std::chrono::seconds{20};  // in which it is counted what is said
+constexpr Duration rest = std::chrono::seconds{20};            // in which it is counted what is said
+constexpr Duration introduce_after = std::chrono::seconds{5};  // the last one has found neighbours
 Time at_time(Duration d) { return Time{} + d; }
 
 // What this process has used of a core.
@@ -44,6 +45,8 @@ Run::Run(Scenario scenario, RunOptions options)
   w.seeds = scenario_.seeds;
   w.full_links = scenario_.full_links;
   w.hasty = scenario_.hasty;
+  const Time introduce_at = at_time(scenario_.joining + introduce_after);
+  if (scenario_.introduced) w.introduce_at = introduce_at;
   w.real_crypto = scenario_.real_crypto;
   w.check_every = scenario_.check_every;
   w.grace = scenario_.grace;
@@ -57,6 +60,7 @@ Run::Run(Scenario scenario, RunOptions options)
   succession.grow_after = std::min(succession.grow_after, scenario_.replace_after);
   succession.look_every = std::min(succession.look_every, scenario_.replace_after / 4);
   world_ = std::make_unique<World>(std::move(w));
+  if (scenario_.introduced) world_->at(introduce_at, [this] { world_->introduce_members(); });
   set_up();
 }
 
@@ -370,9 +374,11 @@ void Run::act(const Action& a) {
       for (const TopicOf& t : topics_) {
         const double part = scenario_.topics[t.plan].selectivity;
         if (part == 0 || (!a.topic.empty() && w.topic_name(t.topic) != a.topic)) continue;
-        for (const std::uint32_t i :
-             choose(a.who, [&](std::uint32_t p) { return awake(p) && w.filter_of(p, t.topic).has_value(); }))
+        for (const std::uint32_t i : choose(
+                 a.who, [&](std::uint32_t p) { return awake(p) && w.filter_of(p, t.topic).has_value(); })) {
           w.filter(i, t.topic, other_filter(*w.filter_of(i, t.topic), part));
+          ++changes_;
+        }
       }
       break;
     case Verb::change:

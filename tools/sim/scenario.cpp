@@ -216,6 +216,7 @@ class Parser {
     if (key == "check_every") return whole(value, s.check_every);
     if (key == "full_links") return boolean(value, s.full_links);
     if (key == "hasty") return boolean(value, s.hasty);
+    if (key == "introduced") return boolean(value, s.introduced);
     if (key == "real_crypto") return boolean(value, s.real_crypto);
     if (key == "judge_rest") return boolean(value, s.judge_rest);
     if (key == "grace") return duration(value, s.grace);

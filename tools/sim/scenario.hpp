@@ -122,7 +122,8 @@ struct Scenario {
   bool watch_deaths = false;                  // who believes whom dead, and when: costs time
   std::uint32_t check_every = 16;
   bool full_links = false, real_crypto = false;
-  bool hasty = false;  // peers found a topic without asking first
+  bool hasty = false;       // peers found a topic without asking first
+  bool introduced = false;  // rosters are handed to the members once all have started
   bool judge_rest = true;
   bool baselines = false;                             // flood and Plumtree spread the same events beside ours
   Share stores{0, 0};                                 // peers with a store: the first of them

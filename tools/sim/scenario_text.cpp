@@ -36,6 +36,7 @@ std::string to_text(const Scenario& s) {
       << "\nreplace_after = " << text_of(s.replace_after) << "\ncheck_every = " << s.check_every
       << "\nfull_links = " << (s.full_links ? "true" : "false")
       << "\nhasty = " << (s.hasty ? "true" : "false")
+      << "\nintroduced = " << (s.introduced ? "true" : "false")
       << "\nreal_crypto = " << (s.real_crypto ? "true" : "false")
       << "\njudge_rest = " << (s.judge_rest ? "true" : "false")
       << "\nwatch_deaths = " << (s.watch_deaths ? "true" : "false") << "\ngrace = " << text_of(s.grace)

@@ -167,4 +167,28 @@ publisher_copies <= 3
 pulls <= 150
 )";
 
+// Voters in memory come back and subscribe, when the first events have left all caches.
+inline constexpr std::string_view returning_voters = R"(
+peers = 4
+joining = 1s
+duration = 130s
+quiet = 20s
+check_every = 4
+
+[topic t]
+order = total
+members = all
+publishers = 1
+rate = 1/s
+publish = 8s .. 128s
+
+[timeline]
+every 5s from 75s to 120s crash 1 spare-publishers
+every 5s from 75400ms to 121s restart all
+
+[gates]
+gaps = 0
+early <= 30
+)";
+
 }  // namespace boato::sim::total_scenes

@@ -151,7 +151,7 @@ void Transport::step(Time now, std::uint32_t slot) {
         if (of_peer_.size() <= std::max(from, to)) of_peer_.resize(std::max(from, to) + std::size_t{1});
         for (const std::uint32_t peer : {from, to}) {
           auto& list = of_peer_[peer];
-          if (list.size() > 64)  // forget those that are over
+          if (list.size() % 64 == 0)  // now and then, forget those that are over
             std::erase_if(
                 list, [&](std::uint32_t i) { return !holds(peer, id_of(i)) && !connections_[i].opening; });
           list.push_back(connection);

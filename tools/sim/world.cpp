@@ -339,9 +339,17 @@ std::string whose_deadline(const PeerCore& core, Time t) {
 }
 }  // namespace
 
+// In a large world nothing of a peer is in the processor's cache when its turn comes. Asked for at once, the
+// lines arrive side by side instead of one after another.
+void World::warm(const SimPeer& peer) {
+  const auto* core = reinterpret_cast<const char*>(peer.core.get());
+  for (std::size_t at = 0; at < sizeof(PeerCore); at += 64) __builtin_prefetch(core + at);
+}
+
 void World::on_timer(std::uint32_t peer) {
   SimPeer& p = peers_[peer];
   if (!p.core || p.paused || p.armed != now_) return;  // an older appointment
+  warm(p);
   p.armed = never;
   const Time t = local(p);
   if (p.core->next_deadline() > t) return arm(peer);

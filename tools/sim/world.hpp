@@ -42,6 +42,7 @@ struct WorldOptions {
   std::uint32_t seeds = 3;   // the first peers: the others join through them
   bool full_links = false;   // real handshakes, records and byte streams
   bool hasty = false;        // topics are opened at once, so that many peers found the same one
+  Time introduce_at{};       // until then only seeds open topics: see introduce_members()
   bool real_crypto = false;  // else the toy table: ten thousand peers of real cryptography do not fit
   bool baselines = false;    // what ours publishes is also spread by flood and Plumtree, beside it
   Duration grace = std::chrono::seconds{10};  // see ghost.hpp: filters
@@ -176,6 +177,9 @@ class World final : public TransportHost, public BaselineHost {
     return publish_refused_;
   }  // no room, or the topic not open
 
+  // All open their topics, and are handed each other's entries. For 10,000 that spares the ten minutes in
+  // which each learns of each by the protocol; links, and all that changes later, are the protocol's.
+  void introduce_members();
   // Each member forgets so many of the others, each other ones, without a reason.
   void forget_members(double part, std::uint64_t seed);
   // Rules that hold at rest: symmetric views and mesh, equal rosters, every clock moves on.
@@ -281,6 +285,7 @@ class World final : public TransportHost, public BaselineHost {
   [[nodiscard]] Time local(const SimPeer& peer) const;
   [[nodiscard]] Time world_time(const SimPeer& peer, Time local) const;
   [[nodiscard]] std::uint64_t wall_us(const SimPeer& peer) const;
+  static void warm(const SimPeer& peer);
   void happen(const EventHeap::Entry& entry);
   void on_timer(std::uint32_t peer);
   void on_publish(std::uint32_t publisher);

@@ -75,7 +75,8 @@ void World::start(std::uint32_t peer) {
   name_more_seeds(peer);
   p.core->start(local(p), seeds);
   for (const std::string& pattern : p.patterns) BOATO_CHECK(p.core->subscribe_pattern(local(p), pattern));
-  for (const Want& want : p.wants) open(peer, want, now_);
+  if (peer < options_.seeds || now_ >= options_.introduce_at)
+    for (const Want& want : p.wants) open(peer, want, now_);
   for (const std::uint32_t topic : p.replays) open_past(peer, p.starts, topic, 0);
   settle(peer);
 }

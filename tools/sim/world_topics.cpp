@@ -349,6 +349,26 @@ void World::crash_relay(std::uint32_t publisher) {
   crash(cast.to, true);
 }
 
+void World::introduce_members() {
+  for (std::uint32_t i = options_.seeds; i < peers(); ++i)
+    if (up(i))
+      for (const Want& want : peers_[i].wants) open(i, want, now_);
+  for (const SimTopic& topic : topics_) {
+    std::vector<std::uint32_t> members;
+    std::vector<const MemberRecord*> entries;
+    for (const auto& [place, i] : by_place_) {
+      const Roster* roster =
+          up(i) && topic.known && ring_place(id(i)) == place ? core(i).roster(topic.tag) : nullptr;
+      if (!roster) continue;
+      members.push_back(i);
+      entries.push_back(roster->find(id(i)));
+    }
+    for (const std::uint32_t i : members) core(i).set_roster(local(peers_[i]), topic.tag, entries);
+  }
+  for (std::uint32_t i = 0; i < peers(); ++i)
+    if (up(i)) settle(i);
+}
+
 void World::forget_members(double part, std::uint64_t seed) {
   Rng rng{seed};
   std::vector<const MemberRecord*> kept;
