@@ -90,7 +90,11 @@ Duration Liveness::on_pong(Time now, LinkId link, std::uint32_t token) {
   State* state = find(link);
   if (!state || token == 0 || token != state->token) return Duration{0};
   state->token = 0;
-  if (health_ > 1) --health_;
+  if (health_ > 1) {
+    --health_;
+    for (State& other : states_)  // who is waited for has less time now
+      if (other.stage != Stage::calm) other.due = Time{};
+  }
   const Duration most = BOATO_MUTANT(106) ? Duration{std::chrono::minutes{1}} : config_.answer_most;
   const auto sample = std::clamp<std::int64_t>((now - state->sent).count(), 1, most.count());
   // Jacobson and Karels 1988: an eighth of the difference into the mean, a quarter into the deviation.

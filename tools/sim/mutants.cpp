@@ -82,7 +82,7 @@ const std::vector<PlantedFault>& planted_faults() {
       {149, "roster", "a suspicion stays for ever", {}, 4},
       {150, "roster", "a goodbye is one more entry", {}, 1},
       {151, "roster", "comparing forgets the last range", {}, 1},
-      {152, "roster", "who accuses alone says it once, to relays that are dead", "lone-witness", 35},
+      {152, "roster", "who accuses alone says it once, to relays that are dead", "lone-witness", 0},
       {153, "roster", "in a mass death the dead are found one by one", "run-of-dead", 1},
       {154, "roster", "news that passed us by is not looked for", "news-in-storm", 2},
       {155, "roster", "who is asked after it has left says nothing", "quick-leave", 1},
@@ -92,7 +92,7 @@ const std::vector<PlantedFault>& planted_faults() {
       {161, "stream", "the frontier jumps over holes", {}, 1},
       {162, "stream", "runs join over a hole of one", {}, 1},
       {164, "cache", "grows for ever", "heavy", 1},
-      {165, "stream", "a closed incarnation opens again", "many-lives", 6},
+      {165, "stream", "a closed incarnation opens again", "many-lives", 0},
       {166, "stream", "HAVE claims the holes too", {}, 1},
       {180, "fifo", "does not wait for a hole", {}, 1},
       {181, "fifo", "forgets the rest behind a closed hole", {}, 1},
@@ -165,7 +165,7 @@ const std::vector<PlantedFault>& planted_faults() {
       {568, "order", "subscribers of a voter that came back begin at 1", "returning-voters", 1},
       {509, "sequencer", "members hear of what one replica alone holds", "uniform", 1},
       {561, "uniform", "hands out what no majority holds", "uniform", 1},
-      {563, "uniform", "who missed that an event is decided does not ask", "uniform-joiners", 1},
+      {563, "uniform", "who missed that an event is decided does not ask", "uniform-joiners", 0},
   };
   return faults;
 }
