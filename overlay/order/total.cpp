@@ -354,6 +354,8 @@ void TotalOrder::plan(Time now) {
 
 void TotalOrder::on_deadline(Time now, Effects& fx) {
   if (ask_at_ <= now) ask_at_ = now + std::chrono::seconds{1};
+  // A process that has slept has asked nobody meanwhile.
+  if (hole_at_ < now - std::chrono::seconds{1}) hole_at_ = now + config_.hole_at_first;
   if (hole_at_ > now) return;
   hole_at_ = never;
   const std::uint64_t upto = runs_.front().number;

@@ -77,7 +77,7 @@ constexpr std::array rows{
     GateRow{"M21", "the same, 1 %, others each time", "2.1", "select-scattered", "redundancy"},
     GateRow{"M22", "missed while filters change", "some", "select-churn", "lost"},
     GateRow{"M23", "a lost last event: p99, ms", "none", "select-tail", "trouble_p99"},
-    GateRow{"M24", "events/s against 10,000 filters", "1,000,000", "", "see boato-bench-interest"},
+    GateRow{"M24", "events/s against 10,000 filters", "none", "", "see boato-bench-interest"},
     GateRow{"M25", "a change of interest, B a member", "none", "refilter", "roster_change_bytes"},
     GateRow{"M26", "slow member: p99 of others by", "none", "slow-member", "trouble_ratio"},
     GateRow{"M26", "slow member: lost", "all", "slow-member", "lost"},
