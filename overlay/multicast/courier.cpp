@@ -326,7 +326,10 @@ std::optional<LinkId> Courier::toward(std::uint64_t place, Effects& fx) const {
 // Whether a link to it was missing lately; it is now.
 bool Courier::cold_again(Time now, std::uint64_t name) {
   const auto at = std::ranges::find(cold_, name, &Cold::name);
-  if (at != cold_.end()) return now - std::exchange(at->at, now) <= context_.config.cold_for;
+  if (at != cold_.end()) {  // bring() has let go of the old ones
+    at->at = now;
+    return true;
+  }
   if (cold_.size() < context_.config.cold_max) {
     cold_.push_back({name, now});
   } else {

@@ -23,7 +23,9 @@ void erase_sorted(std::vector<std::uint64_t>& places, std::uint64_t place) {
 // It is sent the event as a replica, and its application does not want it. There are a handful of them.
 bool only_keeps(const MemberRecord& member, const Subject& event) {
   if ((member.flags & wire::flag_replica) == 0) return false;
-  const auto wanted = Predicate::parse(member.interest_text());
+  const std::string_view text = member.interest_text();
+  if (text == interest_nothing || text == interest_everything) return text == interest_nothing;
+  const auto wanted = Predicate::parse(text);
   return wanted && !wanted->matches(event);
 }
 
