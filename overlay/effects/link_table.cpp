@@ -8,6 +8,8 @@
 namespace boato {
 
 std::size_t LinkTable::index_of(LinkId id) const {
+  // A search would wait for one cache line after the other, and they are few.
+  for (std::size_t at = 0; at < ids_.size(); at += 64 / sizeof(LinkId)) __builtin_prefetch(&ids_[at]);
   return static_cast<std::size_t>(std::ranges::lower_bound(ids_, id) - ids_.begin());
 }
 

@@ -57,6 +57,7 @@ class LinkTable {
   [[nodiscard]] const LinkInfo* find(const PeerId& peer) const;
   [[nodiscard]] std::span<const LinkInfo> all() const { return links_; }  // by rising LinkId
   [[nodiscard]] std::size_t size() const { return links_.size(); }
+  [[nodiscard]] std::size_t index_of(LinkId id) const;  // in all(), or where it would be
 
   // For peer_core only.
   LinkInfo& add(const LinkUp& up, Time now);  // the peer has no link yet (checked)
@@ -68,7 +69,6 @@ class LinkTable {
     std::uint64_t place = 0;  // ring_place of the peer: finding compares 8 bytes, not 32
     LinkId link;
   };
-  [[nodiscard]] std::size_t index_of(LinkId id) const;
   std::vector<LinkInfo> links_;   // by id
   std::vector<LinkId> ids_;       // the same ids, dense: finding touches few cache lines
   std::vector<Placed> by_place_;  // by place

@@ -16,12 +16,12 @@ constexpr Duration late_step = std::chrono::milliseconds{100};
 Liveness::Liveness(const MembershipConfig& config, const Self& self, const LinkTable& links)
     : config_{config}, self_{self}, links_{links} {}
 
-Liveness::State* Liveness::find(LinkId link) {
-  const auto at = std::ranges::lower_bound(states_, link, {}, &State::link);
-  return at != states_.end() && at->link == link ? &*at : nullptr;
-}
+Liveness::State* Liveness::find(LinkId link) { return const_cast<State*>(std::as_const(*this).find(link)); }
 
+// Unless a link is just coming or going, states lie as the links do, whose search has warmed the cache.
 const Liveness::State* Liveness::find(LinkId link) const {
+  if (const std::size_t same = links_.index_of(link); same < states_.size() && states_[same].link == link)
+    return &states_[same];
   const auto at = std::ranges::lower_bound(states_, link, {}, &State::link);
   return at != states_.end() && at->link == link ? &*at : nullptr;
 }

@@ -2,6 +2,7 @@
 #include "overlay/membership/views.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace boato {
 
@@ -16,42 +17,53 @@ wire::PeerSample to_sample(Time now, const KnownPeer& peer) {
   return sample;
 }
 
+std::size_t PeerSet::index_of(const PeerId& id) const {
+  const std::uint64_t place = ring_place(id);
+  std::size_t at = 0;
+  while (at < keys_.size() && (keys_[at].place != place || peers_[at].id != id)) ++at;
+  return at;
+}
+
 const KnownPeer* PeerSet::find(const PeerId& id) const {
-  const auto at = std::ranges::find(peers_, id, &KnownPeer::id);
-  return at != peers_.end() ? &*at : nullptr;
+  const std::size_t at = index_of(id);
+  return at < size() ? &peers_[at] : nullptr;
 }
 
 std::optional<KnownPeer> PeerSet::put(const KnownPeer& peer) {
-  if (const auto at = std::ranges::find(peers_, peer.id, &KnownPeer::id); at != peers_.end()) {
+  if (const std::size_t at = index_of(peer.id); at < size()) {
+    KnownPeer& known = peers_[at];
     // An older start's addresses must not replace a newer one's, whatever the evidence says.
-    if (peer.incarnation < at->incarnation) return std::nullopt;
-    const Time heard = std::max(peer.heard, at->heard);
-    if (peer.incarnation > at->incarnation || peer.heard >= at->heard) *at = peer;
-    at->heard = heard;
+    if (peer.incarnation < known.incarnation) return std::nullopt;
+    keys_[at].heard = std::max(peer.heard, known.heard);
+    if (peer.incarnation > known.incarnation || peer.heard >= known.heard) known = peer;
+    known.heard = keys_[at].heard;
     return std::nullopt;
   }
-  if (peers_.size() < max_) {
+  const Key key{ring_place(peer.id), peer.heard};
+  if (size() < max_) {
     peers_.push_back(peer);
+    keys_.push_back(key);
     return std::nullopt;
   }
-  const auto oldest = std::ranges::min_element(peers_, {}, &KnownPeer::heard);
-  if (oldest == peers_.end() || peer.heard < oldest->heard) return peer;
-  const KnownPeer out = *oldest;
-  *oldest = peer;
-  return out;
+  const auto oldest = std::ranges::min_element(keys_, {}, &Key::heard);
+  if (oldest == keys_.end() || peer.heard < oldest->heard) return peer;
+  *oldest = key;
+  return std::exchange(peers_[static_cast<std::size_t>(oldest - keys_.begin())], peer);
 }
 
 std::optional<KnownPeer> PeerSet::remove(const PeerId& id) {
-  const auto at = std::ranges::find(peers_, id, &KnownPeer::id);
-  if (at == peers_.end()) return std::nullopt;
-  const KnownPeer out = *at;
-  *at = peers_.back();
+  const std::size_t at = index_of(id);
+  if (at == size()) return std::nullopt;
+  const KnownPeer out = std::exchange(peers_[at], peers_.back());
+  keys_[at] = keys_.back();
   peers_.pop_back();
+  keys_.pop_back();
   return out;
 }
 
 void PeerSet::drop_older_than(Time limit) {
-  std::erase_if(peers_, [&](const KnownPeer& p) { return p.heard < limit; });
+  const auto old = [&](const auto& p) { return p.heard < limit; };
+  if (std::erase_if(keys_, old) > 0) std::erase_if(peers_, old);
 }
 
 const KnownPeer* PeerSet::random(Rng& rng) const {

@@ -44,8 +44,15 @@ class PeerSet {
   [[nodiscard]] std::size_t max() const { return max_; }
 
  private:
+  [[nodiscard]] std::size_t index_of(const PeerId& id) const;  // size(): none
+
+  struct Key {  // what is scanned, dense: an eighth of the cache lines
+    std::uint64_t place = 0;
+    Time heard{};
+  };
   std::size_t max_;
   std::vector<KnownPeer> peers_;
+  std::vector<Key> keys_;  // of peers_
 };
 
 }  // namespace boato

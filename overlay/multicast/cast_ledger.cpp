@@ -5,24 +5,24 @@
 #include "overlay/wire/batch.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace boato {
 
-CastLedger::Line* CastLedger::find(LinkId link) {
-  const auto at = std::ranges::lower_bound(lines_, link, {}, &Line::link);
-  return at != lines_.end() && at->link == link ? &*at : nullptr;
-}
+CastLedger::Line* CastLedger::find(LinkId link) { return const_cast<Line*>(std::as_const(*this).find(link)); }
 
 const CastLedger::Line* CastLedger::find(LinkId link) const {
-  const auto at = std::ranges::lower_bound(lines_, link, {}, &Line::link);
-  return at != lines_.end() && at->link == link ? &*at : nullptr;
+  const auto at = std::ranges::lower_bound(links_, link);
+  return at != links_.end() && *at == link ? lines_.data() + (at - links_.begin()) : nullptr;
 }
 
 void CastLedger::on_link_up(LinkId link) {
-  const auto at = std::ranges::lower_bound(lines_, link, {}, &Line::link);
+  const auto at = std::ranges::lower_bound(links_, link) - links_.begin();
   Line line;
   line.link = link;
-  lines_.insert(at, std::move(line));
+  lines_.insert(lines_.begin() + at, std::move(line));
+  links_.insert(links_.begin() + at, link);
+  due_.insert(due_.begin() + at, never);
 }
 
 void CastLedger::on_link_down(LinkId link, std::vector<Duty>& lost) {
@@ -33,7 +33,10 @@ void CastLedger::on_link_down(LinkId link, std::vector<Duty>& lost) {
     Duty duty = line->take();
     if (!given) lost.push_back(std::move(duty));
   }
-  lines_.erase(lines_.begin() + (line - lines_.data()));
+  const auto at = line - lines_.data();
+  lines_.erase(lines_.begin() + at);
+  links_.erase(links_.begin() + at);
+  due_.erase(due_.begin() + at);
   next_ = earliest();
 }
 
@@ -44,7 +47,7 @@ bool CastLedger::may_send(LinkId link) const {
 
 bool CastLedger::open(LinkId link) const {
   const Line* line = find(link);
-  return line && (line->waiting.size() > line->late || line->tell_at != never);
+  return line && due_[static_cast<std::size_t>(line - lines_.data())] != never;
 }
 
 std::uint64_t CastLedger::next_number(LinkId link) const {
@@ -62,7 +65,7 @@ void CastLedger::sent(Time now, const LinkInfo& link, Duty duty) {
           : std::clamp(2 * link.rtt + std::chrono::milliseconds{40}, config_.taken_min, config_.taken_max);
   line->bytes_sent += duty.batch.size();
   line->waiting.push_back({++line->sent, line->bytes_sent, now + wait, now, std::move(duty)});
-  next_ = std::min(next_, line->waiting[line->late].due);
+  plan(*line);
 }
 
 bool CastLedger::under_way(LinkId link, TopicTag topic, const EventRef& batch, Seq seq) const {
@@ -108,10 +111,8 @@ void CastLedger::received(Time now, LinkId link, std::uint64_t number, Effects& 
   ++line->untold;
   if (BOATO_MUTANT(200)) return;  // never says TAKEN: every part is taken over
   if (line->tell_at == never) line->tell_at = now + (line->flows ? config_.taken_flow : config_.taken_after);
-  next_ = std::min(next_, line->tell_at);
-  if (line->untold < config_.taken_every && missing.size() + 1 < wire::cast_runs_max) return;
-  tell(*line, fx);
-  next_ = earliest();
+  if (line->untold >= config_.taken_every || missing.size() + 1 >= wire::cast_runs_max) tell(*line, fx);
+  plan(*line);
 }
 
 void CastLedger::tell(Line& line, Effects& fx) {
@@ -126,18 +127,18 @@ void CastLedger::tell(Line& line, Effects& fx) {
 }
 
 void CastLedger::tell_all(Effects& fx) {
-  for (Line& line : lines_)
+  for (Line& line : lines_) {
     if (line.tell_at != never) tell(line, fx);
-  next_ = earliest();
+    plan(line);
+  }
 }
 
-Time CastLedger::earliest() const {
-  Time soonest = never;
-  for (const Line& line : lines_) {
-    soonest = std::min(soonest, line.tell_at);
-    if (line.waiting.size() > line.late) soonest = std::min(soonest, line.waiting[line.late].due);
-  }
-  return soonest;
+Time CastLedger::earliest() const { return due_.empty() ? never : std::ranges::min(due_); }
+
+void CastLedger::plan(const Line& line) {
+  const Time due = line.due();
+  const Time was = std::exchange(due_[static_cast<std::size_t>(&line - lines_.data())], due);
+  next_ = was == next_ && due > was ? earliest() : std::min(next_, due);
 }
 
 // A link with a large share of all that waits has a slow child: the part is given to another one.
@@ -152,7 +153,9 @@ bool CastLedger::held_up(Time now, const Line& line, const LinkTable& links) con
 }
 
 void CastLedger::on_deadline(Time now, const LinkTable& links, Effects& fx, std::vector<Overdue>& overdue) {
-  for (Line& line : lines_) {
+  for (std::size_t i = 0; i < lines_.size(); ++i) {
+    if (due_[i] > now) continue;
+    Line& line = lines_[i];
     if (line.tell_at <= now) tell(line, fx);
     for (; line.late < line.waiting.size() && line.waiting[line.late].due <= now; ++line.late) {
       if (held_up(now, line, links)) {
@@ -161,6 +164,7 @@ void CastLedger::on_deadline(Time now, const LinkTable& links, Effects& fx, std:
       }
       overdue.push_back({line.link, line.waiting[line.late].duty});
     }
+    due_[i] = line.due();
   }
   next_ = earliest();
 }
@@ -176,6 +180,7 @@ void CastLedger::check_invariants() const {
   for (std::size_t i = 0; i < lines_.size(); ++i) {
     const Line& line = lines_[i];
     BOATO_CHECK(i == 0 || lines_[i - 1].link < line.link);
+    BOATO_CHECK(links_[i] == line.link && due_[i] == line.due());
     BOATO_CHECK(line.waiting.size() <= config_.outstanding_max);
     BOATO_CHECK(line.told <= line.heard && line.missing.size() <= wire::cast_runs_max &&
                 line.late <= line.waiting.size());

@@ -13,6 +13,7 @@
 #include "overlay/stream/ring.hpp"
 #include "overlay/wire/event_messages.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <vector>
@@ -92,7 +93,7 @@ class CastLedger {
       else if (!given)
         lost.push_back(std::move(duty));
     }
-    next_ = earliest();
+    plan(*line);
     return true;
   }
   // Its queue has room again: whatever is late found none, and would count against it for ever.
@@ -126,6 +127,9 @@ class CastLedger {
     bool flows = false;  // the last TAKEN covered several CASTs
     Ring<Waiting> waiting;
     std::size_t late = 0;  // so many at the front were given to others already; a late TAKEN still counts
+    [[nodiscard]] Time due() const {
+      return std::min(tell_at, waiting.size() > late ? waiting[late].due : never);
+    }
     Duty take() {
       Duty duty = std::move(waiting[0].duty);
       waiting.pop_front();
@@ -140,8 +144,12 @@ class CastLedger {
   // Whether the first duty that is not late waits at this end with much else.
   [[nodiscard]] bool held_up(Time now, const Line& line, const LinkTable& links) const;
   [[nodiscard]] Time earliest() const;
+  void plan(const Line& line);  // after each change of it
   const MulticastConfig& config_;
   std::vector<Line> lines_;  // by link
+  // Of lines_, dense: each frame looks for one line and for the earliest of all.
+  std::vector<LinkId> links_;
+  std::vector<Time> due_;
   Time next_ = never;
 };
 

@@ -28,6 +28,8 @@ std::uint64_t key_of(const wire::StatementView& statement) {
   return key;
 }
 
+std::uint8_t mark_of(std::uint64_t key) { return static_cast<std::uint8_t>(key >> 56); }
+
 Bytes statement_of(const MemberRecord& record) { return record.statement(); }
 Bytes statement_of(const Accusation& accusation) { return accusation.statement; }
 
@@ -71,10 +73,12 @@ template <class T>
 T* RecordPool::Table<T>::find(std::uint64_t key, Bytes statement) const {
   if (slots.empty()) return nullptr;
   const std::size_t mask = slots.size() - 1;
-  for (std::size_t i = key & mask; slots[i]; i = (i + 1) & mask)
+  for (std::size_t i = key & mask; slots[i]; i = (i + 1) & mask) {
+    if (marks[i] != mark_of(key)) continue;
     if (const Bytes kept = statement_of(*slots[i]);
         kept.size() == statement.size() && std::memcmp(kept.data(), statement.data(), kept.size()) == 0)
       return slots[i];
+  }
   return nullptr;
 }
 
@@ -83,14 +87,17 @@ void RecordPool::Table<T>::add(T* item) {
   if (4 * (used + 1) > 3 * slots.size()) {
     std::vector<T*> old(std::max<std::size_t>(16, 2 * slots.size()));
     old.swap(slots);
+    marks.resize(slots.size());
     used = 0;
     for (T* each : old)
       if (each) add(each);
   }
   const std::size_t mask = slots.size() - 1;
-  std::size_t i = key_of(*item) & mask;
+  const std::uint64_t key = key_of(*item);
+  std::size_t i = key & mask;
   while (slots[i]) i = (i + 1) & mask;
   slots[i] = item;
+  marks[i] = mark_of(key);
   ++used;
 }
 
@@ -106,6 +113,7 @@ void RecordPool::Table<T>::remove(const T* item) {
     const std::size_t wanted = key_of(*slots[i]) & mask;
     if (((i - wanted) & mask) < ((i - hole) & mask)) continue;
     slots[hole] = slots[i];
+    marks[hole] = marks[i];
     slots[i] = nullptr;
     hole = i;
   }

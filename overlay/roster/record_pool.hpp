@@ -102,6 +102,7 @@ class RecordPool {
   template <class T>
   struct Table {
     std::vector<T*> slots;
+    std::vector<std::uint8_t> marks;  // of the key in each slot: other statements are seldom looked at
     std::size_t used = 0;
     [[nodiscard]] T* find(std::uint64_t key, Bytes statement) const;
     void add(T* item);
