@@ -49,6 +49,7 @@ target_sources(boato PRIVATE
   roster/gather.cpp
   roster/join.cpp
   roster/member.cpp
+  roster/reasons.cpp
   roster/record_pool.cpp
   roster/roster.cpp
   roster/ring_watch.cpp

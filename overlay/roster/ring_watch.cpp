@@ -12,12 +12,14 @@
 namespace boato {
 
 bool RosterMachine::mass_death(Time now) const {
-  const auto lately = std::ranges::count_if(roster_.gone(), [&](const Gone& g) {
-    return g.accusers.size() > 0 && g.since + config_.mass_death_within > now;
-  });
-  const std::size_t dead = roster_.suspects().size() + static_cast<std::size_t>(lately);
   if (BOATO_MUTANT(153)) return false;  // the many dead are found one by one
-  return dead > config_.mass_death_least && dead * config_.mass_death_share > roster_.size();
+  const std::size_t usual = std::max(config_.mass_death_least, roster_.size() / config_.mass_death_share);
+  std::size_t dead = roster_.suspects().size();
+  for (std::size_t i = roster_.gone().size(); dead <= usual && i-- > 0;) {
+    const Gone& gone = roster_.gone()[i];
+    dead += gone.accusers.size() > 0 && gone.since + config_.mass_death_within > now ? 1 : 0;
+  }
+  return dead > usual;
 }
 
 void RosterMachine::on_neighbour_failed(Time now, const PeerId& peer, Effects& fx) {

@@ -12,9 +12,9 @@
 namespace boato {
 namespace {
 
-bool before(const RingMember& a, const RingMember& b) {
+constexpr auto before = [](const RingMember& a, const RingMember& b) {
   return a.place != b.place ? a.place < b.place : a.record->id < b.record->id;
-}
+};
 
 // Index of the first member at or behind `peer`; *found tells whether it is `peer`.
 std::size_t locate(std::span<const RingMember> ring, const PeerId& peer, bool* found) {
@@ -28,11 +28,19 @@ std::size_t locate(std::span<const RingMember> ring, const PeerId& peer, bool* f
   return at;
 }
 
-std::size_t locate(std::span<const Suspect> suspects, const PeerId& peer, bool* found) {
-  auto at = std::ranges::lower_bound(suspects, ring_place(peer), {}, &Suspect::place);
-  while (at != suspects.end() && at->place == ring_place(peer) && at->id < peer) ++at;
-  *found = at != suspects.end() && at->id == peer;
-  return static_cast<std::size_t>(at - suspects.begin());
+// Those of `sorted` that are in the ring; each of the others moves once.
+void erase(std::vector<RingMember>& ring, std::span<const MemberRecord* const> sorted) {
+  auto from = ring.begin(), to = ring.begin();
+  const auto keep_until = [&](auto end) { to = to == from ? end : std::move(from, end, to); };
+  for (const MemberRecord* record : sorted) {
+    auto at = std::ranges::lower_bound(from, ring.end(), ring_place(record->id), {}, &RingMember::place);
+    while (at != ring.end() && at->record != record && at->place == ring_place(record->id)) ++at;
+    if (at == ring.end() || at->record != record) continue;
+    keep_until(at);
+    from = at + 1;
+  }
+  keep_until(ring.end());
+  ring.erase(to, ring.end());
 }
 
 bool receives(const MemberRecord& record) { return record.interest != Interest::nothing; }
@@ -54,8 +62,8 @@ Roster::Roster(RecordPool& pool, const RosterConfig& config) : pool_{pool}, conf
 
 Roster::~Roster() {
   for (const RingMember& m : all()) pool_.drop(m.record);
-  for (const Suspect& s : suspects_) drop(s.accusers);
-  for (const Gone& g : gone_) {
+  for (const Suspect& s : suspects()) drop(s.accusers);
+  for (const Gone& g : gone()) {
     pool_.drop(g.last);
     drop(g.accusers);
   }
@@ -106,7 +114,7 @@ Merge Roster::merge_one(Time now, const MemberRecord* record) {
     clear_suspicion(record->id);
     if (leaving(*record) && !BOATO_MUTANT(150)) {  // 150: a goodbye is one more entry
       pool_.keep(record);
-      take_out(known);
+      take_out(std::span{&known, 1});
       bury(now, record, {});
       return Merge::left;
     }
@@ -129,12 +137,11 @@ Merge Roster::merge_one(Time now, const MemberRecord* record) {
     bury(now, record, {});
     return Merge::left;
   }
-  const std::size_t grave = gone_at(record->id);
-  if (grave < gone_.size()) {
+  if (const Gone* grave = find_gone(record->id)) {
     if (!BOATO_MUTANT(142) &&  // the dead come back with their old entries
-        !newer(*record, *gone_[grave].last))
+        !newer(*record, *grave->last))
       return Merge::gone;
-    unbury(grave);
+    unbury(*grave);
   }
   if (leaving(*record)) {
     pool_.keep(record);
@@ -196,28 +203,22 @@ void Roster::replace(const MemberRecord* known, const MemberRecord* record) {
   ++revision_;
 }
 
-void Roster::take_out(const MemberRecord* record) {
-  bool found = false;
-  digest_ -= record->hash;
-  filtered_ -= has_predicate(*record) ? 1 : 0;
+void Roster::take_out(std::span<const MemberRecord* const> sorted) {
+  erase(all_, sorted);
+  erase(receivers_, sorted);
+  for (const MemberRecord* record : sorted) {
+    digest_ -= record->hash;
+    filtered_ -= has_predicate(*record) ? 1 : 0;
+    if (!receives(*record) && --others_ == 0) all_ = {};
+    pool_.drop(record);
+  }
   ++revision_;
-  if (others_ > 0) {
-    const std::size_t at = locate(all_, record->id, &found);
-    all_.erase(all_.begin() + static_cast<std::ptrdiff_t>(at));
-  }
-  if (receives(*record)) {
-    const std::size_t at = locate(receivers_, record->id, &found);
-    receivers_.erase(receivers_.begin() + static_cast<std::ptrdiff_t>(at));
-  } else if (--others_ == 0) {
-    all_ = {};
-  }
-  pool_.drop(record);
 }
 
 void Roster::set(std::span<const MemberRecord* const> records) {
   for (const MemberRecord* record : records) pool_.keep(record);
-  for (const Suspect& s : suspects_) drop(s.accusers);
-  suspects_.clear();
+  for (const Suspect& s : suspects()) drop(s.accusers);
+  suspects_ = {};
   for (const RingMember& m : all()) pool_.drop(m.record);
   receivers_ = {};
   all_ = {};
@@ -232,7 +233,7 @@ void Roster::set(std::span<const MemberRecord* const> records) {
     filtered_ += has_predicate(*record) ? 1 : 0;
     digest_ += record->hash;
   }
-  std::ranges::sort(ring, before);
+  if (!std::ranges::is_sorted(ring, before)) std::ranges::sort(ring, before);
   if (others_ > 0) {
     receivers_.reserve(ring.size() - others_);
     for (const RingMember& m : ring)
@@ -244,47 +245,43 @@ void Roster::set(std::span<const MemberRecord* const> records) {
   ++revision_;
 }
 
-void Roster::remove(Time now, const PeerId& peer) {
-  const MemberRecord* record = find(peer);
-  BOATO_CHECK(record);
-  Accusers accusers;
-  bool found = false;
-  if (const std::size_t at = locate(suspects_, peer, &found); found) {
-    accusers = suspects_[at].accusers;
-    suspects_.erase(suspects_.begin() + static_cast<std::ptrdiff_t>(at));
+void Roster::remove(Time now, std::span<const PeerId> peers) {
+  BOATO_CHECK(std::ranges::is_sorted(peers));
+  std::vector<const MemberRecord*> records;
+  records.reserve(peers.size());
+  for (const PeerId& peer : peers) {
+    const MemberRecord* record = records.emplace_back(find(peer));
+    BOATO_CHECK(record);
+    const Suspect* suspect = find_suspect(peer);
+    pool_.keep(record);
+    bury(now, record, suspect ? suspect->accusers : Accusers{});
+    if (suspect) suspects_.erase(*suspect);
   }
-  pool_.keep(record);
-  take_out(record);
-  bury(now, record, accusers);
+  take_out(records);
 }
 
 const Suspect* Roster::find_suspect(const PeerId& peer) const {
-  if (suspects_.empty()) return nullptr;
-  bool found = false;
-  const std::size_t at = locate(suspects_, peer, &found);
-  return found ? &suspects_[at] : nullptr;
+  return suspects_.find(ring_place(peer), [&](const Suspect& s) { return s.id == peer; });
 }
 
 void Roster::put_off(const PeerId& suspect, Time gone_at, bool asked) {
-  bool found = false;
-  const std::size_t at = locate(suspects_, suspect, &found);
+  const Suspect* found = find_suspect(suspect);
   if (!found) return;
-  suspects_[at].gone_at = std::max(suspects_[at].gone_at, gone_at);
-  suspects_[at].asked = asked;
+  Suspect& s = suspects_.edit(*found);
+  s.gone_at = std::max(s.gone_at, gone_at);
+  s.asked = asked;
 }
 
 const Suspect* Roster::suspect(const AccusationRef& accusation, Time gone_at) {
   const MemberRecord* record = find(accusation->accused);
   if (!record || record->entry_version() != accusation->of) return nullptr;
-  bool found = false;
-  const std::size_t at = locate(suspects_, record->id, &found);
-  if (!found) {
+  const Suspect* known = find_suspect(record->id);
+  if (!known) {
     if (suspects_.size() >= config_.suspicions_max) return nullptr;
-    suspects_.insert(suspects_.begin() + static_cast<std::ptrdiff_t>(at),
-                     Suspect{ring_place(record->id), record->id, accusation->of, gone_at, {}, false});
+    known = &suspects_.add({ring_place(record->id), record->id, accusation->of, gone_at, {}, false});
     ++revision_;
   }
-  Suspect& suspect = suspects_[at];
+  Suspect& suspect = suspects_.edit(*known);
   for (const Accusation*& slot : suspect.accusers.by) {
     if (slot && slot->accuser == accusation->accuser && !BOATO_MUTANT(143))
       return nullptr;  // one voice counts thrice
@@ -297,45 +294,36 @@ const Suspect* Roster::suspect(const AccusationRef& accusation, Time gone_at) {
 }
 
 void Roster::clear_suspicion(const PeerId& peer) {
-  bool found = false;
-  const std::size_t at = locate(suspects_, peer, &found);
-  if (!found) return;
-  drop(suspects_[at].accusers);
-  suspects_.erase(suspects_.begin() + static_cast<std::ptrdiff_t>(at));
+  const Suspect* suspect = find_suspect(peer);
+  if (!suspect) return;
+  drop(suspect->accusers);
+  suspects_.erase(*suspect);
   ++revision_;
 }
 
-std::size_t Roster::gone_at(const PeerId& peer) const {
-  auto at = std::ranges::lower_bound(gone_, ring_place(peer), {}, &Gone::place);
-  while (at != gone_.end() && at->place == ring_place(peer) && at->last->id != peer) ++at;
-  if (at == gone_.end() || at->last->id != peer) return gone_.size();
-  return static_cast<std::size_t>(at - gone_.begin());
+const Gone* Roster::find_gone(const PeerId& peer) const {
+  return gone_.find(ring_place(peer), [&](const Gone& g) { return g.last->id == peer; });
 }
 
-const Gone* Roster::find_gone(const PeerId& peer) const {
-  const std::size_t at = gone_at(peer);
-  return at < gone_.size() ? &gone_[at] : nullptr;
+const Gone* Roster::find_gone(std::uint64_t place, std::uint64_t hash) const {
+  return gone_.find(place, [&](const Gone& g) { return g.last->hash == hash; });
 }
 
 void Roster::bury(Time now, const MemberRecord* last, const Accusers& accusers) {
-  if (const std::size_t grave = gone_at(last->id); grave < gone_.size()) unbury(grave);
-  if (gone_.size() >= config_.gone_max) {
-    const auto oldest = std::ranges::min_element(gone_, {}, &Gone::since);
-    unbury(static_cast<std::size_t>(oldest - gone_.begin()));
-  }
-  const std::uint64_t place = ring_place(last->id);
-  gone_.insert(std::ranges::upper_bound(gone_, place, {}, &Gone::place), Gone{place, last, now, accusers});
+  if (const Gone* grave = find_gone(last->id)) unbury(*grave);
+  if (gone_.size() >= config_.gone_max) unbury(*std::ranges::min_element(gone(), {}, &Gone::since));
+  gone_.add({ring_place(last->id), last, now, accusers});
 }
 
-void Roster::unbury(std::size_t at) {
-  pool_.drop(gone_[at].last);
-  drop(gone_[at].accusers);
-  gone_.erase(gone_.begin() + static_cast<std::ptrdiff_t>(at));
+void Roster::unbury(const Gone& gone) {
+  pool_.drop(gone.last);
+  drop(gone.accusers);
+  gone_.erase(gone);
 }
 
-void Roster::forget_gone(Time before) {
+void Roster::forget_gone(Time limit) {
   for (std::size_t i = gone_.size(); i-- > 0;)
-    if (gone_[i].since < before) unbury(i);
+    if (gone()[i].since < limit) unbury(gone()[i]);
 }
 
 void Roster::drop(const Accusers& accusers) {
@@ -359,14 +347,14 @@ void Roster::check_invariants() const {
     with_predicate += has_predicate(*m.record) ? 1 : 0;
   }
   BOATO_CHECK(sum == digest_ && others == others_ && with_predicate == filtered_);
-  for (const Suspect& s : suspects_) {
+  for (const Suspect& s : suspects()) {
     const MemberRecord* record = find(s.id);
     BOATO_CHECK(record && record->entry_version() == s.of && s.accusers.size() > 0);
     const auto& by = s.accusers.by;  // one voice each
     for (std::size_t i = 0; i < by.size(); ++i)
       for (std::size_t k = 0; k < i; ++k) BOATO_CHECK(!by[i] || !by[k] || by[i]->accuser != by[k]->accuser);
   }
-  for (const Gone& g : gone_) BOATO_CHECK(!find(g.last->id));
+  for (const Gone& g : gone()) BOATO_CHECK(!find(g.last->id));
 }
 
 }  // namespace boato

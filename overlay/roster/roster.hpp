@@ -8,6 +8,7 @@
 
 #include "overlay/base/rng.hpp"
 #include "overlay/roster/member.hpp"
+#include "overlay/roster/place_set.hpp"
 #include "overlay/roster/record_pool.hpp"
 #include "overlay/roster/roster_config.hpp"
 #include "overlay/roster/split.hpp"
@@ -103,7 +104,9 @@ class Roster {
   void set(std::span<const MemberRecord* const> records);
 
   // A member is no more (unreachable, or its entry expired). Its suspicion, if any, becomes the reason.
-  void remove(Time now, const PeerId& peer);
+  void remove(Time now, const PeerId& peer) { remove(now, std::span{&peer, 1}); }
+  // The same of distinct members, by rising key: the ring moves once.
+  void remove(Time now, std::span<const PeerId> peers);
   // Removes entries that this process learnt before `before`, except those of `except`; calls told(record).
   template <class Told>
   void expire(Time now, Time before, const PeerId& except, Told&& told) {
@@ -120,7 +123,7 @@ class Roster {
   // Suspicions. A suspect is always a member with exactly the entry it is suspected of.
   [[nodiscard]] bool suspected(const PeerId& peer) const { return find_suspect(peer) != nullptr; }
   [[nodiscard]] const Suspect* find_suspect(const PeerId& peer) const;
-  [[nodiscard]] std::span<const Suspect> suspects() const { return suspects_; }
+  [[nodiscard]] std::span<const Suspect> suspects() const { return suspects_.all(); }
   // Notes that `accusation` speaks of a member's present entry; the deadline is kept if it is a suspect
   // already. Null: no room, no such member, another entry, or this accuser was noted before.
   const Suspect* suspect(const AccusationRef& accusation, Time gone_at);
@@ -129,8 +132,9 @@ class Roster {
   void put_off(const PeerId& suspect, Time gone_at, bool asked);
 
   [[nodiscard]] const Gone* find_gone(const PeerId& peer) const;
-  [[nodiscard]] std::span<const Gone> gone() const { return gone_; }  // by place
-  void forget_gone(Time before);
+  [[nodiscard]] const Gone* find_gone(std::uint64_t place, std::uint64_t hash) const;  // of its last entry
+  [[nodiscard]] std::span<const Gone> gone() const { return gone_.all(); }
+  void forget_gone(Time limit);  // those from before it
 
   void check_invariants() const;
 
@@ -138,12 +142,11 @@ class Roster {
   Merge merge_one(Time now, const MemberRecord* record);
   void settle();  // folds added_ into the vectors
   void replace(const MemberRecord* before, const MemberRecord* after);
-  void take_out(const MemberRecord* record);
+  void take_out(std::span<const MemberRecord* const> sorted);
   void insert(std::vector<RingMember>& ring, std::span<const RingMember> sorted);
   void bury(Time now, const MemberRecord* last, const Accusers& accusers);
-  void unbury(std::size_t at);
+  void unbury(const Gone& gone);
   void drop(const Accusers& accusers);
-  [[nodiscard]] std::size_t gone_at(const PeerId& peer) const;  // index, or gone_.size()
 
   RecordPool& pool_;
   const RosterConfig& config_;
@@ -152,8 +155,8 @@ class Roster {
   std::size_t others_ = 0;
   std::size_t filtered_ = 0;
   std::vector<RingMember> added_;  // by merge_one, until settle
-  std::vector<Suspect> suspects_;
-  std::vector<Gone> gone_;
+  PlaceSet<Suspect> suspects_;
+  PlaceSet<Gone> gone_;
   std::uint64_t revision_ = 1;
   std::uint64_t digest_ = 0;
 };

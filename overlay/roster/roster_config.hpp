@@ -25,12 +25,14 @@ struct RosterConfig {
 
   std::size_t k = 8;  // parts of a spread
   Duration collect = std::chrono::milliseconds{50};
-  std::size_t rush_members = 128;  // from so many on a rush of news is gathered, ...
+  std::size_t rush_members = 128;  // from so many on accusations and a rush of news are gathered, ...
   Duration collect_in_rush = std::chrono::milliseconds{400};  // ... for so long by whoever spreads it
-  Duration answer_after = std::chrono::seconds{1};            // a contact or a fetch without answer: the next
-  Duration alone_after = std::chrono::seconds{3};    // no contact answered: go on alone, and keep trying
-  Duration alone_latest = std::chrono::seconds{20};  // while some contact shows a sign of life
-  Duration retry_first = std::chrono::seconds{5};    // doubles to retry_max
+  std::size_t handed_up_max = 256;  // accusations that go another way if their gatherer dies ...
+  Duration handed_up_for = std::chrono::seconds{10};  // ... within this time
+  Duration answer_after = std::chrono::seconds{1};    // a contact or a fetch without answer: the next
+  Duration alone_after = std::chrono::seconds{3};     // no contact answered: go on alone, and keep trying
+  Duration alone_latest = std::chrono::seconds{20};   // while some contact shows a sign of life
+  Duration retry_first = std::chrono::seconds{5};     // doubles to retry_max
   Duration retry_max = std::chrono::seconds{60};
   Duration digest_every = std::chrono::seconds{10};
   Duration digest_after_news = std::chrono::seconds{1};     // what a comparison brought goes on from here

@@ -29,7 +29,8 @@ void RosterMachine::on_link_up(Time now, const LinkInfo& link, Effects& fx) {
   std::ranges::replace(failed_once_, link.peer, PeerId{});
   if (const Gone* gone = roster_.find_gone(link.peer);
       gone && gone->accusers.size() > 0 && link.incarnation <= gone->last->incarnation)
-    tell_reason(link.id, *gone, fx);
+    add_reasons(link.id, *gone, fx);
+  send_reasons(link.id, fx);
   if (phase_ == Phase::ready &&
       std::ranges::any_of(reach_outs_, [&](const ReachOut& r) { return r.record->id == link.peer; }))
     send_digest(link.id, fx);
@@ -48,6 +49,7 @@ void RosterMachine::on_link_down(Time now, const LinkInfo& link, CloseReason why
   on_mesh_down(link.id);
   std::erase(waiting_joins_, link.id);
   std::erase(refute_to_, link.id);
+  on_gatherer_lost(now, link.id, fx);
   // An end without a death: what others say of the peer counts from here on. If it lives it has answered
   // them, and they speak of an entry that is no more.
   if (why != CloseReason::dead && why != CloseReason::cut) hear_outweighed(now, link.peer, fx);
@@ -173,7 +175,7 @@ void RosterMachine::on_deadline(Time now, Effects& fx) {
     if (!contacts_.empty()) std::rotate(contacts_.begin(), contacts_.begin() + 1, contacts_.end());
   }
   if (!contacts_.empty()) try_contacts(now, fx);
-  if (!waiting_.empty()) accuse(now, fx);
+  accuse(now, fx);
   if (!outweighed_.empty()) end_outweighed(now, fx);
   if (now >= suspicions_at_) end_suspicions(now, fx);
   if (now >= refute_at_) refute(now, fx);
@@ -235,7 +237,8 @@ void RosterMachine::check_invariants() const {
   BOATO_CHECK(mesh_.size() <= config_.mesh_max && reach_outs_.size() <= config_.reach_outs_max);
   BOATO_CHECK(outbox_.size() + outbox_accusations_.size() < wire::roster_statements_max);
   BOATO_CHECK((spread_at_ == never) == (outbox_.empty() && outbox_accusations_.empty()));
-  BOATO_CHECK(batch_.empty() && heard_.empty());
+  BOATO_CHECK(batch_.empty() && heard_.empty() && condemned_.empty() && reasons_.empty());
+  BOATO_CHECK(handed_up_.size() <= config_.handed_up_max);
   for (const Suspect& s : roster_.suspects())  // own eyes outweigh others; who has left does not look
     BOATO_CHECK(phase_ == Phase::left || !links_.find(s.id));
   if (phase_ == Phase::joining || phase_ == Phase::ready) {

@@ -3,8 +3,9 @@
 // and compares its roster with others' now and then, so that all become equal.
 //   join.cpp       contacts, welcome, fetching the roster
 //   spread.cpp     news down the computed tree to all members
-//   gather.cpp     in a rush of news: up to one member first, who spreads many in one frame
+//   gather.cpp     accusations, and all news in a rush: up to one member first, who spreads what is needed
 //   suspicion.cpp  who is dead: accusers, refutation, the way back
+//   reasons.cpp    why we list somebody no more, for those who still do
 //   sync.cpp       digests, ranges (base/ranges.hpp), pages
 // Knows the links and the members; does not know events, the overlay graph or the directory. Never dials:
 // it wishes for links.
@@ -176,7 +177,11 @@ class RosterMachine {
 
   // gather.cpp
   [[nodiscard]] bool in_rush(Time now) const;
+  [[nodiscard]] bool gathers(Time now) const;      // what is in the outbox
   [[nodiscard]] const LinkInfo* gatherer() const;  // null: we are
+  void hand_up(Time now, const LinkInfo& to, Bytes body, Effects& fx);
+  void on_gatherer_lost(Time now, LinkId link, Effects& fx);
+  [[nodiscard]] bool superfluous(const Accusation& accusation) const;
 
   // suspicion.cpp
   void accuse(Time now, Effects& fx);
@@ -187,11 +192,15 @@ class RosterMachine {
   void hear(Time now, const AccusationRef& accusation, Source source, LinkId from, Effects& fx);
   void end_suspicions(Time now, Effects& fx);
   void ask_others(std::span<const PeerId> suspects, Effects& fx);
-  void bury(Time now, const PeerId& peer, Effects& fx);
+  void bury_condemned(Time now, Effects& fx);
   void refute(Time now, Effects& fx);
   void test_ghost(Effects& fx);
-  void tell_reason(LinkId link, const Gone& gone, Effects& fx, bool with_entry = false);
   [[nodiscard]] std::size_t accusers_needed(const PeerId& accused) const;
+
+  // reasons.cpp: added one by one, for one link, and then sent
+  void add_reasons(LinkId link, const Gone& gone, Effects& fx, bool with_entry = false);
+  void add_reasons(LinkId link, const MemberRecord* entry, const Accusers& accusers, Effects& fx);
+  void send_reasons(LinkId link, Effects& fx);
 
   // sync.cpp
   bool take(Time now, const LinkInfo& from, Bytes body,
@@ -251,6 +260,13 @@ class RosterMachine {
   std::vector<RecordRef> outbox_;  // at most one body
   std::vector<AccusationRef> outbox_accusations_;
   Time spread_at_ = never;
+  bool insists_ = false;  // something in the outbox is said for the second time
+  struct HandedUp {
+    AccusationRef what;
+    LinkId to;
+    Time at{};
+  };
+  std::vector<HandedUp> handed_up_;
   Rush rush_;
   Time after_rush_at_ = never;  // then rosters are compared
 
@@ -281,6 +297,9 @@ class RosterMachine {
 
   std::vector<RecordRef> batch_;  // of the frame at hand
   std::vector<AccusationRef> heard_;
+  std::vector<PeerId> condemned_;  // by it: they are buried together
+  std::vector<std::byte> reasons_;
+  std::size_t reasons_count_ = 0;
   std::vector<Bytes> parts_;  // of the body being packed
   std::vector<RosterChange> changes_;
 };

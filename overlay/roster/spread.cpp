@@ -6,12 +6,14 @@
 #include "overlay/wire/records.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace boato {
 namespace {
 
 // Members that know little of each other would hand a part on and on; comparing finds whom this misses.
 constexpr std::size_t roster_late_hops = wire::roster_hops_max / 2;
+constexpr Duration lively_for = std::chrono::milliseconds{1500};  // a keep-alive of a busy link, and its way
 
 }  // namespace
 
@@ -30,8 +32,10 @@ void RosterMachine::spread_later(Time now, AccusationRef accusation, Effects& fx
 }
 
 void RosterMachine::plan_spread(Time now, Effects& fx) {
-  if (spread_at_ == never)
-    spread_at_ = now + (in_rush(now) && !gatherer() ? config_.collect_in_rush : config_.collect);
+  if (!gathers(now))
+    spread_at_ = std::min(spread_at_, now + config_.collect);
+  else if (spread_at_ == never)
+    spread_at_ = now + (gatherer() ? config_.collect : config_.collect_in_rush);
   if (outbox_.size() + outbox_accusations_.size() >= wire::roster_statements_max) spread_outbox(now, fx);
 }
 
@@ -39,7 +43,9 @@ void RosterMachine::spread_outbox(Time now, Effects& fx) {
   spread_at_ = never;
   const std::size_t statements = outbox_.size() + outbox_accusations_.size();
   if (statements == 0) return;
-  const LinkInfo* up = statements < wire::roster_statements_max && in_rush(now) ? gatherer() : nullptr;
+  // A frame that is full of entries gains nothing further up; one of accusations gets shorter.
+  const LinkInfo* up = outbox_.size() < wire::roster_statements_max && gathers(now) ? gatherer() : nullptr;
+  insists_ = false;
   rush_.on_news(now, statements);
   wire::RosterSpread m{tag_, 0, 0, {}, 0};
   m.except.push_back(ring_place(self_.id));
@@ -54,12 +60,10 @@ void RosterMachine::spread_outbox(Time now, Effects& fx) {
   };
   for (const RecordRef& r : outbox_) add(r->statement());
   for (const AccusationRef& a : outbox_accusations_) add(a->statement);
-  if (up) {
-    fx.send(up->id, Flow::control, wire::RosterGather{tag_}, slabs_.copy(body));
-    change(RosterChange::Kind::doubted, up->peer, up->id);  // all our news depends on it
-  } else {
+  if (up)
+    hand_up(now, *up, body, fx);
+  else
     forward(m, body, fx);
-  }
   outbox_.clear();
   outbox_accusations_.clear();
 }
@@ -128,15 +132,20 @@ bool RosterMachine::fit_to_relay(const MemberRecord& member) const {
 }
 
 // Any linked member of the part, at random; guests, weak peers and suspects only if there is nobody else, and
-// when the part has others to be served from there.
+// when the part has others to be served from there. While members die, one that was heard a moment ago: the
+// first news of a mass death is spread before the links to the dead have ended.
 LinkId RosterMachine::choose(const wire::RosterSpread& m, const Part& part) {
-  LinkId best, second;
-  std::uint64_t seen_best = 0, seen_second = 0;
+  Time lately{};
+  if (roster_.suspects().size() + heard_.size() > config_.mass_death_least)
+    for (const LinkInfo& link : links_.all()) lately = std::max(lately, link.last_heard - lively_for);
+  LinkId best;
+  std::pair<bool, bool> best_rank;
+  std::uint64_t equals = 0;
   const auto offer = [&](const LinkInfo& link, const RingMember& member) {
-    if (served(m, member)) return;
-    const bool good = fit_to_relay(*member.record);
-    if (good && rng_.below(++seen_best) == 0) best = link.id;
-    if (!good && rng_.below(++seen_second) == 0) second = link.id;
+    const std::pair rank{fit_to_relay(*member.record), link.last_heard >= lately};
+    if (served(m, member) || rank < best_rank) return;
+    if (std::exchange(best_rank, rank) < rank) equals = 0;
+    if (rng_.below(++equals) == 0) best = link.id;
   };
   if (part.members.size() <= 2 * links_.size()) {
     for (const RingMember& member : part.members)
@@ -147,7 +156,7 @@ LinkId RosterMachine::choose(const wire::RosterSpread& m, const Part& part) {
       if (const MemberRecord* record = roster_.find(link.peer)) offer(link, {ring_place(link.peer), record});
     }
   }
-  return best != LinkId{} ? best : second;
+  return best;
 }
 
 void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterSpread& m, Bytes body, Effects& fx) {

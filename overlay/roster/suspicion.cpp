@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace boato {
 
@@ -24,6 +25,7 @@ void RosterMachine::on_unreachable(Time now, const PeerId& peer, Effects& fx) {
 
 // The wait before an accusation lets the first few be heard by all who would say the same.
 void RosterMachine::accuse(Time now, Effects& fx) {
+  if (std::ranges::none_of(waiting_, [&](const Waiting& w) { return w.at <= now; })) return;
   // One that is cut off accuses few of those that are well. Where others say that many are dead, it is not
   // us.
   const std::size_t burst = mass_death(now) ? config_.accuse_burst_mass_death : config_.accuse_burst;
@@ -50,7 +52,7 @@ void RosterMachine::accuse(Time now, Effects& fx) {
     if (!needed) {
       // Enough others, whom we learnt of late, and our own dial say the same.
       if (record && !linked(peer) && suspect && suspect->accusers.size() >= accusers_needed(peer))
-        bury(now, peer, fx);
+        condemned_.push_back(peer);
       continue;
     }
     accused_at_.push_back(now);
@@ -71,6 +73,7 @@ void RosterMachine::accuse(Time now, Effects& fx) {
     spread_later(now, interned.accusation, fx);
     hear(now, interned.accusation, Source::spread, LinkId{}, fx);
   }
+  bury_condemned(now, fx);
 }
 
 // An own live link outweighs what others say, but a link is as old as what last came over it: it is tested.
@@ -98,6 +101,7 @@ void RosterMachine::hear_outweighed(Time now, const PeerId& accused, Effects& fx
     if (o.what->accused == accused) others.push_back(o.what);
   forget_outweighed(accused);
   for (const AccusationRef& a : others) hear(now, a, Source::spread, LinkId{}, fx);
+  bury_condemned(now, fx);
 }
 
 void RosterMachine::forget_outweighed(const PeerId& accused) {
@@ -125,8 +129,9 @@ void RosterMachine::end_outweighed(Time now, Effects& fx) {
     for (const Outweighed& o : outweighed_)
       if (o.what->accused == peer) roster_.suspect(o.what, now);
     forget_outweighed(peer);
-    bury(now, peer, fx);
+    condemned_.push_back(peer);
   }
+  bury_condemned(now, fx);
 }
 
 std::size_t RosterMachine::accusers_needed(const PeerId& accused) const {
@@ -169,10 +174,11 @@ void RosterMachine::hear(Time now, const AccusationRef& accusation, Source sourc
   }
   const Time gone_at = now + (source == Source::spread ? config_.gone_after : config_.gone_after_hearsay);
   const Suspect* suspect = roster_.suspect(accusation, gone_at);
+  if (suspect) fx.count(Counter::suspicions);
+  if (!suspect) suspect = roster_.find_suspect(accused);  // hearsay may have been faster than the news
   if (!suspect) return;
-  fx.count(Counter::suspicions);
   if (source == Source::spread && suspect->accusers.size() >= accusers_needed(accused))
-    bury(now, PeerId{accused}, fx);
+    condemned_.push_back(accused);
   else
     suspicions_at_ = std::min(suspicions_at_, suspect->gone_at);
 }
@@ -180,6 +186,7 @@ void RosterMachine::hear(Time now, const AccusationRef& accusation, Source sourc
 void RosterMachine::hear_batch(Time now, Source source, LinkId from, Effects& fx) {
   for (const AccusationRef& accusation : heard_) hear(now, accusation, source, from, fx);
   heard_.clear();
+  bury_condemned(now, fx);
 }
 
 // News is spread without receipts, so a member may have missed that the accused has answered: before a
@@ -203,16 +210,22 @@ void RosterMachine::end_suspicions(Time now, Effects& fx) {
     } else if (!suspect.asked) {
       ask.push_back(peer);
       for (const Accusation* accusation : suspect.accusers.by)
-        if (accusation && accusation->accuser == self_.id && !BOATO_MUTANT(152))  // 152: says it once
+        if (accusation && accusation->accuser == self_.id && !BOATO_MUTANT(152)) {  // 152: says it once
+          insists_ = true;
           spread_later(now, AccusationRef{records_, accusation}, fx);
+        }
       roster_.put_off(peer, now + config_.second_opinion, true);
       suspicions_at_ = std::min(suspicions_at_, now + config_.second_opinion);
     } else {
-      bury(now, peer, fx);
+      condemned_.push_back(peer);
       digest_at_ = std::min(digest_at_, now + rng_.jitter(config_.digest_after_news));  // others may not know
     }
   }
+  bury_condemned(now, fx);
   if (!ask.empty()) ask_others(ask, fx);
+  // Thousands are not looked through for each one whose time is over.
+  if (roster_.suspects().size() > config_.refute_crowd)
+    suspicions_at_ = std::max(suspicions_at_, now + config_.second_opinion / 2);
 }
 
 void RosterMachine::ask_others(std::span<const PeerId> suspects, Effects& fx) {
@@ -240,11 +253,15 @@ void RosterMachine::on_slept(Time now) {
   for (Outweighed& o : outweighed_) o.until = std::max(o.until, now + config_.gone_after);
 }
 
-void RosterMachine::bury(Time now, const PeerId& peer, Effects& fx) {
-  roster_.remove(now, peer);
+void RosterMachine::bury_condemned(Time now, Effects& fx) {
+  if (condemned_.empty()) return;
+  std::vector<PeerId> dead = std::exchange(condemned_, {});
+  std::ranges::sort(dead);
+  dead.erase(std::unique(dead.begin(), dead.end()), dead.end());
+  roster_.remove(now, dead);
   if (ghost_at_ == never) ghost_at_ = now + rng_.jitter(config_.ghost_every);
-  fx.count(Counter::members_gone);
-  change(RosterChange::Kind::left, peer);
+  fx.count(Counter::members_gone, dead.size());
+  for (const PeerId& peer : dead) change(RosterChange::Kind::left, peer);
 }
 
 void RosterMachine::refute(Time now, Effects& fx) {
@@ -265,18 +282,6 @@ void RosterMachine::test_ghost(Effects& fx) {
   const Gone& gone = roster_.gone()[rng_.below(roster_.gone().size())];
   if (gone.accusers.size() == 0 || linked(gone.last->id)) return;
   fx.dial({gone.last->id, gone.last->addresses()});
-}
-
-// `with_entry`: they have an older entry, for which the reasons do not count.
-void RosterMachine::tell_reason(LinkId link, const Gone& gone, Effects& fx, bool with_entry) {
-  std::array<Bytes, 4> reasons;
-  std::size_t count = 0;
-  const bool left = (gone.last->flags & wire::flag_leaving) != 0;
-  if (left || (with_entry && gone.accusers.size() > 0)) reasons[count++] = gone.last->statement();
-  if (!left)
-    for (const Accusation* accusation : gone.accusers.by)
-      if (accusation) reasons[count++] = accusation->statement;
-  if (count > 0) send_single(link, std::span{reasons}.first(count), fx);
 }
 
 }  // namespace boato

@@ -19,10 +19,26 @@ bool far_more(std::uint64_t members, std::uint64_t than) {
   return members > than && members - than > than / 8 + 2 * few;
 }
 
-std::vector<RangeEntry> entries_of(std::span<const RingMember> ring) {
+// A suspect stays listed for a quarter of a minute. Where they are many they are compared as if they had
+// gone: else each comparison of that time would end with the same first hundreds of them.
+bool without_suspects(const Roster& roster) { return roster.suspects().size() > few; }
+
+void add_entries(const Roster& roster, Interval within, std::vector<RangeEntry>& to) {
+  const auto members = members_in(roster.all(), within);
+  const bool all = !without_suspects(roster);
+  std::size_t size = to.size();
+  to.resize(size + members.size());
+  for (const RingMember& m : members)
+    if (all || !roster.suspected(m.record->id)) to[size++] = {m.place, m.record->hash};
+  to.resize(size);
+}
+
+// Those that a message speaks of: after the first ones of a comparison, few.
+std::vector<RangeEntry> entries_for(const Roster& roster, Bytes ranges) {
   std::vector<RangeEntry> entries;
-  entries.reserve(ring.size());
-  for (const RingMember& m : ring) entries.push_back({m.place, m.record->hash});
+  entries.reserve(roster.size());
+  detail::RangeReader in{ranges};
+  for (detail::RangeItem item; in.next(item);) add_entries(roster, {item.lo, item.hi}, entries);
   return entries;
 }
 
@@ -106,7 +122,7 @@ void RosterMachine::merge_batch(Time now, Source source, LinkId from, Effects& f
         if (source == Source::page)
           if (const Gone* gone = roster_.find_gone(record.id);
               gone && !(gone->last->hash == record.hash && (record.flags & wire::flag_leaving) != 0))
-            tell_reason(from, *gone, fx, record.entry_version() < gone->last->entry_version());
+            add_reasons(from, *gone, fx, record.entry_version() < gone->last->entry_version());
         break;
       case Merge::full:
         fx.count(Counter::roster_refused);
@@ -115,6 +131,7 @@ void RosterMachine::merge_batch(Time now, Source source, LinkId from, Effects& f
       case Merge::older: break;
     }
   });
+  send_reasons(from, fx);
   if (news) plan_comparison(now, source, roster_.size() > members + few / 8);
   batch_.clear();
 }
@@ -167,7 +184,10 @@ void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterRanges&
     } else if (far_more(ring.size(), m.members)) {
       send_digest(from.id, fx);
     } else {
-      begin_ranges(entries_of(ring), static_cast<std::uint32_t>(rng_.next()), out);
+      std::vector<RangeEntry> entries;
+      add_entries(roster_, {}, entries);
+      ListedRanges lists{nullptr, nullptr};
+      begin_unequal_ranges(entries, static_cast<std::uint32_t>(rng_.next()), out, lists);
       send_ranges(from.id, out.written(), fx);
     }
     return;
@@ -180,16 +200,18 @@ void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterRanges&
       if (i->record->hash == entry.hash) ours.push_back(*i);
   };
   const auto has = [&](const RangeEntry& entry) {
-    const auto grave = std::ranges::lower_bound(roster_.gone(), entry.place, {}, &Gone::place);
-    if (grave != roster_.gone().end() && grave->last->hash == entry.hash)
-      tell_reason(from.id, *grave, fx);
+    const auto there = members_in(ring, {entry.place, entry.place + 1});
+    const bool same = !there.empty() && there[0].record->hash == entry.hash;
+    if (const Suspect* suspect = same ? roster_.find_suspect(there[0].record->id) : nullptr)
+      add_reasons(from.id, nullptr, suspect->accusers, fx);
+    else if (const Gone* grave = roster_.find_gone(entry.place, entry.hash))
+      add_reasons(from.id, *grave, fx);
     else if (!want.places.full())
       want.places.push_back(entry.place);
   };
-  if (!answer_ranges(entries_of(ring), m.ranges, out, ListedRanges{has, lacks})) {
-    fx.refuse(DropReason::malformed, from.id, from.peer, tag_);
-    return;
-  }
+  const bool whole = answer_ranges(entries_for(roster_, m.ranges), m.ranges, out, ListedRanges{has, lacks});
+  send_reasons(from.id, fx);
+  if (!whole) return fx.refuse(DropReason::malformed, from.id, from.peer, tag_);
   if (!ours.empty()) send_members(now, from, ours, fx);
   if (!want.places.empty()) fx.send(from.id, Flow::control, want);
   if (out.used() > 0) send_ranges(from.id, out.written(), fx);
@@ -221,7 +243,10 @@ void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterPage& m
   if (phase_ != Phase::joining && phase_ != Phase::ready) return;
   if (!take(now, from, body, fx)) return;
   merge_batch(now, Source::page, from.id, fx);
+  const std::size_t suspects = roster_.suspects().size();
   hear_batch(now, Source::page, from.id, fx);
+  if (roster_.suspects().size() > suspects && without_suspects(roster_))
+    plan_comparison(now, Source::page, false);
   take_page(now, from.id, {m.lo, m.hi}, fx);
   take_for_contact(now, from.peer, fx);
 }

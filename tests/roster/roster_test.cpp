@@ -117,6 +117,25 @@ TEST(Roster, TombstonesAreForgottenAfterTheirTime) {
   EXPECT_EQ(d.merge(d.entry(0, 5)), Merge::added);
 }
 
+TEST(PlaceSet, FindsWhatItHoldsWhilePlacesCollide) {
+  struct Item {
+    std::uint64_t place = 0, name = 0;
+  };
+  PlaceSet<Item> set;
+  std::array<bool, 100> held{};
+  Rng rng{1};
+  for (int step = 0; step < 20'000; ++step) {
+    const std::uint64_t name = rng.below(held.size()), place = 240 + name / 3;  // around the index's end
+    const Item* item = set.find(place, [&](const Item& i) { return i.name == name; });
+    ASSERT_EQ(item != nullptr, held[name]);
+    held[name] = !held[name];
+    if (item)
+      set.erase(*item);
+    else
+      set.add({place, name});
+  }
+}
+
 TEST(Roster, TheOldestTombstoneMakesRoom) {
   Data d{{.gone_max = 3}};
   for (std::size_t i = 0; i < 4; ++i) {

@@ -282,6 +282,22 @@ TEST(Suspicion, WhoMissedTheNewsOfADeathLearnsOfItByComparing) {
   EXPECT_EQ(lab.who_miss(9), 9U);
 }
 
+TEST(Suspicion, WhoMissedThousandsOfDeathsDoesNotWaitForEachHundredOfThem) {
+  Whole lab{2};
+  const wire::RosterSpread news{tag_of(lab.topic), 1, 1, {}, 1};
+  for (std::uint64_t i = 0; i < 2500; ++i) {
+    const Signer dead{1'000'000 + i};
+    lab.hand(0, 1, news, dead.entry(lab.topic, 1));
+    lab.hand(1, 0, news, dead.entry(lab.topic, 1));
+    lab.hand(0, 1, news, lab[1].signer.suspicion(lab.topic, dead.id, {Incarnation{1}, 1}));
+  }
+
+  lab.pass(seconds{50});
+
+  EXPECT_EQ(lab[1].roster().size(), 2U);
+  EXPECT_LT(lab.received(wire::Kind::roster_page), 1000U);
+}
+
 TEST(Suspicion, WhatAnOwnLinkOutweighedCountsOnceThatLinkIsDead) {
   Whole lab{10};
   lab[9].alive = false;

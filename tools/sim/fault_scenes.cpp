@@ -303,6 +303,26 @@ publishers = 0
 at 20s crash 90% silent
 )";
 
+// Dozens miss each of the dead; three signatures of 200 B are what all have to hear.
+constexpr std::string_view jury = R"(
+peers = 150
+joining = 2s
+duration = 50s
+quiet = 20s
+idle = 20s .. 50s
+check_every = 64
+
+[topic t]
+members = all
+publishers = 0
+
+[timeline]
+every 5s from 21s to 42s crash 1
+
+[gates]
+roster_change_bytes <= 1000
+)";
+
 // Whole runs of the ring lie between two of the living.
 constexpr std::string_view run_of_dead = R"(
 about = "nineteen in twenty die at once: most dead have no living neighbour"
@@ -429,6 +449,7 @@ constexpr std::array scenes{
     Scene{"unreliable", unreliable},
     Scene{"mass-crash", mass_crash},
     Scene{"lone-witness", lone_witness},
+    Scene{"jury", jury},
     Scene{"run-of-dead", run_of_dead},
     Scene{"news-in-storm", news_in_storm},
     Scene{"quick-leave", quick_leave},

@@ -88,6 +88,7 @@ const std::vector<PlantedFault>& planted_faults() {
       {155, "roster", "who is asked after it has left says nothing", "quick-leave", 1},
       {156, "roster", "two newcomers that let each other in look for nobody else", "together", 1},
       {157, "roster", "in a rush each spreads its own news", "rush", 1},
+      {158, "roster", "each who misses a member accuses it before all", "jury", 1},
       {160, "stream", "duplicates are taken for new", {}, 1},
       {161, "stream", "the frontier jumps over holes", {}, 1},
       {162, "stream", "runs join over a hole of one", {}, 1},
