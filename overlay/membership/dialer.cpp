@@ -197,7 +197,9 @@ void Dialer::on_link_down(Time now, const LinkInfo& link, CloseReason why) {
                turned_away(now, link, why) ? rng_.jitter(config_.after_turned_away) : config_.after_full,
                false);
       break;
-    case CloseReason::idle: back_off(now, key, config_.after_full, false); break;
+    case CloseReason::idle:  // who has room keeps the next link for long, and an event may be waiting for it
+      if (link.crowded || link.rtt == Duration{0}) back_off(now, key, config_.after_full, false);
+      break;
     case CloseReason::protocol: back_off(now, key, config_.after_protocol, false); break;
     case CloseReason::denied: back_off(now, key, config_.after_denied, false); break;
     default: return;

@@ -107,9 +107,14 @@ void Membership::on(Time now, const LinkInfo& from, const wire::Join& m, Effects
   }
 }
 
-void Membership::on(Time now, const LinkInfo& from, const wire::Samples& m, Effects&) {
+void Membership::on(Time now, const LinkInfo& from, const wire::Samples& m, Effects& fx) {
   if (!ask_of(from.peer) && !is_active(from.peer)) return;  // not asked for
   learn(now, m.samples);
+  // Topics are learnt from the first neighbour, and a walk takes eight hops to bring one.
+  if (const KnownPeer* known = active_.empty() && !leaving_ ? passive_.random(rng_) : nullptr) {
+    const KnownPeer first = *known;
+    ask(now, first.id, first.addresses, Why::fill, fx);
+  }
 }
 
 void Membership::on(Time now, const LinkInfo& from, const wire::Walk& m, Effects& fx) {

@@ -13,9 +13,10 @@ std::vector<LinkId> spare_links(Time now, const LinkBudgetConfig& config, std::v
   for (const LinkUse& use : uses) {
     if (use.ours) continue;
     const bool idle = !use.theirs && now - use.since > config.young && now - use.last_work > config.quiet;
-    if (!idle &&
-        (too_many == 0 || now - use.since <= (use.theirs ? config.young_theirs : config.young_crowded)))
-      continue;
+    // With three times as many as it likes a peer is about to turn newcomers away.
+    const Duration young =
+        use.theirs && too_many <= 2 * config.soft_max ? config.young_theirs : config.young_crowded;
+    if (!idle && (too_many == 0 || now - use.since <= young)) continue;
     spare.push_back(use.link);
     if (too_many > 0) --too_many;
   }

@@ -55,7 +55,9 @@ void Membership::release_served(Time now, Effects& fx) {
   std::erase_if(served_, [&](const Served& s) {
     if (now - s.since < config_.served_after) return false;
     const LinkInfo* link = links_.find(s.link);
-    if (link && !uses(s.link) && !liveness_.busy(s.link) && !liveness_.used_there(s.link))
+    // Newcomers soon use their first link as a finger; while others wait at the door, they find another.
+    const bool theirs = liveness_.used_there(s.link) && links_.size() <= 2 * config_.links_aim;
+    if (link && !uses(s.link) && !liveness_.busy(s.link) && !theirs)
       say_disconnect(now, *link, CloseReason::full, fx);
     return true;
   });

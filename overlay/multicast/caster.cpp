@@ -15,6 +15,8 @@ namespace {
 // How long a part waits for a dial. Longer, and the mesh has long repaired it.
 constexpr Duration dial_patience = std::chrono::seconds{3};
 
+static_assert(MulticastConfig{}.takeovers_max < std::extent_v<decltype(Duty::tried)>);
+
 bool was_tried(const Duty& duty, std::uint64_t place) {
   for (std::uint8_t i = 0; i < duty.takeovers && i < std::size(duty.tried); ++i)
     if (duty.tried[i] == place) return true;
@@ -39,9 +41,12 @@ void Caster::forward(Time now, const Duty& duty, const PeerId& publisher, Effect
   };
   const std::size_t k = duty.batch.size() > context_.config.large_bytes ? context_.config.fan_out_large
                                                                         : context_.config.fan_out;
-  split(context_.receivers(), duty.interval, k, served, [&](const Part& part) {
-    std::size_t todo = 0;
-    for (const RingMember& m : part.members) todo += served(m) ? 0 : 1;
+  // Cut as the fingers are, even where so many have it already that the others could be served one by one.
+  const bool sliced = members_in(context_.receivers(), duty.interval).size() > parts_max + 1;
+  const auto skipped = [&](const RingMember& m) { return !sliced && served(m); };
+  split(context_.receivers(), duty.interval, k, skipped, [&](const Part& part) {
+    std::size_t todo = 0;  // none, one or more
+    for (std::size_t i = 0; i < part.members.size() && todo < 2; ++i) todo += served(part.members[i]) ? 0 : 1;
     if (todo == 0) return;
     if (BOATO_MUTANT(201) && part.interval.hi == 0) return;  // forgets the last part
     Duty piece = duty;
@@ -63,9 +68,15 @@ bool Caster::take_over(Time now, Duty duty, const PeerId& publisher, Effects& fx
   }
   const Part part{duty.interval, members_in(context_.receivers(), duty.interval)};
   const std::uint64_t me = context_.own_place(), source = ring_place(publisher);
+  // A silent child that is still linked has its copy if it lives; the next one shall not wait for it as well.
+  const std::uint64_t child = duty.takeovers > 0 ? duty.tried[duty.takeovers - 1] : me;
+  const bool linked = !warm_.in({child, child + 1}).empty();
+  if (linked && !duty.except.holds(child)) duty.except.add(child);
   std::size_t todo = 0;
   for (const RingMember& m : part.members)
     todo += m.place == me || m.place == source || duty.except.holds(m.place) ? 0 : 1;
+  // Its link has ended, as idle ones do, and there is nobody else: it is dialled once.
+  if (!linked && todo == 1 && duty.takeovers == 1) duty.tried[0] = me;
   const Choice choice = choose(part, duty, source, todo);
   if (!choice.link && !choice.member) {
     fx.count(Counter::casts_undeliverable);
@@ -107,10 +118,11 @@ Caster::Choice Caster::choose(const Part& part, const Duty& duty, std::uint64_t 
     }
     if (chosen) return {chosen, nullptr};
   }
-  // No warm one: dial a member, trying a few at random for one that is not suspected.
+  // No warm one: dial a member, trying a few from a random one on for one that is not suspected.
   const MemberRecord* fallback = nullptr;
-  for (int attempt = 0; attempt < 8 && !part.members.empty(); ++attempt) {
-    const RingMember& m = part.members[rng_.below(part.members.size())];
+  const std::size_t first = part.members.empty() ? 0 : rng_.below(part.members.size());
+  for (std::size_t i = 0; i < std::min(parts_max, part.members.size()); ++i) {
+    const RingMember& m = part.members[(first + i) % part.members.size()];
     if (!fits(m.place) || !m.record->dialable || context_.links.find(m.record->id)) continue;
     if (!context_.roster.suspected(m.record->id)) return {nullptr, m.record};
     fallback = m.record;

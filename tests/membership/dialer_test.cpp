@@ -195,6 +195,20 @@ TEST(Dialer, TheSameTwoDoNotRelinkForTenSecondsAfterFullOrProtocolAndAMinuteAfte
   EXPECT_EQ(lab.take_all(), 1u);
 }
 
+TEST(Dialer, AfterAnIdleLinkOnlyACrowdedPeerIsLeftAlone) {
+  for (const bool crowded : {false, true}) {
+    Lab lab;
+    LinkInfo link = lab.link_up(Lab::to(1), 1);
+    link.rtt = 20ms;
+    link.crowded = crowded;
+    lab.link_down(link, CloseReason::idle);
+
+    lab.dialer.on_wish(lab.now, Lab::to(1));
+
+    EXPECT_EQ(lab.take_all(), crowded ? 0u : 1u);
+  }
+}
+
 TEST(Dialer, AWishThatIsNotGrantedInTimeIsForgotten) {
   Lab lab;
   lab.dialer.on_wish(lab.now, Lab::to(1));

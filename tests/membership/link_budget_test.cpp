@@ -39,12 +39,14 @@ TEST(LinkBudget, OfTooManyThoseThatOnlyTheOtherEndUsesGoLast) {
   EXPECT_THAT(spare_links(now, config, uses), ElementsAre(LinkId{3}, LinkId{4}));
 }
 
-TEST(LinkBudget, UsedAndYoungOnesStayHoweverManyThereAre) {
+TEST(LinkBudget, UsedAndYoungOnesStayUnlessThereAreThreeTimesTooMany) {
   LinkBudgetConfig config;
-  config.soft_max = 1;
+  config.soft_max = 2;
   std::vector<LinkUse> uses{link(1, 1h, 1h, true), link(2, 1h, 1h, true), link(3, 2s, 2s),
                             link(4, 9s, 9s, false, true)};
   EXPECT_THAT(spare_links(now, config, uses), IsEmpty());
+  config.soft_max = 1;
+  EXPECT_THAT(spare_links(now, config, uses), ElementsAre(LinkId{4}));
 }
 
 }  // namespace

@@ -149,9 +149,11 @@ TEST(Multicast, ASilentChildIsTakenOver) {
   ASSERT_TRUE(lab.gather(tag));
   lab.pass(seconds{5});
   std::size_t silent = 0;  // takes its first CAST of a part with others in it, and does nothing
+  std::size_t copies_for_silent = 0;
   lab.drop = [&](const Lab::Packet& packet, wire::Kind kind) {
     if (kind == wire::Kind::have) return true;  // the mesh must not do the tree's work here
     if (silent == 0 && kind == wire::Kind::cast && packet.from == 0) silent = packet.to;
+    copies_for_silent += silent != 0 && kind == wire::Kind::cast && packet.to == silent ? 1 : 0;
     return silent != 0 && (packet.from == silent || packet.to == silent);
   };
 
@@ -160,6 +162,7 @@ TEST(Multicast, ASilentChildIsTakenOver) {
 
   ASSERT_NE(silent, 0U);
   EXPECT_GE(lab.at(0).counts[Counter::takeovers], 1U);
+  EXPECT_EQ(copies_for_silent, 1U) << "who took over has waited for it as well";
   for (std::size_t i = 0; i < lab.size(); ++i)
     if (i != silent) {
       EXPECT_EQ(times(lab.at(i), "x"), 1U) << i;

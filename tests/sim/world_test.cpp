@@ -87,6 +87,19 @@ TEST(Scenarios, MembersThatAreIntroducedKnowEachOtherAtOnce) {
   const Report report = run.finish();
   EXPECT_TRUE(report.good()) << to_text(report);
 }
+// 156 members make slices of 19 and 20, as 10,000 do; and the links that were tried as fingers end meanwhile.
+TEST(Scenarios, InACalmWorldTheTreeAloneReachesAll) {
+  Scenario s = small("sources-10", 156);
+  s.topics[0].publishers = {1.0, 0};
+  s.topics[0].rate = 0.2;
+  s.check_every = 0;
+
+  const Report report = play(s, 1);
+
+  EXPECT_LT(report.figures.get("latency_worst"), 400) << to_text(report);
+  EXPECT_EQ(
+      std::ranges::count_if(report.notes, [](const auto& n) { return n.first == "casts_undeliverable"; }), 0);
+}
 TEST(Scenarios, LossAndCrash) { expect_good("loss-crash-1000", 60); }
 TEST(Scenarios, VanishingFramesAndCrash) { expect_good("vanish-crash-1000", 60); }
 TEST(Scenarios, SilentCrash) { expect_good("silent-crash", 40); }
