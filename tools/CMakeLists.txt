@@ -27,6 +27,7 @@ set(sim_sources
   sim/measure.cpp
   sim/mutants.cpp
   sim/number_judge.cpp
+  sim/opening.cpp
   sim/oracles.cpp
   sim/plumtree.cpp
   sim/report.cpp

@@ -2,6 +2,8 @@
 #include "tools/sim/gate_table.hpp"
 
 #include "tools/sim/gate_play.hpp"
+#include "tools/sim/opening.hpp"
+#include "tools/sim/run.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -27,10 +29,12 @@ GateMeasured measured(Gate::Is is, double goal, std::vector<double> values) {
 TEST(GateTable, EveryRowThatIsNotOpenIsAGateOfAScenarioOfTheTree) {
   for (const GateRow& row : gate_rows()) {
     if (row.open()) continue;
-    ScenarioError error;
-    const auto scenario = load_scenario(std::string{row.scenario}, "tools/sim/scenarios", error);
-    ASSERT_TRUE(scenario) << error.text;
-    EXPECT_TRUE(gate_of(row, *scenario)) << row.scenario << " does not name " << row.figure;
+    for (const Size size : {Size::small, Size::large}) {
+      ScenarioError error;
+      const auto scenario = load_scenario(std::string{row.scenario}, "tools/sim/scenarios", error, size);
+      ASSERT_TRUE(scenario) << error.text;
+      EXPECT_TRUE(gate_of(row, *scenario)) << row.scenario << " does not name " << row.figure;
+    }
   }
 }
 
@@ -83,22 +87,57 @@ TEST(GatePlay, AsManyJobsAsOneWishGiveTheSameFigures) {
   EXPECT_EQ(play(3), alone);
 }
 
+Scenario parsed(const std::string& text, Size size = Size::small) {
+  ScenarioError error;
+  return parse_scenario("peers = 12\njoining = 1s\nduration = 15s\nquiet = 2s\n" + text, "x.sim", error, size)
+      .value();
+}
+
+std::vector<GateRun> played(const std::vector<Scenario>& scenarios, const std::string& journal = {}) {
+  std::vector<GateRun> runs(scenarios.size());
+  play_for_gates(scenarios, {.seeds = 1, .journal = journal},
+                 [&](const GateRun& run) { runs[run.scenario] = run; });
+  return runs;
+}
+
 TEST(GatePlay, ARunThatEndsItsProcessHasNotEnded) {
-  GatePlan plan;
-  plan.seeds = 2;
-  plan.prepare = [](const GateRun& run) {
-    if (run.seed == 2) _exit(7);
-  };
-  Scenario nothing;
-  nothing.peers = 1;
-  nothing.duration = std::chrono::seconds{1};
-  nothing.quiet = Duration{0};
-  std::map<std::uint64_t, bool> ended;
+  Scenario broken = parsed("[topic t]\nwildcard = true\n");
+  broken.topics[0].name = "#";  // which makes no pattern
 
-  play_for_gates({nothing}, plan, [&](const GateRun& run) { ended[run.seed] = run.ended; });
+  const auto runs = played({broken, parsed("")});
 
-  EXPECT_TRUE(ended.at(1));
-  EXPECT_FALSE(ended.at(2));
+  EXPECT_FALSE(runs[0].ended);
+  EXPECT_TRUE(runs[1].ended);
+}
+
+TEST(GatePlay, ScenariosThatShareAnOpeningHaveTheFiguresOfEachAlone) {
+  const std::string opening = "introduced = true\n[topic t]\n";
+  const std::vector<Scenario> all{
+      parsed(opening + "publishers = 3\npublish = 12s .. 15s\n"),
+      parsed("baselines = true\n" + opening + "rate = 5/s\npublish = 9s .. 15s\n[timeline]\nat 8s crash 2\n"),
+      parsed(opening + "selectivity = 30%\npublish = 9s .. 15s\n")};
+  ASSERT_TRUE(open_alike(all[0], all[1]));
+  ASSERT_FALSE(open_alike(all[0], all[2]));
+
+  for (const GateRun& run : played(all)) {
+    const Report alone = sim::Run{all[run.scenario], {}}.finish();
+    EXPECT_GT(run.get("deliveries"), 0);
+    for (const char* figure : {"frames", "deliveries", "latency_worst"})
+      EXPECT_EQ(run.get(figure), alone.figures.get(figure)) << figure;
+  }
+}
+
+TEST(GatePlay, WhatTheJournalHasIsNotPlayedAgainUnlessItsScenarioIsAnother) {
+  const std::string journal = testing::TempDir() + "gates-" + std::to_string(getpid());
+  const std::string text = "small: peers = 3\nlarge: peers = 7\n";
+  const auto first = played({parsed(text)}, journal);
+
+  const auto again = played({parsed(text), parsed(text, Size::large)}, journal);
+
+  EXPECT_EQ(again[0].figures, first[0].figures);  // its real seconds too
+  EXPECT_EQ(again[0].get("peers"), 3);
+  EXPECT_EQ(again[1].get("peers"), 7);
+  unlink(journal.c_str());
 }
 
 }  // namespace

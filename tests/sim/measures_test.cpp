@@ -23,8 +23,9 @@ Time at(Duration d) { return Time{} + d; }
 TEST(Deaths, EachMemberIsCountedWhenItStrikesTheDead) {
   Deaths deaths;
   deaths.died(at(10s), 3);
-  deaths.suspected(at(11s));
-  deaths.suspected(at(12s));
+  deaths.suspected(at(10500ms), [](std::uint32_t) { return false; });
+  deaths.suspected(at(11s), [](std::uint32_t) { return true; });
+  deaths.suspected(at(12s), [](std::uint32_t) { return true; });
 
   EXPECT_TRUE(deaths.look(at(13s), {0, 1}, [](std::uint32_t member, std::uint32_t) { return member == 1; }));
   EXPECT_FALSE(deaths.look(at(14s), {0, 1}, [](std::uint32_t, std::uint32_t) { return false; }));

@@ -28,8 +28,8 @@ void Deaths::resumed(Time now, std::uint32_t peer) {
   s.until = now + slow_for;
 }
 
-void Deaths::suspected(Time now) {
-  if (deaths_.empty() || deaths_.back().suspected) return;
+void Deaths::suspected(Time now, const std::function<bool(std::uint32_t)>& is) {
+  if (deaths_.empty() || deaths_.back().suspected || !is(deaths_.back().peer)) return;
   deaths_.back().suspected = true;
   first_suspicion_.add(us(now - deaths_.back().at));
 }

@@ -25,7 +25,8 @@ class Deaths {
   void paused(Time now, std::uint32_t peer);
   void resumed(Time now, std::uint32_t peer);
   // --- what members say
-  void suspected(Time now);                     // somebody, by somebody: the latest to have died
+  // A member suspects somebody; `is(peer)` says whether that one. Only the latest to have died counts.
+  void suspected(Time now, const std::function<bool(std::uint32_t)>& is);
   void declared(Time now, std::uint32_t peer);  // gone, while its process runs
   // Asks `lists(member, dead)` of all `members`; who lists no longer is noted once. False: nobody is left to
   // look for.

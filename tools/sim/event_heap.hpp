@@ -6,8 +6,11 @@
 #include "overlay/base/check.hpp"
 #include "overlay/base/strong.hpp"
 
+#include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <vector>
 
 namespace boato::sim {
@@ -33,16 +36,32 @@ class EventHeap {
   static_assert(sizeof(Entry) == 24);
 
   void plan(Time at, Happening what, std::uint32_t subject) {
-    entries_.push_back({at, planned_++, what, subject});
+    Entry entry{at, planned_++, what, subject};
+    for (Entry& sooner : std::span{next_}.first(ahead_))
+      if (before(entry, sooner)) std::swap(entry, sooner);
+    if (ahead_ < next_.size()) {
+      next_[ahead_++] = entry;
+      return;
+    }
+    entries_.push_back(entry);
     rise(entries_.size() - 1);
   }
-  [[nodiscard]] bool empty() const { return entries_.empty(); }
-  [[nodiscard]] std::size_t size() const { return entries_.size(); }
-  [[nodiscard]] Time next_at() const { return entries_.empty() ? never : entries_.front().at; }
+  [[nodiscard]] bool empty() const { return ahead_ == 0; }
+  [[nodiscard]] std::size_t size() const { return ahead_ + entries_.size(); }
+  [[nodiscard]] Time next_at() const { return empty() ? never : next_.front().at; }
+  [[nodiscard]] std::span<const Entry> next() const {
+    return std::span{next_}.first(ahead_);
+  }  // a few, in order
 
   Entry take() {
-    BOATO_CHECK(!entries_.empty());
-    const Entry first = entries_.front();
+    BOATO_CHECK(!empty());
+    const Entry first = next_.front();
+    std::shift_left(next_.begin(), next_.end(), 1);
+    if (entries_.empty()) {
+      --ahead_;
+      return first;
+    }
+    next_.back() = entries_.front();
     const Entry last = entries_.back();
     entries_.pop_back();
     if (!entries_.empty()) sink(last);
@@ -69,6 +88,8 @@ class EventHeap {
     for (;;) {
       const std::size_t first = at * 4 + 1;
       if (first >= size) break;
+      for (std::size_t i = first * 4 + 1; i < std::min(size, first * 4 + 17); i += 2)
+        __builtin_prefetch(&entries_[i]);
       std::size_t least = first;
       for (std::size_t i = first + 1; i < first + 4 && i < size; ++i)
         if (before(entries_[i], entries_[least])) least = i;
@@ -79,6 +100,8 @@ class EventHeap {
     entries_[at] = entry;
   }
 
+  std::array<Entry, 4> next_{};  // the first ones; the heap has the others
+  std::size_t ahead_ = 0;
   std::vector<Entry> entries_;
   std::uint64_t planned_ = 0;
 };

@@ -1,93 +1,96 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/sim/gate_play.hpp"
 
+#include "tools/sim/crew.hpp"
+#include "tools/sim/opening.hpp"
 #include "tools/sim/run.hpp"
 
-#include <sys/wait.h>
+#include <linux/mman.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
-#include <cstdio>
-#include <map>
+#include <fstream>
+#include <iomanip>
 #include <sstream>
 
 namespace boato::sim {
-
 namespace {
 
-// The whole answer of a child fits into a pipe, so nobody has to read while it runs.
-constexpr std::size_t answer_max = 32768;
+constexpr std::chrono::hours run_most{24};
 
-std::string answer_of(const Report& report) {
-  std::string out;
-  char room[64];
-  for (const auto& [name, value] : report.figures.all()) {
-    std::snprintf(room, sizeof room, "%.17g", value);
-    out += std::string{name} + " " + room + "\n";
-  }
-  return out + "end\n";
-}
-
-void take_answer(int pipe, GateRun& run) {
-  std::string text(answer_max, '\0');
-  std::size_t size = 0;
-  for (ssize_t n = 0; (n = read(pipe, text.data() + size, text.size() - size)) > 0;)
-    size += static_cast<std::size_t>(n);
-  text.resize(size);
-  std::istringstream in{text};
-  for (std::string name; in >> name && name != "end";) {
-    double value = 0;
-    in >> value;
-    run.figures.emplace_back(name, value);
-  }
-  run.ended = text.ends_with("end\n");
-}
-
-struct Child {
-  GateRun run;
-  int pipe = -1;
+// The scenarios that are played from one world, by the ends of their openings.
+struct Family {
+  std::uint64_t seed = 0;
+  std::vector<std::size_t> scenarios;
 };
 
-// Nothing: there are no more processes to be had.
-bool begin(const Scenario& scenario, const GateRun& run, const GatePlan& plan,
-           std::map<pid_t, Child>& children) {
-  int ends[2];
-  if (pipe(ends) != 0) return false;
-  std::fflush(nullptr);
-  const pid_t child = fork();
-  if (child < 0) {
-    close(ends[0]);
-    close(ends[1]);
-    return false;
-  }
-  if (child == 0) {
-    close(ends[0]);
-    if (plan.prepare) plan.prepare(run);
-    RunOptions options;
-    options.seed = run.seed;
-    const std::string answer = answer_of(Run{scenario, options}.finish());
-    const bool whole = answer.size() <= answer_max &&
-                       write(ends[1], answer.data(), answer.size()) == static_cast<ssize_t>(answer.size());
-    _exit(whole ? 0 : 1);
-  }
-  close(ends[1]);
-  children[child] = {run, ends[0]};
-  return true;
+// A scenario that was edited, or has another size, is another one.
+std::string key_of(const Scenario& scenario, std::uint64_t seed) {
+  return scenario.name + " " + std::to_string(std::hash<std::string>{}(to_text(scenario))) + " seed " +
+         std::to_string(seed) + ":";
 }
 
-GateRun end_one(std::map<pid_t, Child>& children) {
-  for (;;) {
-    int status = 0;
-    const pid_t pid = wait(&status);
-    const auto found = children.find(pid);
-    if (found == children.end()) continue;
-    Child child = std::move(found->second);
-    children.erase(found);
-    take_answer(child.pipe, child.run);
-    close(child.pipe);
-    return std::move(child.run);
+std::string play(Run& run, const std::string& journal) {
+  const Report report = run.finish();
+  std::ostringstream line;
+  line << key_of(run.scenario(), report.seed) << std::setprecision(15);
+  for (const auto& [name, value] : report.figures.all()) line << " " << name << " " << value;
+  line << "\n";
+  if (!journal.empty()) std::ofstream{journal, std::ios::app} << line.str();
+  return line.str();
+}
+
+GateRun look_up(const std::string& lines, const std::vector<Scenario>& all, std::size_t scenario,
+                std::uint64_t seed) {
+  const std::string key = key_of(all[scenario], seed);
+  const std::size_t at = lines.find(key), end = lines.find('\n', at);
+  GateRun run{scenario, seed, end != std::string::npos, {}};
+  if (!run.ended) return run;
+  std::istringstream in{lines.substr(at + key.size(), end - at - key.size())};
+  std::string name;
+  for (double value = 0; in >> name >> value;) run.figures.emplace_back(name, value);
+  return run;
+}
+
+// A child that writes to its parent's heap gets it in small pages, one fault at a time. Advice only.
+void copy_in_large_pages([[maybe_unused]] char* heap) {
+#ifdef MADV_COLLAPSE
+  constexpr std::size_t page = 2 << 20;
+  for (char* at = heap + -reinterpret_cast<std::uintptr_t>(heap) % page; at + page <= sbrk(0); at += page) {
+    madvise(at, 1, MADV_POPULATE_WRITE);
+    madvise(at, page, MADV_COLLAPSE);
   }
+#endif
+}
+
+std::string play_family(const std::vector<Scenario>& all, const Family& family, const std::string& journal) {
+  char* const heap = static_cast<char*>(sbrk(0));
+  Run run{all[family.scenarios.back()], {.seed = family.seed}};
+  if (family.scenarios.size() == 1) return play(run, journal);
+  std::string lines;
+  for (const std::size_t scenario : family.scenarios) {
+    run.until(opening_ends(all[scenario]));
+    const auto branch = [&](std::uint64_t) {
+      copy_in_large_pages(heap);
+      run.turn_into(all[scenario]);
+      return play(run, journal);
+    };
+    work_on(0, 1, 1, run_most, branch, [&](std::uint64_t, const Outcome& outcome) {
+      if (outcome.ended) lines += outcome.said;
+      return true;
+    });
+  }
+  return lines;
+}
+
+void add(std::vector<Family>& families, const std::vector<Scenario>& all, const GateRun& run) {
+  auto family = std::ranges::find_if(families, [&](const Family& f) {
+    return f.seed == run.seed && open_alike(all[f.scenarios.front()], all[run.scenario]);
+  });
+  if (family == families.end()) family = families.insert(family, {run.seed, {}});
+  family->scenarios.push_back(run.scenario);
+  std::ranges::stable_sort(family->scenarios, {}, [&](std::size_t s) { return opening_ends(all[s]); });
 }
 
 }  // namespace
@@ -100,16 +103,24 @@ double GateRun::get(std::string_view figure) const {
 
 void play_for_gates(const std::vector<Scenario>& scenarios, const GatePlan& plan,
                     const std::function<void(const GateRun&)>& done) {
-  std::map<pid_t, Child> children;
+  std::string journal;
+  std::getline(std::ifstream{plan.journal}, journal, '\0');
+  std::vector<Family> families;
   for (std::size_t s = 0; s < scenarios.size(); ++s)
     for (std::uint64_t seed = plan.from; seed < plan.from + plan.seeds; ++seed) {
-      if (children.size() >= std::max<std::size_t>(1, plan.jobs)) done(end_one(children));
-      GateRun run;
-      run.scenario = s;
-      run.seed = seed;
-      if (!begin(scenarios[s], run, plan, children)) done(run);
+      if (const GateRun run = look_up(journal, scenarios, s, seed); run.ended)
+        done(run);
+      else
+        add(families, scenarios, run);
     }
-  while (!children.empty()) done(end_one(children));
+  work_on(
+      0, families.size(), static_cast<unsigned>(plan.jobs), run_most,
+      [&](std::uint64_t i) { return play_family(scenarios, families[i], plan.journal); },
+      [&](std::uint64_t i, const Outcome& outcome) {
+        for (const std::size_t s : families[i].scenarios)
+          done(look_up(outcome.said, scenarios, s, families[i].seed));
+        return true;
+      });
 }
 
 }  // namespace boato::sim

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Plays scenarios for the table of gates, each run in a process of its own: several at a time, and one that
-// breaks a claim of the core costs its own figures only.
+// breaks a claim of the core costs its own figures only. Scenarios that open alike (opening.hpp) are forked
+// from one world; their figures are those of playing each alone.
 #pragma once
 
 #include "tools/sim/figures.hpp"
@@ -26,10 +27,10 @@ struct GateRun {
 struct GatePlan {
   std::uint64_t from = 1, seeds = 8;
   std::size_t jobs = 1;
-  std::function<void(const GateRun&)> prepare{};  // called in the process of the run, before it begins
+  std::string journal;  // a file with a line for each run that has ended: those are not played again
 };
 
-// Every scenario with every seed. `done` is told of each run as it ends, in any order.
+// Every scenario with every seed. `done` is told of each run in any order.
 void play_for_gates(const std::vector<Scenario>& scenarios, const GatePlan& plan,
                     const std::function<void(const GateRun&)>& done);
 

@@ -136,23 +136,30 @@ double GateMeasured::worst() const {
   return gate.value - values.front() > values.back() - gate.value ? values.front() : values.back();
 }
 
+double GateMeasured::p99() const {
+  GateMeasured rest = *this;
+  for (std::size_t n = values.size() / 100; n > 0; --n)
+    rest.values.erase(std::ranges::find(rest.values, rest.worst()));
+  return rest.worst();
+}
+
 bool GateMeasured::held() const { return !values.empty() && broken == 0 && gate.holds(worst()); }
 
 std::string heading_of_gates() {
-  return column("", 5) + column("", 33) + column("best known", 12) + column("goal", 12) +
-         column("median", 12) + column("worst", 12) + column("", 7) + column("peers", 7) + "scenario\n";
+  return column("", 5) + column("", 33) + column("best known", 12) + column("goal", 12) + column("p50", 12) +
+         column("p99", 12) + column("worst", 12) + column("", 7) + column("peers", 7) + "scenario\n";
 }
 
 std::string line_of(const GateRow& row, const GateMeasured& m) {
   return column(row.id, 5) + column(row.what, 33) + column(row.anchor, 12) + column(goal_text(m.gate), 12) +
-         column(number_text(m.median()), 12) + column(number_text(m.worst()), 12) +
-         column(m.held() ? "held" : "MISSED", 7) + column(std::to_string(m.peers), 7) +
-         std::string{row.scenario} +
+         column(number_text(m.median()), 12) + column(number_text(m.p99()), 12) +
+         column(number_text(m.worst()), 12) + column(m.held() ? "held" : "MISSED", 7) +
+         column(std::to_string(m.peers), 7) + std::string{row.scenario} +
          (m.broken == 0 ? "" : ", " + std::to_string(m.broken) + " runs broke a claim");
 }
 
 std::string line_of_open(const GateRow& row) {
-  return column(row.id, 5) + column(row.what, 33) + column(row.anchor, 12) + column("", 36) + column("", 14) +
+  return column(row.id, 5) + column(row.what, 33) + column(row.anchor, 12) + column("", 48) + column("", 14) +
          std::string{row.figure};
 }
 
@@ -162,9 +169,9 @@ std::string json_of(const GateRow& row, const GateMeasured& m) {
   return json_head(row) + ",\"scenario\":" + in_quotes(row.scenario) +
          ",\"figure\":" + in_quotes(row.figure) + ",\"goal\":" + in_quotes(goal_text(m.gate)) +
          ",\"peers\":" + std::to_string(m.peers) + ",\"median\":" + number_text(m.median()) +
-         ",\"worst\":" + number_text(m.worst()) + ",\"values\":[" + values +
-         "],\"broken\":" + std::to_string(m.broken) + ",\"verdict\":\"" + (m.held() ? "held" : "missed") +
-         "\"}";
+         ",\"p99\":" + number_text(m.p99()) + ",\"worst\":" + number_text(m.worst()) + ",\"values\":[" +
+         values + "],\"broken\":" + std::to_string(m.broken) + ",\"verdict\":\"" +
+         (m.held() ? "held" : "missed") + "\"}";
 }
 
 std::string json_of_open(const GateRow& row) {

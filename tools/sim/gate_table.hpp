@@ -32,8 +32,9 @@ struct GateMeasured {
   Gate gate;
   std::uint32_t peers = 0;
   std::vector<double> values;  // one per seed that ended, ascending
-  std::size_t broken = 0;      // seeds that ended in a broken claim
+  std::size_t broken = 0;      // seeds in which a claim of the core or of a judge broke
   [[nodiscard]] double median() const;
+  [[nodiscard]] double p99() const;    // the worst, of fewer than 100 seeds
   [[nodiscard]] double worst() const;  // what the goal is held against
   [[nodiscard]] bool held() const;     // by every seed
 };

@@ -19,6 +19,7 @@
 #include <csignal>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
 #include <iostream>
 #include <optional>
 #include <string>
@@ -87,8 +88,10 @@ struct Options {
   unsigned jobs = 1;
   std::string range = "8-24";
   bool json = false, trace = false, quiet = false, show = false, baselines = false, disks = false,
-       causal = false, total = false, uniform = false, targets = false, domains = false, introduced = false;
-  std::string at = "20s", format = "svg", topic, row;
+       causal = false, total = false, uniform = false, targets = false, domains = false, introduced = false,
+       large = false;
+  std::string at = "20s", format = "svg", topic, journal;
+  std::vector<std::string> rows;
   int only = 0;
 };
 
@@ -100,16 +103,16 @@ int fail_usage(const std::string& what) {
 std::string command_for(const Options& o) {
   return "boato-sim run " + o.scenario + " --seed " + std::to_string(o.seed) +
          (o.peers != 0 ? " --peers " + std::to_string(o.peers) : "") + (o.baselines ? " --baselines" : "") +
-         (o.introduced ? " --introduced" : "");
+         (o.introduced ? " --introduced" : "") + (o.large ? " --large" : "");
 }
 
 // With the command line's own number of peers. Nothing: the fault has been told.
 std::optional<Scenario> chosen(const Options& o, const std::string& name) {
   ScenarioError error;
-  auto scenario = load_scenario(name, o.folder, error);
+  auto scenario = load_scenario(name, o.folder, error, o.large ? Size::large : Size::small);
   if (!scenario) fail_usage(error.text);
   if (scenario && o.peers != 0) scenario->peers = o.peers;
-  if (scenario && o.introduced) {
+  if (scenario && (o.introduced || scenario->introduced)) {
     scenario->introduced = true;
     scenario->seeds = std::max(scenario->seeds, scenario->peers / 1000);
   }
@@ -184,19 +187,24 @@ int swarm(const Options& o) {
   return good ? 0 : exit_failed;
 }
 
+bool named(const GateRow& row, const std::string& name) { return row.id == name || row.scenario == name; }
+bool asked_for(const Options& o, const GateRow& row) {
+  return o.rows.empty() || std::ranges::any_of(o.rows, [&](const auto& name) { return named(row, name); });
+}
+
+bool broken(const GateRun& run) { return !run.ended || run.get("violations") > 0; }
+
 // The rows of one scenario, as soon as all its seeds have ended.
 bool print_rows(const Options& o, const Scenario& scenario, const std::vector<GateRun>& runs, bool& first) {
   bool held = true;
   for (const GateRow& row : gate_rows()) {
-    if (row.open() || row.scenario != scenario.name || (!o.row.empty() && row.id != o.row)) continue;
+    if (row.open() || row.scenario != scenario.name || !asked_for(o, row)) continue;
     GateMeasured measured;
     measured.gate = *gate_of(row, scenario);
     measured.peers = scenario.peers;
     for (const GateRun& run : runs)
-      if (run.ended)
-        measured.values.push_back(run.get(row.figure));
-      else
-        ++measured.broken;
+      if (run.ended) measured.values.push_back(run.get(row.figure));
+    measured.broken = static_cast<std::size_t>(std::ranges::count_if(runs, broken));
     std::ranges::sort(measured.values);
     std::cout << (o.json ? (first ? "[" : ",\n") + json_of(row, measured) : line_of(row, measured) + "\n")
               << std::flush;
@@ -212,7 +220,7 @@ int gates(const Options& o) {
   std::vector<Scenario> scenarios;
   std::vector<const GateRow*> open;
   for (const GateRow& row : gate_rows()) {
-    if (!o.row.empty() && row.id != o.row) continue;
+    if (!asked_for(o, row)) continue;
     if (row.open()) open.push_back(&row);
     if (row.open() || std::ranges::count(scenarios, row.scenario, &Scenario::name) > 0) continue;
     const auto scenario = chosen(o, std::string{row.scenario});
@@ -223,25 +231,29 @@ int gates(const Options& o) {
     for (const Scenario& scenario : scenarios)
       if (row.scenario == scenario.name && !gate_of(row, scenario))
         return fail_usage(scenario.name + ": its [gates] do not name " + std::string{row.figure});
-  if (scenarios.empty() && open.empty())
-    return fail_usage("no goal '" + o.row + "': they are M1 to M28, those that the simulator measures");
+  for (const std::string& name : o.rows)
+    if (std::ranges::none_of(gate_rows(), [&](const GateRow& row) { return named(row, name); }))
+      return fail_usage("no goal '" + name + "': they are M1 to M28, or the names of their scenarios");
+  if (!o.journal.empty() && !std::ofstream{o.journal, std::ios::app})
+    return fail_usage(o.journal + ": cannot be written; give --journal a file in a folder that exists");
 
   Progress progress{!o.quiet};
   GatePlan plan;
   plan.from = o.from;
   plan.seeds = o.seeds;
   plan.jobs = o.jobs;
-  plan.prepare = [&](const GateRun& run) {
-    Options one = o;
-    one.scenario = scenarios[run.scenario].name;
-    one.seed = run.seed;
-    set_replay(command_for(one));
-  };
+  plan.journal = o.journal;
   std::vector<std::vector<GateRun>> runs(scenarios.size());
   bool held = true, first = true;
   if (!o.json) std::cout << heading_of_gates() << std::flush;
   play_for_gates(scenarios, plan, [&](const GateRun& run) {
     runs[run.scenario].push_back(run);
+    if (broken(run)) {
+      Options one = o;
+      one.scenario = scenarios[run.scenario].name;
+      one.seed = run.seed;
+      std::cerr << "failed; replay: " << command_for(one) << "\n";
+    }
     progress(scenarios[run.scenario].name + ": seed " + std::to_string(run.seed) + " ended");
     if (runs[run.scenario].size() < o.seeds) return;
     progress.done();
@@ -398,7 +410,10 @@ int main(int argc, char** argv) {
       app.add_subcommand("gates", "Measure every goal of the overlay beside what is known elsewhere");
   gates_command->add_option("--seeds", o.seeds, "Runs per scenario")->default_str("8");
   gates_command->add_option("--from", o.from, "The first seed")->capture_default_str();
-  gates_command->add_option("--row", o.row, "One goal, such as M3");
+  gates_command->add_option("--row", o.rows, "Some goals or their scenarios, such as M3,crash-95")
+      ->delimiter(',');
+  gates_command->add_option("--journal", o.journal,
+                            "A file that keeps the figures of each run; runs in it are not played again");
   gates_command->add_option("--peers", o.peers, "Another number of peers than the scenarios have");
   gates_command->add_option("--jobs", o.jobs, "Runs at the same time, each in a process of its own")
       ->capture_default_str();
@@ -408,15 +423,19 @@ int main(int argc, char** argv) {
       "The worst seed is held against the goal. * of all nodes of a shared tree do all the sending.\n"
       "Examples:\n"
       "  boato-sim gates                          the whole table, 8 seeds each\n"
-      "  boato-sim gates --row M1 --peers 10000   one goal in a larger world\n"
+      "  boato-sim gates --row M1 --large         one goal with 10,000 peers: 10 GB a job\n"
+      "  boato-sim gates --large --journal runs   all of them, for hours; goes on where it was stopped\n"
       "  boato-sim gates --seeds 1 --jobs 4       a first look, four runs at a time\n"
       "  boato-sim gates --json | jq '.[] | select(.verdict == \"missed\")'\n"
       "Exit codes: 0 all held, 2 usage, 7 a goal was missed.");
 
-  for (auto* command : {run_command, gates_command})
+  for (auto* command : {run_command, gates_command}) {
+    command->add_flag("--large", o.large,
+                      "With the lines of a scenario that begin with large: (10,000 peers)");
     command->add_flag(
         "--introduced", o.introduced,
         "Skip the join storm: a seed for each 1,000 peers, and members are handed their rosters");
+  }
 
   auto* figures_command = app.add_subcommand("figures", "List the figures that gates may name");
 

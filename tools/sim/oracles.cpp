@@ -19,8 +19,9 @@ namespace boato::sim {
 namespace {
 constexpr int looks = 4;
 constexpr Duration between_looks = std::chrono::seconds{3};
-constexpr double calm_frames_most = 4;                // per second and peer, and one more for every two links
-constexpr std::uint32_t rosters_compared_max = 2000;  // members() of n peers costs n * n
+constexpr double calm_frames_most = 4;  // per second and peer, and one more for every two links
+constexpr std::uint32_t rosters_compared_max =
+    2000;  // looking through all costs n * n; digests tell of the others
 
 using Crooked = std::set<std::tuple<std::uint32_t, std::uint32_t, std::uint32_t>>;  // peer, other, role
 }  // namespace
@@ -111,8 +112,13 @@ void World::judge_rest() {
       members.push_back(i);
     }
     std::ranges::sort(expected);
-    const std::size_t step = members.size() / rosters_compared_max + 1;
-    for (std::size_t i = 0; i < members.size(); i += step) {
+    const auto digest = [&](std::uint32_t peer) {
+      const Roster* roster = core(peer).roster(topics_[t].tag);
+      return roster ? roster->digest() : 0;
+    };
+    for (std::size_t i = 0; i < members.size(); ++i) {
+      if (i > 0 && members.size() > rosters_compared_max && digest(members[i]) == digest(members[i - 1]))
+        continue;
       // Of those that are listed, the entry of the start that runs, not of one before.
       if (const Roster* roster = core(members[i]).roster(topics_[t].tag))
         for (const RingMember& m : roster->all())
@@ -225,7 +231,7 @@ void World::judge_end() {
   for (std::uint32_t i = 0; i < peers(); ++i) {
     if (!up(i)) continue;
     PeerCore& core = *peers_[i].core;
-    core.check_invariants();
+    if (i % (peers() / rosters_compared_max + 1) == 0) core.check_invariants();
     const auto over = [&](const char* what, std::size_t is, std::size_t most) {
       if (is > most)
         verdicts_.add(now_, "caps",

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/sim/run.hpp"
 
+#include "tools/sim/opening.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <cmath>
@@ -12,8 +14,7 @@ namespace boato::sim {
 namespace {
 constexpr Duration tick = std::chrono::seconds{1};
 constexpr Duration calm_after = std::chrono::seconds{90};
-constexpr Duration rest = std::chrono::seconds{20};            // in which it is counted what is said
-constexpr Duration introduce_after = std::chrono::seconds{5};  // the last one has found neighbours
+constexpr Duration rest = std::chrono::seconds{20};  // in which it is counted what is said
 Time at_time(Duration d) { return Time{} + d; }
 
 // What this process has used of a core.
@@ -45,15 +46,11 @@ Run::Run(Scenario scenario, RunOptions options)
   w.seeds = scenario_.seeds;
   w.full_links = scenario_.full_links;
   w.hasty = scenario_.hasty;
-  const Time introduce_at = at_time(scenario_.joining + introduce_after);
+  const Time introduce_at = at_time(introduced_at(scenario_));
   if (scenario_.introduced) w.introduce_at = introduce_at;
   w.real_crypto = scenario_.real_crypto;
   w.check_every = scenario_.check_every;
   w.grace = scenario_.grace;
-  w.calm = scenario_.calm;
-  w.trouble = scenario_.trouble;
-  w.watch_deaths = scenario_.watch_deaths;
-  w.baselines = scenario_.baselines || options_.baselines;
   w.trace = options_.trace;
   SuccessionConfig& succession = w.core.replication.succession;
   succession.replace_after = scenario_.replace_after;
@@ -61,6 +58,7 @@ Run::Run(Scenario scenario, RunOptions options)
   succession.look_every = std::min(succession.look_every, scenario_.replace_after / 4);
   world_ = std::make_unique<World>(std::move(w));
   if (scenario_.introduced) world_->at(introduce_at, [this] { world_->introduce_members(); });
+  opening_ = opening_ends(scenario_) > Duration{0};
   set_up();
 }
 
@@ -117,7 +115,6 @@ void Run::set_up() {
           plan.copies > 1 || plan.wildcard || domain ? plan.name + "/" + std::to_string(c) : plan.name;
       const std::uint32_t topic =
           world_->add_topic(name, plain && !domain ? std::nullopt : std::optional{contract});
-      topics_.push_back({p, topic});
       if (plan.glances) world_->let_glance(topic, *plan.glances);
       const auto subscribers = plan.wildcard || plan.copies == 1
                                    ? members
@@ -132,23 +129,37 @@ void Run::set_up() {
           world_->filter(peer, topic, draw_filter(plan.selectivity));
       if (plan.aimed > 0)
         for (std::uint32_t peer = 0; peer < world_->peers(); ++peer) world_->say_something(peer);
-      const auto publishers = choose(plan.publishers, [&](std::uint32_t i) {
-        return subscribers.empty() || std::ranges::binary_search(subscribers, i);
-      });
-      const Duration every{static_cast<std::int64_t>(1e6 / plan.rate)};
-      for (const std::uint32_t peer : publishers) {
-        const Duration first{
-            static_cast<std::int64_t>(rng_.below(static_cast<std::uint64_t>(every.count()) + 1))};
-        world_->add_publisher(
-            {peer, topic, every, plan.payload, plan.batch, at_time(plan.until), plan.selectivity > 0,
-             plan.values, plan.aimed, plan.aimed_at_one, plan.expects},
-            at_time(plan.from + std::min(first, plan.until - plan.from)));
-      }
+      topics_.push_back({p, topic, subscribers});
+      if (!opening_) add_publishers(topics_.back());
     }
+  }
+  if (!opening_) begin_timeline();
+  world_->at(all_started_, [this] { watch_joining(); });
+  watch_whole();
+}
+
+void Run::add_publishers(const TopicOf& t) {
+  const TopicPlan& plan = scenario_.topics[t.plan];
+  const auto publishers = choose(plan.publishers, [&](std::uint32_t i) {
+    return t.subscribers.empty() || std::ranges::binary_search(t.subscribers, i);
+  });
+  const Duration every{static_cast<std::int64_t>(1e6 / plan.rate)};
+  for (const std::uint32_t peer : publishers) {
+    const Duration first{
+        static_cast<std::int64_t>(rng_.below(static_cast<std::uint64_t>(every.count()) + 1))};
+    world_->add_publisher({peer, t.topic, every, plan.payload, plan.batch, at_time(plan.until),
+                           plan.selectivity > 0, plan.values, plan.aimed, plan.aimed_at_one, plan.expects},
+                          at_time(plan.from + std::min(first, plan.until - plan.from)));
+  }
+}
+
+void Run::begin_timeline() {
+  const Scenario& s = scenario_;
+  world_->watch({s.baselines || options_.baselines, s.watch_deaths, s.calm, s.trouble});
+  for (const TopicPlan& plan : s.topics)
     world_->at(at_time(plan.from), [this] {
       if (at_first_publish_.total_frames() == 0) at_first_publish_ = world_->collector().traffic();
     });
-  }
   if (s.idle_until > s.idle_from) {
     world_->at(at_time(s.idle_from), [this] {
       idle_ = world_->collector().traffic();
@@ -162,8 +173,11 @@ void Run::set_up() {
     });
   }
   for (const Action& action : s.actions) plan(action);
-  world_->at(all_started_, [this] { watch_joining(); });
-  watch_whole();
+}
+
+void Run::turn_into(Scenario other) {
+  BOATO_CHECK(opening_ && open_alike(scenario_, other) && done_ <= opening_ends(other));
+  scenario_ = std::move(other);
 }
 
 // Whether everybody who is to start lies in one component, and how full rosters are; and how many neighbours
@@ -423,7 +437,12 @@ void Run::until(Duration at) {
   const auto began = std::chrono::steady_clock::now();
   const double core_began = core_seconds();
   while (done_ < at) {
-    done_ = std::min(done_ + tick, at);
+    if (opening_ && done_ == opening_ends(scenario_)) {
+      opening_ = false;
+      for (const TopicOf& topic : topics_) add_publishers(topic);
+      begin_timeline();
+    }
+    done_ = std::min({done_ + tick, at, opening_ ? opening_ends(scenario_) : at});
     world_->run_until(at_time(done_));
     if (options_.progress) options_.progress(world_->now(), scenario_.duration + scenario_.quiet);
     if (world_->stormy() || (options_.stop_at_violation && !world_->verdicts().good())) break;

@@ -53,11 +53,20 @@ class Run {
 
   void until(Duration at);  // virtual time; the faults of the timeline included
   Report finish();          // plays the rest, heals, judges
+  // Goes on as another scenario that opens alike (opening.hpp), while neither opening is over.
+  void turn_into(Scenario other);
   [[nodiscard]] World& world() { return *world_; }
   [[nodiscard]] const Scenario& scenario() const { return scenario_; }
 
  private:
+  struct TopicOf {
+    std::uint32_t plan = 0, topic = 0;
+    std::vector<std::uint32_t> subscribers;
+  };
+
   void set_up();
+  void add_publishers(const TopicOf& topic);
+  void begin_timeline();
   void plan(const Action& action);
   [[nodiscard]] Filter draw_filter(double part);
   [[nodiscard]] Filter other_filter(const Filter& was, double part);
@@ -79,9 +88,6 @@ class Run {
   RunOptions options_;
   Rng rng_;
   std::unique_ptr<World> world_;
-  struct TopicOf {
-    std::uint32_t plan = 0, topic = 0;
-  };
   std::vector<TopicOf> topics_;
   Traffic at_first_publish_;
   Traffic idle_;                                      // within the window `idle`, once that is over
@@ -91,6 +97,7 @@ class Run {
   Time one_component_ = never, rosters_full_ = never;
   Time all_started_{}, all_joined_ = never;
   Duration done_{0};
+  bool opening_ = false;  // publishers and timeline are still to come
   std::uint8_t next_side_ = 1;
   double real_seconds_ = 0, core_seconds_ = 0;
 };

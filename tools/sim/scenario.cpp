@@ -102,7 +102,7 @@ class Parser {
  public:
   Parser(std::string file, ScenarioError& error) : file_{std::move(file)}, error_{error} {}
 
-  std::optional<Scenario> parse(std::string_view text) {
+  std::optional<Scenario> parse(std::string_view text, Size size) {
     while (!text.empty()) {
       const std::size_t end = std::min(text.find('\n'), text.size());
       std::string_view line = text.substr(0, end);
@@ -117,6 +117,9 @@ class Parser {
         }
       }
       line = trim(line);
+      if (line.starts_with(size == Size::large ? "small:" : "large:")) continue;
+      if (line.starts_with("small:") || line.starts_with("large:"))
+        line = trim(line.substr(line.find(':') + 1));
       if (!line.empty() && !one(line)) return {};
     }
     if (out_.peers == 0) return fail("peers must be at least 1"), std::nullopt;
@@ -426,12 +429,13 @@ class Parser {
 
 }  // namespace
 
-std::optional<Scenario> parse_scenario(std::string_view text, const std::string& file, ScenarioError& error) {
-  return Parser{file, error}.parse(text);
+std::optional<Scenario> parse_scenario(std::string_view text, const std::string& file, ScenarioError& error,
+                                       Size size) {
+  return Parser{file, error}.parse(text, size);
 }
 
 std::optional<Scenario> load_scenario(const std::string& name, const std::string& folder,
-                                      ScenarioError& error) {
+                                      ScenarioError& error, Size size) {
   const bool path = name.find('/') != std::string::npos || name.ends_with(".sim");
   const std::string file = path ? name : folder + "/" + name + ".sim";
   std::ifstream in{file};
@@ -443,7 +447,7 @@ std::optional<Scenario> load_scenario(const std::string& name, const std::string
     return {};
   }
   const std::string text = std::move(read).str();
-  auto scenario = parse_scenario(text, file, error);
+  auto scenario = parse_scenario(text, file, error, size);
   if (scenario) {
     std::string base = file.substr(file.find_last_of('/') + 1);
     if (base.ends_with(".sim")) base.resize(base.size() - 4);

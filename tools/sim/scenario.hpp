@@ -134,16 +134,19 @@ struct Scenario {
   std::vector<Gate> gates;
 };
 
+// Which lines of a file count: those that begin with "small:" or those with "large:", beside all others.
+enum class Size : std::uint8_t { small, large };
+
 // One line for people, "file:line: what".
 struct ScenarioError {
   std::string text;
 };
 
 [[nodiscard]] std::optional<Scenario> parse_scenario(std::string_view text, const std::string& file,
-                                                     ScenarioError& error);
+                                                     ScenarioError& error, Size size = Size::small);
 // By name in `folder`, or by path.
 [[nodiscard]] std::optional<Scenario> load_scenario(const std::string& name, const std::string& folder,
-                                                    ScenarioError& error);
+                                                    ScenarioError& error, Size size = Size::small);
 // The same in the format that parse_scenario reads.
 [[nodiscard]] std::string to_text(const Scenario& scenario);
 

@@ -99,6 +99,14 @@ class Transport {
   }
   // The most bytes that waited in one direction of one link so far.
   [[nodiscard]] std::size_t waiting_peak() const { return waiting_peak_; }
+  // The way from an arrival to its peer, for prefetching.
+  [[nodiscard]] const auto* slot_at(std::uint32_t slot) const { return &slots_[slot]; }
+  [[nodiscard]] const auto* connection_of(std::uint32_t slot) const {
+    return &connections_[slots_[slot].connection];
+  }
+  [[nodiscard]] std::uint32_t receiver(std::uint32_t slot) const {
+    return connection_of(slot)->peer[slots_[slot].end];
+  }
 
  protected:
   struct Connection {

@@ -16,6 +16,7 @@ namespace boato::sim {
 namespace {
 constexpr std::uint64_t wall_at_zero_us = 1'767'225'600'000'000;  // 2026-01-01
 constexpr std::uint32_t wakes_at_once_max = 1000;
+constexpr std::size_t peers_in_cache = 200;
 
 NetworkId sim_network(const Crypto& crypto) {
   const std::array parts{bytes("boato/sim")};
@@ -158,8 +159,8 @@ class World::Sink {
   void on_drop(const Drop&) {}
   void on_note(const Note& n) {
     w_.collector_.note(n);
-    if (w_.options_.watch_deaths && n.counter == Counter::suspicions) w_.deaths_.suspected(w_.now_);
-    if (w_.options_.watch_deaths && n.counter == Counter::members_gone) w_.declared_by(peer_);
+    if (w_.watches_deaths_ && n.counter == Counter::suspicions) w_.suspected_by(peer_);
+    if (w_.watches_deaths_ && n.counter == Counter::members_gone) w_.declared_by(peer_);
     // All peers are honest and of one version here: whoever finds another's frame wrong has found a mistake,
     // unless the network did what no link does.
     const NetworkDials& dials = w_.conditions_.dials;
@@ -200,14 +201,18 @@ World::World(WorldOptions options)
       network_{sim_network(crypto_)},
       records_{crypto_, network_},
       conditions_{options_.network, rng_.fork("conditions")},
-      ghost_{verdicts_, options_.grace},
-      latencies_{options_.calm, options_.trouble} {
+      ghost_{verdicts_, options_.grace} {
   const Rng rng = rng_.fork("transport");
   if (options_.full_links)
     transport_ = std::make_unique<FullTransport>(*this, heap_, conditions_, rng, crypto_, network_, slabs_);
   else
     transport_ = std::make_unique<LightTransport>(*this, heap_, conditions_, rng);
-  if (options_.baselines)
+}
+
+void World::watch(const Watched& what) {
+  latencies_ = {what.calm, what.trouble};
+  watches_deaths_ = what.deaths;
+  if (what.baselines)
     baselines_ = std::make_unique<Baselines>(*this, conditions_, Rng{options_.seed}.fork("baselines"));
 }
 
@@ -238,6 +243,7 @@ void World::run_until(Time until) {
   while (!stormy_ && heap_.next_at() <= until) {
     const EventHeap::Entry entry = heap_.take();
     BOATO_CHECK(entry.at >= now_);
+    if (peers_.size() > peers_in_cache) prefetch();
     if (baselines_) baselines_->run_until(entry.at);
     now_ = entry.at;
     ++happenings_;
@@ -339,17 +345,31 @@ std::string whose_deadline(const PeerCore& core, Time t) {
 }
 }  // namespace
 
-// In a large world nothing of a peer is in the processor's cache when its turn comes. Asked for at once, the
-// lines arrive side by side instead of one after another.
-void World::warm(const SimPeer& peer) {
-  const auto* core = reinterpret_cast<const char*>(peer.core.get());
-  for (std::size_t at = 0; at < sizeof(PeerCore); at += 64) __builtin_prefetch(core + at);
+// In a large world nothing of a peer is in the processor's cache when its turn comes. The way to it (slot,
+// connection, peer, core) is therefore walked ahead, one step with each of the happenings before.
+void World::prefetch() const {
+  const auto lines = [](const auto* object) {
+    for (std::size_t at = 0; object && at < sizeof *object; at += 64)
+      __builtin_prefetch(reinterpret_cast<const char*>(object) + at);
+  };
+  const auto next = heap_.next();
+  if (next.size() < 4) return;
+  const auto whose = [&](const EventHeap::Entry& e) {
+    return e.what == Happening::timer     ? &peers_[e.subject]
+           : e.what == Happening::arrival ? &peers_[transport_->receiver(e.subject)]
+                                          : nullptr;
+  };
+  if (next[3].what == Happening::arrival) lines(transport_->slot_at(next[3].subject));
+  if (next[2].what == Happening::arrival) lines(transport_->connection_of(next[2].subject));
+  lines(whose(next[1]));
+  if (const SimPeer* peer = whose(next[0]);
+      peer && (next[0].what != Happening::timer || peer->armed == next[0].at))
+    lines(peer->core.get());
 }
 
 void World::on_timer(std::uint32_t peer) {
   SimPeer& p = peers_[peer];
   if (!p.core || p.paused || p.armed != now_) return;  // an older appointment
-  warm(p);
   p.armed = never;
   const Time t = local(p);
   if (p.core->next_deadline() > t) return arm(peer);

@@ -44,12 +44,16 @@ struct WorldOptions {
   bool hasty = false;        // topics are opened at once, so that many peers found the same one
   Time introduce_at{};       // until then only seeds open topics: see introduce_members()
   bool real_crypto = false;  // else the toy table: ten thousand peers of real cryptography do not fit
-  bool baselines = false;    // what ours publishes is also spread by flood and Plumtree, beside it
   Duration grace = std::chrono::seconds{10};  // see ghost.hpp: filters
-  Window calm{}, trouble{};                   // events published then are measured apart
-  bool watch_deaths = false;                  // see deaths.hpp
   std::uint32_t check_every = 1;              // check_invariants() after each n-th step of a peer; 0 = never
   std::function<void(const std::string&)> trace{};  // one line per effect
+};
+
+// What is measured beside the usual.
+struct Watched {
+  bool baselines = false;    // what ours publishes is also spread by flood and Plumtree, beside it
+  bool deaths = false;       // see deaths.hpp
+  Window calm{}, trouble{};  // events published then are measured apart
 };
 
 class World final : public TransportHost, public BaselineHost {
@@ -132,6 +136,7 @@ class World final : public TransportHost, public BaselineHost {
   void heal();
 
   // --- looking
+  void watch(const Watched& what);  // before anything is published
   [[nodiscard]] std::uint32_t peers() const { return static_cast<std::uint32_t>(peers_.size()); }
   [[nodiscard]] bool up(std::uint32_t peer) const { return peers_[peer].core != nullptr; }
   [[nodiscard]] bool is_paused(std::uint32_t peer) const { return peers_[peer].paused; }
@@ -285,7 +290,7 @@ class World final : public TransportHost, public BaselineHost {
   [[nodiscard]] Time local(const SimPeer& peer) const;
   [[nodiscard]] Time world_time(const SimPeer& peer, Time local) const;
   [[nodiscard]] std::uint64_t wall_us(const SimPeer& peer) const;
-  static void warm(const SimPeer& peer);
+  void prefetch() const;
   void happen(const EventHeap::Entry& entry);
   void on_timer(std::uint32_t peer);
   void on_publish(std::uint32_t publisher);
@@ -307,6 +312,7 @@ class World final : public TransportHost, public BaselineHost {
   void publish_untaken(std::uint32_t peer, TopicTag tag, Seq seq);
   void look_for_dead();
   void look_for_one_component();
+  void suspected_by(std::uint32_t peer);
   void declared_by(std::uint32_t peer);  // it has just struck somebody from its roster
   [[nodiscard]] bool lists(std::uint32_t member, std::uint32_t other) const;
   [[nodiscard]] bool serves(std::uint32_t peer) const {
@@ -391,10 +397,10 @@ class World final : public TransportHost, public BaselineHost {
   Verdicts verdicts_;
   Ghost ghost_;
   Collector collector_;
-  Latencies latencies_;
+  Latencies latencies_{{}, {}};
   Deaths deaths_;
   Reunion reunion_;
-  bool looking_for_dead_ = false;
+  bool watches_deaths_ = false, looking_for_dead_ = false;
   // The parts that the publisher of this moment hands out.
   struct FirstCast {
     std::uint32_t to = 0;

@@ -62,7 +62,6 @@ void World::frame(std::uint32_t peer, LinkId link, Flow flow, const Frame& frame
     input.whole = frame.whole;
     return p.inputs.push_back(std::move(input));
   }
-  warm(p);
   see(peer, frame);
   last_frame_ = frame.bytes;
   p.core->on_frame(local(p), link, flow, frame);

@@ -110,7 +110,7 @@ void World::crash(std::uint32_t peer, bool silent) {
   if (options_.trace) say(peer, "crashes");
   if (peers_[peer].disk) peers_[peer].disk->crash(disk_rng_);
   end(peer, silent);
-  if (!options_.watch_deaths) return;
+  if (!watches_deaths_) return;
   deaths_.died(now_, peer);
   if (!std::exchange(looking_for_dead_, true)) at(now_ + Deaths::look_every, [this] { look_for_dead(); });
 }

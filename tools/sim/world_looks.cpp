@@ -59,13 +59,26 @@ void World::look_for_dead() {
   if (looking_for_dead_) at(now_ + Deaths::look_every, [this] { look_for_dead(); });
 }
 
+void World::suspected_by(std::uint32_t peer) {
+  deaths_.suspected(now_, [&](std::uint32_t dead) {
+    return std::ranges::any_of(topics_, [&](const SimTopic& topic) {
+      const Roster* roster = topic.known ? core(peer).roster(topic.tag) : nullptr;
+      return roster && (roster->suspected(id(dead)) || roster->find_gone(id(dead)));
+    });
+  });
+}
+
 void World::declared_by(std::uint32_t peer) {
-  for (std::uint32_t i = 0; i < peers(); ++i) {
-    const SimPeer& p = peers_[i];
-    if (i == peer || !p.core || p.leaving || now_ < p.started + Deaths::incident || p.wants.empty()) continue;
-    if (lists(peer, i)) continue;
-    if (options_.trace) say(peer, "lists " + std::to_string(i) + " no more, which runs");
-    deaths_.declared(now_, i);
+  for (const SimTopic& topic : topics_) {
+    const Roster* roster = topic.known ? core(peer).roster(topic.tag) : nullptr;
+    for (const Gone& gone : roster ? roster->gone() : std::span<const Gone>{}) {
+      const std::uint32_t i = peer_of(gone.last->id);
+      const SimPeer& p = peers_[i];
+      if (!p.core || p.leaving || now_ < p.started + Deaths::incident || p.wants.empty() || lists(peer, i))
+        continue;
+      if (options_.trace) say(peer, "lists " + std::to_string(i) + " no more, which runs");
+      deaths_.declared(now_, i);
+    }
   }
 }
 
