@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who is dead. Whoever loses its link to a member and cannot dial it accuses it before all members; enough
+// Who is dead. Whoever loses its link to a member and cannot dial it accuses it (see gather.cpp); enough
 // accusers, or enough time without a newer entry of the accused, and it is gone. Sources: SWIM (Das, Gupta,
 // Motivala, DSN 2002) for suspicion and refutation, Lifeguard (Dadgar et al. 2017) for more than one accuser.
 // Departs: only the accused itself answers, and accusations are signed, so one liar is one voice.
