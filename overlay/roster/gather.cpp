@@ -4,8 +4,8 @@
 // (a convergecast); whoever has a full frame, or no link to anybody before itself, spreads it. Nobody is
 // elected and nothing is agreed: members that differ about the rush or the ring cost frames, and what dies
 // with a gatherer is found by comparing, as what dies with any relay.
-// Accusations always go this way, as to a jury: of the dozens who miss a member three are heard by all. One
-// that has had no effect is spread by its author (suspicion.cpp), so a gatherer can delay it and no more.
+// In a large roster accusations go all of this way, as to a jury: of the dozens who miss a member three are
+// heard by all. One without effect is said again (suspicion.cpp), past the gatherers unless there is a rush.
 #include "overlay/base/mutant.hpp"
 #include "overlay/roster/roster_machine.hpp"
 
