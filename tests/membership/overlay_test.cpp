@@ -35,6 +35,8 @@ TEST(Overlay, SixtyFourPeersThroughOneSeedAreOneComponentWithFiveToTwelveNeighbo
   EXPECT_EQ(world.components(), 1u);
   EXPECT_GE(world.degrees().first, 5u);
   EXPECT_LE(world.degrees().second, 12u);
+  // Links beyond eight are being given up just now: a goodbye may be on its way.
+  for (int ms = 0; ms < 50 && !world.symmetric(); ++ms) world.run(1ms);
   EXPECT_TRUE(world.symmetric());
   EXPECT_LE(world.degree(0), 16u);
 }
