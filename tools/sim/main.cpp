@@ -424,7 +424,7 @@ int main(int argc, char** argv) {
       "Examples:\n"
       "  boato-sim gates                          the whole table, 8 seeds each\n"
       "  boato-sim gates --row M1 --large         one goal with 10,000 peers: 10 GB a job\n"
-      "  boato-sim gates --large --journal runs   all of them, for hours; goes on where it was stopped\n"
+      "  boato-sim gates --large --journal runs   most of them so; resumes (a new file for each build)\n"
       "  boato-sim gates --seeds 1 --jobs 4       a first look, four runs at a time\n"
       "  boato-sim gates --json | jq '.[] | select(.verdict == \"missed\")'\n"
       "Exit codes: 0 all held, 2 usage, 7 a goal was missed.");
