@@ -10,7 +10,12 @@ namespace boato {
 std::size_t LinkTable::index_of(LinkId id) const {
   // A search would wait for one cache line after the other, and they are few.
   for (std::size_t at = 0; at < ids_.size(); at += 64 / sizeof(LinkId)) __builtin_prefetch(&ids_[at]);
-  return static_cast<std::size_t>(std::ranges::lower_bound(ids_, id) - ids_.begin());
+  // A lower bound without branches, half of which would be mispredicted (Khuong and Morin, JEA 2017).
+  if (ids_.empty()) return 0;
+  std::size_t at = 0;
+  for (std::size_t left = ids_.size(); left > 1; left -= left / 2)
+    at += ids_[at + left / 2].raw() < id.raw() ? left / 2 : 0;
+  return at + (ids_[at] < id ? 1 : 0);
 }
 
 const LinkInfo* LinkTable::find(LinkId id) const {

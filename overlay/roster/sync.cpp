@@ -23,23 +23,47 @@ bool far_more(std::uint64_t members, std::uint64_t than) {
 // gone: else each comparison of that time would end with the same first hundreds of them.
 bool without_suspects(const Roster& roster) { return roster.suspects().size() > few; }
 
-void add_entries(const Roster& roster, Interval within, std::vector<RangeEntry>& to) {
-  const auto members = members_in(roster.all(), within);
-  const bool all = !without_suspects(roster);
-  std::size_t size = to.size();
-  to.resize(size + members.size());
-  for (const RingMember& m : members)
-    if (all || !roster.suspected(m.record->id)) to[size++] = {m.place, m.record->hash};
-  to.resize(size);
+// By rank on the ring. One pass over the suspects, which lie dense, is cheaper than asking after each of many
+// members.
+std::vector<bool> suspected_ranks(const Roster& roster) {
+  const auto ring = roster.all();
+  std::vector<bool> suspected(ring.size());
+  for (const Suspect& suspect : roster.suspects()) {
+    std::size_t at = rank_of(ring, suspect.place);
+    while (at + 1 < ring.size() && ring[at + 1].place == suspect.place && ring[at].record->id != suspect.id)
+      ++at;
+    suspected[at] = true;
+  }
+  return suspected;
+}
+
+using Members = std::span<const RingMember>;
+
+std::vector<RangeEntry> entries_of(const Roster& roster, std::span<const Members> parts) {
+  std::size_t count = 0;
+  for (const Members& part : parts) count += part.size();
+  const bool all = !without_suspects(roster), many = !all && 2 * count > roster.suspects().size();
+  const std::vector<bool> suspected = many ? suspected_ranks(roster) : std::vector<bool>{};
+  const RingMember* const first = roster.all().data();
+  std::vector<RangeEntry> entries(count);
+  std::size_t size = 0;
+  for (const Members& part : parts)
+    for (const RingMember& m : part) {
+      entries[size] = {m.place, m.record->hash};
+      const bool left_out =
+          many ? suspected[static_cast<std::size_t>(&m - first)] : !all && roster.suspected(m.record->id);
+      size += left_out ? 0 : 1;
+    }
+  entries.resize(size);
+  return entries;
 }
 
 // Those that a message speaks of: after the first ones of a comparison, few.
 std::vector<RangeEntry> entries_for(const Roster& roster, Bytes ranges) {
-  std::vector<RangeEntry> entries;
-  entries.reserve(roster.size());
+  std::vector<Members> parts;
   detail::RangeReader in{ranges};
-  for (detail::RangeItem item; in.next(item);) add_entries(roster, {item.lo, item.hi}, entries);
-  return entries;
+  for (detail::RangeItem item; in.next(item);) parts.push_back(members_in(roster.all(), {item.lo, item.hi}));
+  return entries_of(roster, parts);
 }
 
 }  // namespace
@@ -184,8 +208,7 @@ void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterRanges&
     } else if (far_more(ring.size(), m.members)) {
       send_digest(from.id, fx);
     } else {
-      std::vector<RangeEntry> entries;
-      add_entries(roster_, {}, entries);
+      const std::vector<RangeEntry> entries = entries_of(roster_, std::span{&ring, 1});
       ListedRanges lists{nullptr, nullptr};
       begin_unequal_ranges(entries, static_cast<std::uint32_t>(rng_.next()), out, lists);
       send_ranges(from.id, out.written(), fx);
