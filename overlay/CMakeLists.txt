@@ -123,6 +123,7 @@ target_sources(boato PRIVATE
   multicast/handing.cpp
   multicast/mesh.cpp
   multicast/multicast.cpp
+  multicast/orphans.cpp
   multicast/picking.cpp
   multicast/puller.cpp
   multicast/receipts.cpp

@@ -207,6 +207,7 @@ void PeerCore::dispatch(Time now, const LinkInfo& from, const Frame& frame, wire
     case Kind::cast_to: return batch_to_multicast<wire::CastTo>(now, from, in, fields, frame);
     case Kind::news: return to_multicast<wire::News>(now, from, in, fields);
     case Kind::vouch: return vouch_to_multicast(now, from, in, fields, frame);
+    case Kind::offer: return to_multicast<wire::Offer>(now, from, in, fields);
     case Kind::vouched: return to_multicast<wire::Vouched>(now, from, in, fields);
     case Kind::start_ask: return to_multicast<wire::StartAsk>(now, from, in, fields);
     case Kind::start_tell: return to_multicast<wire::StartTell>(now, from, in, fields);

@@ -158,11 +158,15 @@ Multicast::Came Multicast::take_in(Time now, const LinkInfo& from, const EventRe
   if (partly) {
     if (listed) voucher_.on_again(place.index, batch.first);
     voucher_.hear(now, place.index, run.last);
+    voucher_.on_lacked(now, place.index);
     if (s.frontier() < run.last) voucher_.on_hole(now, place.index);
     return Came::fresh;
   }
   if (s.sparse()) voucher_.hear(now, place.index, run.last);  // and lets others know
-  if (!s.complete() && started_) puller_.wanted(now, place.index, s.highest(), from.id);
+  if (!s.complete() && started_) {
+    puller_.wanted(now, place.index, s.highest(), from.id);
+    pass_over(now, place.index);
+  }
   puller_.on_progress(now, place.index);
   if (context_.reliable) mesh_.on_frontier(now);
   return Came::fresh;
@@ -265,7 +269,6 @@ const Arrived* Multicast::on(Time now, const LinkInfo& from, const wire::Repair&
   const Came came = take_in(now, from, bytes, 0, fx);
   if (repair.last && came != Came::bad) puller_.on_answered(now, from.id, came == Came::fresh);
   if (came != Came::fresh) return nullptr;
-  pass_over(now, arrived_.stream);
   if (!counts_taken() && from.peer == arrived_.batch.publisher && !repair.last) return &arrived_;  // pushed
   mesh_.on_trouble(now);
   fx.count(Counter::events_pulled, arrived_.fresh.events());
@@ -416,7 +419,7 @@ void Multicast::on_deadline(Time now, bool answers_wait, Effects& fx, std::vecto
   courier_.on_deadline(now, fx);
   hand_refused(now, fx);
   if (voucher_.next_deadline() <= now) voucher_.on_deadline(now, taking_ && started_, mesh_, fx, moved_);
-  for (const StreamIndex stream : voucher_.again()) hand_out_again(now, stream, fx);
+  for (const StreamIndex stream : voucher_.again()) hand_on(now, stream, fx);
   voucher_.again().clear();
   for (Puller::Lost& l : lost) {
     // Only clocks say when it was, and nobody else was asked for it in an unreliable topic: there it is told.

@@ -119,6 +119,7 @@ class Multicast {
   void on(Time now, const LinkInfo& from, const wire::News& news, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::Vouch& vouch, const EventRef& body, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::Vouched& vouched, Effects& fx);
+  void on(Time now, const LinkInfo& from, const wire::Offer& offer, Effects& fx);
   // Our own entry has been made anew.
   void on_interest(Time now);
   // Of such streams, those whose frontier may have moved since clear_moved(), and what of them is lost: the
@@ -278,14 +279,22 @@ class Multicast {
   [[nodiscard]] Divider& divider();
   // vouching.cpp
   [[nodiscard]] bool knows_all(StreamIndex stream, Seq asked, Seq first_here) const;
-  [[nodiscard]] bool anybody_wants(SeqRange events, const EventRef& batch);
-  void heard_taken(std::span<const SeqRange> runs, Effects& fx);
   void vouch(Time now, const wire::Vouch& m, bool settled, Effects& fx, const ReadAnswer* read = nullptr);
   bool ask_store(Time now, const wire::Vouch& m, SeqRange range, Effects& fx);
   [[nodiscard]] Seq let_go(StreamIndex stream, Seq asked, const ReadAnswer* read) const;
   void ask_replica(const wire::Vouch& m, const MemberRecord& asker, Effects& fx);
+  // orphans.cpp
+  void hand_on(Time now, StreamIndex stream, Effects& fx);
   void hand_out_again(Time now, StreamIndex stream, Effects& fx);
+  void offer(Time now, StreamIndex stream, Effects& fx);
   // selective.cpp
+  struct Audience {  // the other members that want these events
+    SeqRange events;
+    std::vector<std::uint64_t> places;  // rising, never empty
+  };
+  [[nodiscard]] std::vector<Audience> audiences(const wire::BatchView& batch);
+  void bring_again(Time now, const wire::BatchView& batch, const EventRef& bytes,
+                   std::span<const Audience> audiences, Effects& fx);
   bool pass_on(std::uint8_t& hops, const LinkInfo& from, Effects& fx);
   void forget(std::optional<StreamIndex> closed);
   [[nodiscard]] bool counts_taken() const { return context_.replicas == nullptr; }  // else replicas do
@@ -302,6 +311,7 @@ class Multicast {
   void ask_new_publisher(const LinkInfo& link, Effects& fx);
   void tell_own_start(Time now, const LinkInfo& to, bool early, Effects& fx);
   void pass_over(Time now, StreamIndex stream);
+  [[nodiscard]] std::uint64_t time_of(const CachedBatch* batch) const;
   [[nodiscard]] Seq not_owed(Time now, StreamIndex stream, Duration apart) const;
   void begin(Time now);
   // Where a stream begins for us: behind what the other has, but not behind what was sent to us already, by
@@ -318,7 +328,10 @@ class Multicast {
   void send_frontier_ranges(LinkId with, StreamSet::Among among, Effects& fx);
   void tell_expired(LinkId to, Bytes streams, Effects& fx);
   void tell_lacking(LinkId link, std::span<StreamIndex> streams, Effects& fx);
-  void hand_untaken(Time now, Effects& fx);  // receipts.cpp
+  // receipts.cpp
+  void heard_taken(std::span<const SeqRange> runs, Effects& fx);
+  void hand_untaken(Time now, Effects& fx);
+  void hand_to_one_that_wants(Time now, SeqRange events, const EventRef& bytes, Effects& fx);
 
   MulticastContext context_;
   StreamTag own_tag_;

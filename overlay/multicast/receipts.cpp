@@ -4,6 +4,7 @@
 // it.
 #include "overlay/base/mutant.hpp"
 #include "overlay/multicast/multicast.hpp"
+#include "overlay/wire/target.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -81,28 +82,19 @@ std::uint64_t Multicast::untaken() const {
   return sum;
 }
 
-// As far as we know now: whoever wanted them may have gone, or want others.
-bool Multicast::anybody_wants(SeqRange events, const EventRef& bytes) {
+// Those that want them ask for what they lack. But who has them, or wants them only since, may never ask
+// again.
+void Multicast::hand_to_one_that_wants(Time now, SeqRange events, const EventRef& bytes, Effects& fx) {
   const auto batch = wire::parse_batch(bytes.bytes(), context_.config.payload_max);
-  if (!batch) return false;
-  RosterInterests& interests = chooser().interests();
-  std::vector<RosterInterests::Chosen> chosen;
-  const auto others = [&] {
-    return std::ranges::any_of(chosen, [&](const auto& c) { return c.place != context_.own_place(); });
-  };
-  if (!batch->divisible() || !interests.match_each(chooser().reader(), *batch)) {
-    static_cast<void>(interests.match(chooser().reader(), *batch));
-    interests.gather(chosen);
-    return others();
-  }
-  interests.gather_whole(chosen);
-  if (others()) return true;
-  for (const RosterInterests::Run& run : interests.runs()) {
-    if (run.events.last < events.first || run.events.first > events.last) continue;
-    interests.gather(run, chosen);
-    if (others()) return true;
-  }
-  return false;
+  BOATO_CHECK(batch.has_value());  // it is ours
+  std::vector<Audience> all = audiences(*batch);
+  const auto theirs = std::ranges::find_if(
+      all, [&](const Audience& a) { return a.events.last >= events.first && a.events.first <= events.last; });
+  if (theirs == all.end()) return nobody_takes(events, fx);
+  if (wire::begins_for_some(bytes.bytes())) return;  // its target may have meant others then
+  Audience one{batch->divisible() ? events : theirs->events,
+               {theirs->places[rng_.below(theirs->places.size())]}};
+  bring_again(now, *batch, bytes, std::span{&one, 1}, fx);
 }
 
 void Multicast::hand_untaken(Time now, Effects& fx) {
@@ -125,8 +117,8 @@ void Multicast::hand_untaken(Time now, Effects& fx) {
     untaken_at_ = now + untaken_after;
     if (warm.empty() || handed == untaken_batches) break;
     ++handed;
-    if (listing) {  // those that want them ask for what they lack
-      if (!anybody_wants({own.first, own.last}, batch->bytes)) nobody_takes({own.first, own.last}, fx);
+    if (listing) {
+      hand_to_one_that_wants(now, {own.first, own.last}, batch->bytes, fx);
       continue;
     }
     const std::uint64_t place = warm[rng_.below(warm.size())].place;

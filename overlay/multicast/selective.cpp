@@ -84,6 +84,52 @@ void Multicast::hand_out(Time now, const wire::BatchView& batch, std::span<const
   if (divided) divider().end();
 }
 
+// As far as we know now: whoever wanted them may have gone, or want others.
+std::vector<Multicast::Audience> Multicast::audiences(const wire::BatchView& batch) {
+  RosterInterests& interests = chooser().interests();
+  std::vector<Audience> all;
+  std::vector<RosterInterests::Chosen> chosen;
+  const auto add = [&](SeqRange events) {
+    Audience audience{events, {}};
+    for (const RosterInterests::Chosen& c : chosen)
+      if (c.place != context_.own_place()) audience.places.push_back(c.place);
+    if (!audience.places.empty()) all.push_back(std::move(audience));
+  };
+  if (!batch.divisible() || !interests.match_each(chooser().reader(), batch)) {
+    static_cast<void>(interests.match(chooser().reader(), batch));
+    interests.gather(chosen);
+    add({batch.first, batch.last()});
+    return all;
+  }
+  interests.gather_whole(chosen);
+  add({batch.first, batch.last()});
+  for (const RosterInterests::Run& run : interests.runs()) {
+    interests.gather(run, chosen);
+    add(run.events);
+  }
+  return all;
+}
+
+// It claims nothing of the numbers before.
+void Multicast::bring_again(Time now, const wire::BatchView& batch, const EventRef& bytes,
+                            std::span<const Audience> audiences, Effects& fx) {
+  std::vector<Recipient> list;
+  bool divided = false;
+  for (const Audience& audience : audiences) {
+    Duty duty;
+    duty.topic = context_.tag;
+    duty.batch = bytes;
+    if (audience.events.count() < batch.count) {
+      if (!std::exchange(divided, true)) divider().begin(*context_.self.crypto, batch);
+      duty.batch = divider().cut(context_.slabs, audience.events);
+    }
+    list.clear();
+    for (const std::uint64_t place : audience.places) list.push_back({name_of(place), 0, 0});
+    courier_.bring(now, list, duty, batch.publisher, fx);
+  }
+  if (divided) divider().end();
+}
+
 Divider& Multicast::divider() {
   if (!divider_) divider_ = std::make_unique<Divider>();
   return *divider_;

@@ -312,19 +312,32 @@ Seq Multicast::not_owed(Time now, StreamIndex stream, Duration apart) const {
   if (!s.named()) return Seq{apart == Duration{0} ? ~std::uint64_t{0} : 0};  // nobody has any of it
   if (s.above().empty() || s.begun()) return {};
   const Seq first = s.above().ranges().front().first;
-  const CachedBatch* cached = context_.cache.find(context_.slot, stream, first);
-  if (!cached) return {};
-  const auto batch = wire::parse_batch(cached->bytes.bytes(), context_.config.payload_max);
-  if (!batch) return {};
-  wire::EventCursor cursor{batch->events};
-  wire::EventView event;
-  if (!cursor.next(event) || event.time_us == 0) return {};
+  const std::uint64_t published = time_of(context_.cache.find(context_.slot, stream, first));
   const auto slack = static_cast<std::uint64_t>(apart.count());
-  return event.time_us + slack < context_.self.wall_us(taking_since_) ? Seq{first.raw() - 1} : Seq{};
+  return published > 0 && published + slack < context_.self.wall_us(taking_since_) ? Seq{first.raw() - 1}
+                                                                                   : Seq{};
 }
 
+// When its first event was published, in microseconds of its publisher's clock. 0: that is not known.
+std::uint64_t Multicast::time_of(const CachedBatch* cached) const {
+  if (!cached) return 0;
+  const auto batch = wire::parse_batch(cached->bytes.bytes(), context_.config.payload_max);
+  if (!batch) return 0;
+  wire::EventCursor cursor{batch->events};
+  wire::EventView event;
+  return cursor.next(event) ? event.time_us : 0;
+}
+
+// Two clocks may be hours apart, so the stream has to show its age by itself as well: more time lies between
+// its first and its newest event than we had been here when the newest came.
 void Multicast::pass_over(Time now, StreamIndex stream) {
-  if (const Seq upto = not_owed(now, stream, clocks_apart); upto > Seq{}) puller_.on_not_owed(stream, upto);
+  const Seq upto = not_owed(now, stream, clocks_apart);
+  if (upto == Seq{}) return;
+  const CachedBatch* newest = context_.cache.find(context_.slot, stream, context_.streams[stream].highest());
+  if (!newest) return;
+  const auto here = static_cast<std::uint64_t>(std::max(newest->at - taking_since_, Duration{0}).count());
+  if (time_of(context_.cache.find(context_.slot, stream, next(upto))) + here < time_of(newest))
+    puller_.on_not_owed(stream, upto);
 }
 
 void Multicast::expect(Time now, StreamTag tag, Seq upto) {

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace boato {
 
@@ -161,11 +162,10 @@ void Voucher::look_for_publisher(Time now, Watch& w) {
   const Time soon = now + context_.config.again_after +
                     Duration{static_cast<std::int64_t>(
                         rng_.below(static_cast<std::uint64_t>(context_.config.again_spread.count())))};
-  if (!one_that_has_all()) {
-    // Nobody has all of it: whoever has some hands it on to those that want it, unless another was first.
-    if (!BOATO_MUTANT(229)) w.again_at = soon;
-    return;
-  }
+  // Where nobody has all of it, whoever has some hands it to those that want it, unless another was first.
+  w.round = one_that_has_all() ? Round::offer : Round::hand_out;
+  w.again_at = w.round == Round::hand_out ? soon : soon + context_.config.vouch_rest;
+  if (w.round == Round::hand_out) return;
   // Who answers from now on is shown what came lately, vouched for or not: it may lack some of it.
   if (BOATO_MUTANT(232)) return;
   const Time last = last_came(w.stream);
@@ -185,8 +185,23 @@ void Voucher::on_member(Time now, const PeerId& peer) {
 
 void Voucher::on_again(StreamIndex stream, Seq first) {
   Watch* w = find(stream);
-  if (w && w->again_at != never && w->seen_again.size() < context_.config.again_batches_max)
+  if (w && w->again_at != never && w->round == Round::hand_out &&
+      w->seen_again.size() < context_.config.again_batches_max)
     w->seen_again.push_back(first);
+}
+
+void Voucher::on_lacked(Time now, StreamIndex stream) {
+  Watch* w = find(stream);
+  if (!w || w->orphan_since == never || (w->round == Round::hand_out && w->again_at != never)) return;
+  w->round = Round::offer;
+  w->again_at = std::min(w->again_at, now + rng_.jitter(context_.config.vouch_every));
+}
+
+Voucher::Round Voucher::next_round(Time now, StreamIndex stream) {
+  Watch* w = find(stream);
+  BOATO_CHECK(w != nullptr);
+  w->again_at = now + rng_.jitter(context_.config.vouch_rest);
+  return std::exchange(w->round, Round::offer);
 }
 
 bool Voucher::was_again(StreamIndex stream, Seq first) const {
@@ -251,8 +266,6 @@ bool Voucher::give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Mo
 
 // Says what we have above what was vouched for; `tell`: shows our entry as well.
 void Voucher::question(Watch& w, std::uint64_t to, bool tell, Effects& fx) {
-  const MemberRecord* own = context_.roster.find(context_.self.id);
-  if (!own) return;
   std::array<SeqRange, RangeSet::ranges_max> held;
   std::size_t count = 0;
   context_.cache.each(context_.slot, w.stream, {next(w.vouched), Seq{~std::uint64_t{0}}},
@@ -266,9 +279,16 @@ void Voucher::question(Watch& w, std::uint64_t to, bool tell, Effects& fx) {
                           return false;
                         return true;
                       });
+  send(context_.streams[w.stream].tag(), w.vouched, std::span{held}.first(count), to, tell, fx);
+}
+
+void Voucher::send(StreamTag stream, Seq upto, std::span<const SeqRange> held, std::uint64_t to, bool tell,
+                   Effects& fx) {
+  const MemberRecord* own = context_.roster.find(context_.self.id);
+  if (!own) return;
   std::array<std::byte, have_entry_bytes_max> room;
   HaveWriter writer{room};
-  static_cast<void>(writer.add(context_.streams[w.stream].tag(), w.vouched, std::span{held}.first(count)));
+  static_cast<void>(writer.add(stream, upto, held));
   const auto link = courier_.toward(to, fx);
   if (!link) return;
   fx.send(*link, Flow::control,
@@ -283,6 +303,10 @@ void Voucher::on_holder(Time now, StreamIndex stream, std::uint64_t holder, Effe
   w->shown_at = now;
   if (context_.kept) w->vouched = context_.streams[stream].frontier();
   question(*w, holder, true, fx);
+}
+
+void Voucher::ask_holder(StreamTag stream, Seq upto, std::uint64_t holder, Effects& fx) {
+  send(stream, upto, {}, holder, true, fx);
 }
 
 void Voucher::on(Time now, const wire::Vouched& m, std::vector<Moved>& moved) {

@@ -45,8 +45,13 @@ class Voucher {
   void on_member(Time now, const PeerId& peer);
   // A copy came of what was here: somebody hands the stream out again.
   void on_again(StreamIndex stream, Seq first);
-  // Streams of which we are to hand out again what came lately; cleared by the caller.
+  // Some of the stream was lacked, here or by one that asked us: without a publisher others may lack it too.
+  void on_lacked(Time now, StreamIndex stream);
+  // Streams without a publisher of which we are to hand on what we hold (orphans.cpp); cleared by the caller.
   [[nodiscard]] std::vector<StreamIndex>& again() { return again_; }
+  // How that is done this time. Who does not ask is not told of the stream again.
+  enum class Round : std::uint8_t { hand_out, offer };
+  [[nodiscard]] Round next_round(Time now, StreamIndex stream);
   // When the newest came of what is here of the stream.
   [[nodiscard]] Time last_came(StreamIndex stream) const;
   [[nodiscard]] bool was_again(StreamIndex stream, Seq first) const;
@@ -72,6 +77,8 @@ class Voucher {
   [[nodiscard]] const MemberRecord* one_that_has_all(const MemberRecord* asker = nullptr);
   // Another member holds what we lack, though nobody can tell us to whom it belongs: it is asked for it.
   void on_holder(Time now, StreamIndex stream, std::uint64_t holder, Effects& fx);
+  // The same of a stream that is not watched yet, for what lies above `upto`.
+  void ask_holder(StreamTag stream, Seq upto, std::uint64_t holder, Effects& fx);
   void check_invariants() const;
 
  private:
@@ -87,9 +94,10 @@ class Voucher {
     std::uint8_t attempts = 0;  // since the last answer
     bool own = false;
     bool untold = true;             // the publisher may not know our present interest
+    Round round = Round::offer;     // at again_at
     Time orphan_since = never;      // its publisher is no member any more
     Time heard_at{};                // it was heard to go on: its publisher may live
-    Time again_at = never;          // what we hold is handed out again
+    Time again_at = never;          // what we hold is handed on
     std::vector<Seq> seen_again{};  // batches that somebody else has handed out again since
   };
   Watch* find(StreamIndex stream);
@@ -99,6 +107,8 @@ class Voucher {
   [[nodiscard]] Duration rest() const;
   void ask(Time now, Watch& w, Effects& fx, std::vector<Moved>& moved);
   void question(Watch& w, std::uint64_t to, bool tell, Effects& fx);
+  void send(StreamTag stream, Seq upto, std::span<const SeqRange> held, std::uint64_t to, bool tell,
+            Effects& fx);
   void lose(Time now, const Watch& w, Seq upto, std::vector<Moved>& moved, bool expired = false);
   bool give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Moved>& moved);
   [[nodiscard]] const MemberRecord* whom(Time now, Watch& w);

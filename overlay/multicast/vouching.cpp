@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Answering members that ask what of a selective stream was theirs, and what becomes of one whose publisher
-// is gone.
+// Answering members that ask what of a selective stream was theirs.
 #include "overlay/base/mutant.hpp"
 #include "overlay/multicast/multicast.hpp"
 
@@ -153,6 +152,7 @@ void Multicast::vouch(Time now, const wire::Vouch& m, bool settled, Effects& fx,
   }
   if (goes_on && seen < upto) context_.cache.each(context_.slot, *index, {next(seen), upto}, look_at);
   if (divider_) divider_->end();
+  if (!missing.empty()) voucher_.on_lacked(now, *index);
   const Recipient asker{name_of(m.asker), 0, 0};
   for (EventRef& batch : missing) {
     Duty duty;
@@ -220,51 +220,6 @@ void Multicast::on_read(Time now, const StreamSpan& span, const ReadAnswer& answ
     reading.question.held = reading.held;
     HaveReader reader{reading.held};
     if (reader.next(have_entry_)) vouch(now, reading.question, false, fx, &answer);
-  }
-}
-
-// What we hold of a stream whose publisher is gone goes once more to those that want it, as far as we know.
-// It claims nothing: nobody can say what they did not want of it.
-void Multicast::hand_out_again(Time now, StreamIndex stream, Effects& fx) {
-  RosterInterests& interests = chooser().interests();
-  if (interests.twins()) return;
-  std::vector<EventRef> batches;
-  const Time last = voucher_.last_came(stream);
-  context_.cache.each(context_.slot, stream, {Seq{1}, Seq{~std::uint64_t{0}}}, [&](const CachedBatch& b) {
-    if (last - b.at <= context_.config.again_for && !voucher_.was_again(stream, b.first) &&
-        batches.size() < context_.config.again_batches_max)
-      batches.push_back(b.bytes);
-    return true;
-  });
-  std::vector<RosterInterests::Chosen> chosen;
-  std::vector<Recipient> list;
-  for (const EventRef& bytes : batches) {
-    const auto batch = wire::parse_batch(bytes.bytes(), context_.config.payload_max);
-    if (!batch || !verify(*batch, fx)) continue;
-    const auto bring = [&](EventRef events) {
-      list.clear();
-      for (const RosterInterests::Chosen& c : chosen)
-        if (c.place != context_.own_place()) list.push_back({name_of(c.place), 0, 0});
-      Duty duty;
-      duty.topic = context_.tag;
-      duty.batch = std::move(events);
-      courier_.bring(now, list, duty, batch->publisher, fx);
-    };
-    if (!batch->divisible() || !interests.match_each(chooser().reader(), *batch)) {
-      static_cast<void>(interests.match(chooser().reader(), *batch));
-      interests.gather(chosen);
-      bring(bytes);
-      continue;
-    }
-    interests.gather_whole(chosen);
-    bring(bytes);
-    if (interests.runs().size() == 1) continue;
-    divider().begin(*context_.self.crypto, *batch);
-    for (const RosterInterests::Run& run : interests.runs()) {
-      interests.gather(run, chosen);
-      if (!chosen.empty()) bring(divider().cut(context_.slabs, run.events));
-    }
-    divider().end();
   }
 }
 

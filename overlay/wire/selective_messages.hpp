@@ -12,7 +12,7 @@ namespace boato::wire {
 
 inline constexpr std::size_t recipients_max = 512;     // of one CAST_TO
 inline constexpr std::size_t news_max = 64;            // streams in one NEWS
-inline constexpr std::size_t selective_hops_max = 32;  // of CAST_TO, VOUCH and VOUCHED
+inline constexpr std::size_t selective_hops_max = 32;  // of CAST_TO, VOUCH, VOUCHED and OFFER
 
 // Body: one batch, for the members listed in `recipients` (multicast/recipients.hpp) and nobody else.
 // Receiver: if it is listed, take the batch in; hand the others on, each to a member that is listed or lies
@@ -75,6 +75,20 @@ struct Vouched {
   std::uint8_t hops = 0;
   static constexpr auto fields = Fields<&Vouched::topic, &Vouched::to, &Vouched::entry, &Vouched::upto,
                                         &Vouched::wanted, &Vouched::hops>{};
+};
+
+// Travels to the member `to` as VOUCH does. `events`: one entry as of HAVE, whose runs `holder` has and `to`
+// wants, of a stream whose publisher is gone. Receiver: if you lack some, and took events already when the
+// newest of them came to the holder, ask it (VOUCH).
+struct Offer {
+  static constexpr Kind kind = Kind::offer;
+  TopicTag topic;
+  std::uint64_t to = 0, holder = 0;  // places
+  Bytes events;
+  std::uint32_t age_ms = 0;  // of the newest
+  std::uint8_t hops = 0;
+  static constexpr auto fields =
+      Fields<&Offer::topic, &Offer::to, &Offer::holder, &Offer::events, &Offer::age_ms, &Offer::hops>{};
 };
 
 }  // namespace boato::wire

@@ -227,11 +227,36 @@ TEST_F(Market, WhoVouchesForTheDeadIsShownWhatCameLast) {
   lab->pass(milliseconds{50});
   lab->kill(0);
   lab->pass(milliseconds{500});
-  lab->drop = {};
+  lab->drop = [](const Lab::Packet&, wire::Kind kind) {
+    return kind == wire::Kind::offer;
+  };  // the slower way
 
   lab->pass(seconds{50});
 
   for (std::size_t i : {2U, 3U, 9U}) EXPECT_THAT(numbers(i), ElementsAre(1, 2)) << i;
+}
+
+// Planted fault 254 breaks it.
+TEST_F(Market, WhatADeadPublisherLeftIsOfferedAsLongAsCachesHoldIt) {
+  gather(10, [](std::size_t i) { return own_number(i == 3 ? 2 : i); });
+  lab->drop = [](const Lab::Packet& packet, wire::Kind kind) {
+    return packet.to == 3 && (kind == wire::Kind::cast_to || kind == wire::Kind::news);
+  };
+  publish(2);
+  lab->pass(seconds{3});
+  lab->kill(0);
+  lab->pass(seconds{35});
+  ASSERT_THAT(numbers(2), ElementsAre(1));
+  ASSERT_THAT(numbers(3), ElementsAre());  // it has not even heard of the stream
+
+  lab->drop = {};
+  lab->pass(seconds{15});
+  EXPECT_THAT(numbers(3), ElementsAre(1));
+
+  lab->pass(seconds{75});
+  const auto offers = lab->sent[wire::Kind::offer];
+  lab->pass(seconds{60});
+  EXPECT_EQ(lab->sent[wire::Kind::offer], offers);
 }
 
 TEST_F(Market, UnreliableTopicsAreNotRouted) {

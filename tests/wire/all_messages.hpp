@@ -20,7 +20,7 @@ using AllMessages =
                HaveNot, Reconcile, Frontiers, StartAsk, StartTell, Neighbor, Accept, Refuse, Disconnect,
                Shuffle, ShuffleReply, Join, Samples, Walk, Splice, SpliceAnswer, Ping, Pong, Probe,
                ProbeResult, RosterJoin, RosterWelcome, RosterFetch, RosterPage, RosterRanges, RosterWant,
-               RosterGather, RosterSpread, CastTo, News, Vouch, Vouched, ViewAsk, ViewTell>;
+               RosterGather, RosterSpread, CastTo, News, Vouch, Vouched, Offer, ViewAsk, ViewTell>;
 
 // f.operator()<M>() for each.
 template <class F>

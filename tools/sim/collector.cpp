@@ -110,6 +110,7 @@ std::string_view name_of(wire::Kind kind) {
     case Kind::news: return "news";
     case Kind::vouch: return "vouch";
     case Kind::vouched: return "vouched";
+    case Kind::offer: return "offer";
     case Kind::held: return "held";
     case Kind::past_ask: return "past_ask";
     case Kind::past_tell: return "past_tell";

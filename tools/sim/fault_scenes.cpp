@@ -466,6 +466,7 @@ constexpr std::array scenes{
     Scene{"filters-lost", filter_scenes::filters_vanishing},
     Scene{"filters-crash", filter_scenes::filters_crash},
     Scene{"filters-heirs", filter_scenes::filters_heirs},
+    Scene{"filters-apart", filter_scenes::filters_apart},
     Scene{"filters-alone", filter_scenes::filters_alone},
     Scene{"filters-disk", filter_scenes::filters_disk},
     Scene{"rush", filter_scenes::rush},

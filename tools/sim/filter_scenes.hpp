@@ -178,6 +178,27 @@ each 60s from 18s to 50s crash 1 silent
 each 30s from 18s to 50s refilter 1
 )";
 
+// What they left is handed out again before the halves meet.
+inline constexpr std::string_view filters_apart = R"(
+about = "publishers die inside a partition, and nobody takes everything"
+peers = 32
+joining = 5s
+duration = 45s
+quiet = 100s
+check_every = 32
+
+[topic t]
+members = all
+publishers = 12
+rate = 2/s
+publish = 15s .. 30s
+selectivity = 12%
+
+[timeline]
+at 20s partition 40% for 20s
+at 25s crash 30%
+)";
+
 // Some are away for longer than caches hold, and replicas keep the topic.
 inline constexpr std::string_view filters_disk = R"(
 about = "members with filters are cut off for more than a minute, of a topic on disk"

@@ -131,6 +131,7 @@ const std::vector<PlantedFault>& planted_faults() {
       {251, "multicast", "a signature that was refused once counts as checked", "filters-liars", 1},
       {252, "multicast", "claims nothing of the numbers amid a batch", "filters-busy", 1},
       {253, "multicast", "what a publisher has forgotten counts as gone", "filters-disk", 1},
+      {254, "multicast", "what a dead publisher left is handed on only once", "filters-apart", 1},
       {401, "replica", "the word of a link that has ended counts on", "wiped", 1},
       {402, "replica", "says HELD before the store has answered", "disks", 1},
       {403, "replica", "what a full disk refused counts as held", "disks", 3},

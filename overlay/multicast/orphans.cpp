@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+// Selective streams whose publisher is gone. Nobody may have all of such a stream, and who lacks an event
+// does not know of it, so it is for the holders to act. They hand out once more what came last; that is
+// quick, and misses whoever is cut off just then. Then, as long as caches hold, each offers its events by
+// number to a few that want them: anti-entropy within the audience of an event.
+#include "overlay/base/mutant.hpp"
+#include "overlay/multicast/multicast.hpp"
+#include "overlay/wire/target.hpp"
+
+#include <algorithm>
+#include <array>
+#include <map>
+
+namespace boato {
+namespace {
+
+constexpr std::size_t offers_max = 32;  // of one stream in one round, on average
+// Of one round, in members of audiences: 4,096 events that few want, or 128 that 1,000 do.
+constexpr std::size_t work_max = 128 << 10, match_work = 32;
+constexpr SeqRange all_numbers{Seq{1}, Seq{~std::uint64_t{0}}};
+
+// What one member is offered: the oldest runs that an entry has room for.
+struct Offered {
+  std::vector<SeqRange> runs;
+  Time newest{};
+
+  void add(SeqRange run, Time came) {
+    newest = std::max(newest, came);
+    if (!runs.empty() && next(runs.back().last) >= run.first)
+      runs.back().last = std::max(runs.back().last, run.last);
+    else if (runs.size() < RangeSet::ranges_max)
+      runs.push_back(run);
+  }
+};
+
+// Of an audience, our two neighbours on the ring, so that nobody is left out, and the one behind `lot`, so
+// that it spreads fast and past the dead.
+std::array<std::uint64_t, 3> fellows(std::span<const std::uint64_t> places, std::uint64_t own,
+                                     std::uint64_t lot) {
+  const auto rank = [&](std::uint64_t place) {
+    return static_cast<std::size_t>(std::ranges::lower_bound(places, place) - places.begin());
+  };
+  const std::size_t n = places.size();
+  return {places[rank(own) % n], places[(rank(own) + n - 1) % n], places[rank(lot) % n]};
+}
+
+}  // namespace
+
+void Multicast::hand_on(Time now, StreamIndex stream, Effects& fx) {
+  if (voucher_.last_came(stream) == Time{} || BOATO_MUTANT(229)) return;  // nothing of it is here
+  if (chooser().interests().twins()) return;
+  if (voucher_.next_round(now, stream) == Voucher::Round::hand_out)
+    hand_out_again(now, stream, fx);
+  else if (!BOATO_MUTANT(254))  // 254: who was out of reach the first time stays without
+    offer(now, stream, fx);
+}
+
+void Multicast::hand_out_again(Time now, StreamIndex stream, Effects& fx) {
+  std::vector<EventRef> batches;
+  const Time last = voucher_.last_came(stream);
+  context_.cache.each(context_.slot, stream, all_numbers, [&](const CachedBatch& b) {
+    if (last - b.at <= context_.config.again_for && !voucher_.was_again(stream, b.first))
+      batches.push_back(b.bytes);
+    return batches.size() < context_.config.again_batches_max;
+  });
+  for (const EventRef& bytes : batches)
+    if (const auto batch = wire::parse_batch(bytes.bytes(), context_.config.payload_max);
+        batch && verify(*batch, fx))
+      bring_again(now, *batch, bytes, audiences(*batch), fx);
+}
+
+// The newest events. None that has a target: whom that takes a minute later was not meant.
+void Multicast::offer(Time now, StreamIndex stream, Effects& fx) {
+  std::vector<const CachedBatch*> held;
+  context_.cache.each(context_.slot, stream, all_numbers, [&](const CachedBatch& b) {
+    if (!wire::begins_for_some(b.bytes.bytes())) held.push_back(&b);
+    return true;
+  });
+  std::vector<std::pair<Time, std::vector<Audience>>> newest;
+  for (std::size_t work = 0; !held.empty() && work < work_max; held.pop_back()) {
+    const auto batch = wire::parse_batch(held.back()->bytes.bytes(), context_.config.payload_max);
+    if (!batch) continue;
+    work += match_work * batch->count;
+    newest.emplace_back(held.back()->at, audiences(*batch));
+    for (const Audience& audience : newest.back().second) work += audience.places.size();
+  }
+
+  std::map<std::uint64_t, Offered> offers;
+  const std::uint64_t lot = rng_.next();
+  for (; !newest.empty(); newest.pop_back())
+    for (const Audience& audience : newest.back().second)
+      for (const std::uint64_t place : fellows(audience.places, context_.own_place(), lot))
+        offers[place].add(audience.events, newest.back().first);
+
+  for (const auto& [place, offered] : offers) {
+    if (rng_.below(offers.size()) >= offers_max) continue;
+    std::array<std::byte, have_entry_bytes_max> room;
+    HaveWriter events{room};
+    static_cast<void>(events.add(context_.streams[stream].tag(), Seq{}, offered.runs));
+    const auto age = static_cast<std::uint32_t>((now - offered.newest) / std::chrono::milliseconds{1});
+    if (const auto link = courier_.toward(place, fx))
+      fx.send(*link, Flow::control,
+              wire::Offer{context_.tag, place, context_.own_place(), events.written(), age, 0});
+  }
+}
+
+void Multicast::on(Time now, const LinkInfo& from, const wire::Offer& m, Effects& fx) {
+  HaveReader reader{m.events};
+  if (!reader.next(have_entry_)) return fx.refuse(DropReason::malformed, from.id, from.peer, context_.tag);
+  if (m.to != context_.own_place()) {
+    wire::Offer next = m;
+    if (pass_on(next.hops, from, fx)) return;
+    if (const auto link = courier_.toward(m.to, fx)) fx.send(*link, Flow::control, next);
+    return;
+  }
+  if (!started_ || have_entry_.tag == own_tag_ || now - taking_since_ < std::chrono::milliseconds{m.age_ms})
+    return;
+  const auto index = context_.streams.find(have_entry_.tag);
+  if (!index) return voucher_.ask_holder(have_entry_.tag, Seq{}, m.holder, fx);
+  const Stream& s = context_.streams[*index];
+  if (std::ranges::all_of(have_entry_.runs, [&](const SeqRange& run) { return s.accounted(run); })) return;
+  if (s.sparse())
+    voucher_.on_holder(now, *index, m.holder, fx);
+  else
+    voucher_.ask_holder(s.tag(), s.frontier(), m.holder, fx);
+}
+
+}  // namespace boato
