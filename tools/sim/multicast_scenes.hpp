@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+// Small worlds for planted faults (fault_scenes.hpp): trees, takeover, caches and repair.
+#pragma once
+
+#include <string_view>
+
+namespace boato::sim::multicast_scenes {
+
+// Nothing goes wrong: the tree alone hands out everything, once, and nobody takes over or asks.
+inline constexpr std::string_view calm = R"(
+about = "a steady flow in a calm world"
+peers = 24
+joining = 5s
+duration = 60s
+quiet = 20s
+check_every = 1
+
+[network]
+delay = 10ms .. 30ms
+
+[topic t]
+members = all
+publishers = 2
+rate = 5/s
+publish = 20s .. 55s
+
+[gates]
+redundancy <= 0.02
+takeovers = 0
+pulls <= 5
+latency_worst <= 500
+)";
+
+// Members die without a word while events flow: others take over what was theirs.
+inline constexpr std::string_view dying_relays = R"(
+about = "relays die silently under a steady flow"
+peers = 32
+joining = 5s
+duration = 60s
+quiet = 100s
+check_every = 1
+
+[network]
+delay = 10ms .. 30ms
+
+[topic t]
+members = all
+publishers = 2
+rate = 10/s
+publish = 20s .. 55s
+
+[timeline]
+at 25s crash 3 silent spare-publishers
+at 35s crash 3 silent spare-publishers
+at 45s crash 3 silent spare-publishers
+
+[gates]
+takeovers >= 1
+lost = 0
+)";
+
+// Frames vanish as no TCP loses them: the mesh tells of it at once, and questions are asked again.
+inline constexpr std::string_view vanishing = R"(
+about = "one frame with events in ten vanishes"
+peers = 24
+joining = 5s
+duration = 60s
+quiet = 100s
+check_every = 1
+
+[network]
+delay = 10ms .. 30ms
+vanish = 10%
+
+[topic t]
+members = all
+publishers = 1
+rate = 0.5/s
+publish = 20s .. 55s
+
+[gates]
+lost = 0
+latency_worst <= 2500
+)";
+
+// More than a cache may hold.
+inline constexpr std::string_view heavy = R"(
+about = "large events, fast"
+peers = 3
+joining = 5s
+duration = 60s
+quiet = 20s
+check_every = 64
+
+[network]
+delay = 10ms .. 30ms
+
+[topic t]
+members = all
+publishers = 1
+rate = 40/s
+payload = 60000
+publish = 10s .. 55s
+)";
+
+// Everybody publishes and starts anew again and again, while one is away and remembers old lives.
+inline constexpr std::string_view many_lives = R"(
+about = "many incarnations of each"
+peers = 6
+joining = 5s
+duration = 75s
+quiet = 20s
+check_every = 1
+
+[network]
+delay = 10ms .. 30ms
+
+[topic t]
+members = all
+publishers = all
+rate = 2/s
+publish = 10s .. 70s
+
+[timeline]
+at 14s partition 1 for 45s
+every 3s from 15s to 60s crash 40%
+every 3s from 16s to 62s restart 100%
+)";
+
+// Nothing repairs an unreliable topic: what is lost is told, and what is late is not delivered.
+inline constexpr std::string_view unreliable = R"(
+about = "an unreliable topic that loses frames"
+peers = 24
+joining = 5s
+duration = 60s
+quiet = 20s
+check_every = 1
+
+[network]
+delay = 10ms .. 200ms
+jitter = 400ms
+vanish = 5%
+
+[topic t]
+members = all
+publishers = 2
+rate = 20/s
+publish = 20s .. 55s
+reliability = unreliable
+)";
+
+// Survivors of a mass death ask urgently.
+inline constexpr std::string_view mass_crash = R"(
+about = "most die at once, several times"
+peers = 32
+joining = 5s
+duration = 60s
+quiet = 100s
+check_every = 1
+
+[network]
+delay = 10ms .. 30ms
+
+[topic t]
+members = all
+publishers = 2
+rate = 1/s
+publish = 15s .. 55s
+
+[timeline]
+at 20s crash 60% silent
+at 25s restart 100%
+at 35s crash 60% silent
+at 40s restart 100%
+at 50s crash 60% silent
+)";
+
+// A question from before a pause is answered after it: that was no round trip.
+inline constexpr std::string_view late_answers = R"(
+about = "links made before long pauses, to peers that die after them"
+peers = 24
+joining = 5s
+duration = 70s
+quiet = 40s
+check_every = 1
+
+[network]
+delay = 10ms .. 50ms
+
+[topic t]
+members = all
+publishers = 0
+
+[timeline]
+at 4s pause 30% for 20s
+at 5s pause 30% for 20s
+at 30s crash 30% silent
+at 35s restart 100% lost
+at 35.02s pause 40% for 20s
+at 62s crash 40% silent
+)";
+
+// What a relay alters is not believed.
+inline constexpr std::string_view liars = R"(
+about = "some relays alter what they pass on"
+peers = 24
+joining = 5s
+duration = 60s
+quiet = 20s
+check_every = 1
+
+[network]
+delay = 10ms .. 30ms
+forge = 1%
+
+[topic t]
+members = all
+publishers = 2
+rate = 5/s
+publish = 20s .. 55s
+)";
+
+}  // namespace boato::sim::multicast_scenes
