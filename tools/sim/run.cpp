@@ -266,10 +266,15 @@ Filter Run::other_filter(const Filter& was, double part) {
 void Run::act(const Action& a) {
   World& w = *world_;
   const auto meant = [&](std::uint32_t i) {
-    using Among = Action::Among;
-    const bool seed = i < scenario_.seeds;
-    return !(a.spare_publishers && w.publishes(i)) && !(a.among == Among::seeds && !seed) &&
-           !(a.among == Among::others && seed) && !(a.among == Among::holders && !numbers_events(w, i));
+    if (a.spare_publishers && w.publishes(i)) return false;
+    switch (a.among) {
+      case Action::Among::seeds: return i < scenario_.seeds;
+      case Action::Among::others: return i >= scenario_.seeds;
+      case Action::Among::stores: return i < scenario_.stores.of(scenario_.peers);
+      case Action::Among::holders: return numbers_events(w, i);
+      case Action::Among::all: break;
+    }
+    return true;
   };
   const auto awake = [&](std::uint32_t i) { return w.up(i) && !w.departed(i) && meant(i); };
   using Verb = Action::Verb;

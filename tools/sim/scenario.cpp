@@ -369,6 +369,8 @@ class Parser {
         a.among = Action::Among::seeds;
       } else if (word == "among-holders") {
         a.among = Action::Among::holders;
+      } else if (word == "among-stores") {
+        a.among = Action::Among::stores;
       } else if (word == "spare-seeds") {
         a.among = Action::Among::others;
       } else if (word == "for") {

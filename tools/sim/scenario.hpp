@@ -90,8 +90,9 @@ struct Action {
   Duration each{0};            // as `every`, at random moments: on average so long apart for each peer
   Share who;
   Duration lasting{0}, lasting_max{0};  // 0 = until healed; drawn from the range, if it is one
-  enum class Among : std::uint8_t { all, seeds, others, holders } among{};  // holders: who numbers events
-  Duration by{0};                                                           // slow, skew
+  // stores: who has a disk; holders: who numbers events
+  enum class Among : std::uint8_t { all, seeds, others, stores, holders } among{};
+  Duration by{0};  // slow, skew
   std::uint64_t bandwidth = 0;
   std::int64_t ppm = 0;
   bool silent = false, one_way = false, spare_publishers = false;

@@ -89,6 +89,7 @@ std::string to_text(const Scenario& s) {
     if (a.one_way) out << " one-way";
     if (a.spare_publishers) out << " spare-publishers";
     if (a.among == Action::Among::seeds) out << " among-seeds";
+    if (a.among == Action::Among::stores) out << " among-stores";
     if (a.among == Action::Among::holders) out << " among-holders";
     if (a.among == Action::Among::others) out << " spare-seeds";
     if (a.by.count() > 0) out << " by " << text_of(a.by);
