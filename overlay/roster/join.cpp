@@ -9,6 +9,20 @@
 #include <array>
 
 namespace boato {
+namespace {
+
+// Each range brings its next pages in a round trip, and round trips are what joining a large topic waits for.
+// More than four only as far as the last one finds no backlog for which the contact would put it off.
+std::uint64_t ranges_at_once(std::uint64_t members, std::size_t page_bytes, const RosterConfig& config) {
+  constexpr std::uint64_t entries = wire::roster_pages_max * wire::roster_statements_max;  // of one answer
+  if (members <= entries) return 1;
+  const std::uint64_t fit =
+      config.backlog_max / (wire::roster_pages_max * std::max<std::size_t>(page_bytes, 1));
+  return std::clamp<std::uint64_t>(std::min(members / entries, fit) + 1, 4, 8);
+}
+
+}  // namespace
+
 void RosterMachine::start(Time now, const OwnEntry& own, std::span<const Bytes> contacts, Effects& fx) {
   BOATO_CHECK(phase_ == Phase::idle);
   phase_ = Phase::joining;
@@ -193,7 +207,7 @@ void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterWelcome
   retry_at_ = never;
   alone_at_ = never;
   if (m.upto != 0) {
-    const std::uint64_t parts = m.members > 512 ? 4 : 1;
+    const std::uint64_t parts = ranges_at_once(m.members, body.size(), config_);
     const std::uint64_t step = (0 - m.upto) / parts;
     for (std::uint64_t i = 0; i < parts; ++i)
       fetch(now, {m.upto + i * step, i + 1 == parts ? 0 : m.upto + (i + 1) * step}, from.id, true, fx);

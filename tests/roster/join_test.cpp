@@ -87,6 +87,25 @@ TEST(RosterJoin, ALargeRosterIsFetchedInPagesBeforeTheJoinerIsReady) {
   EXPECT_GE(lab.received(wire::Kind::roster_page), 22U);
 }
 
+TEST(RosterJoin, MoreRangesAreFetchedAtOnceOnlyAsFarAsTheContactsBacklogTakesThem) {
+  const auto asked_at_once = [](std::size_t backlog_max) {
+    Lab lab{2, {.backlog_max = backlog_max}};
+    lab.connect_all();
+    std::vector<RecordRef> refs;
+    std::vector<const MemberRecord*> records;
+    for (std::uint64_t i = 0; i < 3000; ++i)
+      records.push_back(
+          refs.emplace_back(lab.records.take(lab.now, Signer{90000 + i}.entry(lab.topic, 1)).record).get());
+    lab.start(0);
+    lab.call(0, [&](RosterMachine& m, Effects& fx) { m.set_members(lab.now, records, fx); });
+    lab.start(1, {0});
+    lab.pass(3 * lab.delay);  // JOIN, WELCOME, FETCH
+    return lab.received(wire::Kind::roster_fetch);
+  };
+  EXPECT_EQ(asked_at_once(1 << 20), 6U);
+  EXPECT_EQ(asked_at_once(128 << 10), 4U);
+}
+
 TEST(RosterJoin, FetchesGoOnWithAnotherMemberWhenTheLinkBreaks) {
   Lab lab{3};
   lab.connect(0, 1);
