@@ -45,7 +45,7 @@ enum class DropReason : std::uint8_t {
   BOATO_DROP_REASONS(BOATO_DROP_NAME)
 #undef BOATO_DROP_NAME
 };
-#define BOATO_DROP_ONE(name) +1
+#define BOATO_DROP_ONE(name) +1  // NOLINT(bugprone-macro-parentheses): a term of the sum below
 inline constexpr std::size_t drop_reasons = 0 BOATO_DROP_REASONS(BOATO_DROP_ONE);
 #undef BOATO_DROP_ONE
 

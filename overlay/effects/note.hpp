@@ -30,7 +30,7 @@ enum class Counter : std::uint8_t {
   BOATO_COUNTERS(BOATO_COUNTER_NAME)
 #undef BOATO_COUNTER_NAME
 };
-#define BOATO_COUNTER_ONE(name) +1
+#define BOATO_COUNTER_ONE(name) +1  // NOLINT(bugprone-macro-parentheses): a term of the sum below
 inline constexpr std::size_t counters = 0 BOATO_COUNTERS(BOATO_COUNTER_ONE);
 #undef BOATO_COUNTER_ONE
 

@@ -80,6 +80,7 @@ class Roster {
   // Nearest members on the ring that are not suspected, other than `peer` itself, which need not be a member.
   [[nodiscard]] Neighbours neighbours(const PeerId& peer) const;
   // The same on one side, nearest first, as many as `out` has room for; returns how many.
+  // NOLINTNEXTLINE(modernize-use-nodiscard): who asks for one looks at `out`
   std::size_t nearest(const PeerId& peer, Side side, std::span<const MemberRecord*> out) const;
   // Any member but `except`; null if there is none.
   [[nodiscard]] const MemberRecord* random(Rng& rng, const PeerId& except) const;

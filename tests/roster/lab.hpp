@@ -35,23 +35,24 @@ struct Signer {
     for (auto& byte : key) byte = static_cast<std::uint8_t>(rng.next());
     crypto.sign_keypair(key, id, secret);
   }
-  std::vector<std::byte> sign(wire::StatementType type, EntryVersion version, Bytes body) const {
+  [[nodiscard]] std::vector<std::byte> sign(wire::StatementType type, EntryVersion version,
+                                            Bytes body) const {
     std::array<std::byte, wire::statement_bytes_max> room;
     const Bytes all = wire::sign_statement(crypto, NetworkId{}, id, secret,
                                            {type, version.incarnation, version.version, body}, room);
     return {all.begin(), all.end()};
   }
-  std::vector<std::byte> entry(const TopicId& topic, std::uint64_t version, std::string_view interest = "",
-                               std::uint32_t flags = 0, std::uint64_t incarnation = 1,
-                               Bytes attributes = {}) const {
+  [[nodiscard]] std::vector<std::byte> entry(const TopicId& topic, std::uint64_t version,
+                                             std::string_view interest = "", std::uint32_t flags = 0,
+                                             std::uint64_t incarnation = 1, Bytes attributes = {}) const {
     std::array<std::byte, wire::statement_body_bytes_max> body;
     const wire::RosterEntry words{topic, {}, flags, interest, attributes};
     const auto size = wire::encode_record(words, body);
     return sign(wire::StatementType::roster_entry, {Incarnation{incarnation}, version},
                 Bytes{body}.first(*size));
   }
-  std::vector<std::byte> suspicion(const TopicId& topic, const PeerId& accused, EntryVersion of,
-                                   std::uint64_t version = 1) const {
+  [[nodiscard]] std::vector<std::byte> suspicion(const TopicId& topic, const PeerId& accused, EntryVersion of,
+                                                 std::uint64_t version = 1) const {
     std::array<std::byte, 256> body;
     const wire::Suspicion words{topic, accused, of.incarnation, of.version};
     const auto size = wire::encode_record(words, body);
@@ -157,7 +158,7 @@ struct Lab {
     call(b, [&](RosterMachine& m, Effects& fx) { m.on_mesh_up(now, link(b, a), fx); });
   }
 
-  void start(std::size_t i, std::vector<std::size_t> contacts = {}, std::string_view interest = "") {
+  void start(std::size_t i, const std::vector<std::size_t>& contacts = {}, std::string_view interest = "") {
     std::vector<std::vector<std::byte>> statements;
     for (std::size_t c : contacts) {
       const Bytes s = peers[c]->machine->own_statement();
@@ -324,7 +325,7 @@ struct Lab {
       case wire::Kind::roster_gather: return give(wire::RosterGather{});
       case wire::Kind::roster_want: return give(wire::RosterWant{});
       case wire::Kind::roster_spread: return give(wire::RosterSpread{});
-      default: BOATO_CHECK(!"a kind that is not the roster's");
+      default: BOATO_CHECK(false && "a kind that is not the roster's");
     }
   }
   Rng rng_{4711};

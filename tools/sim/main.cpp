@@ -317,6 +317,7 @@ int mutants(const Options& o) {
 
 }  // namespace
 
+// NOLINTNEXTLINE(bugprone-exception-escape): it ends in on_abort, which says how to play the run again
 int main(int argc, char** argv) {
   CLI::App app{
       "boato-sim: thousands of real peers in one process, on virtual time, with faults and judges.\n"};

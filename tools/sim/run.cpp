@@ -64,7 +64,7 @@ Run::Run(Scenario scenario, RunOptions options)
 
 Run::~Run() = default;
 
-std::vector<std::uint32_t> Run::choose(const Share& who, std::function<bool(std::uint32_t)> from) {
+std::vector<std::uint32_t> Run::choose(const Share& who, const std::function<bool(std::uint32_t)>& from) {
   std::vector<std::uint32_t> all;
   for (std::uint32_t i = 0; i < world_->peers(); ++i)
     if (from(i)) all.push_back(i);
@@ -213,7 +213,7 @@ void Run::watch_joining() {
 }
 
 void Run::plan(const Action& action) {
-  const auto repeat = [this](const auto& self, Action a) -> void {
+  const auto repeat = [this](const auto& self, const Action& a) -> void {
     world_->at(at_time(a.at), [this, self, a] {
       act(a);
       const Duration wait = a.each.count() > 0 ? random_wait(a.each) : a.every;

@@ -72,7 +72,7 @@ class Run {
   [[nodiscard]] Filter other_filter(const Filter& was, double part);
   void act(const Action& action);
   void undo_later(const Action& action, std::function<void()> undo);
-  std::vector<std::uint32_t> choose(const Share& who, std::function<bool(std::uint32_t)> from);
+  std::vector<std::uint32_t> choose(const Share& who, const std::function<bool(std::uint32_t)>& from);
   std::uint32_t join_peer(Time when);
   void watch_joining();
   void watch_whole();

@@ -193,7 +193,7 @@ void Transport::step(Time now, std::uint32_t slot) {
       return;
     }
     case Slot::What::frame:
-    case Slot::What::bytes: BOATO_CHECK(!"frames are arrivals"); return;
+    case Slot::What::bytes: BOATO_CHECK(false && "frames are arrivals"); return;
   }
 }
 
