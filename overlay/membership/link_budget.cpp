@@ -7,6 +7,9 @@
 namespace boato {
 
 std::vector<LinkId> spare_links(Time now, const LinkBudgetConfig& config, std::vector<LinkUse>& uses) {
+  // Events for a predicate come by links that have no role at either end.
+  for (LinkUse& use : uses)
+    use.theirs |= use.last_work != Time{} && now - use.last_work < config.young_theirs;
   std::ranges::sort(uses, {}, [](const LinkUse& u) { return std::pair{u.theirs, u.last_work}; });
   std::size_t too_many = uses.size() > config.soft_max ? uses.size() - config.soft_max : 0;
   std::vector<LinkId> spare;

@@ -34,9 +34,16 @@ TEST(LinkBudget, OfTooManyTheQuietestGoFirst) {
 TEST(LinkBudget, OfTooManyThoseThatOnlyTheOtherEndUsesGoLast) {
   LinkBudgetConfig config;
   config.soft_max = 2;
-  std::vector<LinkUse> uses{link(1, 1h, 1h, true), link(2, 1h, 1h, false, true), link(3, 20s, 1s),
+  std::vector<LinkUse> uses{link(1, 1h, 1h, true), link(2, 1h, 1h, false, true), link(3, 20s, 15s),
                             link(4, 1h, 2h, false, true)};
   EXPECT_THAT(spare_links(now, config, uses), ElementsAre(LinkId{3}, LinkId{4}));
+}
+
+TEST(LinkBudget, ALinkThatBringsEventsOutlastsAnIdleFinger) {
+  LinkBudgetConfig config;
+  config.soft_max = 1;
+  std::vector<LinkUse> uses{link(1, 20s, 1s), link(2, 1h, 1h, false, true)};
+  EXPECT_THAT(spare_links(now, config, uses), ElementsAre(LinkId{2}));
 }
 
 TEST(LinkBudget, UsedAndYoungOnesStayUnlessThereAreThreeTimesTooMany) {
