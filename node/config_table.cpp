@@ -77,7 +77,8 @@ constexpr ConfigKey keys[] = {
 
     {"limits.cache_bytes_max", Kind::size, "", false,
      "events kept for repair; empty: a quarter of node.memory_max"},
-    {"limits.cache_age_max", Kind::duration, "60s", false, "events are kept for repair so long"},
+    {"limits.cache_age_max", Kind::duration, "60s", false,
+     "events are kept for repair so long, besides what their topic retains"},
     {"limits.hold_bytes_max", Kind::size, "", false,
      "events held back for their order; empty: a quarter of node.memory_max"},
     {"limits.partial_bytes_max", Kind::size, "", false,

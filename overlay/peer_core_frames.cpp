@@ -190,6 +190,7 @@ void PeerCore::dispatch(Time now, const LinkInfo& from, const Frame& frame, wire
     case Kind::mesh: return to_multicast<wire::Mesh>(now, from, in, fields);
     case Kind::have: return to_multicast<wire::Have>(now, from, in, fields);
     case Kind::pull: return to_multicast<wire::Pull>(now, from, in, fields);
+    case Kind::coming: return to_multicast<wire::Coming>(now, from, in, fields);
     case Kind::have_not: return to_multicast<wire::HaveNot>(now, from, in, fields);
     case Kind::frontiers: return to_multicast<wire::Frontiers>(now, from, in, fields);
     case Kind::reconcile: {

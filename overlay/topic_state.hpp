@@ -87,7 +87,8 @@ struct TopicState {
                              replication ? &replication->set : nullptr, nullptr,
                              selects(record.contract) && !numbered, numbered != nullptr,
                              replication && centralised(record.contract) && !numbered,
-                             record.contract.order == Order::causal && !wire::is_decided(record.contract)},
+                             record.contract.order == Order::causal && !wire::is_decided(record.contract),
+                             numbered ? Duration{0} : wire::retention_in_caches(record.contract)},
             world.casts, rng.fork("multicast")} {}
 
   // Its events may go to those alone that want them. Causes and numbers name events that anybody may have to

@@ -62,8 +62,10 @@ struct Contract {
   Order order = Order::fifo;
   Durability durability = Durability::memory;  // disk: fsynced by a replica before it counts as stored
   std::uint32_t replicas = 3;                  // or as many as there are
-  Duration retain_for =
-      std::chrono::minutes{10};  // whichever of the three limits is met first; 0 = no such limit
+  // Replicas let go at whichever of the three limits is met first; 0 = no such limit. A reliable topic in
+  // memory without a total order has none: its members keep events for retain_for (a day at most) for those
+  // that are cut off, as far as their caches have room.
+  Duration retain_for = std::chrono::minutes{10};
   std::uint64_t retain_bytes = 0;
   std::uint64_t retain_count = 0;
   Hold hold = Hold::none;  // cursors: what a live durable cursor has not passed outlives age and count

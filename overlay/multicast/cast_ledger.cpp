@@ -2,6 +2,7 @@
 #include "overlay/multicast/cast_ledger.hpp"
 
 #include "overlay/base/mutant.hpp"
+#include "overlay/multicast/bulk.hpp"
 #include "overlay/wire/batch.hpp"
 
 #include <algorithm>
@@ -64,7 +65,8 @@ void CastLedger::sent(Time now, const LinkInfo& link, Duty duty) {
           ? config_.taken_max
           : std::clamp(2 * link.rtt + std::chrono::milliseconds{40}, config_.taken_min, config_.taken_max);
   line->bytes_sent += duty.batch.size();
-  line->waiting.push_back({++line->sent, line->bytes_sent, now + wait, now, std::move(duty)});
+  const Duration leaving = BOATO_MUTANT(213) ? Duration{0} : time_to_hand_on(config_, duty.batch.size());
+  line->waiting.push_back({++line->sent, line->bytes_sent, now + wait + leaving, now, std::move(duty)});
   plan(*line);
 }
 

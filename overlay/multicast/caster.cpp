@@ -41,10 +41,11 @@ void Caster::forward(Time now, const Duty& duty, const PeerId& publisher, Effect
   };
   const std::size_t k = duty.batch.size() > context_.config.large_bytes ? context_.config.fan_out_large
                                                                         : context_.config.fan_out;
+  const std::size_t direct_max = duty.batch.size() > context_.config.bulky_bytes ? k : parts_max;
   // Cut as the fingers are, even where so many have it already that the others could be served one by one.
-  const bool sliced = members_in(context_.receivers(), duty.interval).size() > parts_max + 1;
+  const bool sliced = members_in(context_.receivers(), duty.interval).size() > direct_max + 1;
   const auto skipped = [&](const RingMember& m) { return !sliced && served(m); };
-  split(context_.receivers(), duty.interval, k, skipped, [&](const Part& part) {
+  const auto hand_on = [&](const Part& part) {
     std::size_t todo = 0;  // none, one or more
     for (std::size_t i = 0; i < part.members.size() && todo < 2; ++i) todo += served(part.members[i]) ? 0 : 1;
     if (todo == 0) return;
@@ -57,7 +58,8 @@ void Caster::forward(Time now, const Duty& duty, const PeerId& publisher, Effect
       if (part.interval.holds(place)) piece.except.add(place);
     if (part.interval.holds(me) && !BOATO_MUTANT(202)) piece.except.add(me);  // 202: the child sends it back
     give(now, choose(part, piece, source, todo), std::move(piece), publisher, fx);
-  });
+  };
+  split(context_.receivers(), duty.interval, k, skipped, hand_on, direct_max);
 }
 
 bool Caster::take_over(Time now, Duty duty, const PeerId& publisher, Effects& fx) {

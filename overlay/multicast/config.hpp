@@ -12,6 +12,10 @@ struct MulticastConfig {
   std::size_t fan_out = 8;        // k: parts of one split (overlay.md 4; 8 makes 5 hops of 10,000 members)
   std::size_t fan_out_large = 4;  // for batches above large_bytes: the sender's uplink is the bottleneck then
   std::size_t large_bytes = 8192;
+  // Above bulky_bytes, which only a batch of one large event is, timers allow for the bytes (bulk.hpp).
+  std::size_t bulky_bytes = std::size_t{128} << 10;
+  std::size_t slow_bytes_per_s = std::size_t{4} << 20;
+  Duration bulky_wait_max = std::chrono::seconds{10};
   std::size_t payload_max = wire::payload_bytes_max;
 
   // A child that has not said TAKEN in clamp(2 RTT + 40 ms, min, max) is taken over. The minimum leaves room
@@ -65,7 +69,7 @@ struct MulticastConfig {
   // Who reads a topic from its beginning takes nothing that lies so far above what it has: it would have to
   // be held back, and comes in its turn.
   std::uint64_t early_window = 4096;
-  Duration give_up_after = std::chrono::seconds{60};  // as long as caches hold: then nobody can have it
+  Duration give_up_after = std::chrono::seconds{60};  // of asking in vain
   Duration give_up_unreliable = std::chrono::milliseconds{200};
   // An answer ends behind so many bytes; who asked asks on. Twenty members that ask a slow publisher for the
   // same second get it one after another, and from each other, instead of all at once and never.
@@ -94,7 +98,7 @@ struct MulticastConfig {
   Duration vouch_apart = std::chrono::milliseconds{2};
   std::size_t vouch_events_max = 4096;                  // looked at for one answer
   std::size_t vouch_bytes_max = std::size_t{64} << 10;  // of batches sent with one answer
-  // A publisher is gone, nobody else answers and nothing more is heard: as long as caches hold.
+  // A publisher is gone, nobody else answers and nothing more is heard. So long its events are offered, too.
   Duration vouch_orphans = std::chrono::seconds{60};
   // A publisher is gone, and nobody takes everything: what came in the last again_for is handed on by whoever
   // has it, after again_after + [0, again_spread), unless somebody else was first.
@@ -113,6 +117,7 @@ struct MulticastConfig {
   std::size_t finger_links_max = 96;  // while the peer has fewer links than these
   std::size_t finger_dials = 8;       // wishes per round
 };
+static_assert(wire::batch_bytes_soft < MulticastConfig{}.bulky_bytes);
 static_assert(MulticastConfig{}.have_after < MulticastConfig{}.pull_after);
 static_assert(MulticastConfig{}.taken_flow * 3 < MulticastConfig{}.taken_min);
 

@@ -36,6 +36,7 @@ struct MulticastContext {
   bool to_all = false;                         // to members that only publish as well
   bool centralised = false;                    // to the voters alone, who hand them on with their numbers
   bool causal = false;                         // events name what they come after
+  Duration retention{0};                       // wire::retention_in_caches
   // What a voter says of numbers on its own link may be passed on unchecked: who trusts it with the order can
   // trust it with a signature.
   [[nodiscard]] bool trusts(const PeerId& publisher) const {

@@ -20,7 +20,9 @@ Multicast::Multicast(const MulticastContext& context, CastLedger& ledger, Rng rn
       puller_{context_, rng_.fork("puller")},
       courier_{context_, ledger, caster_.warm(), Rng{rng_}.fork("courier")},
       voucher_{context_, courier_, Rng{rng_}.fork("voucher")},
-      accepted_{context.config.accepted_slots} {}
+      accepted_{context.config.accepted_slots} {
+  context_.cache.retain(context_.slot, context_.retention, context_.slabs);
+}
 
 void Multicast::start(Time now) {
   running_ = true;
@@ -119,6 +121,7 @@ Multicast::Came Multicast::take_in(Time now, const LinkInfo& from, const EventRe
   const SeqRange run{batch.first, batch.last()};
   mesh_.knows_run(from.id, place.index, run);
   if (ours) return Came::duplicate;  // nobody but us makes them
+  announce_bulky(now, bytes.size(), fx);
   seen_ = true;
   if (far_behind(place.index, batch)) {
     puller_.wanted(now, place.index, run.last, from.id);
@@ -290,6 +293,7 @@ const Arrived* Multicast::publish(Time now, const wire::BatchView& batch, const 
   context_.streams.account(now, place.index, {batch.first, batch.last()}, arrived_.fresh);
   BOATO_CHECK(arrived_.fresh.events() == batch.count);
   context_.cache.put(now, {context_.slot, place.index, Trust::verified}, batch, bytes, fx);
+  announce_bulky(now, bytes.size(), fx);
   if (context_.reliable) mesh_.on_frontier(now);
   own_.push_back({batch.first, batch.last(), 0, now});
   if (counts_taken() && context_.reliable) untaken_at_ = std::min(untaken_at_, now + untaken_after);

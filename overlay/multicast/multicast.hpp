@@ -148,6 +148,9 @@ class Multicast {
   void have_not(LinkId to, StreamTag stream, Seq upto, std::span<const SeqRange> ranges, Effects& fx) const;
   [[nodiscard]] StreamTag own_tag() const { return own_tag_; }
   void on(Time now, const LinkInfo& from, const wire::HaveNot& have_not, Effects& fx);
+  void on(Time now, const LinkInfo&, const wire::Coming& coming, Effects&) {
+    puller_.on_bulky(now, coming.bytes);
+  }
   void on(Time now, const LinkInfo& from, const wire::Expired& expired, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::Frontiers& frontiers, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::StartAsk& ask, Effects& fx);
@@ -324,6 +327,7 @@ class Multicast {
   };
   bool answer_range(const LinkInfo& from, StreamIndex stream, SeqRange range, Answer& answer, Effects& fx);
   [[nodiscard]] bool may_answer(const LinkInfo& to) const;
+  void announce_bulky(Time now, std::size_t bytes, Effects& fx);
   void note_frontiers(Time now, const LinkInfo& from, Bytes streams);
   void send_frontier_ranges(LinkId with, StreamSet::Among among, Effects& fx);
   void tell_expired(LinkId to, Bytes streams, Effects& fx);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Selective streams whose publisher is gone. Nobody may have all of such a stream, and who lacks an event
 // does not know of it, so it is for the holders to act. They hand out once more what came last; that is
-// quick, and misses whoever is cut off just then. Then, as long as caches hold, each offers its events by
+// quick, and misses whoever is cut off just then. Then, for a minute, each offers its events by
 // number to a few that want them: anti-entropy within the audience of an event.
 #include "overlay/base/mutant.hpp"
 #include "overlay/multicast/multicast.hpp"
@@ -47,7 +47,8 @@ std::array<std::uint64_t, 3> fellows(std::span<const std::uint64_t> places, std:
 }  // namespace
 
 void Multicast::hand_on(Time now, StreamIndex stream, Effects& fx) {
-  if (voucher_.last_came(stream) == Time{} || BOATO_MUTANT(229)) return;  // nothing of it is here
+  const Time last = voucher_.last_came(stream);
+  if (last == Time{} || now - last >= context_.config.vouch_orphans || BOATO_MUTANT(229)) return;
   if (chooser().interests().twins()) return;
   if (voucher_.next_round(now, stream) == Voucher::Round::hand_out)
     hand_out_again(now, stream, fx);
@@ -73,7 +74,8 @@ void Multicast::hand_out_again(Time now, StreamIndex stream, Effects& fx) {
 void Multicast::offer(Time now, StreamIndex stream, Effects& fx) {
   std::vector<const CachedBatch*> held;
   context_.cache.each(context_.slot, stream, all_numbers, [&](const CachedBatch& b) {
-    if (!wire::begins_for_some(b.bytes.bytes())) held.push_back(&b);
+    if (now - b.at < context_.config.vouch_orphans && !wire::begins_for_some(b.bytes.bytes()))
+      held.push_back(&b);
     return true;
   });
   std::vector<std::pair<Time, std::vector<Audience>>> newest;

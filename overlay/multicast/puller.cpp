@@ -16,20 +16,22 @@ constexpr std::uint8_t asked_in_vain = 4;  // members, before a hole is passed o
 }  // namespace
 
 Puller::Puller(const MulticastContext& context, Rng rng)
-    : context_{context}, rng_{rng}, spread_{context.config.spread_at_first} {}
+    : context_{context}, rng_{rng}, bulk_{context.config}, spread_{context.config.spread_at_first} {}
 
 Puller::Hole* Puller::find(StreamIndex stream) {
   const auto at = std::ranges::find(holes_, stream, &Hole::stream);
   return at == holes_.end() ? nullptr : &*at;
 }
 
-Duration Puller::wait_for(LinkId link) const {
+Duration Puller::for_bulk(Time now) const { return bulk_.time_to_spread(now, context_.receivers().size()); }
+
+Duration Puller::wait_for(Time now, LinkId link) const {
   const LinkInfo* info = context_.links.find(link);
   // What a neighbour has may have no number yet, and comes with it. Whoever has heard the number asks soon.
-  if (context_.centralised && !context_.kept && info) return context_.config.pull_after_max;
-  return std::max({context_.config.pull_after,
-                   (info ? info->rtt : Duration{0}) + std::chrono::milliseconds{20},
-                   std::min(context_.config.pull_after_max, 2 * spread_)});
+  if (context_.centralised && !context_.kept && info) return for_bulk(now) + context_.config.pull_after_max;
+  return for_bulk(now) + std::max({context_.config.pull_after,
+                                   (info ? info->rtt : Duration{0}) + std::chrono::milliseconds{20},
+                                   std::min(context_.config.pull_after_max, 2 * spread_)});
 }
 
 // A hole that the tree filled before it was asked for: so late its copies come behind the first word of them.
@@ -42,7 +44,7 @@ void Puller::wanted(Time now, StreamIndex stream, Seq upto, LinkId from) {
     hole->target = std::max(hole->target, upto);
     hole->source = from;
     if (context_.centralised && hole->attempts == 0)
-      hole->due = std::min(hole->due, now + rng_.jitter(wait_for(from)));
+      hole->due = std::min(hole->due, now + rng_.jitter(wait_for(now, from)));
     return;
   }
   const Stream& s = context_.streams[stream];
@@ -50,10 +52,11 @@ void Puller::wanted(Time now, StreamIndex stream, Seq upto, LinkId from) {
   holes_.push_back({.stream = stream,
                     .target = upto,
                     .snapshot = upto,
-                    .due = now + rng_.jitter(wait_for(from)),
+                    .due = now + rng_.jitter(wait_for(now, from)),
                     .since = now,
                     .oldest = s.frontier(),
-                    .source = from});
+                    .source = from,
+                    .looked = now});
 }
 
 void Puller::on_progress(Time now, StreamIndex stream) {
@@ -67,7 +70,8 @@ void Puller::on_progress(Time now, StreamIndex stream) {
   }
   if (s.frontier() > hole->oldest) {  // the oldest hole has closed: another one is the oldest now
     hole->oldest = s.frontier();
-    hole->since = now;
+    hole->since = hole->looked = now;
+    hole->excused = Duration{0};
     hole->attempts = 0;
   }
 }
@@ -107,7 +111,7 @@ void Puller::forget(StreamIndex stream) {
 void Puller::on_heard(Time now, LinkId from) {
   if (std::ranges::find(speakers_, from) == speakers_.end() && speakers_.size() < 16)
     speakers_.push_back(from);
-  if (heard_due_ == never) heard_due_ = now + rng_.jitter(wait_for(from));
+  if (heard_due_ == never) heard_due_ = now + rng_.jitter(wait_for(now, from));
 }
 
 Time Puller::next_deadline() const {
@@ -178,7 +182,7 @@ void Puller::ask(Time now, Hole& hole, const Mesh& mesh, const WarmLinks& warm, 
   }
   hole.snapshot = hole.target;
   hole.asked_at = s.frontier();
-  hole.due = now + rng_.jitter(3 * link->rtt / 2 + context_.config.pull_again + back_off);
+  hole.due = now + rng_.jitter(3 * link->rtt / 2 + context_.config.pull_again + back_off + for_bulk(now));
   if (BOATO_MUTANT(210)) hole.due = now + std::chrono::hours{1};  // a question without an answer is the last
 }
 
@@ -212,7 +216,7 @@ void Puller::ask_heard(Time now, Effects& fx) {
   }
   fx.send(whom, Flow::control, wire::Pull{context_.tag, writer.written()});
   fx.count(Counter::pulls_sent);
-  heard_due_ = now + rng_.jitter(context_.config.pull_again * 4);
+  heard_due_ = now + rng_.jitter(context_.config.pull_again * 4 + for_bulk(now));
 }
 
 void Puller::put_off(Time now) {
@@ -223,6 +227,17 @@ void Puller::put_off(Time now) {
   }
 }
 
+// Time in which we were cut off from all, or did not run, is no time of asking in vain: others keep what we
+// miss for as long as the topic retains.
+void Puller::excuse(Time now, Hole& hole, bool alone) const {
+  const Time looked = std::exchange(hole.looked, now);
+  if (BOATO_MUTANT(212)) return;  // gives up what it could not ask for
+  const Duration idle = now - (alone ? looked : std::max(looked, hole.due));
+  const Duration more = std::min(idle, context_.retention - hole.excused);
+  hole.excused += more;
+  hole.since += more;
+}
+
 void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effects& fx,
                          std::vector<Lost>& lost) {
   if (heard_due_ <= now) ask_heard(now, fx);
@@ -231,6 +246,7 @@ void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effe
   for (std::size_t i = 0; i < holes_.size(); ++i) {
     Hole& hole = holes_[i];
     if (hole.due > now) continue;
+    excuse(now, hole, warm.all().empty());
     // Clocks may be wrong: what somebody has is taken all the same.
     const Seq before_us = hole.attempts >= asked_in_vain ? hole.not_owed : Seq{};
     if (const Stream& s = context_.streams[hole.stream]; std::max(hole.expired, before_us) > s.frontier()) {

@@ -7,6 +7,7 @@
 
 #include "overlay/base/rng.hpp"
 #include "overlay/effects/effects.hpp"
+#include "overlay/multicast/bulk.hpp"
 #include "overlay/multicast/context.hpp"
 #include "overlay/multicast/mesh.hpp"
 #include "overlay/multicast/warm_links.hpp"
@@ -34,6 +35,8 @@ class Puller {
   // What is missing up to here may be of before we came. It is passed over if nobody has it.
   void on_not_owed(StreamIndex stream, Seq upto);
   void forget(StreamIndex stream);
+  // A bulky batch is on its way through the tree: what is missing is waited for longer.
+  void on_bulky(Time now, std::uint64_t bytes) { bulk_.on_batch(now, bytes); }
 
   // Streams known by tag only: the whole stream is asked for, of whoever spoke of it.
   void on_heard(Time now, LinkId from);
@@ -67,16 +70,21 @@ class Puller {
     Seq asked_at{};         // the frontier then
     Seq expired{};          // nobody has anything up to here
     Seq not_owed{};         // up to here it was published before we began, as far as clocks say
+    Time looked{};          // at its last deadline
+    Duration excused{0};    // since `oldest`: time in which nobody could be asked
   };
   Hole* find(StreamIndex stream);
   void ask(Time now, Hole& hole, const Mesh& mesh, const WarmLinks& warm, Effects& fx);
+  void excuse(Time now, Hole& hole, bool alone) const;
   void ask_heard(Time now, Effects& fx);
   void look_further(const PeerId& publisher, std::uint32_t attempts, Effects& fx);
-  [[nodiscard]] Duration wait_for(LinkId link) const;
+  [[nodiscard]] Duration wait_for(Time now, LinkId link) const;
+  [[nodiscard]] Duration for_bulk(Time now) const;
   void learn_spread(Duration late);
 
   const MulticastContext& context_;
   Rng rng_;
+  Bulk bulk_;
   std::vector<Hole> holes_;
   std::vector<LinkId> candidates_;
   std::vector<LinkId> speakers_;  // who spoke of streams that no batch has named yet

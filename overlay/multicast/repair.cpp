@@ -40,6 +40,14 @@ void Multicast::note_frontiers(Time now, const LinkInfo& from, Bytes streams) {
   if (heard) puller_.on_heard(now, from.id);
 }
 
+// Before any frontier of ours can speak of it.
+void Multicast::announce_bulky(Time now, std::size_t bytes, Effects& fx) {
+  if (bytes <= context_.config.bulky_bytes) return;
+  puller_.on_bulky(now, bytes);
+  if (context_.reliable && !BOATO_MUTANT(214))
+    fx.send(mesh_.links(), Flow::control, wire::Coming{context_.tag, bytes});
+}
+
 bool Multicast::may_answer(const LinkInfo& to) const {
   if (to.repair_backlog > context_.config.answer_left_max) return false;
   std::size_t left = 0;

@@ -10,6 +10,7 @@
 
 #include "overlay/base/strong.hpp"
 #include "overlay/wire/causes.hpp"
+#include "overlay/wire/contract.hpp"
 
 #include <optional>
 #include <span>
@@ -19,15 +20,17 @@ namespace boato {
 
 class Heads {
  public:
-  // Twice as long as caches hold an event (EventCacheConfig::age_max).
-  static constexpr Duration forget_after = std::chrono::seconds{120};
+  // Twice as long as caches hold an event (EventCacheConfig::age_max, and the topic's retention).
+  [[nodiscard]] static Duration forget_after(const Contract& contract) {
+    return 2 * (std::chrono::seconds{60} + wire::retention_in_caches(contract));
+  }
 
   static constexpr Duration repeat_for = std::chrono::seconds{10};  // unreliable topics
 
   explicit Heads(const Contract& contract)
       : repeats_{contract.reliability == Reliability::unreliable},
         forget_after_{repeats_                                    ? repeat_for
-                      : contract.durability == Durability::memory ? forget_after
+                      : contract.durability == Durability::memory ? forget_after(contract)
                                                                   : Duration::max()} {}
 
   // The stream was handed out up to `last`, of a batch with these causes (encoded).

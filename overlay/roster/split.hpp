@@ -30,14 +30,15 @@ struct Part {
   return first < last ? ring.subspan(first, last - first) : std::span<const RingMember>{};
 }
 
-// Calls emit(Part) for each part of `interval`: up to parts_max members to serve give a part each, more give
+// Calls emit(Part) for each part of `interval`: up to direct_max members to serve give a part each, more give
 // k slices of equal rank. `served(member)` tells who needs no copy from here: the splitter itself, the
 // publisher, and the ancestors inside the interval.
 template <class Served, class Emit>
-void split(std::span<const RingMember> ring, Interval interval, std::size_t k, Served&& served, Emit&& emit) {
+void split(std::span<const RingMember> ring, Interval interval, std::size_t k, Served&& served, Emit&& emit,
+           std::size_t direct_max = parts_max) {
   const std::span<const RingMember> all = members_in(ring, interval);
   std::size_t todo = 0;
-  for (std::size_t i = 0; i < all.size() && todo <= parts_max; ++i) todo += served(all[i]) ? 0 : 1;
+  for (std::size_t i = 0; i < all.size() && todo <= direct_max; ++i) todo += served(all[i]) ? 0 : 1;
   if (todo == 0) return;
   // A cut lies at the place of the first member behind it, so equal places stay together.
   const auto part = [&](std::size_t from, std::size_t to) {
@@ -48,7 +49,7 @@ void split(std::span<const RingMember> ring, Interval interval, std::size_t k, S
                        to == all.size() ? interval.hi : all[to].place};
     emit(Part{cut, all.subspan(from, to - from)});
   };
-  if (todo <= parts_max) {
+  if (todo <= direct_max) {
     std::size_t from = 0, seen = 0;
     for (std::size_t i = 0; i < all.size(); ++i) {
       if (served(all[i])) continue;

@@ -3,17 +3,30 @@
 
 #include "overlay/base/mutant.hpp"
 
+#include <algorithm>
+
 namespace boato {
 
 const EventCache::Shelf* EventCache::shelf_of(TopicSlot topic, StreamIndex stream) const {
   if (topic.raw() >= topics_.size()) return nullptr;
-  const auto& shelves = topics_[topic.raw()];
+  const auto& shelves = topics_[topic.raw()].shelves;
   return stream.raw() < shelves.size() ? &shelves[stream.raw()] : nullptr;
 }
 
-EventCache::Shelf& EventCache::make_shelf(TopicSlot topic, StreamIndex stream) {
+EventCache::Topic& EventCache::make_topic(TopicSlot topic) {
   if (topic.raw() >= topics_.size()) topics_.resize(std::size_t{topic.raw()} + 1);
-  auto& shelves = topics_[topic.raw()];
+  return topics_[topic.raw()];
+}
+
+void EventCache::retain(TopicSlot topic, Duration retention, SlabPool& slabs) {
+  if (retention == Duration{0} || BOATO_MUTANT(167)) return;  // 167: who is away for minutes is out of luck
+  Topic& t = make_topic(topic);
+  t.retention = retention;
+  t.retained.emplace(slabs, SlabPool::classes.front());
+}
+
+EventCache::Shelf& EventCache::make_shelf(TopicSlot topic, StreamIndex stream) {
+  auto& shelves = make_topic(topic).shelves;
   if (stream.raw() >= shelves.size()) shelves.resize(std::size_t{stream.raw()} + 1);
   return shelves[stream.raw()];
 }
@@ -78,17 +91,19 @@ CacheId EventCache::put(Time now, const Put& put, const wire::BatchView& batch, 
       {id, batch.first, batch.last(), put.topic, put.stream, now, bytes, put.trust, put.hops, put.from});
   bytes_ += bytes.size();
   ++live_;
-  while (!entries_.empty() && (entries_.front().at + config_.age_max <= now ||
-                               (bytes_ > config_.bytes_max && !BOATO_MUTANT(164)) ||  // 164: grows for ever
-                               entries_.size() > config_.batches_max))
-    evict_oldest();
+  while ((bytes_ > config_.bytes_max && !BOATO_MUTANT(164)) ||  // 164: grows for ever
+         entries_.size() > config_.batches_max) {
+    evict(first_);
+    trim();
+  }
+  age(now);
   if (evicted_ != evicted_before) fx.count(Counter::cache_evicted, evicted_ - evicted_before);
   return id;
 }
 
 void EventCache::remove(std::uint64_t number) {
   CachedBatch& batch = at(number);
-  Shelf& shelf = topics_[batch.topic.raw()][batch.stream.raw()];
+  Shelf& shelf = topics_[batch.topic.raw()].shelves[batch.stream.raw()];
   shelf.numbers.erase(place_of(shelf, number));
   if (shelf.numbers.empty()) shelf.crooked = false;
   bytes_ -= batch.bytes.size();
@@ -96,14 +111,9 @@ void EventCache::remove(std::uint64_t number) {
   batch.bytes = EventRef{};
 }
 
-void EventCache::evict_oldest() {
-  if (!entries_.front().bytes.empty()) {
-    remove(first_);
-    ++evicted_;
-  }
-  entries_.pop_front();
-  ++first_;
-  trim();
+void EventCache::evict(std::uint64_t number) {
+  remove(number);
+  ++evicted_;
 }
 
 // The oldest entry is one that is there.
@@ -112,6 +122,44 @@ void EventCache::trim() {
     entries_.pop_front();
     ++first_;
   }
+  young_ = std::max(young_, first_);
+  ages_at_ = young_ < first_ + entries_.size() ? at(young_).at + config_.age_max : never;
+  if (young_ == first_) expires_at_ = never;
+}
+
+Time EventCache::retained_until(const CachedBatch& batch) const {
+  return batch.at + config_.age_max + topics_[batch.topic.raw()].retention;
+}
+
+// What is age_max old goes, or is retained.
+void EventCache::age(Time now) {
+  for (; young_ < first_ + entries_.size() && at(young_).at + config_.age_max <= now; ++young_) {
+    CachedBatch& batch = at(young_);
+    if (batch.bytes.empty()) continue;
+    if (retained_until(batch) <= now) {
+      evict(young_);
+      continue;
+    }
+    const auto [slab, begin] = topics_[batch.topic.raw()].retained->take(batch.bytes.size());
+    std::ranges::copy(batch.bytes.bytes(), slab.data() + begin);
+    batch.bytes = slab.slice(begin, static_cast<std::uint32_t>(batch.bytes.size()));
+    expires_at_ = std::min(expires_at_, retained_until(batch));
+  }
+  trim();
+}
+
+// Retentions differ, so all are looked through: four times in age_max at most, and they go so much later.
+void EventCache::expire_retained(Time now) {
+  Time next = never;
+  for (std::uint64_t number = first_; number < young_; ++number) {
+    if (at(number).bytes.empty()) continue;
+    if (const Time until = retained_until(at(number)); until <= now)
+      evict(number);
+    else
+      next = std::min(next, until);
+  }
+  expires_at_ = std::max(next, now + config_.age_max / 4);
+  trim();
 }
 
 const CachedBatch* EventCache::find(CacheId id) const {
@@ -142,7 +190,7 @@ void EventCache::drop(CacheId id) {
 
 void EventCache::forget(TopicSlot topic, StreamIndex stream) {
   if (!shelf_of(topic, stream)) return;
-  Shelf& shelf = topics_[topic.raw()][stream.raw()];
+  Shelf& shelf = topics_[topic.raw()].shelves[stream.raw()];
   for (std::size_t i = 0; i < shelf.numbers.size(); ++i) {
     CachedBatch& batch = at(shelf.numbers[i]);
     bytes_ -= batch.bytes.size();
@@ -155,19 +203,21 @@ void EventCache::forget(TopicSlot topic, StreamIndex stream) {
 
 void EventCache::forget(TopicSlot topic) {
   if (topic.raw() >= topics_.size()) return;
-  for (std::uint32_t i = 0; i < topics_[topic.raw()].size(); ++i) forget(topic, StreamIndex{i});
-  topics_[topic.raw()] = {};
+  for (std::uint32_t i = 0; i < topics_[topic.raw()].shelves.size(); ++i) forget(topic, StreamIndex{i});
+  Topic& t = topics_[topic.raw()];
+  t.shelves = std::vector<Shelf>{};
+  t.retention = Duration{0};
+  t.retained.reset();
 }
 
 void EventCache::on_deadline(Time now, Effects& fx) {
   const std::uint64_t evicted_before = evicted_;
-  while (!entries_.empty() && entries_.front().at + config_.age_max <= now) evict_oldest();
+  age(now);
+  if (expires_at_ <= now) expire_retained(now);
   if (evicted_ != evicted_before) fx.count(Counter::cache_evicted, evicted_ - evicted_before);
 }
 
-Time EventCache::next_deadline() const {
-  return entries_.empty() ? never : entries_.front().at + config_.age_max;
-}
+Time EventCache::next_deadline() const { return std::min(ages_at_, expires_at_); }
 
 void EventCache::check_invariants() const {
   std::size_t bytes = 0, live = 0, shelved = 0;
@@ -179,8 +229,10 @@ void EventCache::check_invariants() const {
   BOATO_CHECK(bytes == bytes_ && live == live_ && bytes_ <= config_.bytes_max);
   BOATO_CHECK(entries_.size() <= config_.batches_max);
   BOATO_CHECK(entries_.empty() || !entries_.front().bytes.empty());
-  for (const auto& shelves : topics_)
-    for (const Shelf& shelf : shelves) {
+  BOATO_CHECK(first_ <= young_ && young_ <= first_ + entries_.size());
+  BOATO_CHECK(entries_.empty() == (next_deadline() == never));
+  for (const Topic& topic : topics_)
+    for (const Shelf& shelf : topic.shelves) {
       shelved += shelf.numbers.size();
       for (std::size_t i = 0; i < shelf.numbers.size(); ++i) {
         BOATO_CHECK(!at(shelf.numbers[i]).bytes.empty());

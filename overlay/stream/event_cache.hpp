@@ -2,11 +2,14 @@
 // The batches a peer has lately had, of all its topics: what pulls are answered from, and where held-back
 // events wait when their queue is full. Oldest out first, by age and by bytes. Arrival order is one ring,
 // and each stream has a ring of its own by rising number; both are reused, so a warm cache allocates nothing.
+// A topic with a retention keeps its batches so much longer, for members that are away, while there is room.
 // Knows no order, links or signatures: it keeps what its owner says of them.
-// Limits: what counts is the batches' bytes; each costs 80 B besides.
+// Limits: what counts is the batches' bytes; each costs 80 B besides, and so does each that came after the
+// oldest one and is gone.
 #pragma once
 
 #include "overlay/base/slab.hpp"
+#include "overlay/base/slab_rest.hpp"
 #include "overlay/effects/effects.hpp"
 #include "overlay/stream/ring.hpp"
 #include "overlay/stream/stream_key.hpp"
@@ -14,6 +17,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 namespace boato {
@@ -51,6 +55,10 @@ class EventCache {
   explicit EventCache(const Config& config) : config_{config} {}
   EventCache(const EventCache&) = delete;
   EventCache& operator=(const EventCache&) = delete;
+
+  // Batches of this topic outlive age_max by `retention`, until the topic is forgotten. They move close
+  // together then, into `slabs`: where they arrived, a small one would hold on to all that lay beside it.
+  void retain(TopicSlot topic, Duration retention, SlabPool& slabs);
 
   struct Put {
     TopicSlot topic;
@@ -109,24 +117,36 @@ class EventCache {
     Ring<std::uint64_t> numbers;  // of its entries, by rising first event
     bool crooked = false;         // its batches overlap, so finding looks further back
   };
+  struct Topic {
+    std::vector<Shelf> shelves;  // by stream index
+    Duration retention{0};
+    std::optional<SlabRest> retained;  // with a retention
+  };
   [[nodiscard]] const CachedBatch& at(std::uint64_t number) const {
     return entries_[static_cast<std::size_t>(number - first_)];
   }
   [[nodiscard]] CachedBatch& at(std::uint64_t number) {
     return entries_[static_cast<std::size_t>(number - first_)];
   }
+  Topic& make_topic(TopicSlot topic);
   Shelf& make_shelf(TopicSlot topic, StreamIndex stream);
   void trim();
   [[nodiscard]] const Shelf* shelf_of(TopicSlot topic, StreamIndex stream) const;
   [[nodiscard]] std::size_t first_reaching(const Shelf& shelf, Seq seq) const;
   [[nodiscard]] std::size_t place_of(const Shelf& shelf, std::uint64_t number) const;
   void remove(std::uint64_t number);
-  void evict_oldest();
+  void evict(std::uint64_t number);
+  void age(Time now);
+  void expire_retained(Time now);
+  [[nodiscard]] Time retained_until(const CachedBatch& batch) const;
 
   Config config_;
-  Ring<CachedBatch> entries_;               // by arrival; one without bytes is gone
-  std::uint64_t first_ = 1;                 // number of entries_.front()
-  std::vector<std::vector<Shelf>> topics_;  // by topic slot, then by stream index
+  Ring<CachedBatch> entries_;  // by arrival; one without bytes is gone
+  std::uint64_t first_ = 1;    // number of entries_.front()
+  std::uint64_t young_ = 1;    // number of the first entry within age_max: those before it are retained
+  Time ages_at_ = never;       // it does
+  Time expires_at_ = never;    // the first retained ones
+  std::vector<Topic> topics_;  // by topic slot
   std::size_t bytes_ = 0;
   std::size_t live_ = 0;
   std::uint64_t evicted_ = 0;

@@ -7,6 +7,8 @@
 
 #include "overlay/base/strong.hpp"
 
+#include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <span>
 
@@ -30,6 +32,14 @@ inline constexpr std::size_t contract_bytes_max = 320;  // with a domain of 255 
 // Replicas keep it, whom its founding names: on disk, or because they decide of its events.
 [[nodiscard]] inline bool has_replicas(const Contract& contract) {
   return contract.durability == Durability::disk || is_decided(contract);
+}
+
+// Where no replicas keep a reliable topic its members do, so much longer than caches hold anything else. A
+// day at most: rosters forget who has been away for longer.
+[[nodiscard]] inline Duration retention_in_caches(const Contract& contract) {
+  constexpr Duration most = std::chrono::hours{24};
+  if (contract.reliability == Reliability::unreliable || has_replicas(contract)) return Duration{0};
+  return contract.retain_for == Duration{0} ? most : std::min<Duration>(contract.retain_for, most);
 }
 
 // The encoding, in `room` (contract_bytes_max is enough). The contract is within its limits (checked).

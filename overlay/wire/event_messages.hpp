@@ -96,6 +96,15 @@ struct HaveNot {
   static constexpr auto fields = Fields<&HaveNot::topic, &HaveNot::streams>{};
 };
 
+// A batch of so many bytes has reached the sender. Receiver: for a while, allow as many the time to come down
+// the tree before you pull.
+struct Coming {
+  static constexpr Kind kind = Kind::coming;
+  TopicTag topic;
+  std::uint64_t bytes = 0;
+  static constexpr auto fields = Fields<&Coming::topic, &Coming::bytes>{};
+};
+
 // A round of anti-entropy over all topics that the two peers have in common. `items`: base/ranges.hpp over
 // the map topic tag -> digests (multicast/reconciler.hpp). Receiver: nothing if all is equal, RECONCILE with
 // what differs while it is not known topic by topic, and for each topic that differs FRONTIERS, ROSTER_RANGES

@@ -79,7 +79,8 @@ enum class Kind : std::uint8_t {
   nominated = 82,
   decided = 83,  // of a uniform topic
   offer = 84,    // multicast: what a publisher that is gone has left
-  // 85 to 95: replicas, order and receipts; 96 to 111: queues; 112 to 127: tools
+  coming = 85,   // multicast: a large batch is on its way
+  // 86 to 95: replicas, order and receipts; 96 to 111: queues; 112 to 127: tools
   view_ask = 112,
   view_tell = 113,
 };

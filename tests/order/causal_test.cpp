@@ -323,10 +323,19 @@ TEST(Causal, AnUnreliableTopicNamesMoreThanTheNearest) {
   EXPECT_TRUE(lab.outlets.causes(lab.now, CausalLab::tag('m')).empty());
 }
 
+TEST(Causal, NamesWhatOthersStillRetain) {
+  CausalLab lab;
+  lab.arrive("a1");
+  lab.now += EventCacheConfig{}.age_max + lab.contract.retain_for;
+
+  EXPECT_TRUE(
+      std::ranges::equal(lab.outlets.causes(lab.now, CausalLab::tag('m')), CausalLab::causes({"a1"})));
+}
+
 TEST(Causal, ForgetsWhatIsLongEverywhere) {
   CausalLab lab;
   lab.arrive("a1");
-  lab.now += Heads::forget_after;
+  lab.now += Heads::forget_after(lab.contract);
 
   EXPECT_TRUE(lab.outlets.causes(lab.now, CausalLab::tag('m')).empty());
 }

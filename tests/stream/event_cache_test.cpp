@@ -13,8 +13,10 @@
 namespace boato {
 namespace {
 
+using std::chrono::minutes;
 using testing::ElementsAre;
 using testing::IsEmpty;
+using testing::Pair;
 
 constexpr TopicSlot topic{0}, other_topic{1};
 constexpr StreamIndex stream{2}, other_stream{0};
@@ -164,6 +166,61 @@ TEST(EventCache, EvictsWhatIsTooOldAtItsDeadline) {
   EXPECT_EQ(deadline, lab.now - Duration{10} + lab.config.age_max);
   EXPECT_THAT(lab.firsts(1, 99), ElementsAre(2));
   EXPECT_EQ(lab.cache.next_deadline(), lab.now + lab.config.age_max);
+}
+
+TEST(EventCache, EachTopicRetainsForItsOwnTime) {
+  constexpr TopicSlot third_topic{2};
+  Lab lab;
+  lab.cache.retain(topic, minutes{10}, lab.pool);
+  lab.cache.retain(other_topic, minutes{2}, lab.pool);
+  for (const TopicSlot t : {topic, other_topic, third_topic}) lab.put(1, 1, Trust::verified, stream, t);
+
+  std::vector<std::pair<Duration, std::size_t>> left;
+  for (Time at{}; (at = lab.cache.next_deadline()) != never; lab.cache.check_invariants()) {
+    lab.cache.on_deadline(at, lab.fx);
+    left.emplace_back(at - lab.now, lab.cache.batches());
+  }
+
+  EXPECT_THAT(left, ElementsAre(Pair(minutes{1}, 2), Pair(minutes{3}, 1), Pair(minutes{11}, 0)));
+}
+
+TEST(EventCache, WhatIsRetainedLiesCloseTogetherAndIsTheSame) {
+  Lab lab;
+  lab.cache.retain(topic, minutes{10}, lab.pool);
+  for (std::uint64_t i = 1; i <= 10; ++i) lab.put(i, 1);
+
+  lab.cache.on_deadline(lab.now + lab.config.age_max, lab.fx);
+
+  EXPECT_EQ(lab.pool.live_bytes(), SlabPool::classes.front());
+  EXPECT_TRUE(std::ranges::equal(lab.cache.find(topic, stream, Seq{7})->bytes.bytes(),
+                                 make_batch(lab.pool, lab.who, 7, 1).bytes()));
+}
+
+TEST(EventCache, WhatIsRetainedMakesRoomForWhatIsNew) {
+  Lab lab{.config = {.bytes_max = 2 * batch_size()}};
+  lab.cache.retain(topic, minutes{10}, lab.pool);
+  lab.put(1, 1);
+  lab.put(2, 1);
+  lab.now += minutes{5};
+
+  lab.put(3, 1);
+
+  EXPECT_THAT(lab.firsts(1, 99), ElementsAre(2, 3));
+}
+
+TEST(EventCache, ARetentionEndsWithItsTopic) {
+  Lab lab;
+  lab.cache.retain(topic, minutes{10}, lab.pool);
+  lab.put(1, 1);
+  lab.now += minutes{5};
+  lab.cache.on_deadline(lab.now, lab.fx);
+
+  lab.cache.forget(topic);
+  lab.put(1, 1);
+  lab.cache.on_deadline(lab.now + lab.config.age_max, lab.fx);
+
+  EXPECT_EQ(lab.pool.live_bytes(), 0U);
+  EXPECT_EQ(lab.cache.next_deadline(), never);
 }
 
 TEST(EventCache, ForgetsOneStreamOrOneTopicAndNothingElse) {

@@ -103,6 +103,7 @@ std::string_view name_of(wire::Kind kind) {
     case Kind::have: return "have";
     case Kind::pull: return "pull";
     case Kind::repair: return "repair";
+    case Kind::coming: return "coming";
     case Kind::have_not: return "have_not";
     case Kind::reconcile: return "reconcile";
     case Kind::frontiers: return "frontiers";

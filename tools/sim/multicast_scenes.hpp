@@ -83,6 +83,31 @@ lost = 0
 latency_worst <= 2500
 )";
 
+// A hop takes a third of a second, and nothing is amiss.
+inline constexpr std::string_view bulky = R"(
+about = "events of a megabyte over links of 100 Mbit/s"
+peers = 40
+joining = 5s
+duration = 55s
+quiet = 20s
+check_every = 16
+
+[network]
+bandwidth = 12MiB/s
+
+[topic t]
+members = all
+publishers = 1
+rate = 0.08/s
+payload = 1000000
+publish = 25s .. 55s
+
+[gates]
+lost = 0
+redundancy <= 0.02
+takeovers = 0
+)";
+
 // More than a cache may hold.
 inline constexpr std::string_view heavy = R"(
 about = "large events, fast"
@@ -125,6 +150,69 @@ publish = 10s .. 70s
 at 14s partition 1 for 45s
 every 3s from 15s to 60s crash 40%
 every 3s from 16s to 62s restart 100%
+)";
+
+// For longer than caches hold what nobody retains. Some have filters, and one topic is causal.
+inline constexpr std::string_view long_apart = R"(
+about = "halves are apart for four minutes while both publish"
+peers = 16
+joining = 5s
+duration = 290s
+quiet = 100s
+check_every = 16
+grace = 300s
+
+[topic plain]
+members = all
+publishers = 4
+rate = 0.2/s
+publish = 20s .. 280s
+
+[topic causal]
+members = all
+publishers = 6
+rate = 0.05/s
+publish = 20s .. 280s
+order = causal
+
+[topic filtered]
+members = all
+publishers = 4
+rate = 0.5/s
+publish = 20s .. 280s
+selectivity = 10%
+
+[timeline]
+at 30s partition 50% for 240s
+
+[gates]
+lost = 0
+gaps = 0
+)";
+
+// So many frames vanish that who is cut off, or stopped, misses something just then, and knows it.
+inline constexpr std::string_view long_alone = R"(
+about = "members that were repairing are away for two minutes"
+peers = 12
+joining = 5s
+duration = 160s
+quiet = 100s
+check_every = 16
+
+[topic t]
+members = all
+publishers = 2
+rate = 20/s
+publish = 20s .. 31s
+
+[timeline]
+at 28s vanish 50% for 2s
+at 30s partition 1 spare-publishers for 120s
+at 30s pause 1 spare-publishers for 120s
+
+[gates]
+lost = 0
+gaps = 0
 )";
 
 // Nothing repairs an unreliable topic: what is lost is told, and what is late is not delivered.

@@ -7,7 +7,7 @@
 
 namespace boato::sim::restart_scenes {
 
-// Caches hold 60 s: whoever is owed a stream from an earlier number on is told a gap. Seeds are the contacts.
+// Caches hold 61 s: whoever is owed a stream from an earlier number on is told a gap. Seeds are the contacts.
 inline constexpr std::string_view together = R"(
 about = "members go down together and come back together, while others publish"
 peers = 20
@@ -24,6 +24,7 @@ members = all
 publishers = 3
 rate = 5/s
 publish = 10s .. 125s
+retain = 1s
 
 [timeline]
 at 80s crash 3 among-seeds
@@ -55,6 +56,7 @@ members = all
 publishers = 3
 rate = 5/s
 publish = 10s .. 125s
+retain = 1s
 
 [timeline]
 at 90s crash 3 among-seeds
