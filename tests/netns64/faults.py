@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The script of a run: which faults come in which round, drawn from the seed alone, so that a seed repeats it."""
 
-CACHE_AGE = 60  # limits.cache_age_max: what lasts longer than this may cost events, which are told as gaps
+CACHE_AGE = 60  # limits.cache_age_max: who is away for longer lives on what a topic retains
 KINDS = ("kill", "stop", "isolate", "deaf", "mute", "pairs", "halves", "loss")
 
 

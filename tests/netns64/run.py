@@ -7,8 +7,8 @@
 
 Everybody subscribes to two reliable FIFO topics and writes down what it is told. Judged at the end, after all is healed: nobody
 was told anything twice or out of order, every hole is told by an exact gap, and everybody that was never killed was told of
-everything; who was killed and came back, of everything since its subscription was ready. Outages shorter than the age of the
-caches (60 s) must cost no event at all; in a run of five minutes and more one outage is longer, and its victims may have gaps.
+everything; who was killed and came back, of everything since its subscription was ready. No outage may cost an event: in a run
+of five minutes and more one lasts longer than the age of the caches (60 s), so that what the topics retain is needed.
 
 Printed, not judged: bytes on the wire for each delivery, and bytes per second of an idle peer before and after. A failed run
 prints the command that repeats its script. Exit 0: passed. 1: failed. 77: this machine cannot run it, and why.
@@ -126,8 +126,8 @@ class Run(storm.Storm):
             for log in peer.logs:
                 for fault in log.faults:
                     self.faults.append(f"{log.name}: {fault}")
-                if log.gapped and peer.host not in self.may_gap:
-                    self.faults.append(f"{log.name}: {log.gapped} in gaps ({log.reasons}), though no outage was longer than {faults.CACHE_AGE} s")
+                if log.gapped:
+                    self.faults.append(f"{log.name}: {log.gapped} in gaps ({log.reasons}), though no outage was longer than the topics retain")
             for absent in peer.log.absent() if peer.log else ["it never came back"]:
                 self.faults.append(f"{peer.log.name if peer.log else peer.name}: lost without a gap: {absent}")
             for pub in peer.pubs if not peer.mortal else []:
