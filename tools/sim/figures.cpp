@@ -31,6 +31,7 @@ const std::vector<FigureName>& figure_names() {
   static const std::vector<FigureName> names = with_baselines({
       {"peers", "", "peers that run at the end"},
       {"events", "", "published"},
+      {"streams", "", "in which they were: one for each life of a publisher and topic"},
       {"deliveries", "", "events handed to subscribers, each counted once"},
       {"acked", "", "events that a quorum of replicas was said to hold"},
       {"ordered", "", "events whose publisher was told their number in a total order"},

@@ -179,6 +179,7 @@ void Run::measure(Report& report) {
 
   f.set("peers", alive);
   f.set("events", static_cast<double>(ghost.events()));
+  f.set("streams", static_cast<double>(ghost.streams().size()));
   f.set("acked", static_cast<double>(world_->acked_events()));
   f.set("ordered", static_cast<double>(world_->ghost().ordered_events()));
   f.set("deliveries", static_cast<double>(ghost.deliveries()));

@@ -24,6 +24,13 @@ double core_seconds() {
   return static_cast<double>(t.tv_sec) + static_cast<double>(t.tv_nsec) / 1e9;
 }
 
+Filter draw_filter(Rng& rng, double part) {
+  const auto width = std::max<std::int64_t>(1, std::llround(part * static_cast<double>(World::numbers)));
+  const auto lo = static_cast<std::int64_t>(
+      rng.below(static_cast<std::uint64_t>(std::max<std::int64_t>(1, World::numbers - width + 1))));
+  return {lo, lo + width};
+}
+
 // It holds the turn of a topic.
 bool numbers_events(World& w, std::uint32_t peer) {
   if (!w.up(peer)) return false;
@@ -126,7 +133,7 @@ void Run::set_up() {
       if (plan.selectivity > 0)
         for (const std::uint32_t peer : choose(
                  plan.filtered, [&](std::uint32_t i) { return std::ranges::binary_search(subscribers, i); }))
-          world_->filter(peer, topic, draw_filter(plan.selectivity));
+          world_->filter(peer, topic, draw_filter(rng_, plan.selectivity));
       if (plan.aimed > 0)
         for (std::uint32_t peer = 0; peer < world_->peers(); ++peer) world_->say_something(peer);
       topics_.push_back({p, topic, subscribers});
@@ -243,24 +250,28 @@ void Run::undo_later(const Action& action, std::function<void()> undo) {
   if (lasting.count() > 0) world_->at(world_->now() + lasting, std::move(undo));
 }
 
-Filter Run::draw_filter(double part) {
-  const auto width = std::max<std::int64_t>(1, std::llround(part * static_cast<double>(World::numbers)));
-  const auto lo = static_cast<std::int64_t>(
-      rng_.below(static_cast<std::uint64_t>(std::max<std::int64_t>(1, World::numbers - width + 1))));
-  return {lo, lo + width};
-}
-
 // Another one, a wider one, a narrower one, one that overlaps, or now and then one that takes everything.
 Filter Run::other_filter(const Filter& was, double part) {
-  if (was == Filter{}) return draw_filter(part);
+  if (was == Filter{}) return draw_filter(rng_, part);
   if (rng_.below(32) == 0) return {};
   const std::int64_t half = std::max<std::int64_t>(1, (was.hi - was.lo) / 2);
   switch (rng_.below(4)) {
     case 0: return {was.lo - half, was.hi + half};
     case 1: return {was.lo, was.lo + half};
     case 2: return {was.lo + half, was.hi + half};
-    default: return draw_filter(part);
+    default: return draw_filter(rng_, part);
   }
+}
+
+// An event is owed if all filters take it while it may be on its way. Of filters that change ten times a
+// second none would be, but for a core that stays.
+Filter Run::filter_around(std::uint32_t peer, double part) {
+  Rng own = Rng{options_.seed << 32 | peer}.fork("core");
+  const Filter core = draw_filter(own, part);
+  const auto more = [&] {
+    return static_cast<std::int64_t>(rng_.below(static_cast<std::uint64_t>(core.hi - core.lo)));
+  };
+  return {core.lo - more(), core.hi + more()};
 }
 
 void Run::act(const Action& a) {
@@ -315,7 +326,7 @@ void Run::act(const Action& a) {
           if (plan.wildcard && w.topic_name(t.topic).ends_with("/0")) w.want_pattern(peer, plan.name + "/#");
           if (plan.wildcard || (plan.copies > 1 && !plan.domain)) continue;
           w.want(peer, t.topic, true, false);
-          if (plan.selectivity > 0) w.filter(peer, t.topic, draw_filter(plan.selectivity));
+          if (plan.selectivity > 0) w.filter(peer, t.topic, draw_filter(rng_, plan.selectivity));
         }
       }
       break;
@@ -395,7 +406,8 @@ void Run::act(const Action& a) {
         if (part == 0 || (!a.topic.empty() && w.topic_name(t.topic) != a.topic)) continue;
         for (const std::uint32_t i : choose(
                  a.who, [&](std::uint32_t p) { return awake(p) && w.filter_of(p, t.topic).has_value(); })) {
-          w.filter(i, t.topic, other_filter(*w.filter_of(i, t.topic), part));
+          w.filter(i, t.topic,
+                   a.around ? filter_around(i, part) : other_filter(*w.filter_of(i, t.topic), part));
           ++changes_;
         }
       }
@@ -421,8 +433,8 @@ void Run::act(const Action& a) {
       for (std::uint32_t n = a.who.of(w.peers()); n > 0; --n)
         for (const TopicOf& t : topics_)
           if (const TopicPlan& plan = scenario_.topics[t.plan]; plan.durability == Durability::disk)
-            w.add_durable(t.topic,
-                          plan.selectivity > 0 ? std::optional{draw_filter(plan.selectivity)} : std::nullopt);
+            w.add_durable(t.topic, plan.selectivity > 0 ? std::optional{draw_filter(rng_, plan.selectivity)}
+                                                        : std::nullopt);
       break;
     case Verb::disk_full:
     case Verb::disk_slow: {

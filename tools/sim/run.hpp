@@ -68,8 +68,8 @@ class Run {
   void add_publishers(const TopicOf& topic);
   void begin_timeline();
   void plan(const Action& action);
-  [[nodiscard]] Filter draw_filter(double part);
   [[nodiscard]] Filter other_filter(const Filter& was, double part);
+  [[nodiscard]] Filter filter_around(std::uint32_t peer, double part);
   void act(const Action& action);
   void undo_later(const Action& action, std::function<void()> undo);
   std::vector<std::uint32_t> choose(const Share& who, const std::function<bool(std::uint32_t)>& from);

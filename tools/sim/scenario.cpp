@@ -361,6 +361,8 @@ class Parser {
         a.lost = true;
       } else if (word == "wiped") {
         a.wiped = true;
+      } else if (word == "around") {
+        a.around = true;
       } else if (word == "one-way") {
         a.one_way = true;
       } else if (word == "spare-publishers") {

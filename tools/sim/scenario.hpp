@@ -96,8 +96,9 @@ struct Action {
   std::uint64_t bandwidth = 0;
   std::int64_t ppm = 0;
   bool silent = false, one_way = false, spare_publishers = false;
-  bool lost = false;   // restart: with its data folder gone, so under a new key
-  bool wiped = false;  // restart: under its key, with its store gone
+  bool lost = false;    // restart: with its data folder gone, so under a new key
+  bool wiped = false;   // restart: under its key, with its store gone
+  bool around = false;  // refilter: whatever else a member's filters take, they take the same numbers always
   std::string topic;
 };
 

@@ -69,9 +69,8 @@ std::string to_text(const Scenario& s) {
     if (t.durability == Durability::disk || t.order >= Order::total || t.reliability == Reliability::uniform)
       out << "replicas = " << t.replicas << "\n";
     if (t.sequencer == Sequencer::centralised) out << "sequencer = centralised\n";
-    if (t.durability == Durability::disk)
-      out << "durability = disk\nretain = " << text_of(t.retain) << "\nretain_events = " << t.retain_events
-          << "\n";
+    if (t.durability == Durability::disk) out << "durability = disk\n";
+    out << "retain = " << text_of(t.retain) << "\nretain_events = " << t.retain_events << "\n";
   }
   if (!s.actions.empty()) out << "\n[timeline]\n";
   for (const Action& a : s.actions) {
@@ -86,6 +85,7 @@ std::string to_text(const Scenario& s) {
     if (a.silent) out << " silent";
     if (a.lost) out << " lost";
     if (a.wiped) out << " wiped";
+    if (a.around) out << " around";
     if (a.one_way) out << " one-way";
     if (a.spare_publishers) out << " spare-publishers";
     if (a.among == Action::Among::seeds) out << " among-seeds";

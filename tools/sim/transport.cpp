@@ -201,10 +201,9 @@ void Transport::travel(Time left, std::uint32_t slot) {
   Slot& s = slots_[slot];
   Connection& c = connections_[s.connection];
   const std::uint32_t from = c.peer[1 - s.end], to = c.peer[s.end];
-  const std::uint32_t key = s.connection * 2 + s.end;
-  const auto held = stalled_.find(key);
-  if (held != stalled_.end() || !conditions_.passes(from, to)) {
-    Stalled& stalled = stalled_[key];
+  if (c.stalled[s.end] || !conditions_.passes(from, to)) {
+    c.stalled[s.end] = true;
+    Stalled& stalled = stalled_[s.connection * 2 + s.end];
     if (stalled.slots.empty()) stalled.since = left;
     stalled.slots.push_back(slot);
     stalled.bytes[static_cast<std::size_t>(s.flow)] += s.size + s.body.size();
@@ -299,12 +298,13 @@ std::size_t Transport::cut_some(Time now, double chance) {
 void Transport::release(Time now) {
   auto held = std::exchange(stalled_, {});
   for (auto& [key, stalled] : held) {
-    const Connection& c = connections_[key / 2];
+    Connection& c = connections_[key / 2];
     const std::uint32_t to = c.peer[key % 2], from = c.peer[1 - key % 2];
     if (!conditions_.passes(from, to)) {
       stalled_.emplace(key, std::move(stalled));
       continue;
     }
+    c.stalled[key % 2] = false;
     // TCP has backed off: it finds out some time after the way is free again.
     const Time found = now + conditions_.up_to(std::chrono::seconds{1});
     for (const std::uint32_t slot : stalled.slots) travel(found, slot);

@@ -114,6 +114,7 @@ class Transport {
     std::array<bool, 2> open{};           // the process at this end holds it
     std::array<bool, 2> look_planned{};
     std::array<bool, 2> refused{};  // a frame found no room since the last look
+    std::array<bool, 2> stalled{};  // something for this end waits behind a partition
     bool reset_planned = false;
     bool opening = false;                           // the end that was dialled has not been told yet
     std::array<Incarnation, 2> incarnation{};       // of the processes that it connects
