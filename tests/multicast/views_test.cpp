@@ -72,7 +72,7 @@ TEST(Views, SayWhatBecameOfAnEventAndWhatItWaitsFor) {
   lab.pass(seconds{5});
   EXPECT_EQ(fate(1, 1), wire::ViewFate::out);
   EXPECT_EQ(fate(1, 2), wire::ViewFate::out);
-  lab.pass(std::chrono::minutes{5});
+  lab.pass(std::chrono::minutes{5} + Contract{}.retain_for);
   EXPECT_EQ(fate(1, 1), wire::ViewFate::passed);
 }
 
