@@ -2,7 +2,8 @@
 """The script of a run: which faults come in which round, drawn from the seed alone, so that a seed repeats it."""
 
 CACHE_AGE = 60  # limits.cache_age_max: who is away for longer lives on what a topic retains
-KINDS = ("kill", "stop", "isolate", "deaf", "mute", "pairs", "halves", "loss")
+KINDS = ("kill", "stop", "isolate", "deaf", "mute", "pairs", "halves", "loss", "narrow")
+NARROW = 32_000  # bit/s: a third of what six publishers have for each peer
 
 
 class Round:

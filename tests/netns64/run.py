@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""64 nodes, each in a network namespace of its own, through kills, stops, cuts and loss, while several of them publish.
+"""64 nodes, each in a network namespace of its own, through kills, stops, cuts, loss and narrow links, while several of them publish.
 
   run.py [--minutes 10] [--seed S] [--peers 64] [--quiet 60] [--rate 5] [--keep]      as root, with iproute2 and nftables
   run.py --short                                                                      16 nodes, about a minute

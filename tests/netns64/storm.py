@@ -5,6 +5,8 @@ import shutil
 import signal
 import time
 
+import faults
+
 
 class Storm:
     """A run of its own kind has `network`, `lab`, `peers`, run(), wait(seconds) and revive(peer, killed)."""
@@ -30,6 +32,8 @@ class Storm:
         self.network.cut(act.pairs)
         if "loss" in act.kinds:
             self.network.lose(2)
+        for host in act.victims.get("narrow", []):
+            self.network.throttle(host, faults.NARROW)
         killed, stopped = ([self.peers[host] for host in act.victims.get(kind, [])] for kind in ("kill", "stop"))
         for peer in killed:
             peer.kill()
@@ -41,6 +45,8 @@ class Storm:
         self.wait(act.seconds / 2)
         for peer in stopped:
             peer.thaw()
+        for host in act.victims.get("narrow", []):
+            self.network.throttle(host, None)
         self.network.heal()
         self.wait(act.settle)
 
