@@ -149,6 +149,7 @@ if(BOATO_BUILD_TESTS)
   endif()
   boato_test(multicast
     multicast/allocation_test.cpp
+    multicast/behind_test.cpp
     multicast/bulk_test.cpp
     multicast/centralised_test.cpp
     multicast/hostile_test.cpp

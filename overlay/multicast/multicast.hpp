@@ -330,6 +330,7 @@ class Multicast {
   void announce_bulky(Time now, std::size_t bytes, Effects& fx);
   void note_frontiers(Time now, const LinkInfo& from, Bytes streams);
   void send_frontier_ranges(LinkId with, StreamSet::Among among, Effects& fx);
+  [[nodiscard]] Seq floor_of(StreamTag stream) const;
   void tell_expired(LinkId to, Bytes streams, Effects& fx);
   void tell_lacking(LinkId link, std::span<StreamIndex> streams, Effects& fx);
   // receipts.cpp

@@ -11,7 +11,8 @@
 namespace boato {
 namespace {
 
-constexpr std::uint8_t asked_in_vain = 4;  // members, before a hole is passed over
+constexpr std::uint8_t asked_in_vain = 4;        // members, before a hole is passed over
+constexpr std::uint8_t asked_for_forgotten = 8;  // some 5 s
 
 }  // namespace
 
@@ -97,6 +98,10 @@ void Puller::on_expired(Time now, StreamIndex stream, Seq floor) {
   if (!hole || floor <= context_.streams[stream].frontier()) return;
   hole->expired = std::max(hole->expired, std::min(floor, hole->target));
   hole->due = std::min(hole->due, now);
+}
+
+void Puller::on_forgotten(StreamIndex stream, Seq floor) {
+  if (Hole* hole = find(stream)) hole->forgotten = std::max(hole->forgotten, std::min(floor, hole->target));
 }
 
 void Puller::on_not_owed(StreamIndex stream, Seq upto) {
@@ -247,33 +252,30 @@ void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effe
     Hole& hole = holes_[i];
     if (hole.due > now) continue;
     excuse(now, hole, warm.all().empty());
-    // Clocks may be wrong: what somebody has is taken all the same.
-    const Seq before_us = hole.attempts >= asked_in_vain ? hole.not_owed : Seq{};
-    if (const Stream& s = context_.streams[hole.stream]; std::max(hole.expired, before_us) > s.frontier()) {
-      const bool expired = hole.expired > s.frontier();
-      const Seq gone = expired ? hole.expired : before_us;
+    const Stream& s = context_.streams[hole.stream];
+    // The first hole, as far as it lies at or below `gone`.
+    const auto give_up = [&](Seq gone, bool expired, bool before_us) {
       const Seq upto =
           std::min(gone, s.above().empty() ? gone : Seq{s.above().ranges().front().first.raw() - 1});
-      lost.push_back({hole.stream, {next(s.frontier()), upto}, expired, !expired});
+      if (upto > s.frontier()) lost.push_back({hole.stream, {next(s.frontier()), upto}, expired, before_us});
       hole.since = now;
       hole.oldest = upto;
       hole.due = now + context_.config.pull_after;
-      continue;
-    }
-    if (hole.since + patience <= now) {
-      const Stream& s = context_.streams[hole.stream];
-      const Seq upto = std::min(
-          hole.target, s.above().empty() ? hole.target : Seq{s.above().ranges().front().first.raw() - 1});
-      if (upto > s.frontier()) lost.push_back({hole.stream, {next(s.frontier()), upto}});
-      hole.since = now;
-      hole.oldest = upto;
-      hole.due = now + context_.config.pull_after;
-      continue;
-    }
-    if (context_.reliable)
+    };
+    if (hole.attempts >= asked_for_forgotten) hole.hopeless = hole.forgotten;
+    if (hole.expired > s.frontier()) {
+      give_up(hole.expired, true, false);
+    } else if (hole.attempts >= asked_in_vain && hole.not_owed > s.frontier()) {
+      give_up(hole.not_owed, false, true);  // clocks may be wrong: what somebody has is taken all the same
+    } else if (hole.hopeless > s.frontier()) {
+      give_up(hole.hopeless, false, false);
+    } else if (hole.since + patience <= now) {
+      give_up(hole.target, false, false);
+    } else if (context_.reliable) {
       ask(now, hole, mesh, warm, fx);
-    else
+    } else {
       hole.due = hole.since + patience;
+    }
   }
 }
 

@@ -32,6 +32,9 @@ class Puller {
   void on_have_not(Time now, StreamIndex stream, LinkId link);
   // A replica has let go of everything up to `floor`: what is missing below is told at once.
   void on_expired(Time now, StreamIndex stream, Seq floor);
+  // Its publisher holds nothing up to `floor` any more. Others forget at about the same time, so once some
+  // have been asked in vain all that is missing below is told, and what is still held is asked for in time.
+  void on_forgotten(StreamIndex stream, Seq floor);
   // What is missing up to here may be of before we came. It is passed over if nobody has it.
   void on_not_owed(StreamIndex stream, Seq upto);
   void forget(StreamIndex stream);
@@ -69,6 +72,8 @@ class Puller {
     bool answered = false;  // by `asked`, which may have more
     Seq asked_at{};         // the frontier then
     Seq expired{};          // nobody has anything up to here
+    Seq forgotten{};        // its publisher has nothing up to here ...
+    Seq hopeless{};         // ... nor had others, when they were asked
     Seq not_owed{};         // up to here it was published before we began, as far as clocks say
     Time looked{};          // at its last deadline
     Duration excused{0};    // since `oldest`: time in which nobody could be asked

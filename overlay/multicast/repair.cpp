@@ -130,17 +130,27 @@ void Multicast::on(Time, const LinkInfo& from, const wire::Pull& pull, Effects& 
   fx.count(Counter::pulls_answered);
 }
 
-// What this replica has let go of: whoever lacks it need not look for it.
+// Up to here we have let go of the stream, if that is for us to say: a replica, or else its publisher. 0: no.
+Seq Multicast::floor_of(StreamTag stream) const {
+  if (context_.kept) {
+    const KeptStream* kept = context_.kept->find(stream);
+    // Else it came later, in memory: others may have what was before.
+    return kept && kept->floor >= kept->begins ? kept->floor : Seq{};
+  }
+  const auto own = !context_.replicas && stream == own_tag_ ? context_.streams.find(stream) : std::nullopt;
+  if (!own || BOATO_MUTANT(215)) return {};  // 215: who is far behind asks for a minute, hole by hole
+  return Seq{first_held(*own, context_.streams[*own].frontier()).raw() - 1};
+}
+
+// Whoever lacks it need not look for long.
 void Multicast::tell_expired(LinkId to, Bytes streams, Effects& fx) {
-  if (!context_.kept) return;
   std::array<std::byte, 4096> room;
   HaveWriter writer{room};
   HaveReader reader{streams};
   while (reader.next(have_entry_)) {
-    const KeptStream* kept = context_.kept->find(have_entry_.tag);
-    if (!kept || have_entry_.runs.empty() || have_entry_.runs[0].first > kept->floor) continue;
-    if (kept->floor < kept->begins) continue;  // it came later, in memory: others may have what was before
-    if (!writer.add(kept->tag, kept->floor, {})) break;  // the others are asked for again
+    const Seq floor = floor_of(have_entry_.tag);
+    if (have_entry_.runs.empty() || have_entry_.runs[0].first > floor) continue;
+    if (!writer.add(have_entry_.tag, floor, {})) break;  // the others are asked for again
   }
   if (!writer.empty()) fx.send(to, Flow::control, wire::Expired{context_.tag, writer.written()});
 }
@@ -148,11 +158,15 @@ void Multicast::tell_expired(LinkId to, Bytes streams, Effects& fx) {
 void Multicast::on(Time now, const LinkInfo& from, const wire::Expired& expired, Effects& fx) {
   if (!well_formed_have(expired.streams))
     return fx.refuse(DropReason::malformed, from.id, from.peer, context_.tag);
-  if (!context_.replicas || !context_.replicas->has(from.peer)) return;  // only they know
+  if (context_.replicas && !context_.replicas->has(from.peer)) return;  // only they know
   HaveReader reader{expired.streams};
-  while (reader.next(have_entry_))
-    if (const auto index = context_.streams.find(have_entry_.tag))
+  while (reader.next(have_entry_)) {
+    const auto index = context_.streams.find(have_entry_.tag);
+    if (index && context_.replicas)
       puller_.on_expired(now, *index, have_entry_.upto);
+    else if (index && context_.streams[*index].key().publisher == from.peer)
+      puller_.on_forgotten(*index, have_entry_.upto);
+  }
 }
 
 void Multicast::send_read(LinkId to, std::span<const EventRef> batches, Effects& fx) {

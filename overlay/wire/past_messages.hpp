@@ -127,6 +127,8 @@ struct CursorTell {
 
 // `streams` as HAVE, without runs: the sender, a replica, has let go of everything up to each number, as the
 // contract says. Receiver: what it lacks up to there has expired; it asks nobody for it any more.
+// Where there are no replicas a publisher says so of its own stream. Receiver: ask a few others, then give
+// up.
 struct Expired {
   static constexpr Kind kind = Kind::expired;
   TopicTag topic;
