@@ -75,7 +75,7 @@ void PeerCore::start_channel(Time now, TopicState& topic) {
     channel.multicast.expect_events(now);
   }
   if (!topic.roster.ready()) return touch(now, channel);  // follow_roster does the rest
-  for (const LinkInfo& link : links_.all()) channel.multicast.on_member_changed(now, link.peer);
+  for (const LinkInfo& link : links_.all()) channel.multicast.on_member_changed(now, link.peer, fx_);
   channel.multicast.start(now);
   channel.multicast.take_events(now, std::nullopt, fx_);
   touch(now, channel);

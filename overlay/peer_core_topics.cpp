@@ -368,7 +368,7 @@ void PeerCore::follow_roster(Time now, TopicState& topic) {
     switch (change.kind) {
       case RosterChange::Kind::ready:
         both([&](TopicState& t) {
-          for (const LinkInfo& link : links_.all()) t.multicast.on_member_changed(now, link.peer);
+          for (const LinkInfo& link : links_.all()) t.multicast.on_member_changed(now, link.peer, fx_);
           t.multicast.start(now);
         });
         if (topic.replica())  // where newcomers and publishers find it
@@ -382,16 +382,16 @@ void PeerCore::follow_roster(Time now, TopicState& topic) {
         tell_ready(now, topic);
         break;
       case RosterChange::Kind::joined:
-        both([&](TopicState& t) { t.multicast.on_member_joined(now, change.peer); });
+        both([&](TopicState& t) { t.multicast.on_member_joined(now, change.peer, fx_); });
         if (change.peer != self_.id)
           fx_.tell({TopicNotice::Kind::member_joined, topic.tag, change.peer, 0, {}});
         break;
       case RosterChange::Kind::updated:
-        both([&](TopicState& t) { t.multicast.on_member_changed(now, change.peer); });
+        both([&](TopicState& t) { t.multicast.on_member_changed(now, change.peer, fx_); });
         break;
       case RosterChange::Kind::left:
         both([&](TopicState& t) {
-          t.multicast.on_member_changed(now, change.peer);
+          t.multicast.on_member_changed(now, change.peer, fx_);
           t.multicast.on_member_left(fx_);
         });
         fx_.tell({TopicNotice::Kind::member_left, topic.tag, change.peer, 0, {}});

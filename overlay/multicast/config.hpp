@@ -111,6 +111,7 @@ struct MulticastConfig {
   Duration reconcile_rest = std::chrono::minutes{5};     // when nothing differs and nothing changes
   Duration frontiers_lately = std::chrono::seconds{30};  // streams that changed since are told outright, ...
   std::size_t frontiers_told = 8;                        // ... the newest so many
+  std::size_t frontiers_uncompared = 32;  // so few are all told to a neighbour that is back: a frame of 330 B
   Duration finger_every = std::chrono::milliseconds{250};
   Duration finger_growth = std::chrono::seconds{1};  // the roster's growth is looked at over so long
   std::size_t finger_tries = 24;      // further members dialled in the hope of a shorter round trip

@@ -388,17 +388,22 @@ void Multicast::on(Time now, const LinkInfo& from, const wire::Mesh& mesh, Effec
   if (asked) compare(now, from.id, fx);
 }
 
-void Multicast::on_member_joined(Time now, const PeerId& peer) {
+void Multicast::on_member_joined(Time now, const PeerId& peer, Effects& fx) {
   mesh_.on_member_joined(now);
   fingers_.on_change(now);
-  on_member_changed(now, peer);
+  on_member_changed(now, peer, fx);
 }
 
-void Multicast::on_member_changed(Time now, const PeerId& peer) {
+void Multicast::on_member_changed(Time now, const PeerId& peer, Effects& fx) {
   if (!taking_) note_receiver(now, peer);
   voucher_.on_member(now, peer);
-  if (const auto link = caster_.on_member_changed(peer); link && context_.reliable)
-    mesh_.on_interest(now, *link);
+  if (const auto link = caster_.on_member_changed(peer); link && context_.reliable) {
+    // It takes events now, or is back. Telling it all frontiers costs ten bytes each, comparing a round trip.
+    if (context_.streams.size() <= context_.config.frontiers_uncompared)
+      mesh_.on_interest(now, *link);
+    else if (mesh_.has(*link))
+      compare(now, *link, fx);
+  }
   mesh_.on_member_changed(now);
   fingers_.on_member_changed(now);
 }

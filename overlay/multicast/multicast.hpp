@@ -212,8 +212,8 @@ class Multicast {
     hand_refused(now, fx);
   }
   void on_lag_ended(Time now, LinkId link, Effects& fx);
-  void on_member_joined(Time now, const PeerId& peer);
-  void on_member_changed(Time now, const PeerId& peer);
+  void on_member_joined(Time now, const PeerId& peer, Effects& fx);
+  void on_member_changed(Time now, const PeerId& peer, Effects& fx);
   void set_entry(Time now, std::optional<LinkId> entry, Effects& fx);
 
   [[nodiscard]] Time next_deadline() const;

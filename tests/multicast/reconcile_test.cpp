@@ -119,6 +119,29 @@ TEST(Reconcile, ManyStreamsAreComparedByRanges) {
   EXPECT_LT(bytes, 250U);
 }
 
+TEST(Reconcile, ANeighbourThatBeginsToTakeEventsIsNotToldOfManyStreamsOneByOne) {
+  Lab lab{60};
+  TopicTag tag;
+  for (std::size_t i = 0; i < lab.size(); ++i) tag = lab.open(i, Use::publish);
+  for (std::size_t i = 1; i < lab.size(); ++i) lab.open(i, Use::subscribe);
+  ASSERT_TRUE(lab.gather(tag));
+  for (std::size_t i = 1; i < lab.size(); ++i) lab.publish(i, tag, "before");
+  lab.pass(minutes{2});
+  std::size_t bytes = 0;
+  lab.drop = [&](const Lab::Packet& packet, wire::Kind kind) {
+    if (packet.to == 0 && kind == wire::Kind::have) bytes += packet.envelope.size();
+    return false;
+  };
+
+  lab.open(0, Use::subscribe);
+  lab.pass(seconds{10});
+  lab.publish(1, tag, "after");
+  lab.pass(seconds{1});
+
+  EXPECT_LT(bytes, 250U);
+  EXPECT_THAT(lab.at(0).got, testing::ElementsAre(testing::Field(&Got::payload, "after")));
+}
+
 struct Side {
   explicit Side(std::size_t topics) : reconciler{config, Rng{7}} {
     for (std::size_t i = 0; i < topics; ++i)
