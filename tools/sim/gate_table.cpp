@@ -53,6 +53,8 @@ constexpr std::array rows{
     GateRow{"M13", "links of one side only, ...", "none", "quiet-1000", "violations"},
     GateRow{"M14", "healthy declared gone in 1 h", "1", "pauses-1h", "gone_healthy"},
     GateRow{"M14", "a slow one gone, times a pause", "none", "pauses-1h", "gone_slow"},
+    GateRow{"M14", "healthy declared gone in 450 s", "1", "pauses", "gone_healthy"},
+    GateRow{"M14", "a slow one gone, in 450 s", "none", "pauses", "gone_slow"},
     GateRow{"M15", "power lost: suspected p50, s", "16", "single-crashes", "suspected_p50"},
     GateRow{"M15", "power lost: gone p99, s", "96", "single-crashes", "gone_p99"},
     GateRow{"M15", "reset: suspected p50, s", "16", "single-resets", "suspected_p50"},
