@@ -125,6 +125,7 @@ target_sources(boato PRIVATE
   multicast/multicast.cpp
   multicast/orphans.cpp
   multicast/picking.cpp
+  multicast/heard.cpp
   multicast/puller.cpp
   multicast/receipts.cpp
   multicast/recipients.cpp

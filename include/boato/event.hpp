@@ -53,7 +53,8 @@ class Event {
 struct Gap {
   enum class Reason : std::uint8_t { lost, expired, overflow, refused, not_for_you };
   std::string topic;
-  std::optional<EventId> stream;  // its publisher and incarnation; seq is `first`
+  // Its publisher and incarnation, both zero if no event of it ever came to say so; seq is `first`.
+  std::optional<EventId> stream;
   std::uint64_t first = 0, last = 0;
   Reason reason{};
 };

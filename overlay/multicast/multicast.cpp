@@ -430,12 +430,14 @@ void Multicast::on_deadline(Time now, bool answers_wait, Effects& fx, std::vecto
   if (voucher_.next_deadline() <= now) voucher_.on_deadline(now, taking_ && started_, mesh_, fx, moved_);
   for (const StreamIndex stream : voucher_.again()) hand_on(now, stream, fx);
   voucher_.again().clear();
+  using Why = Puller::Lost::Why;
   for (Puller::Lost& l : lost) {
     // Only clocks say when it was, and nobody else was asked for it in an unreliable topic: there it is told.
-    if (context_.reliable && !l.expired && not_owed(now, l.stream, Duration{0}) >= l.range.last)
-      l.before_us = true;
+    if (context_.reliable && l.why == Why::in_vain && not_owed(now, l.stream, Duration{0}) >= l.range.last)
+      l.why = Why::before_us;
+    if (l.why == Why::before_us && !context_.streams[l.stream].named()) passed_over_at_ = now;
     context_.streams.skip(now, l.stream, l.range.last);
-    counts_.lost += l.expired || l.before_us ? 0 : l.range.count();
+    counts_.lost += l.why == Why::in_vain ? l.range.count() : 0;
     puller_.on_progress(now, l.stream);
   }
   if (untaken_at_ <= now) hand_untaken(now, fx);

@@ -395,6 +395,7 @@ class Multicast {
   std::vector<Joiner> joiners_;
   bool taking_ = false, started_ = false, want_early_ = false;
   Time taking_since_{};
+  Time passed_over_at_{};  // the last stream of before our time that our start had left out
   Mark mark_;
   std::optional<LinkId> asked_start_;
   std::vector<PeerId> ignorant_;  // members that cannot tell us where we begin; until we have started

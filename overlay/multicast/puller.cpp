@@ -113,12 +113,6 @@ void Puller::forget(StreamIndex stream) {
   std::erase_if(holes_, [&](const Hole& h) { return h.stream == stream; });
 }
 
-void Puller::on_heard(Time now, LinkId from) {
-  if (std::ranges::find(speakers_, from) == speakers_.end() && speakers_.size() < 16)
-    speakers_.push_back(from);
-  if (heard_due_ == never) heard_due_ = now + rng_.jitter(wait_for(now, from));
-}
-
 Time Puller::next_deadline() const {
   Time soonest = heard_due_;
   for (const Hole& hole : holes_) soonest = std::min(soonest, hole.due);
@@ -204,26 +198,6 @@ void Puller::look_further(const PeerId& publisher, std::uint32_t attempts, Effec
     if (dial(context_.roster.random(rng_, context_.self.id))) return;
 }
 
-// Streams that neighbours spoke of and no batch has named: asked for from the beginning, of those who spoke.
-void Puller::ask_heard(Time now, Effects& fx) {
-  heard_due_ = never;
-  std::erase_if(speakers_, [&](LinkId link) { return !context_.links.find(link); });
-  if (context_.streams.heard().empty() || speakers_.empty()) {
-    speakers_.clear();
-    return;
-  }
-  const LinkId whom = speakers_[rng_.below(speakers_.size())];
-  std::array<std::byte, 16 * 1024> room;
-  HaveWriter writer{room};
-  for (const auto& [tag, upto] : context_.streams.heard()) {
-    const SeqRange all{Seq{1}, Seq{std::min(upto.raw(), std::uint64_t{context_.config.pull_numbers_max})}};
-    if (!writer.add(tag, Seq{0}, std::span{&all, 1})) break;
-  }
-  fx.send(whom, Flow::control, wire::Pull{context_.tag, writer.written()});
-  fx.count(Counter::pulls_sent);
-  heard_due_ = now + rng_.jitter(context_.config.pull_again * 4 + for_bulk(now));
-}
-
 void Puller::put_off(Time now) {
   const Duration again = context_.config.pull_again;
   for (Hole& hole : holes_) {
@@ -245,7 +219,10 @@ void Puller::excuse(Time now, Hole& hole, bool alone) const {
 
 void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effects& fx,
                          std::vector<Lost>& lost) {
-  if (heard_due_ <= now) ask_heard(now, fx);
+  if (heard_due_ <= now) {
+    give_up_heard(now, lost);
+    ask_heard(now, warm, fx);
+  }
   const Duration patience =
       context_.reliable ? context_.config.give_up_after : context_.config.give_up_unreliable;
   for (std::size_t i = 0; i < holes_.size(); ++i) {
@@ -254,23 +231,24 @@ void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effe
     excuse(now, hole, warm.all().empty());
     const Stream& s = context_.streams[hole.stream];
     // The first hole, as far as it lies at or below `gone`.
-    const auto give_up = [&](Seq gone, bool expired, bool before_us) {
+    const auto give_up = [&](Seq gone, Lost::Why why) {
       const Seq upto =
           std::min(gone, s.above().empty() ? gone : Seq{s.above().ranges().front().first.raw() - 1});
-      if (upto > s.frontier()) lost.push_back({hole.stream, {next(s.frontier()), upto}, expired, before_us});
+      if (upto > s.frontier()) lost.push_back({hole.stream, {next(s.frontier()), upto}, why});
       hole.since = now;
       hole.oldest = upto;
       hole.due = now + context_.config.pull_after;
     };
     if (hole.attempts >= asked_for_forgotten) hole.hopeless = hole.forgotten;
     if (hole.expired > s.frontier()) {
-      give_up(hole.expired, true, false);
+      give_up(hole.expired, Lost::Why::expired);
     } else if (hole.attempts >= asked_in_vain && hole.not_owed > s.frontier()) {
-      give_up(hole.not_owed, false, true);  // clocks may be wrong: what somebody has is taken all the same
+      // Clocks may be wrong: what somebody has is taken all the same.
+      give_up(hole.not_owed, Lost::Why::before_us);
     } else if (hole.hopeless > s.frontier()) {
-      give_up(hole.hopeless, false, false);
+      give_up(hole.hopeless, Lost::Why::in_vain);
     } else if (hole.since + patience <= now) {
-      give_up(hole.target, false, false);
+      give_up(hole.target, Lost::Why::in_vain);
     } else if (context_.reliable) {
       ask(now, hole, mesh, warm, fx);
     } else {

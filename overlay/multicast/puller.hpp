@@ -41,14 +41,19 @@ class Puller {
   // A bulky batch is on its way through the tree: what is missing is waited for longer.
   void on_bulky(Time now, std::uint64_t bytes) { bulk_.on_batch(now, bytes); }
 
-  // Streams known by tag only: the whole stream is asked for, of whoever spoke of it.
+  // Streams known by tag only (heard.cpp): the whole stream is asked for, of whoever spoke of it.
   void on_heard(Time now, LinkId from);
+  // Somebody was asked for such a stream and has nothing of it.
+  void on_have_not(Time now, StreamTag tag);
 
   struct Lost {
     StreamIndex stream;
     SeqRange range;
-    bool expired = false;    // no replica keeps it any more
-    bool before_us = false;  // it was published before we began, and is no loss
+    enum class Why : std::uint8_t {
+      in_vain,    // nobody who was asked has it
+      expired,    // no replica keeps it any more
+      before_us,  // it was published before we began, and is no loss
+    } why{};
   };
   [[nodiscard]] Time next_deadline() const;
   // What is due has been asked for, and the answers are here and not read: it need not be asked for again.
@@ -81,7 +86,9 @@ class Puller {
   Hole* find(StreamIndex stream);
   void ask(Time now, Hole& hole, const Mesh& mesh, const WarmLinks& warm, Effects& fx);
   void excuse(Time now, Hole& hole, bool alone) const;
-  void ask_heard(Time now, Effects& fx);
+  void ask_heard(Time now, const WarmLinks& warm, Effects& fx);
+  [[nodiscard]] LinkId whom_for_heard(const WarmLinks& warm, bool widen);
+  void give_up_heard(Time now, std::vector<Lost>& lost);
   void look_further(const PeerId& publisher, std::uint32_t attempts, Effects& fx);
   [[nodiscard]] Duration wait_for(Time now, LinkId link) const;
   [[nodiscard]] Duration for_bulk(Time now) const;

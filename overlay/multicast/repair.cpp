@@ -105,12 +105,22 @@ void Multicast::on(Time, const LinkInfo& from, const wire::Pull& pull, Effects& 
   };
   Answer answer;
   tell_expired(from.id, pull.streams, fx);
+  std::array<std::byte, 4 * have_entry_bytes_max> room;
+  HaveWriter lacking{room};
+  const auto send_lacking = [&] {
+    if (!lacking.empty()) fx.send(from.id, Flow::control, wire::HaveNot{context_.tag, lacking.written()});
+    lacking = HaveWriter{room};
+  };
+  const auto lacks = [&](Seq upto, std::span<const SeqRange> ranges) {
+    if (in_store(ranges) || lacking.add(have_entry_.tag, upto, ranges)) return;
+    send_lacking();
+    static_cast<void>(lacking.add(have_entry_.tag, upto, ranges));
+  };
   HaveReader reader{pull.streams};
   while (reader.next(have_entry_)) {
     const auto index = context_.streams.find(have_entry_.tag);
     if (!index) {
-      if (!in_store(have_entry_.runs.span()))
-        have_not(from.id, have_entry_.tag, have_entry_.upto, have_entry_.runs.span(), fx);
+      lacks(have_entry_.upto, have_entry_.runs.span());
       continue;
     }
     std::uint64_t numbers = 0;
@@ -120,11 +130,10 @@ void Multicast::on(Time, const LinkInfo& from, const wire::Pull& pull, Effects& 
         fx.drop(DropReason::put_off, context_.tag, from.peer);
         break;
       }
-      if (answer_range(from, *index, run, answer, fx)) continue;
-      if (!in_store(std::span{&run, 1}))
-        have_not(from.id, have_entry_.tag, Seq{run.first.raw() - 1}, std::span{&run, 1}, fx);
+      if (!answer_range(from, *index, run, answer, fx)) lacks(Seq{run.first.raw() - 1}, std::span{&run, 1});
     }
   }
+  send_lacking();
   if (answer.next.empty()) return;
   fx.send(from.id, Flow::repair, wire::Repair{context_.tag, true}, std::move(answer.next));
   fx.count(Counter::pulls_answered);
@@ -189,8 +198,10 @@ void Multicast::on(Time now, const LinkInfo& from, const wire::HaveNot& have_not
   }
   if (have_not.streams.empty() && taking_ && !started_) return knows_no_start(now, from.peer);
   HaveReader reader{have_not.streams};
-  while (reader.next(have_entry_))
+  while (reader.next(have_entry_)) {
     if (const auto index = context_.streams.find(have_entry_.tag)) puller_.on_have_not(now, *index, from.id);
+    puller_.on_have_not(now, have_entry_.tag);
+  }
 }
 
 // Half of the rounds with mesh neighbours, half with any linked member, and every fourth with a random one

@@ -308,7 +308,9 @@ bool Multicast::accept_start(Time now, const LinkInfo& from, const wire::StartTe
 Seq Multicast::not_owed(Time now, StreamIndex stream, Duration apart) const {
   const Stream& s = context_.streams[stream];
   if (!started_ || want_early_ || context_.kept || s.sparse() || BOATO_MUTANT(245)) return {};
-  if (now - taking_since_ >= 2 * context_.config.give_up_after) return {};
+  // Of many streams that our start left out we learn by and by.
+  const Time since = s.named() ? taking_since_ : std::max(taking_since_, passed_over_at_);
+  if (now - since >= 2 * context_.config.give_up_after) return {};
   if (!s.named()) return Seq{apart == Duration{0} ? ~std::uint64_t{0} : 0};  // nobody has any of it
   if (s.above().empty() || s.begun()) return {};
   const Seq first = s.above().ranges().front().first;

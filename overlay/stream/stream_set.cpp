@@ -197,21 +197,25 @@ std::optional<StreamIndex> StreamSet::start_at(Time now, StreamTag tag, Seq fron
 
 bool StreamSet::hear(StreamTag tag, Seq upto) {
   if (const auto index = find(tag); index && slots_[index->raw()].stream.named()) return true;
-  const auto at = std::ranges::lower_bound(heard_, tag, {}, &std::pair<StreamTag, Seq>::first);
-  if (at != heard_.end() && at->first == tag) {
-    at->second = std::max(at->second, upto);
+  if (Heard* known = find_heard(tag)) {
+    known->upto = std::max(known->upto, upto);
     return true;
   }
   if (heard_.size() >= config_.heard_max) return false;
-  heard_.insert(at, {tag, upto});
+  heard_.insert(std::ranges::lower_bound(heard_, tag, {}, &Heard::tag), {tag, upto});
   return true;
 }
 
+StreamSet::Heard* StreamSet::find_heard(StreamTag tag) {
+  const auto at = std::ranges::lower_bound(heard_, tag, {}, &Heard::tag);
+  return at == heard_.end() || at->tag != tag ? nullptr : &*at;
+}
+
 Seq StreamSet::take_heard(StreamTag tag) {
-  const auto at = std::ranges::lower_bound(heard_, tag, {}, &std::pair<StreamTag, Seq>::first);
-  if (at == heard_.end() || at->first != tag) return Seq{};
-  const Seq upto = at->second;
-  heard_.erase(at);
+  const Heard* known = find_heard(tag);
+  if (!known) return Seq{};
+  const Seq upto = known->upto;
+  heard_.erase(heard_.begin() + (known - heard_.data()));
   return upto;
 }
 

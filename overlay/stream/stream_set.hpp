@@ -24,7 +24,7 @@ namespace boato {
 struct StreamSetConfig {
   std::size_t streams_max = 65'536;  // x 150 B = 10 MiB a topic
   std::size_t unnamed_max = 16'384;  // of them known by tag only: what false start positions can take up
-  std::size_t heard_max = 4'096;     // x 16 B: tags a neighbour told of, no batch seen yet
+  std::size_t heard_max = 4'096;     // x 32 B: tags a neighbour told of, no batch seen yet
   std::size_t open_max = 4;          // incarnations of one publisher that are open at a time
   std::size_t open_max_kept = 256;   // the same in a topic that replicas keep: its past is asked for
 };
@@ -75,8 +75,15 @@ class StreamSet {
 
   // A neighbour has `upto` of a stream that no batch has named here. False: no room; it will tell again.
   bool hear(StreamTag tag, Seq upto);
-  [[nodiscard]] std::span<const std::pair<StreamTag, Seq>> heard() const { return heard_; }  // by rising tag
-  void forget_heard() { heard_.clear(); }
+  struct Heard {
+    StreamTag tag;
+    Seq upto;
+    Time again{};         // for whoever asks: not before then, ...
+    Duration in_vain{0};  // ... which makes so long in all
+  };
+  [[nodiscard]] std::span<const Heard> heard() const { return heard_; }  // by rising tag
+  [[nodiscard]] Heard* find_heard(StreamTag tag);
+  Seq take_heard(StreamTag tag);  // forgets it, and returns its `upto`; 0 if there is none
 
   // f(StreamIndex, const Stream&) for each stream, by rising tag.
   template <class F>
@@ -123,7 +130,6 @@ class StreamSet {
   void touch(Time now, std::uint32_t slot);
   void redigest(const Stream& stream, std::uint64_t before);
   void unlink(std::uint32_t slot);
-  [[nodiscard]] Seq take_heard(StreamTag tag);
 
   Config config_;
   TopicId topic_;
@@ -132,7 +138,7 @@ class StreamSet {
   std::vector<std::uint32_t> free_;
   std::vector<std::pair<StreamTag, StreamIndex>> by_tag_;  // sorted
   std::vector<Publisher> publishers_;                      // sorted by id
-  std::vector<std::pair<StreamTag, Seq>> heard_;           // sorted by tag
+  std::vector<Heard> heard_;                               // sorted by tag
   std::size_t unnamed_ = 0;
   std::uint32_t last_used_ = none;
   std::uint32_t newest_ = none;

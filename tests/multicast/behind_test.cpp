@@ -64,5 +64,60 @@ TEST(FarBehind, NobodyButItsPublisherSaysThatAnEventIsForgotten) {
   EXPECT_THAT(lab.at(3).gaps, testing::IsEmpty());
 }
 
+// Peer 1 tells peer 3 of streams with three events each, of which nobody holds anything; their tags are lower
+// than any other.
+void tell_of_streams_without_holder(Lab& lab, TopicTag tag, std::uint64_t streams, std::uint64_t after = 0) {
+  std::vector<std::byte> room(streams * 16), frame(room.size() + 64);
+  HaveWriter have{room};
+  for (std::uint64_t i = 1; i <= streams; ++i) ASSERT_TRUE(have.add(StreamTag{after + i}, Seq{3}, {}));
+  const Bytes told = Bytes{frame}.first(*wire::encode(wire::Have{tag, have.written()}, frame));
+  const LinkId from = lab.at(3).core->links().find(lab.at(1).self.id)->id;
+  lab.at(3).core->on_frame(lab.now(), from, Flow::control, Frame{told, {}, false});
+}
+
+TEST(FarBehind, AStreamOfWhichNothingIsLeftIsAGapAndThenNobodyAsksForIt) {
+  Lab lab{4};
+  const TopicTag tag = lab.all_subscribe(0);
+  lab.pass(seconds{200});
+
+  tell_of_streams_without_holder(lab, tag, 1);
+  lab.pass(seconds{50});
+  EXPECT_THAT(lab.at(3).gaps, testing::IsEmpty());
+  lab.pass(seconds{600});
+  lab.sent.clear();
+  lab.pass(seconds{60});
+
+  EXPECT_THAT(gaps_of(lab.at(3)), ElementsAre(Pair(1, 3)));
+  EXPECT_EQ(lab.sent[wire::Kind::pull], 0U);
+}
+
+TEST(FarBehind, ANewcomerPassesOverStreamsThatItsStartLeftOutHoweverLongTheyKeepComing) {
+  Lab lab{4};
+  const TopicTag tag = lab.all_subscribe(0);
+  lab.drop = [](const Lab::Packet& packet, wire::Kind kind) {
+    return packet.from == 3 && (kind == wire::Kind::frontiers || kind == wire::Kind::have);
+  };
+
+  for (const std::uint64_t streams : {1U, 2U, 3U}) {
+    tell_of_streams_without_holder(lab, tag, streams);
+    lab.pass(seconds{80});
+  }
+
+  EXPECT_THAT(lab.at(3).gaps, testing::IsEmpty());
+  EXPECT_EQ(lab.at(3).core->topic(tag)->streams, 3U);
+}
+
+TEST(FarBehind, StreamsThatNobodyHoldsKeepNoOtherFromBeingAskedFor) {
+  Lab lab{4};
+  const TopicTag tag = lab.all_subscribe(0);
+  for (const std::uint64_t after : {0U, 1000U}) tell_of_streams_without_holder(lab, tag, 1000, after);
+
+  publish_past(lab, tag, 1, {});
+  lab.pass(seconds{10});
+
+  EXPECT_EQ(lab.at(3).got.size(), 1U);
+  EXPECT_LT(lab.sent[wire::Kind::have_not], 1000U);  // not one for each stream
+}
+
 }  // namespace
 }  // namespace boato::lab

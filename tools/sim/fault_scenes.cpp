@@ -35,6 +35,7 @@ constexpr std::array scenes{
     Scene{"many-lives", multicast_scenes::many_lives},
     Scene{"long-apart", multicast_scenes::long_apart},
     Scene{"long-alone", multicast_scenes::long_alone},
+    Scene{"too-late", multicast_scenes::too_late},
     Scene{"unreliable", multicast_scenes::unreliable},
     Scene{"mass-crash", multicast_scenes::mass_crash},
     Scene{"lone-witness", roster_scenes::lone_witness},

@@ -299,6 +299,14 @@ void Ghost::gap(Time now, std::uint32_t peer, const GapNotice& gap, bool keeps) 
     if (session == none) return bad("a gap without a subscription");
     return numbers_.gap(now, session, gap.first.raw(), gap.last.raw());
   }
+  if (gap.publisher == PeerId{} && session != none) {  // some stream of which nothing has come
+    for (std::uint32_t i = 0; i < streams_.size(); ++i)
+      if (streams_[i].topic == topic && gap.last.raw() <= streams_[i].events.size() &&
+          !got_.contains(std::uint64_t{session} << 32 | i) &&
+          sessions_[session].opened - streams_[i].events[gap.last.raw() - 1].at <= soon)
+        return;
+    return bad("a gap without a publisher, and no stream since the subscription has passed it by");
+  }
   const std::uint32_t at = topic == none ? none : stream_of(topic, gap.publisher, gap.incarnation);
   if (at == none || session == none) return bad("a gap in a stream that is not there");
   const Stream& stream = streams_[at];

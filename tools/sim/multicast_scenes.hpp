@@ -215,6 +215,33 @@ lost = 0
 gaps = 0
 )";
 
+// Who begins alone is told of no stream. It hears of them later, when no cache holds anything of them.
+inline constexpr std::string_view too_late = R"(
+about = "a member starts cut off, long after the last event"
+peers = 5
+joining = 5s
+duration = 500s
+quiet = 60s
+check_every = 16
+
+[topic t]
+members = all
+publishers = 4
+rate = 1/s
+publish = 20s .. 25s
+retain = 1s
+
+[timeline]
+at 150s crash 1 spare-publishers
+at 151s restart 100% lost
+at 151s partition 1 spare-publishers for 20s
+
+[gates]
+lost = 0
+gaps = 0
+pulls <= 40
+)";
+
 // Nothing repairs an unreliable topic: what is lost is told, and what is late is not delivered.
 inline constexpr std::string_view unreliable = R"(
 about = "an unreliable topic that loses frames"

@@ -115,6 +115,7 @@ const std::vector<PlantedFault>& planted_faults() {
       {212, "multicast", "gives up what it could not ask for", "long-alone", 1},
       {213, "multicast", "takes over a child whose megabyte is just leaving", "bulky", 1},
       {214, "multicast", "nobody says that a megabyte is coming", "bulky", 1},
+      {216, "multicast", "asks for ever for a stream that nobody holds", "too-late", 1},
       {220, "multicast", "a publisher does not hear of a change of interest", "refilters", 1},
       {221, "multicast", "claims what was asked by an earlier interest", "refilters", 1},
       {222, "multicast", "claims that nothing before was for the member", "filters-lost", 1},
