@@ -68,8 +68,10 @@ void PeerCore::to_roster(Time now, const LinkInfo& from, wire::Cursor& in, std::
   if (!read(from, in, fields, m)) return;
   TopicState* topic = find(m.topic);
   if (!topic || !topic->started || !topic->own_roster) return no_topic(from, m.topic);
-  const Bytes body = frame.body && !frame.whole ? frame.body.bytes() : in.rest();
-  topic->roster.on(now, from, m, body, fx_);
+  if constexpr (std::is_same_v<M, wire::RosterSpread>)
+    topic->roster.on(now, from, m, body_of(frame, in), fx_);
+  else
+    topic->roster.on(now, from, m, frame.body && !frame.whole ? frame.body.bytes() : in.rest(), fx_);
   follow_roster(now, *topic);
   touch(now, *topic);
 }

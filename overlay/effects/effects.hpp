@@ -223,6 +223,7 @@ class Effects {
     deliveries_.clear();
     gaps_.clear();
     notices_.clear();
+    if (notices_.capacity() > 64) notices_.shrink_to_fit();  // a mass death tells thousands at once
     taken_.clear();
     ordered_.clear();
     persists_.clear();

@@ -2,9 +2,10 @@
 // Items that are found by their `place` on the ring, and come and go in constant time: in a mass death each
 // survivor suspects and buries thousands. They lie dense and in no order; an index with linear probing finds
 // them (Knuth, TAOCP 6.4, algorithms L and R). Keys that were made to collide cost a scan.
+// Memory follows the number of items closely, up and down: what the suspects give back the gone take.
 #pragma once
 
-#include <algorithm>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -30,10 +31,8 @@ class PlaceSet {
   [[nodiscard]] Item& edit(const Item& item) { return items_[number_of(item)]; }  // not its place
 
   Item& add(const Item& item) {
-    if (2 * (items_.size() + 1) > index_.size()) {
-      index_.assign(std::max<std::size_t>(4, 2 * index_.size()), none);
-      for (const Item& known : items_) index_[slot_of(known.place, none)] = number_of(known);
-    }
+    if (items_.size() == items_.capacity()) items_.reserve(items_.size() + items_.size() / 4 + 1);
+    if (2 * (items_.size() + 1) > index_.size()) reindex(items_.size() + 1);
     index_[slot_of(item.place, none)] = static_cast<std::uint32_t>(items_.size());
     return items_.emplace_back(item);
   }
@@ -51,11 +50,16 @@ class PlaceSet {
       items_[number] = last;
     }
     items_.pop_back();
-    if (items_.empty()) *this = {};  // gives its memory back
+    if (3 * items_.size() < 2 * items_.capacity()) items_.shrink_to_fit();
+    if (8 * items_.size() < index_.size()) reindex(items_.size());
   }
 
  private:
   static constexpr std::uint32_t none = ~std::uint32_t{0};
+  void reindex(std::size_t items) {
+    index_ = std::vector<std::uint32_t>(items == 0 ? 0 : std::bit_ceil(2 * items), none);
+    for (const Item& known : items_) index_[slot_of(known.place, none)] = number_of(known);
+  }
   [[nodiscard]] std::size_t wrap(std::uint64_t slot) const { return slot & (index_.size() - 1); }
   [[nodiscard]] std::uint32_t number_of(const Item& item) const {
     return static_cast<std::uint32_t>(&item - items_.data());

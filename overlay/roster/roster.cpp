@@ -261,7 +261,7 @@ void Roster::remove(Time now, std::span<const PeerId> peers) {
 }
 
 const Suspect* Roster::find_suspect(const PeerId& peer) const {
-  return suspects_.find(ring_place(peer), [&](const Suspect& s) { return s.id == peer; });
+  return suspects_.find(ring_place(peer), [&](const Suspect& s) { return s.entry->id == peer; });
 }
 
 void Roster::put_off(const PeerId& suspect, Time gone_at, bool asked) {
@@ -278,7 +278,7 @@ const Suspect* Roster::suspect(const AccusationRef& accusation, Time gone_at) {
   const Suspect* known = find_suspect(record->id);
   if (!known) {
     if (suspects_.size() >= config_.suspicions_max) return nullptr;
-    known = &suspects_.add({ring_place(record->id), record->id, accusation->of, gone_at, {}, false});
+    known = &suspects_.add({ring_place(record->id), record, gone_at, {}, false});
     ++revision_;
   }
   Suspect& suspect = suspects_.edit(*known);
@@ -348,8 +348,7 @@ void Roster::check_invariants() const {
   }
   BOATO_CHECK(sum == digest_ && others == others_ && with_predicate == filtered_);
   for (const Suspect& s : suspects()) {
-    const MemberRecord* record = find(s.id);
-    BOATO_CHECK(record && record->entry_version() == s.of && s.accusers.size() > 0);
+    BOATO_CHECK(find(s.entry->id) == s.entry && s.accusers.size() > 0);
     const auto& by = s.accusers.by;  // one voice each
     for (std::size_t i = 0; i < by.size(); ++i)
       for (std::size_t k = 0; k < i; ++k) BOATO_CHECK(!by[i] || !by[k] || by[i]->accuser != by[k]->accuser);

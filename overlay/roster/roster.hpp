@@ -41,8 +41,7 @@ struct Accusers {
 // A member under suspicion: not chosen for work, gone at `gone_at` unless a newer entry comes.
 struct Suspect {
   std::uint64_t place = 0;
-  PeerId id;
-  EntryVersion of;
+  const MemberRecord* entry = nullptr;  // the ring holds it
   Time gone_at{};
   Accusers accusers;
   bool asked = false;  // others, whether they know a newer entry

@@ -13,7 +13,7 @@ namespace boato {
 struct RosterConfig {
   std::size_t members_max = 65536;     // x 16 B here, x about 500 B in the pool
   std::size_t gone_max = 16384;        // x 48 B; the oldest is forgotten
-  std::size_t suspicions_max = 16384;  // x 96 B; further ones are dropped
+  std::size_t suspicions_max = 16384;  // x 56 B; further ones are dropped
   std::size_t contacts_max = 8;
   std::size_t fetches_max = 16;        // ranges under way at once
   std::size_t waiting_joins_max = 64;  // links that asked while we were joining ourselves

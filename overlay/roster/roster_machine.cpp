@@ -240,7 +240,7 @@ void RosterMachine::check_invariants() const {
   BOATO_CHECK(batch_.empty() && heard_.empty() && condemned_.empty() && reasons_.empty());
   BOATO_CHECK(handed_up_.size() <= config_.handed_up_max);
   for (const Suspect& s : roster_.suspects())  // own eyes outweigh others; who has left does not look
-    BOATO_CHECK(phase_ == Phase::left || !links_.find(s.id));
+    BOATO_CHECK(phase_ == Phase::left || !links_.find(s.entry->id));
   if (phase_ == Phase::joining || phase_ == Phase::ready) {
     BOATO_CHECK(own_ && roster_.find(self_.id) == own_.get());
     BOATO_CHECK(roster_.suspects().empty() || suspicions_at_ != never);

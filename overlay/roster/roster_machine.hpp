@@ -78,8 +78,9 @@ class RosterMachine {
   void on(Time now, const LinkInfo& from, const wire::RosterPage& m, Bytes body, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::RosterRanges& m, Bytes body, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::RosterWant& m, Bytes body, Effects& fx);
-  void on(Time now, const LinkInfo& from, const wire::RosterSpread& m, Bytes body, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::RosterGather& m, Bytes body, Effects& fx);
+  // This body is passed on as it is.
+  void on(Time now, const LinkInfo& from, const wire::RosterSpread& m, const EventRef& body, Effects& fx);
 
   // A member shows its entry (one statement) along with what it asks. False: it was refused.
   bool learn(Time now, const LinkInfo& from, Bytes body, Effects& fx);
@@ -170,7 +171,7 @@ class RosterMachine {
   void spread_later(Time now, AccusationRef accusation, Effects& fx);
   void plan_spread(Time now, Effects& fx);
   void spread_outbox(Time now, Effects& fx);
-  void forward(const wire::RosterSpread& m, Bytes body, Effects& fx);
+  void forward(const wire::RosterSpread& m, const EventRef& body, Effects& fx);
   [[nodiscard]] LinkId choose(const wire::RosterSpread& m, const Part& part);
   [[nodiscard]] bool served(const wire::RosterSpread& m, const RingMember& member) const;
   [[nodiscard]] bool fit_to_relay(const MemberRecord& member) const;

@@ -53,7 +53,7 @@ void RosterMachine::spread_outbox(Time now, Effects& fx) {
   std::vector<std::byte> body;
   const auto add = [&](Bytes statement) {
     if (body.size() + statement.size() > wire::roster_body_bytes_max) {
-      forward(m, body, fx);
+      forward(m, slabs_.copy(body), fx);
       body.clear();
     }
     body.insert(body.end(), statement.begin(), statement.end());
@@ -63,7 +63,7 @@ void RosterMachine::spread_outbox(Time now, Effects& fx) {
   if (up)
     hand_up(now, *up, body, fx);
   else
-    forward(m, body, fx);
+    forward(m, slabs_.copy(body), fx);
   outbox_.clear();
   outbox_accusations_.clear();
 }
@@ -72,7 +72,7 @@ bool RosterMachine::served(const wire::RosterSpread& m, const RingMember& member
   return member.record->id == self_.id || std::ranges::find(m.except, member.place) != m.except.end();
 }
 
-void RosterMachine::forward(const wire::RosterSpread& m, Bytes body, Effects& fx) {
+void RosterMachine::forward(const wire::RosterSpread& m, const EventRef& body, Effects& fx) {
   const Interval duty{m.lo, m.hi};
   if (duty.empty()) return;
   if (m.hops >= wire::roster_hops_max) {
@@ -110,8 +110,6 @@ void RosterMachine::forward(const wire::RosterSpread& m, Bytes body, Effects& fx
           orphan_lo = part.interval.lo;
         }
       });
-  if (outs.empty()) return;
-  const EventRef shared = slabs_.copy(body);
   for (const Out& out : outs) {
     wire::RosterSpread next{
         tag_, out.interval.lo, out.interval.hi, {}, static_cast<std::uint8_t>(m.hops + 1)};
@@ -122,7 +120,7 @@ void RosterMachine::forward(const wire::RosterSpread& m, Bytes body, Effects& fx
     };
     except(ring_place(self_.id));
     for (std::size_t i = m.except.size(); i-- > 0;) except(m.except[i]);
-    fx.send(out.link, Flow::control, next, shared);
+    fx.send(out.link, Flow::control, next, body);
   }
 }
 
@@ -159,9 +157,10 @@ LinkId RosterMachine::choose(const wire::RosterSpread& m, const Part& part) {
   return best;
 }
 
-void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterSpread& m, Bytes body, Effects& fx) {
+void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterSpread& m, const EventRef& body,
+                       Effects& fx) {
   if (phase_ != Phase::joining && phase_ != Phase::ready) return;
-  if (!take(now, from, body, fx)) return;
+  if (!take(now, from, body.bytes(), fx)) return;
   rush_.on_news(now, batch_.size() + heard_.size());
   // Newcomers are served by the new roster, the accused by the one in which they still are.
   merge_batch(now, Source::spread, from.id, fx);

@@ -202,7 +202,7 @@ void RosterMachine::end_suspicions(Time now, Effects& fx) {
   std::vector<PeerId> ask;
   for (std::size_t i = roster_.suspects().size(); i-- > 0;) {
     const Suspect& suspect = roster_.suspects()[i];
-    const PeerId peer = suspect.id;
+    const PeerId peer = suspect.entry->id;
     if (suspect.gone_at > now) {
       suspicions_at_ = std::min(suspicions_at_, suspect.gone_at);
     } else if (linked(peer)) {
@@ -248,7 +248,7 @@ void RosterMachine::ask_others(std::span<const PeerId> suspects, Effects& fx) {
 
 void RosterMachine::on_slept(Time now) {
   for (const Suspect& suspect : roster_.suspects())
-    roster_.put_off(PeerId{suspect.id}, now + config_.gone_after, false);
+    roster_.put_off(suspect.entry->id, now + config_.gone_after, false);
   for (Waiting& w : waiting_) w.at = std::max(w.at, now + config_.refute_within);
   for (Outweighed& o : outweighed_) o.until = std::max(o.until, now + config_.gone_after);
 }

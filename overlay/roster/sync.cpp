@@ -30,7 +30,7 @@ std::vector<bool> suspected_ranks(const Roster& roster) {
   std::vector<bool> suspected(ring.size());
   for (const Suspect& suspect : roster.suspects()) {
     std::size_t at = rank_of(ring, suspect.place);
-    while (at + 1 < ring.size() && ring[at + 1].place == suspect.place && ring[at].record->id != suspect.id)
+    while (at + 1 < ring.size() && ring[at + 1].place == suspect.place && ring[at].record != suspect.entry)
       ++at;
     suspected[at] = true;
   }

@@ -170,8 +170,15 @@ struct Lab {
   template <class M>
   void hand(std::size_t to, std::size_t from, const M& message, Bytes body = {}) {
     call(to, [&](RosterMachine& m, Effects& fx) {
-      m.on(now, *peers[to]->links.find(link(to, from)), message, body, fx);
+      hand(m, *peers[to]->links.find(link(to, from)), message, body, fx);
     });
+  }
+  template <class M>
+  void hand(RosterMachine& to, const LinkInfo& from, const M& message, Bytes body, Effects& fx) {
+    if constexpr (std::same_as<M, wire::RosterSpread>)
+      to.on(now, from, message, slabs.copy(body), fx);
+    else
+      to.on(now, from, message, body, fx);
   }
 
   template <class Fn>
@@ -314,7 +321,7 @@ struct Lab {
     const auto give = [&](auto m) {
       BOATO_CHECK(wire::read(in, fields, m));
       if constexpr (std::same_as<decltype(m), wire::RosterSpread>) hops = std::max(hops, int{m.hops});
-      call(frame.to, [&](RosterMachine& machine, Effects& fx) { machine.on(now, *from, m, in.rest(), fx); });
+      call(frame.to, [&](RosterMachine& machine, Effects& fx) { hand(machine, *from, m, in.rest(), fx); });
     };
     switch (kind) {
       case wire::Kind::roster_join: return give(wire::RosterJoin{});

@@ -202,6 +202,10 @@ void Transport::travel(Time left, std::uint32_t slot) {
   Connection& c = connections_[s.connection];
   const std::uint32_t from = c.peer[1 - s.end], to = c.peer[s.end];
   if (c.stalled[s.end] || !conditions_.passes(from, to)) {
+    if (!c.open[0] && !c.open[1] && !c.opening) {  // both have given it up: nothing of it would arrive
+      forget_stalled(s.connection);
+      return free_slot(slot);
+    }
     c.stalled[s.end] = true;
     Stalled& stalled = stalled_[s.connection * 2 + s.end];
     if (stalled.slots.empty()) stalled.since = left;
@@ -220,6 +224,14 @@ void Transport::travel(Time left, std::uint32_t slot) {
   }
   const bool data = s.what == Slot::What::frame || s.what == Slot::What::bytes;
   heap_.plan(at, data ? Happening::arrival : Happening::stage, slot);
+}
+
+void Transport::forget_stalled(std::uint32_t connection) {
+  for (const std::uint32_t end : {0U, 1U}) {
+    connections_[connection].stalled[end] = false;
+    if (const auto held = stalled_.extract(connection * 2 + end))
+      for (const std::uint32_t slot : held.mapped().slots) free_slot(slot);
+  }
 }
 
 void Transport::plan_down(Time now, std::uint32_t connection, std::uint8_t end, CloseReason why) {

@@ -187,6 +187,7 @@ class Transport {
   };
   [[nodiscard]] Duration time_on_way_out(std::uint32_t peer, std::size_t bytes) const;
   void step(Time now, std::uint32_t slot);
+  void forget_stalled(std::uint32_t connection);
   std::uint64_t salt_;
   std::vector<std::vector<std::uint32_t>> of_peer_;  // connections with an open end there
   std::map<std::uint32_t, Stalled> stalled_;         // by connection * 2 + receiving end
