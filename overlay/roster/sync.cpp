@@ -245,7 +245,9 @@ void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterWant& m
   std::vector<RingMember> wanted;
   for (std::uint64_t place : m.places) {
     const auto at = std::ranges::lower_bound(roster_.all(), place, {}, &RingMember::place);
-    if (at != roster_.all().end() && at->place == place) wanted.push_back(*at);
+    if (at == roster_.all().end() || at->place != place) continue;
+    // In a mass death all ask after the same thousands, and have what we have of them.
+    if (!without_suspects(roster_) || !roster_.suspected(at->record->id)) wanted.push_back(*at);
   }
   send_members(now, from, wanted, fx);
 }

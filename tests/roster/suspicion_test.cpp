@@ -298,6 +298,26 @@ TEST(Suspicion, WhoMissedThousandsOfDeathsDoesNotWaitForEachHundredOfThem) {
   EXPECT_LT(lab.received(wire::Kind::roster_page), 1000U);
 }
 
+TEST(Suspicion, OfManySuspectsOnlyThoseThatAnsweredAreSentToWhoAsks) {
+  Whole lab{2};
+  const wire::RosterSpread news{tag_of(lab.topic), 1, 1, {}, 1};
+  wire::RosterWant want{tag_of(lab.topic), {}};
+  for (std::uint64_t i = 0; i < 200; ++i) {
+    const Signer accused{1'000'000 + i};
+    lab.hand(0, 1, news, accused.entry(lab.topic, 1));
+    lab.hand(0, 1, news, lab[1].signer.suspicion(lab.topic, accused.id, {Incarnation{1}, 1}));
+    if (!want.places.full()) want.places.push_back(ring_place(accused.id));
+  }
+  const Signer alive{1'000'000};
+  lab.hand(0, 1, news, alive.entry(lab.topic, 2));
+
+  lab.hand(0, 1, want);
+  lab.pass(milliseconds{10});
+
+  EXPECT_NE(lab[1].roster().find(alive.id), nullptr);
+  EXPECT_EQ(lab[1].roster().size(), 3U);
+}
+
 TEST(Suspicion, WhatAnOwnLinkOutweighedCountsOnceThatLinkIsDead) {
   Whole lab{10};
   lab[9].alive = false;
