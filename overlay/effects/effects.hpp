@@ -54,7 +54,7 @@ enum class GapReason : std::uint8_t { lost, expired, overflow, refused, not_for_
 // Events [first, last] of one stream that will not come.
 struct GapNotice {
   TopicTag topic;
-  PeerId publisher;
+  PeerId publisher;  // zero: the stream is known by its tag alone
   Incarnation incarnation;
   Seq first, last;
   GapReason reason{};
