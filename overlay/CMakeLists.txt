@@ -121,11 +121,11 @@ target_sources(boato PRIVATE
   multicast/courier.cpp
   multicast/fingers.cpp
   multicast/handing.cpp
+  multicast/heard.cpp
   multicast/mesh.cpp
   multicast/multicast.cpp
   multicast/orphans.cpp
   multicast/picking.cpp
-  multicast/heard.cpp
   multicast/puller.cpp
   multicast/receipts.cpp
   multicast/recipients.cpp

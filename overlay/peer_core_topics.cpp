@@ -456,7 +456,6 @@ void PeerCore::on_topic_deadline(Time now, TopicState& topic) {
   if (topic.multicast.next_deadline() <= now)
     topic.multicast.on_deadline(now, repairs_.any_of(topic.tag), fx_, topic.lost);
   for (const Puller::Lost& lost : topic.lost) {
-    const StreamKey& key = topic.streams[lost.stream].key();
     if (lost.why == Puller::Lost::Why::before_us) {
       topic.delivery.start_at(lost.stream, lost.range.last, fx_);
       continue;
@@ -464,9 +463,9 @@ void PeerCore::on_topic_deadline(Time now, TopicState& topic) {
     const GapReason why = lost.why == Puller::Lost::Why::expired ? GapReason::expired : GapReason::lost;
     if (why == GapReason::lost) {
       fx_.count(Counter::events_lost, lost.range.count());
-      fx_.drop(DropReason::lost, topic.tag, key.publisher, lost.range.count());
+      fx_.drop(DropReason::lost, topic.tag, lost.key.publisher, lost.range.count());
     }
-    if (topic.delivers()) topic.delivery.on_gap(lost.stream, key, lost.range, why, fx_);
+    if (topic.delivers()) topic.delivery.on_gap(lost.stream, lost.key, lost.range, why, fx_);
   }
   follow_moved(topic);
   if (topic.narrow_at <= now) announce(now, topic);

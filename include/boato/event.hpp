@@ -53,7 +53,7 @@ class Event {
 struct Gap {
   enum class Reason : std::uint8_t { lost, expired, overflow, refused, not_for_you };
   std::string topic;
-  // Its publisher and incarnation, both zero if no event of it ever came to say so; seq is `first`.
+  // Its publisher and incarnation, both zero if no event and no roster tells them; seq is `first`.
   std::optional<EventId> stream;
   std::uint64_t first = 0, last = 0;
   Reason reason{};

@@ -5,9 +5,11 @@
 #include "overlay/base/mutant.hpp"
 #include "overlay/multicast/puller.hpp"
 #include "overlay/stream/have_codec.hpp"
+#include "overlay/wire/batch.hpp"
 
 #include <algorithm>
 #include <array>
+#include <functional>
 
 namespace boato {
 namespace {
@@ -74,6 +76,7 @@ void Puller::ask_heard(Time now, const WarmLinks& warm, Effects& fx) {
 void Puller::give_up_heard(Time now, std::vector<Lost>& lost) {
   if (BOATO_MUTANT(216)) return;  // asks for ever
   StreamSet& streams = context_.streams;
+  const std::size_t before = lost.size();
   for (std::size_t i = streams.heard().size(); i-- > 0;) {
     if (streams.heard()[i].in_vain < context_.config.give_up_after) continue;
     const StreamTag tag = streams.heard()[i].tag;
@@ -82,6 +85,19 @@ void Puller::give_up_heard(Time now, std::vector<Lost>& lost) {
     if (const auto index = streams.start_at(now, tag, Seq{}))
       lost.push_back({*index, {Seq{1}, upto}, Lost::Why::in_vain});
   }
+  if (lost.size() > before) name_by_roster(std::span{lost}.subspan(before));
+}
+
+// `lost`: by falling tag. A tag is a hash, so each member that is or was is tried, in its last incarnation.
+void Puller::name_by_roster(std::span<Lost> lost) const {
+  const auto tag_of_lost = [&](const Lost& l) { return context_.streams[l.stream].tag(); };
+  const auto try_member = [&](const MemberRecord& m) {
+    const StreamTag tag = wire::stream_tag(*context_.self.crypto, context_.id, m.id, m.incarnation);
+    const auto at = std::ranges::lower_bound(lost, tag, std::greater{}, tag_of_lost);
+    if (at != lost.end() && tag_of_lost(*at) == tag) at->key = {m.id, m.incarnation};
+  };
+  for (const RingMember& member : context_.roster.all()) try_member(*member.record);
+  for (const Gone& gone : context_.roster.gone()) try_member(*gone.last);
 }
 
 }  // namespace boato

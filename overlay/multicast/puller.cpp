@@ -234,7 +234,7 @@ void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effe
     const auto give_up = [&](Seq gone, Lost::Why why) {
       const Seq upto =
           std::min(gone, s.above().empty() ? gone : Seq{s.above().ranges().front().first.raw() - 1});
-      if (upto > s.frontier()) lost.push_back({hole.stream, {next(s.frontier()), upto}, why});
+      if (upto > s.frontier()) lost.push_back({hole.stream, {next(s.frontier()), upto}, why, s.key()});
       hole.since = now;
       hole.oldest = upto;
       hole.due = now + context_.config.pull_after;

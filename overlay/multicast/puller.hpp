@@ -13,6 +13,7 @@
 #include "overlay/multicast/warm_links.hpp"
 #include "overlay/wire/event_messages.hpp"
 
+#include <span>
 #include <vector>
 
 namespace boato {
@@ -54,6 +55,7 @@ class Puller {
       expired,    // no replica keeps it any more
       before_us,  // it was published before we began, and is no loss
     } why{};
+    StreamKey key{};  // zero if nothing tells whose stream it is
   };
   [[nodiscard]] Time next_deadline() const;
   // What is due has been asked for, and the answers are here and not read: it need not be asked for again.
@@ -89,6 +91,7 @@ class Puller {
   void ask_heard(Time now, const WarmLinks& warm, Effects& fx);
   [[nodiscard]] LinkId whom_for_heard(const WarmLinks& warm, bool widen);
   void give_up_heard(Time now, std::vector<Lost>& lost);
+  void name_by_roster(std::span<Lost> lost) const;
   void look_further(const PeerId& publisher, std::uint32_t attempts, Effects& fx);
   [[nodiscard]] Duration wait_for(Time now, LinkId link) const;
   [[nodiscard]] Duration for_bulk(Time now) const;

@@ -91,6 +91,20 @@ TEST(FarBehind, AStreamOfWhichNothingIsLeftIsAGapAndThenNobodyAsksForIt) {
   EXPECT_EQ(lab.sent[wire::Kind::pull], 0U);
 }
 
+TEST(FarBehind, TheGapOfAStreamOfWhichNothingCameNamesAPublisherThatTheRosterKnows) {
+  Lab lab{4, caches_of(1)};
+  const TopicTag tag = lab.all_subscribe(0);
+  lab.open(1, Use::publish);
+  lab.pass(seconds{200});
+
+  publish_past(lab, tag, 2, {});
+  lab.publish(1, tag, "takes the room in every cache");
+  lab.pass(seconds{90});
+
+  EXPECT_THAT(gaps_of(lab.at(3)), ElementsAre(Pair(1, 2)));
+  EXPECT_THAT(lab.at(3).gaps, ElementsAre(testing::Field(&GapNotice::publisher, lab.at(0).self.id)));
+}
+
 TEST(FarBehind, ANewcomerPassesOverStreamsThatItsStartLeftOutHoweverLongTheyKeepComing) {
   Lab lab{4};
   const TopicTag tag = lab.all_subscribe(0);
