@@ -97,6 +97,8 @@ void Run::measure_trouble(Figures& f) {
   const Reunion& reunion = w.reunion();
   if (!reunion.was()) return;
   f.set("reunited", reunion.one() ? static_cast<double>(reunion.until_one().count()) / 1e6 : not_at_all);
+  f.set("reunion_rosters",
+        reunion.full() ? static_cast<double>(reunion.until_full().count()) / 1e6 : not_at_all);
   f.set("caught_up", static_cast<double>(reunion.until_last_event().count()) / 1e6);
   f.set("reunion_roster_bytes", over(static_cast<double>(reunion.roster_bytes()), w.peers()));
   const auto repair = static_cast<double>(reunion.repair_bytes());

@@ -15,24 +15,27 @@ namespace boato::sim {
 
 class Reunion {
  public:
-  static constexpr Duration lasts = std::chrono::minutes{1};  // what is sent within it counts
+  static constexpr Duration lasts =
+      std::chrono::minutes{1};  // what is sent within it counts, of rosters until full
 
   // `alone`: the one peer that had been cut off; ~0: there were several.
   void healed(Time now, std::uint32_t alone) {
     healed_ = now;
-    one_ = never;
+    one_ = full_ = never;
     alone_ = alone;
     late_ = Duration{0};
     late_events_ = repair_bytes_ = roster_bytes_ = 0;
     sessions_.clear();
   }
   void one_component(Time now) { one_ = std::min(one_, now); }
+  void rosters_full(Time now) { full_ = std::min(full_, now); }
 
   void carried(Time now, const Carried& carried, wire::Kind kind) {
-    if (healed_ == never || now > healed_ + lasts) return;
+    if (healed_ == never) return;
+    const bool over = now > healed_ + lasts;
     const std::uint64_t bytes = std::uint64_t{carried.envelope_bytes} + carried.overhead_bytes;
-    if (of_roster(kind)) roster_bytes_ += bytes + carried.body_bytes;
-    if (carried.from != alone_ && carried.to != alone_) return;
+    if (of_roster(kind) && !(over && full())) roster_bytes_ += bytes + carried.body_bytes;
+    if (over || (carried.from != alone_ && carried.to != alone_)) return;
     Session& with = sessions_[carried.from ^ carried.to ^ alone_];
     if (kind == wire::Kind::reconcile) with.claim = bytes;
     if (kind == wire::Kind::frontiers) {
@@ -52,6 +55,8 @@ class Reunion {
   [[nodiscard]] bool was() const { return healed_ != never; }
   [[nodiscard]] bool one() const { return one_ != never; }
   [[nodiscard]] Duration until_one() const { return one_ - healed_; }
+  [[nodiscard]] bool full() const { return full_ != never; }
+  [[nodiscard]] Duration until_full() const { return full_ - healed_; }
   [[nodiscard]] Duration until_last_event() const { return late_; }
   [[nodiscard]] std::uint64_t roster_bytes() const { return roster_bytes_; }  // sent by all
   // Sessions of anti-entropy that found a difference, from and to the one that was alone: RECONCILE,
@@ -65,7 +70,7 @@ class Reunion {
   [[nodiscard]] std::uint64_t late_events() const { return late_events_; }
 
  private:
-  Time healed_ = never, one_ = never;
+  Time healed_ = never, one_ = never, full_ = never;
   std::uint32_t alone_ = ~std::uint32_t{0};
   Duration late_{0};
   std::uint64_t late_events_ = 0, repair_bytes_ = 0, roster_bytes_ = 0;

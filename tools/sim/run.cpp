@@ -190,13 +190,13 @@ void Run::turn_into(Scenario other) {
 // Whether everybody who is to start lies in one component, and how full rosters are; and how many neighbours
 // seeds have until then.
 void Run::watch_whole() {
-  constexpr double full = 0.999;
   for (std::uint32_t i = 0; i < std::min(scenario_.seeds, world_->peers()); ++i)
     if (world_->up(i))
       seed_neighbours_ = std::max(seed_neighbours_, world_->core(i).membership().active().size());
   if (world_->now() >= all_started_) {
     if (one_component_ == never && components(world_->overlay()) == 1) one_component_ = world_->now();
-    if (rosters_full_ == never && world_->rosters_filled() >= full) rosters_full_ = world_->now();
+    if (rosters_full_ == never && world_->rosters_filled() >= World::rosters_full)
+      rosters_full_ = world_->now();
     if (one_component_ != never && rosters_full_ != never) return;
   }
   if (world_->now() < at_time(scenario_.duration))

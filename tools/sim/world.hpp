@@ -170,6 +170,7 @@ class World final : public TransportHost, public BaselineHost {
   [[nodiscard]] Graph overlay() const;
   // The part of all pairs of members of which one lists the other; 1 if there is no topic.
   [[nodiscard]] double rosters_filled() const;
+  static constexpr double rosters_full = 0.999;  // from this part on
   [[nodiscard]] std::uint64_t restarts() const { return restarts_; }
   [[nodiscard]] const Histogram& rejoined() const { return rejoined_; }  // us, from a restart to `ready`
   [[nodiscard]] std::uint32_t publisher_copies_most() const { return publisher_copies_most_; }
@@ -311,7 +312,7 @@ class World final : public TransportHost, public BaselineHost {
                std::span<std::byte> room);
   void publish_untaken(std::uint32_t peer, TopicTag tag, Seq seq);
   void look_for_dead();
-  void look_for_one_component();
+  void look_for_reunion();
   void suspected_by(std::uint32_t peer);
   void declared_by(std::uint32_t peer);  // it has just struck somebody from its roster
   [[nodiscard]] bool lists(std::uint32_t member, std::uint32_t other) const;

@@ -85,13 +85,15 @@ void World::declared_by(std::uint32_t peer) {
 void World::reunite(std::uint32_t alone) {
   reunion_.healed(now_, alone);
   conditions_changed();
-  look_for_one_component();
+  look_for_reunion();
 }
 
-void World::look_for_one_component() {
+void World::look_for_reunion() {
   constexpr Duration again = std::chrono::milliseconds{500};
-  if (components(overlay()) == 1) return reunion_.one_component(now_);
-  at(now_ + again, [this] { look_for_one_component(); });
+  if (!reunion_.one() && components(overlay()) == 1) reunion_.one_component(now_);
+  if (rosters_filled() >= rosters_full) reunion_.rosters_full(now_);
+  if (reunion_.one() && reunion_.full()) return;
+  at(now_ + again, [this] { look_for_reunion(); });
 }
 
 }  // namespace boato::sim
