@@ -136,7 +136,8 @@ void TotalOrder::begin(std::uint64_t number, std::uint64_t generation) {
   }
   next_ = number;
   first_ = true;
-  due_before_ = 0;
+  old_.reset();
+  old_below_ = 0;
   while (!runs_.empty() && runs_.front().number < next_) {  // their payload is not waited for
     NumberedRun& run = runs_[0];
     const std::uint64_t before = std::min<std::uint64_t>(run.count, next_ - run.number);
@@ -155,6 +156,7 @@ void TotalOrder::end() {
   waiting_.clear();
   runs_.clear();
   refused_.clear();
+  old_.reset();
   next_ = 0;
   ask_at_ = hole_at_ = never;
   recall_.reset();
@@ -166,26 +168,44 @@ void TotalOrder::follow_others() {
   heard_ = false;
 }
 
-void TotalOrder::on_run(NumberedRun run, Effects& fx) {
-  if (heard_ && run.generation < generation_) return;
-  if (heard_ && run.generation > generation_) {
-    // The voters' log was founded anew, since too few were left who knew the old one. What this member has of
-    // that went out as far as it could; what came under an old number does not come again.
-    runs_.clear();
-    refused_.clear();
-    if (next_ != 0) {
-      const std::uint64_t due = std::max(next_, due_before_);
-      begin(1);
-      due_before_ = due;
-      fx.tell(
-          {TopicNotice::Kind::renumbered,
+// Too few were left who knew the old one. What went out under an old number does not go out again.
+void TotalOrder::begin_new_log(std::uint64_t generation, Effects& fx) {
+  refused_.clear();
+  Ring<NumberedRun> runs = std::exchange(runs_, {});
+  if (next_ == 0) return;
+  OldLog old = old_ ? std::move(*old_) : OldLog{generation_, next_, std::move(runs)};
+  begin(1);
+  old_ = std::move(old);
+  fx.tell({TopicNotice::Kind::renumbered,
            outlet_.topic,
            {},
-           run.generation,
+           generation,
            "too many of those who number its events have lost what they knew: numbers may begin again at 1, "
            "and events of the last moments before may be missing"});
-    }
+}
+
+// No lower number of the new log has come, so one who knew the old log has founded it: those below are the
+// old one's, and a record of them that came late is as good as one that came in time.
+void TotalOrder::go_on_from_old_log() {
+  old_below_ = runs_.front().number;
+  next_ = std::max(next_, std::min(old_->due, old_below_));
+  for (std::size_t i = 0; i < old_->runs.size(); ++i) {
+    NumberedRun run = old_->runs[i];
+    if (run.end() <= next_ || run.number >= old_below_) continue;
+    if (run.number < next_) run.skip(next_ - run.number);
+    run.count = static_cast<std::uint32_t>(std::min(run.end(), old_below_) - run.number);
+    place_run(runs_, run);
   }
+  old_.reset();
+}
+
+void TotalOrder::on_run(NumberedRun run, Effects& fx) {
+  if (heard_ && run.generation < generation_) {
+    if (old_ && run.generation == old_->generation && old_->runs.size() < config_.runs_max)
+      place_run(old_->runs, run);
+    return;
+  }
+  if (heard_ && run.generation > generation_) begin_new_log(run.generation, fx);
   generation_ = run.generation;
   heard_ = true;
   if (run.refused()) {
@@ -218,7 +238,7 @@ void TotalOrder::advance(NumberedRun& run, std::uint64_t count) {
   }
   run.skip(count);
   next_ += count;
-  due_before_ = 0;
+  old_.reset();
 }
 
 void TotalOrder::tell_gap(std::uint64_t number, std::uint64_t count, GapReason reason, Effects& fx) const {
@@ -242,7 +262,7 @@ void TotalOrder::hand_out(StreamIndex stream, const NumberedRun& run, std::uint3
                outlet_.order};
   if (!outlet_.by_number) {
     out.number = run.number;
-    out.generation = generation_;
+    out.generation = run.generation;
   }
   fx.deliver(std::move(out));
 }
@@ -347,7 +367,7 @@ void TotalOrder::plan(Time now) {
   if (planned_for_ == next_ && (hole ? hole_at_ : ask_at_) != never) return;
   planned_for_ = next_;
   // Who begins later than at 1 was told where, and is owed all from there on.
-  const bool beginning = first_ && next_ == 1;
+  const bool beginning = (first_ && next_ == 1) || next_ < old_below_;
   hole_at_ = hole ? now + (beginning ? config_.hole_at_first : config_.hole_wait) : never;
   ask_at_ = hole ? never : now + config_.ask_after;
 }
@@ -358,11 +378,9 @@ void TotalOrder::on_deadline(Time now, Effects& fx) {
   if (hole_at_ < now - std::chrono::seconds{1}) hole_at_ = now + config_.hole_at_first;
   if (hole_at_ > now) return;
   hole_at_ = never;
+  const GapReason reason = first_ && next_ == 1 && !old_ ? GapReason::expired : GapReason::lost;
+  if (old_) go_on_from_old_log();
   const std::uint64_t upto = runs_.front().number;
-  const GapReason reason = first_ && next_ == 1 && due_before_ == 0 ? GapReason::expired : GapReason::lost;
-  // One who knew the old log has founded the new one: numbers go on, and those below went out under it.
-  next_ = std::max(next_, std::min(due_before_, upto));
-  due_before_ = 0;
   // Who is not shown numbers has begun here, and is told of none before.
   const bool begins = outlet_.by_number && reason == GapReason::expired;
   if (const std::uint64_t lost = upto - next_; lost > 0 && !begins) {

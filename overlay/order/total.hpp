@@ -134,6 +134,13 @@ class TotalOrder {
     unsigned tries = 0;
     bool awaited = false;  // the next number needs it
   };
+  // The voters' log was founded anew, and nothing of the new one has gone out yet. Its numbers may go on from
+  // the old one's, so what is known of that is kept aside until this is clear.
+  struct OldLog {
+    std::uint64_t generation = 0;
+    std::uint64_t due = 0;   // the number that was
+    Ring<NumberedRun> runs;  // by number
+  };
   static std::size_t cost(const Held& item) {
     return item.bytes.empty() ? 0 : item.bytes.size() + sizeof(Held);
   }
@@ -148,6 +155,8 @@ class TotalOrder {
   void tell_gap(std::uint64_t number, std::uint64_t count, GapReason reason, Effects& fx) const;
   void advance(NumberedRun& run, std::uint64_t count);
   void let_go_refused();
+  void begin_new_log(std::uint64_t generation, Effects& fx);
+  void go_on_from_old_log();
   void plan(Time now);
 
   TotalConfig config_;
@@ -162,8 +171,8 @@ class TotalOrder {
   std::uint64_t generation_ = 0;
   bool heard_ = false;  // of any generation
   bool first_ = true;   // nothing has gone out since begin()
-  // The voters' log was founded anew, and nothing of it has gone out yet: the number that was due before.
-  std::uint64_t due_before_ = 0;
+  std::optional<OldLog> old_;
+  std::uint64_t old_below_ = 0;  // numbers below are an old log's, whose voters repeat nothing
   Time ask_at_ = never, hole_at_ = never;
   std::uint64_t planned_for_ = 0;  // the number that these wait for
   std::optional<Recall> recall_;

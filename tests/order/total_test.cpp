@@ -283,6 +283,23 @@ TEST(Total, GoesOnWhereANewLogGoesOnFromTheOldOne) {
   EXPECT_THAT(lab.take(), ElementsAre("7:a7"));
 }
 
+TEST(Total, HandsOutTheLastNumbersOfAnOldLogThatComeBehindTheFirstOfTheNew) {
+  TotalLab lab;
+  lab.payload(lab.a, 1, 8);
+  lab.number(lab.a, 1, 1, 3);
+  lab.number(lab.a, 5, 5);  // waits for 4
+  lab.take();
+
+  lab.number(lab.a, 8, 8, 1, 2);
+  lab.number(lab.a, 3, 3, 2, 1);
+  lab.number(lab.a, 7, 7, 2, 1);  // the new log has its own number 8
+  lab.pass(TotalConfig{}.hole_at_first);
+  EXPECT_THAT(lab.take(), ElementsAre("4:a4", "5:a5"));
+
+  lab.pass(TotalConfig{}.hole_at_first);
+  EXPECT_THAT(lab.take(), ElementsAre("gap 6-6", "7:a7", "8:a8"));
+}
+
 TEST(Total, FollowsOtherVotersWhoseLogIsOlder) {
   TotalLab lab;
   lab.payload(lab.a, 1);
