@@ -73,7 +73,7 @@ void Puller::ask_heard(Time now, const WarmLinks& warm, Effects& fx) {
 }
 
 // The stream stays without a name, and counts as had: so our frontiers agree with those of the others.
-void Puller::give_up_heard(Time now, std::vector<Lost>& lost) {
+void Puller::give_up_heard(Time now, Effects& fx, std::vector<Lost>& lost) {
   if (BOATO_MUTANT(216)) return;  // asks for ever
   StreamSet& streams = context_.streams;
   const std::size_t before = lost.size();
@@ -84,6 +84,8 @@ void Puller::give_up_heard(Time now, std::vector<Lost>& lost) {
     if (streams.find(tag)) continue;  // it has a place by now, and a hole if anything is missing
     if (const auto index = streams.start_at(now, tag, Seq{}))
       lost.push_back({*index, {Seq{1}, upto}, Lost::Why::in_vain});
+    else
+      fx.drop(DropReason::streams_full, context_.tag, {}, upto.raw());
   }
   if (lost.size() > before) name_by_roster(std::span{lost}.subspan(before));
 }

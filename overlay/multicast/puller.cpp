@@ -220,7 +220,7 @@ void Puller::excuse(Time now, Hole& hole, bool alone) const {
 void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effects& fx,
                          std::vector<Lost>& lost) {
   if (heard_due_ <= now) {
-    give_up_heard(now, lost);
+    give_up_heard(now, fx, lost);
     ask_heard(now, warm, fx);
   }
   const Duration patience =

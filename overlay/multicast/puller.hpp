@@ -90,7 +90,7 @@ class Puller {
   void excuse(Time now, Hole& hole, bool alone) const;
   void ask_heard(Time now, const WarmLinks& warm, Effects& fx);
   [[nodiscard]] LinkId whom_for_heard(const WarmLinks& warm, bool widen);
-  void give_up_heard(Time now, std::vector<Lost>& lost);
+  void give_up_heard(Time now, Effects& fx, std::vector<Lost>& lost);
   void name_by_roster(std::span<Lost> lost) const;
   void look_further(const PeerId& publisher, std::uint32_t attempts, Effects& fx);
   [[nodiscard]] Duration wait_for(Time now, LinkId link) const;

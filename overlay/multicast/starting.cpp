@@ -23,6 +23,8 @@ constexpr std::size_t asked_in_vain_max = 32;  // x 32 B
 constexpr std::size_t publishers_dialled = 8;
 // What is so much older than our subscription is older by any clock that goes well.
 constexpr Duration clocks_apart = std::chrono::seconds{30};
+// All the streams without a name that there is room for are heard of and given up in four rounds of a minute.
+constexpr Duration newcomer_most = std::chrono::minutes{10};
 constexpr Duration causes_within =
     std::chrono::seconds{5};  // an event's causes come so long after it, at most
 
@@ -308,7 +310,8 @@ bool Multicast::accept_start(Time now, const LinkInfo& from, const wire::StartTe
 Seq Multicast::not_owed(Time now, StreamIndex stream, Duration apart) const {
   const Stream& s = context_.streams[stream];
   if (!started_ || want_early_ || context_.kept || s.sparse() || BOATO_MUTANT(245)) return {};
-  // Of many streams that our start left out we learn by and by.
+  // Of many streams that our start left out we learn by and by, but nobody is a newcomer for ever.
+  if (now - taking_since_ >= newcomer_most) return {};
   const Time since = s.named() ? taking_since_ : std::max(taking_since_, passed_over_at_);
   if (now - since >= 2 * context_.config.give_up_after) return {};
   if (!s.named()) return Seq{apart == Duration{0} ? ~std::uint64_t{0} : 0};  // nobody has any of it

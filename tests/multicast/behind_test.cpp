@@ -105,20 +105,37 @@ TEST(FarBehind, TheGapOfAStreamOfWhichNothingCameNamesAPublisherThatTheRosterKno
   EXPECT_THAT(lab.at(3).gaps, ElementsAre(testing::Field(&GapNotice::publisher, lab.at(0).self.id)));
 }
 
-TEST(FarBehind, ANewcomerPassesOverStreamsThatItsStartLeftOutHoweverLongTheyKeepComing) {
+TEST(FarBehind, AStreamThatIsGivenUpAndHasNoRoomIsCounted) {
+  CoreConfig config;
+  config.streams.unnamed_max = 1;
+  Lab lab{4, config};
+  const TopicTag tag = lab.all_subscribe(0);
+  lab.pass(seconds{200});
+
+  tell_of_streams_without_holder(lab, tag, 2);
+  lab.pass(seconds{100});
+
+  EXPECT_THAT(gaps_of(lab.at(3)), ElementsAre(Pair(1, 3)));
+  EXPECT_EQ((lab.at(3).drops[{DropReason::streams_full, PeerId{}}]), 3U);
+}
+
+TEST(FarBehind, ANewcomerPassesOverStreamsThatItsStartLeftOutWhileTheyKeepComingAndForTenMinutes) {
   Lab lab{4};
   const TopicTag tag = lab.all_subscribe(0);
   lab.drop = [](const Lab::Packet& packet, wire::Kind kind) {
     return packet.from == 3 && (kind == wire::Kind::frontiers || kind == wire::Kind::have);
   };
 
-  for (const std::uint64_t streams : {1U, 2U, 3U}) {
+  for (std::uint64_t streams = 1; streams <= 7; ++streams) {
     tell_of_streams_without_holder(lab, tag, streams);
     lab.pass(seconds{80});
   }
-
   EXPECT_THAT(lab.at(3).gaps, testing::IsEmpty());
-  EXPECT_EQ(lab.at(3).core->topic(tag)->streams, 3U);
+  EXPECT_EQ(lab.at(3).core->topic(tag)->streams, 7U);
+
+  tell_of_streams_without_holder(lab, tag, 8);
+  lab.pass(seconds{80});
+  EXPECT_THAT(gaps_of(lab.at(3)), ElementsAre(Pair(1, 3)));
 }
 
 TEST(FarBehind, StreamsThatNobodyHoldsKeepNoOtherFromBeingAskedFor) {
