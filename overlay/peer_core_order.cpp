@@ -111,7 +111,8 @@ void PeerCore::replace_voters(Time now, TopicState& topic, const TopicRecord& re
   topic.told_ready = false;
   fx_.tell({TopicNotice::Kind::renumbered, topic.tag, record.creator, 0,
             "another founding of " + topic.name + " is older: " +
-                (topic.delivery.total() ? "numbers given so far do not count"
+                (topic.delivery.total() ? "numbers given so far do not count, and events may be "
+                                          "missing until the subscription is ready again"
                                         : "what was delivered since may be missing at others")});
   tell_ready(now, topic);
 }

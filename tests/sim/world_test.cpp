@@ -158,6 +158,17 @@ TEST_P(TotalSwarmOf, KeepsEveryRule) {
 }
 INSTANTIATE_TEST_SUITE_P(Slice, TotalSwarmOf, ::testing::Range<std::uint64_t>(3000, 3016));
 
+class UniformSwarmOf : public ::testing::TestWithParam<std::uint64_t> {};
+
+TEST_P(UniformSwarmOf, KeepsEveryRule) {
+  const std::uint64_t seed = GetParam();
+  const Report report = play(with_uniform(draw_scenario(seed, 8, 24), seed), seed);
+
+  EXPECT_TRUE(report.good()) << to_text(report) << "replay: boato-sim swarm --uniform --seeds 1 --from "
+                             << seed << " --peers 8-24";
+}
+INSTANTIATE_TEST_SUITE_P(Slice, UniformSwarmOf, ::testing::Range<std::uint64_t>(28, 38));
+
 class OrderedDiskSwarmOf : public ::testing::TestWithParam<std::uint64_t> {};
 
 TEST_P(OrderedDiskSwarmOf, KeepsEveryRule) {

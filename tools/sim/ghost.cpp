@@ -48,6 +48,10 @@ std::uint64_t content_hash(const wire::EventView& event) {
   return hash_bytes(h, event.payload);
 }
 
+bool Ghost::Topic::by_number() const {
+  return wire::is_total(contract.order) || (causal() && contract.reliability == Reliability::uniform);
+}
+
 std::uint32_t Ghost::add_topic(TopicTag tag, const Contract& contract, TopicTag domain) {
   if (const std::uint32_t known = topic_of(tag); known != none) return known;
   const std::uint32_t shared = domain == TopicTag{} ? none : topic_of(domain);
@@ -256,8 +260,7 @@ Ghost::Heard Ghost::delivered(Time now, std::uint32_t peer, const Delivery& deli
       bad("fifo", name(stream, seq) + " came after " + std::to_string(got.last));
     // Who comes late begins where it is let in; who was there before the stream begins at its beginning.
     const bool begun = got.last > 0 || sessions_[session].ready < stream.events.front().at;
-    const bool numbered =
-        total || (topics_[topic].causal() && topics_[topic].contract.reliability == Reliability::uniform);
+    const bool numbered = topics_[topic].by_number();
     bool left_out = ordered && !numbered && begun && seq > got.last + 1;  // else gaps are told by number
     if (left_out && (!s.filters.empty() || topics_[topic].aimed)) {
       left_out = false;
@@ -415,6 +418,12 @@ void Ghost::refounded(TopicTag tag) {
   if (topic == none) return;
   numbers_.refounded(topic);
   for (auto& [event, condition] : conditions_) condition.open |= streams_[event.stream].topic == topic;
+}
+
+void Ghost::overruled(std::uint32_t peer, TopicTag tag) {
+  const std::uint32_t topic = topic_of(tag);
+  const std::uint32_t session = topic == none ? none : session_of(peer, topic);
+  if (session != none && topics_[topic].by_number()) sessions_[session].ready = never;
 }
 
 void Ghost::forgot(Time now, TopicTag tag) {

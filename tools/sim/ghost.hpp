@@ -124,6 +124,9 @@ class Ghost {
   void not_for(Time now, std::uint32_t peer, const GapNotice& gap);  // says its peer, who leaves them out
   void ordered(Time now, std::uint32_t peer, Incarnation incarnation, const OrderedNotice& ordered);
   void refounded(TopicTag tag);
+  // The peer is told that it follows the numbers of an older founding now: it is correct from its next
+  // `ready`.
+  void overruled(std::uint32_t peer, TopicTag tag);
   // Uniform, in memory: so many replicas have lost what they held at once that events published before are
   // owed to nobody.
   void forgot(Time now, TopicTag tag);
@@ -189,6 +192,7 @@ class Ghost {
     [[nodiscard]] bool causal() const {
       return contract.order == Order::causal || contract.order == Order::total_causal;
     }
+    [[nodiscard]] bool by_number() const;  // events go out in the order of the voters' log
   };
   struct Session {
     std::uint32_t peer = 0, topic = 0;

@@ -112,7 +112,10 @@ class World::Sink {
       const std::size_t topic = w_.topic_at(n.topic);
       if (topic < w_.topics_.size()) w_.ghost_.closed(w_.now_, peer_, w_.topics_[topic].ghost, n.reader);
     }
-    if (n.kind == TopicNotice::Kind::renumbered && n.peer != PeerId{}) w_.ghost_.refounded(n.topic);
+    if (n.kind == TopicNotice::Kind::renumbered && n.peer != PeerId{}) {
+      w_.ghost_.refounded(n.topic);
+      w_.ghost_.overruled(peer_, n.topic);
+    }
     if (n.kind == TopicNotice::Kind::renumbered && n.peer == PeerId{}) w_.judge_renumbered(peer_, n.topic);
     // Its subscribers are told that events from before may be missing.
     if (n.kind == TopicNotice::Kind::renumbered && w_.is_uniform(w_.topic_at(n.topic)))
