@@ -37,6 +37,7 @@ set(sim_sources
   sim/siena.cpp
   sim/swarm.cpp
   sim/swarm_play.cpp
+  sim/timeline.cpp
   sim/transport.cpp
   sim/way_out.cpp
   sim/world.cpp

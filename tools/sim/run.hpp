@@ -67,16 +67,18 @@ class Run {
   void set_up();
   void add_publishers(const TopicOf& topic);
   void begin_timeline();
-  void plan(const Action& action);
-  [[nodiscard]] Filter other_filter(const Filter& was, double part);
-  [[nodiscard]] Filter filter_around(std::uint32_t peer, double part);
-  void act(const Action& action);
-  void undo_later(const Action& action, std::function<void()> undo);
   std::vector<std::uint32_t> choose(const Share& who, const std::function<bool(std::uint32_t)>& from);
   std::uint32_t join_peer(Time when);
   void watch_joining();
   void watch_whole();
+  // timeline.cpp
+  void plan(const Action& action);
   [[nodiscard]] Duration random_wait(Duration each);
+  void act(const Action& action);
+  void undo_later(const Action& action, std::function<void()> undo);
+  [[nodiscard]] static Filter draw_filter(Rng& rng, double part);
+  [[nodiscard]] Filter other_filter(const Filter& was, double part);
+  [[nodiscard]] Filter filter_around(std::uint32_t peer, double part);
   // measure.cpp
   void measure(Report& report);
   void measure_spread(Figures& figures);
