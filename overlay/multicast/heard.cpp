@@ -39,11 +39,8 @@ void Puller::on_have_not(Time now, StreamTag tag) {
 LinkId Puller::whom_for_heard(const WarmLinks& warm, bool widen) {
   candidates_.clear();
   if (widen && rng_.below(2) == 0) {
-    if (context_.replicas)
-      for (const PeerId& replica : context_.replicas->voters())
-        if (const LinkInfo* link = context_.links.find(replica)) candidates_.push_back(link->id);
-    if (candidates_.empty())
-      for (const WarmLink& w : warm.all()) candidates_.push_back(w.link);
+    consider_replicas();
+    if (candidates_.empty()) consider_warm(warm);
   }
   const std::vector<LinkId>& among = candidates_.empty() ? speakers_ : candidates_;
   return among[rng_.below(among.size())];

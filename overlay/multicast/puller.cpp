@@ -119,6 +119,16 @@ Time Puller::next_deadline() const {
   return soonest;
 }
 
+void Puller::consider_replicas() {
+  if (!context_.replicas) return;
+  for (const PeerId& replica : context_.replicas->voters())
+    if (const LinkInfo* link = context_.links.find(replica)) candidates_.push_back(link->id);
+}
+
+void Puller::consider_warm(const WarmLinks& warm) {
+  for (const WarmLink& w : warm.all()) candidates_.push_back(w.link);
+}
+
 void Puller::ask(Time now, Hole& hole, const Mesh& mesh, const WarmLinks& warm, Effects& fx) {
   const Stream& s = context_.streams[hole.stream];
   // Whom: neighbours that are known to have it; else who spoke of it; else any member we are linked to.
@@ -132,13 +142,12 @@ void Puller::ask(Time now, Hole& hole, const Mesh& mesh, const WarmLinks& warm, 
     candidates_.push_back(hole.asked);
   else if (context_.replicas && (hole.attempts % 2 == 1 || (s.sparse() && hole.attempts % 4 == 0))) {
     // What nobody has in memory any more they have, and what others did not want.
-    for (const PeerId& replica : context_.replicas->voters())
-      if (const LinkInfo* link = context_.links.find(replica)) candidates_.push_back(link->id);
+    consider_replicas();
     if (s.sparse() && publisher) candidates_.push_back(publisher->id);
   } else if (widen && publisher && hole.attempts % 4 == 3)
     candidates_.push_back(publisher->id);
   else if (widen)
-    for (const WarmLink& w : warm.all()) candidates_.push_back(w.link);
+    consider_warm(warm);
   else
     mesh.holders(hole.stream, next(s.frontier()), candidates_);
   std::erase_if(candidates_, [&](LinkId link) {

@@ -87,6 +87,8 @@ class Puller {
   };
   Hole* find(StreamIndex stream);
   void ask(Time now, Hole& hole, const Mesh& mesh, const WarmLinks& warm, Effects& fx);
+  void consider_replicas();  // as candidates_, those that we have a link to
+  void consider_warm(const WarmLinks& warm);
   void excuse(Time now, Hole& hole, bool alone) const;
   void ask_heard(Time now, const WarmLinks& warm, Effects& fx);
   [[nodiscard]] LinkId whom_for_heard(const WarmLinks& warm, bool widen);
