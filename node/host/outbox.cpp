@@ -108,6 +108,10 @@ void Outbox::begin(std::size_t bytes, bool aimed) {
     open.builder = wire::BatchBuilder{SlabRef{open_.fresh}};
     return;
   }
+  if (rest_ && alone <= rest_.capacity() - rest_from_) {
+    open.builder = wire::BatchBuilder{std::move(rest_), rest_from_};
+    return;
+  }
   const bool small = wire::batch_header_bytes + wire::batch_events_max * bytes <= small_slab_bytes;
   open.builder = wire::BatchBuilder{hub_->take_spare(small ? small_slab_bytes : slab_bytes, open_.fresh)};
 }
@@ -219,7 +223,7 @@ bool Outbox::take(Batch& batch, SlabPool& slabs) {
     Entry entry = signed_.empty() ? full_.pop() : signed_.pop();
     adopt(entry, slabs);
     if (entry.batch.count == 0) continue;
-    if (entry.ahead && !open_.batch.builder) use_rest(entry.batch.builder);
+    if (entry.ahead) use_rest(entry.batch.builder);
     batch = std::move(entry.batch);
     waiting_ -= batch.count;
     return true;
@@ -240,12 +244,19 @@ bool Outbox::take(Batch& batch, SlabPool& slabs) {
   return false;
 }
 
-// The rest of the slab takes the next batch, unless little is left of it.
+// The rest of the slab takes the next batch, unless little is left of it. If that has begun elsewhere, it
+// takes a later one: the cache counts a batch's bytes, and would hold a whole slab for each lone event
+// unawares.
 void Outbox::use_rest(const wire::BatchBuilder& taken) {
   const std::uint32_t end = (taken.end() + 7U) & ~7U;
   const std::uint32_t whole = taken.slab().capacity();
-  if (!closed_ && whole <= slab_bytes && whole - taken.end() > whole / 16)
+  if (closed_ || whole > slab_bytes || whole - taken.end() <= whole / 16) return;
+  if (!open_.batch.builder) {
     open_.batch.builder = wire::BatchBuilder{taken.slab().share(), end};
+  } else if (!rest_ || whole - end > rest_.capacity() - rest_from_) {
+    rest_ = taken.slab().share();
+    rest_from_ = end;
+  }
 }
 
 void Outbox::close() {
@@ -267,6 +278,7 @@ std::uint64_t Outbox::drop(SlabPool& slabs) {
   std::lock_guard lock{mutex_};
   adopt(open_, slabs);
   open_ = Entry{};
+  rest_ = SlabRef{};
   return events;
 }
 

@@ -142,10 +142,12 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   Fifo<Entry> full_;               // those, which come before
   Entry open_;                     // this one: it takes events
   std::vector<std::byte> target_;  // of the events in it; a batch for some is for the same members as a whole
-  bool signing_ = false;           // some thread has batches that belong between signed_ and full_
-  bool ahead_ = false;             // it is a lone event, there in a moment
-  bool awaited_ = false;           // by the loop
-  std::uint64_t last_ = 0;         // number of the newest event
+  SlabRef rest_;  // a slab with room from rest_from_ on; publishers move it, only the loop thread lets it go
+  std::uint32_t rest_from_ = 0;
+  bool signing_ = false;    // some thread has batches that belong between signed_ and full_
+  bool ahead_ = false;      // it is a lone event, there in a moment
+  bool awaited_ = false;    // by the loop
+  std::uint64_t last_ = 0;  // number of the newest event
   std::uint64_t waiting_ = 0;
   bool marked_ = false;
   bool closed_ = false;

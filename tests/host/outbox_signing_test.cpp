@@ -161,5 +161,20 @@ TEST(Outboxes, DroppingTakesBatchesAlongThatAreBeingSigned) {
   publisher.join();
 }
 
+TEST(Outboxes, AnEventRightBehindALoneOneCostsNoSlab) {
+  SigningLab lab;
+  std::vector<Outbox::Batch> cached;
+  for (int round = 0; round < 100; ++round) {
+    std::this_thread::sleep_for(std::chrono::microseconds{100});  // at least: the first is a lone one
+    ASSERT_TRUE(lab.outbox->add({}));
+    ASSERT_TRUE(lab.outbox->add({}));
+    ASSERT_TRUE(lab.marked());
+    for (Outbox::Batch batch; lab.outbox->take(batch, lab.slabs);) cached.push_back(std::move(batch));
+  }
+
+  EXPECT_GT(cached.size(), 190U);  // signed ahead, so the two are batches of their own
+  EXPECT_LE(lab.slabs.live_bytes(), 2 * Outbox::small_slab_bytes);
+}
+
 }  // namespace
 }  // namespace boato
