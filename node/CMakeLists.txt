@@ -3,50 +3,50 @@
 
 # boato::host: one peer on a libuv loop of its own; implements the public API.
 set(host_sources
-  host/acceptor.cpp
-  host/addresses.cpp
-  host/admission.cpp
-  host/aiming.cpp
-  host/connection.cpp
-  host/delivery_thread.cpp
-  host/drop_table.cpp
-  host/event.cpp
-  host/event_causes.cpp
-  host/event_filter.cpp
-  host/event_tree.cpp
-  host/feed.cpp
-  host/foresight.cpp
+  host/api/aiming.cpp
+  host/api/event.cpp
+  host/api/machine.cpp
+  host/api/peer.cpp
+  host/api/state_comparison.cpp
+  host/api/subscription.cpp
+  host/api/topic.cpp
+  host/api/transfer.cpp
+  host/base/addresses.cpp
+  host/base/drop_table.cpp
+  host/config/admission.cpp
+  host/config/identity_file.cpp
+  host/config/key_print.cpp
+  host/config/settings.cpp
+  host/delivery/delivery_thread.cpp
+  host/delivery/event_causes.cpp
+  host/delivery/event_filter.cpp
+  host/delivery/feed.cpp
+  host/delivery/foresight.cpp
+  host/delivery/log.cpp
+  host/delivery/newest.cpp
+  host/delivery/shared_batch.cpp
+  host/delivery/subscription_state.cpp
   host/host.cpp
   host/host_attributes.cpp
   host/host_close.cpp
-  host/host_store.cpp
-  host/local_domains.cpp
-  host/local_past.cpp
   host/host_view.cpp
-  host/identity_file.cpp
-  host/key_print.cpp
-  host/local_topics.cpp
-  host/local_topics_targets.cpp
-  host/local_topics_turn.cpp
-  host/log.cpp
-  host/machine.cpp
-  host/network.cpp
-  host/newest.cpp
-  host/network_dial.cpp
-  host/outbox.cpp
-  host/peer.cpp
-  host/receipts.cpp
-  host/replica_survey.cpp
-  host/settings.cpp
-  host/shared_batch.cpp
-  host/state_comparison.cpp
-  host/store_reads.cpp
-  host/subscription.cpp
-  host/topic_file.cpp
-  host/transfer.cpp
-  host/subscription_state.cpp
-  host/survey.cpp
-  host/topic.cpp
+  host/inspect/event_tree.cpp
+  host/inspect/replica_survey.cpp
+  host/inspect/survey.cpp
+  host/net/acceptor.cpp
+  host/net/connection.cpp
+  host/net/network.cpp
+  host/net/network_dial.cpp
+  host/publish/outbox.cpp
+  host/publish/receipts.cpp
+  host/storage/host_store.cpp
+  host/storage/store_reads.cpp
+  host/storage/topic_file.cpp
+  host/topics/local_domains.cpp
+  host/topics/local_past.cpp
+  host/topics/local_topics.cpp
+  host/topics/local_topics_targets.cpp
+  host/topics/local_topics_turn.cpp
 )
 
 # The durable store of a replica, on SQLite.
@@ -72,51 +72,51 @@ set(store_sources
 
 # boato: the program.
 set(program_sources
-  argument_checks.cpp
-  arguments.cpp
-  ask.cpp
-  beside.cpp
-  client.cpp
-  command_list.cpp
-  config.cpp
-  config_command.cpp
-  config_file.cpp
-  config_table.cpp
-  contract_json.cpp
-  domain_contract.cpp
-  control_path.cpp
-  control_server.cpp
-  data_check.cpp
-  doctor_command.cpp
-  event_format.cpp
-  event_reader.cpp
-  filter_command.cpp
-  hub.cpp
-  item_json.cpp
-  key_command.cpp
-  log.cpp
-  look_commands.cpp
+  cli/argument_checks.cpp
+  cli/arguments.cpp
+  cli/ask.cpp
+  cli/beside.cpp
+  cli/client.cpp
+  cli/command_list.cpp
+  cli/data_check.cpp
+  cli/payload_source.cpp
+  cli/store_rescue.cpp
+  commands/config_command.cpp
+  commands/doctor_command.cpp
+  commands/filter_command.cpp
+  commands/key_command.cpp
+  commands/look_commands.cpp
+  commands/node_command.cpp
+  commands/pub_command.cpp
+  commands/set_command.cpp
+  commands/sub_command.cpp
+  commands/topic_command.cpp
+  commands/trace_command.cpp
+  config/config.cpp
+  config/config_file.cpp
+  config/config_table.cpp
+  format/contract_json.cpp
+  format/event_format.cpp
+  format/event_reader.cpp
+  format/item_json.cpp
+  format/predicate_report.cpp
+  format/progress.cpp
+  format/report.cpp
+  format/start_text.cpp
   main.cpp
-  metrics_server.cpp
-  nearest.cpp
-  node_command.cpp
-  node_status.cpp
-  payload_source.cpp
-  predicate_report.cpp
-  progress.cpp
-  pub_command.cpp
-  report.cpp
-  serve.cpp
-  session.cpp
-  set_command.cpp
-  signals.cpp
-  start_text.cpp
-  store_rescue.cpp
-  sub_command.cpp
-  text.cpp
-  topic_command.cpp
-  trace_command.cpp
-  units.cpp
+  server/control_path.cpp
+  server/control_server.cpp
+  server/domain_contract.cpp
+  server/hub.cpp
+  server/metrics_server.cpp
+  server/node_status.cpp
+  server/serve.cpp
+  server/session.cpp
+  util/log.cpp
+  util/nearest.cpp
+  util/signals.cpp
+  util/text.cpp
+  util/units.cpp
 )
 
 if(store_sources)

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <boato/version.hpp>
 
-#include "node/arguments.hpp"
-#include "node/beside.hpp"
-#include "node/commands.hpp"
+#include "node/cli/arguments.hpp"
+#include "node/cli/beside.hpp"
+#include "node/commands/commands.hpp"
 
 #include <signal.h>
 

@@ -113,32 +113,32 @@ target_sources(boato PRIVATE
   order/numbered_run.cpp
   order/total.cpp
   order/uniform.cpp
-  multicast/addressee.cpp
-  multicast/caster.cpp
-  multicast/cast_ledger.cpp
   multicast/centralised.cpp
-  multicast/chooser.cpp
-  multicast/courier.cpp
-  multicast/fingers.cpp
+  multicast/frontiers.cpp
   multicast/handing.cpp
-  multicast/heard.cpp
-  multicast/mesh.cpp
   multicast/multicast.cpp
   multicast/orphans.cpp
-  multicast/picking.cpp
-  multicast/puller.cpp
   multicast/receipts.cpp
-  multicast/recipients.cpp
-  multicast/roster_interests.cpp
-  multicast/roster_targets.cpp
-  multicast/selective.cpp
-  multicast/voucher.cpp
-  multicast/vouching.cpp
-  multicast/frontiers.cpp
-  multicast/reconciler.cpp
   multicast/repair.cpp
-  multicast/waiting_repairs.cpp
+  multicast/repair/heard.cpp
+  multicast/repair/mesh.cpp
+  multicast/repair/puller.cpp
+  multicast/repair/reconciler.cpp
+  multicast/repair/waiting_repairs.cpp
+  multicast/selective.cpp
+  multicast/selective/addressee.cpp
+  multicast/selective/chooser.cpp
+  multicast/selective/courier.cpp
+  multicast/selective/picking.cpp
+  multicast/selective/recipients.cpp
+  multicast/selective/roster_interests.cpp
+  multicast/selective/roster_targets.cpp
+  multicast/selective/voucher.cpp
   multicast/starting.cpp
+  multicast/tree/cast_ledger.cpp
+  multicast/tree/caster.cpp
+  multicast/tree/fingers.cpp
+  multicast/vouching.cpp
   peer_core.cpp
   peer_core_conditions.cpp
   peer_core_domains.cpp

@@ -5,7 +5,7 @@
 #include "overlay/membership/dialer.hpp"
 #include "overlay/membership/directory.hpp"
 #include "overlay/membership/link_budget.hpp"
-#include "overlay/multicast/config.hpp"
+#include "overlay/multicast/base/config.hpp"
 #include "overlay/order/fifo.hpp"
 #include "overlay/order/hold_budget.hpp"
 #include "overlay/order/total.hpp"

@@ -2,7 +2,7 @@
 // Whom events are for: what this peer says of itself, and whom of a topic's members it may mean.
 #include "overlay/interest/area.hpp"
 #include "overlay/interest/values.hpp"
-#include "overlay/multicast/picking.hpp"
+#include "overlay/multicast/selective/picking.hpp"
 #include "overlay/peer_core.hpp"
 #include "overlay/topic_state.hpp"
 #include "overlay/wire/attributes.hpp"

@@ -3,53 +3,53 @@
 
 # boato_sim: the simulated world, a library.
 set(sim_sources
-  sim/baseline.cpp
-  sim/baseline_net.cpp
-  sim/baseline_tally.cpp
-  sim/baselines.cpp
-  sim/collector.cpp
-  sim/comparison.cpp
-  sim/conditions.cpp
-  sim/crew.cpp
-  sim/deaths.cpp
-  sim/disk.cpp
-  sim/fault_scenes.cpp
-  sim/figures.cpp
-  sim/flood.cpp
-  sim/full_transport.cpp
-  sim/gate_play.cpp
-  sim/gate_table.cpp
-  sim/ghost.cpp
-  sim/ghost_judge.cpp
-  sim/happened_before.cpp
-  sim/graph.cpp
-  sim/light_transport.cpp
-  sim/measure.cpp
-  sim/mutants.cpp
-  sim/number_judge.cpp
-  sim/opening.cpp
-  sim/oracles.cpp
-  sim/plumtree.cpp
-  sim/report.cpp
-  sim/run.cpp
-  sim/scenario.cpp
-  sim/scenario_text.cpp
-  sim/siena.cpp
-  sim/swarm.cpp
-  sim/swarm_play.cpp
-  sim/timeline.cpp
-  sim/transport.cpp
-  sim/way_out.cpp
-  sim/world.cpp
-  sim/world_disks.cpp
-  sim/world_past.cpp
-  sim/world_uniform.cpp
-  sim/world_graph.cpp
-  sim/world_input.cpp
-  sim/world_lives.cpp
-  sim/world_looks.cpp
-  sim/world_targets.cpp
-  sim/world_topics.cpp
+  sim/baselines/baseline.cpp
+  sim/baselines/baseline_net.cpp
+  sim/baselines/baseline_tally.cpp
+  sim/baselines/baselines.cpp
+  sim/baselines/comparison.cpp
+  sim/baselines/flood.cpp
+  sim/baselines/plumtree.cpp
+  sim/baselines/siena.cpp
+  sim/campaign/crew.cpp
+  sim/campaign/gate_play.cpp
+  sim/campaign/gate_table.cpp
+  sim/campaign/swarm.cpp
+  sim/campaign/swarm_play.cpp
+  sim/engine/conditions.cpp
+  sim/engine/disk.cpp
+  sim/engine/full_transport.cpp
+  sim/engine/light_transport.cpp
+  sim/engine/transport.cpp
+  sim/engine/way_out.cpp
+  sim/metrics/collector.cpp
+  sim/metrics/deaths.cpp
+  sim/metrics/figures.cpp
+  sim/metrics/graph.cpp
+  sim/mutation/fault_scenes.cpp
+  sim/mutation/mutants.cpp
+  sim/oracles/ghost.cpp
+  sim/oracles/ghost_judge.cpp
+  sim/oracles/happened_before.cpp
+  sim/oracles/number_judge.cpp
+  sim/runner/measure.cpp
+  sim/runner/opening.cpp
+  sim/runner/report.cpp
+  sim/runner/run.cpp
+  sim/runner/scenario.cpp
+  sim/runner/scenario_text.cpp
+  sim/runner/timeline.cpp
+  sim/world/oracles.cpp
+  sim/world/world.cpp
+  sim/world/world_disks.cpp
+  sim/world/world_graph.cpp
+  sim/world/world_input.cpp
+  sim/world/world_lives.cpp
+  sim/world/world_looks.cpp
+  sim/world/world_past.cpp
+  sim/world/world_targets.cpp
+  sim/world/world_topics.cpp
+  sim/world/world_uniform.cpp
 )
 
 # boato-sim, boato-bench, boato-topo: programs beside `boato`.
@@ -105,8 +105,8 @@ set(example_sources
   examples/forum.cpp
   examples/hello.cpp
   examples/mailbox.cpp
-  examples/sensors.cpp
   examples/register.cpp
+  examples/sensors.cpp
   examples/users.cpp
 )
 

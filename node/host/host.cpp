@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/host.hpp"
 
-#include "node/host/clock.hpp"
+#include "node/host/base/clock.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/link/sodium.hpp"
 #include "overlay/wire/records.hpp"

@@ -7,13 +7,13 @@
 
 #include <boato/peer.hpp>
 
-#include "node/host/drop_table.hpp"
-#include "node/host/host_store.hpp"
-#include "node/host/local_topics.hpp"
-#include "node/host/network.hpp"
-#include "node/host/peer_common.hpp"
-#include "node/host/settings.hpp"
-#include "node/host/survey.hpp"
+#include "node/host/base/drop_table.hpp"
+#include "node/host/config/settings.hpp"
+#include "node/host/inspect/survey.hpp"
+#include "node/host/net/network.hpp"
+#include "node/host/storage/host_store.hpp"
+#include "node/host/topics/local_topics.hpp"
+#include "node/host/topics/peer_common.hpp"
 #include "overlay/link/knock_filter.hpp"
 #include "overlay/roster/record_pool.hpp"
 

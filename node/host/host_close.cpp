@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // How a peer ends: others take what was accepted, goodbye is said, links are flushed and closed.
-#include "node/host/clock.hpp"
+#include "node/host/base/clock.hpp"
 #include "node/host/host.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Optimistic subscriptions: whatever is shown too early, what is left after all roll-backs is the order.
-#include "node/host/feed.hpp"
+#include "node/host/delivery/feed.hpp"
 #include "overlay/base/rng.hpp"
 #include "overlay/link/toy_crypto.hpp"
 #include "tests/host/lab.hpp"

@@ -5,7 +5,7 @@
 
 #include <boato/peer.hpp>
 
-#include "node/host/peer_impl.hpp"
+#include "node/host/api/peer_impl.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Publishing threads that sign batches when the loop is behind.
-#include "node/host/outbox.hpp"
+#include "node/host/publish/outbox.hpp"
 #include "overlay/link/sodium.hpp"
 
 #include <gtest/gtest.h>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The parts of a host that need no loop: admission, numbers of receipts, outboxes, keys on disk.
-#include "node/host/addresses.hpp"
-#include "node/host/admission.hpp"
-#include "node/host/identity_file.hpp"
-#include "node/host/outbox.hpp"
-#include "node/host/receipts.hpp"
-#include "node/host/settings.hpp"
+#include "node/host/base/addresses.hpp"
+#include "node/host/config/admission.hpp"
+#include "node/host/config/identity_file.hpp"
+#include "node/host/config/settings.hpp"
+#include "node/host/publish/outbox.hpp"
+#include "node/host/publish/receipts.hpp"
 #include "overlay/base/bytes.hpp"
 #include "tests/host/lab.hpp"
 

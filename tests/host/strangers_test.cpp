@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/host/addresses.hpp"
+#include "node/host/base/addresses.hpp"
 #include "tests/host/lab.hpp"
 
 #include <netinet/in.h>

@@ -66,6 +66,17 @@ class Layers(House):
         self.plant("node/n.cpp", SPDX + '#include "overlay/base/a.hpp"\n')
         self.refused("node may not include overlay/base", "tools/dev/layers.py")
 
+    def test_refuse_a_later_sub_folder(self):
+        self.plant("node/util/u.hpp", HEADER)
+        self.plant("node/cli/c.hpp", HEADER + '#include "node/util/u.hpp"\n')
+        self.passes("tools/dev/layers.py")
+        self.plant("node/util/v.hpp", HEADER + '#include "node/cli/c.hpp"\n')
+        self.refused("node/util may not include node/cli", "tools/dev/layers.py")
+
+    def test_refuse_a_sub_folder_that_is_not_listed(self):
+        self.plant("node/host/attic/a.hpp", HEADER)
+        self.refused("node/host/attic is not listed", "tools/dev/layers.py")
+
     def test_refuse_a_loop(self):
         self.in_core('#include "overlay/base/c.hpp"')
         self.plant("overlay/base/c.hpp", HEADER + '#include "overlay/base/b.hpp"\n')
@@ -124,8 +135,8 @@ class Tidy(House):
 
     def test_refuses_a_fault_that_is_planted_nowhere(self):
         self.plant("overlay/base/b.hpp", HEADER + "#define BOATO_MUTANT(n) false\ninline bool b = BOATO_MUTANT(101);\n")
-        self.plant("tools/CMakeLists.txt", "# SPDX-License-Identifier: Apache-2.0\nsim/mutants.cpp\n")
-        self.plant("tools/sim/mutants.cpp", SPDX + '    {101, "base", "x"},\n    {102, "base", "y"},\n')
+        self.plant("tools/CMakeLists.txt", "# SPDX-License-Identifier: Apache-2.0\nsim/mutation/mutants.cpp\n")
+        self.plant("tools/sim/mutation/mutants.cpp", SPDX + '    {101, "base", "x"},\n    {102, "base", "y"},\n')
         self.refused("fault 102 is planted nowhere", "tools/dev/tidy.py")
 
     def test_refuses_a_file_without_its_licence(self):

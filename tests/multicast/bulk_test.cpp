@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Events so large that their bytes make the time of a hop.
-#include "overlay/multicast/bulk.hpp"
+#include "overlay/multicast/base/bulk.hpp"
 
 #include "tests/multicast/lab.hpp"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "overlay/multicast/cast_ledger.hpp"
+#include "overlay/multicast/tree/cast_ledger.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "overlay/multicast/reconciler.hpp"
+#include "overlay/multicast/repair/reconciler.hpp"
 #include "tests/multicast/lab.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Events go to the members that want them, and each of those knows that it has everything.
-#include "overlay/multicast/recipients.hpp"
+#include "overlay/multicast/selective/recipients.hpp"
 #include "overlay/wire/selective_messages.hpp"
 #include "tests/multicast/market.hpp"
 

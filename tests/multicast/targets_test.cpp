@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Events for some members of a topic where all others go to everybody.
-#include "overlay/multicast/picking.hpp"
+#include "overlay/multicast/selective/picking.hpp"
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/target.hpp"
 #include "tests/multicast/lab.hpp"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The baselines over a graph that is given, and beside our peers in a simulated world.
-#include "tools/sim/baselines.hpp"
+#include "tools/sim/baselines/baselines.hpp"
 
-#include "tools/sim/run.hpp"
+#include "tools/sim/runner/run.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

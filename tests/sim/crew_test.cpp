@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Work in child processes: in order, and whatever a child does to itself.
-#include "tools/sim/crew.hpp"
+#include "tools/sim/campaign/crew.hpp"
 
 #include "overlay/base/check.hpp"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/sim/gate_table.hpp"
+#include "tools/sim/campaign/gate_table.hpp"
 
-#include "tools/sim/gate_play.hpp"
-#include "tools/sim/opening.hpp"
-#include "tools/sim/run.hpp"
+#include "tools/sim/campaign/gate_play.hpp"
+#include "tools/sim/runner/opening.hpp"
+#include "tools/sim/runner/run.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

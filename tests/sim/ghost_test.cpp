@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The judges themselves: each rule is broken once, and must be found.
-#include "tools/sim/ghost.hpp"
+#include "tools/sim/oracles/ghost.hpp"
 
 #include "overlay/link/toy_crypto.hpp"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/base/rng.hpp"
-#include "tools/sim/event_heap.hpp"
+#include "tools/sim/engine/event_heap.hpp"
 
 #include <gtest/gtest.h>
 

@@ -2,11 +2,11 @@
 // What figures are made of: deaths as members see them, parts of the ring, reunions, graphs.
 #include "overlay/wire/codec.hpp"
 #include "overlay/wire/event_messages.hpp"
-#include "tools/sim/deaths.hpp"
-#include "tools/sim/graph.hpp"
-#include "tools/sim/latencies.hpp"
-#include "tools/sim/reunion.hpp"
-#include "tools/sim/run.hpp"
+#include "tools/sim/metrics/deaths.hpp"
+#include "tools/sim/metrics/graph.hpp"
+#include "tools/sim/metrics/latencies.hpp"
+#include "tools/sim/metrics/reunion.hpp"
+#include "tools/sim/runner/run.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Do the judges find planted faults? A binary of its own, in builds with BOATO_MUTANTS. All of them, with
 // hunting for seeds: boato-sim mutants.
-#include "tools/sim/mutants.hpp"
+#include "tools/sim/mutation/mutants.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/sim/scenario.hpp"
+#include "tools/sim/runner/scenario.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

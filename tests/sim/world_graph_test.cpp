@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // What topology tools see of a world: a tree that reaches everybody, and pictures of it.
-#include "tools/sim/world_graph.hpp"
+#include "tools/sim/world/world_graph.hpp"
 
-#include "tools/sim/run.hpp"
+#include "tools/sim/runner/run.hpp"
 #include "tools/topo/print.hpp"
 #include "tools/topo/svg.hpp"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Real peers in simulated worlds. A failure prints the command that replays it.
-#include "tools/sim/run.hpp"
+#include "tools/sim/runner/run.hpp"
 
 #include <gtest/gtest.h>
 

@@ -8,6 +8,8 @@
 The table is ROOMS: which rooms a room may include directly; what those may include, it may too, except for
 the rooms in STRICT. Files directly in overlay/ are the composition, the room overlay/peer_core. A folder with
 sources and no row is an error: a new room is a decision.
+
+FOLDERS orders the sub-folders of a room. A sub-folder may include only those listed before it.
 """
 import os
 import re
@@ -46,6 +48,13 @@ ROOMS = {
     "tests": ["include", "node", "node/host", "node/store", "tools", "tools/order", "tools/sim", "tools/topo"] + CORE,
 }
 STRICT = {"node"}
+# "." stands for the files directly in the room's folder.
+FOLDERS = {
+    "overlay/multicast": ["base", "tree", "repair", "selective", "."],
+    "node/host": ["base", "delivery", "publish", "config", "net", "storage", "topics", "inspect", ".", "api"],
+    "node": ["util", "format", "config", "server", "cli", "commands", "."],
+    "tools/sim": ["engine", "oracles", "metrics", "baselines", "world", "runner", "campaign", "mutation", "."],
+}
 
 # Not in overlay/: what is not a function of bytes, time and randomness that were passed in, and what hides cost or order.
 BANNED = [
@@ -102,6 +111,16 @@ def room_of(path):
     return "/".join(parts[:2])
 
 
+def folder_of(path, room):
+    return os.path.relpath(os.path.dirname(path), room)
+
+
+def folder_rank(path, room):
+    """The position of the file's sub-folder in FOLDERS; None if the sub-folder is not listed."""
+    order, folder = FOLDERS[room], folder_of(path, room)
+    return order.index(folder) if folder in order else None
+
+
 def reach(room):
     if room in STRICT:
         return set(ROOMS[room])
@@ -144,6 +163,9 @@ def main():
         if room not in ROOMS:
             errors.append(f"{path}: the room {room} has no row in tools/dev/layers.py")
             continue
+        if room in FOLDERS and folder_rank(path, room) is None:
+            errors.append(f"{path}: the sub-folder {os.path.dirname(path)} is not listed in tools/dev/layers.py")
+            continue
         may = reach(room)
         includes[path] = []
         for match in INCLUDE.finditer(code):
@@ -164,6 +186,8 @@ def main():
             includes[path].append(target)
             other = room_of(target)
             if other == room:
+                if room in FOLDERS and (folder_rank(target, room) or 0) > folder_rank(path, room):
+                    errors.append(f"{path}:{line}: {os.path.dirname(path)} may not include {os.path.dirname(target)} ({name})")
                 continue
             arrows.setdefault(room, set()).add(other)
             if other not in may:

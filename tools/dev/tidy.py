@@ -94,7 +94,7 @@ def check_umbrella(files, errors):
 
 def check_planted(files, errors):
     """A rewrite that drops a planted fault would leave its row of the table, and a judge nobody tests."""
-    table = "tools/sim/mutants.cpp"
+    table = "tools/sim/mutation/mutants.cpp"
     if table not in files:
         return
     planted = {n for f in files if f.startswith("overlay/") for n in re.findall(r"BOATO_MUTANT\((\d+)\)", read(f))}

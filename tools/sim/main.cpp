@@ -2,12 +2,12 @@
 // The program boato-sim: plays scenarios, swarms of seeds and planted faults, and draws worlds.
 // Exit codes: 0 all held, 2 wrong usage or a scenario that does not parse, 7 a gate or an oracle failed.
 #include "overlay/base/mutant.hpp"
-#include "tools/sim/gate_play.hpp"
-#include "tools/sim/gate_table.hpp"
-#include "tools/sim/mutants.hpp"
-#include "tools/sim/run.hpp"
-#include "tools/sim/swarm_play.hpp"
-#include "tools/sim/world_graph.hpp"
+#include "tools/sim/campaign/gate_play.hpp"
+#include "tools/sim/campaign/gate_table.hpp"
+#include "tools/sim/campaign/swarm_play.hpp"
+#include "tools/sim/mutation/mutants.hpp"
+#include "tools/sim/runner/run.hpp"
+#include "tools/sim/world/world_graph.hpp"
 #include "tools/topo/print.hpp"
 #include "tools/topo/svg.hpp"
 

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/argument_parser.hpp"
+#include "node/format/contract_json.hpp"
+#include "node/format/item_json.hpp"
+#include "node/format/predicate_report.hpp"
+#include "node/format/report.hpp"
+#include "node/format/start_text.hpp"
+#include "node/util/text.hpp"
+#include "node/util/units.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace boato {
+
+// An unset variable of a shell is an empty text, which would quietly mean everybody or everything.
+bool ArgumentParser::given_empty(const char* option, const std::string& text) const {
+  return text.empty() && app_.get_subcommand(args_.command)->get_option(option)->count() > 0;
+}
+
+Result<void> ArgumentParser::finish_pub() {
+  for (const auto& [option, text] : {std::pair{"--to", &args_.pub.to}, std::pair{"--any", &args_.pub.any},
+                                     std::pair{"--where-members", &args_.pub.members}}) {
+    if (given_empty(option, *text))
+      return Error{Errc::bad_config, std::string{option} + " is empty: leave it out for all subscribers"};
+  }
+  auto attributes = attributes_from(pub_attributes_);
+  if (!attributes) return attributes.error();
+  args_.pub.attributes = *attributes;
+  if (!ttl_.empty()) {
+    args_.pub.ttl = parse_duration(ttl_);
+    if (!args_.pub.ttl) return Error{Errc::bad_config, "--ttl needs a time with its unit, such as 10m"};
+  }
+  if (!within_.empty()) {
+    const auto within = parse_duration(within_);
+    if (!within) return Error{Errc::bad_config, "-W needs a time with its unit, such as 10s"};
+    args_.pub.within = *within;
+  }
+  const std::string& any = args_.pub.any;
+  if (!any.empty() && any != "random" && any != "nearest" && any != "least-loaded")
+    return Error{Errc::bad_config, "--any is random, nearest or least-loaded, not '" + printable(any) + "'"};
+  if (!args_.pub.to.empty() && (!any.empty() || !args_.pub.members.empty()))
+    return Error{Errc::bad_config, "--to names the subscriber: leave --any and --where-members out"};
+  const std::string& level = args_.pub.receipt;
+  if (!level.empty() && level != "accepted" && level != "stored" && level != "ordered" && level != "all") {
+    return Error{Errc::bad_config,
+                 "--receipt is accepted, stored, ordered or all, not '" + printable(level) + "'"};
+  }
+  if (args_.pub.expect && args_.pub.lines)
+    return Error{Errc::bad_config,
+                 "--expect is for one event: of several lines the first would fail the others"};
+  if (args_.pub.rate < 0) return Error{Errc::bad_config, "--rate is a number of events per second"};
+  if (args_.pub.lines && args_.pub.data_given && args_.pub.data != "-") {
+    return Error{Errc::bad_config, "--lines reads stdin; leave DATA out"};
+  }
+  return {};
+}
+
+Result<void> ArgumentParser::finish_set() {
+  auto attributes = attributes_from(set_attributes_);
+  if (!attributes) return attributes.error();
+  args_.set.attributes = *attributes;
+  return {};
+}
+
+Result<void> ArgumentParser::finish_sub() {
+  if (given_empty("--where", args_.sub.where))
+    return Error{Errc::bad_predicate, "-w is empty: leave it out to get everything"};
+  if (!sub_within_.empty()) {
+    args_.sub.within = parse_duration(sub_within_);
+    if (!args_.sub.within) return Error{Errc::bad_config, "-W needs a time with its unit, such as 10s"};
+  }
+  const auto from = parse_start(args_.sub.from);
+  if (!from) return Error{Errc::bad_config, "--from: " + from.error().detail};
+  const bool past = from->kind() != Start::Kind::now || !args_.sub.durable.empty();
+  if (past)
+    for (const std::string& pattern : args_.sub.patterns)
+      if (pattern.find_first_of("+#") != std::string::npos)
+        return Error{Errc::not_allowed,
+                     "--from and --durable need exact topic names, not " + printable(pattern)};
+  if (args_.sub.exit_at_end && !past)
+    return Error{Errc::bad_config,
+                 "--exit-at-end needs --from or --durable: before now there is nothing to print"};
+  if (args_.sub.show_filtered && args_.sub.where.empty())
+    return Error{Errc::bad_config, "--show-filtered needs a predicate: -w"};
+  if (args_.sub.optimistic && app_.get_subcommand("sub")->get_option("--format")->count() == 0)
+    args_.sub.format = "%n %p\\n";
+  const std::string& order = args_.sub.order;
+  constexpr std::array<std::string_view, 5> orders{"none", "fifo", "causal", "total", "total-causal"};
+  if (!order.empty() && std::ranges::find(orders, order) == orders.end()) {
+    return Error{Errc::bad_config,
+                 "--order is none, fifo, causal, total or total-causal, not '" + printable(order) + "'"};
+  }
+  return {};
+}
+
+Result<void> ArgumentParser::finish_topic() {
+  if (!topic_within_.empty()) {
+    const auto within = parse_duration(topic_within_);
+    if (!within) return Error{Errc::bad_config, "-W needs a time with its unit, such as 10m"};
+    args_.topic.within = *within;
+  }
+  if (args_.topic.action != "create") return {};
+  Json& contract = args_.topic.contract;
+  const std::array<std::pair<const char*, const std::string*>, 7> fields{{{"reliability", &reliability_},
+                                                                          {"order", &order_},
+                                                                          {"durability", &durability_},
+                                                                          {"replicas", &replicas_},
+                                                                          {"hold", &hold_},
+                                                                          {"sequencer", &sequencer_},
+                                                                          {"domain", &domain_}}};
+  for (const auto& [field, text] : fields) {
+    if (!text->empty()) contract[field] = *text;
+  }
+  for (const std::string& limit : retain_) {
+    if (parse_duration(limit)) {
+      contract["retain_for"] = limit;
+    } else if (parse_size(limit)) {
+      contract["retain_bytes"] = limit;
+    } else if (const auto count = parse_count(limit)) {
+      contract["retain_count"] = *count;
+    } else {
+      return Error{Errc::bad_config,
+                   "--retain needs a time (10m), a size (64MiB) or a number of events (1000), not '" +
+                       printable(limit) + "'"};
+    }
+  }
+  const auto checked = contract_from(contract);
+  if (!checked) return checked.error();
+  return {};
+}
+
+std::optional<Exit> ArgumentParser::finish() {
+  for (const CLI::App* sub = &app_; !sub->get_subcommands().empty();) {
+    sub = sub->get_subcommands().front();
+    const std::string& name = sub->get_name();
+    if (args_.command.empty()) {
+      args_.command = name;
+    } else {
+      args_.topic.action = args_.key.action = args_.filter.action = args_.config.action = name;
+    }
+  }
+  for (const Later& later : later_) {
+    if (later.option->count() > 0 && !later.sentence.empty())
+      return refuse(Exit::refused, Errc::not_allowed, later.sentence);
+  }
+  if (args_.command == "topic" && args_.topic.action == "recover") {
+    return refuse(
+        Exit::refused, Errc::not_allowed,
+        "this version does not offer topic recover; lost replicas are replaced while a majority is there");
+  }
+  if (args_.command == "sub" && !args_.sub.where.empty()) {
+    if (const auto predicate = Predicate::parse(args_.sub.where); !predicate)
+      return refuse_predicate(predicate.error(), args_.sub.where, {"boato sub", args_.json, false, false});
+  }
+  if (args_.command == "pub" && !args_.pub.members.empty()) {
+    if (const auto predicate = Predicate::parse(args_.pub.members); !predicate)
+      return refuse_predicate(predicate.error(), args_.pub.members, {"boato pub", args_.json, false, false});
+  }
+  Result<void> checked;
+  if (args_.command == "set") checked = finish_set();
+  if (args_.command == "pub") checked = finish_pub();
+  if (args_.command == "sub") checked = finish_sub();
+  if (args_.command == "topic") checked = finish_topic();
+  if (args_.command == "trace" && !parse_event_id(args_.trace.event))
+    checked = Error{Errc::bad_config, "'" + printable(args_.trace.event) +
+                                          "' is no id of an event: PEER:INCARNATION:SEQ, as 'boato sub "
+                                          "--format %i' and 'boato pub --json' print it"};
+  if (args_.command == "topo") {
+    const std::string& action = args_.topo.action;
+    const std::size_t files = action == "diff" ? 2 : action == "tree" ? 1 : 0;
+    const bool of_tree = !args_.topo.publisher.empty() || !args_.topo.svg.empty();
+    if (args_.topo.files.size() != files) {
+      checked = Error{Errc::bad_config,
+                      action == "diff"   ? "topo diff needs two files made by 'boato topo json'"
+                      : action == "tree" ? "topo tree needs one topic, such as: boato topo tree hello/world"
+                                         : "topo " + action + " takes no file"};
+    } else if (of_tree && action != "tree") {
+      checked = Error{Errc::bad_config, "--publisher and --svg belong to topo tree"};
+    } else if (action == "tree" && args_.topo.publisher.find_first_not_of(
+                                       "abcdefghijklmnopqrstuvwxyz234567") != std::string::npos) {
+      checked = Error{Errc::bad_config,
+                      "--publisher is a peer's key or its first letters, as 'boato peers' "
+                      "prints them: a to z and 2 to 7"};
+    }
+    if (!topo_within_.empty()) {
+      const auto within = parse_duration(topo_within_);
+      if (!within) checked = Error{Errc::bad_config, "-W needs a time with its unit, such as 2s"};
+      if (within) args_.topo.within = *within;
+    }
+  }
+  if (!checked) return refuse(exit_for(checked.error().code), checked.error().code, checked.error().detail);
+
+  auto& flags = args_.sources.flags;
+  if (!name_.empty()) flags.push_back({"node.name", {{name_}, "--name"}});
+  if (!listen_.empty()) flags.push_back({"network.listen", {listen_, "--listen"}});
+  if (!join_.empty()) flags.push_back({"network.join", {join_, "--join"}});
+  if (!data_dir_.empty()) flags.push_back({"node.data_dir", {{data_dir_}, "--data-dir"}});
+  if (!node_attributes_.empty()) flags.push_back({"node.attributes", {node_attributes_, "--attr"}});
+  if (!http_.empty()) flags.push_back({"http.listen", {{http_}, "--http"}});
+  args_.join_given = !join_.empty();
+  return std::nullopt;
+}
+
+}  // namespace boato

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// What CLI11 fills in; checked and turned into Arguments afterwards. arguments.cpp has what there is to say
+// on a command line, argument_checks.cpp what may be said together.
+#pragma once
+
+#include "node/cli/arguments.hpp"
+
+#include <CLI/CLI.hpp>
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace boato {
+
+class ArgumentParser {
+ public:
+  ArgumentParser();
+  std::variant<Arguments, Exit> parse(int argc, char** argv);
+
+ private:
+  struct Later {
+    CLI::Option* option;
+    std::string sentence;
+  };
+  CLI::App* command(std::string_view name);
+  void add_node();
+  void add_pub();
+  void add_sub();
+  void add_topic();
+  void add_looking();
+  void add_tools();
+  void join_option(CLI::App* app);
+  void later_option(CLI::App* app, const std::string& names, const std::string& sentence);
+
+  Exit wrong(const CLI::ParseError& error);
+  Exit refuse(Exit exit, Errc errc, const std::string& sentence);
+  std::optional<Exit> finish();  // reads texts into values; an exit if one is wrong
+  [[nodiscard]] bool given_empty(const char* option, const std::string& text) const;
+  Result<void> finish_pub();
+  Result<void> finish_set();
+  Result<void> finish_sub();
+  Result<void> finish_topic();
+
+  CLI::App app_{"publish and subscribe between peers, without a broker", "boato"};
+  Arguments args_{};
+  std::vector<Later> later_{};
+  std::string name_{}, data_dir_{}, http_{}, ttl_{}, within_{}, sub_within_{}, topo_within_{},
+      topic_within_{}, sink_{};
+  std::vector<std::string> listen_{}, join_{}, node_attributes_{}, pub_attributes_{}, set_attributes_{},
+      retain_{}, sinks_{};
+  std::string reliability_{}, order_{}, durability_{}, replicas_{}, hold_{}, sequencer_{}, domain_{};
+};
+
+}  // namespace boato

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+// One question to a peer, for commands that look and leave.
+#pragma once
+
+#include "node/cli/arguments.hpp"
+#include "node/cli/client.hpp"
+
+#include <functional>
+#include <vector>
+
+namespace boato {
+
+// Connects, asks, leaves. A guest that has just joined may not have heard of everything yet: while `enough`
+// says no it asks again, for at most `patience`. The exit is only set if something failed, and has been said
+// then.
+struct Asked {
+  std::vector<Json> items{};
+  std::optional<Exit> failed{};
+};
+Asked ask_once(const Arguments& arguments, const Config& config, Report& report, const Json& request,
+               Duration within, const std::function<bool(const Result<std::vector<Json>>&)>& enough = {},
+               Duration patience = std::chrono::seconds{1});
+
+// What events that are held back wait for: "q3f...:1764...:4, which comes before".
+[[nodiscard]] std::string awaited_words(const Json& waiting);
+
+// Columns as wide as their widest entry.
+[[nodiscard]] std::string table(const std::vector<std::vector<std::string>>& rows);
+
+}  // namespace boato

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/commands/commands.hpp"
+#include "node/format/event_reader.hpp"
+#include "node/format/predicate_report.hpp"
+#include "node/util/text.hpp"
+#include "node/util/units.hpp"
+
+namespace boato {
+namespace {
+
+std::string padded(const std::string& text, std::size_t width) {
+  return text + std::string(width - std::min(width, text.size()), ' ');
+}
+
+std::vector<std::string> names_in(const Predicate& predicate) {
+  std::vector<std::string> out;
+  for (const FieldName& name : predicate.program().names()) out.push_back(name_text(std::string{name.text}));
+  return out;
+}
+
+void describe(const Predicate& predicate, Report& report) {
+  const Program& program = predicate.program();
+  const std::vector<std::string> index = index_in_words(predicate);
+  if (report.json()) {
+    return report.out.line(to_line(Json{{"t", "filter"},
+                                        {"canonical", predicate.text()},
+                                        {"reads", names_in(predicate)},
+                                        {"cost_ns", predicate.cost()},
+                                        {"cost_ns_max", predicate_cost_max},
+                                        {"terms", program.terms()},
+                                        {"depth", program.depth()},
+                                        {"index", index}}));
+  }
+  std::string reads;
+  for (const std::string& name : names_in(predicate)) reads += (reads.empty() ? "" : ", ") + name;
+  report.out.line("canonical  " + printable(predicate.text()));
+  report.out.line("reads      " + (reads.empty() ? "nothing" : printable(reads)));
+  report.out.line("cost       " + std::to_string(predicate.cost()) + " ns at the worst, of " +
+                  std::to_string(predicate_cost_max));
+  report.out.line("size       " + std::to_string(program.terms()) + " of " +
+                  std::to_string(predicate_terms_max) + " conditions, depth " +
+                  std::to_string(program.depth()) + " of " + std::to_string(predicate_depth_max) + ", " +
+                  std::to_string(predicate.text().size()) + " of " + std::to_string(predicate_bytes_max) +
+                  " bytes");
+  if (index.empty()) report.out.line("index      nowhere: no event makes it true");
+  for (const std::string& line : index) report.out.line("index      " + printable(line));
+}
+
+Value value_of(const Program& program, const Program::Node& node, const Subject& subject) {
+  if (node.kind == NodeKind::literal) return program.constant(node.a);
+  return node.kind == NodeKind::name ? find(subject, program.names()[node.a]) : Value{};
+}
+
+bool is_string(const Value& value) { return std::holds_alternative<std::string_view>(value); }
+bool is_number(const Value& value) {
+  return std::holds_alternative<std::int64_t>(value) || std::holds_alternative<double>(value);
+}
+
+// Why a condition is unknown although the event seems to have what it asks for; mostly nothing.
+std::string reason_for(const ExplainedPart& part, const Subject& subject) {
+  if (part.truth != Truth::unknown || part.read.empty()) return "";
+  const auto condition = Predicate::parse(part.text);
+  if (!condition) return "";
+  const Program& program = condition->program();
+  for (const FieldName& name : program.names())
+    if (name.reserved == Reserved::payload && subject.event != nullptr && !is_json(subject.event->type))
+      return "payloads are only read of events with --type application/json";
+  const Program::Node& root = program.root();
+  if (root.kind != NodeKind::compare && root.kind != NodeKind::in) return "";
+  const Program::Node& left = program.node(root.a);
+  const Value a = value_of(program, left, subject);
+  const Value b = root.kind == NodeKind::in ? program.list(root.b).front()  // all are of one kind
+                                            : value_of(program, program.node(root.b), subject);
+  if (!(is_string(a) && is_number(b)) && !(is_number(a) && is_string(b))) return "";
+  const std::string why = "a number never compares with a string";
+  if (!is_string(a) || left.kind != NodeKind::name) return why;
+  const FieldName& name = program.names()[left.a];
+  if (name.reserved != Reserved::none) return why;
+  const std::string held{std::get<std::string_view>(a)};
+  return why + "; 'boato pub -a " + std::string{name.text} + ":f64=" + (parse_number(held) ? held : "N") +
+         "' makes it a number";
+}
+
+void tell_why(const Predicate& predicate, const Subject& subject, std::size_t number, Report& report) {
+  const std::vector<ExplainedPart> parts = explain(predicate, subject);
+  if (report.json()) {
+    Json list = Json::array();
+    for (const ExplainedPart& part : parts) {
+      list.push_back(Json{
+          {"depth", part.depth}, {"truth", to_string(part.truth)}, {"part", part.text}, {"read", part.read}});
+      if (const std::string why = reason_for(part, subject); !why.empty()) list.back()["why"] = why;
+    }
+    return report.out.line(to_line(Json{{"t", "verdict"},
+                                        {"event", number},
+                                        {"truth", to_string(parts[0].truth)},
+                                        {"parts", std::move(list)}}));
+  }
+  report.out.line("event " + std::to_string(number) + ": " + std::string{to_string(parts[0].truth)});
+  for (const ExplainedPart& part : parts) {
+    std::string line =
+        "  " + padded(std::string{to_string(part.truth)}, 9) + std::string(2 * part.depth, ' ') + part.text;
+    if (!part.read.empty()) line = padded(line, 46) + "  " + part.read;
+    if (const std::string why = reason_for(part, subject); !why.empty()) line += ": " + why;
+    report.out.line(printable(line));
+  }
+}
+
+}  // namespace
+
+Exit run_filter(const Arguments& arguments, Report& report) {
+  const FilterArguments& what = arguments.filter;
+  const auto predicate = Predicate::parse(what.expression);
+  if (!predicate) return refuse_predicate(predicate.error(), what.expression, report);
+  auto events = what.events.empty() ? std::deque<ReadEvent>{} : read_events(what.events);
+  if (!events) return report.error(events.error());
+  const bool explained = what.action == "explain";
+  if (explained) {
+    describe(*predicate, report);
+  } else if (what.events.empty()) {
+    report.out.line(report.json() ? to_line(Json{{"t", "filter"}, {"canonical", predicate->text()}})
+                                  : printable(predicate->text()));
+  }
+  Exit exit = Exit::done;
+  for (std::size_t i = 0; i < events->size(); ++i) {
+    const Subject subject = (*events)[i].subject();
+    const Truth truth = predicate->test(subject);
+    if (truth != Truth::yes && !explained) exit = Exit::check_failed;
+    if (explained) {
+      tell_why(*predicate, subject, i + 1, report);
+    } else {
+      report.out.line(report.json()
+                          ? to_line(Json{{"t", "verdict"}, {"event", i + 1}, {"truth", to_string(truth)}})
+                          : std::string{to_string(truth)});
+    }
+  }
+  report.out.flush();
+  return exit;
+}
+
+}  // namespace boato

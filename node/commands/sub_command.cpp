@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/client.hpp"
+#include "node/commands/commands.hpp"
+#include "node/format/event_format.hpp"
+#include "node/format/item_json.hpp"
+#include "node/util/text.hpp"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+namespace boato {
+namespace {
+
+// One run of `boato sub`.
+class Printer {
+ public:
+  Printer(const Arguments& arguments, EventFormat format, Report& report)
+      : arguments_{arguments},
+        format_{std::move(format)},
+        report_{report},
+        terminal_{::isatty(STDOUT_FILENO) == 1} {}
+
+  void expect(std::int64_t id, const std::string& pattern) { patterns_[id] = pattern; }
+  void on_answer(const Reply& answer);
+  [[nodiscard]] bool complete() const {
+    return (arguments_.sub.count > 0 && decided() >= arguments_.sub.count) ||
+           (arguments_.sub.exit_at_end && live_.size() == patterns_.size());
+  }
+  // Of durable ones, what was printed since the last call; at the end at least the last of it.
+  [[nodiscard]] std::map<std::int64_t, Json> take_printed(bool last);
+  [[nodiscard]] const std::optional<Exit>& failed() const { return failed_; }
+  [[nodiscard]] bool lost() const { return lost_; }
+  [[nodiscard]] std::uint64_t events() const { return events_; }
+
+ private:
+  void on_event(std::int64_t id, const Json& item);
+  void on_gap(std::int64_t id, const Json& item);
+  void on_rollback(std::int64_t id, const Json& item);
+  [[nodiscard]] std::uint64_t decided() const {
+    std::uint64_t events = events_;
+    for (const auto& [id, undecided] : undecided_) events -= std::min(events, undecided);
+    return events;
+  }
+  void note(std::int64_t id, const Json& item, const char* upto);
+  void on_status(std::int64_t id, const Json& item);
+  void on_ready(std::int64_t id);
+  void in_words(const std::string& text) const;
+
+  const Arguments& arguments_;
+  EventFormat format_;
+  Report& report_;
+  bool terminal_;
+  std::map<std::int64_t, std::string> patterns_;
+  std::set<std::int64_t> ready_, live_;
+  std::map<std::pair<std::int64_t, std::string>, std::uint64_t> printed_;  // by subscription and stream
+  std::map<std::int64_t, std::string> last_printed_;
+  std::uint64_t events_ = 0;
+  std::map<std::int64_t, std::uint64_t> undecided_;  // of them, by subscription; --optimistic
+  bool lost_ = false, told_ready_ = false;
+  std::optional<Exit> failed_;
+};
+
+void Printer::on_answer(const Reply& answer) {
+  if (failed_ || complete() || !answer.item.is_object()) return;
+  const std::string t = answer.item.value("t", "");
+  if (t == "event") on_event(answer.id, answer.item);
+  if (t == "gap") on_gap(answer.id, answer.item);
+  if (t == "rollback") on_rollback(answer.id, answer.item);
+  if (t == "status") on_status(answer.id, answer.item);
+  if (t == "error") failed_ = report_.error(error_of(answer.item));
+}
+
+void Printer::note(std::int64_t id, const Json& item, const char* upto) {
+  if (arguments_.sub.durable.empty() || !item.contains("publisher")) return;
+  const std::string stream =
+      item.value("publisher", "") + ':' + std::to_string(item.value("incarnation", std::uint64_t{0}));
+  printed_[{id, stream}] = item.value(upto, std::uint64_t{0});
+}
+
+std::map<std::int64_t, Json> Printer::take_printed(bool last) {
+  std::map<std::int64_t, Json> taken;
+  if (last)
+    for (const auto& [id, event] : last_printed_) taken[id].push_back(event);
+  for (const auto& [stream, seq] : std::exchange(printed_, {}))
+    taken[stream.first].push_back(last_printed_[stream.first] = stream.second + ':' + std::to_string(seq));
+  return taken;
+}
+
+void Printer::on_event(std::int64_t id, const Json& item) {
+  ++events_;
+  if (arguments_.sub.optimistic && item.value("number", std::uint64_t{0}) == 0) ++undecided_[id];
+  note(id, item, "seq");
+  if (report_.json()) return report_.out.line(to_line(item));
+  std::string text;
+  format_.print(item, text);
+  // What strangers publish must not steer the terminal.
+  report_.out.write(terminal_ ? printable(text, Lines::keep) : text);
+}
+
+void Printer::on_gap(std::int64_t id, const Json& item) {
+  note(id, item, "last");
+  if (item.value("reason", "") == "lost" && item.value("reliability", "") != "unreliable") lost_ = true;
+  if (report_.json()) return report_.out.line(to_line(item));
+  std::string text = item.value("topic", "") + ": " + std::to_string(item.value("count", std::uint64_t{0})) +
+                     " events will not come (" + item.value("reason", "") + ")";
+  if (item.contains("publisher")) {
+    text += ", " + std::to_string(item.value("first", std::uint64_t{0})) + " to " +
+            std::to_string(item.value("last", std::uint64_t{0})) + " of " + item.value("publisher", "");
+  }
+  report_.say(text);
+}
+
+void Printer::on_rollback(std::int64_t id, const Json& item) {
+  const std::uint64_t events = item.value("events", std::uint64_t{0});
+  events_ -= std::min(events_, events);
+  undecided_[id] = 0;
+  if (report_.json()) return report_.out.line(to_line(item));
+  // In its place among the events: whoever reads them has to know.
+  report_.out.write("rollback " + std::to_string(events) + '\n');
+}
+
+void Printer::on_status(std::int64_t id, const Json& item) {
+  const std::string state = item.value("state", "");
+  if (state == "decided") undecided_[id] = item.value("behind", std::uint64_t{0});
+  // Of a wildcard, single topics become ready too.
+  if (const auto found = patterns_.find(id); state == "ready" && found != patterns_.end()) {
+    if (found->second == item.value("topic", "")) on_ready(id);
+  }
+  if (state == "live" && item.value("behind", std::uint64_t{0}) == 0) live_.insert(id);
+  const bool past = arguments_.sub.from != "now" || !arguments_.sub.durable.empty();
+  if (past && (state == "topic_refused" || state == "fenced"))
+    failed_ = report_.error(Exit::refused, state == "fenced" ? Errc::fenced : Errc::not_allowed,
+                            item.value("detail", ""));
+  if (arguments_.sub.exit_at_end && state == "no_quorum")
+    failed_ = report_.error(Exit::no_node, Errc::no_quorum, item.value("detail", ""));
+  if (failed_) return;
+  if (report_.json()) return report_.out.line(to_line(item));
+  std::string text = item.value("topic", "");
+  text += (text.empty() ? "" : ": ") + state;
+  if (item.contains("behind"))
+    text += ", " + std::to_string(item.value("behind", std::uint64_t{0})) + " events behind";
+  if (item.contains("peer")) text += ' ' + item.value("peer", "");
+  if (item.contains("detail")) text += ", " + item.value("detail", "");
+  // What is as it should be is only said to those who want to hear all.
+  if (state == "ready" || state == "live" || state == "decided" || state == "member_joined" ||
+      state == "member_left")
+    return report_.detail(text);
+  report_.say(text);
+}
+
+void Printer::on_ready(std::int64_t id) {
+  ready_.insert(id);
+  if (told_ready_ || ready_.size() < patterns_.size()) return;
+  told_ready_ = true;
+  const std::string line = "ready topics=" + std::to_string(ready_.size()) + '\n';
+  if (arguments_.sub.ready) write_all(STDERR_FILENO, line);
+  if (arguments_.sub.ready_fd >= 0) {
+    write_all(arguments_.sub.ready_fd, line);
+    ::close(arguments_.sub.ready_fd);
+  }
+}
+
+// What is printed is taken: the cursor of a durable subscription moves behind it. At the end the replicas are
+// waited for, so that the next one begins exactly there.
+void commit_printed(Printer& printer, Client& client, bool last) {
+  constexpr Duration within = std::chrono::seconds{6};
+  for (auto& [sub, upto] : printer.take_printed(last)) {
+    Json request{{"do", "commit"}, {"sub", sub}, {"upto", std::move(upto)}, {"wait", last}};
+    if (last)
+      static_cast<void>(client.ask(request, within));
+    else
+      client.request(std::move(request));
+  }
+}
+
+}  // namespace
+
+Exit run_sub(const Arguments& arguments, const Config& config, Report& report) {
+  auto format = EventFormat::parse(arguments.sub.format);
+  if (!format) return report.error(format.error());
+  if (arguments.sub.ready_fd >= 0 && ::fcntl(arguments.sub.ready_fd, F_GETFD) < 0) {
+    return report.error(
+        Exit::usage, Errc::bad_config,
+        "--ready-fd " + std::to_string(arguments.sub.ready_fd) + " is not an open descriptor");
+  }
+  Signals signals{SIGINT, SIGTERM};
+  auto client = Client::open(config, arguments.join_given, signals);
+  if (!client) return report.error(client.error());
+
+  Printer printer{arguments, std::move(*format), report};
+  for (const std::string& pattern : arguments.sub.patterns) {
+    Json request{{"do", "sub"}, {"pattern", pattern}};
+    if (!arguments.sub.where.empty()) request["where"] = arguments.sub.where;
+    if (arguments.sub.from != "now") request["from"] = arguments.sub.from;
+    if (!arguments.sub.durable.empty()) request["durable"] = arguments.sub.durable;
+    if (arguments.sub.show_filtered) request["show_filtered"] = true;
+    if (arguments.sub.optimistic) request["optimistic"] = true;
+    if (!arguments.sub.order.empty()) request["order"] = arguments.sub.order;
+    printer.expect((*client)->request(std::move(request)), pattern);
+  }
+  const ClientTime until =
+      arguments.sub.within ? std::chrono::steady_clock::now() + *arguments.sub.within : ClientTime::max();
+  constexpr std::size_t write_at = 65536;
+  std::optional<Exit> end;
+  while (!end) {
+    while (const auto answer = (*client)->take()) {
+      printer.on_answer(*answer);
+      if (report.out.waiting() >= write_at) report.out.flush();
+    }
+    report.out.flush();
+    if (!report.out.reader_gone()) commit_printed(printer, **client, false);
+    if (report.out.reader_gone() || printer.complete()) break;
+    if (printer.failed()) return *printer.failed();
+    switch ((*client)->wait(until, -1, true)) {
+      case Client::Wake::reader_gone: end = Exit::done; break;
+      case Client::Wake::closed: end = report.error(Error{Errc::closed, "the node has ended"}); break;
+      case Client::Wake::time_over:
+        end = arguments.sub.count == 0
+                  ? Exit::done
+                  : report.error(Exit::time_over, Errc::timeout,
+                                 "the time is over after " + std::to_string(printer.events()) + " of " +
+                                     std::to_string(arguments.sub.count) + " events");
+        break;
+      case Client::Wake::signal:
+        if (const int signal = signals.take(); signal != 0) end = exit_after(signal);
+        break;
+      case Client::Wake::answers:
+      case Client::Wake::input: break;
+    }
+  }
+  if (!report.out.reader_gone()) commit_printed(printer, **client, true);
+  static_cast<void>((*client)->leave(report, std::chrono::seconds{2}));
+  if (end.value_or(Exit::done) == Exit::done && printer.lost()) {
+    return report.error(Exit::lost, Errc::closed,
+                        "events of a reliable topic are lost; the gaps above say which");
+  }
+  return end.value_or(Exit::done);
+}
+
+}  // namespace boato

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/ask.hpp"
+#include "node/commands/commands.hpp"
+#include "node/format/item_json.hpp"
+#include "node/util/text.hpp"
+
+#include <algorithm>
+#include <filesystem>
+
+namespace boato {
+namespace {
+
+constexpr Duration answer_within = std::chrono::seconds{15};
+
+std::string contract_words(const Json& item) {
+  const auto contract = contract_from(item.value("contract", Json::object()));
+  return contract ? in_words(*contract) : "";
+}
+
+std::string count(const Json& item, const char* key) {
+  return std::to_string(item.value(key, std::uint64_t{0}));
+}
+
+void print_list(const std::vector<Json>& items, Report& report) {
+  std::vector<std::vector<std::string>> rows{{"TOPIC", "MEMBERS", "CONTRACT"}};
+  for (const Json& item : items) {
+    rows.push_back({printable(item.value("topic", "")),
+                    item.value("open", false) ? count(item, "members") : "-", contract_words(item)});
+  }
+  report.out.write(table(rows));
+}
+
+// `total`: else the topic is uniform, and numbers are the voters' own affair.
+void add_order(const Json& order, bool total, std::vector<std::vector<std::string>>& rows) {
+  rows.push_back(total ? std::vector<std::string>{"numbers given", "up to " + count(order, "number")}
+                       : std::vector<std::string>{"decided", count(order, "number") + " events"});
+  if (!order.value("voter", false)) return;
+  const bool all = order.value("seated", 0) >= order.value("reachable", 0);
+  rows.push_back({"voters", count(order, "reachable") + " reachable, " + count(order, "needed") + " needed" +
+                                (all ? "" : ", " + count(order, "seated") + " seated")});
+  rows.push_back({"epoch, turn", count(order, "epoch") + ", " + count(order, "turn")});
+  rows.push_back({total ? "numbered by" : "decided by", order.value("holder", "nobody at the moment")});
+  rows.push_back({"turns", printable(order.value("rotation", ""))});
+}
+
+// "q3f...:1764...:5, 3 events"; "for q3f...:1764...:4, which comes before them"
+void add_waiting(const Json& waiting, std::vector<std::vector<std::string>>& rows) {
+  const std::uint64_t events = waiting.value("count", std::uint64_t{0});
+  rows.push_back({"held back", waiting.value("first", "") +
+                                   (events > 1 ? " and " + std::to_string(events - 1) + " behind it" : "") +
+                                   " for " + awaited_words(waiting)});
+}
+
+// "cqop...  a, 1204 events", "yvml...  b, 1100 events, 104 behind"
+void add_replicas(const Json& item, std::vector<std::vector<std::string>>& rows) {
+  const Json stores = item.value("stores", Json::array());
+  std::uint64_t configuration = 0;
+  for (const Json& s : stores)
+    configuration = std::max(configuration, s.value("configuration", std::uint64_t{0}));
+  if (configuration > 0) rows.push_back({"replica set", "no. " + std::to_string(configuration)});
+  for (const Json& replica : item.value("replicas", Json::array())) {
+    if (!replica.is_string()) continue;
+    const std::string id = replica.get<std::string>();
+    const auto store = std::ranges::find_if(stores, [&](const Json& s) { return s.value("id", "") == id; });
+    std::string says = "does not answer";
+    if (store != stores.end() && store->value("answered", false)) {
+      says = printable(store->value("name", "")) + ", " + count(*store, "kept") + " events";
+      if (store->value("behind", std::uint64_t{0}) > 0) says += ", " + count(*store, "behind") + " behind";
+      if (store->value("configuration", std::uint64_t{0}) == 0) says = "keeps nothing of it yet";
+    }
+    rows.push_back({"replica", id + "  " + says});
+  }
+}
+
+void print_one(const Json& item, Report& report) {
+  std::vector<std::vector<std::string>> rows{{"topic", printable(item.value("topic", ""))},
+                                             {"contract", contract_words(item)}};
+  if (const auto contract = contract_from(item.value("contract", Json::object()));
+      contract && !contract->domain.empty())
+    rows.push_back({"domain", printable(contract->domain) + "; the rest is of all its topics"});
+  if (item.contains("open")) {
+    rows.push_back({"taken part in",
+                    item.value("open", false) ? (item.value("ready", false) ? "yes" : "joining") : "no"});
+    for (const char* key :
+         {"members", "receivers", "mesh", "streams", "received", "held", "delivered", "duplicates", "lost"}) {
+      rows.push_back({key, count(item, key)});
+    }
+    for (const Json& waiting : item.value("waiting", Json::array()))
+      if (waiting.is_object()) add_waiting(waiting, rows);
+    if (item.value("held_for_quorum", std::uint64_t{0}) > 0)
+      rows.push_back({"held back",
+                      count(item, "held_for_quorum") + " events until a majority of the replicas has them"});
+    const Json replicas = item.value("replicas", Json::array());
+    add_replicas(item, rows);
+    if (!replicas.empty()) {
+      rows.push_back({"reachable", count(item, "reachable")});
+      rows.push_back({"kept here", item.value("keeps", false) ? count(item, "kept") + " events" : "no"});
+      if (!item.value("keeps", false)) rows.push_back({"cursors", "ask a replica"});
+      for (const Json& cursor : item.value("cursors", Json::array()))
+        rows.push_back({"cursor " + printable(cursor.value("name", "")),
+                        count(cursor, "behind") + " events behind, last had by " +
+                            cursor.value("owner", "").substr(0, 12)});
+    }
+    rows.push_back({"with a predicate", count(item, "filtered")});
+    if (const std::string interest = item.value("interest", ""); !interest.empty())
+      rows.push_back({"wanted here", printable(interest)});
+    for (const Json& local : item.value("local", Json::array())) {
+      const std::string covered = local.value("covered_by", "");
+      rows.push_back({"subscription", printable(local.value("where", "")) +
+                                          (covered.empty() ? "" : ", covered by " + printable(covered))});
+    }
+    if (item.contains("order") && item["order"].is_object()) {
+      const auto contract = contract_from(item.value("contract", Json::object()));
+      const Order order = contract ? contract->order : Order::total;
+      add_order(item["order"], order == Order::total || order == Order::total_causal, rows);
+    }
+  }
+  report.out.write(table(rows));
+}
+
+}  // namespace
+
+Exit run_topic(const Arguments& arguments, const Config& config, Report& report) {
+  const std::string& action = arguments.topic.action;
+  Json request{{"do", "topic"}, {"topic", arguments.topic.name}};
+  if (action == "ls") request = Json{{"do", "topics"}};
+  if (action == "info") request["stores"] = true;
+  if (action == "rm") request["remove"] = true;
+  if (action == "forget") request["forget"] = arguments.topic.cursor;
+  if (action == "create") {
+    request["create"] = true;
+    request["contract"] = arguments.topic.contract;
+  }
+  const bool transfers = action == "export" || action == "import";
+  if (transfers) {
+    request["file"] = std::filesystem::absolute(arguments.topic.file).string();
+    request["import"] = action == "import";
+    request["within_us"] = static_cast<std::uint64_t>(arguments.topic.within.count());
+  }
+  const bool looks = action == "ls" || action == "info";
+  const bool finds = looks || action == "rm";
+  const auto known_by = std::chrono::steady_clock::now() + std::chrono::seconds{1};
+  const auto answers = [](const Json& store) { return store.value("answered", false); };
+  const auto enough = [&](const Result<std::vector<Json>>& items) {
+    if (!items) return items.error().code != Errc::no_such || std::chrono::steady_clock::now() > known_by;
+    // A guest has no links to the replicas yet when it asks them first.
+    return !items->empty() &&
+           (action != "info" || std::ranges::all_of(items->front().value("stores", Json::array()), answers));
+  };
+  const Asked asked = ask_once(
+      arguments, config, report, request, transfers ? arguments.topic.within + answer_within : answer_within,
+      finds ? std::function<bool(const Result<std::vector<Json>>&)>{enough} : nullptr,
+      std::chrono::seconds{action == "info" ? 3 : 1});
+  if (asked.failed) return *asked.failed;
+  if (report.json()) {
+    for (const Json& item : asked.items) report.out.line(to_line(item));
+  } else if (action == "ls") {
+    print_list(asked.items, report);
+  } else if (action == "info" && !asked.items.empty()) {
+    print_one(asked.items.front(), report);
+  } else if (transfers && !asked.items.empty()) {
+    const Json& item = asked.items.front();
+    std::string text = count(item, "events") + " events";
+    if (item.value("missing", std::uint64_t{0}) > 0) text += ", " + count(item, "missing") + " are missing";
+    if (item.value("duplicate", std::uint64_t{0}) > 0)
+      text += ", " + count(item, "duplicate") + " were there already";
+    report.say(text);
+  }
+  report.out.flush();
+  return Exit::done;
+}
+
+}  // namespace boato

@@ -1,0 +1,250 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <boato/topic.hpp>
+
+#include "node/host/api/aiming.hpp"
+#include "node/host/base/clock.hpp"
+#include "node/host/host.hpp"
+#include "node/host/publish/receivers.hpp"
+#include "node/host/topics/peer_common.hpp"
+#include "overlay/roster/roster.hpp"
+#include "overlay/wire/attributes.hpp"
+#include "overlay/wire/contract.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace boato {
+namespace {
+
+constexpr std::size_t key_bytes_max = 255;
+
+Error too_large(const std::string& what, std::size_t bytes, std::size_t bytes_max) {
+  return {Errc::too_large, what + " has " + std::to_string(bytes) + " bytes, at most " +
+                               std::to_string(bytes_max) + " are allowed"};
+}
+
+// What this version's contracts do not offer is refused, never weakened.
+std::optional<Error> not_offered(const PublishOptions& options, const Contract& contract,
+                                 std::uint32_t replicas) {
+  if (options.expect && !wire::is_total(contract.order))
+    return Error{Errc::not_allowed, "only topics of order total are at a number: expect needs one of them"};
+  if (options.expect && options.receipt != ReceiptLevel::by_contract &&
+      options.receipt != ReceiptLevel::ordered)
+    return Error{Errc::not_allowed,
+                 "whether expect holds is known with the number: leave receipt out, or use 'ordered'"};
+  if (options.receipt == ReceiptLevel::ordered && !wire::is_total(contract.order))
+    return Error{Errc::not_allowed,
+                 "receipt 'ordered' needs a topic of order total: use 'accepted' or 'stored'"};
+  if (options.receipt == ReceiptLevel::all && replicas == 0)
+    return Error{Errc::not_allowed,
+                 "receipt 'all' needs a topic with replicas (durability disk, order total, or uniform): use "
+                 "'accepted' or 'stored'"};
+  if (replicas > 0 && options.copies > replicas) {
+    Error error{Errc::no_quorum,
+                "the topic has " + std::to_string(replicas) + " replicas: so many copies there cannot be"};
+    error.needed = options.copies;
+    error.reachable = replicas;
+    return error;
+  }
+  if (options.receipt == ReceiptLevel::stored && contract.reliability == Reliability::unreliable)
+    return Error{Errc::not_allowed,
+                 "an unreliable topic gives no 'stored' receipts: use 'accepted', or a reliable topic"};
+  if (options.copies > ReceiptBook::copies_max)
+    return Error{Errc::not_allowed, "copies may be at most " + std::to_string(ReceiptBook::copies_max)};
+  return std::nullopt;
+}
+
+// What so many hold as there are replicas all of them hold.
+ReceiptBook::Callback told_all(ReceiptBook::Callback callback) {
+  return [callback = std::move(callback)](const Result<Receipt>& result) {
+    if (!result) return callback(result);
+    Receipt receipt = *result;
+    receipt.reached = ReceiptLevel::all;
+    callback(receipt);
+  };
+}
+
+struct Encoded {
+  // Not initialised: written only where an event has attributes or extras.
+  std::array<std::byte, wire::attribute_bytes_max> attributes;
+  std::array<std::byte, 1280> ext;
+  TargetRoom target;
+};
+
+std::optional<Error> encode(const TopicHandle& topic, const PublishOptions& options, Encoded& room,
+                            std::optional<Bytes> given, wire::EventView& event) {
+  if (!options.attributes.empty()) {
+    const auto size = wire::encode_attributes(options.attributes, room.attributes);
+    if (!size)
+      return Error{size.error(),
+                   size.error() == Errc::bad_name
+                       ? "attribute names are UTF-8 without NUL, not empty, and each stands once"
+                       : "attributes are above a limit: at most 32, names of 64 bytes, strings of 1 KiB, 8 "
+                         "KiB together"};
+    event.attributes = Bytes{room.attributes}.first(*size);
+  }
+  const std::string_view own_name = topic.own_name();
+  if (!own_name.empty()) event.flags |= wire::event_with_topic;
+  if (!own_name.empty() &&
+      options.to.kind() != Target::Kind::everyone) {  // it decides who wants the event, too
+    const auto named = wire::encode_ext({.content_type = {}, .key = {}, .topic = own_name}, room.ext);
+    event.ext = Bytes{room.ext}.first(*named);
+  }
+  const auto target = given ? Result<Bytes>{*given} : aim(topic, options.to, event, room.target);
+  if (!target) return target.error();
+  if (options.key.empty() && options.content_type.empty() && target->empty() && !options.expect &&
+      own_name.empty())
+    return std::nullopt;
+  if (options.key.size() > key_bytes_max) return too_large("the key", options.key.size(), key_bytes_max);
+  if (options.content_type.size() > wire::content_type_bytes_max)
+    return too_large("the content type", options.content_type.size(), wire::content_type_bytes_max);
+  const std::uint64_t only_as =
+      options.expect ? std::min(*options.expect, ~std::uint64_t{1}) + 1 : std::uint64_t{0};
+  const auto size = wire::encode_ext(
+      {options.content_type, bytes(options.key), {}, *target, only_as, own_name, topic.life}, room.ext);
+  if (!size) return Error{size.error(), "the content type is not UTF-8"};
+  if (!target->empty()) event.flags |= wire::event_for_some;
+  if (only_as > 0) event.flags |= wire::event_with_condition;
+  event.ext = Bytes{room.ext}.first(*size);
+  return std::nullopt;
+}
+
+Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes payload,
+                            const PublishOptions& options, bool wait, std::optional<Bytes> target = {}) {
+  if (!handle) return Error{Errc::closed, "this topic handle is empty"};
+  PeerCommon& peer = *handle->peer;
+  if (handle->gone) return Error{Errc::closed, handle->name + " is closed for publishing"};
+  if (payload.size() > peer.payload_max) return too_large("the payload", payload.size(), peer.payload_max);
+  if (auto error = not_offered(options, handle->contract, handle->replicas)) return std::move(*error);
+  const bool total = wire::is_total(handle->contract.order);
+  const bool decided = wire::is_decided(handle->contract);
+  // Known beforehand, so the event need not exist: nobody could say what became of it.
+  if (decided && options.on_minority == OnMinority::refuse)
+    if (auto minority = handle->receipts->minority()) return std::move(*minority);
+
+  Encoded room;
+  wire::EventView event;
+  event.time_us = wall_now_us();
+  if (options.ttl.count() > 0)
+    event.expiry_us = event.time_us + static_cast<std::uint64_t>(options.ttl.count());
+  event.payload = payload;
+  if (auto error = encode(*handle, options, room, target, event)) return std::move(*error);
+
+  const std::size_t size = wire::BatchBuilder::event_bytes(event);
+  OutboxHub& hub = *peer.outboxes;
+  if (hub.closed()) return Error{Errc::closed, "the peer is closed"};
+  bool reserved = hub.reserve(size);
+  if (!reserved && wait)
+    reserved = hub.reserve_until(size, std::chrono::steady_clock::now() + options.room_within);
+  if (!reserved) {
+    if (hub.closed()) return Error{Errc::closed, "the peer is closed"};
+    peer.refused_full.fetch_add(1, std::memory_order_relaxed);
+    return Error{Errc::would_block};
+  }
+  const auto seq = handle->outbox->add(event);
+  if (!seq) {
+    hub.release(size);
+    return Error{seq.error(), handle->name + " is closed for publishing"};
+  }
+
+  ReceiptLevel level = options.receipt;
+  if (level == ReceiptLevel::by_contract)
+    level = total                                                     ? ReceiptLevel::ordered
+            : handle->contract.reliability == Reliability::unreliable ? ReceiptLevel::accepted
+                                                                      : ReceiptLevel::stored;
+  std::uint32_t copies = std::max(options.copies, 1U);
+  if (handle->replicas > 0 && options.copies == 0) copies = handle->replicas / 2 + 1;  // a majority
+  if (level == ReceiptLevel::all) copies = handle->replicas;
+  if (level == ReceiptLevel::ordered) copies = ReceiptBook::ordered;
+  Publication publication = TopicAccess::publication(handle, *seq, level, copies);
+  if (options.on_receipt) {
+    if (level == ReceiptLevel::accepted) {
+      Receipt receipt;
+      receipt.id = publication.id();
+      receipt.reached = level;
+      peer.delivery->post(
+          [callback = options.on_receipt, result = Result<Receipt>{receipt}] { callback(result); });
+    } else {
+      handle->receipts->when(*seq, copies,
+                             level == ReceiptLevel::all ? told_all(options.on_receipt) : options.on_receipt);
+    }
+  }
+  return publication;
+}
+
+}  // namespace
+
+Result<Receipt> Publication::wait(Duration within) const {
+  if (!topic_) return Error{Errc::closed, "this publication is empty"};
+  if (level_ == ReceiptLevel::accepted) {
+    Receipt receipt;
+    receipt.id = id_;
+    receipt.reached = ReceiptLevel::accepted;
+    return receipt;
+  }
+  auto receipt = topic_->receipts->wait(Seq{id_.seq}, copies_, within);
+  if (receipt && level_ == ReceiptLevel::all) receipt->reached = level_;
+  return receipt;
+}
+
+Result<Publication> TopicAccess::publish(const Topic& topic, Bytes payload, const PublishOptions& options,
+                                         Bytes target) {
+  return boato::publish(topic.handle_, payload, options, true, target);
+}
+
+Result<Publication> Topic::publish(Bytes payload, const PublishOptions& options) {
+  return boato::publish(handle_, payload, options, true);
+}
+
+Result<Publication> Topic::try_publish(Bytes payload, const PublishOptions& options) {
+  return boato::publish(handle_, payload, options, false);
+}
+
+const std::string& Topic::name() const {
+  static const std::string none;
+  return handle_ ? handle_->name : none;
+}
+
+const Contract& Topic::contract() const {
+  static const Contract none;
+  return handle_ ? handle_->contract : none;
+}
+
+std::vector<Member> Topic::members() const {
+  std::vector<Member> out;
+  if (!handle_) return out;
+  handle_->peer->inbox.call([&] {
+    const Roster* roster = handle_->peer->host->core().roster(handle_->tag);
+    if (!roster) return;
+    const bool shared =
+        !handle_->own_name().empty() || handle_->peer->host->core().domains().has(handle_->name);
+    for (const RingMember& m : roster->all()) {
+      const bool receives = may_receive(*m.record, shared ? std::string_view{handle_->name} : "");
+      const std::string_view text = m.record->interest_text();
+      Member& member = out.emplace_back();
+      member.id = m.record->id;
+      member.receives = receives;
+      member.interest = text.empty() ? interest_everything : text;
+      const Bytes said = m.record->attributes();
+      if (said.empty()) continue;
+      member.memory = std::make_shared<const std::vector<std::byte>>(said.begin(), said.end());
+      static_cast<void>(wire::decode_attributes(*member.memory, member.attributes));
+    }
+  });
+  return out;
+}
+
+Result<void> Topic::wait_members(std::size_t count, Duration within) {
+  const Error closed{Errc::closed, "the peer is closed"};
+  if (!handle_) return closed;
+  auto request = std::make_shared<MembersRequest>();
+  request->topic = handle_->tag;
+  request->name = handle_->name;
+  request->count = count;
+  request->within = within;
+  const bool posted = handle_->peer->inbox.post(
+      [peer = handle_->peer, request] { peer->host->topics().wait_members(peer->host->now(), request); });
+  return posted ? request->answer.take() : closed;
+}
+
+}  // namespace boato

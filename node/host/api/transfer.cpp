@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <boato/transfer.hpp>
+
+#include "node/host/api/peer_impl.hpp"
+#include "node/host/base/clock.hpp"
+#include "node/host/storage/topic_file.hpp"
+#include "overlay/base/text.hpp"
+#include "overlay/wire/attributes.hpp"
+#include "overlay/wire/event_topic.hpp"
+#include "overlay/wire/target.hpp"
+
+#include <chrono>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+namespace boato {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+constexpr std::string_view origin_name = "$origin", time_name = "$time";
+constexpr std::size_t unconfirmed_max = 1000;
+
+std::string origin_of(const wire::BatchView& batch, std::uint64_t seq) {
+  return to_text(batch.publisher) + ':' + std::to_string(batch.incarnation.raw()) + ':' + std::to_string(seq);
+}
+
+// Hands everything that is kept of a topic to f(const Item&), until all of it is out.
+template <class F>
+Result<void> read_past(Peer& peer, std::string_view topic, Clock::time_point until, F&& f) {
+  SubscribeOptions options;
+  options.from = Start::beginning();
+  options.also_for_others = true;
+  auto subscription = peer.subscribe(topic, options);
+  if (!subscription) return subscription.error();
+  while (Clock::now() < until) {
+    const auto items = subscription->poll(std::chrono::milliseconds{200});
+    if (!items) return items.error();
+    for (const Item& item : *items) {
+      const Status* status = std::get_if<Status>(&item);
+      if (!status) {
+        f(item);
+        continue;
+      }
+      if (status->kind == Status::Kind::live) return {};
+      if (status->kind == Status::Kind::topic_refused) return Error{Errc::not_allowed, status->detail};
+      if (status->kind == Status::Kind::no_quorum) return Error{Errc::no_quorum, status->detail};
+    }
+  }
+  return Error{Errc::timeout, "the replicas have not given all of " + std::string{topic} + " in time"};
+}
+
+std::optional<TopicFileHead> head_of(Peer& peer, std::string_view topic) {
+  const auto head = PeerAccess::impl(peer).common->inbox.call([&]() -> std::optional<TopicFileHead> {
+    const PeerCore& core = PeerAccess::impl(peer).host->core();
+    const TopicRecord* record = core.directory().find(topic);
+    if (!record) return std::nullopt;
+    return TopicFileHead{core.self().network, record->id, record->name, record->contract};
+  });
+  return head ? *head : std::nullopt;
+}
+
+}  // namespace
+
+Result<Transfer> export_topic(Peer& peer, std::string_view topic, const std::string& file, Duration within) {
+  const auto head = head_of(peer, topic);
+  if (!head)
+    return Error{Errc::no_such, "there is no topic " + std::string{topic} + "; 'boato topic ls' lists them"};
+  if (const std::string& domain = head->contract.domain; !domain.empty())
+    return Error{Errc::not_allowed, std::string{topic} + " is of the domain " + domain + ": export " +
+                                        domain + ", which has the events of all its topics"};
+  TopicFileWriter writer{file, *head};
+  Transfer done;
+  std::map<std::pair<PeerId, std::uint64_t>, std::uint64_t> written;  // last number of each stream
+  const auto read = read_past(peer, topic, Clock::now() + within, [&](const Item& item) {
+    if (const Gap* gap = std::get_if<Gap>(&item)) done.missing += gap->last - gap->first + 1;
+    const Event* event = std::get_if<Event>(&item);
+    if (!event) return;
+    ++done.events;
+    const SharedBatch& batch = *EventAccess::batch(*event);
+    std::uint64_t& upto = written[{batch.publisher, batch.incarnation}];
+    if (event->id().seq <= upto) return;
+    writer.add(batch.bytes.bytes());
+    upto = batch.first + batch.events.size() - 1;
+  });
+  if (!read) return read.error();
+  if (const auto finished = writer.finish(); !finished) return finished.error();
+  return done;
+}
+
+Result<Transfer> import_topic(Peer& peer, const std::string& file, std::string_view name, Duration within) {
+  const auto until = Clock::now() + within;
+  const auto from = read_topic_file(file);
+  if (!from) return from.error();
+  const std::string to{name.empty() ? std::string_view{from->head.name} : name};
+  auto topic = peer.topic(to, head_of(peer, to) ? std::nullopt : std::optional{from->head.contract});
+  if (!topic) return topic.error();
+
+  // What an earlier try has brought here is not brought again.
+  std::set<std::string, std::less<>> here;
+  if (topic->contract().durability == Durability::disk) {
+    const auto read = read_past(peer, to, until, [&](const Item& item) {
+      const Event* event = std::get_if<Event>(&item);
+      const Value* origin = event ? event->find(origin_name) : nullptr;
+      if (origin && std::holds_alternative<std::string_view>(*origin))
+        here.emplace(std::get<std::string_view>(*origin));
+    });
+    if (!read) return read.error();
+  }
+
+  // Events of other topics of the domain go back to them.
+  std::map<std::string, Topic, std::less<>> others;
+  const auto topic_for = [&](const wire::EventView& event) -> Result<Topic*> {
+    const std::string_view own = wire::topic_of(event).name;
+    if (own.empty()) return &*topic;
+    if (const auto known = others.find(own); known != others.end()) return &known->second;
+    Contract of_domain;
+    of_domain.domain = to;
+    auto opened = peer.topic(own, of_domain);
+    if (!opened) return opened.error();
+    return &others.emplace(own, std::move(*opened)).first->second;
+  };
+
+  Transfer done;
+  std::vector<Publication> unconfirmed;
+  const auto confirm = [&]() -> Result<void> {
+    for (const Publication& sent : std::exchange(unconfirmed, {}))
+      if (const auto receipt = sent.wait(std::chrono::duration_cast<Duration>(until - Clock::now()));
+          !receipt)
+        return receipt.error();
+    return {};
+  };
+  for (const wire::BatchView& batch : from->batches) {
+    wire::EventCursor events{batch.events};
+    wire::EventView event;
+    for (std::uint64_t seq = batch.first.raw(); events.next(event); ++seq) {
+      const std::string origin = origin_of(batch, seq);
+      if (here.contains(origin)) {
+        ++done.duplicate;
+        continue;
+      }
+      if (event.expiry_us != 0 && event.expiry_us <= wall_now_us()) continue;
+      PublishOptions options;
+      wire::EventExt ext;
+      if (!wire::decode_attributes(event.attributes, options.attributes) || !wire::decode_ext(event.ext, ext))
+        continue;
+      std::erase_if(options.attributes,
+                    [](const Attribute& a) { return a.name == origin_name || a.name == time_name; });
+      options.attributes.push_back({origin_name, std::string_view{origin}});
+      options.attributes.push_back({time_name, static_cast<std::int64_t>(event.time_us)});
+      options.key = text(ext.key);
+      options.content_type = ext.content_type;
+      const bool for_some = (event.flags & wire::event_for_some) != 0;
+      const auto into = topic_for(event);
+      if (!into) return into.error();
+      auto sent = TopicAccess::publish(**into, event.payload, options, for_some ? ext.target : Bytes{});
+      if (!sent) return sent.error();
+      unconfirmed.push_back(std::move(*sent));
+      ++done.events;
+      if (unconfirmed.size() < unconfirmed_max) continue;
+      if (const auto confirmed = confirm(); !confirmed) return confirmed.error();
+    }
+  }
+  if (const auto confirmed = confirm(); !confirmed) return confirmed.error();
+  return done;
+}
+
+}  // namespace boato

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+// One subscription between the loop thread, which fills its queue, and whoever takes items out of it: the
+// delivery thread for handlers, any thread for poll. Knows nothing of topics and links. When the queue is
+// full it refuses (WhenFull::lag; node/host/delivery/feed.hpp then catches up) or drops its oldest events as
+// a stated gap. Invariants: (1) the handler never runs twice at a time; (2) items of one stream keep their
+// order.
+#pragma once
+
+#include <boato/event.hpp>
+#include <boato/result.hpp>
+#include <boato/subscription.hpp>
+
+#include "node/host/base/drop_table.hpp"
+#include "node/host/base/fifo.hpp"
+#include "node/host/delivery/shared_batch.hpp"
+#include "node/host/delivery/taken_book.hpp"
+
+#include <atomic>
+#include <condition_variable>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+namespace boato {
+
+class SubscriptionState {
+ public:
+  using Handler = std::function<void(const Item&)>;
+
+  SubscriptionState(std::string pattern, SubscribeOptions options, Handler handler);
+  ~SubscriptionState();
+  SubscriptionState(const SubscriptionState&) = delete;
+  SubscriptionState& operator=(const SubscriptionState&) = delete;
+
+  [[nodiscard]] const std::string& pattern() const { return pattern_; }
+  [[nodiscard]] const SubscribeOptions& options() const { return options_; }
+  [[nodiscard]] bool durable() const { return !options_.durable.empty(); }
+  [[nodiscard]] bool reads_past() const { return durable() || options_.from.kind() != Start::Kind::now; }
+  [[nodiscard]] std::optional<Order> order() const { return options_.order; }  // none: the contract's
+  [[nodiscard]] bool polled() const { return !handler_; }
+
+  // What the owner does for it; set once, before anyone else knows the subscription.
+  struct Owner {
+    std::function<void()> drained;    // it lags, and its queue is less than half full now
+    std::function<void()> resumed;    // items wait, and it may be scheduled again
+    std::function<void()> cancelled;  // the loop forgets it
+    // What was taken: waits until a quorum keeps it. Or the whole cursor: until no replica has it.
+    std::function<Result<void>(Duration, bool forget)> save;
+  };
+  void set_owner(Owner owner);
+
+  // --- loop thread
+  // It has a reader of its own in the core, which waits while this is half full: nothing is refused or
+  // dropped.
+  void keep_all() { keeps_all_ = true; }
+  // False: no room; nothing was taken. What had to make room is added to `drops`.
+  [[nodiscard]] bool offer(SharedBatch* batch, std::uint32_t index, std::uint32_t count, DropTable& drops);
+  // Events that the predicate does not take: a gap is told if they were asked for. False: no room for it.
+  [[nodiscard]] bool pass_over(const SharedBatch& batch, std::uint32_t index, std::uint32_t count,
+                               DropTable& drops);
+  [[nodiscard]] bool pass_over(Gap gap, DropTable& drops);
+  [[nodiscard]] bool shows_filtered() const { return options_.show_filtered || durable(); }
+  void tell(Item item);  // a gap or a status: always taken
+  void set_lagging(bool lagging) { lagging_.store(lagging); }
+  [[nodiscard]] bool lagging() const { return lagging_.load(); }
+  [[nodiscard]] bool half_full();
+  // Durable: what was taken since the last call.
+  [[nodiscard]] std::vector<StreamSpan> taken();
+  [[nodiscard]] bool begin_refill();  // true if there is room to catch up
+  // After a turn that put something in: true if it has to be scheduled on the delivery thread.
+  [[nodiscard]] bool wake();
+  void close();  // the peer ends; what is queued can still be taken
+  // What was asked for is not to be had: the handler is told `topic_refused`, poll() answers with the error.
+  void refuse(const std::string& topic, Error why);
+
+  // --- delivery thread
+  // Hands out some of what waits; true if there is more.
+  bool run();
+
+  // --- any thread
+  Result<std::vector<Item>> poll(Duration within, std::size_t items_max);
+  [[nodiscard]] int poll_fd() const { return event_fd_; }
+  Result<void> commit(const std::optional<EventId>& upto, Duration within);
+  Result<void> forget(Duration within) { return owner_.save(within, true); }
+  void pause();
+  void resume();
+  void cancel();
+  [[nodiscard]] bool is_cancelled() const { return cancelled_.load(); }
+
+ private:
+  static constexpr std::size_t item_bytes = 256;  // what a gap or status counts in the queue
+  struct Entry {
+    SharedBatch* batch = nullptr;  // one reference
+    std::uint32_t index = 0, count = 0;
+    std::size_t bytes = 0;
+    std::unique_ptr<Item> item;  // if there is no batch
+    bool silent = false;         // of events that the predicate does not take: only counts as taken
+  };
+  [[nodiscard]] std::optional<TakenBook::Run> handed_of(const Entry& entry, std::uint32_t from) const;
+  void note_handed(const Entry& entry, std::uint32_t from);
+  bool save_before(Entry& entry, std::unique_lock<std::mutex>& lock);
+  bool make_room(std::size_t bytes, std::vector<Entry>& dropped);
+  void drop_oldest(std::size_t bytes, std::vector<Entry>& dropped);
+  void state_overflow(Gap gap);
+  static void account(const std::vector<Entry>& dropped, DropTable& drops);
+  bool take(Entry& entry);
+  [[nodiscard]] bool has_drained();
+  void show();  // makes poll_fd() readable or not
+  [[nodiscard]] bool has_items() const { return !gaps_.empty() || current_.count > 0 || !queue_.empty(); }
+  void hand_out(Entry& entry);
+  static Gap refused(const SharedBatch& batch, std::uint32_t index);
+
+  const std::string pattern_;
+  const SubscribeOptions options_;
+  const Handler handler_;
+  Owner owner_;
+  int event_fd_ = -1;
+
+  mutable std::mutex mutex_;
+  std::condition_variable changed_;
+  Fifo<Entry> queue_;      // guarded by mutex_, as all below
+  Entry current_;          // begun, and put down again when it was paused
+  std::vector<Gap> gaps_;  // of dropped events, due before the queue
+  std::size_t bytes_ = 0;
+  TakenBook taken_;
+  std::vector<Item> unsaved_;  // Commit::before: taken out of the queue, and not saved yet
+  std::thread::id running_{};  // inside the handler
+  std::optional<Error> refused_;
+  bool keeps_all_ = false;  // loop thread
+  bool scheduled_ = false, closed_ = false, shown_ = false, told_drained_ = false;
+  std::atomic<bool> cancelled_{false}, paused_{false}, lagging_{false};
+};
+
+}  // namespace boato

@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/publish/receipts.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+namespace boato {
+
+void SeqSet::add(Seq first, Seq last) {
+  std::uint64_t a = first.raw(), b = last.raw();
+  if (b <= upto_) return;
+  if (a <= upto_ + 1) {
+    upto_ = b;
+    auto run = above_.begin();
+    for (; run != above_.end() && run->first <= upto_ + 1; ++run) upto_ = std::max(upto_, run->second);
+    above_.erase(above_.begin(), run);
+    return;
+  }
+  auto begin = std::ranges::lower_bound(above_, a, {}, [](const auto& r) { return r.second + 1; });
+  auto end = begin;
+  for (; end != above_.end() && end->first <= b + 1; ++end) {
+    a = std::min(a, end->first);
+    b = std::max(b, end->second);
+  }
+  if (begin == end) {
+    above_.insert(begin, {a, b});
+  } else {
+    *begin = {a, b};
+    above_.erase(std::next(begin), end);
+  }
+}
+
+bool SeqSet::holds(Seq seq) const {
+  if (seq.raw() <= upto_) return true;
+  const auto run =
+      std::ranges::lower_bound(above_, seq.raw(), {}, &std::pair<std::uint64_t, std::uint64_t>::second);
+  return run != above_.end() && run->first <= seq.raw();
+}
+
+void PlaceBook::add(const OrderedNotice& ordered) {
+  if (ordered.last <= forgotten_) return;
+  auto at = runs_.end();
+  while (at != runs_.begin() && std::prev(at)->first > ordered.first) --at;
+  if (at != runs_.begin() && std::prev(at)->last >= ordered.first)
+    return;  // told again; the first word stands
+  if (at == runs_.end() && !runs_.empty()) {
+    OrderedNotice& last = runs_.back();
+    const std::uint64_t count = last.last.raw() - last.first.raw() + 1;
+    if (!last.refused && !ordered.refused && next(last.last) == ordered.first &&
+        last.number + count == ordered.number && last.generation == ordered.generation) {
+      last.last = ordered.last;
+      last.lsn = 0;  // several
+      return;
+    }
+  }
+  runs_.insert(at, ordered);
+  if (runs_.size() <= runs_max) return;
+  forgotten_ = runs_.front().last;
+  runs_.pop_front();
+}
+
+std::optional<OrderedNotice> PlaceBook::find(Seq seq) const {
+  if (seq <= forgotten_) return OrderedNotice{};
+  const auto run = std::ranges::lower_bound(runs_, seq, {}, &OrderedNotice::last);
+  if (run == runs_.end() || run->first > seq) return std::nullopt;
+  OrderedNotice place = *run;
+  place.number += seq.raw() - run->first.raw();
+  return place;
+}
+
+std::optional<Result<Receipt>> ReceiptBook::answer(Seq seq, std::uint32_t copies) const {
+  Receipt receipt;
+  receipt.id = {self_, incarnation_.raw(), seq.raw()};
+  const auto place = places_.find(seq);
+  if (copies == ordered && !place) return std::nullopt;
+  if (place && place->refused) {
+    Error error{Errc::expect_failed, "the topic is at " + std::to_string(place->number - 1) +
+                                         ", not where the event expected it: it was not published"};
+    error.number = place->number - 1;
+    return Result<Receipt>{std::move(error)};
+  }
+  if (place) {
+    receipt.number = place->number;
+    receipt.generation = place->generation;
+    receipt.lsn = place->lsn;
+  }
+  for (std::uint32_t k = static_cast<std::uint32_t>(taken_.size()); k >= std::max(copies, 1U); --k) {
+    if (!taken_[k - 1].holds(seq)) continue;
+    receipt.reached = place ? ReceiptLevel::ordered : ReceiptLevel::stored;
+    receipt.stored_by = k;
+    return receipt;
+  }
+  if (copies == ordered) {
+    receipt.reached = ReceiptLevel::ordered;
+    return receipt;
+  }
+  if (!alone_.holds(seq)) return std::nullopt;
+  receipt.reached = ReceiptLevel::accepted;
+  return receipt;
+}
+
+void ReceiptBook::on_taken(const TakenNotice& taken) {
+  std::lock_guard lock{mutex_};
+  note_taken(taken.first, taken.last, std::min(taken.holders, copies_max));
+}
+
+void ReceiptBook::note_taken(Seq first, Seq last, std::uint32_t holders) {
+  if (holders == 0) alone_.add(first, last);
+  if (taken_.size() < holders) taken_.resize(holders);
+  for (std::uint32_t k = 0; k < holders; ++k) taken_[k].add(first, last);
+  answer_callbacks(first, last);
+  for (auto at = again_.lower_bound(first); at != again_.end() && at->first <= last;) {
+    const Seq before = at->second;
+    at = again_.erase(at);
+    note_taken(before, before, holders);
+  }
+}
+
+void ReceiptBook::follow(Seq seq, Seq again) {
+  std::lock_guard lock{mutex_};
+  again_.emplace(again, seq);
+}
+
+void ReceiptBook::on_ordered(const OrderedNotice& place) {
+  std::lock_guard lock{mutex_};
+  places_.add(place);
+  answer_callbacks(place.first, place.last);
+}
+
+void ReceiptBook::answer_callbacks(Seq first, Seq last) {
+  if (waiting_ > 0) changed_.notify_all();
+  auto at = callbacks_.lower_bound(first.raw());
+  while (at != callbacks_.end() && at->first <= last.raw()) {
+    auto receipt = answer(Seq{at->first}, at->second.copies);
+    if (!receipt) {
+      ++at;
+      continue;
+    }
+    run_([callback = std::move(at->second.callback), result = *std::move(receipt)] { callback(result); });
+    at = callbacks_.erase(at);
+  }
+}
+
+void ReceiptBook::set_minority(std::optional<Error> why) {
+  std::lock_guard lock{mutex_};
+  minority_ = std::move(why);
+  in_minority_.store(minority_.has_value(), std::memory_order_relaxed);
+  if (!minority_) return;
+  changed_.notify_all();
+  for (auto& [seq, pending] : callbacks_) {
+    run_(
+        [callback = std::move(pending.callback), result = Result<Receipt>{*minority_}] { callback(result); });
+  }
+  callbacks_.clear();
+}
+
+std::optional<Error> ReceiptBook::minority() const {
+  if (!in_minority_.load(std::memory_order_relaxed)) return std::nullopt;
+  std::lock_guard lock{mutex_};
+  return minority_;
+}
+
+void ReceiptBook::close() {
+  std::lock_guard lock{mutex_};
+  closed_ = true;
+  changed_.notify_all();
+  for (auto& [seq, pending] : callbacks_) {
+    run_([callback = std::move(pending.callback)] {
+      callback(Error{Errc::closed, "the peer was closed before anyone confirmed the event"});
+    });
+  }
+  callbacks_.clear();
+}
+
+Result<Receipt> ReceiptBook::wait(Seq seq, std::uint32_t copies, Duration within) {
+  const auto deadline = std::chrono::steady_clock::now() + within;
+  std::unique_lock lock{mutex_};
+  ++waiting_;
+  std::optional<Result<Receipt>> receipt;
+  changed_.wait_until(lock, deadline, [&] {
+    receipt = answer(seq, copies);
+    return receipt || closed_ || minority_;
+  });
+  --waiting_;
+  if (receipt) return *receipt;
+  if (minority_) return *minority_;
+  if (closed_) return Error{Errc::closed, "the peer was closed before anyone confirmed the event"};
+  return Error{Errc::timeout, "nobody has confirmed the event yet; this peer goes on trying"};
+}
+
+void ReceiptBook::when(Seq seq, std::uint32_t copies, Callback callback) {
+  std::lock_guard lock{mutex_};
+  if (auto receipt = answer(seq, copies)) {
+    run_([callback = std::move(callback), result = *std::move(receipt)] { callback(result); });
+  } else if (minority_) {
+    run_([callback = std::move(callback), result = Result<Receipt>{*minority_}] { callback(result); });
+  } else if (closed_) {
+    run_([callback = std::move(callback)] { callback(Errc::closed); });
+  } else {
+    callbacks_.emplace(seq.raw(), Pending{copies, std::move(callback)});
+  }
+}
+
+}  // namespace boato

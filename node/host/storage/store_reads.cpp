@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/storage/store_reads.hpp"
+
+namespace boato {
+namespace {
+
+constexpr std::size_t pull_bytes_max = std::size_t{256} << 10;
+constexpr std::size_t reader_bytes_max = std::size_t{512} << 10;
+
+StreamSpan span_of(const GoneRange& gone) {
+  return {gone.publisher, gone.incarnation, Seq{gone.range.first.raw() - 1}, gone.range.last};
+}
+
+class StoreRead {
+ public:
+  StoreRead(LogReader& reader, const ReadWish& wish) : reader_{reader}, wish_{wish}, read_{wish, {}, {}} {
+    limits_.bytes_max = wish.reader == ReaderId{} ? pull_bytes_max : reader_bytes_max;
+  }
+  HostStore::Read run() {
+    if (wish_.place > 0)
+      arrived();
+    else if (!wish_.ranges.empty())
+      ranges();
+    else if (wish_.start.kind == PastKind::last)
+      values();
+    else
+      begin();
+    return std::move(read_);
+  }
+
+ private:
+  void arrived() {
+    auto slice = reader_.arrived(path_, wish_.place, limits_);
+    if (!slice) {
+      read_.answer.place = wish_.place;  // nothing to be had here: by streams, of the others
+      return;
+    }
+    take(*slice, nullptr);
+    read_.answer.place = slice->next;
+    read_.answer.more = !slice->end;
+  }
+
+  void ranges() {
+    std::size_t bytes = 0;
+    for (const StreamSpan& span : wish_.ranges) {
+      if (bytes >= limits_.bytes_max) {
+        read_.answer.more = true;
+        return;
+      }
+      SliceLimits left = limits_;
+      left.bytes_max -= bytes;
+      auto slice =
+          reader_.stream({wish_.id, span.publisher, span.incarnation}, path_.log, next(span.from), left);
+      if (!slice) continue;
+      for (const StoredBatch& batch : slice->batches) bytes += batch.bytes.size();
+      take(*slice, &span);
+      if (!slice->end && slice->next <= span.upto.raw()) {
+        read_.answer.more = true;
+        return;
+      }
+    }
+  }
+
+  // As far as it lies in the span.
+  void take(Slice& slice, const StreamSpan* span) {
+    const std::size_t before = read_.batches.size();
+    for (const GoneRange& gone : slice.gone)
+      if (!span || gone.range.first <= span->upto)
+        read_.answer.expired.push_back({before + gone.before, span_of(gone)});
+    for (StoredBatch& batch : slice.batches)
+      if (!span || batch.first <= span->upto) read_.batches.push_back(std::move(batch.bytes));
+  }
+
+  void values() {
+    const auto& after = wish_.start.after;
+    auto slice = reader_.last_values(path_, after.empty() ? std::nullopt : std::optional{after}, limits_);
+    if (!slice) return;
+    for (LastValue& value : slice->values) {
+      read_.answer.values.push_back(value.index);
+      read_.batches.push_back(std::move(value.batch.bytes));
+    }
+    read_.answer.more = !slice->end;
+  }
+
+  void begin() {
+    TailStart tail;
+    if (wish_.start.kind == PastKind::events) {
+      const auto found = reader_.place_of_last(path_, wish_.start.value);
+      if (!found) return;
+      tail = *found;
+    } else {
+      const auto found = reader_.place_of_time(path_, wish_.start.value);
+      if (!found) return;
+      tail.at = *found;
+    }
+    read_.answer.place = std::max<RowId>(tail.at, 1);
+    const auto beginnings = reader_.beginnings(path_, tail.at);
+    if (!beginnings) return;
+    for (const LogReader::Beginning& b : *beginnings)
+      read_.answer.starts.push_back({b.publisher, b.incarnation, Seq{b.first.raw() - 1}, b.first});
+    if (tail.skip == 0) return;
+    // The batch that the tail begins in has some events too many.
+    SliceLimits one = limits_;
+    one.rows_max = 1;
+    const auto first = reader_.arrived(path_, tail.at, one);
+    if (!first || first->batches.empty()) return;
+    const StoredBatch& batch = first->batches.front();
+    for (StreamSpan& s : read_.answer.starts)
+      if (s.publisher == batch.publisher && s.incarnation == batch.incarnation && s.upto == batch.first)
+        s.from = Seq{s.from.raw() + tail.skip}, s.upto = next(s.from);
+  }
+
+  LogReader& reader_;
+  const ReadWish& wish_;
+  const TopicPath path_{log_of(wish_.id), wish_.id};
+  SliceLimits limits_;
+  HostStore::Read read_;
+};
+
+}  // namespace
+
+HostStore::Read read_store(LogReader& reader, const ReadWish& wish) { return StoreRead{reader, wish}.run(); }
+
+}  // namespace boato

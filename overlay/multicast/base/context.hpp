@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "overlay/effects/link_table.hpp"
+#include "overlay/effects/self.hpp"
+#include "overlay/multicast/base/config.hpp"
+#include "overlay/roster/roster.hpp"
+#include "overlay/stream/event_cache.hpp"
+#include "overlay/stream/kept_streams.hpp"
+#include "overlay/stream/stream_set.hpp"
+#include "overlay/wire/replica_set.hpp"
+
+#include <span>
+#include <string_view>
+
+namespace boato {
+
+// What the parts of one topic's multicast look at. All of it outlives them; the stream set and the cache are
+// changed by Multicast only.
+struct MulticastContext {
+  const MulticastConfig& config;
+  const Self& self;
+  const LinkTable& links;
+  const Roster& roster;
+  StreamSet& streams;
+  EventCache& cache;
+  SlabPool& slabs;
+  TopicTag tag;
+  TopicId id;
+  TopicSlot slot;
+  std::string_view name;
+  bool reliable = true;
+  const wire::ReplicaSet* replicas = nullptr;  // of a topic that has some
+  const KeptStreams* kept = nullptr;           // this peer is one of them
+  bool by_interest = true;                     // events may go to those alone that want them
+  bool to_all = false;                         // to members that only publish as well
+  bool centralised = false;                    // to the voters alone, who hand them on with their numbers
+  bool causal = false;                         // events name what they come after
+  Duration retention{0};                       // wire::retention_in_caches
+  // What a voter says of numbers on its own link may be passed on unchecked: who trusts it with the order can
+  // trust it with a signature.
+  [[nodiscard]] bool trusts(const PeerId& publisher) const {
+    return to_all && replicas != nullptr && replicas->has(publisher);
+  }
+  [[nodiscard]] std::uint64_t own_place() const { return ring_place(self.id); }
+  [[nodiscard]] std::span<const RingMember> receivers() const {
+    return to_all ? roster.all() : roster.receivers();
+  }
+  [[nodiscard]] bool receives(const MemberRecord& member) const {
+    return to_all || member.interest != Interest::nothing;
+  }
+};
+
+}  // namespace boato

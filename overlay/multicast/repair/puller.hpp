@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+// Fills holes: one owner per stream that misses something, one outstanding question at a time, always a
+// timer. A hole is asked for only when it has stood for a while, since most close by themselves when the
+// tree's copy arrives. Knows what is missing and who may have it; does not know how events came to be missed.
+// Invariant: every stream with a hole or an announced number above it has an entry with a live deadline.
+#pragma once
+
+#include "overlay/base/rng.hpp"
+#include "overlay/effects/effects.hpp"
+#include "overlay/multicast/base/bulk.hpp"
+#include "overlay/multicast/base/context.hpp"
+#include "overlay/multicast/repair/mesh.hpp"
+#include "overlay/multicast/tree/warm_links.hpp"
+#include "overlay/wire/event_messages.hpp"
+
+#include <span>
+#include <vector>
+
+namespace boato {
+
+class Puller {
+ public:
+  Puller(const MulticastContext& context, Rng rng);
+
+  // Someone (`from`) has the stream up to `upto`: what is missing below will be asked for.
+  void wanted(Time now, StreamIndex stream, Seq upto, LinkId from);
+  // The stream has moved: its entry ends when nothing is missing.
+  void on_progress(Time now, StreamIndex stream);
+  // `link` was asked and its answer is here, which ended with something new or not: it is asked on at once
+  // for what is still missing.
+  void on_answered(Time now, LinkId link, bool fresh);
+  // `link` was asked and does not have what it was asked for.
+  void on_have_not(Time now, StreamIndex stream, LinkId link);
+  // A replica has let go of everything up to `floor`: what is missing below is told at once.
+  void on_expired(Time now, StreamIndex stream, Seq floor);
+  // Its publisher holds nothing up to `floor` any more. Others forget at about the same time, so once some
+  // have been asked in vain all that is missing below is told, and what is still held is asked for in time.
+  void on_forgotten(StreamIndex stream, Seq floor);
+  // What is missing up to here may be of before we came. It is passed over if nobody has it.
+  void on_not_owed(StreamIndex stream, Seq upto);
+  void forget(StreamIndex stream);
+  // A bulky batch is on its way through the tree: what is missing is waited for longer.
+  void on_bulky(Time now, std::uint64_t bytes) { bulk_.on_batch(now, bytes); }
+
+  // Streams known by tag only (heard.cpp): the whole stream is asked for, of whoever spoke of it.
+  void on_heard(Time now, LinkId from);
+  // Somebody was asked for such a stream and has nothing of it.
+  void on_have_not(Time now, StreamTag tag);
+
+  struct Lost {
+    StreamIndex stream;
+    SeqRange range;
+    enum class Why : std::uint8_t {
+      in_vain,    // nobody who was asked has it
+      expired,    // no replica keeps it any more
+      before_us,  // it was published before we began, and is no loss
+    } why{};
+    StreamKey key{};  // zero if nothing tells whose stream it is
+  };
+  [[nodiscard]] Time next_deadline() const;
+  // What is due has been asked for, and the answers are here and not read: it need not be asked for again.
+  void put_off(Time now);
+  // Asks what is due; what nobody could give in give_up_after goes to `lost`.
+  void on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effects& fx, std::vector<Lost>& lost);
+  [[nodiscard]] std::size_t missing() const { return holes_.size(); }
+  void check_invariants() const;
+
+ private:
+  struct Hole {
+    StreamIndex stream;
+    Seq target;    // highest number that somebody has
+    Seq snapshot;  // holes below it have stood for a whole wait
+    Time due{};
+    Time since{};   // of the oldest hole
+    Seq oldest;     // the frontier at `since`
+    LinkId source;  // who spoke of it last
+    LinkId asked{};
+    std::uint8_t attempts = 0;
+    bool answered = false;  // by `asked`, which may have more
+    Seq asked_at{};         // the frontier then
+    Seq expired{};          // nobody has anything up to here
+    Seq forgotten{};        // its publisher has nothing up to here ...
+    Seq hopeless{};         // ... nor had others, when they were asked
+    Seq not_owed{};         // up to here it was published before we began, as far as clocks say
+    Time looked{};          // at its last deadline
+    Duration excused{0};    // since `oldest`: time in which nobody could be asked
+  };
+  Hole* find(StreamIndex stream);
+  void ask(Time now, Hole& hole, const Mesh& mesh, const WarmLinks& warm, Effects& fx);
+  void consider_replicas();  // as candidates_, those that we have a link to
+  void consider_warm(const WarmLinks& warm);
+  void excuse(Time now, Hole& hole, bool alone) const;
+  void ask_heard(Time now, const WarmLinks& warm, Effects& fx);
+  [[nodiscard]] LinkId whom_for_heard(const WarmLinks& warm, bool widen);
+  void give_up_heard(Time now, Effects& fx, std::vector<Lost>& lost);
+  void name_by_roster(std::span<Lost> lost) const;
+  void look_further(const PeerId& publisher, std::uint32_t attempts, Effects& fx);
+  [[nodiscard]] Duration wait_for(Time now, LinkId link) const;
+  [[nodiscard]] Duration for_bulk(Time now) const;
+  void learn_spread(Duration late);
+
+  const MulticastContext& context_;
+  Rng rng_;
+  Bulk bulk_;
+  std::vector<Hole> holes_;
+  std::vector<LinkId> candidates_;
+  std::vector<LinkId> speakers_;  // who spoke of streams that no batch has named yet
+  Duration spread_;               // from the first word of an event to its copy by the tree
+  Time heard_due_ = never;
+};
+
+}  // namespace boato

@@ -1,0 +1,412 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/multicast/selective/voucher.hpp"
+
+#include "overlay/base/mutant.hpp"
+#include "overlay/stream/have_codec.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace boato {
+
+Voucher::Voucher(const MulticastContext& context, Courier& courier, Rng rng)
+    : context_{context}, courier_{courier}, rng_{rng} {}
+
+Voucher::Watch* Voucher::find(StreamIndex stream) {
+  const auto at = std::ranges::find(watches_, stream, &Watch::stream);
+  return at == watches_.end() ? nullptr : &*at;
+}
+const Voucher::Watch* Voucher::find(StreamIndex stream) const {
+  const auto at = std::ranges::find(watches_, stream, &Watch::stream);
+  return at == watches_.end() ? nullptr : &*at;
+}
+
+Seq Voucher::vouched(StreamIndex stream) const {
+  const Watch* w = find(stream);
+  return w ? w->vouched : Seq{};
+}
+
+Seq Voucher::whole_from(StreamIndex stream) const {
+  const Watch* w = find(stream);
+  return w ? w->whole_from : Seq{};
+}
+
+// All members ask the same one: together no more often than it can bear.
+Duration Voucher::apart() const {
+  return static_cast<std::int64_t>(context_.roster.receivers().size()) * context_.config.vouch_apart;
+}
+Duration Voucher::rest() const { return std::max(context_.config.vouch_rest, apart()); }
+
+void Voucher::watch(StreamIndex stream) {
+  const Stream& s = context_.streams[stream];
+  if (s.sparse()) return;
+  context_.streams.make_sparse(stream);
+  Watch w;
+  w.own = s.key().publisher == context_.self.id && s.key().incarnation == context_.self.incarnation;
+  w.stream = stream;
+  w.vouched = w.whole_from = s.frontier();
+  w.every = context_.config.vouch_every;
+  watches_.push_back(w);
+}
+
+bool Voucher::settled(const Watch& w) const {
+  if (is_sure(w)) return true;
+  const Stream& s = context_.streams[w.stream];
+  return !w.untold && w.vouched >= w.exists && s.frontier() >= w.exists && s.complete();
+}
+
+void Voucher::hear(Time now, StreamIndex stream, Seq upto) {
+  Watch* w = find(stream);
+  if (!w || upto <= w->exists) return;
+  w->exists = upto;
+  w->heard_at = now;
+  news_at_ = std::min(news_at_, now + rng_.jitter(context_.config.news_every));
+  if (w->due == never && !is_sure(*w) && !BOATO_MUTANT(224))  // 224: what did not come is not asked for
+    w->due = now + rng_.jitter(w->every);
+}
+
+void Voucher::on_hole(Time now, StreamIndex stream) {
+  Watch* w = find(stream);
+  if (!w || is_sure(*w) || BOATO_MUTANT(224)) return;
+  // Its publisher is heard again, so who has asked in vain need not wait for long.
+  const bool asked = w->attempts > 0;
+  w->due =
+      std::min(w->due, now + rng_.jitter(asked ? context_.config.vouch_again : context_.config.vouch_after));
+}
+
+void Voucher::on_neighbour(Time now) {
+  if (watches_.empty()) return;
+  for (Watch& w : watches_) w.told_all = Seq{};
+  news_at_ = std::min(news_at_, now + rng_.jitter(context_.config.vouch_again));
+}
+
+void Voucher::on_start(StreamIndex stream, Seq upto) {
+  Watch* w = find(stream);
+  if (!w) return;
+  w->vouched = std::max(w->vouched, upto);
+  w->whole_from = std::max(w->whole_from, upto);
+}
+
+void Voucher::on_interest(Time now) {
+  for (Watch& w : watches_) {
+    if (is_sure(w)) continue;
+    const Stream& s = context_.streams[w.stream];
+    // What was accounted for above a hole was not asked by our present interest, unless we hold it.
+    std::array<SeqRange, RangeSet::ranges_max> held;
+    std::size_t count = 0;
+    context_.cache.each(context_.slot, w.stream, {next(s.frontier()), Seq{~std::uint64_t{0}}},
+                        [&](const CachedBatch& b) {
+                          if (count > 0 && next(held[count - 1].last) == b.first)
+                            held[count - 1].last = b.last;
+                          else if (count < held.size())
+                            held[count++] = {b.first, b.last};
+                          return count < held.size();
+                        });
+    context_.streams.refit(now, w.stream, std::span{held}.first(count));
+    w.vouched = w.whole_from = s.frontier();
+    w.untold = true;
+    w.attempts = 0;
+    w.every = context_.config.vouch_every;
+    if (!BOATO_MUTANT(225))  // 225: whether the publisher knows is not asked
+      w.due = std::min(w.due, now + rng_.jitter(std::chrono::milliseconds{20}));
+  }
+}
+
+void Voucher::forget(StreamIndex stream) {
+  std::erase_if(watches_, [&](const Watch& w) { return w.stream == stream; });
+}
+
+const MemberRecord* Voucher::one_that_has_all(const MemberRecord* asker) {
+  const MemberRecord* any = nullptr;
+  std::uint64_t seen = 0;
+  if (context_.replicas) {
+    for (const PeerId& replica : context_.replicas->voters())
+      if (const MemberRecord* m = context_.roster.find(replica);
+          m && m != asker && replica != context_.self.id && !context_.roster.suspected(replica) &&
+          rng_.below(++seen) == 0)
+        any = m;
+    return any;
+  }
+  for (const RingMember& m : context_.roster.receivers())
+    if (m.record->interest == Interest::everything && m.record->id != context_.self.id &&
+        !context_.roster.suspected(m.record->id) && rng_.below(++seen) == 0)
+      any = m.record;
+  return any;
+}
+
+// It may have taken long until its publisher was missed.
+Time Voucher::last_came(StreamIndex stream) const {
+  Time last{};
+  context_.cache.each(context_.slot, stream, {Seq{1}, Seq{~std::uint64_t{0}}}, [&](const CachedBatch& b) {
+    last = std::max(last, b.at);
+    return true;
+  });
+  return last;
+}
+
+void Voucher::look_for_publisher(Time now, Watch& w) {
+  const StreamKey& key = context_.streams[w.stream].key();
+  const MemberRecord* publisher = context_.roster.find(key.publisher);
+  if (publisher && publisher->incarnation == key.incarnation) {
+    if (w.orphan_since == never) return;
+    w.orphan_since = w.again_at = never;
+    w.seen_again.clear();
+    // It may have published meanwhile, and may soon be gone again.
+    w.attempts = 0;
+    w.due = std::min(w.due, now + rng_.jitter(std::max(context_.config.vouch_again, apart())));
+    return;
+  }
+  if (w.orphan_since != never) return;
+  w.orphan_since = now;
+  const Time soon = now + context_.config.again_after +
+                    Duration{static_cast<std::int64_t>(
+                        rng_.below(static_cast<std::uint64_t>(context_.config.again_spread.count())))};
+  // Where nobody has all of it, whoever has some hands it to those that want it, unless another was first.
+  w.round = one_that_has_all() ? Round::offer : Round::hand_out;
+  w.again_at = w.round == Round::hand_out ? soon : soon + context_.config.vouch_rest;
+  if (w.round == Round::hand_out) return;
+  // Who answers from now on is shown what came lately, vouched for or not: it may lack some of it.
+  if (BOATO_MUTANT(232)) return;
+  const Time last = last_came(w.stream);
+  context_.cache.each(context_.slot, w.stream, {Seq{1}, w.vouched}, [&](const CachedBatch& b) {
+    if (last - b.at > context_.config.again_for) return true;
+    w.vouched = Seq{b.first.raw() - 1};
+    return false;
+  });
+  w.due = std::min(w.due, soon);
+  w.untold = true;
+}
+
+void Voucher::on_member(Time now, const PeerId& peer) {
+  for (Watch& w : watches_)
+    if (!is_sure(w) && context_.streams[w.stream].key().publisher == peer) look_for_publisher(now, w);
+}
+
+void Voucher::on_again(StreamIndex stream, Seq first) {
+  Watch* w = find(stream);
+  if (w && w->again_at != never && w->round == Round::hand_out &&
+      w->seen_again.size() < context_.config.again_batches_max)
+    w->seen_again.push_back(first);
+}
+
+void Voucher::on_lacked(Time now, StreamIndex stream) {
+  Watch* w = find(stream);
+  if (!w || w->orphan_since == never || (w->round == Round::hand_out && w->again_at != never)) return;
+  w->round = Round::offer;
+  w->again_at = std::min(w->again_at, now + rng_.jitter(context_.config.vouch_every));
+}
+
+Voucher::Round Voucher::next_round(Time now, StreamIndex stream) {
+  Watch* w = find(stream);
+  BOATO_CHECK(w != nullptr);
+  w->again_at = now + rng_.jitter(context_.config.vouch_rest);
+  return std::exchange(w->round, Round::offer);
+}
+
+bool Voucher::was_again(StreamIndex stream, Seq first) const {
+  const Watch* w = find(stream);
+  return w && std::ranges::find(w->seen_again, first) != w->seen_again.end();
+}
+
+// The publisher while its start of this stream is a member; then one that takes everything.
+const MemberRecord* Voucher::whom(Time now, Watch& w) {
+  look_for_publisher(now, w);
+  return w.orphan_since == never ? context_.roster.find(context_.streams[w.stream].key().publisher)
+                                 : one_that_has_all();
+}
+
+void Voucher::ask(Time now, Watch& w, Effects& fx, std::vector<Moved>& moved) {
+  w.due = never;
+  if (settled(w)) return;
+  // All that was heard of is here. While a stream goes on a question only brings copies of what is on its
+  // way, so what relays claim is looked after ever more seldom.
+  const Stream& s = context_.streams[w.stream];
+  if (!w.untold && w.orphan_since == never && s.complete() && s.frontier() >= w.exists && w.every < rest()) {
+    w.every = std::min(2 * w.every, rest());
+    w.due = now + rng_.jitter(w.every);
+    return;
+  }
+  const MemberRecord* to = whom(now, w);
+  if (give_up(now, w, to, moved)) return;
+  const auto backed_off = [&](Duration d) {
+    return rng_.jitter(std::min(d * (1 << std::min<int>(w.attempts, 5)), context_.config.vouch_rest));
+  };
+  w.due = now + backed_off(context_.config.vouch_again);
+  w.attempts = static_cast<std::uint8_t>(std::min(w.attempts + 1, 100));
+  if (to) question(w, ring_place(to->id), w.untold || w.attempts > 1, fx);
+}
+
+// What is missing up to here will not come. What lies between has come, and may have been handed out.
+void Voucher::lose(Time now, const Watch& w, Seq upto, std::vector<Moved>& moved, bool expired) {
+  const Stream& s = context_.streams[w.stream];
+  while (s.frontier() < upto) {
+    const Seq last = s.complete() ? upto : Seq{s.above().ranges().front().first.raw() - 1};
+    const SeqRange hole{next(s.frontier()), std::min(upto, last)};
+    context_.streams.skip(now, w.stream, hole.last);
+    moved.push_back({w.stream, hole, expired});
+  }
+}
+
+// Whoever held something of a stream without a publisher had the time to hand it on, and caches forget. What
+// is missing below something that came may have been ours; of what lies beyond nobody can say more than that
+// it was.
+bool Voucher::give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Moved>& moved) {
+  if (w.orphan_since == never || (to && w.attempts <= 2) ||
+      now - std::max(w.orphan_since, w.heard_at) < context_.config.vouch_orphans)
+    return false;
+  const Stream& s = context_.streams[w.stream];
+  if (!s.complete()) lose(now, w, s.highest(), moved);
+  context_.streams.skip(now, w.stream, w.exists);
+  w.exists = w.vouched = s.frontier();
+  w.untold = false;
+  moved.push_back({w.stream, {}});
+  return true;
+}
+
+// Says what we have above what was vouched for; `tell`: shows our entry as well.
+void Voucher::question(Watch& w, std::uint64_t to, bool tell, Effects& fx) {
+  std::array<SeqRange, RangeSet::ranges_max> held;
+  std::size_t count = 0;
+  context_.cache.each(context_.slot, w.stream, {next(w.vouched), Seq{~std::uint64_t{0}}},
+                      [&](const CachedBatch& b) {
+                        const Seq first = std::max(b.first, next(w.vouched));
+                        if (count > 0 && next(held[count - 1].last) >= first)
+                          held[count - 1].last = std::max(held[count - 1].last, b.last);
+                        else if (count < held.size())
+                          held[count++] = {first, b.last};
+                        else
+                          return false;
+                        return true;
+                      });
+  send(context_.streams[w.stream].tag(), w.vouched, std::span{held}.first(count), to, tell, fx);
+}
+
+void Voucher::send(StreamTag stream, Seq upto, std::span<const SeqRange> held, std::uint64_t to, bool tell,
+                   Effects& fx) {
+  const MemberRecord* own = context_.roster.find(context_.self.id);
+  if (!own) return;
+  std::array<std::byte, have_entry_bytes_max> room;
+  HaveWriter writer{room};
+  static_cast<void>(writer.add(stream, upto, held));
+  const auto link = courier_.toward(to, fx);
+  if (!link) return;
+  fx.send(*link, Flow::control,
+          wire::Vouch{context_.tag, to, context_.own_place(), own->hash, writer.written(), 0},
+          tell ? context_.slabs.copy(own->statement()) : EventRef{});
+  fx.count(Counter::vouches_asked);
+}
+
+void Voucher::on_holder(Time now, StreamIndex stream, std::uint64_t holder, Effects& fx) {
+  Watch* w = find(stream);
+  if (!w || w->own || now - w->shown_at < context_.config.vouch_after) return;  // it will show it again
+  w->shown_at = now;
+  if (context_.kept) w->vouched = context_.streams[stream].frontier();
+  question(*w, holder, true, fx);
+}
+
+void Voucher::ask_holder(StreamTag stream, Seq upto, std::uint64_t holder, Effects& fx) {
+  send(stream, upto, {}, holder, true, fx);
+}
+
+void Voucher::on(Time now, const wire::Vouched& m, std::vector<Moved>& moved) {
+  HaveReader reader{m.wanted};
+  HaveEntry entry;
+  const MemberRecord* own = context_.roster.find(context_.self.id);
+  if (!reader.next(entry) || !own || own->hash != m.entry) return;
+  const auto index = context_.streams.find(entry.tag);
+  Watch* w = index ? find(*index) : nullptr;
+  if (!w || is_sure(*w) || m.upto < w->vouched || m.upto < entry.upto) return;
+  StreamSet& streams = context_.streams;
+  const Stream& s = streams[w->stream];
+  // It is no longer held where it was published, or kept; whether some of it was ours nobody knows.
+  if (entry.upto > w->vouched) lose(now, *w, entry.upto, moved, context_.replicas != nullptr);
+  Fresh fresh;
+  const auto not_ours = [&](std::uint64_t first, std::uint64_t last) {
+    if (first <= last) streams.account(now, w->stream, {Seq{first}, Seq{last}}, fresh);
+  };
+  std::uint64_t from = entry.upto.raw() + 1;
+  Seq missing{};
+  for (const SeqRange& run : entry.runs) {
+    if (run.last > m.upto) return;
+    not_ours(from, run.first.raw() - 1);
+    from = run.last.raw() + 1;
+    if (missing == Seq{} && !s.accounted(run) && !BOATO_MUTANT(226)) missing = run.first;
+  }
+  not_ours(from, m.upto.raw());
+  if (BOATO_MUTANT(226)) streams.skip(now, w->stream, m.upto);  // 226: believes itself complete
+  const Seq before = w->vouched;
+  // Less than that if the stream holds too many runs to account for more.
+  w->vouched =
+      std::max(w->vouched, std::min(s.frontier(), missing == Seq{} ? m.upto : Seq{missing.raw() - 1}));
+  const bool more = m.upto < w->exists && w->vouched > before;  // than one answer has room for
+  w->exists = std::max(w->exists, m.upto);
+  w->untold = false;
+  // An heir of the publisher that cannot help us on is as good as none.
+  if (w->orphan_since == never || w->vouched > before) w->attempts = 0;
+  w->every = missing == Seq{} ? std::min(2 * w->every, rest()) : context_.config.vouch_every;
+  w->due = missing != Seq{}                ? now + rng_.jitter(context_.config.vouch_again)
+           : s.frontier() < m.upto || more ? now + rng_.jitter(context_.config.vouch_after)
+           : settled(*w)                   ? never
+                                           : now + rng_.jitter(w->every);
+  moved.push_back({w->stream, {}});
+}
+
+// While a stream goes on some neighbours are told, other ones each time; all of them once it stands still.
+void Voucher::tell_news(Time now, Mesh& mesh, Effects& fx) {
+  news_at_ = never;
+  const auto links = mesh.links();
+  const std::size_t from = links.empty() ? 0 : rng_.below(links.size());
+  for (std::size_t i = 0; i < links.size(); ++i) {
+    const LinkId link = links[(from + i) % links.size()];
+    wire::News news{context_.tag, {}};
+    for (const Watch& w : watches_) {
+      const bool goes_on = w.exists > w.told;
+      if (goes_on ? i >= context_.config.have_tell : w.exists <= w.told_all) continue;
+      if (mesh.known(link, w.stream) >= w.exists || news.streams.full()) continue;
+      const StreamKey& key = context_.streams[w.stream].key();
+      news.streams.push_back({key.publisher, key.incarnation, w.exists});
+      mesh.knows(link, w.stream, w.exists);
+    }
+    if (!news.streams.empty()) fx.send(link, Flow::control, news);
+  }
+  bool more = false;
+  for (Watch& w : watches_) {
+    if (w.exists > w.told)
+      more = true;
+    else
+      w.told_all = w.exists;
+    w.told = w.exists;
+  }
+  if (more) news_at_ = now + rng_.jitter(context_.config.news_every);
+}
+
+Time Voucher::next_deadline() const {
+  Time soonest = news_at_;
+  for (const Watch& w : watches_) soonest = std::min({soonest, w.due, w.again_at});
+  return soonest;
+}
+
+void Voucher::on_deadline(Time now, bool asking, Mesh& mesh, Effects& fx, std::vector<Moved>& moved) {
+  if (news_at_ <= now) tell_news(now, mesh, fx);
+  for (Watch& w : watches_) {
+    if (w.again_at <= now) {
+      w.again_at = never;
+      again_.push_back(w.stream);
+    }
+    if (w.due > now) continue;
+    if (asking)
+      ask(now, w, fx, moved);
+    else
+      w.due = now + rng_.jitter(context_.config.vouch_every);
+  }
+}
+
+void Voucher::check_invariants() const {
+  for (const Watch& w : watches_) {
+    BOATO_CHECK(w.stream.raw() < context_.streams.slots() && context_.streams[w.stream].sparse());
+    BOATO_CHECK(w.vouched <= context_.streams[w.stream].frontier());
+  }
+}
+
+}  // namespace boato

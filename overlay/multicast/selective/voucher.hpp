@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+// Streams that are handed out selectively: numbers that did not come may not have been for us, and only the
+// publisher knows. So each such stream has two numbers: what is accounted for (its frontier, moved by what
+// relays claim) and what the publisher has vouched for. It is asked from the latter on: soon when a hole
+// holds events back or our interest has changed, now and then while numbers are heard of that nothing is
+// known about, and never while nothing is published. Where the publisher is gone, a member that takes
+// everything is asked, and is shown what came last: its own copy may have been lost with the publisher.
+// Where there is none, what is left counts as not ours after a while. Also spreads, slowly, how far such
+// streams reach. Knows streams and names; does not know events, order or who is chosen.
+// Where replicas keep the topic they have what publishers have forgotten; a replica itself is owed all of
+// every stream, and only spreads how far they reach. Invariant: a watched stream with a hole, or with numbers
+// heard of beyond what was vouched for, has a live deadline.
+#pragma once
+
+#include "overlay/base/rng.hpp"
+#include "overlay/multicast/base/context.hpp"
+#include "overlay/multicast/repair/mesh.hpp"
+#include "overlay/multicast/selective/courier.hpp"
+#include "overlay/wire/selective_messages.hpp"
+
+#include <optional>
+#include <vector>
+
+namespace boato {
+
+class Voucher {
+ public:
+  Voucher(const MulticastContext& context, Courier& courier, Rng rng);
+
+  // The stream is handed out selectively; no effect if that is known.
+  void watch(StreamIndex stream);
+  // It has numbers up to here.
+  void hear(Time now, StreamIndex stream, Seq upto);
+  // Something below what came is missing, or may be.
+  void on_hole(Time now, StreamIndex stream);
+  // There is a new neighbour on the mesh, which was told nothing yet.
+  void on_neighbour(Time now);
+  // A start position: nothing at or below it is owed.
+  void on_start(StreamIndex stream, Seq upto);
+  // Our own entry has another interest: what was not for us may be from the frontier on.
+  void on_interest(Time now);
+  void forget(StreamIndex stream);
+  // The entry of this member has come, changed or gone: where it was the publisher of a stream and is none
+  // any more, its last events may have reached some only.
+  void on_member(Time now, const PeerId& peer);
+  // A copy came of what was here: somebody hands the stream out again.
+  void on_again(StreamIndex stream, Seq first);
+  // Some of the stream was lacked, here or by one that asked us: without a publisher others may lack it too.
+  void on_lacked(Time now, StreamIndex stream);
+  // Streams without a publisher of which we are to hand on what we hold (orphans.cpp); cleared by the caller.
+  [[nodiscard]] std::vector<StreamIndex>& again() { return again_; }
+  // How that is done this time. Who does not ask is not told of the stream again.
+  enum class Round : std::uint8_t { hand_out, offer };
+  [[nodiscard]] Round next_round(Time now, StreamIndex stream);
+  // When the newest came of what is here of the stream.
+  [[nodiscard]] Time last_came(StreamIndex stream) const;
+  [[nodiscard]] bool was_again(StreamIndex stream, Seq first) const;
+
+  // What an answer has moved: the frontier; and what nobody has any more, if last is not 0.
+  struct Moved {
+    StreamIndex stream;
+    SeqRange lost{};
+    bool expired = false;  // replicas have let go of it
+  };
+  // Adds nothing if it is not for us, or brings nothing new. Malformed ones are the caller's to refuse.
+  void on(Time now, const wire::Vouched& m, std::vector<Moved>& moved);
+
+  [[nodiscard]] Time next_deadline() const;
+  // Asks and tells what is due; `asking`: we are owed events. What was given up goes to `moved`.
+  void on_deadline(Time now, bool asking, Mesh& mesh, Effects& fx, std::vector<Moved>& moved);
+  [[nodiscard]] std::size_t watched() const { return watches_.size(); }
+  [[nodiscard]] Seq vouched(StreamIndex stream) const;
+  // We take everything: from this number on we have had all of the stream, or know that it is lost.
+  [[nodiscard]] Seq whole_from(StreamIndex stream) const;
+  // Who can be asked where a publisher is gone, or has forgotten: a replica; in a topic without them one that
+  // takes everything. Null: there is none but us and `asker`.
+  [[nodiscard]] const MemberRecord* one_that_has_all(const MemberRecord* asker = nullptr);
+  // Another member holds what we lack, though nobody can tell us to whom it belongs: it is asked for it.
+  void on_holder(Time now, StreamIndex stream, std::uint64_t holder, Effects& fx);
+  // The same of a stream that is not watched yet, for what lies above `upto`.
+  void ask_holder(StreamTag stream, Seq upto, std::uint64_t holder, Effects& fx);
+  void check_invariants() const;
+
+ private:
+  struct Watch {
+    StreamIndex stream;
+    Seq exists;          // highest number heard of
+    Seq vouched;         // up to here we have what is ours
+    Seq told, told_all;  // of `exists`, to some neighbours and to all
+    Seq whole_from;      // above it our interest was what it is
+    Time shown_at{};     // when a holder was last asked
+    Time due = never;
+    Duration every{0};
+    std::uint8_t attempts = 0;  // since the last answer
+    bool own = false;
+    bool untold = true;             // the publisher may not know our present interest
+    Round round = Round::offer;     // at again_at
+    Time orphan_since = never;      // its publisher is no member any more
+    Time heard_at{};                // it was heard to go on: its publisher may live
+    Time again_at = never;          // what we hold is handed on
+    std::vector<Seq> seen_again{};  // batches that somebody else has handed out again since
+  };
+  Watch* find(StreamIndex stream);
+  [[nodiscard]] const Watch* find(StreamIndex stream) const;
+  [[nodiscard]] bool settled(const Watch& w) const;
+  [[nodiscard]] Duration apart() const;
+  [[nodiscard]] Duration rest() const;
+  void ask(Time now, Watch& w, Effects& fx, std::vector<Moved>& moved);
+  void question(Watch& w, std::uint64_t to, bool tell, Effects& fx);
+  void send(StreamTag stream, Seq upto, std::span<const SeqRange> held, std::uint64_t to, bool tell,
+            Effects& fx);
+  void lose(Time now, const Watch& w, Seq upto, std::vector<Moved>& moved, bool expired = false);
+  bool give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Moved>& moved);
+  [[nodiscard]] const MemberRecord* whom(Time now, Watch& w);
+  // Nobody need vouch for it.
+  [[nodiscard]] bool is_sure(const Watch& w) const { return w.own || context_.kept != nullptr; }
+  void look_for_publisher(Time now, Watch& w);
+  void tell_news(Time now, Mesh& mesh, Effects& fx);
+
+  const MulticastContext& context_;
+  Courier& courier_;
+  Rng rng_;
+  std::vector<Watch> watches_;
+  Time news_at_ = never;
+  std::vector<StreamIndex> again_;
+};
+
+}  // namespace boato

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/multicast/tree/cast_ledger.hpp"
+
+#include "overlay/base/mutant.hpp"
+#include "overlay/multicast/base/bulk.hpp"
+#include "overlay/wire/batch.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace boato {
+
+CastLedger::Line* CastLedger::find(LinkId link) { return const_cast<Line*>(std::as_const(*this).find(link)); }
+
+const CastLedger::Line* CastLedger::find(LinkId link) const {
+  const auto at = std::ranges::lower_bound(links_, link);
+  return at != links_.end() && *at == link ? lines_.data() + (at - links_.begin()) : nullptr;
+}
+
+void CastLedger::on_link_up(LinkId link) {
+  const auto at = std::ranges::lower_bound(links_, link) - links_.begin();
+  Line line;
+  line.link = link;
+  lines_.insert(lines_.begin() + at, std::move(line));
+  links_.insert(links_.begin() + at, link);
+  due_.insert(due_.begin() + at, never);
+}
+
+void CastLedger::on_link_down(LinkId link, std::vector<Duty>& lost) {
+  Line* line = find(link);
+  if (!line) return;
+  while (!line->waiting.empty()) {
+    const bool given = line->late > 0;
+    Duty duty = line->take();
+    if (!given) lost.push_back(std::move(duty));
+  }
+  const auto at = line - lines_.data();
+  lines_.erase(lines_.begin() + at);
+  links_.erase(links_.begin() + at);
+  due_.erase(due_.begin() + at);
+  next_ = earliest();
+}
+
+bool CastLedger::may_send(LinkId link) const {
+  const Line* line = find(link);
+  return line && line->waiting.size() < config_.outstanding_max;
+}
+
+bool CastLedger::open(LinkId link) const {
+  const Line* line = find(link);
+  return line && due_[static_cast<std::size_t>(line - lines_.data())] != never;
+}
+
+std::uint64_t CastLedger::next_number(LinkId link) const {
+  const Line* line = find(link);
+  return line ? line->sent + 1 : 0;
+}
+
+void CastLedger::sent(Time now, const LinkInfo& link, Duty duty) {
+  Line* line = find(link.id);
+  BOATO_CHECK(line != nullptr);
+  const Duration wait =
+      duty.in_person ? std::max(4 * link.rtt, config_.taken_in_person)
+      : link.rtt == Duration{0}  // not measured yet
+          ? config_.taken_max
+          : std::clamp(2 * link.rtt + std::chrono::milliseconds{40}, config_.taken_min, config_.taken_max);
+  line->bytes_sent += duty.batch.size();
+  const Duration leaving = BOATO_MUTANT(213) ? Duration{0} : time_to_hand_on(config_, duty.batch.size());
+  line->waiting.push_back({++line->sent, line->bytes_sent, now + wait + leaving, now, std::move(duty)});
+  plan(*line);
+}
+
+bool CastLedger::under_way(LinkId link, TopicTag topic, const EventRef& batch, Seq seq) const {
+  const Line* line = find(link);
+  for (std::size_t i = line ? line->late : 0; line && i < line->waiting.size(); ++i) {
+    const Duty& duty = line->waiting[i].duty;
+    if (duty.topic == topic && wire::holds(duty.batch.bytes(), batch.bytes(), seq)) return true;
+  }
+  return false;
+}
+
+void CastLedger::sent_without_duty(LinkId link) {
+  Line* line = find(link);
+  BOATO_CHECK(line != nullptr);
+  ++line->sent;
+}
+
+bool CastLedger::is_missing(const wire::Taken& taken, std::uint64_t number) {
+  return std::ranges::any_of(
+      taken.missing, [&](const wire::CastRun& run) { return run.first <= number && number <= run.last; });
+}
+
+void CastLedger::on_lag_ended(LinkId link) {
+  Line* line = find(link);
+  while (line && line->late > 0) static_cast<void>(line->take());
+}
+
+void CastLedger::received(Time now, LinkId link, std::uint64_t number, Effects& fx) {
+  Line* line = find(link);
+  if (!line || number <= line->told) return;  // told as missing: others see to it
+  std::vector<wire::CastRun>& missing = line->missing;
+  if (number > line->heard) {
+    if (number > line->heard + 1) missing.push_back({line->heard + 1, number - 1});
+    line->heard = number;
+  } else if (const auto run = std::ranges::find_if(
+                 missing, [&](const wire::CastRun& r) { return r.first <= number && number <= r.last; });
+             run != missing.end()) {  // another flow was faster
+    const wire::CastRun behind{number + 1, run->last};
+    run->last = number - 1;
+    if (behind.first <= behind.last) missing.insert(run + 1, behind);
+    std::erase_if(missing, [](const wire::CastRun& r) { return r.first > r.last; });
+  }
+  ++line->untold;
+  if (BOATO_MUTANT(200)) return;  // never says TAKEN: every part is taken over
+  if (line->tell_at == never) line->tell_at = now + (line->flows ? config_.taken_flow : config_.taken_after);
+  if (line->untold >= config_.taken_every || missing.size() + 1 >= wire::cast_runs_max) tell(*line, fx);
+  plan(*line);
+}
+
+void CastLedger::tell(Line& line, Effects& fx) {
+  line.flows = line.untold > 1;
+  line.told = line.heard;
+  line.untold = 0;
+  line.tell_at = never;
+  wire::Taken taken{line.told, {}};
+  for (const wire::CastRun& run : line.missing) taken.missing.push_back(run);
+  line.missing.clear();
+  fx.send(line.link, Flow::control, taken);
+}
+
+void CastLedger::tell_all(Effects& fx) {
+  for (Line& line : lines_) {
+    if (line.tell_at != never) tell(line, fx);
+    plan(line);
+  }
+}
+
+Time CastLedger::earliest() const { return due_.empty() ? never : std::ranges::min(due_); }
+
+void CastLedger::plan(const Line& line) {
+  const Time due = line.due();
+  const Time was = std::exchange(due_[static_cast<std::size_t>(&line - lines_.data())], due);
+  next_ = was == next_ && due > was ? earliest() : std::min(next_, due);
+}
+
+// A link with a large share of all that waits has a slow child: the part is given to another one.
+bool CastLedger::held_up(Time now, const Line& line, const LinkTable& links) const {
+  const LinkInfo* link = links.find(line.link);
+  const Waiting& first = line.waiting[line.late];
+  if (!link || link->lagging || now - first.since >= config_.held_up_max) return false;
+  if (link->backlog <= link->repair_backlog + (line.bytes_sent - first.bytes_upto)) return false;
+  std::size_t all = 0;
+  for (const LinkInfo& l : links.all()) all += l.lagging ? 0 : l.backlog;
+  return all >= config_.held_up_bytes && config_.fan_out_large * link->backlog <= 2 * all;
+}
+
+void CastLedger::on_deadline(Time now, const LinkTable& links, Effects& fx, std::vector<Overdue>& overdue) {
+  for (std::size_t i = 0; i < lines_.size(); ++i) {
+    if (due_[i] > now) continue;
+    Line& line = lines_[i];
+    if (line.tell_at <= now) tell(line, fx);
+    for (; line.late < line.waiting.size() && line.waiting[line.late].due <= now; ++line.late) {
+      if (held_up(now, line, links)) {
+        line.waiting[line.late].due = now + config_.taken_min;
+        break;  // those behind it wait as well
+      }
+      overdue.push_back({line.link, line.waiting[line.late].duty});
+    }
+    due_[i] = line.due();
+  }
+  next_ = earliest();
+}
+
+std::size_t CastLedger::outstanding() const {
+  std::size_t sum = 0;
+  for (const Line& line : lines_) sum += line.waiting.size();
+  return sum;
+}
+
+void CastLedger::check_invariants() const {
+  BOATO_CHECK(next_ == earliest());
+  for (std::size_t i = 0; i < lines_.size(); ++i) {
+    const Line& line = lines_[i];
+    BOATO_CHECK(i == 0 || lines_[i - 1].link < line.link);
+    BOATO_CHECK(links_[i] == line.link && due_[i] == line.due());
+    BOATO_CHECK(line.waiting.size() <= config_.outstanding_max);
+    BOATO_CHECK(line.told <= line.heard && line.missing.size() <= wire::cast_runs_max &&
+                line.late <= line.waiting.size());
+    for (std::size_t k = 1; k < line.waiting.size(); ++k)
+      BOATO_CHECK(line.waiting[k - 1].number < line.waiting[k].number && line.waiting[k].number <= line.sent);
+  }
+}
+
+}  // namespace boato

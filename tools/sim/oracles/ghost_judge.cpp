@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+// Who is owed which event, and whether everybody has got what it is owed when the world is at rest.
+#include "tools/sim/oracles/ghost.hpp"
+
+#include <algorithm>
+
+namespace boato::sim {
+
+bool Ghost::is_meant(std::uint32_t peer, const EventRecord& event, Time until) const {
+  if (event.aim.withdrawn) return false;
+  if (!event.aim.at_all()) return true;
+  if (!event.aim.takes(peer, says(peer))) return false;
+  if (event.aim.only != Aim::anybody) return true;
+  const auto& said = says_[peer];
+  if (said.front().first > event.at) return false;  // it had joined later, and said nothing yet
+  for (std::size_t i = 0; i < said.size(); ++i) {
+    if (i + 1 < said.size() && said[i + 1].first + grace_ <= event.at) continue;  // over
+    if (said[i].first <= until && !event.aim.takes(peer, said[i].second)) return false;
+  }
+  return true;
+}
+
+bool Ghost::owes(const Session& session, const EventRecord& event, Time now) const {
+  const Time until = std::min(now, event.at + grace_);
+  if (!is_meant(session.peer, event, until)) return false;
+  for (std::size_t i = 0; i < session.filters.size(); ++i) {
+    const auto& [since, filter] = session.filters[i];
+    if (i + 1 < session.filters.size() && session.filters[i + 1].first <= event.at) continue;  // over
+    if (since > until) break;
+    if (!filter.takes(event.x)) return false;
+  }
+  return true;
+}
+
+bool Ghost::got(std::uint32_t session, const NumberJudge::Event& event) const {
+  const auto found = got_.find(std::uint64_t{session} << 32 | event.stream);
+  return found != got_.end() && found->second.all.has(event.seq);
+}
+
+void Ghost::judge_numbers(Time now) {
+  const auto owed = [&](std::uint32_t session, const NumberJudge::Event& e) {
+    const EventRecord& event = streams_[e.stream].events[e.seq - 1];
+    return sessions_[session].ready < event.at && owes(sessions_[session], event, now);
+  };
+  NumberJudge::Known known;
+  known.owed = owed;
+  known.got = [&](std::uint32_t session, const NumberJudge::Event& e) { return got(session, e); };
+  known.name = [&](const NumberJudge::Event& e) { return name(streams_[e.stream], e.seq); };
+  known.lost = [&](const NumberJudge::Event& e) {
+    bool anybody = false;
+    for (const std::uint32_t s : topics_[streams_[e.stream].topic].sessions) {
+      if (sessions_[s].ended != never || sessions_[s].ready == never || !owed(s, e)) continue;
+      if (got(s, e)) return false;
+      anybody = true;
+    }
+    return anybody;
+  };
+  numbers_.judge(now, known);
+}
+
+bool Ghost::anybody_got(const Topic& topic, std::uint32_t stream, std::uint64_t seq) const {
+  return std::ranges::any_of(topic.sessions, [&](std::uint32_t s) {
+    const auto found = got_.find(std::uint64_t{s} << 32 | stream);
+    return found != got_.end() && found->second.all.has(seq);
+  });
+}
+
+void Ghost::judge(Time now) {
+  owed_ = lost_ = late_ = missed_ = unready_ = 0;
+  reached_least_ = 1;
+  judge_numbers(now);
+  for (const Session& session : sessions_) unready_ += session.ended == never && session.ready == never;
+  for (std::uint32_t s = 0; s < streams_.size(); ++s) {
+    const Stream& stream = streams_[s];
+    const Topic& topic = topics_[stream.topic];
+    if (topic.contract.reliability == Reliability::unreliable) continue;
+    std::vector<std::pair<const Session*, const Got*>> correct;
+    static const Got nothing{};
+    for (const std::uint32_t i : topic.sessions) {
+      const Session& session = sessions_[i];
+      if (session.ended != never || session.ready == never) continue;
+      const auto found = got_.find(std::uint64_t{i} << 32 | s);
+      correct.emplace_back(&session, found == got_.end() ? &nothing : &found->second);
+    }
+    for (std::uint64_t seq = 1; seq <= stream.events.size(); ++seq) {
+      const EventRecord& event = stream.events[seq - 1];
+      if (event.at <= topic.forgot) continue;
+      if (const auto condition = conditions_.find({s, seq});
+          condition != conditions_.end() && !condition->second.seen &&
+          (condition->second.refused || condition->second.open))
+        continue;
+      const bool stayed = stream.ended == never && !topic.undecided;
+      if (stayed && event.aim.any && !event.aim.withdrawn && event.deliveries == 0 &&
+          event.aim.only != stream.publisher)
+        verdicts_.add(now, "target", name(stream, seq) + " is for any one member, and none took it");
+      bool seen = std::ranges::any_of(correct, [&](const auto& m) { return m.second->all.has(seq); });
+      if (!seen && !stayed && !topic.undecided && topic.contract.reliability == Reliability::uniform)
+        seen = anybody_got(topic, s, seq);
+      if (!stayed && !seen) {
+        missed_ += static_cast<std::uint64_t>(std::ranges::count_if(
+            correct, [&](const auto& m) { return m.first->ready < event.at && owes(*m.first, event, now); }));
+        continue;
+      }
+      std::uint64_t owed = 0, late = 0;
+      for (const auto& [session, got] : correct) {
+        if (session->ready >= event.at || !owes(*session, event, now)) continue;
+        ++owed;
+        late += !got->all.has(seq) || got->late.has(seq);
+        if (got->all.has(seq)) continue;
+        ++lost_;
+        ++missed_;
+        verdicts_.add(now, stayed ? "complete" : "agreement",
+                      "peer " + std::to_string(session->peer) + " never got " + name(stream, seq) +
+                          ", published at " + std::to_string(event.at.time_since_epoch().count() / 1000) +
+                          " ms");
+      }
+      owed_ += owed;
+      late_ += late;
+      if (owed > 0)
+        reached_least_ = std::min(reached_least_, 1 - static_cast<double>(late) / static_cast<double>(owed));
+    }
+  }
+}
+
+}  // namespace boato::sim

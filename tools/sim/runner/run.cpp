@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/sim/runner/run.hpp"
+
+#include "tools/sim/runner/opening.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <ctime>
+#include <utility>
+
+namespace boato::sim {
+
+namespace {
+constexpr Duration tick = std::chrono::seconds{1};
+constexpr Duration calm_after = std::chrono::seconds{90};
+constexpr Duration rest = std::chrono::seconds{20};  // in which it is counted what is said
+Time at_time(Duration d) { return Time{} + d; }
+
+// What this process has used of a core.
+double core_seconds() {
+  timespec t{};
+  clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &t);
+  return static_cast<double>(t.tv_sec) + static_cast<double>(t.tv_nsec) / 1e9;
+}
+}  // namespace
+
+bool Report::good() const {
+  return figures.get("violations") == 0 && std::ranges::all_of(gates, &GateResult::held);
+}
+
+Run::Run(Scenario scenario, RunOptions options)
+    : scenario_{std::move(scenario)}, options_{std::move(options)}, rng_{Rng{options_.seed}.fork("run")} {
+  WorldOptions w;
+  w.seed = options_.seed;
+  w.network = scenario_.network;
+  w.seeds = scenario_.seeds;
+  w.full_links = scenario_.full_links;
+  w.hasty = scenario_.hasty;
+  const Time introduce_at = at_time(introduced_at(scenario_));
+  if (scenario_.introduced) w.introduce_at = introduce_at;
+  w.real_crypto = scenario_.real_crypto;
+  w.check_every = scenario_.check_every;
+  w.grace = scenario_.grace;
+  w.trace = options_.trace;
+  SuccessionConfig& succession = w.core.replication.succession;
+  succession.replace_after = scenario_.replace_after;
+  succession.grow_after = std::min(succession.grow_after, scenario_.replace_after);
+  succession.look_every = std::min(succession.look_every, scenario_.replace_after / 4);
+  world_ = std::make_unique<World>(std::move(w));
+  if (scenario_.introduced) world_->at(introduce_at, [this] { world_->introduce_members(); });
+  opening_ = opening_ends(scenario_) > Duration{0};
+  set_up();
+}
+
+Run::~Run() = default;
+
+std::vector<std::uint32_t> Run::choose(const Share& who, const std::function<bool(std::uint32_t)>& from) {
+  std::vector<std::uint32_t> all;
+  for (std::uint32_t i = 0; i < world_->peers(); ++i)
+    if (from(i)) all.push_back(i);
+  const std::uint32_t n = who.of(static_cast<std::uint32_t>(all.size()));
+  rng_.shuffle(std::span{all});
+  all.resize(n);
+  std::ranges::sort(all);
+  return all;
+}
+
+std::uint32_t Run::join_peer(Time when) {
+  const std::uint32_t peer = world_->add_peer();
+  world_->at(when, [this, peer] { world_->start(peer); });
+  return peer;
+}
+
+void Run::set_up() {
+  const Scenario& s = scenario_;
+  for (std::uint32_t i = 0; i < s.peers; ++i) {
+    const Duration spread{
+        static_cast<std::int64_t>(rng_.below(static_cast<std::uint64_t>(s.joining.count()) + 1))};
+    const Time when = at_time(i < s.seeds ? Duration{0} : spread);
+    join_peer(when);
+    all_started_ = std::max(all_started_, when);
+  }
+  for (std::uint32_t i = 0; i < s.stores.of(s.peers); ++i) world_->give_store(i);
+  for (std::uint32_t p = 0; p < s.topics.size(); ++p) {
+    const TopicPlan& plan = s.topics[p];
+    Contract contract;
+    contract.reliability = plan.reliability;
+    contract.order = plan.order;
+    contract.sequencer = plan.sequencer;
+    contract.durability = plan.durability;
+    contract.replicas = plan.replicas;
+    contract.retain_for = plan.retain;
+    contract.retain_count = plan.retain_events;
+    const bool plain = contract == Contract{};
+    const auto members = choose(plan.members, [](std::uint32_t) { return true; });
+    if (plan.wildcard)
+      for (const std::uint32_t peer : members) world_->want_pattern(peer, plan.name + "/#");
+    std::optional<std::uint32_t> domain;
+    if (plan.domain) {
+      domain = world_->add_topic(plan.name, plain ? std::nullopt : std::optional{contract});
+      contract.domain = plan.name;
+    }
+    for (std::uint32_t c = 0; c < plan.copies; ++c) {
+      const std::string name =
+          plan.copies > 1 || plan.wildcard || domain ? plan.name + "/" + std::to_string(c) : plan.name;
+      const std::uint32_t topic =
+          world_->add_topic(name, plain && !domain ? std::nullopt : std::optional{contract});
+      if (plan.glances) world_->let_glance(topic, *plan.glances);
+      const auto subscribers = plan.wildcard || plan.copies == 1
+                                   ? members
+                                   : choose(plan.members, [](std::uint32_t) { return true; });
+      for (const std::uint32_t peer : subscribers)
+        if (domain) world_->want(peer, *domain, false, true);  // whoever comes first founds it
+      if (!plan.wildcard)
+        for (const std::uint32_t peer : subscribers) world_->want(peer, topic, true, false);
+      if (plan.selectivity > 0)
+        for (const std::uint32_t peer : choose(
+                 plan.filtered, [&](std::uint32_t i) { return std::ranges::binary_search(subscribers, i); }))
+          world_->filter(peer, topic, draw_filter(rng_, plan.selectivity));
+      if (plan.aimed > 0)
+        for (std::uint32_t peer = 0; peer < world_->peers(); ++peer) world_->say_something(peer);
+      topics_.push_back({p, topic, subscribers});
+      if (!opening_) add_publishers(topics_.back());
+    }
+  }
+  if (!opening_) begin_timeline();
+  world_->at(all_started_, [this] { watch_joining(); });
+  watch_whole();
+}
+
+void Run::add_publishers(const TopicOf& t) {
+  const TopicPlan& plan = scenario_.topics[t.plan];
+  const auto publishers = choose(plan.publishers, [&](std::uint32_t i) {
+    return t.subscribers.empty() || std::ranges::binary_search(t.subscribers, i);
+  });
+  const Duration every{static_cast<std::int64_t>(1e6 / plan.rate)};
+  for (const std::uint32_t peer : publishers) {
+    const Duration first{
+        static_cast<std::int64_t>(rng_.below(static_cast<std::uint64_t>(every.count()) + 1))};
+    world_->add_publisher({peer, t.topic, every, plan.payload, plan.batch, at_time(plan.until),
+                           plan.selectivity > 0, plan.values, plan.aimed, plan.aimed_at_one, plan.expects},
+                          at_time(plan.from + std::min(first, plan.until - plan.from)));
+  }
+}
+
+void Run::begin_timeline() {
+  const Scenario& s = scenario_;
+  world_->watch({s.baselines || options_.baselines, s.watch_deaths, s.calm, s.trouble});
+  for (const TopicPlan& plan : s.topics)
+    world_->at(at_time(plan.from), [this] {
+      if (at_first_publish_.total_frames() == 0) at_first_publish_ = world_->collector().traffic();
+    });
+  if (s.idle_until > s.idle_from) {
+    world_->at(at_time(s.idle_from), [this] {
+      idle_ = world_->collector().traffic();
+      idle_changes_ = changes_;
+      idle_rounds_ = world_->collector().noted(Counter::reconciled);
+    });
+    world_->at(at_time(s.idle_until), [this] {
+      idle_ = world_->collector().traffic() - idle_;
+      idle_changes_ = changes_ - idle_changes_;
+      idle_rounds_ = world_->collector().noted(Counter::reconciled) - idle_rounds_;
+    });
+  }
+  for (const Action& action : s.actions) plan(action);
+}
+
+void Run::turn_into(Scenario other) {
+  BOATO_CHECK(opening_ && open_alike(scenario_, other) && done_ <= opening_ends(other));
+  scenario_ = std::move(other);
+}
+
+// Whether everybody who is to start lies in one component, and how full rosters are; and how many neighbours
+// seeds have until then.
+void Run::watch_whole() {
+  for (std::uint32_t i = 0; i < std::min(scenario_.seeds, world_->peers()); ++i)
+    if (world_->up(i))
+      seed_neighbours_ = std::max(seed_neighbours_, world_->core(i).membership().active().size());
+  if (world_->now() >= all_started_) {
+    if (one_component_ == never && components(world_->overlay()) == 1) one_component_ = world_->now();
+    if (rosters_full_ == never && world_->rosters_filled() >= World::rosters_full)
+      rosters_full_ = world_->now();
+    if (one_component_ != never && rosters_full_ != never) return;
+  }
+  if (world_->now() < at_time(scenario_.duration))
+    world_->at(world_->now() + std::chrono::seconds{1}, [this] { watch_whole(); });
+}
+
+void Run::watch_joining() {
+  bool all = true;
+  for (std::uint32_t i = 0; i < world_->peers() && all; ++i) {
+    if (!world_->up(i)) continue;
+    all = world_->core(i).joined() || world_->peers() == 1;
+    for (std::uint32_t t = 0; t < world_->topics() && all; ++t)
+      if (world_->wants(i, t)) all = world_->core(i).topic_ready(world_->tag(t));
+  }
+  if (all) {
+    all_joined_ = world_->now();
+    return;
+  }
+  if (world_->now() < at_time(scenario_.duration))
+    world_->at(world_->now() + std::chrono::milliseconds{250}, [this] { watch_joining(); });
+}
+
+void Run::until(Duration at) {
+  const auto began = std::chrono::steady_clock::now();
+  const double core_began = core_seconds();
+  while (done_ < at) {
+    if (opening_ && done_ == opening_ends(scenario_)) {
+      opening_ = false;
+      for (const TopicOf& topic : topics_) add_publishers(topic);
+      begin_timeline();
+    }
+    done_ = std::min({done_ + tick, at, opening_ ? opening_ends(scenario_) : at});
+    world_->run_until(at_time(done_));
+    if (options_.progress) options_.progress(world_->now(), scenario_.duration + scenario_.quiet);
+    if (world_->stormy() || (options_.stop_at_violation && !world_->verdicts().good())) break;
+  }
+  real_seconds_ += std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count();
+  core_seconds_ += core_seconds() - core_began;
+}
+
+Report Run::finish() {
+  until(scenario_.duration);
+  const bool stop = world_->stormy() || (options_.stop_at_violation && !world_->verdicts().good());
+  if (!stop) {
+    world_->heal();
+    until(scenario_.duration + scenario_.quiet - std::min(scenario_.quiet / 2, rest));
+    const Traffic before = world_->collector().traffic();
+    const Time since = world_->now();
+    until(scenario_.duration + scenario_.quiet);
+    if (scenario_.judge_rest) {
+      if (scenario_.quiet >= calm_after)  // else what the healing began is not over
+        world_->judge_calm(world_->collector().traffic() - before, world_->now() - since);
+      world_->judge_rest();
+      world_->judge_directories();
+    }
+    world_->judge_end();
+  }
+  Report report;
+  report.scenario = scenario_.name;
+  report.seed = options_.seed;
+  report.trace_hash = world_->hash();
+  measure(report);
+  for (const Gate& gate : scenario_.gates) {
+    const double value = report.figures.get(gate.figure);
+    report.gates.push_back({gate, value, gate.holds(value)});
+  }
+  report.violations = world_->verdicts().kept();
+  return report;
+}
+
+}  // namespace boato::sim
