@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The tables of the store and the settings of a connection to it. See node/store/README.md for what stands in
+// The tables of the store and the settings of a connection to it. See docs/design/store.md for what stands in
 // each.
 #pragma once
 

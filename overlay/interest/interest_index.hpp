@@ -5,7 +5,7 @@
 // under what it has; up to two further demands are tested where it lies, and the predicate itself is
 // evaluated only if there are demands of another sort. Source: access predicates, Fabret et al., SIGMOD 2001,
 // section 3. Departs from counting (Yan and Garcia-Molina 1994), which touches every demand that an event
-// meets; see DECISIONS.md for the figures. Knows predicates and subjects; does not know members,
+// meets; see docs/design/filtering.md. Knows predicates and subjects; does not know members,
 // subscriptions or topics. Invariant: match() answers exactly the predicates whose matches() is true, each
 // once, in an order that depends on nothing but the calls before.
 #pragma once

@@ -2,7 +2,7 @@
 // One voter of a topic with a total order. Together the voters keep one log, in which every event of the
 // topic has one number. One of them at a time holds the turn and writes; any majority of them decides.
 //   payload held -> on_held() -> the holder numbers it -> ORDER -> voters hold it -> ORDERED -> committed()
-// README.md beside this file explains the rules A1 to A9, which the comments name. Knows voters, entries and
+// docs/design/sequencer.md explains the rules A1 to A9, which the comments name. Knows voters, entries and
 // epochs; does not know payload, members or the application. Sans-I/O; flush() ends a turn of its owner.
 #pragma once
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What one peer knows of one stream: everything up to `frontier`, and the runs above it. This is at once the
-// duplicate filter, the gap detector and the repair cursor (README, idea 1). Accounted means held, or known
+// duplicate filter, the gap detector and the repair cursor. Accounted means held, or known
 // not to come. Knows numbers only; bytes are in the event cache, order is in the delivery queue.
 // Invariants: (1) the frontier only rises; (2) all runs lie above frontier + 1; (3) a number is fresh once.
 #pragma once

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Messages between the voters of a topic: their log, its turns, its epochs. Each comment
-// states the receiver's duty; the rules are those of overlay/sequencer/README.md.
+// states the receiver's duty; the rules are those of docs/design/sequencer.md.
 #pragma once
 
 #include "overlay/wire/fields.hpp"

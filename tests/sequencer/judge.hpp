@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Sees every voter after every step, and remembers all there ever was. The names are those of the invariants
-// in overlay/sequencer/README.md. The first violation is kept in words.
+// in docs/design/sequencer.md. The first violation is kept in words.
 #pragma once
 
 #include "overlay/sequencer/order_voter.hpp"

@@ -54,7 +54,7 @@ std::string hex(const M& m) {
   return out;
 }
 
-// As overlay/PROTOCOL.md says it.
+// As docs/protocol.md says it.
 TEST(Messages, ViewsAreTheseBytes) {
   PeerId peer;
   peer.raw.fill(0x11);
