@@ -11,6 +11,7 @@ option(BOATO_INVARIANTS "Checks that cost more than O(1), after every handler" O
 option(BOATO_MUTANTS "Planted faults that the tests must find; test builds only" OFF)
 option(BOATO_HARDEN "Stack protector, control-flow protection, fortified libc calls, read-only relocations" OFF)
 option(BOATO_OPENSSL "Seal and open records with OpenSSL's libcrypto if it is found; the bytes are the same" ON)
+option(BOATO_UNITY "Compile the sources of a folder as one translation unit" ON)
 # A third of the compile time. BESIDE: not for the library, so that each of its sources proves that it includes what it needs.
 set(BOATO_PCH ${PROJECT_IS_TOP_LEVEL} CACHE STRING "Precompile the headers of others: ON, OFF or BESIDE")
 set(BOATO_SANITIZE "" CACHE STRING "Comma-separated list for -fsanitize=, applied to every target")
@@ -19,6 +20,7 @@ include(GNUInstallDirs)
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/tools/cmake)
 include(boato_build)
 include(boato_dependencies)
+include(boato_unity)
 
 configure_file(tools/cmake/version.hpp.in generated/boato/version.hpp @ONLY)
 

@@ -156,3 +156,20 @@ target_sources(boato PRIVATE
   peer_core_view.cpp
   peer_core_voters.cpp
 )
+
+boato_unity(boato)
+boato_unit(boato multicast multicast)
+boato_unit(boato stream_replica effects replica stream)
+# These files define a file-local name that another file of their folder also defines.
+boato_unit(boato overlay_base link/sodium.cpp wire/attributes.cpp wire/statement.cpp)
+boato_unit(boato stream_replica link/toy_crypto.cpp membership/dialer.cpp membership/directory_merge.cpp)
+boato_unit(boato overlay_wire link/openssl.cpp)
+boato_unit(boato interest_text
+  interest/covers.cpp
+  interest/json_lexer.cpp
+  interest/like.cpp
+  interest/parser.cpp
+  interest/parser_parts.cpp
+  interest/payload_values.cpp
+  interest/values.cpp
+)

@@ -13,7 +13,7 @@ constexpr std::array<std::string_view, 3> reliabilities{"unreliable", "reliable"
 constexpr std::array<std::string_view, 5> orders{"none", "fifo", "causal", "total", "total-causal"};
 constexpr std::array<std::string_view, 2> durabilities{"memory", "disk"};
 constexpr std::array<std::string_view, 2> sequencers{"decentralised", "centralised"};
-constexpr std::array<std::string_view, 2> holds{"none", "cursors"};
+constexpr std::array<std::string_view, 2> hold_words{"none", "cursors"};
 template <std::size_t n, class Enum>
 std::string_view word(const std::array<std::string_view, n>& words, Enum value) {
   return words[static_cast<std::size_t>(value)];
@@ -60,7 +60,7 @@ Result<void> read_field(const std::string& field, const Json& json, Contract& co
   if (field == "order") return read_word(json, field, orders, contract.order);
   if (field == "durability") return read_word(json, field, durabilities, contract.durability);
   if (field == "sequencer") return read_word(json, field, sequencers, contract.sequencer);
-  if (field == "hold") return read_word(json, field, holds, contract.hold);
+  if (field == "hold") return read_word(json, field, hold_words, contract.hold);
   if (field == "domain") {
     if (!json.is_string()) return Error{Errc::bad_config, "domain needs a name"};
     contract.domain = json.get<std::string>();
@@ -96,7 +96,7 @@ Json to_json(const Contract& contract) {
               {"retain_us", contract.retain_for.count()},
               {"retain_bytes", contract.retain_bytes},
               {"retain_count", contract.retain_count},
-              {"hold", word(holds, contract.hold)},
+              {"hold", word(hold_words, contract.hold)},
               {"sequencer", word(sequencers, contract.sequencer)},
               {"domain", contract.domain}};
 }

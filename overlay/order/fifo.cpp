@@ -8,7 +8,7 @@
 namespace boato {
 namespace {
 
-Seq before(Seq seq) { return Seq{seq.raw() - 1}; }
+Seq previous(Seq seq) { return Seq{seq.raw() - 1}; }
 
 }  // namespace
 
@@ -29,7 +29,7 @@ void FifoOrder::deliver(Queue& q, const StreamKey& key, Held item, Effects& fx) 
   if (item.range.first < q.next && !(BOATO_MUTANT(182) && item.bytes)) {  // 182: lets late events through
     if (item.bytes) {
       const std::uint64_t late =
-          std::min(item.range.last.raw(), before(q.next).raw()) - item.range.first.raw() + 1;
+          std::min(item.range.last.raw(), previous(q.next).raw()) - item.range.first.raw() + 1;
       fx.count(Counter::events_late, late);
       fx.drop(DropReason::late, outlet_.topic, key.publisher, late);
     }
@@ -99,7 +99,7 @@ void FifoOrder::carve(Queue& q, StreamIndex stream, SeqRange range) {
     if (gap.bytes || gap.range.last < range.first) continue;
     const SeqRange was = gap.range;
     const bool head = was.first<range.first, tail = was.last> range.last;
-    if (head) gap.range.last = before(range.first);
+    if (head) gap.range.last = previous(range.first);
     if (head && tail) {
       Held rest = gap;
       rest.range = {next(range.last), was.last};
@@ -152,7 +152,7 @@ bool FifoOrder::hold(Queue& q, StreamIndex stream, const Held& item, Effects& fx
 // The hole up to `first` is given up.
 void FifoOrder::state_lost(Queue& q, Seq first, DropReason why, Effects& fx) {
   if (first <= q.next) return;
-  const SeqRange hole{q.next, before(first)};
+  const SeqRange hole{q.next, previous(first)};
   fx.count(Counter::events_lost, hole.count());
   fx.drop(why, outlet_.topic, q.key.publisher, hole.count());
   deliver(q, q.key, Held{hole, {}, {}, {}, GapReason::lost, 0}, fx);
@@ -180,7 +180,7 @@ void FifoOrder::on_gap(StreamIndex stream, const StreamKey& key, SeqRange range,
     if (have.last < from) continue;
     if (have.first > range.last) break;
     if (have.first > from) {
-      insert(q, stream, Held{{from, before(have.first)}, {}, {}, Time{}, reason, 0});
+      insert(q, stream, Held{{from, previous(have.first)}, {}, {}, Time{}, reason, 0});
       ++i;
     }
     from = next(have.last);
@@ -213,7 +213,7 @@ void FifoOrder::advance(StreamIndex stream, const StreamKey& key, Seq upto, Effe
     q.next = next(last);
   };
   while (!q.held.empty() && q.held.front().range.first <= upto) {
-    skip(before(q.held.front().range.first));
+    skip(previous(q.held.front().range.first));
     deliver(q, key, pop_front(q), fx);
   }
   skip(upto);

@@ -9,7 +9,7 @@
 namespace boato {
 namespace {
 
-constexpr Duration look_again = std::chrono::milliseconds{100};  // for a link to any replica
+constexpr Duration asking_retry = std::chrono::milliseconds{100};  // for a link to any replica
 constexpr unsigned silent_max = 3;
 
 }  // namespace
@@ -56,7 +56,7 @@ void PastReader::ask_starts(Time now, Effects& fx) {
   const PastKind what = resumed_                        ? PastKind::beginning
                         : start_.kind == PastKind::last ? PastKind::now
                                                         : start_.kind;
-  wake(now + look_again);
+  wake(now + asking_retry);
   const auto voters = context_.set.voters();
   for (std::size_t i = 0; i < voters.size(); ++i) {
     const auto link = link_to(voters[i]);
@@ -71,7 +71,7 @@ void PastReader::ask_values(Time now, Effects& fx) {
   if (start_.kind != PastKind::last || resumed_ || values_) return;
   if (!values_of_ || values_until_ <= now) {
     values_of_ = any_link();
-    if (!values_of_) return wake(now + look_again);
+    if (!values_of_) return wake(now + asking_retry);
     values_until_ = now + 3 * context_.config.again_after;
     fx.send(
         *values_of_, Flow::control,
@@ -147,7 +147,7 @@ void PastReader::ask(Time now, Effects& fx) {
   if (count == 0 && place_ == 0) return;
   asked_place_ = count == 0;
   asked_ = asked_place_ ? main_ : any_link();
-  if (!asked_) return wake(now + look_again);
+  if (!asked_) return wake(now + asking_retry);
   asked_until_ = now + 2 * context_.config.again_after;
   wake(asked_until_);
   fx.send(

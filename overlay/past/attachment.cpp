@@ -9,7 +9,7 @@
 namespace boato {
 namespace {
 
-constexpr Duration look_again = std::chrono::milliseconds{100};
+constexpr Duration attach_retry = std::chrono::milliseconds{100};
 // Attach numbers rise by this; the rest is drawn, so that two that attach at once differ.
 constexpr std::uint64_t attach_step = 1 << 16;
 
@@ -181,7 +181,7 @@ void Attachment::on_deadline(Time now, Effects& fx) {
   due_ = save_at_;
   for (std::size_t i = 0; i < context_.set.size(); ++i)
     if (!idle(voters_[i]) && link_to(context_.set.voters()[i]))
-      due_ = std::min(due_, std::max(voters_[i].ask_at, now + look_again));
+      due_ = std::min(due_, std::max(voters_[i].ask_at, now + attach_retry));
 }
 
 void Attachment::ask(Time now, Effects& fx) {

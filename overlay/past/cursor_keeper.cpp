@@ -9,7 +9,7 @@
 namespace boato {
 namespace {
 
-StreamKey key_of(const StreamSpan& span) { return {span.publisher, span.incarnation}; }
+StreamKey stream_key(const StreamSpan& span) { return {span.publisher, span.incarnation}; }
 
 }  // namespace
 
@@ -122,8 +122,8 @@ void CursorKeeper::save(Time now, const LinkInfo& from, const wire::CursorAsk& a
 
 void CursorKeeper::join(Cursor& cursor, bool begun) const {
   for (const StreamSpan& span : spans_) {
-    const auto taken = std::ranges::lower_bound(cursor.taken, key_of(span), {}, key_of);
-    if (taken == cursor.taken.end() || key_of(*taken) != key_of(span)) {
+    const auto taken = std::ranges::lower_bound(cursor.taken, stream_key(span), {}, stream_key);
+    if (taken == cursor.taken.end() || stream_key(*taken) != stream_key(span)) {
       if (cursor.taken.size() < context_.config.streams_max) cursor.taken.insert(taken, span);
     } else if (taken->upto < span.upto) {
       taken->upto = span.upto;
@@ -192,8 +192,8 @@ void CursorKeeper::on_deadline(Time now, Journal& journal) {
   if (!cursors_.empty()) hold.passed = cursors_.front().taken;
   for (const Cursor& cursor : cursors_)
     std::erase_if(hold.passed, [&](StreamSpan& span) {
-      const auto taken = std::ranges::lower_bound(cursor.taken, key_of(span), {}, key_of);
-      if (taken == cursor.taken.end() || key_of(*taken) != key_of(span)) return true;
+      const auto taken = std::ranges::lower_bound(cursor.taken, stream_key(span), {}, stream_key);
+      if (taken == cursor.taken.end() || stream_key(*taken) != stream_key(span)) return true;
       span.upto = std::min(span.upto, taken->upto);
       return false;
     });
@@ -203,9 +203,9 @@ void CursorKeeper::on_deadline(Time now, Journal& journal) {
 std::uint64_t CursorKeeper::behind(const Cursor& cursor, const KeptStreams& kept) {
   std::uint64_t events = 0;
   for (const KeptStream& s : kept.all()) {
-    const auto taken = std::ranges::lower_bound(cursor.taken, s.key, {}, key_of);
+    const auto taken = std::ranges::lower_bound(cursor.taken, s.key, {}, stream_key);
     Seq from = s.floor;
-    if (taken != cursor.taken.end() && key_of(*taken) == s.key) from = std::max(from, taken->upto);
+    if (taken != cursor.taken.end() && stream_key(*taken) == s.key) from = std::max(from, taken->upto);
     if (s.stored.frontier() > from) events += s.stored.frontier().raw() - from.raw();
   }
   return events;

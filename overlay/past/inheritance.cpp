@@ -11,7 +11,7 @@
 namespace boato {
 namespace {
 
-constexpr Duration look_again = std::chrono::milliseconds{50};
+constexpr Duration heir_retry = std::chrono::milliseconds{50};
 constexpr Duration mend_every = std::chrono::seconds{10};  // the holder tries again by itself meanwhile
 
 }  // namespace
@@ -143,14 +143,14 @@ void Inheritance::on_deadline(Time now, Effects& fx) {
   if (done_) return;
   ask(now, fx);
   if (!heard_enough(now)) {
-    due_ = std::min(ask_at_, std::max(give_up_at_, now + look_again));
+    due_ = std::min(ask_at_, std::max(give_up_at_, now + heir_retry));
     return;
   }
   if (has_all()) {
     done_ = true;
     return;
   }
-  due_ = now + look_again;
+  due_ = now + heir_retry;
   read(now, fx);
   if (place_ != 0 || mend_at_ > now) return;
   mend_at_ = now + mend_every;

@@ -12,8 +12,8 @@
 namespace boato {
 namespace {
 
-constexpr Duration look_again = std::chrono::milliseconds{100};  // for a link to any replica
-constexpr std::size_t early_max = 1024;                          // batches of the channel, x 16 KiB at most
+constexpr Duration reader_retry = std::chrono::milliseconds{100};  // for a link to any replica
+constexpr std::size_t early_max = 1024;                            // batches of the channel, x 16 KiB at most
 
 }  // namespace
 
@@ -250,7 +250,7 @@ void NumberedReader::ask(Time now, const StreamSet& streams, Effects& fx) {
       spans_.push_back({source.key->publisher, source.key->incarnation, Seq{from.raw() - 1}, run.last()});
   }
   asked_ = any_link();
-  if (!asked_) return wake(now + look_again);
+  if (!asked_) return wake(now + reader_retry);
   asked_until_ = now + 2 * context_.config.again_after;
   wake(asked_until_);
   fx.count(Counter::pulls_sent);

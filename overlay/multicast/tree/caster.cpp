@@ -13,7 +13,7 @@ namespace boato {
 namespace {
 
 // How long a part waits for a dial. Longer, and the mesh has long repaired it.
-constexpr Duration dial_patience = std::chrono::seconds{3};
+constexpr Duration dial_timeout = std::chrono::seconds{3};
 
 static_assert(MulticastConfig{}.takeovers_max < std::extent_v<decltype(Duty::tried)>);
 
@@ -137,7 +137,7 @@ void Caster::give(Time now, const Choice& choice, Duty part, const PeerId& publi
     send(now, *choice.link, std::move(part), fx);
   } else if (choice.member && pending_.size() < context_.config.pending_max) {
     fx.dial({choice.member->id, choice.member->addresses(), true});
-    pending_.push_back({choice.member->id, now + dial_patience, publisher, std::move(part)});
+    pending_.push_back({choice.member->id, now + dial_timeout, publisher, std::move(part)});
   } else {
     fx.count(Counter::casts_undeliverable);  // the mesh will find them
     fx.drop(DropReason::undeliverable, context_.tag, publisher);

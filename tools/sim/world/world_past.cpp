@@ -16,7 +16,7 @@
 namespace boato::sim {
 namespace {
 
-constexpr Duration look_again = std::chrono::milliseconds{100};
+constexpr Duration past_retry = std::chrono::milliseconds{100};
 constexpr Duration look_after = std::chrono::seconds{1};  // durable subscriptions
 constexpr Duration look_on = std::chrono::seconds{10};
 constexpr Duration fenced_within = std::chrono::seconds{5};
@@ -35,7 +35,7 @@ void World::open_past(std::uint32_t peer, std::uint64_t starts, std::uint32_t to
   if (!p.core || p.starts != starts || p.leaving) return;
   const SimTopic& t = topics_[topic];
   if (p.paused || !t.known || !p.core->topic(t.tag))
-    return at(now_ + look_again,
+    return at(now_ + past_retry,
               [this, peer, starts, topic, durable] { open_past(peer, starts, topic, durable); });
   const auto wanted = std::ranges::find(p.wants, topic, &Want::topic);
   std::optional<Filter> filter;

@@ -1,0 +1,47 @@
+# SPDX-License-Identifier: Apache-2.0
+# Unity builds: several sources are compiled as one translation unit, so their headers are compiled once.
+#
+# The sources of one unit share their anonymous namespace. If the compiler reports that a file-local name is defined
+# twice, rename one of the two or move one file to another unit with boato_unit().
+
+# boato_unity(<target>): compiles the sources of each folder as one unit. Call it after the sources are listed.
+function(boato_unity target)
+  if(NOT BOATO_UNITY)
+    return()
+  endif()
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
+  boato_sources_of(${target} sources)
+  foreach(source IN LISTS sources)
+    cmake_path(GET source PARENT_PATH folder)
+    cmake_path(RELATIVE_PATH folder BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
+    string(MAKE_C_IDENTIFIER ${folder} unit)
+    set_source_files_properties(${source} TARGET_DIRECTORY ${target} PROPERTIES UNITY_GROUP ${unit})
+  endforeach()
+endfunction()
+
+# boato_unit(<target> <unit> <path>...): moves sources to the named unit. A path is a file, or a folder with its
+# sub-folders, relative to the calling CMakeLists.txt. A later call overrides an earlier one.
+function(boato_unit target unit)
+  boato_sources_of(${target} sources)
+  foreach(path IN LISTS ARGN)
+    cmake_path(ABSOLUTE_PATH path NORMALIZE)
+    foreach(source IN LISTS sources)
+      cmake_path(IS_PREFIX path ${source} selected)
+      if(selected)
+        set_source_files_properties(${source} TARGET_DIRECTORY ${target} PROPERTIES UNITY_GROUP ${unit})
+      endif()
+    endforeach()
+  endforeach()
+endfunction()
+
+# boato_sources_of(<target> <variable>): the absolute paths of the target's sources.
+function(boato_sources_of target variable)
+  get_target_property(folder ${target} SOURCE_DIR)
+  get_target_property(sources ${target} SOURCES)
+  set(paths)
+  foreach(source IN LISTS sources)
+    cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${folder} NORMALIZE)
+    list(APPEND paths ${source})
+  endforeach()
+  set(${variable} ${paths} PARENT_SCOPE)
+endfunction()
