@@ -1,30 +1,44 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The lines that README.md shows, run as they stand: each `sh` block with the words [run] behind it.
+"""Runs the `sh run` blocks of README.md and of the pages in docs/. Each page is one test with a fresh lab.
 
-A line that ends in `&` runs in the background; `# prints: TEXT` behind a line is what it prints on stdout: a node at once,
-others by the end; ... stands for anything. Port 7470 becomes a free one, since the host may have a node of its own.
+A line that ends in `&` runs in the background. `# prints: TEXT` after a line is its expected stdout, where ... matches
+anything. A node must print it before the next line runs, other commands by the end of the page. Port 7470 is replaced
+by a free port, because the host may run a node of its own.
 """
+import glob
 import os
 import re
 import socket
 
 import lab
 
-README = os.path.join(os.environ["BOATO_SOURCE"], "README.md")
+SOURCE = os.environ["BOATO_SOURCE"]
 
 
-class Readme(lab.LabTest):
-    def test_the_lines_of_the_first_minute(self):
-        with open(README, encoding="utf-8") as file:
-            blocks = re.findall(r"```sh run\n(.*?)```", file.read(), re.S)
-        self.assertTrue(blocks)
+def blocks_of(page):
+    with open(os.path.join(SOURCE, page), encoding="utf-8") as file:
+        return re.findall(r"```sh run\n(.*?)```", file.read(), re.S)
+
+
+def pages(pattern):
+    return sorted(glob.glob(pattern, root_dir=SOURCE, recursive=True))
+
+
+class Manual(lab.LabTest):
+    def test_the_readme_and_every_guide_have_examples(self):
+        guides = pages("docs/guide/*.md")
+        self.assertTrue(guides)
+        for page in ["README.md", *guides]:
+            self.assertTrue(blocks_of(page), page)
+
+    def run_page(self, page):
         env = {"PATH": lab.BIN + os.pathsep + os.environ["PATH"]}
         with socket.socket() as taken:
             taken.bind(("127.0.0.1", 0))
             port = str(taken.getsockname()[1])
         count, later = 0, []
-        for block in blocks:
+        for block in blocks_of(page):
             for line in block.splitlines():
                 command, _, printed = line.partition("# prints: ")
                 command = command.strip().replace("7470", port)
@@ -41,13 +55,21 @@ class Readme(lab.LabTest):
                 if command.startswith("boato node"):
                     self.await_prints(later)
         self.await_prints(later)
-        self.assertGreaterEqual(count, 4)
+        self.assertGreater(count, 0)
 
     def await_prints(self, expected):
         while expected:
             process, pattern, what = expected.pop(0)
             process.need(lambda p=process, r=pattern: re.search(r, p.out()), what)
 
+
+def add_page_tests():
+    for page in filter(blocks_of, ["README.md", *pages("docs/**/*.md")]):
+        name = "test_" + re.sub(r"\W", "_", page.removesuffix(".md").lower())
+        setattr(Manual, name, lambda self, page=page: self.run_page(page))
+
+
+add_page_tests()
 
 if __name__ == "__main__":
     lab.main()
