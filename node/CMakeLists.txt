@@ -29,8 +29,8 @@ set(host_sources
   host/host.cpp
   host/host_attributes.cpp
   host/host_close.cpp
-  host/host_view.cpp
   host/inspect/event_tree.cpp
+  host/inspect/host_inspector.cpp
   host/inspect/replica_survey.cpp
   host/inspect/survey.cpp
   host/net/acceptor.cpp
@@ -42,11 +42,15 @@ set(host_sources
   host/storage/host_store.cpp
   host/storage/store_reads.cpp
   host/storage/topic_file.cpp
-  host/topics/local_domains.cpp
-  host/topics/local_past.cpp
+  host/topics/dispatcher.cpp
+  host/topics/handle_table.cpp
+  host/topics/history_feeds.cpp
   host/topics/local_topics.cpp
-  host/topics/local_topics_targets.cpp
-  host/topics/local_topics_turn.cpp
+  host/topics/member_waiter.cpp
+  host/topics/publish_pump.cpp
+  host/topics/subscription_table.cpp
+  host/topics/topic_errors.cpp
+  host/topics/topic_opener.cpp
 )
 
 # The durable store of a replica, on SQLite.

@@ -9,6 +9,7 @@
 #include <sodium.h>
 
 #include <algorithm>
+#include <array>
 
 namespace boato {
 namespace {
@@ -44,7 +45,7 @@ struct Host::Effects {
     else
       host.topics_->on_notice(host.now_, notice);
   }
-  void on_taken(const TakenNotice& taken) const { host.topics_->on_taken(taken); }
+  void on_taken(const TakenNotice& taken) const { host.topics_->on_acknowledged(taken); }
   void on_ordered(const OrderedNotice& ordered) const { host.topics_->on_ordered(ordered); }
   void on_persist(Persist&& batch) const { host.store_->persist(std::move(batch)); }
   void on_read(const ReadWish& wish) const { host.store_->read(wish); }
@@ -55,7 +56,7 @@ struct Host::Effects {
   void flush() const {
     for (auto& item : host.deliveries_) {
       if (auto* delivery = std::get_if<Delivery>(&item))
-        host.topics_->on_delivery(std::move(*delivery));
+        host.topics_->on_delivery(*delivery);
       else if (auto* notice = std::get_if<TopicNotice>(&item))
         host.topics_->on_notice(host.now_, *notice);
       else
@@ -93,6 +94,7 @@ Host::Host(HostParts parts) : parts_{std::move(parts)}, common_{parts_.common} {
 
 Host::~Host() {
   if (thread_.joinable()) close(Duration{0});
+  inspector_.reset();
   topics_.reset();
   network_.reset();
   core_.reset();
@@ -104,7 +106,7 @@ Host::~Host() {
 }
 
 Result<void> Host::start() {
-  if (uv_loop_init(&loop_) != 0) return Error{Errc::internal, "no event loop could be made"};
+  if (uv_loop_init(&loop_) != 0) return Error{Errc::internal, "the event loop could not be created"};
   loop_open_ = true;
   now_ = monotonic_now();
   if (!parts_.store_folder.empty()) {
@@ -146,6 +148,8 @@ Result<void> Host::start() {
                                                       entropy, [this](const Drop& drop) { note_drop(drop); }},
                                        std::move(setup));
   topics_ = std::make_unique<LocalTopics>(*common_, *core_, *log_, drops_);
+  inspector_ = std::make_unique<HostInspector>(*common_, *core_, *network_, topics_->subscriptions(), drops_,
+                                               counts_, addresses_);
 
   for (const Address& address : parts_.settings.advertise) addresses_.push_back(address);
   for (const Endpoint& endpoint : parts_.settings.listen) {
@@ -248,7 +252,8 @@ void Host::resolve(const Endpoint& endpoint) {
         if (seeds.empty()) {
           host.unresolved_.push_back(done->endpoint);
           std::lock_guard lock{host.mutex_};
-          host.causes_ = done->endpoint.text + ": this name is not known (" + uv_strerror(status) + ")";
+          host.causes_ =
+              done->endpoint.text + ": the host name could not be resolved (" + uv_strerror(status) + ")";
           return;
         }
         host.core_->add_seeds(host.now_, seeds);
@@ -263,12 +268,10 @@ void Host::turn() {
   again_ = false;
   if (core_->next_deadline() <= now_) core_->on_deadline(now_);
   carry_out();
-  if (topics_->settle(now_)) carry_out();
+  if (topics_->process_pending(now_)) carry_out();
   if (topics_->publish(now_)) again_ = true;
   carry_out();
-  for (PeerView& view : core_->take_views())
-    for (const auto& survey : surveys_)
-      if (survey->on_view(now_, *core_, view)) break;
+  inspector_->collect_responses(now_);
   // Writing tells the core how much waits, and links that break are told: both may answer.
   for (int round = 0; round < 4; ++round) {
     network_->flush(now_);
@@ -325,7 +328,7 @@ void Host::tick() {
     resolve_again_ = now_ + std::chrono::seconds{5};
     for (const Endpoint& endpoint : std::exchange(unresolved_, {})) resolve(endpoint);
   }
-  std::erase_if(surveys_, [this](const auto& survey) { return survey->on_tick(now_, *core_); });
+  inspector_->on_tick(now_);
   if (!network_->dial_errors().empty()) {
     std::string causes;
     for (const auto& [address, cause] : network_->dial_errors())
@@ -352,8 +355,8 @@ Result<void> Host::ready(Duration within) {
   if (joined_) return {};
   if (ended_) return Error{Errc::closed, "the peer is closed"};
   if (causes_.empty())
-    return Error{Errc::timeout, "no peer of `join` has taken us in yet; this peer goes on trying"};
-  return Error{Errc::unreachable, "no peer of `join` can be reached: " + causes_};
+    return Error{Errc::timeout, "no peer listed in `join` has accepted this peer yet; it keeps trying"};
+  return Error{Errc::unreachable, "no peer listed in `join` can be reached: " + causes_};
 }
 
 }  // namespace boato

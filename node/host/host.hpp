@@ -9,7 +9,7 @@
 
 #include "node/host/base/drop_table.hpp"
 #include "node/host/config/settings.hpp"
-#include "node/host/inspect/survey.hpp"
+#include "node/host/inspect/host_inspector.hpp"
 #include "node/host/net/network.hpp"
 #include "node/host/storage/host_store.hpp"
 #include "node/host/topics/local_topics.hpp"
@@ -17,7 +17,6 @@
 #include "overlay/link/knock_filter.hpp"
 #include "overlay/roster/record_pool.hpp"
 
-#include <array>
 #include <condition_variable>
 #include <memory>
 #include <mutex>
@@ -60,13 +59,9 @@ class Host {
   [[nodiscard]] Time now() const { return now_; }
   [[nodiscard]] PeerCore& core() { return *core_; }
   [[nodiscard]] LocalTopics& topics() { return *topics_; }
+  [[nodiscard]] HostInspector& inspector() { return *inspector_; }
   Result<void> set_attribute(const Attribute& attribute);
   Result<void, Errc> remove_topic(std::string_view name);  // its handles are closed when this returns
-  [[nodiscard]] Topology topology();
-  [[nodiscard]] std::vector<TopicInfo> topic_list();
-  [[nodiscard]] std::vector<Metric> metrics();
-  [[nodiscard]] std::vector<Dropped> drops() const;
-  void survey(Duration within, std::size_t peers_max, const SurveyTopic& topic, Survey::Done done);
 
  private:
   struct Effects;
@@ -105,12 +100,11 @@ class Host {
   std::unique_ptr<HostLog> log_;
   std::unique_ptr<Network> network_;
   std::unique_ptr<LocalTopics> topics_;
-  std::vector<std::unique_ptr<Survey>> surveys_;
+  std::unique_ptr<HostInspector> inspector_;
   std::vector<Endpoint> unresolved_;
-  std::uint32_t survey_token_ = 0;
   Time now_{}, armed_ = never, resolve_again_{};
   bool again_ = false;  // more to do without waiting for a socket
-  std::array<std::uint64_t, counters> counts_{};
+  HostInspector::CoreCounters counts_{};
   DropTable drops_;
   std::vector<std::variant<Delivery, GapNotice, TopicNotice>> deliveries_;  // of this turn, in order
 

@@ -12,10 +12,9 @@ Result<void> encode_own(const std::vector<Attribute>& attributes, std::vector<st
   out.resize(wire::attribute_bytes_max);
   const auto size = wire::encode_attributes(attributes, out);
   if (!size && size.error() == Errc::bad_name)
-    return Error{Errc::bad_name,
-                 "names of a peer's attributes are UTF-8 text, not empty, and each stands once"};
+    return Error{Errc::bad_name, "peer attribute names must be non-empty, unique and valid UTF-8"};
   if (!size || *size > bytes_max)
-    return Error{Errc::too_large, "attributes of the peer: at most 256 bytes together"};
+    return Error{Errc::too_large, "the peer's attributes are too large: the limit is 256 bytes in total"};
   out.resize(*size);
   return {};
 }

@@ -24,7 +24,7 @@ void Host::begin_close(Duration within) {
   close_by_ = now_ + within;
   topics_->close_outboxes();
   network_->stop_accepting();
-  log_->line(now_, LinkId{}, "node.drain", {.n = topics_->waiting() + topics_->untaken()});
+  log_->line(now_, LinkId{}, "node.drain", {.n = topics_->unsent_events()});
   enter(Phase::draining);
 }
 
@@ -39,7 +39,7 @@ void Host::step_close() {
     case Phase::running:
     case Phase::ended: return;
     case Phase::draining: {
-      const std::uint64_t unsent = topics_->waiting() + topics_->untaken();
+      const std::uint64_t unsent = topics_->unsent_events();
       if (unsent > 0 && !over) return;
       if ((core_->should_stay(now_) || core_->saves()) && !over) return;
       report_.unsent = report_.unstored = unsent;
@@ -69,9 +69,9 @@ void Host::step_close() {
 void Host::end() {
   phase_ = Phase::ended;
   common_->inbox.close();
-  for (const auto& survey : surveys_) survey->finish();
-  surveys_.clear();
-  topics_->close(common_->home->slabs());
+  inspector_->close();
+  inspector_.reset();
+  topics_->close();
   topics_.reset();
   network_.reset();
   core_.reset();

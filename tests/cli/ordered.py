@@ -260,7 +260,7 @@ class Ordered(lab.LabTest):
         first = self.lab.sub("first", "orders", "--from", "beginning", "--order", "fifo", "--format", "%n %p\\n", "-C", "8")
         first.need(lambda: len(first.lines()) == 4, "the past")
         again = self.lab.run("sub", "orders", "--from", "beginning", "-C", "1", "-W", "60s")
-        self.need_exit(again, 4, "orders", "read on this peer already", "--join")
+        self.need_exit(again, 4, "orders", "this peer already receives", "--join")
         fifo = self.lab.sub("fifo", "orders", "--order", "fifo", "-C", "4")
         some = self.lab.sub("some", "orders", "-w", "n > 6", "--format", "%n %p\\n", "-C", "2")
         for payload in sent[4:]:

@@ -120,7 +120,7 @@ class Uniform(lab.LabTest):
         self.assertEqual(read("--durable", "me", "-C", "2"), ["3", "4"])
         self.assertEqual(read("--from", "last:1", "--exit-at-end"), ["4"])
         self.assertEqual(read("--from", "1h-ago", "--exit-at-end"), ["1", "2", "3", "4"])
-        self.need_exit(self.lab.run("sub", "audit", "--from", "2", "--join", node.address), 4, "audit", "no numbers")
+        self.need_exit(self.lab.run("sub", "audit", "--from", "2", "--join", node.address), 4, "audit", "no sequence numbers")
 
 
 if __name__ == "__main__":

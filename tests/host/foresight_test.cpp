@@ -118,7 +118,7 @@ class Schedule {
     return batch.finish(
         {&toy_crypto(), &secrets_[publisher], &network_, &id_, ids_[publisher], Incarnation{1}, Seq{seq}});
   }
-  // As LocalTopics::wake().
+  // As Dispatcher::wake().
   void end_turn(Feed& feed) {
     feed.refill(
         [this](TopicTag, const StreamKey& stream, SeqRange range) {

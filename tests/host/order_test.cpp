@@ -38,7 +38,7 @@ TEST(ReadingOrder, IsRefusedInWordsIfItIsStronger) {
   const auto items = stronger->poll(patience);
 
   EXPECT_EQ(code(items), Errc::not_allowed);
-  EXPECT_THAT(items.error().detail, HasSubstr("causal, which does not give total"));
+  EXPECT_THAT(items.error().detail, HasSubstr("causal, which does not provide order total"));
 }
 
 TEST(ReadingOrder, IsToldToHandlersIfItIsStronger) {

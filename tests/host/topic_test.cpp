@@ -37,7 +37,7 @@ TEST(TopicOpening, RefusesContractsThatThisVersionDoesNotKeep) {
   const auto disk = a.topic("d", Contract{.durability = Durability::disk}, std::chrono::milliseconds{100});
 
   EXPECT_EQ(code(total), Errc::not_allowed);
-  EXPECT_THAT(total.error().detail, HasSubstr("not offered"));
+  EXPECT_THAT(total.error().detail, HasSubstr("not supported"));
   EXPECT_EQ(code(disk), Errc::no_quorum);  // nobody is known who could keep it
   EXPECT_THAT(disk.error().detail, HasSubstr("data folder"));
 }

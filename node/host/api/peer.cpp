@@ -4,6 +4,7 @@
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/delivery/subscription_state.hpp"
+#include "node/host/topics/topic_errors.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/link/sodium.hpp"
 #include "overlay/wire/attributes.hpp"
@@ -135,7 +136,7 @@ Result<void> Peer::remove_topic(std::string_view name) {
 }
 
 std::vector<TopicInfo> Peer::topics() const {
-  return impl_->common->inbox.call([&] { return impl_->host->topic_list(); })
+  return impl_->common->inbox.call([&] { return impl_->host->inspector().topics(); })
       .value_or(std::vector<TopicInfo>{});
 }
 
@@ -215,24 +216,26 @@ Result<void> Peer::forget(std::string_view topic, std::string_view durable, Dura
 }
 
 Topology Peer::topology() const {
-  return impl_->common->inbox.call([&] { return impl_->host->topology(); }).value_or(Topology{});
+  return impl_->common->inbox.call([&] { return impl_->host->inspector().topology(); }).value_or(Topology{});
 }
 
 std::vector<Topology> Peer::survey(Duration within, std::size_t peers_max, const SurveyTopic& topic) const {
   auto done = std::make_shared<Answer<std::vector<Topology>>>();
   const bool posted = impl_->common->inbox.post([common = impl_->common, within, peers_max, topic, done] {
-    common->host->survey(within, peers_max, topic, done);
+    common->host->inspector().start_survey(common->host->now(), within, peers_max, topic, done);
   });
   if (!posted) return {};
   return done->take();
 }
 
 std::vector<Metric> Peer::metrics() const {
-  return impl_->common->inbox.call([&] { return impl_->host->metrics(); }).value_or(std::vector<Metric>{});
+  return impl_->common->inbox.call([&] { return impl_->host->inspector().metrics(); })
+      .value_or(std::vector<Metric>{});
 }
 
 std::vector<Dropped> Peer::drops() const {
-  return impl_->common->inbox.call([&] { return impl_->host->drops(); }).value_or(std::vector<Dropped>{});
+  return impl_->common->inbox.call([&] { return impl_->host->inspector().drops(); })
+      .value_or(std::vector<Dropped>{});
 }
 
 Result<CloseReport> Peer::close(Duration within) {

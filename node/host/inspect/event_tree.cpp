@@ -31,7 +31,7 @@ Error several(const std::set<PeerId>& publishers, const std::string& topic) {
   for (const PeerId& id : publishers)
     if (some.size() < 60) some += (some.empty() ? "" : ", ") + to_text(id).substr(0, 12);
   return {Errc::bad_name, std::to_string(publishers.size()) + " peers have published in " + topic +
-                              ": say whose event, one of " + some};
+                              ": choose a publisher, for example one of " + some};
 }
 
 }  // namespace
@@ -39,11 +39,11 @@ Error several(const std::set<PeerId>& publishers, const std::string& topic) {
 Result<EventTree> Peer::event_tree(std::string_view topic, std::string_view publisher,
                                    Duration within) const {
   const std::string name{topic}, begin{publisher};
-  if (!begins_id(begin)) return Error{Errc::bad_name, "'" + begin + "' is no peer id and does not begin one"};
+  if (!begins_id(begin)) return Error{Errc::bad_name, "'" + begin + "' is not a peer id or a prefix of one"};
   SurveyTopic about{name, {lowest(begin), 0, 0}};
   const std::vector<Topology> views = survey(within, peers_max, about);
   if (views.empty())
-    return Error{Errc::no_such, "there is no topic " + name + "; 'boato topic ls' lists them"};
+    return Error{Errc::no_such, "there is no topic " + name + "; run 'boato topic ls' to list the topics"};
   std::vector<StreamHead> told;
   std::set<PeerId> publishers;
   for (const Topology& view : views)
@@ -55,7 +55,7 @@ Result<EventTree> Peer::event_tree(std::string_view topic, std::string_view publ
   if (publishers.size() > 1) return several(publishers, name);
   const auto event = settled_event(std::move(told));
   if (!event)
-    return Error{Errc::no_such, (begin.empty() ? "nobody" : "nobody whose id begins with " + begin) +
+    return Error{Errc::no_such, (begin.empty() ? "no peer" : "no peer whose id starts with " + begin) +
                                     " has published in " + name};
   about.event = {event->stream.publisher, event->stream.incarnation.raw(), event->newest.raw()};
   return EventTree{name, about.event, survey(within, peers_max, about)};
@@ -65,7 +65,7 @@ Result<EventTree> Peer::trace(std::string_view topic, const EventId& event, Dura
   const std::string name{topic};
   std::vector<Topology> views = survey(within, peers_max, {name, event});
   if (views.empty())
-    return Error{Errc::no_such, "there is no topic " + name + "; 'boato topic ls' lists them"};
+    return Error{Errc::no_such, "there is no topic " + name + "; run 'boato topic ls' to list the topics"};
   std::erase_if(views, [](const Topology& view) { return view.way == Topology::Way::none; });
   return EventTree{name, event, std::move(views)};
 }

@@ -9,7 +9,8 @@ Result<std::vector<ReplicaInfo>> Peer::replicas(std::string_view topic, Duration
   const std::vector<TopicInfo> all = topics();
   const auto info = std::ranges::find(all, topic, &TopicInfo::name);
   if (info == all.end())
-    return Error{Errc::no_such, "there is no topic " + std::string{topic} + "; 'boato topic ls' lists them"};
+    return Error{Errc::no_such,
+                 "there is no topic " + std::string{topic} + "; run 'boato topic ls' to list the topics"};
   std::vector<ReplicaInfo> out;
   if (info->replicas.empty()) return out;
   const std::vector<Topology> answers =

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/inspect/host_inspector.hpp"
+
+#include "overlay/base/text.hpp"
+#include "overlay/wire/records.hpp"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <optional>
+
+namespace boato {
+namespace {
+
+constexpr std::array<std::string_view, flows> flow_class_labels{"control", "reliable", "unreliable",
+                                                                "repair"};
+
+OrderInfo to_order_info(const OrderView& view) {
+  OrderInfo info;
+  info.number = view.number;
+  info.next = view.next;
+  info.waits_for = view.waits_for;
+  if (!view.log) return info;
+  info.voter = true;
+  info.generation = view.log->generation;
+  info.epoch = view.log->round;
+  info.turn = view.log->turn;
+  info.holder = view.log->holder;
+  info.reachable = static_cast<std::uint32_t>(view.log->reachable);
+  info.needed = static_cast<std::uint32_t>(view.log->needed);
+  info.seated = static_cast<std::uint32_t>(view.log->seated);
+  info.rotation = to_string(view.log->rotation);
+  return info;
+}
+
+}  // namespace
+
+Topology HostInspector::topology() { return to_topology(core_.own_view(), addresses_); }
+
+void HostInspector::start_survey(Time now, Duration within, std::size_t peers_max, const SurveyTopic& topic,
+                                 Survey::Done done) {
+  const TopicRecord* record = topic.name.empty() ? nullptr : core_.domains().carrier(topic.name);
+  if (!topic.name.empty() && !record) return done->give({});
+  ViewQuestion question;
+  if (record)
+    question = {
+        record->tag, {topic.event.publisher, Incarnation{topic.event.incarnation}}, Seq{topic.event.seq}};
+  surveys_.push_back(record && topic.replicas
+                         ? std::make_unique<Survey>(now + within, record->replicas.voters(),
+                                                    ++last_survey_token_, question, std::move(done))
+                         : std::make_unique<Survey>(now + within, peers_max, ++last_survey_token_, question,
+                                                    std::move(done)));
+  surveys_.back()->start(now, core_, addresses_);
+}
+
+void HostInspector::collect_responses(Time now) {
+  for (const PeerView& view : core_.take_views())
+    for (const auto& survey : surveys_)
+      if (survey->on_view(now, core_, view)) break;
+}
+
+void HostInspector::on_tick(Time now) {
+  std::erase_if(surveys_, [&](const auto& survey) { return survey->on_tick(now, core_); });
+}
+
+void HostInspector::close() {
+  for (const auto& survey : surveys_) survey->finish();
+  surveys_.clear();
+}
+
+std::vector<TopicInfo> HostInspector::topics() const {
+  std::vector<TopicInfo> out;
+  // A domain can have thousands of topics, so its view is computed once and cached here.
+  std::map<TopicTag, std::optional<TopicView>> domains;
+  core_.directory().each([&](const TopicRecord& named) {
+    TopicInfo info;
+    info.name = named.name;
+    info.contract = named.contract;
+    const TopicRecord* carrier = core_.domains().carrier(named.name);
+    if (!carrier) return out.push_back(std::move(info));
+    const TopicRecord& record = *carrier;
+    info.contract = record.contract;
+    info.contract.domain = named.contract.domain;
+    const auto voters = record.replicas.voters();
+    info.replicas.assign(voters.begin(), voters.end());
+    std::optional<TopicView> own;
+    if (!core_.domains().has(record.name))
+      own = core_.topic(record.tag);
+    else if (!domains.contains(record.tag))
+      domains.emplace(record.tag, core_.topic(record.tag));
+    if (const auto& view = own ? own : domains[record.tag]) {
+      info.reachable = static_cast<std::uint32_t>(view->replicas_reachable);
+      info.keeps = view->keeps;
+      info.kept = view->kept_events;
+      for (const CursorView& cursor : view->cursors)
+        info.cursors.push_back({cursor.name, cursor.owner, cursor.behind});
+      info.open = true;
+      info.ready = view->ready;
+      info.members = view->members;
+      info.receivers = view->receivers;
+      info.mesh = view->mesh;
+      info.streams = view->streams;
+      info.received = view->received;
+      info.held = view->held_events;
+      info.held_for_causes = view->held_for_causes;
+      for (const WaitingView& waiting : view->waiting) info.waiting.push_back(to_info(waiting));
+      info.held_for_quorum = view->held_for_quorum;
+      info.delivered = view->delivered;
+      info.duplicates = view->duplicates;
+      info.lost = view->lost;
+      info.filtered = view->filtered;
+      info.selective = view->selective;
+      info.interest = view->interest;
+      info.local = subscriptions_.interests(record.tag, named.name);
+      if (view->order) info.order = to_order_info(*view->order);
+    }
+    out.push_back(std::move(info));
+  });
+  std::ranges::sort(out, {}, &TopicInfo::name);
+  return out;
+}
+
+std::vector<Dropped> HostInspector::drops() const {
+  std::vector<Dropped> out = drops_.rows();
+  // Another thread detects malformed events during delivery. It records only their number.
+  if (const std::uint64_t refused = common_.home->refused(); refused > 0) {
+    Dropped& bad = out.emplace_back();
+    bad.reason = to_string(DropReason::bad_event);
+    bad.count = refused;
+    std::ranges::stable_sort(out, std::greater{}, &Dropped::count);
+  }
+  return out;
+}
+
+// Only the busiest topics get their own label, which bounds the number of labels. The rest count as "other".
+void HostInspector::add_topic_metrics(std::vector<Metric>& out) const {
+  constexpr std::size_t labelled_topics_max = 100;
+  const auto add = [&](const std::string& topic, std::uint64_t received, std::uint64_t delivered) {
+    out.push_back({"boato_events_received_total", {{"topic", topic}}, static_cast<double>(received)});
+    out.push_back({"boato_events_delivered_total", {{"topic", topic}}, static_cast<double>(delivered)});
+  };
+  std::vector<TopicView> views = core_.topics();
+  std::ranges::sort(views, std::greater{}, [](const TopicView& t) { return t.received + t.delivered; });
+  std::uint64_t other_received = 0, other_delivered = 0;
+  for (std::size_t i = 0; i < views.size(); ++i) {
+    if (i < labelled_topics_max) {
+      add(views[i].name, views[i].received, views[i].delivered);
+    } else {
+      other_received += views[i].received;
+      other_delivered += views[i].delivered;
+    }
+  }
+  if (views.size() > labelled_topics_max) add("other", other_received, other_delivered);
+}
+
+std::vector<Metric> HostInspector::metrics() const {
+  std::vector<Metric> out;
+  const auto add = [&](std::string name, double value,
+                       std::vector<std::pair<std::string, std::string>> labels = {}) {
+    out.push_back({std::move(name), std::move(labels), value});
+  };
+  const auto count = [&](Counter counter) {
+    return static_cast<double>(core_counters_[static_cast<std::size_t>(counter)]);
+  };
+
+  add_topic_metrics(out);
+  add("boato_events_published_total", count(Counter::events_published));
+  add("boato_events_forwarded_total", count(Counter::events_forwarded));
+  add("boato_events_dropped_total", count(Counter::events_duplicate), {{"reason", "duplicate"}});
+  add("boato_events_dropped_total", count(Counter::events_refused), {{"reason", "refused"}});
+  add("boato_events_filtered_total", static_cast<double>(common_.home->filtered()));
+  add("boato_gaps_total", count(Counter::events_lost), {{"reason", "lost"}});
+  add("boato_gaps_total", static_cast<double>(common_.home->refused()), {{"reason", "refused"}});
+  add("boato_publish_refused_total", static_cast<double>(common_.refused_full.load()),
+      {{"code", "would_block"}});
+
+  const NetworkCounts net = network_.counts();
+  for (std::size_t i = 0; i < flows; ++i) {
+    const std::string name{flow_class_labels[i]};
+    add("boato_bytes_total", static_cast<double>(net.bytes_in[i]), {{"direction", "in"}, {"class", name}});
+    add("boato_bytes_total", static_cast<double>(net.bytes_out[i]), {{"direction", "out"}, {"class", name}});
+    add("boato_queue_bytes", static_cast<double>(network_.queued_bytes(static_cast<Flow>(i))),
+        {{"class", name}});
+  }
+  add("boato_wire_bytes_total", static_cast<double>(net.wire_in), {{"direction", "in"}});
+  add("boato_wire_bytes_total", static_cast<double>(net.wire_out), {{"direction", "out"}});
+  add("boato_queue_bytes", static_cast<double>(common_.outboxes->bytes()), {{"class", "outbox"}});
+  add("boato_queue_bytes", static_cast<double>(common_.home->lent_bytes()), {{"class", "lent"}});
+  add("boato_queue_bytes", static_cast<double>(core_.cache().bytes()), {{"class", "cache"}});
+  add("boato_slab_bytes", static_cast<double>(common_.home->slabs().live_bytes()), {{"state", "live"}});
+  add("boato_slab_bytes", static_cast<double>(common_.home->slabs().idle_bytes()), {{"state", "idle"}});
+
+  add("boato_links", static_cast<double>(network_.links()), {{"role", "any"}});
+  add("boato_links", static_cast<double>(core_.membership().active().size()), {{"role", "active"}});
+  add("boato_members",
+      static_cast<double>(core_.membership().active().size() + core_.membership().passive().size()));
+  const auto& feeds = subscriptions_.feeds();
+  add("boato_subscriptions", static_cast<double>(feeds.size()));
+  add("boato_lagging_subscriptions",
+      static_cast<double>(std::ranges::count_if(feeds, [](const auto& feed) { return feed->lags(); })));
+  add("boato_limit_hits_total", static_cast<double>(net.strangers_refused), {{"limit", "strangers"}});
+  add("boato_limit_hits_total", static_cast<double>(net.links_refused), {{"limit", "links"}});
+  add("boato_limit_hits_total", static_cast<double>(net.refused_lagging), {{"limit", "link_queue"}});
+  add("boato_limit_hits_total", static_cast<double>(net.dropped_oldest), {{"limit", "unreliable_queue"}});
+  add("boato_handshakes_refused_total", static_cast<double>(net.handshakes_refused));
+  add("boato_strangers", static_cast<double>(network_.gate().strangers()));
+  for (const Dropped& drop : drops())
+    add("boato_drops_total", static_cast<double>(drop.count),
+        {{"reason", drop.reason},
+         {"topic", drop.other ? "other" : drop.topic},
+         {"peer", drop.other  ? "other"
+                  : drop.peer ? to_text(*drop.peer)
+                              : ""}});
+  // Every counter of the core is also exported under its internal name.
+  for (std::size_t i = 0; i < counters; ++i)
+    add("boato_core_total", static_cast<double>(core_counters_[i]),
+        {{"counter", std::string{to_string(static_cast<Counter>(i))}}});
+  return out;
+}
+
+}  // namespace boato

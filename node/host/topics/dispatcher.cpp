@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/topics/dispatcher.hpp"
+
+#include "node/host/topics/topic_errors.hpp"
+#include "overlay/base/text.hpp"
+#include "overlay/order/strength.hpp"
+#include "overlay/peer_core.hpp"
+#include "overlay/wire/contract.hpp"
+
+#include <algorithm>
+
+namespace boato {
+namespace {
+
+// A feed with a history reader receives only that reader's output. Any other feed receives the live output
+// in its own order.
+bool subscriber_reads(const SubscriptionTable::Subscriber& subscriber, ReaderId reader, Order order) {
+  return subscriber.feed->reader == reader && (reader != ReaderId{} || subscriber.order == order);
+}
+
+// An optimistic feed receives each event twice: first in FIFO order, then in the topic's order.
+bool subscriber_receives(const SubscriptionTable::Subscriber& subscriber, const Delivery& delivery) {
+  const bool speculative =
+      subscriber.feed->optimistic() && delivery.reader == ReaderId{} && delivery.order == Order::fifo;
+  return speculative || subscriber_reads(subscriber, delivery.reader, delivery.order);
+}
+
+}  // namespace
+
+void Dispatcher::on_delivery(const Delivery& delivery) {
+  const Route* route = subscriptions_.find_route(delivery.topic);
+  const auto receives = [&](const auto& subscriber) { return subscriber_receives(subscriber, delivery); };
+  if (!route || std::ranges::none_of(route->subscribers, receives)) return;
+  SharedBatch* batch = share_batch(delivery.batch, *route, delivery.hops);
+  batch->number = delivery.number;
+  batch->numbered = delivery.index;
+  batch->uncounted = !wire::is_total(delivery.order);
+  for (const auto& subscriber : route->subscribers) {
+    if (!receives(subscriber)) continue;
+    subscriber.feed->deliver(route->tag, subscriber.order, batch, delivery.index, delivery.count);
+    mark_for_wake(*subscriber.feed);
+  }
+  BatchHome::drop(batch);
+}
+
+void Dispatcher::on_gap(const GapNotice& notice) {
+  const Route* route = subscriptions_.find_route(notice.topic);
+  if (!route) return;
+  Gap gap;
+  gap.topic = *route->name;
+  gap.first = notice.first.raw();
+  gap.last = notice.last.raw();
+  if (!notice.by_number) gap.stream = EventId{notice.publisher, notice.incarnation.raw(), gap.first};
+  gap.reason = static_cast<Gap::Reason>(notice.reason);
+  for (const auto& subscriber : route->subscribers) {
+    if (!subscriber_reads(subscriber, notice.reader, notice.order)) continue;
+    Feed& feed = *subscriber.feed;
+    if (notice.reason == GapReason::not_for_you) {
+      if (feed.predicate()) common_.home->count_filtered(gap.last - gap.first + 1);
+      if (feed.pass_over(gap)) mark_for_wake(feed);
+    } else if (!subscriber.provisional) {
+      notify(feed, gap);
+    }
+  }
+}
+
+void Dispatcher::on_topic_change(const Route& route, const TopicNotice& notice) {
+  const bool renumbered = notice.kind == TopicNotice::Kind::renumbered;
+  Status status;
+  status.topic = *route.name;
+  if (notice.kind == TopicNotice::Kind::lagging) {
+    status.kind = Status::Kind::lagging;
+    status.behind = notice.number;
+  } else if (renumbered) {
+    status.kind = Status::Kind::topic_refused;
+    status.detail = notice.text;
+    status.peer = notice.peer;
+  } else {
+    const bool joined = notice.kind == TopicNotice::Kind::member_joined;
+    status.kind = joined ? Status::Kind::member_joined : Status::Kind::member_left;
+    status.peer = notice.peer;
+  }
+  for (const auto& subscriber : route.subscribers) {
+    const auto* wait = subscriptions_.find_ready_wait(*subscriber.feed, route.tag);
+    if (subscriber.provisional || (wait && !wait->repeated)) continue;
+    notify(*subscriber.feed, status);
+    if (renumbered && !wait) subscriptions_.repeat_ready_wait(*subscriber.feed, route.tag);
+  }
+}
+
+void Dispatcher::on_order_mismatch(const TopicNotice& notice) {
+  const std::string& name = notice.text;
+  const Order provided = subscriptions_.contract_order(notice.topic);
+  for (const auto& feed : subscriptions_.feeds()) {
+    const Order requested = feed->subscription().order().value_or(provided);
+    if (!feed->wildcard() || gives(provided, requested) ||
+        !pattern_takes(feed->subscription().pattern(), name))
+      continue;
+    const std::pair<const Feed*, TopicTag> mismatch{feed.get(), notice.topic};
+    if (std::ranges::find(reported_mismatches_, mismatch) != reported_mismatches_.end()) continue;
+    reported_mismatches_.push_back(mismatch);
+    Status status;
+    status.kind = Status::Kind::topic_refused;
+    status.topic = name;
+    status.detail = order_error(name, provided, requested).detail;
+    notify(*feed, std::move(status));
+  }
+}
+
+void Dispatcher::notify(Feed& feed, Item item) {
+  feed.tell(std::move(item));
+  mark_for_wake(feed);
+}
+
+void Dispatcher::notify_all(const Route& route, Status::Kind kind, const std::string& detail) {
+  Status status;
+  status.kind = kind;
+  status.topic = *route.name;
+  status.detail = detail;
+  for (const auto& subscriber : route.subscribers)
+    if (!subscriber.provisional) notify(*subscriber.feed, status);
+}
+
+void Dispatcher::notify_ready() {
+  for (const auto& wait : subscriptions_.take_ready()) {
+    Status status;
+    status.kind = Status::Kind::ready;
+    if (const Route* route = subscriptions_.find_route(wait.tag)) status.topic = *route->name;
+    notify(*wait.feed, std::move(status));
+  }
+}
+
+void Dispatcher::refill(Feed& feed) {
+  const auto find_batch = [this](TopicTag tag, const StreamKey& stream, SeqRange range) -> SharedBatch* {
+    const Route* route = subscriptions_.find_route(tag);
+    const EventRef cached = route ? core_.held(tag, stream, range) : EventRef{};
+    return cached ? share_batch(cached, *route, 0) : nullptr;
+  };
+  const auto name_of = [this](TopicTag tag) {
+    const Route* route = subscriptions_.find_route(tag);
+    return route ? route->name : nullptr;
+  };
+  if (feed.refill(find_batch, name_of)) mark_for_wake(feed);
+}
+
+void Dispatcher::mark_for_wake(Feed& feed) {
+  if (!std::exchange(feed.touched, true)) to_wake_.push_back(&feed);
+}
+
+void Dispatcher::wake() {
+  if (to_wake_.empty()) return;
+  // A full queue can drain after it rejects an event but before its feed is marked as lagging. The consumer
+  // then requests no refill, so this loop has to try one. The feeds are already marked, so the list does not
+  // grow.
+  for (Feed* feed : to_wake_) {
+    if (feed->lags()) refill(*feed);
+    feed->end_turn();
+  }
+  for (Feed* feed : to_wake_) {
+    feed->touched = false;
+    if (feed->subscription().wake()) to_schedule_.push_back(feed->shared());
+  }
+  to_wake_.clear();
+  common_.delivery->schedule(to_schedule_);
+  to_schedule_.clear();
+}
+
+void Dispatcher::forget(const Feed& feed) {
+  std::erase_if(reported_mismatches_, [&](const auto& mismatch) { return mismatch.first == &feed; });
+  std::erase(to_wake_, &feed);
+}
+
+void Dispatcher::close() {
+  for (const auto& feed : subscriptions_.feeds()) {
+    if (feed->subscription().polled()) continue;  // poll() returns the error `closed` instead.
+    Status status;
+    status.kind = Status::Kind::closed;
+    notify(*feed, std::move(status));
+  }
+  wake();
+  for (const auto& feed : subscriptions_.feeds()) feed->subscription().close();
+}
+
+SharedBatch* Dispatcher::share_batch(const EventRef& bytes, const Route& route, std::uint8_t hops) {
+  SharedBatch* batch = common_.home->lend(bytes, route.name, hops);
+  if (batch->named) mark_deleted_topics(*batch);
+  if (!batch->aimed) return batch;
+  batch->elsewhere.resize(batch->events.size());
+  for (std::uint32_t i = 0; i < batch->events.size(); ++i)
+    batch->elsewhere[i] = !core_.is_for_us(batch->view(i));
+  return batch;
+}
+
+// The events of a deleted topic stay in its domain. They must not appear in a new topic with the same name.
+void Dispatcher::mark_deleted_topics(SharedBatch& batch) const {
+  std::string_view name;
+  const TopicRecord* record = nullptr;
+  for (std::size_t i = 0; i < batch.topics.size(); ++i) {
+    const wire::EventTopic& topic = batch.topics[i];
+    if (topic.name.empty()) continue;
+    if (topic.name != name) record = core_.directory().find(topic.name);
+    name = topic.name;
+    batch.former[i] = record && record->life != topic.life;
+  }
+}
+
+}  // namespace boato

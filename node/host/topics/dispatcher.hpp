@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+// Dispatcher delivers events, gaps and statuses to feeds. It wakes each affected subscription once per loop
+// iteration. Loop thread only.
+#pragma once
+
+#include "node/host/topics/subscription_table.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <utility>
+#include <vector>
+
+namespace boato {
+
+class Dispatcher {
+ public:
+  using Route = SubscriptionTable::Route;
+
+  Dispatcher(PeerCommon& common, PeerCore& core, SubscriptionTable& subscriptions)
+      : common_{common}, core_{core}, subscriptions_{subscriptions} {}
+
+  // --- Output of the core
+  void on_delivery(const Delivery& delivery);
+  void on_gap(const GapNotice& notice);
+  // Handles the notices `lagging`, `member_joined`, `member_left` and `renumbered`. A feed receives none of
+  // them before its first `ready`.
+  void on_topic_change(const Route& route, const TopicNotice& notice);
+  // A pattern matched a topic that does not provide the requested order. Notifies each such feed once.
+  void on_order_mismatch(const TopicNotice& notice);
+
+  // --- Statuses
+  void notify(Feed& feed, Item item);
+  // Notifies all subscribers of the route except the provisional ones.
+  void notify_all(const Route& route, Status::Kind kind, const std::string& detail);
+  // Sends `ready` to the waiting feeds whose topics are ready.
+  void notify_ready();
+
+  // Refills the queue of a lagging feed from the core's event cache.
+  void refill(Feed& feed);
+  // Includes the feed in the next wake().
+  void mark_for_wake(Feed& feed);
+  void wake();
+  // Drops all references to a feed that is about to be destroyed.
+  void forget(const Feed& feed);
+  // Sends `closed` to all subscriptions and closes them.
+  void close();
+
+ private:
+  // Wraps a batch for the application and marks the events that must not be delivered. The caller owns one
+  // reference.
+  SharedBatch* share_batch(const EventRef& bytes, const Route& route, std::uint8_t hops);
+  void mark_deleted_topics(SharedBatch& batch) const;
+
+  PeerCommon& common_;
+  PeerCore& core_;
+  SubscriptionTable& subscriptions_;
+  std::vector<Feed*> to_wake_;
+  std::vector<std::shared_ptr<SubscriptionState>> to_schedule_;  // scratch buffer of wake()
+  std::vector<std::pair<const Feed*, TopicTag>> reported_mismatches_;
+};
+
+}  // namespace boato

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+// HandleTable holds the handles of the topics that this peer has opened for publishing. Loop thread only.
+//
+// The core knows a domain as one topic, the carrier, which carries the events of all topics in the domain.
+// Each topic in a domain has its own handle. These handles share the carrier's tag, outbox and receipts.
+#pragma once
+
+#include "node/host/topics/peer_common.hpp"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace boato {
+
+class PeerCore;
+
+class HandleTable {
+ public:
+  HandleTable(PeerCommon& common, PeerCore& core) : common_{common}, core_{core} {}
+
+  // Returns null if the topic is not open for publishing. For a domain, returns the carrier's handle.
+  [[nodiscard]] const TopicHandle* find(TopicTag tag) const;
+  // Also finds the handles of topics in a domain.
+  [[nodiscard]] const TopicHandle* find_by_name(std::string_view name) const;
+
+  // Creates the handle of a topic that the core has opened for publishing, unless the handle exists.
+  void add(TopicTag tag, const std::string& name, const std::shared_ptr<PeerCommon>& peer);
+  // Returns the handle for `name`, which is the topic `tag` or a topic in its domain. The handle of a topic
+  // in a domain is created on first use. Requires that find(tag) succeeds.
+  [[nodiscard]] std::shared_ptr<TopicHandle> acquire(TopicTag tag, const std::string& name);
+  // Discards the topic's queued events, closes its receipts and removes its handles.
+  void remove(TopicTag tag);
+  // Invalidates the handle of one topic in a domain. The other topics in the domain stay open.
+  void remove_from_domain(TopicTag own_tag);
+
+  // The number of events in outboxes.
+  [[nodiscard]] std::uint64_t queued_events() const;
+  // The number of events in reliable topics that no other member has acknowledged.
+  [[nodiscard]] std::uint64_t unacknowledged_events() const;
+
+  // Makes all outboxes reject new events. Queued events stay queued.
+  void close_outboxes();
+  // Discards all queued events and closes all receipts.
+  void close();
+
+ private:
+  struct DomainTopic {
+    TopicTag own_tag;  // handle->tag is the carrier's tag
+    std::shared_ptr<TopicHandle> handle;
+  };
+  struct Entry {
+    std::shared_ptr<TopicHandle> handle;
+    std::vector<DomainTopic> domain_topics;
+  };
+
+  void shut_down(const TopicHandle& handle);
+
+  PeerCommon& common_;
+  PeerCore& core_;
+  std::map<TopicTag, Entry> entries_;
+};
+
+}  // namespace boato

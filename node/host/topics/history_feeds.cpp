@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/topics/history_feeds.hpp"
+
+#include "overlay/peer_core.hpp"
+#include "overlay/wire/contract.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+namespace boato {
+namespace {
+
+PastStart history_start_of(const Start& from) {
+  switch (from.kind()) {
+    case Start::Kind::now: break;
+    case Start::Kind::beginning: return {PastKind::beginning, 0, {}};
+    case Start::Kind::number: return {PastKind::number, from.value(), {}};
+    case Start::Kind::events: return {PastKind::events, from.value(), {}};
+    case Start::Kind::time: return {PastKind::time, from.value(), {}};
+    case Start::Kind::last: return {PastKind::last, 0, {}};
+  }
+  return {};
+}
+
+// Explains an error code of PeerCore::open_reader. `record` is null if the topic is unknown.
+Error history_reader_error(Errc code, const std::string& name, const TopicRecord* record) {
+  if (code == Errc::too_large)
+    return {code, "too many subscriptions on this peer are reading the history of " + name};
+  if (record && wire::is_total(record->contract.order) && record->contract.durability == Durability::memory)
+    return {code, name +
+                      " is kept in memory: a subscription can start at the beginning or at the last events, "
+                      "but not at a sequence number, a time or a durable cursor"};
+  return {code, name +
+                    " cannot provide the requested history: history and durable subscriptions need "
+                    "durability disk; in a uniform topic or a topic with order total, a durable subscription "
+                    "cannot start at the last value of each key; a uniform topic has no sequence numbers"};
+}
+
+}  // namespace
+
+Result<void> HistoryFeeds::open_reader(Time now, const Route& route, Feed& feed) {
+  const SubscribeOptions& options = feed.subscription().options();
+  const std::string& name = feed.subscription().pattern();
+  PastStart start = history_start_of(options.from);
+  // If replicas commit the events, only a reader of all committed events can find the newest one per key.
+  const TopicRecord* record = core_.directory().find(route.tag);
+  if (start.kind == PastKind::last && options.durable.empty() && record && wire::is_decided(record->contract))
+    start.kind = PastKind::beginning;
+  const auto filter = subscriptions_.domain_filter(route, feed);
+  // The carrier stores the cursors of a whole domain. The prefix separates equally named cursors of different
+  // topics.
+  const std::string cursor =
+      filter && !options.durable.empty() ? name + ": " + options.durable : options.durable;
+  const auto reader =
+      core_.open_reader(now, route.tag, start, cursor, filter ? filter->text() : options.where);
+  if (!reader) return history_reader_error(reader.error(), name, record);
+  feed.reader = *reader;
+  feed.subscription().keep_all();
+  return {};
+}
+
+void HistoryFeeds::close_reader(Time now, Feed& feed) {
+  if (feed.reader == ReaderId{}) return;
+  report_progress(now, feed);
+  core_.close_reader(now, feed.topic, std::exchange(feed.reader, {}));
+}
+
+void HistoryFeeds::save_cursor(Time now, const SubscriptionState* subscription, Duration within, bool forget,
+                               std::shared_ptr<Answer<Result<void>>> answer) {
+  Feed* feed = subscription ? subscriptions_.find_feed(subscription) : nullptr;
+  if (!feed) return answer->give(Error{Errc::closed, "the subscription is cancelled"});
+  report_progress(now, *feed);
+  const std::uint64_t number = core_.save(now, feed->topic, feed->reader, forget);
+  saves_.push_back({feed->reader, number, now + within, forget, std::move(answer)});
+}
+
+void HistoryFeeds::on_cursor_saved(const Route& route, const TopicNotice& notice) {
+  std::erase_if(saves_, [&](const PendingSave& save) {
+    if (save.reader != notice.reader || save.number > notice.number) return false;
+    if (notice.text.empty())
+      save.answer->give({});
+    else
+      save.answer->give(Error{Errc::no_such, "no replica of " + *route.name +
+                                                 " has a durable subscription with that name: run 'boato "
+                                                 "topic info' on a replica to list the names"});
+    return true;
+  });
+}
+
+void HistoryFeeds::on_reader_change(const Route& route, const TopicNotice& notice) {
+  // A notice without a reader is for the feed that replays a total order by sequence number.
+  const auto subscriber = std::ranges::find_if(route.subscribers, [&](const auto& s) {
+    return s.feed->reader == notice.reader && (notice.reader != ReaderId{} || s.feed->by_number);
+  });
+  if (subscriber == route.subscribers.end()) return;
+  Status status;
+  status.topic = *route.name;
+  if (notice.kind == TopicNotice::Kind::live) {
+    subscriber->feed->end_past(route.tag, subscriber->order);
+    status.kind = Status::Kind::live;
+  } else {
+    status.kind = Status::Kind::fenced;
+    status.peer = notice.peer;
+    status.detail = "another subscriber has taken over the durable subscription " + notice.text;
+    std::erase_if(saves_, [&](const PendingSave& save) {
+      if (save.reader != notice.reader) return false;
+      save.answer->give(Error{Errc::fenced, status.detail});
+      return true;
+    });
+  }
+  dispatcher_.notify(*subscriber->feed, std::move(status));
+}
+
+bool HistoryFeeds::process_pending(Time now) {
+  bool has_readers = false;
+  for (const auto& feed : subscriptions_.feeds()) {
+    if (feed->reader == ReaderId{}) continue;
+    report_progress(now, *feed);
+    update_backpressure(now, *feed);
+    has_readers = true;
+  }
+  std::erase_if(saves_, [&](const PendingSave& save) {
+    if (save.deadline > now) return false;
+    const char* detail = save.forget
+                             ? "not every replica confirmed in time that it deleted the cursor: an offline "
+                               "replica would restore the cursor, so try again when all replicas are online"
+                             : "too few replicas confirmed in time that they stored the cursor";
+    save.answer->give(Error{Errc::timeout, detail});
+    return true;
+  });
+  return has_readers;
+}
+
+void HistoryFeeds::fail_all(const Error& error) {
+  for (const PendingSave& save : saves_) save.answer->give(error);
+}
+
+void HistoryFeeds::report_progress(Time now, Feed& feed) {
+  if (feed.reader == ReaderId{} || !feed.subscription().durable()) return;
+  if (const auto consumed = feed.subscription().taken(); !consumed.empty())
+    core_.take(now, feed.topic, feed.reader, consumed);
+}
+
+void HistoryFeeds::update_backpressure(Time now, Feed& feed) {
+  SubscriptionState& subscription = feed.subscription();
+  if (subscription.half_full() == feed.held_up) return;
+  feed.held_up = !feed.held_up;
+  // A lagging subscription wakes the loop when its queue has drained. begin_refill() re-arms that signal.
+  subscription.set_lagging(feed.held_up);
+  if (!feed.held_up) static_cast<void>(subscription.begin_refill());
+  core_.set_room(now, feed.topic, feed.reader, !feed.held_up);
+}
+
+}  // namespace boato

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+// HistoryFeeds serves the subscriptions that start in a topic's history. Each of them has its own reader in
+// the core. The reader pauses while the subscription's queue is half full, so the queue never drops an event.
+// HistoryFeeds also passes the progress of durable subscriptions to their cursors. Loop thread only.
+#pragma once
+
+#include "node/host/base/answer.hpp"
+#include "node/host/topics/dispatcher.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+namespace boato {
+
+class HistoryFeeds {
+ public:
+  using Route = SubscriptionTable::Route;
+
+  HistoryFeeds(PeerCore& core, const SubscriptionTable& subscriptions, Dispatcher& dispatcher)
+      : core_{core}, subscriptions_{subscriptions}, dispatcher_{dispatcher} {}
+
+  Result<void> open_reader(Time now, const Route& route, Feed& feed);
+  // Does nothing if the feed has no reader.
+  void close_reader(Time now, Feed& feed);
+
+  // Saves the cursor of a durable subscription, and answers when a quorum has stored it. With `forget`,
+  // deletes the cursor instead, and answers when all replicas have deleted it.
+  void save_cursor(Time now, const SubscriptionState* subscription, Duration within, bool forget,
+                   std::shared_ptr<Answer<Result<void>>> answer);
+
+  // Handles the notice `saved`.
+  void on_cursor_saved(const Route& route, const TopicNotice& notice);
+  // Handles the notices `live` and `fenced`.
+  void on_reader_change(const Route& route, const TopicNotice& notice);
+
+  // Reports progress and backpressure to the readers, and fails overdue saves. Returns true if the core may
+  // have new effects.
+  bool process_pending(Time now);
+  // Fails all pending saves.
+  void fail_all(const Error& error);
+
+ private:
+  struct PendingSave {
+    ReaderId reader;
+    std::uint64_t number = 0;  // returned by PeerCore::save
+    Time deadline{};
+    bool forget = false;
+    std::shared_ptr<Answer<Result<void>>> answer;
+  };
+
+  void report_progress(Time now, Feed& feed);
+  void update_backpressure(Time now, Feed& feed);
+
+  PeerCore& core_;
+  const SubscriptionTable& subscriptions_;
+  Dispatcher& dispatcher_;
+  std::vector<PendingSave> saves_;
+};
+
+}  // namespace boato

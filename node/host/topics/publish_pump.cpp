@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/topics/publish_pump.hpp"
+
+#include "overlay/peer_core.hpp"
+#include "overlay/wire/attributes.hpp"
+#include "overlay/wire/target.hpp"
+
+#include <array>
+#include <chrono>
+#include <optional>
+
+namespace boato {
+namespace {
+
+// These limits apply per outbox and loop iteration, so that the loop returns to its sockets regularly.
+// They allow as many full batches as the core hashes at once.
+constexpr std::size_t pump_batches_max = 32;
+constexpr std::size_t pump_bytes_max = std::size_t{768} << 10;
+
+}  // namespace
+
+bool PublishPump::pump(Time now) {
+  for (const auto& [tag, seq] : std::exchange(retries_, {})) {
+    const TopicHandle* handle = handles_.find(tag);
+    if (handle && !retry(*handle, seq)) drops_.add(DropReason::undeliverable, handle->name, common_.id, 1);
+  }
+  common_.outboxes->take_marked(active_outboxes_);
+  if (active_outboxes_.empty()) return false;
+  bool more = false;
+  std::erase_if(active_outboxes_, [&](const std::shared_ptr<Outbox>& outbox) {
+    const TopicTag tag = outbox->topic();
+    // An outbox under backpressure stays active. The pump checks it again after the next network flush.
+    if (!core_.has_room(tag) && handles_.find(tag)) return false;
+    outbox->set_divisible(core_.divides(tag));
+    const bool empty = take_batches(*outbox);
+    publish_batches(now, tag);
+    more = more || !empty;
+    return empty;
+  });
+  common_.outboxes->refill(common_.home->slabs());
+  return more;
+}
+
+bool PublishPump::take_batches(Outbox& outbox) {
+  for (std::size_t bytes = 0; batches_.size() < pump_batches_max && bytes < pump_bytes_max;) {
+    Outbox::Batch batch;
+    if (!outbox.take(batch, common_.home->slabs())) return true;
+    bytes += batch.builder.size();
+    batches_.push_back(std::move(batch));
+  }
+  return false;
+}
+
+void PublishPump::publish_batches(Time now, TopicTag tag) {
+  if (!core_.divides(tag)) {
+    for (Outbox::Batch& batch : batches_)
+      if (!batch.builder.is_signed()) unhashed_.push_back(&batch.builder);
+    core_.hash(unhashed_);
+    unhashed_.clear();
+  }
+  for (Outbox::Batch& batch : batches_) {
+    const std::uint16_t count = batch.count;
+    const bool published = core_.publish(now, tag, batch.builder, batch.first);
+    common_.outboxes->release(batch.reserved);
+    if (published) continue;
+    const TopicHandle* handle = handles_.find(tag);
+    drops_.add(DropReason::topic_closed, handle ? std::string_view{handle->name} : std::string_view{},
+               common_.id, count);
+    log_.line(now, LinkId{}, "topic.conflict",
+              {.level = "warn", .reason = "events were dropped because their topic is closed", .n = count});
+  }
+  batches_.clear();
+}
+
+void PublishPump::schedule_retry(TopicTag tag, Seq seq) {
+  retries_.emplace_back(tag, seq);
+  common_.inbox.wake();
+}
+
+// The retry is a new event, because the next member may already have been told to skip the original.
+// A publisher that waits for the original's receipt gets the receipt of the retry.
+bool PublishPump::retry(const TopicHandle& handle, Seq seq) {
+  const EventRef cached = core_.held(handle.tag, {common_.id, common_.incarnation}, {seq, seq});
+  const auto batch = cached ? wire::parse_batch(cached.bytes(), wire::payload_bytes_limit) : Errc::no_such;
+  if (!batch || seq < batch->first || seq > batch->last()) return false;
+  wire::EventCursor cursor{batch->events};
+  wire::EventView event;
+  for (Seq at = batch->first; cursor.next(event) && at < seq; at = next(at)) {
+  }
+
+  wire::EventExt ext;
+  wire::Target target;
+  if (!wire::decode_ext(event.ext, ext) || !wire::parse_target(ext.target, target) || target.count() < 2)
+    return false;
+  std::array<PeerId, wire::target_keys_max> candidates;
+  const std::size_t remaining = target.count() - 1;
+  for (std::size_t i = 0; i < remaining; ++i) candidates[i] = target.key(i + 1);
+  std::array<std::byte, wire::target_bytes_max> target_buffer;
+  std::array<std::byte, 2048> ext_buffer;
+  ext.target = wire::encode_target(std::span{candidates}.first(remaining), target_buffer);
+  const auto size = wire::encode_ext(ext, ext_buffer);
+  if (!size) return false;
+  event.ext = Bytes{ext_buffer}.first(*size);
+
+  common_.outboxes->take_room(wire::BatchBuilder::event_bytes(event));
+  handle.receipts->follow(seq, handle.outbox->add_again(event));
+  return true;
+}
+
+void PublishPump::on_acknowledged(const TakenNotice& notice) {
+  if (const TopicHandle* handle = handles_.find(notice.topic)) handle->receipts->on_taken(notice);
+}
+
+void PublishPump::on_ordered(const OrderedNotice& notice) {
+  if (const TopicHandle* handle = handles_.find(notice.topic)) handle->receipts->on_ordered(notice);
+}
+
+void PublishPump::on_quorum_change(const TopicNotice& notice) {
+  const TopicHandle* handle = handles_.find(notice.topic);
+  if (!handle) return;
+  std::optional<Error> error;
+  if (notice.kind == TopicNotice::Kind::no_quorum) {
+    error.emplace(Errc::no_quorum, notice.text);
+    error->reachable = static_cast<std::uint32_t>(notice.number);
+    error->needed = handle->replicas / 2 + 1;
+    error->since = std::chrono::time_point_cast<Duration>(std::chrono::system_clock::now());
+  }
+  handle->receipts->set_minority(std::move(error));
+}
+
+}  // namespace boato

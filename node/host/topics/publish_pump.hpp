@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+// PublishPump moves batches from the outboxes into the core. It passes the core's acknowledgements to the
+// publishers' receipts. Loop thread only.
+#pragma once
+
+#include "node/host/base/drop_table.hpp"
+#include "node/host/delivery/log.hpp"
+#include "node/host/topics/handle_table.hpp"
+#include "overlay/effects/effects.hpp"
+
+#include <memory>
+#include <utility>
+#include <vector>
+
+namespace boato {
+
+class PublishPump {
+ public:
+  PublishPump(PeerCommon& common, PeerCore& core, HostLog& log, DropTable& drops, const HandleTable& handles)
+      : common_{common}, core_{core}, log_{log}, drops_{drops}, handles_{handles} {}
+
+  // Publishes a bounded number of batches from each outbox. Returns true if more batches are queued in a
+  // topic that is not under backpressure.
+  bool pump(Time now);
+
+  void on_acknowledged(const TakenNotice& notice);
+  void on_ordered(const OrderedNotice& notice);
+  // Handles the notices `no_quorum` and `quorum_back`.
+  void on_quorum_change(const TopicNotice& notice);
+  // An event addressed to one of several members was not accepted by the first of them. The next pump()
+  // publishes the event again for the remaining members.
+  void schedule_retry(TopicTag tag, Seq seq);
+
+ private:
+  // Returns true if the outbox is empty afterwards.
+  bool take_batches(Outbox& outbox);
+  void publish_batches(Time now, TopicTag tag);
+  // Returns false if the event cannot be published again.
+  bool retry(const TopicHandle& handle, Seq seq);
+
+  PeerCommon& common_;
+  PeerCore& core_;
+  HostLog& log_;
+  DropTable& drops_;
+  const HandleTable& handles_;
+  std::vector<std::shared_ptr<Outbox>> active_outboxes_;  // may contain events
+  std::vector<std::pair<TopicTag, Seq>> retries_;
+  // Scratch buffers, empty outside pump().
+  std::vector<Outbox::Batch> batches_;
+  std::vector<wire::BatchBuilder*> unhashed_;
+};
+
+}  // namespace boato

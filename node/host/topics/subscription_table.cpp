@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/topics/subscription_table.hpp"
+
+#include "overlay/base/text.hpp"
+#include "overlay/interest/covers.hpp"
+#include "overlay/interest/topic_interest.hpp"
+#include "overlay/order/strength.hpp"
+#include "overlay/peer_core.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace boato {
+
+Feed& SubscriptionTable::add_feed(std::unique_ptr<Feed> feed) {
+  Feed& added = *feeds_.emplace_back(std::move(feed));
+  if (!added.wildcard()) return added;
+  for (const auto& [tag, route] : routes_)
+    if (core_.domains().has(*route.name) || pattern_takes(added.subscription().pattern(), *route.name))
+      attach(tag, added);
+  return added;
+}
+
+void SubscriptionTable::remove_feed(const Feed& feed) {
+  for (auto& [tag, route] : routes_)
+    if (std::erase_if(route.subscribers, [&](const Subscriber& s) { return s.feed == &feed; }) > 0)
+      mark_interest_changed(route);
+  std::erase_if(ready_waits_, [&](const ReadyWait& wait) { return wait.feed == &feed; });
+  std::erase_if(feeds_, [&](const auto& owned) { return owned.get() == &feed; });
+}
+
+Feed* SubscriptionTable::find_feed(const SubscriptionState* subscription) const {
+  const auto feed = std::ranges::find(feeds_, subscription, [](const auto& f) { return f->shared().get(); });
+  return feed == feeds_.end() ? nullptr : feed->get();
+}
+
+const SubscriptionTable::Route* SubscriptionTable::find_route(TopicTag tag) const {
+  if (last_found_ && last_found_->tag == tag) return last_found_;
+  const auto found = routes_.find(tag);
+  if (found == routes_.end()) return nullptr;
+  last_found_ = &found->second;
+  return last_found_;
+}
+
+const SubscriptionTable::Route& SubscriptionTable::ensure_route(TopicTag tag, const std::string& name) {
+  if (const Route* existing = find_route(tag)) return *existing;
+  Route& route = routes_[tag];
+  route.tag = tag;
+  route.name = common_.home->intern(name);
+  attach_patterns(tag);
+  return route;
+}
+
+void SubscriptionTable::remove_route(TopicTag tag) {
+  for (const Subscriber& subscriber : routes_.at(tag).subscribers)
+    std::erase_if(ready_waits_,
+                  [&](const ReadyWait& wait) { return wait.feed == subscriber.feed && wait.tag == tag; });
+  last_found_ = nullptr;
+  routes_.erase(tag);
+}
+
+void SubscriptionTable::remove_unused_routes() {
+  last_found_ = nullptr;
+  std::erase_if(routes_, [&](const auto& entry) {
+    return !handles_.find(entry.first) &&
+           std::ranges::all_of(entry.second.subscribers, &Subscriber::provisional);
+  });
+}
+
+void SubscriptionTable::attach(TopicTag tag, Feed& feed) {
+  Route& route = routes_.at(tag);
+  const bool provisional =
+      feed.wildcard() && !core_.domains().takes_any(feed.subscription().pattern(), *route.name);
+  const auto attached = std::ranges::find(route.subscribers, &feed, &Subscriber::feed);
+  if (attached != route.subscribers.end()) {
+    if (attached->provisional && !provisional) ready_waits_.push_back({&feed, tag});
+    attached->provisional = provisional;
+    return;
+  }
+  const Order provided = contract_order(tag);
+  const Order requested = feed.optimistic() ? provided : feed.order().value_or(provided);
+  if (!gives(provided, requested)) return;  // Dispatcher::on_order_mismatch notifies the feed.
+  route.subscribers.push_back(
+      {&feed, served_as(provided, requested), domain_filter(route, feed), provisional});
+  mark_interest_changed(route);
+  if (!provisional) ready_waits_.push_back({&feed, tag});
+}
+
+// Every pattern is attached to every domain. The first events of a new topic in the domain can arrive before
+// the topic's record does, and a matching pattern must receive them.
+void SubscriptionTable::attach_patterns(TopicTag tag) {
+  const std::string& name = *routes_.at(tag).name;
+  const bool domain = core_.domains().has(name);
+  for (const auto& feed : feeds_)
+    if (feed->wildcard() && (domain || pattern_takes(feed->subscription().pattern(), name)))
+      attach(tag, *feed);
+}
+
+void SubscriptionTable::detach(const Feed& feed) {
+  if (const auto route = routes_.find(feed.topic); route != routes_.end()) {
+    std::erase_if(route->second.subscribers, [&](const Subscriber& s) { return s.feed == &feed; });
+    mark_interest_changed(route->second);
+  }
+  std::erase_if(ready_waits_, [&](const ReadyWait& wait) { return wait.feed == &feed; });
+}
+
+const SubscriptionTable::ReadyWait* SubscriptionTable::find_ready_wait(const Feed& feed, TopicTag tag) const {
+  const auto wait =
+      std::ranges::find_if(ready_waits_, [&](const ReadyWait& w) { return w.feed == &feed && w.tag == tag; });
+  return wait == ready_waits_.end() ? nullptr : &*wait;
+}
+
+void SubscriptionTable::repeat_ready_wait(Feed& feed, TopicTag tag) {
+  ready_waits_.push_back({&feed, tag, true});
+}
+
+std::vector<SubscriptionTable::ReadyWait> SubscriptionTable::take_ready() {
+  std::vector<ReadyWait> ready;
+  std::erase_if(ready_waits_, [&](const ReadyWait& wait) {
+    if (!core_.topic_ready(wait.tag)) return false;
+    ready.push_back(wait);
+    return true;
+  });
+  return ready;
+}
+
+std::shared_ptr<const Predicate> SubscriptionTable::domain_filter(const Route& route,
+                                                                  const Feed& feed) const {
+  const std::string& pattern = feed.subscription().pattern();
+  if (pattern == *route.name || !core_.domains().has(*route.name)) return nullptr;
+  return std::make_shared<const Predicate>(topic_interest(pattern, feed.predicate()));
+}
+
+void SubscriptionTable::mark_interest_changed(Route& route) {
+  route.interest_changed = true;
+  interests_changed_ = true;
+}
+
+void SubscriptionTable::flush_interests(Time now) {
+  if (!std::exchange(interests_changed_, false)) return;
+  std::vector<const Predicate*> filters;
+  for (auto& [tag, route] : routes_) {
+    if (!std::exchange(route.interest_changed, false) || route.subscribers.empty()) continue;
+    filters.clear();
+    for (const Subscriber& subscriber : route.subscribers) filters.push_back(subscriber.filter());
+    const bool matches_all = std::ranges::find(filters, nullptr) != filters.end();
+    static_cast<void>(core_.set_interest(now, tag, matches_all ? "TRUE" : merged(filters)));
+  }
+}
+
+std::vector<LocalInterest> SubscriptionTable::interests(TopicTag tag, std::string_view name) const {
+  std::vector<LocalInterest> out;
+  const Route* route = find_route(tag);
+  if (!route) return out;
+  const auto text_of = [](const Predicate* filter) { return filter ? filter->text() : std::string{"TRUE"}; };
+  for (const Subscriber& subscriber : route->subscribers) {
+    const Predicate* filter = subscriber.filter();
+    if (filter && name != *route->name && !reaches(*filter, name)) continue;
+    const auto listed = std::ranges::find(out, text_of(filter), &LocalInterest::where);
+    if (listed != out.end()) {
+      ++listed->subscriptions;
+      continue;
+    }
+    LocalInterest interest{text_of(filter), 1, {}};
+    for (const Subscriber& other : route->subscribers) {
+      const Predicate* wider = other.filter();
+      if (text_of(wider) == interest.where || (wider && (!filter || !covers(*wider, *filter)))) continue;
+      interest.covered_by = text_of(wider);
+      break;
+    }
+    out.push_back(std::move(interest));
+  }
+  return out;
+}
+
+Order SubscriptionTable::contract_order(TopicTag tag) const {
+  const TopicRecord* record = core_.directory().find(tag);
+  return record ? record->contract.order : Contract{}.order;
+}
+
+}  // namespace boato

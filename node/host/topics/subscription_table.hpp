@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+// SubscriptionTable owns the feeds (one per subscription) and records which feeds receive which topic.
+// It reports the combined filter of each topic's feeds to the core. Loop thread only.
+#pragma once
+
+#include <boato/peer.hpp>
+
+#include "node/host/delivery/feed.hpp"
+#include "node/host/topics/handle_table.hpp"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace boato {
+
+class SubscriptionTable {
+ public:
+  // A feed that is attached to a topic.
+  struct Subscriber {
+    Feed* feed;
+    Order order;                                     // the order in which the feed receives this topic
+    std::shared_ptr<const Predicate> domain_filter;  // see SubscriptionTable::domain_filter
+    // True for a pattern that is attached to a domain but matches none of the domain's topics yet.
+    bool provisional;
+
+    // Null matches all events.
+    [[nodiscard]] const Predicate* filter() const {
+      return domain_filter ? domain_filter.get() : feed->predicate();
+    }
+  };
+  // The subscribers of one topic. Every topic that is in use has a route, even if it is only published to.
+  // The topics in a domain share the route of their carrier.
+  struct Route {
+    TopicTag tag;
+    const std::string* name = nullptr;  // interned by BatchHome
+    std::vector<Subscriber> subscribers;
+    bool interest_changed = false;
+  };
+  // A feed that is due to receive the status `ready` for a topic.
+  struct ReadyWait {
+    Feed* feed;
+    TopicTag tag;
+    bool repeated = false;  // the feed has received `ready` before
+  };
+
+  SubscriptionTable(PeerCommon& common, PeerCore& core, const HandleTable& handles)
+      : common_{common}, core_{core}, handles_{handles} {}
+
+  // --- Feeds
+  // Attaches a pattern feed to the existing routes. The caller attaches any other feed.
+  Feed& add_feed(std::unique_ptr<Feed> feed);
+  // Detaches and destroys the feed.
+  void remove_feed(const Feed& feed);
+  [[nodiscard]] Feed* find_feed(const SubscriptionState* subscription) const;
+  [[nodiscard]] const std::vector<std::unique_ptr<Feed>>& feeds() const { return feeds_; }
+
+  // --- Routes
+  [[nodiscard]] const Route* find_route(TopicTag tag) const;
+  // Creates the route if it does not exist, and attaches the pattern feeds to a new route.
+  const Route& ensure_route(TopicTag tag, const std::string& name);
+  void remove_route(TopicTag tag);
+  // Removes the routes that have no handle and only provisional subscribers.
+  void remove_unused_routes();
+  // Both functions require that the route exists.
+  void attach(TopicTag tag, Feed& feed);
+  void attach_patterns(TopicTag tag);
+  // Detaches a feed that names one topic.
+  void detach(const Feed& feed);
+
+  // --- The status `ready`
+  [[nodiscard]] const ReadyWait* find_ready_wait(const Feed& feed, TopicTag tag) const;
+  void repeat_ready_wait(Feed& feed, TopicTag tag);
+  // Removes and returns the waits whose topics are ready.
+  [[nodiscard]] std::vector<ReadyWait> take_ready();
+
+  // --- Filters
+  // Returns the feed's predicate, restricted to the domain's topics that the feed subscribed to. Returns null
+  // if the route is not a domain or the feed subscribed to the whole domain.
+  [[nodiscard]] std::shared_ptr<const Predicate> domain_filter(const Route& route, const Feed& feed) const;
+  [[nodiscard]] bool interests_changed() const { return interests_changed_; }
+  // Sends the changed interests to the core. Do not call this while the core drains its effects: the effects
+  // of the call would be lost.
+  void flush_interests(Time now);
+  // Lists the distinct predicates of the subscriptions to `name`, which is the topic `tag` or a topic in its
+  // domain.
+  [[nodiscard]] std::vector<LocalInterest> interests(TopicTag tag, std::string_view name) const;
+
+  // Returns the default order if the topic is unknown.
+  [[nodiscard]] Order contract_order(TopicTag tag) const;
+
+ private:
+  void mark_interest_changed(Route& route);
+
+  PeerCommon& common_;
+  PeerCore& core_;
+  const HandleTable& handles_;
+  std::vector<std::unique_ptr<Feed>> feeds_;
+  std::map<TopicTag, Route> routes_;
+  mutable const Route* last_found_ = nullptr;  // caches the result of find_route()
+  std::vector<ReadyWait> ready_waits_;
+  bool interests_changed_ = false;  // true if any route has interest_changed set
+};
+
+}  // namespace boato

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/topics/topic_errors.hpp"
+
+namespace boato {
+
+Error open_error(Errc code, const std::string& name) {
+  switch (code) {
+    case Errc::bad_name:
+      return {code, "'" + name +
+                        "' is not a valid topic name: a name has 1 to 16 levels separated by '/', at most "
+                        "255 bytes, and no '+' or '#'"};
+    case Errc::conflict:
+      return {code, name +
+                        " already exists with another contract, which its first user chose or got by "
+                        "default: use the existing contract (see 'boato topic info " +
+                        name + "'), or stop the topic's users, run 'boato topic rm " + name +
+                        "' and create the topic again"};
+    case Errc::not_allowed:
+      return {code, "the contract of " + name +
+                        " is not supported by this version: an unreliable topic needs durability memory and "
+                        "order none, fifo or causal; a topic that retains events for cursors must be "
+                        "reliable and on disk, and cannot have order total; a centralised sequencer needs "
+                        "order total; a topic that names a domain cannot belong to another domain"};
+    case Errc::no_such:
+      return {code, "the domain of " + name +
+                        " does not exist: first create a topic with the domain's name and the contract that "
+                        "the domain's topics will share"};
+    case Errc::no_quorum:
+      return {code, name +
+                        " needs replicas, but this peer does not know a suitable node yet: start nodes and "
+                        "try again (a disk topic needs nodes with a data folder, see --data-dir; a uniform "
+                        "topic or a topic with order total can use any node)"};
+    case Errc::too_large:
+      return {code, name + " cannot be opened: this peer has reached its topic limit (limits.topics_max)"};
+    default: return {code, name + " cannot be opened"};
+  }
+}
+
+Error order_error(const std::string& name, Order provided, Order requested) {
+  return {Errc::not_allowed, name + " has order " + std::string{to_string(provided)} +
+                                 ", which does not provide order " + std::string{to_string(requested)} +
+                                 ": request a weaker order, or omit the order"};
+}
+
+}  // namespace boato

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+// Error messages for topics that cannot be opened.
+#pragma once
+
+#include <boato/result.hpp>
+#include <boato/topic.hpp>
+
+#include <string>
+
+namespace boato {
+
+// Explains an error code of PeerCore::open_topic or PeerCore::subscribe_pattern.
+[[nodiscard]] Error open_error(Errc code, const std::string& name);
+// Explains that the topic's order does not provide the order that a subscription requested.
+[[nodiscard]] Error order_error(const std::string& name, Order provided, Order requested);
+
+}  // namespace boato

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/topics/topic_opener.hpp"
+
+#include "node/host/topics/topic_errors.hpp"
+#include "overlay/interest/topic_interest.hpp"
+#include "overlay/order/strength.hpp"
+#include "overlay/peer_core.hpp"
+#include "overlay/wire/contract.hpp"
+
+#include <algorithm>
+
+namespace boato {
+namespace {
+
+// The core replays a totally ordered in-memory topic by sequence number, without a history reader.
+bool replays_by_sequence_number(const Contract& contract, const SubscriptionState& subscription) {
+  const Start::Kind kind = subscription.options().from.kind();
+  return wire::is_total(contract.order) && contract.durability == Durability::memory &&
+         gives(contract.order, subscription.order().value_or(contract.order)) && !subscription.durable() &&
+         (kind == Start::Kind::beginning || kind == Start::Kind::events || kind == Start::Kind::last);
+}
+
+// The peer knows no node that could be a replica, or does not know the topic's domain. It may discover
+// either soon.
+bool is_transient_open_error(Errc code) { return code == Errc::no_quorum || code == Errc::no_such; }
+
+Error optimistic_order_error(const std::string& name, const TopicRecord* carrier) {
+  const std::string cause = carrier ? " has order " + std::string{to_string(carrier->contract.order)}
+                                    : " is not known to this peer";
+  return {Errc::not_allowed, name + cause + ": an optimistic subscription needs a topic with order total"};
+}
+
+}  // namespace
+
+void TopicOpener::open_for_publishing(Time now, std::shared_ptr<TopicRequest> request,
+                                      std::shared_ptr<PeerCommon> peer) {
+  PendingOpen& pending = pending_.emplace_back();
+  pending.name = request->name;
+  pending.queued_at = now;
+  pending.discovery_deadline = now + request->within / 2;
+  pending.deadline = now + request->within;
+  pending.request = std::move(request);
+  pending.peer = std::move(peer);
+}
+
+void TopicOpener::open_for_feed(Time now, Feed& feed) {
+  PendingOpen& pending = pending_.emplace_back();
+  pending.name = feed.subscription().pattern();
+  pending.feed = &feed;
+  pending.queued_at = now;
+}
+
+void TopicOpener::forget(const Feed& feed) {
+  std::erase_if(pending_, [&](const PendingOpen& pending) { return pending.feed == &feed; });
+}
+
+void TopicOpener::on_topic_closed(Time now, const Route& route, const std::string& reason) {
+  dispatcher_.notify_all(route, Status::Kind::topic_refused, reason);
+  for (const auto& subscriber : route.subscribers) {
+    Feed& feed = *subscriber.feed;
+    feed.reader = {};  // The core closed the reader together with the topic.
+    if (!feed.wildcard() && std::exchange(feed.opened, false)) open_for_feed(now, feed);
+  }
+  handles_.remove(route.tag);
+  subscriptions_.remove_route(route.tag);
+}
+
+void TopicOpener::on_domain_topic_closed(TopicTag own_tag, const std::string& reason) {
+  closed_domain_topics_.emplace_back(own_tag, reason);
+}
+
+bool TopicOpener::process_pending(Time now) {
+  const bool has_work = !closed_domain_topics_.empty() || !pending_.empty();
+  if (!closed_domain_topics_.empty()) {
+    for (const auto& [own_tag, reason] : std::exchange(closed_domain_topics_, {}))
+      leave_domain_topic(now, own_tag, reason);
+    subscriptions_.remove_unused_routes();
+  }
+  for (PendingOpen& pending : std::exchange(pending_, {})) {
+    const bool finished = pending.feed ? advance_feed(now, pending) : advance_request(now, pending);
+    if (!finished) pending_.push_back(std::move(pending));
+  }
+  return has_work;
+}
+
+void TopicOpener::fail_all(const Error& error) {
+  for (const PendingOpen& pending : pending_)
+    if (pending.request) pending.request->answer.give(error);
+}
+
+bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
+  TopicRequest& request = *pending.request;
+  if (!pending.tag) {
+    if (awaits_discovery(now, pending, core_.domains().carrier(pending.name))) return false;
+    // The peer opens a topic for publishing once, however many handles the application holds. The topic's
+    // sequence numbers therefore continue until the peer closes.
+    const TopicHandle* existing = handles_.find_by_name(pending.name);
+    if (existing && (!request.contract || *request.contract == existing->contract)) {
+      pending.tag = existing->tag;
+    } else if (const auto tag = core_.open_topic(now, pending.name, request.contract, Use::publish)) {
+      pending.tag = *tag;
+      handles_.add(*tag, *ensure_route(*tag, pending.name).name, pending.peer);
+    } else {
+      if (is_transient_open_error(tag.error()) && now < pending.discovery_deadline) return false;
+      request.answer.give(open_error(tag.error(), pending.name));
+      return true;
+    }
+  }
+
+  if (!handles_.find(*pending.tag)) {
+    request.answer.give(open_error(Errc::conflict, pending.name));
+  } else if (core_.topic_ready(*pending.tag)) {
+    request.answer.give(handles_.acquire(*pending.tag, pending.name));
+  } else if (now >= pending.deadline) {
+    request.answer.give(Error{Errc::timeout, "no member of " + pending.name +
+                                                 " answered in time: the topic stays open, try again"});
+  } else {
+    return false;
+  }
+  return true;
+}
+
+bool TopicOpener::advance_feed(Time now, const PendingOpen& pending) {
+  Feed& feed = *pending.feed;
+  const TopicRecord* carrier = core_.domains().carrier(pending.name);
+  if (awaits_discovery(now, pending, carrier)) return false;
+  if (feed.optimistic() && !(carrier && carrier->contract.order == Order::total)) {
+    reject_feed(feed, optimistic_order_error(pending.name, carrier));
+    return true;
+  }
+
+  Taking taking;
+  std::optional<Predicate> domain_filter;  // taking.interest may point into this
+  if (feed.predicate()) taking.interest = feed.predicate()->text();
+  if (carrier && carrier->name != pending.name) {
+    domain_filter = topic_interest(pending.name, feed.predicate());
+    taking.interest = domain_filter->text();
+  }
+  feed.by_number = carrier && replays_by_sequence_number(carrier->contract, feed.subscription());
+  taking.from_beginning = feed.by_number;
+  if (const Start& from = feed.subscription().options().from; from.kind() == Start::Kind::events)
+    taking.last = from.value();
+  taking.order = feed.order();
+
+  const auto tag = core_.open_topic(now, pending.name, std::nullopt, Use::subscribe, taking);
+  if (!tag && is_transient_open_error(tag.error())) return false;
+  if (tag)
+    attach_feed(now, feed, *tag);
+  else
+    reject_feed(feed, subscribe_error(tag.error(), feed.subscription()));
+  return true;
+}
+
+bool TopicOpener::awaits_discovery(Time now, const PendingOpen& pending, const TopicRecord* carrier) const {
+  if (carrier || now >= pending.discovery_deadline) return false;
+  if (!core_.settled() && now < pending.queued_at + core_.settle_within()) return true;
+  // A known topic without a carrier is in a domain whose record has not arrived yet.
+  return core_.directory().find(pending.name) != nullptr;
+}
+
+// The route of a topic in a domain has the carrier's name.
+const TopicOpener::Route& TopicOpener::ensure_route(TopicTag tag, const std::string& name) {
+  const TopicRecord* carrier = core_.directory().find(tag);
+  return subscriptions_.ensure_route(tag, carrier ? carrier->name : name);
+}
+
+void TopicOpener::attach_feed(Time now, Feed& feed, TopicTag tag) {
+  const std::string& name = feed.subscription().pattern();
+  const TopicRecord* record = core_.directory().find(name);
+  const Route& route = ensure_route(tag, name);
+  feed.opened = true;
+  feed.topic = tag;
+  feed.named = record ? record->tag : tag;
+  subscriptions_.attach(tag, feed);
+  if (!feed.subscription().reads_past() || feed.by_number) return;
+  if (const auto opened = history_.open_reader(now, route, feed); !opened) {
+    Status status;
+    status.kind = Status::Kind::topic_refused;
+    status.topic = name;
+    status.detail = opened.error().detail;
+    dispatcher_.notify(feed, std::move(status));
+  }
+}
+
+void TopicOpener::reject_feed(Feed& feed, Error error) {
+  feed.subscription().refuse(feed.subscription().pattern(), std::move(error));
+  dispatcher_.mark_for_wake(feed);
+}
+
+// The core returns `not_allowed` for several causes. This function finds the one that applies.
+Error TopicOpener::subscribe_error(Errc code, const SubscriptionState& subscription) const {
+  const std::string& name = subscription.pattern();
+  if (code != Errc::not_allowed) return open_error(code, name);
+  const TopicRecord* carrier = core_.domains().carrier(name);
+  const Order provided = carrier ? carrier->contract.order : Contract{}.order;
+  const Order requested = subscription.order().value_or(provided);
+  if (!gives(provided, requested)) return order_error(name, provided, requested);
+  if (carrier && replays_by_sequence_number(carrier->contract, subscription))
+    return {code, "this peer already receives " + name +
+                      ", and only a peer that does not yet receive a totally ordered in-memory topic can "
+                      "replay it: run this subscription on its own peer (--join)"};
+  return open_error(code, name);
+}
+
+void TopicOpener::leave_domain_topic(Time now, TopicTag own_tag, const std::string& reason) {
+  handles_.remove_from_domain(own_tag);
+  for (const auto& feed : subscriptions_.feeds()) {
+    if (feed->wildcard() || !feed->opened || feed->named != own_tag) continue;
+    Status status;
+    status.kind = Status::Kind::topic_refused;
+    status.detail = reason;
+    dispatcher_.notify(*feed, std::move(status));
+    history_.close_reader(now, *feed);
+    subscriptions_.detach(*feed);
+    feed->opened = false;
+    core_.close_topic(now, feed->topic, Use::subscribe, feed->order());
+    open_for_feed(now, *feed);
+  }
+}
+
+}  // namespace boato

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+// TopicOpener opens topics in the core for publishers and for subscriptions that name one topic. It reopens
+// a subscription when its topic is deleted or replaced. Loop thread only.
+//
+// Opening an unknown name creates the topic. TopicOpener delays this until the peer has bootstrapped or a
+// short timeout has passed, so that a new peer does not create a topic that already exists.
+#pragma once
+
+#include "node/host/base/answer.hpp"
+#include "node/host/topics/history_feeds.hpp"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace boato {
+
+struct TopicRecord;
+
+// A request to open a topic for publishing.
+struct TopicRequest {
+  std::string name;
+  std::optional<Contract> contract;
+  Duration within{};
+  Answer<Result<std::shared_ptr<TopicHandle>>> answer;
+};
+
+class TopicOpener {
+ public:
+  using Route = SubscriptionTable::Route;
+
+  TopicOpener(PeerCore& core, HandleTable& handles, SubscriptionTable& subscriptions, Dispatcher& dispatcher,
+              HistoryFeeds& history)
+      : core_{core},
+        handles_{handles},
+        subscriptions_{subscriptions},
+        dispatcher_{dispatcher},
+        history_{history} {}
+
+  // These two functions queue the work. process_pending() does it.
+  void open_for_publishing(Time now, std::shared_ptr<TopicRequest> request, std::shared_ptr<PeerCommon> peer);
+  void open_for_feed(Time now, Feed& feed);
+  // Drops the queued work of a feed that is about to be destroyed.
+  void forget(const Feed& feed);
+
+  // The core has closed the topic, because it was deleted or another creation record won. Publishers get an
+  // error. Subscriptions reopen the name. The call destroys `route`.
+  void on_topic_closed(Time now, const Route& route, const std::string& reason);
+  // The same has happened to a topic in a domain, and the domain stays open. Leaving the topic needs calls
+  // into the core, which is still draining its effects, so process_pending() does the work.
+  void on_domain_topic_closed(TopicTag own_tag, const std::string& reason);
+
+  // Returns true if the core may have new effects.
+  bool process_pending(Time now);
+  // Fails all pending requests of publishers.
+  void fail_all(const Error& error);
+
+ private:
+  // Exactly one of `request` and `feed` is set. A feed has no deadlines.
+  struct PendingOpen {
+    std::string name;
+    std::shared_ptr<TopicRequest> request;
+    Feed* feed = nullptr;
+    std::shared_ptr<PeerCommon> peer;  // for the handle of a request
+    Time queued_at{};
+    Time discovery_deadline = never;  // ends the wait for bootstrap, for replicas and for a domain
+    Time deadline = never;            // ends the wait for the topic to become ready
+    std::optional<TopicTag> tag;      // set once the topic of a request is open
+  };
+
+  // The advance functions return true when the entry is finished.
+  bool advance_request(Time now, PendingOpen& pending);
+  bool advance_feed(Time now, const PendingOpen& pending);
+  [[nodiscard]] bool awaits_discovery(Time now, const PendingOpen& pending, const TopicRecord* carrier) const;
+  const Route& ensure_route(TopicTag tag, const std::string& name);
+  void attach_feed(Time now, Feed& feed, TopicTag tag);
+  void reject_feed(Feed& feed, Error error);
+  [[nodiscard]] Error subscribe_error(Errc code, const SubscriptionState& subscription) const;
+  void leave_domain_topic(Time now, TopicTag own_tag, const std::string& reason);
+
+  PeerCore& core_;
+  HandleTable& handles_;
+  SubscriptionTable& subscriptions_;
+  Dispatcher& dispatcher_;
+  HistoryFeeds& history_;
+  std::vector<PendingOpen> pending_;
+  std::vector<std::pair<TopicTag, std::string>> closed_domain_topics_;  // each with the reason
+};
+
+}  // namespace boato
