@@ -139,22 +139,29 @@ target_sources(boato PRIVATE
   multicast/tree/caster.cpp
   multicast/tree/fingers.cpp
   multicast/vouching.cpp
+  core/anti_entropy.cpp
+  core/delivery_pipeline.cpp
+  core/directory_follower.cpp
+  core/frame_router.cpp
+  core/history_readers.cpp
+  core/history_router.cpp
+  core/inspector.cpp
+  core/link_manager.cpp
+  core/order_channels.cpp
+  core/pattern_set.cpp
+  core/peer_context.cpp
+  core/publish_path.cpp
+  core/reconfigurator.cpp
+  core/replica_manager.cpp
+  core/replica_storage.cpp
+  core/roster_driver.cpp
+  core/sequencer_driver.cpp
+  core/topic_manager.cpp
+  core/topic_table.cpp
+  core/topic_timers.cpp
+  core/view_exchange.cpp
+  core/voter_queries.cpp
   peer_core.cpp
-  peer_core_conditions.cpp
-  peer_core_domains.cpp
-  peer_core_frames.cpp
-  peer_core_interest.cpp
-  peer_core_past.cpp
-  peer_core_patterns.cpp
-  peer_core_numbered.cpp
-  peer_core_order.cpp
-  peer_core_replicas.cpp
-  peer_core_targets.cpp
-  peer_core_succession.cpp
-  peer_core_topics.cpp
-  peer_core_uniform.cpp
-  peer_core_view.cpp
-  peer_core_voters.cpp
 )
 
 boato_unity(boato)

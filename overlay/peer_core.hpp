@@ -1,41 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// One peer of the overlay, without any I/O: bytes, time and randomness come in as arguments, effects go out
-// by drain(). It composes the machines of the rooms: decodes frames, hands each message to the machine it is
-// for, passes small results on from one machine to the next, and knows the earliest deadline. It has no rule
-// of its own. The host (node/host) runs it on sockets, the simulator (tools/sim) on virtual time; both call
-// it from one thread only.
+// One peer of the overlay, without any I/O. Bytes, time and randomness come in as arguments, and effects go
+// out through drain(). The host (node/host) runs it on sockets, and the simulator (tools/sim) on virtual
+// time. Both call it from one thread only.
+//
+// PeerCore is a facade: it owns the classes of overlay/core and forwards to them.
 #pragma once
 
 #include <boato/result.hpp>
 
-#include "overlay/core_config.hpp"
-#include "overlay/effects/effects.hpp"
-#include "overlay/effects/link_table.hpp"
-#include "overlay/effects/self.hpp"
-#include "overlay/frame.hpp"
-#include "overlay/membership/dialer.hpp"
-#include "overlay/membership/directory.hpp"
-#include "overlay/membership/domains.hpp"
-#include "overlay/membership/membership.hpp"
-#include "overlay/multicast/repair/reconciler.hpp"
-#include "overlay/multicast/repair/waiting_repairs.hpp"
+#include "overlay/core/directory_follower.hpp"
+#include "overlay/core/frame_router.hpp"
+#include "overlay/core/topic_timers.hpp"
 #include "overlay/multicast/selective/addressee.hpp"
-#include "overlay/multicast/tree/cast_ledger.hpp"
-#include "overlay/order/heads.hpp"
-#include "overlay/past/cursor_keeper.hpp"
-#include "overlay/peer_view.hpp"
-#include "overlay/replica/journal.hpp"
-#include "overlay/replica/ram_store.hpp"
-#include "overlay/replica/stored.hpp"
-#include "overlay/roster/farewell.hpp"
-#include "overlay/sequencer/order_voter.hpp"
-#include "overlay/stream/event_cache.hpp"
-#include "overlay/topic_view.hpp"
-#include "overlay/wire/batch.hpp"
-#include "overlay/wire/cause_namer.hpp"
 
-#include <array>
-#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -45,434 +22,210 @@
 
 namespace boato {
 
-namespace wire {
-struct Decided;
-struct Expired;
-struct Held;
-struct Nominate;
-struct Nominated;
-struct Settled;
-}  // namespace wire
-struct OrderedRun;
-struct Reading;
-class NumberedReader;
-struct Arrived;
-struct OwnEntry;
-class Roster;
-struct Shelf;
-struct TopicState;
-class RecordPool;
-
-enum class Use : std::uint8_t { subscribe, publish };
-
-// How a subscriber takes a topic.
-struct Taking {
-  std::string_view interest = "TRUE";  // as of PeerCore::set_interest, if nobody here has subscribed yet
-  std::optional<Order> order{};        // a weaker one than the contract's
-  bool from_beginning = false;         // of a total order: from the first number that is kept ...
-  std::uint64_t last = 0;              // ... or so many before the last one that is known then
-};
-
 class PeerCore {
  public:
-  // `self`, `slabs` and `records` belong to the caller and outlive the core.
+  // `self`, `slabs` and `records` belong to the caller and must outlive the core.
   PeerCore(const CoreConfig& config, const Self& self, SlabPool& slabs, RecordPool& records, Rng rng);
   ~PeerCore();
   PeerCore(const PeerCore&) = delete;
   PeerCore& operator=(const PeerCore&) = delete;
 
-  // --- the world
-  // What the peer's store holds, before start(). Needs wire::flag_storage among Self's flags.
-  void recover(Time now, std::vector<StoredTopic> stored);
+  // --- Input from the host
+
+  // Passes the contents of the peer's store. Call it before start(). Self must have wire::flag_storage.
+  void recover(Time now, std::vector<StoredTopic> stored) { storage_.recover(now, std::move(stored)); }
   void start(Time now, std::span<const Address> seeds);
-  void add_seeds(Time now, std::span<const Address> seeds);  // names resolved later
+  void add_seeds(Time now, std::span<const Address> seeds);  // for names that were resolved after start()
   void on_link_up(Time now, const LinkUp& up);
   void on_link_down(Time now, LinkId link, CloseReason why);
-  void on_dial_failed(Time now, const DialWish& dial);  // no address of the wish answered
+  void on_dial_failed(Time now, const DialWish& dial);  // none of the addresses answered
   void on_frame(Time now, LinkId link, Flow flow, const Frame& frame);
-  // Told when it changes much (every drain is fine).
-  void on_backlog(Time now, LinkId link, const LinkBacklog& backlog);
+  // Call it when a link's send queue has changed much. Once per drain is fine.
+  void on_backlog(Time now, LinkId link, const LinkBacklog& backlog) {
+    links_.on_backlog(now, link, backlog);
+  }
   void on_deadline(Time now);
   [[nodiscard]] Time next_deadline() const;
-  // The answers of the store, in the order of the questions.
+  // The store must answer writes in the order of the requests.
   void on_persisted(Time now, const Persisted& answer);
   void on_store_failed(Time now);
-  // What a read found, in stream order; none: it is not there any more.
+  // The batches are in stream order. An empty answer means that the store no longer has them.
   void on_read(Time now, const ReadWish& wish, const ReadAnswer& answer);
-  // Says goodbye everywhere: leaves all topics and disconnects. Links may be closed once drained and flushed.
+  // Leaves all topics and the overlay. The host may close the links after it has drained and flushed them.
   void leave(Time now);
 
-  // Hands all effects to the host (see effects/effects.hpp for its verbs) and clears them.
+  // Passes all effects to the host and clears them. Effects::drain lists the functions that the host needs.
   template <class Host>
   void drain(Host&& host) {
-    if (ram_journal_.pending() || !due_orders_.empty()) end_turn();
-    fx_.dials().swap(granted_);
-    journal_.flush(settled_, fx_);
-    fx_.drain(host);
-    repairs_.end_turn();
-    granted_.clear();
+    prepare_effects();
+    peer_.fx.drain(host);
+    router_.end_iteration();
   }
   [[nodiscard]] bool has_effects() const {
-    return !fx_.empty() || !granted_.empty() || journal_.pending() || ram_journal_.pending() ||
-           !due_orders_.empty();
+    return !peer_.fx.empty() || links_.has_granted_dials() || storage_.pending() || topics_.sequencers_due();
   }
 
-  // --- the application
-  // Opens a topic, founding it if nobody has. Uses are counted: close_topic once for each open. Errors:
-  // bad_name, conflict (declared with another contract), too_large (too many topics), not_allowed (a contract
-  // this peer cannot keep, or does not give what `taking` asks for), no_quorum (a topic that needs replicas,
-  // and nobody is known who could be one), bad_predicate. Who subscribes in a weaker order than the
-  // contract's gets Deliveries of that order, and closes with it. The tag is that of the topic which carries
-  // the events, for topics of a domain another one; and no_such: there is no such domain.
+  // --- Topics and subscriptions
+
+  // Opens a topic, and creates it if it is unknown. Each call needs one close_topic with the same use and
+  // order. For a topic in a domain, the result is the tag of the domain's carrier topic. Errors:
+  //   bad_name, bad_predicate
+  //   conflict     the topic has another contract
+  //   too_large    too many topics are open
+  //   not_allowed  the contract is not supported, or does not offer what `taking` requests
+  //   no_quorum    the topic needs replicas, and no known peer can be one
+  //   no_such      the domain does not exist
   Result<TopicTag, Errc> open_topic(Time now, std::string_view name, const std::optional<Contract>& contract,
                                     Use use, const Taking& taking = {});
   void close_topic(Time now, TopicTag topic, Use use, std::optional<Order> order = {});
-  // Which events of an open topic are wanted, as a predicate: only these are sent here, beside some that are
-  // not wanted. All, until it is said. Widening is told at once: everything published from here on that the
-  // predicate takes will come. Errors: no_such, bad_predicate.
+  // Deletes a topic that this peer created. Errors: no_such, not_allowed, conflict (it carries a domain).
+  Result<void, Errc> remove_topic(Time now, std::string_view name);
+  // Sets the predicate for the events that other members send to this peer. Every matching event that is
+  // published from now on arrives, and some others may. Errors: no_such, bad_predicate.
   Result<void, Errc> set_interest(Time now, TopicTag topic, std::string_view predicate);
-  // A subscription of its own to an open topic that replicas keep, beginning in its past; what is for it
-  // alone bears its id, and TopicNotice::live is told once it has all that was there. `durable`: the name of
-  // a cursor that the replicas keep; where there is one, it goes on there. `where`: a predicate; replicas
-  // send only numbers of what it does not take, told as GapReason::not_for_you. Errors: no_such, not_allowed
-  // (nobody keeps the topic, or its order is not one a reader can keep), too_large.
+  // Opens every matching topic, now and later. TopicNotice::opened precedes the events of each topic.
+  // TopicNotice::unordered reports a topic that does not offer the order.
+  Result<void, Errc> subscribe_pattern(Time now, std::string_view pattern, std::optional<Order> order = {});
+  void unsubscribe_pattern(Time now, std::string_view pattern, std::optional<Order> order = {});
+  // Whether an event's target includes this peer. The host must check this before it delivers the event,
+  // because some topics send every event to every member.
+  [[nodiscard]] bool is_for_us(const wire::EventView& event) { return addressee_.is_meant(event); }
+  // Call it after Self's attributes have changed.
+  void on_attributes(Time now);
+  // The first cached batch with events in the range, or nothing. Lagging subscriptions catch up with it.
+  [[nodiscard]] EventRef held(TopicTag topic, const StreamKey& stream, SeqRange range) const {
+    return inspector_.cached_batch(topic, stream, range);
+  }
+
+  // --- History
+
+  // Opens a subscription that starts in the history of an open, replicated topic. Its deliveries and notices
+  // carry the reader's id, and TopicNotice::live marks the end of the history. `durable` names a cursor on
+  // the replicas; the reader resumes there if it exists. Replicas report events that do not match `where`
+  // as GapReason::not_for_you. Errors: no_such, too_large, not_allowed (no replicas, or unsupported start).
   Result<ReaderId, Errc> open_reader(Time now, TopicTag topic, PastStart start, std::string durable = {},
                                      std::string where = {});
   void close_reader(Time now, TopicTag topic, ReaderId reader);
-  // It asks for nothing while the application has no room.
-  void set_room(Time now, TopicTag topic, ReaderId reader, bool room);
-  // Durable ones: everything up to `upto` of each span is taken; saved within a second.
-  void take(Time now, TopicTag topic, ReaderId reader, std::span<const StreamSpan> taken);
-  // Saves at once; TopicNotice::saved brings the number when a quorum has it. 0: there is no such cursor.
-  // `forget`: all replicas give it up instead; the notice says so in words if none of them had it.
-  std::uint64_t save(Time now, TopicTag topic, ReaderId reader, bool forget = false);
-  [[nodiscard]] bool saves() const;  // some cursor is not saved yet
-  // Opens every topic the pattern takes, now and whenever one appears; each is told by TopicNotice::opened
-  // before its events, and each whose contract does not give the order by TopicNotice::unordered.
-  Result<void, Errc> subscribe_pattern(Time now, std::string_view pattern, std::optional<Order> order = {});
-  void unsubscribe_pattern(Time now, std::string_view pattern, std::optional<Order> order = {});
-  // Deletes a topic that this peer founded. Errors: no_such, not_allowed, conflict (it carries others).
-  Result<void, Errc> remove_topic(Time now, std::string_view name);
-
-  // Whether batches of the topic are signed as divisible now (wire::BatchBuilder::Stamp): who signs one ahead
-  // does the same, and there is nothing to hash().
-  [[nodiscard]] bool divides(TopicTag topic) const;
-  // Hashes batches that are about to be published: several at once cost a fraction of one by one.
-  void hash(std::span<wire::BatchBuilder* const> batches) const {
-    wire::BatchBuilder::hash(*self_.crypto, batches);
+  // Backpressure: a reader without room requests nothing.
+  void set_room(Time now, TopicTag topic, ReaderId reader, bool room) {
+    readers_.set_room(now, topic, reader, room);
   }
-  // Publishes a batch whose first event is `first`; numbers are dense per topic, from 1 (checked). The
-  // builder's slab must belong to the peer's pool. False: the topic is not open for publishing (refused or
-  // closed).
+  // Advances a durable cursor to the end of each span. The cursor is saved within a second.
+  void take(Time now, TopicTag topic, ReaderId reader, std::span<const StreamSpan> taken) {
+    readers_.acknowledge(now, topic, reader, taken);
+  }
+  // Saves a cursor at once, or deletes it with `forget`. TopicNotice::saved carries the returned number when
+  // a quorum has answered; its text is not empty if no replica had the deleted cursor. 0: no such cursor.
+  std::uint64_t save(Time now, TopicTag topic, ReaderId reader, bool forget = false) {
+    return readers_.save(now, topic, reader, forget);
+  }
+  [[nodiscard]] bool saves() const { return readers_.has_unsaved_cursor(); }
+
+  // --- Publishing
+
+  // Publishes a batch. `first` must continue this peer's stream in the topic, which starts at 1. The batch's
+  // slab must belong to the peer's pool. False: the topic is not open for publishing.
   bool publish(Time now, TopicTag topic, wire::BatchBuilder& batch, Seq first);
-  // Self's attributes have changed: members of its topics are told, within CoreConfig::attributes_every.
-  void on_attributes(Time now);
-  // Whether an event is for this peer, by its target. Who delivers asks: in topics whose events go to
-  // everybody nobody else does.
-  [[nodiscard]] bool is_for_us(const wire::EventView& event) { return addressee_.is_meant(event); }
-  // How many members of an open topic an event would be for that has this predicate on their attributes as
-  // its target (empty: everybody); and those of them that would be asked in turn if it were for one. 0, none:
-  // this peer takes no part in the topic, too.
-  [[nodiscard]] std::size_t meant(TopicTag topic, std::string_view where, const wire::EventView& event);
-  [[nodiscard]] std::vector<PeerId> pick(TopicTag topic, Pick how, std::string_view where,
-                                         const wire::EventView& event);
-  // False while more than half of the topic's first links are full: hold batches back, ask again after the
-  // next drain.
-  [[nodiscard]] bool has_room(TopicTag topic) const;
-  // True: the host should not leave yet. Who subscribes by pattern needs a moment to learn of a topic that
-  // this peer has just made and published in, and to fetch what is in it.
-  [[nodiscard]] bool should_stay(Time now) const;
-  // Whether some of our own batches in the topic have not been taken by any other member (false if there is
-  // no other member).
-  [[nodiscard]] std::uint64_t untaken_events(TopicTag topic) const;
-  // The first batch with numbers of this range that the event cache still keeps; empty if there is none. For
-  // subscriptions that lagged behind.
-  [[nodiscard]] EventRef held(TopicTag topic, const StreamKey& stream, SeqRange range) const;
-
-  // --- looking
-  // How far this peer, a replica, holds a stream without a hole; 0: it is none, or holds nothing of it.
-  [[nodiscard]] Seq kept_upto(TopicTag topic, const StreamKey& stream) const;
-  // Whether its word counts among the topic's voters: not of one that has lost its memory and waits for a
-  // seat.
-  [[nodiscard]] bool has_seat(TopicTag topic) const;
-  [[nodiscard]] const Self& self() const { return self_; }
-  [[nodiscard]] const LinkTable& links() const { return links_; }
-  [[nodiscard]] const Membership& membership() const { return membership_; }
-  [[nodiscard]] const Directory& directory() const { return directory_; }
-  [[nodiscard]] const EventCache& cache() const { return cache_; }
-  [[nodiscard]] const Domains& domains() const { return domains_; }
-  [[nodiscard]] bool joined() const { return membership_.joined(); }
-  // Joined, and the topics that others know are known here: a name that is not found is most likely not in
-  // use.
-  [[nodiscard]] bool settled() const { return joined() && (directory_.compared() || links_.size() == 0); }
-  // How long to wait for that before a topic is founded: some while if there is anybody, for thousands may be
-  // joining.
-  [[nodiscard]] Duration settle_within() const {
-    if (turned_away_) return std::chrono::minutes{1};  // they are
-    return met_anybody_ ? std::chrono::seconds{10} : std::chrono::seconds{2};
+  // Backpressure: false while more than half of the topic's first-hop links are full, or too many events
+  // await a quorum. Ask again after the next drain.
+  [[nodiscard]] bool has_room(TopicTag topic) const { return publisher_.has_room(topic); }
+  // Whether the topic's batches are signed as divisible now (wire::BatchBuilder::Stamp). A host that signs
+  // ahead must do the same. Divisible batches need no hash().
+  [[nodiscard]] bool divides(TopicTag topic) const { return publisher_.divides(topic); }
+  // Hashes batches before they are published. Hashing several together is much cheaper than one by one.
+  void hash(std::span<wire::BatchBuilder* const> batches) const {
+    wire::BatchBuilder::hash(*peer_.self.crypto, batches);
   }
-  [[nodiscard]] bool topic_ready(TopicTag topic) const;
-  [[nodiscard]] std::vector<TopicView> topics() const;
-  [[nodiscard]] std::optional<TopicView> topic(TopicTag tag) const;
-  // The members of an open topic, in ring order: ids with whether they receive events.
-  [[nodiscard]] std::vector<std::pair<PeerId, bool>> members(TopicTag topic) const;
-  [[nodiscard]] const PeerView& own_view(const ViewQuestion& question = {});
-  // Asks another peer for its view; dials it if there is no link. Answers arrive in take_views().
+  // The number of members that want the event and whose attributes match `where` (empty: all).
+  // It is 0 if this peer is not a member.
+  [[nodiscard]] std::size_t meant(TopicTag topic, std::string_view where, const wire::EventView& event) {
+    return publisher_.count_recipients(topic, where, event);
+  }
+  // The members that an anycast tries, in order.
+  [[nodiscard]] std::vector<PeerId> pick(TopicTag topic, Pick how, std::string_view where,
+                                         const wire::EventView& event) {
+    return publisher_.pick_recipients(topic, how, where, event);
+  }
+  // The number of own events that no other member has acknowledged. It is 0 if there is no other member.
+  [[nodiscard]] std::uint64_t untaken_events(TopicTag topic) const {
+    return publisher_.unacknowledged_events(topic);
+  }
+  // True: the host should not leave yet. Pattern subscribers need a moment to learn of a topic that this peer
+  // has just created, and to fetch its events.
+  [[nodiscard]] bool should_stay(Time now) const { return publisher_.should_stay(now); }
+
+  // --- Inspection
+
+  [[nodiscard]] const Self& self() const { return peer_.self; }
+  [[nodiscard]] const LinkTable& links() const { return peer_.links; }
+  [[nodiscard]] const Membership& membership() const { return peer_.membership; }
+  [[nodiscard]] const Directory& directory() const { return peer_.directory; }
+  [[nodiscard]] const EventCache& cache() const { return peer_.cache; }
+  [[nodiscard]] const Domains& domains() const { return peer_.domains; }
+  [[nodiscard]] bool joined() const { return peer_.membership.joined(); }
+  // The peer has joined and knows the overlay's topics. An unknown name is then most likely unused.
+  [[nodiscard]] bool settled() const { return peer_.bootstrapped(); }
+  // How long to wait for settled() before a topic is created.
+  [[nodiscard]] Duration settle_within() const { return peer_.bootstrap_timeout(); }
+  [[nodiscard]] bool topic_ready(TopicTag topic) const { return topics_.ready(topic); }
+  [[nodiscard]] std::vector<TopicView> topics() const { return inspector_.topics(); }
+  [[nodiscard]] std::optional<TopicView> topic(TopicTag tag) const { return inspector_.topic(tag); }
+  // The members of an open topic in ring order, each with whether it receives events.
+  [[nodiscard]] std::vector<std::pair<PeerId, bool>> members(TopicTag topic) const {
+    return inspector_.members(topic);
+  }
+  // Null if this peer is not a member.
+  [[nodiscard]] const Roster* roster(TopicTag topic) const { return inspector_.roster(topic); }
+  // How far this peer's replica holds a stream without a hole. It is 0 if the peer is not a replica.
+  [[nodiscard]] Seq kept_upto(TopicTag topic, const StreamKey& stream) const {
+    return inspector_.stored_upto(topic, stream);
+  }
+  // Whether this peer's vote counts. A voter that lost its state must wait for a new voter slot.
+  [[nodiscard]] bool has_seat(TopicTag topic) const { return inspector_.has_voter_slot(topic); }
+  [[nodiscard]] const PeerView& own_view(const ViewQuestion& question = {}) {
+    return inspector_.own_view(question);
+  }
+  // Requests another peer's view, and dials the peer if necessary. take_views() returns the answers.
   void ask_view(Time now, const PeerId& peer, const wire::AddressList& addresses, std::uint32_t token,
                 const ViewQuestion& question = {});
-  [[nodiscard]] std::vector<PeerView> take_views();
+  [[nodiscard]] std::vector<PeerView> take_views() { return views_.take_answers(); }
 
-  [[nodiscard]] const Roster* roster(TopicTag topic) const;  // null: takes no part in it
-
-  // Sets a roster, as no message could: simulations study rosters that differ. `records` are the pool's; our
-  // own stays whether it is among them or not.
+  // Replaces a roster, for simulations of diverging rosters. `records` belong to the peer's pool. The peer's
+  // own entry always stays.
   void set_roster(Time now, TopicTag topic, std::span<const MemberRecord* const> records);
-
   void check_invariants() const;
 
  private:
-  struct Pattern {
-    std::string text;
-    std::optional<Order> order;  // none: the contract's
-    std::uint32_t uses = 0;
-    std::uint64_t since_us = 0;  // a topic made later is owed whole
-  };
-  struct ViewWish {
-    PeerId peer;
-    std::uint32_t token = 0;
-    ViewQuestion question;
-    Time until{};
-  };
-  struct Due {
-    Time at{};
-    TopicTag topic;
-  };
+  // Ends a handler: passes the changes that it caused from one machine to the next.
+  void finish_step(Time now);
+  void prepare_effects();
 
-  // peer_core.cpp: links and time
-  void settle(Time now);  // what every handler ends with
-  void tell_attributes(Time now);
-  void drop_link(Time now, const LinkInfo& link, CloseReason why);
-  void sweep_links(Time now);
-  void touch(Time now, TopicState& topic);  // its deadline or what it holds may have changed
-  void reconcile(Time now);
-  [[nodiscard]] std::span<const CommonTopic> common_topics(const PeerId& peer);
-  [[nodiscard]] Directory::Active active_links();
-
-  // peer_core_frames.cpp: from bytes to machines
-  template <class M>
-  bool read(const LinkInfo& from, wire::Cursor& in, std::uint32_t fields, M& m);
-  template <class M>
-  void to_membership(Time now, const LinkInfo& from, wire::Cursor& in, std::uint32_t fields);
-  template <class M>
-  void to_directory(Time now, const LinkInfo& from, wire::Cursor& in, std::uint32_t fields);
-  template <class M>
-  void to_roster(Time now, const LinkInfo& from, wire::Cursor& in, std::uint32_t fields, const Frame& frame);
-  template <class M>
-  void to_multicast(Time now, const LinkInfo& from, wire::Cursor& in, std::uint32_t fields);
-  template <class M>
-  void batch_to_multicast(Time now, const LinkInfo& from, wire::Cursor& in, std::uint32_t fields,
-                          const Frame& frame);
-  void on_repair(Time now, const LinkInfo& from, const wire::Repair& m, const EventRef& batch);
-  void take_arrived(Time now, const LinkInfo& from, TopicState& topic, const Arrived* arrived);
-  void vouch_to_multicast(Time now, const LinkInfo& from, wire::Cursor& in, std::uint32_t fields,
-                          const Frame& frame);
-  void dispatch(Time now, const LinkInfo& from, const Frame& frame, wire::Kind kind, wire::Cursor in,
-                std::uint32_t fields);
-  void malformed(const LinkInfo& from);
-  void hand_on(Time now, std::vector<Duty>& duties);
-  void no_topic(const LinkInfo& from, TopicTag topic);
-  [[nodiscard]] EventRef body_of(const Frame& frame, const wire::Cursor& in);
-
-  // peer_core_replicas.cpp: topics that replicas keep
-  [[nodiscard]] wire::ReplicaSet choose(const TopicId& topic, const Contract& contract,
-                                        std::span<const PeerId> stay = {}) const;
-  [[nodiscard]] bool may_keep(const Contract& contract) const;
-  [[nodiscard]] Journal& journal_of(const TopicState& topic);
-  void persisted(Time now, Journal& journal, const Persisted& answer);
-  void open_replica(Time now, const TopicRecord& record);
-  void begin_holding(Time now, TopicState& topic, const TopicRecord& record, bool asked = false);
-  void replace_replicas(Time now, TopicState& topic, const TopicRecord& record);
-  void keep(Time now, TopicState& topic, const LinkInfo& from);
-  void own_held(TopicState& topic);
-
-  // peer_core_succession.cpp: other replicas
-  [[nodiscard]] bool has_lost(const TopicRecord& record, const StoredTopic* stored) const;
-  void begin_succession(Time now, TopicState& topic, const TopicRecord& record, const StoredTopic* stored);
-  void save_founding(TopicState& topic, const TopicRecord* record, std::uint64_t word = 0);
-  void on_nominate(Time now, const LinkInfo& from, const wire::Nominate& m);
-  [[nodiscard]] bool inherits(Time now, TopicState& topic, const wire::ReplicaSet& former);
-  void get_ready(Time now, const LinkInfo& from, const wire::Nominate& m);
-  void on_nominated(Time now, const LinkInfo& from, const wire::Nominated& m);
-  void become_replica(Time now, TopicState& topic, const TopicRecord& record);
-  void inherit(Time now, TopicState& topic, const wire::ReplicaSet& former, std::uint64_t number);
-  void take_over(Time now, TopicState& topic);
-  void change_replicas(Time now, TopicState& topic, const TopicRecord& record);
-  void on_succession_deadline(Time now, TopicState& topic);
-  void read_for(const LinkInfo& from, TopicState& topic);
-  void on_held(const LinkInfo& from, const wire::Held& held);
-  void on_settled(const LinkInfo& from, const wire::Settled& settled);
-  [[nodiscard]] wire::AddressList addresses_of(const TopicState& topic, const PeerId& peer) const;
-  void on_replication_deadline(Time now, TopicState& topic);
-
-  void on_expired(const LinkInfo& from, const wire::Expired& expired);
-  void on_floors(const Persisted& answer);
-
-  // peer_core_past.cpp: readers of the past, and who gives it
-  [[nodiscard]] static Reading* find(const TopicState& topic, ReaderId reader);
-  void to_past(Time now, const LinkInfo& from, wire::Kind kind, wire::Cursor in, std::uint32_t fields,
-               const Frame& frame);
-  void hear_ourselves(Time now);
-  void follow(Time now, TopicState& topic, Reading& reading);
-  void on_past_deadline(Time now, TopicState& topic);
-
-  // peer_core_numbered.cpp: the same of topics with a total order
-  [[nodiscard]] static NumberedReader* find_numbered(const TopicState& topic, ReaderId reader);
-  [[nodiscard]] static bool may_read_numbers(const TopicState& topic, const PastStart& start, bool durable);
-  Result<ReaderId, Errc> open_numbered(Time now, TopicState& topic, const PastStart& start);
-  void begin_numbered(Time now, TopicState& topic, Reading& reading);
-  void read_numbers(Time now, TopicState& topic, ReaderId reader, std::uint64_t from, const PastStart& start);
-  static void end_numbered(TopicState& topic, ReaderId reader);
-  void close_numbered(Time now, TopicState& topic, ReaderId reader);
-  void read_channel(Time now, TopicState& topic, NumberedReader& reader);
-  void follow_numbers(Time now, TopicState& channel);
-  void on_numbered_deadline(Time now, TopicState& topic);
-
-  // peer_core_patterns.cpp, peer_core_domains.cpp
-  void match_patterns(Time now, const TopicRecord& record);
-  [[nodiscard]] bool takes(const Pattern& pattern, const TopicState& topic) const;
-  void serve(TopicState& topic);
-  void follow_topic(Time now, const TopicRecord& record);
-  void tell_gone(Time now, TopicTag topic, const TopicRecord* record);
-
-  // peer_core_conditions.cpp: events that want one certain number
-  void look_back(Time now, TopicState& topic);
-  void look_back(Time now, TopicState& topic, const StreamSpan& asked, const ReadAnswer& answer);
-  void read_unread(TopicState& topic);
-
-  // peer_core_uniform.cpp
-  [[nodiscard]] const LinkInfo* any_voter(const TopicState& topic);
-  void ask_decided(Time now, TopicState& topic);
-  [[nodiscard]] static Seq decided_here(const TopicState& topic, StreamTag stream);
-  void on_decided(Time now, const LinkInfo& from, const wire::Decided& m);
-  [[nodiscard]] Shelf shelf_of(TopicState& topic) const;
-
-  // peer_core_order.cpp: numbers of totally ordered and of uniform topics
-  void end_turn();
-  void open_ordering(Time now, TopicState& topic, const TopicRecord& record);
-  void start_channel(Time now, TopicState& topic);
-  void reopen_channel(Time now, TopicState& topic, const TopicRecord& record);
-  void replay_numbers(TopicState& topic);
-  void close_channel(TopicState& topic);
-  void replace_voters(Time now, TopicState& topic, const TopicRecord& record);
-  void order_later(TopicState& topic);  // at the end of the turn
-  void begin_voting(Time now, TopicState& topic, const TopicRecord& record);
-  void tell_held(Time now, TopicState& topic);
-  void order_kept(Time now, TopicState& topic, std::uint64_t mark);
-  void number(Time now, TopicState& topic);
-  void tell_numbers(Time now, TopicState& topic, std::span<const OrderedRun> runs);
-  void take_numbers(Time now, TopicState& channel, const Arrived& arrived);
-  void take_runs(TopicState& channel, const wire::BatchView& batch, std::span<const SeqRange> fresh);
-  void become_aware(Time now, TopicState& topic);
-  void begin_numbers(Time now, TopicState& topic);
-  void tell_live(TopicState& topic);
-  void ask_back(Time now, TopicState& topic);
-  bool take_back(Time now, const LinkInfo& from, TopicState& topic, const EventRef& bytes);
-  void hand_out(Time now, TopicState& topic);
-  template <class M>
-  void to_sequencer(Time now, const LinkInfo& from, wire::Cursor& in, std::uint32_t fields);
-
-  // peer_core_voters.cpp: other voters of a total order
-  [[nodiscard]] static TopicRecord channel_of(const Crypto& crypto, const TopicRecord& topic);
-  void become_voter(Time now, TopicState& topic, const TopicRecord& record);
-  void change_voters(Time now, TopicState& topic, const TopicRecord& record);
-  void spread_voters(Time now, TopicState& topic);
-  void appoint_voters(Time now, TopicState& topic, const LinkInfo& from, const wire::Nominate& m);
-  void take_early_numbers(Time now, TopicState& channel, const wire::ReplicaSet& former);
-
-  // peer_core_view.cpp: views for topology tools
-  [[nodiscard]] static std::vector<WaitingView> waiting(const TopicState& topic);
-  void tell_kept(const TopicState& topic, const ViewQuestion& question, PeerView& view) const;
-  void tell_topic(const TopicState& topic, const ViewQuestion& question, PeerView& view) const;
-  void tell_fate(TopicState& topic, const ViewQuestion& question, PeerView& view);
-  [[nodiscard]] static WaitingView shown(const TopicState& topic, const Waiting& waiting);
-  void send_question(LinkId to, std::uint32_t token, const ViewQuestion& question);
-  void ask_wished_views(const LinkInfo& link);
-  void answer_view(const LinkInfo& from, const wire::ViewAsk& ask);
-  void keep_view(const LinkInfo& from, const wire::ViewTell& tell);
-
-  // peer_core_topics.cpp: topics and what their machines tell each other
-  [[nodiscard]] static bool offered(const Contract& contract);
-  [[nodiscard]] TopicState* find(TopicTag tag) const;
-  TopicState& open(Time now, const TopicRecord& record);
-  Result<TopicTag, Errc> open_carrier(Time now, std::string_view name,
-                                      const std::optional<Contract>& contract, Use use, const Taking& taking);
-  [[nodiscard]] static bool may_replay(const TopicRecord& record, const TopicState* topic);
-  TopicState& insert(const TopicRecord& record, TopicState* numbered);
-  void drop(TopicState& topic);
-  bool publish_here(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first);
-  void use(Time now, TopicState& topic);  // after its uses have changed
-  [[nodiscard]] OwnEntry own_entry(const TopicState& topic) const;
-  void announce(Time now, TopicState& topic);  // its interest to the other members
-  void end(Time now, TopicState& topic);
-  void deliver(Time now, TopicState& topic, const Arrived& arrived);
-  void follow_directory(Time now);
-  void follow_roster(Time now, TopicState& topic);
-  void follow_moved(TopicState& topic);
-  void follow_mesh(Time now, TopicState& topic);
-  void tell_ready(Time now, TopicState& topic);
-  void care_outside(Time now, TopicState& topic);
-  void on_topic_deadline(Time now, TopicState& topic);
-
-  const CoreConfig config_;
-  const Self& self_;
-  SlabPool& slabs_;
-  RecordPool& records_;
-  Rng rng_;
-  Effects fx_;
-  LinkTable links_;
-  Dialer dialer_;
-  Membership membership_;
-  Directory directory_;
-  Domains domains_;
-  Farewell farewell_;
-  EventCache cache_;
-  CastLedger casts_;
-  WaitingRepairs repairs_;
+  // Each object calls only objects that are declared before it.
+  PeerContext peer_;
+  TopicTable topics_{peer_};
+  ReplicaStorage storage_{peer_, topics_};
+  ReplicaManager replicas_{peer_, topics_, storage_};
+  OrderChannels channels_{peer_, topics_, storage_, replicas_};
+  HistoryReaders readers_{peer_, topics_};
+  DeliveryPipeline delivery_{peer_, topics_, storage_, readers_};
+  RosterDriver rosters_{peer_, topics_, delivery_};
+  TopicManager manager_{peer_, topics_, storage_, replicas_, channels_, delivery_, rosters_};
+  PublishPath publisher_{peer_, topics_, storage_, delivery_, manager_};
+  SequencerDriver sequencers_{peer_, topics_, storage_, channels_, delivery_, publisher_};
+  Reconfigurator reconfigurator_{peer_,    topics_,   storage_, replicas_, channels_,
+                                 readers_, delivery_, rosters_, manager_,  sequencers_};
+  DirectoryFollower follower_{peer_, topics_, storage_, replicas_, rosters_, manager_, reconfigurator_};
+  TopicTimers timers_{peer_,     topics_,  replicas_, channels_,      readers_,
+                      delivery_, rosters_, manager_,  reconfigurator_};
+  Inspector inspector_{peer_, topics_, rosters_};
+  ViewExchange views_{peer_, topics_, inspector_};
+  AntiEntropy anti_entropy_{peer_, topics_};
+  LinkManager links_{peer_, topics_, rosters_};
+  FrameRouter router_{peer_,    topics_,         storage_, replicas_,     readers_, delivery_,
+                      rosters_, reconfigurator_, views_,   anti_entropy_, links_};
   Addressee addressee_;
-  bool untold_attributes_ = false;
-  Time attributes_told_{};
-  HoldBudget holds_;
-  Reconciler reconciler_;
-  Journal journal_;
-  Journal ram_journal_;                              // of topics that are kept in memory ...
-  RamStore ram_;                                     // ... here
-  std::vector<TopicTag> due_orders_, ordering_now_;  // topics whose voter here has something to do
-  std::vector<StoredTopic> stored_;
-  std::vector<std::unique_ptr<TopicState>> topics_;  // by tag
-  std::vector<TopicSlot> free_slots_;
-  std::uint32_t slots_ = 0, readers_ = 0;
-  wire::CauseNamer namer_;
-  SlabRest told_;  // numbers, on order channels
-  // Of topics that were closed here lately: what is published when they are open again comes after it.
-  static constexpr std::size_t past_max = 256;
-  static constexpr ReaderId voters_reader{0xfffffffe};  // of what a voter on disk reads itself
-  std::vector<std::pair<TopicTag, Heads>> past_;
-  std::vector<Due> due_;  // a heap by time; entries that are no longer a topic's `queued` are passed over
-  std::vector<Pattern> patterns_;
-  std::vector<DialWish> granted_;
-  std::vector<DialWish> wishes_;
-  std::vector<ViewWish> view_wishes_;
-  std::vector<LinkUse> uses_;  // of the sweep at hand
-  std::vector<PeerView> views_;
-  std::vector<LinkId> active_;
-  std::vector<Overdue> overdue_;
-  std::vector<CommonTopic> common_;
-  PeerView own_view_;
-  Time next_sweep_ = never;
-  Time settled_{};         // the last turn
-  Time expected_ = never;  // when the next deadline was to come, as of the last one
-  bool met_anybody_ = false, turned_away_ = false;
-  bool leaving_ = false;
+  Time last_step_{};
+  Time expected_deadline_ = never;  // a much later on_deadline means that the process was suspended
 };
 
 }  // namespace boato

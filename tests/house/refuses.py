@@ -77,6 +77,14 @@ class Layers(House):
         self.plant("node/host/attic/a.hpp", HEADER)
         self.refused("node/host/attic is not listed", "tools/dev/layers.py")
 
+    def test_refuse_core_classes_that_call_each_other(self):
+        self.plant("overlay/core/low.hpp", HEADER)
+        self.plant("overlay/core/high.hpp", HEADER + '#include "overlay/core/low.hpp"\n')
+        self.plant("overlay/core/low.cpp", SPDX + '#include "overlay/core/low.hpp"\n')
+        self.passes("tools/dev/layers.py")
+        self.plant("overlay/core/low.cpp", SPDX + '#include "overlay/core/high.hpp"\n')
+        self.refused("include loop", "tools/dev/layers.py")
+
     def test_refuse_a_loop(self):
         self.in_core('#include "overlay/base/c.hpp"')
         self.plant("overlay/base/c.hpp", HEADER + '#include "overlay/base/b.hpp"\n')

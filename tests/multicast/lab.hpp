@@ -4,10 +4,10 @@
 #pragma once
 
 #include "overlay/base/bytes.hpp"
+#include "overlay/core/topic_state.hpp"
 #include "overlay/link/toy_crypto.hpp"
 #include "overlay/peer_core.hpp"
 #include "overlay/roster/record_pool.hpp"
-#include "overlay/topic_state.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

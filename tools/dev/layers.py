@@ -19,7 +19,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 GRAPH = os.path.join(ROOT, "tools/dev/layers.txt")
 SUFFIXES = (".hpp", ".cpp")
 
-OVERLAY = ["base", "wire", "effects", "link", "membership", "interest", "roster", "stream", "multicast", "replica", "past", "sequencer", "order", "queue"]
+OVERLAY = ["base", "wire", "effects", "link", "membership", "interest", "roster", "stream", "multicast", "replica", "past", "sequencer", "order", "queue", "core"]
 CORE = ["overlay/" + room for room in OVERLAY] + ["overlay/peer_core"]
 ROOMS = {
     "include": [],
@@ -37,6 +37,7 @@ ROOMS = {
     "overlay/sequencer": ["overlay/stream"],
     "overlay/order": ["overlay/stream"],
     "overlay/queue": ["overlay/order"],
+    "overlay/core": CORE[:-2],
     "overlay/peer_core": CORE[:-1],
     "node/store": ["overlay/link", "overlay/stream"],
     "node/host": ["include", "node/store"] + CORE,
@@ -55,6 +56,9 @@ FOLDERS = {
     "node": ["util", "format", "config", "server", "cli", "commands", "."],
     "tools/sim": ["engine", "oracles", "metrics", "baselines", "world", "runner", "campaign", "mutation", "."],
 }
+
+# In these folders a header and its source count as one file, so classes that call each other form a loop.
+ONE_WAY = ("overlay/core/", "node/host/topics/")
 
 # Not in overlay/: what is not a function of bytes, time and randomness that were passed in, and what hides cost or order.
 BANNED = [
@@ -199,7 +203,7 @@ def main():
                     errors.append(f"{path}:{line}: {match.group(0).strip()}: {why}")
         if room != "tests" and "msgpack::unpack" in code:
             errors.append(f"{path}: msgpack::unpack is the tests' oracle; the decoder is overlay/wire/cursor.hpp")
-    errors += loops(includes)
+    errors += loops(by_class(includes))
 
     lines = ["# The include graph, written by tools/dev/layers.py. A new arrow is a decision."]
     for room in ROOMS:
@@ -224,6 +228,15 @@ def main():
                 file.write(graph)
     print("\n".join(errors) if errors else f"{sum(len(a) for a in arrows.values())} arrows, all go down")
     return 1 if errors else 0
+
+
+def by_class(includes):
+    """The include graph, with each source in a ONE_WAY folder merged into its header."""
+    merged = {}
+    for path, targets in includes.items():
+        header = os.path.splitext(path)[0] + ".hpp" if path.startswith(ONE_WAY) else path
+        merged.setdefault(header, []).extend(t for t in targets if t != header or path == header)
+    return merged
 
 
 def loops(includes):

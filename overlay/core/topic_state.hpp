@@ -2,8 +2,7 @@
 // The machines of one open topic, side by side. Composition only: peer_core passes between them.
 #pragma once
 
-#include "overlay/core_config.hpp"
-#include "overlay/interest/predicate.hpp"
+#include "overlay/core/core_config.hpp"
 #include "overlay/multicast/multicast.hpp"
 #include "overlay/order/outlets.hpp"
 #include "overlay/past/numbered_reader.hpp"
@@ -21,9 +20,6 @@
 #include <vector>
 
 namespace boato {
-
-// An interest as roster entries write it.
-[[nodiscard]] std::string entry_text(const Predicate& wanted);
 
 struct TopicState;
 
@@ -147,6 +143,13 @@ struct TopicState {
 
   [[nodiscard]] bool delivers() const { return subscribers + patterns > 0; }
   [[nodiscard]] bool replica() const { return replication && replication->holder; }
+  [[nodiscard]] bool on_disk() const { return contract.durability == Durability::disk; }
+  // Null unless this peer is a voter of the topic.
+  [[nodiscard]] OrderVoter* voter() const {
+    return ordering && ordering->sequencer ? &*ordering->sequencer : nullptr;
+  }
+  // For an order channel, the topic that it orders.
+  [[nodiscard]] TopicState& application_topic() { return numbers ? *numbers : *this; }
   [[nodiscard]] bool wants_events() const { return delivers() || replica() || numbers; }
   // A total order is read from its first number on: what this peer itself published before is owed, too.
   [[nodiscard]] bool replays() const { return delivery.total() && multicast.wants_early(); }

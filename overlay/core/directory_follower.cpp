@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/directory_follower.hpp"
+
+#include "overlay/core/topic_state.hpp"
+
+#include <string>
+#include <vector>
+
+namespace boato {
+
+void DirectoryFollower::apply_changes(Time now) {
+  Directory& directory = peer_.directory;
+  if (directory.changes().empty()) return;
+  const std::vector<DirectoryChange> changes{directory.changes().begin(), directory.changes().end()};
+  directory.clear_changes();
+  for (const DirectoryChange& change : changes) {
+    const TopicRecord* record = directory.find(change.topic);
+    TopicState* topic = topics_.find(change.topic);
+    switch (change.kind) {
+      case DirectoryChange::Kind::added:
+        if (!record) break;
+        manager_.on_new_record(now, *record);
+        open_if_replica(now, *record);
+        break;
+      case DirectoryChange::Kind::contacts:
+        if (record && topic) on_contacts(now, *topic, *record);
+        break;
+      case DirectoryChange::Kind::conflict_lost: on_conflict_lost(now, change.topic, record); break;
+      case DirectoryChange::Kind::replicas:
+        if (record && topic && topic->replication) reconfigurator_.apply_configuration(now, *topic, *record);
+        if (record && !topic) open_if_replica(now, *record);
+        break;
+      case DirectoryChange::Kind::removed: on_removed(now, change.topic); break;
+    }
+  }
+}
+
+// A peer also opens a topic that only its store knows, because the replicas may lack the stored events.
+void DirectoryFollower::open_if_replica(Time now, const TopicRecord& record) {
+  if (record.replicas.empty() || !replicas_.can_replicate(record.contract) || peer_.leaving) return;
+  if (!record.replicas.has(peer_.self.id) && !storage_.recovered(record.id)) return;
+  if (TopicState* topic = manager_.ensure_open(now, record, record.creator)) manager_.apply_uses(now, *topic);
+}
+
+void DirectoryFollower::on_contacts(Time now, TopicState& topic, const TopicRecord& record) {
+  if (topic.outside) rosters_.find_entry(now, topic);
+  if (!topic.started) return;
+  for (const TopicContact& contact : record.contacts)
+    topic.roster.on_contact(now, contact.statement, peer_.fx);
+  rosters_.apply_roster_changes(now, topic);
+  topics_.reschedule(now, topic);
+}
+
+// The notices here and in on_removed are also sent for a topic that is not open. It may belong to a domain,
+// and only the host knows whether the application uses it.
+void DirectoryFollower::on_conflict_lost(Time now, TopicTag tag, const TopicRecord* winner) {
+  peer_.fx.count(Counter::directory_conflicts);
+  TopicState* topic = topics_.find(tag);
+  if (winner && topic && topic->contract == winner->contract) {
+    if (topic->replication) reconfigurator_.adopt_record(now, *topic, *winner);
+    return topics_.reschedule(now, *topic);
+  }
+  const std::string name = topic ? topic->name : winner ? winner->name : "the topic";
+  peer_.fx.tell({TopicNotice::Kind::refused, tag, winner ? winner->creator : PeerId{}, 0,
+                 "another declaration of " + name + " is older: open it again with its contract"});
+  const bool was_open = topic != nullptr;
+  if (was_open) manager_.destroy(now, *topic);
+  if (!winner) return;
+  if (was_open) open_if_replica(now, *winner);
+  manager_.on_new_record(now, *winner);  // pattern subscribers follow the winner
+  if (!was_open) open_if_replica(now, *winner);
+}
+
+void DirectoryFollower::on_removed(Time now, TopicTag tag) {
+  TopicState* topic = topics_.find(tag);
+  if (topic && topic->replica()) replicas_.save_record(*topic, nullptr);
+  peer_.fx.tell(
+      {TopicNotice::Kind::refused, tag, {}, 0, (topic ? topic->name : "it") + " was removed by its creator"});
+  if (topic) manager_.destroy(now, *topic);
+}
+
+}  // namespace boato

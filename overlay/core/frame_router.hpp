@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+// Decodes frames and passes each message to the machine or class that handles it.
+#pragma once
+
+#include "overlay/core/anti_entropy.hpp"
+#include "overlay/core/history_router.hpp"
+#include "overlay/core/link_manager.hpp"
+#include "overlay/core/reconfigurator.hpp"
+#include "overlay/core/view_exchange.hpp"
+#include "overlay/multicast/repair/waiting_repairs.hpp"
+#include "overlay/roster/farewell.hpp"
+
+namespace boato {
+
+class FrameRouter {
+ public:
+  FrameRouter(PeerContext& peer, TopicTable& topics, ReplicaStorage& storage, ReplicaManager& replicas,
+              HistoryReaders& readers, DeliveryPipeline& delivery, RosterDriver& rosters,
+              Reconfigurator& reconfigurator, ViewExchange& views, AntiEntropy& anti_entropy,
+              LinkManager& links)
+      : peer_{peer},
+        topics_{topics},
+        storage_{storage},
+        replicas_{replicas},
+        delivery_{delivery},
+        rosters_{rosters},
+        reconfigurator_{reconfigurator},
+        views_{views},
+        anti_entropy_{anti_entropy},
+        links_{links},
+        history_{peer, topics, storage, readers},
+        farewell_{peer.self, peer.slabs} {}
+
+  // False: the link is unknown.
+  bool on_frame(Time now, LinkId id, const Frame& frame);
+  // Routes the messages that this peer has sent to itself, such as those of a replica that reads its own
+  // store.
+  void route_loopback(Time now);
+
+  // Only a limited number of repairs is processed in one loop iteration. The others wait here.
+  [[nodiscard]] const WaitingRepairs& repairs() const { return repairs_; }
+  void process_waiting_repairs(Time now);
+  void end_iteration() { repairs_.end_turn(); }
+
+ private:
+  // A frame whose kind has been read. `in` stands before the fields.
+  struct Incoming {
+    Time now;
+    const LinkInfo& from;
+    const Frame& frame;
+    wire::Cursor in;
+    std::uint32_t fields = 0;
+
+    [[nodiscard]] Bytes body() const { return frame.body && !frame.whole ? frame.body.bytes() : in.rest(); }
+  };
+
+  void dispatch(wire::Kind kind, Incoming& f);
+  template <class M, class Handler>
+  void to(Handler& handler, Incoming& f);
+  template <class M>
+  void to_membership(Incoming& f);
+  template <class M>
+  void to_directory(Incoming& f);
+  template <class M>
+  void to_roster(Incoming& f);
+  template <class M>
+  void to_multicast(Incoming& f);
+  template <class M>
+  void to_sequencer(Incoming& f);
+  template <class M>
+  void on_cast(Incoming& f);
+  void on_taken(Incoming& f);
+  void on_vouch(Incoming& f);
+  void on_repair(Time now, const LinkInfo& from, const wire::Repair& message, const EventRef& batch);
+  void on_batch(Time now, const LinkInfo& from, TopicState& topic, const Arrived* arrived);
+  void decline_mesh(const Incoming& f, TopicTag tag);
+  // Counts a drop if it returns null.
+  [[nodiscard]] TopicState* find_started(const LinkInfo& from, TopicTag tag);
+
+  PeerContext& peer_;
+  TopicTable& topics_;
+  ReplicaStorage& storage_;
+  ReplicaManager& replicas_;
+  DeliveryPipeline& delivery_;
+  RosterDriver& rosters_;
+  Reconfigurator& reconfigurator_;
+  ViewExchange& views_;
+  AntiEntropy& anti_entropy_;
+  LinkManager& links_;
+  HistoryRouter history_;
+  Farewell farewell_;
+  WaitingRepairs repairs_;
+};
+
+}  // namespace boato

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/history_router.hpp"
+
+#include "overlay/core/topic_state.hpp"
+
+namespace boato {
+
+TopicState* HistoryRouter::find_open(const LinkInfo& from, TopicTag tag) {
+  TopicState* topic = topics_.find(tag);
+  if (!topic) peer_.drop_unknown_topic(from, tag);
+  return topic;
+}
+
+TopicState* HistoryRouter::find_served(const LinkInfo& from, TopicTag tag) {
+  TopicState* topic = topics_.find(tag);
+  if (topic && topic->telling) return topic;
+  peer_.drop_unknown_topic(from, tag);
+  return nullptr;
+}
+
+// A replica that has not caught up cannot tell a reader where streams begin. It does answer a state transfer,
+// which merges the answers of a quorum.
+void HistoryRouter::on(const LinkInfo& from, const wire::PastAsk& message) {
+  TopicState* topic = find_served(from, message.topic);
+  if (!topic) return;
+  const bool state_transfer = message.reader == wire::heir_reader;
+  if (state_transfer) topic->telling->cursors.tell_heir(from, peer_.fx);
+  if (state_transfer || topic->replication->is_whole())
+    topic->telling->teller.on(from, message, topic->replication->holder->kept(), peer_.fx);
+}
+
+void HistoryRouter::on(const LinkInfo& from, const wire::PastRead& message) {
+  TopicState* topic = find_served(from, message.topic);
+  if (topic && !topic->telling->teller.on(from, message, topic->replication->holder->kept(), peer_.fx))
+    peer_.reject_malformed(from);
+}
+
+void HistoryRouter::on(Time now, const LinkInfo& from, const wire::CursorAsk& message) {
+  TopicState* topic = find_served(from, message.topic);
+  if (!topic) return;
+  // A replica that has not caught up may have an old position.
+  if (message.verb == wire::CursorVerb::look && !topic->replication->is_whole()) return;
+  if (!topic->telling->cursors.on(now, from, message, storage_.disk_journal(), peer_.fx))
+    peer_.reject_malformed(from);
+  topics_.reschedule(now, *topic);
+}
+
+template <class M, class... Body>
+void HistoryRouter::route_answer(Time now, const LinkInfo& from, const M& message, const Body&... body) {
+  TopicState* topic = find_open(from, message.topic);
+  if (!topic) return;
+  const auto pass = [&](auto& machine) {
+    if constexpr (sizeof...(Body) > 0)
+      return machine.on(now, from, message, body..., peer_.fx);
+    else
+      return machine.on(now, from, message);
+  };
+  const ReaderId id{message.reader};
+  if (NumberedReader* numbered = HistoryReaders::find_numbered(*topic, id)) {
+    if (!pass(*numbered)) peer_.reject_malformed(from);
+  } else if (message.reader == wire::heir_reader) {
+    if (!topic->telling || !topic->telling->inheritance) return;
+    if (!pass(*topic->telling->inheritance)) peer_.reject_malformed(from);
+  } else {
+    Reading* reading = HistoryReaders::find(*topic, id);
+    if (!reading) return;  // closed since it sent the request
+    if (reading->takes() && !reading->reader.on(now, from, message, body..., peer_.fx))
+      peer_.reject_malformed(from);
+    if (topic->numbers) readers_.pass_numbers(now, *topic);
+  }
+  topics_.reschedule(now, *topic);
+}
+
+void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastTell& message) {
+  route_answer(now, from, message);
+}
+
+void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastGive& message, const EventRef& body) {
+  route_answer(now, from, message, body);
+}
+
+void HistoryRouter::on(Time now, const LinkInfo& from, const wire::CursorTell& message) {
+  TopicState* topic = find_open(from, message.topic);
+  if (!topic) return;
+  if (message.reader == wire::heir_reader) {
+    if (topic->telling && !topic->telling->cursors.inherit(now, message, storage_.disk_journal()))
+      peer_.reject_malformed(from);
+    return;
+  }
+  // The match is by name, because a fencing message carries no reader id.
+  for (auto& reading : topic->readings) {
+    if (!reading->cursor || reading->cursor->name() != message.name) continue;
+    if (message.reader != 0 && message.reader != reading->reader.id().raw()) continue;
+    if (!reading->cursor->on(now, from, message)) return peer_.reject_malformed(from);
+    readers_.advance(now, *topic, *reading);
+  }
+  topics_.reschedule(now, *topic);
+}
+
+}  // namespace boato

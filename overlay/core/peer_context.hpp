@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+// The state that all classes of the core share: configuration, effects and the peer-wide protocol machines.
+#pragma once
+
+#include "overlay/core/core_config.hpp"
+#include "overlay/core/frame.hpp"
+#include "overlay/effects/effects.hpp"
+#include "overlay/effects/link_table.hpp"
+#include "overlay/effects/self.hpp"
+#include "overlay/membership/dialer.hpp"
+#include "overlay/membership/directory.hpp"
+#include "overlay/membership/domains.hpp"
+#include "overlay/membership/membership.hpp"
+#include "overlay/multicast/repair/reconciler.hpp"
+#include "overlay/multicast/tree/cast_ledger.hpp"
+#include "overlay/stream/event_cache.hpp"
+
+#include <cstdint>
+#include <vector>
+
+namespace boato {
+
+class RecordPool;
+struct TopicState;
+
+class PeerContext {
+ public:
+  PeerContext(const CoreConfig& limits, const Self& identity, SlabPool& slab_pool, RecordPool& record_pool,
+              Rng seed);
+  PeerContext(const PeerContext&) = delete;
+  PeerContext& operator=(const PeerContext&) = delete;
+
+  // Decodes the fields of a message. A malformed message closes the link.
+  template <class M>
+  [[nodiscard]] bool decode(const LinkInfo& from, wire::Cursor& in, std::uint32_t fields, M& message) {
+    if (wire::read(in, fields, message)) return true;
+    reject_malformed(from);
+    return false;
+  }
+  void reject_malformed(const LinkInfo& from);
+  // Counts a frame for a topic that is not open here.
+  void drop_unknown_topic(const LinkInfo& from, TopicTag topic);
+  // The part of a frame behind its envelope. It shares the frame's memory if possible.
+  [[nodiscard]] EventRef body_of(const Frame& frame, const wire::Cursor& in);
+
+  // The links of the active view. The span is valid until the next call.
+  [[nodiscard]] Directory::Active active_links();
+  // Searches the roster, the directory and the passive view. Empty if none of them knows the peer.
+  [[nodiscard]] wire::AddressList addresses_of(const TopicState& topic, const PeerId& peer) const;
+  [[nodiscard]] StreamTag stream_tag(const TopicId& topic, const StreamKey& stream) const;
+
+  // The peer has joined and has compared its directory with a neighbour, if it has one.
+  [[nodiscard]] bool bootstrapped() const;
+  // How long to wait for bootstrapped(). It is longer when other peers exist, since thousands may be joining.
+  [[nodiscard]] Duration bootstrap_timeout() const;
+  void note_link_up() { met_a_peer_ = true; }
+  void note_link_down(Time now, const LinkInfo& link, CloseReason why);
+
+  // The machines fork `rng` in this order. Another order changes every simulator trace.
+  const CoreConfig config;
+  const Self& self;
+  SlabPool& slabs;
+  RecordPool& records;
+  Rng rng;
+  Effects fx;
+  LinkTable links;
+  Dialer dialer;
+  Membership membership;
+  Directory directory;
+  Domains domains;
+  EventCache cache;
+  CastLedger casts;
+  HoldBudget holds;
+  Reconciler reconciler;
+  bool leaving = false;
+
+ private:
+  std::vector<LinkId> active_;
+  bool met_a_peer_ = false;
+  bool turned_away_ = false;  // a busy seed refused this peer during bootstrap
+};
+
+}  // namespace boato

@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/replica_manager.hpp"
+
+#include "overlay/base/bytes.hpp"
+#include "overlay/base/mix.hpp"
+#include "overlay/base/text.hpp"
+#include "overlay/core/mutants.hpp"
+#include "overlay/core/topic_state.hpp"
+#include "overlay/replica/choice.hpp"
+#include "overlay/stream/have_codec.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace boato {
+namespace {
+
+// Peers with the same first address count as one host.
+std::uint64_t host_of(const wire::AddressList& addresses) {
+  if (addresses.empty()) return 0;
+  const std::byte* ip = std::as_bytes(std::span{addresses[0].ip}).data();
+  return get_be<std::uint64_t>(ip) * 31 + get_be<std::uint64_t>(ip + 8);
+}
+
+}  // namespace
+
+wire::ReplicaSet ReplicaManager::choose(const TopicId& topic, const Contract& contract,
+                                        std::span<const PeerId> stay) const {
+  const bool disk = contract.durability == Durability::disk;
+  const auto eligible = [&](std::uint32_t flags) {
+    return (!disk || (flags & wire::flag_storage) != 0) && (flags & wire::flag_guest) == 0;
+  };
+  const Self& self = peer_.self;
+  std::vector<Candidate> candidates;
+  if (eligible(self.flags)) candidates.push_back({self.id, host_of(self.addresses), true});
+  for (const LinkInfo& link : peer_.links.all())
+    if (eligible(link.flags)) candidates.push_back({link.peer, host_of(link.addresses), true});
+  for (const KnownPeer& known : peer_.membership.passive())
+    if (disk && eligible(known.flags)) candidates.push_back({known.id, host_of(known.addresses), false});
+  return choose_replicas(*self.crypto, topic, candidates, contract.replicas, stay);
+}
+
+bool ReplicaManager::can_replicate(const Contract& contract) const {
+  return contract.durability == Durability::disk ? (peer_.self.flags & wire::flag_storage) != 0
+                                                 : (peer_.self.flags & wire::flag_guest) == 0;
+}
+
+bool ReplicaManager::lost_its_copy(const TopicRecord& record) const {
+  if (record.contract.durability != Durability::disk || !record.replicas.has(peer_.self.id) ||
+      record.replicas.size() <= 1 || BOATO_MUTANT(mutant::lost_disk_counts_as_caught_up))
+    return false;
+  const StoredTopic* stored = storage_.recovered(record.id);
+  return stored ? stored->whole == 0 : record.created_us < peer_.self.incarnation.raw();
+}
+
+void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& record, bool nominated) {
+  Replication& r = *topic.replication;
+  const Contract& contract = topic.contract;
+  const Self& self = peer_.self;
+  if (!topic.on_disk()) r.settling.set_in_memory();
+  if (!can_replicate(contract)) return;
+  const StoredTopic* stored = storage_.recovered(record.id);
+  if (!r.set.has(self.id) && !stored && !nominated) return;
+
+  const bool held_by_cursors = contract.hold == Hold::cursors;
+  const LogSlot log = storage_.journal_of(topic).open(
+      topic.id,
+      Retention{contract.retain_for, contract.retain_bytes, contract.retain_count, held_by_cursors});
+  r.holder.emplace(Holder::Context{peer_.config.replication.holder, self, peer_.links, r.set, r.number,
+                                   topic.tag, topic.id, peer_.slabs, wire::is_total(contract.order)},
+                   log);
+  start_reconfiguration_machine(now, topic, record);
+  save_record(topic, &record);
+  topic.multicast.set_kept(&r.holder->kept());
+  if (topic.on_disk())
+    topic.telling = std::make_unique<Telling>(Telling{
+        PastTeller{{peer_.config.past, self, topic.tag, topic.id, topic.name, r.number, r.whole, r.lost}},
+        CursorKeeper{{peer_.config.past, self, peer_.links, topic.tag, topic.id, held_by_cursors}, log}});
+  if (topic.telling && r.set.has(self.id) && !r.is_whole())
+    start_state_transfer(now, topic, record.former(), r.number);
+  if (stored) restore(now, topic, *stored);
+}
+
+void ReplicaManager::start_reconfiguration_machine(Time now, TopicState& topic, const TopicRecord& record) {
+  Replication& r = *topic.replication;
+  const StoredTopic* stored = storage_.recovered(record.id);
+  const bool by_log = wire::is_decided(topic.contract);
+  r.lost = lost_its_copy(record);
+  if (!topic.on_disk())
+    r.whole = r.number;
+  else if (r.lost)
+    r.whole = 0;
+  else if (stored)
+    r.whole = stored->whole;
+  else
+    r.whole = r.number == 1 ? 1 : 0;
+  // An order channel needs no machine of its own: it has the replicas of its topic.
+  if ((!topic.on_disk() && !by_log) || topic.numbers) return;
+  r.succession.emplace(
+      Succession::Context{peer_.config.replication.succession, peer_.self, peer_.links, r.set, r.number,
+                          r.founding, topic.tag, topic.contract.replicas, by_log},
+      Rng{mix(topic.tag.raw() + ring_place(peer_.self.id))});
+  if (stored) r.succession->recover(stored->promised, bytes(stored->genesis));
+  r.succession->start(now);
+}
+
+void ReplicaManager::restore(Time now, TopicState& topic, const StoredTopic& stored) {
+  for (const DurableCursor& cursor : stored.cursors) topic.telling->cursors.recover(now, cursor);
+  Fresh fresh;
+  for (const StoredStream& stream : stored.streams) {
+    topic.replication->holder->recover(stream);
+    const auto place = topic.streams.find_or_add(now, stream.key);
+    if (place.closed) topic.delivery.forget(*place.closed);
+    if (place.found != StreamSet::Found::known && place.found != StreamSet::Found::added) continue;
+    topic.streams.skip(now, place.index, std::max(stream.floor, stream.upto));
+    for (const SeqRange& run : stream.above) topic.streams.account(now, place.index, run, fresh);
+    topic.delivery.start_at(place.index, topic.streams[place.index].highest(), peer_.fx);
+  }
+}
+
+void ReplicaManager::save_record(TopicState& topic, const TopicRecord* record, std::uint64_t ticket) {
+  const Replication& r = *topic.replication;
+  LogMeta meta;
+  meta.cid = r.number;
+  meta.applied = r.whole;
+  if (r.succession) meta.promised = r.succession->promised();
+  if (record) {
+    std::vector<std::byte> encoded;
+    append_founding(*record, encoded);
+    if (r.succession) encoded.insert(encoded.end(), r.succession->kept().begin(), r.succession->kept().end());
+    meta.config = text(encoded);
+  }
+  storage_.journal_of(topic).save(r.holder->log(), std::move(meta), topic.tag, ticket);
+}
+
+void ReplicaManager::fetch_passed_events(Time now, TopicState& topic) {
+  topic.streams.each([&](StreamIndex, const Stream& s) {
+    if (s.named()) topic.replication->holder->passed(now, s.tag(), s.key(), s.highest());
+  });
+}
+
+void ReplicaManager::start_state_transfer(Time now, TopicState& topic, const wire::ReplicaSet& former,
+                                          std::uint64_t number) {
+  Replication& r = *topic.replication;
+  Inheritance::Own own = r.whole > 0 ? Inheritance::Own::former : Inheritance::Own::nothing;
+  if (r.lost) own = Inheritance::Own::lost;
+  topic.telling->inheritance.emplace(
+      Inheritance::Context{peer_.config.past, peer_.self, peer_.links, topic.tag, topic.id, *r.holder,
+                           storage_.disk_journal()},
+      former, r.set, number, own);
+  topic.telling->inheritance->start(now);
+}
+
+bool ReplicaManager::catch_up(Time now, TopicState& topic, const wire::ReplicaSet& former) {
+  if (!topic.telling) return !topic.replication->holder->fetches();
+  if (!topic.telling->inheritance) start_state_transfer(now, topic, former, 0);
+  topics_.reschedule(now, topic);
+  return topic.telling->inheritance->done();
+}
+
+void ReplicaManager::advance_state_transfer(Time now, TopicState& topic) {
+  if (!topic.telling || !topic.telling->inheritance) return;
+  Replication& r = *topic.replication;
+  Inheritance& transfer = *topic.telling->inheritance;
+  transfer.on_deadline(now, peer_.fx);
+  if (!transfer.done() || transfer.number() != r.number) return;
+  r.whole = r.number;
+  r.lost = false;
+  topic.telling->inheritance.reset();
+  save_record(topic, peer_.directory.find(topic.tag));
+}
+
+void ReplicaManager::on(const LinkInfo& from, const wire::Held& message) {
+  TopicState* topic = topics_.find(message.topic);
+  if (!topic || !topic->replication) return peer_.drop_unknown_topic(from, message.topic);
+  if (!well_formed_have(message.streams)) return peer_.reject_malformed(from);
+  Replication& r = *topic->replication;
+  if (message.configuration > r.number) return;  // the directory will bring the new configuration
+  HaveReader reader{message.streams};
+  HaveEntry entry;
+  while (reader.next(entry))
+    if (entry.tag == topic->multicast.own_tag()) r.settling.on_held(from.peer, entry.upto, peer_.fx);
+}
+
+void ReplicaManager::on(const LinkInfo& from, const wire::Settled& message) {
+  TopicState* topic = topics_.find(message.topic);
+  if (!topic || !topic->replica()) return peer_.drop_unknown_topic(from, message.topic);
+  if (topic->on_disk()) return;
+  const StreamKey key{from.peer, from.incarnation};
+  topic->replication->holder->begin_behind(peer_.stream_tag(topic->id, key), key, message.upto);
+  topics_.schedule_sequencer(*topic);
+}
+
+void ReplicaManager::on(const LinkInfo& from, const wire::Expired& message) {
+  TopicState* topic = topics_.find(message.topic);
+  if (!topic || !topic->replica() || !topic->replication->set.has(from.peer)) return;
+  if (!topic->on_disk()) return;  // a memory replica learns the start of a stream from SETTLED
+  HaveReader reader{message.streams};
+  HaveEntry entry;
+  while (reader.next(entry))
+    topic->replication->holder->on_expired(entry.tag, entry.upto, storage_.disk_journal());
+}
+
+void ReplicaManager::on_deadline(Time now, TopicState& topic) {
+  Replication& r = *topic.replication;
+  if (r.settling.next_deadline() <= now) r.settling.on_deadline(now, peer_.fx);
+  if (topic.telling && topic.telling->cursors.next_deadline() <= now)
+    topic.telling->cursors.on_deadline(now, storage_.disk_journal());
+  if (r.holder && r.holder->next_deadline() <= now)
+    r.holder->on_deadline(now, topic.slot, topic.streams, peer_.cache, storage_.journal_of(topic), peer_.fx);
+  r.links.on_deadline(
+      now, [&](const PeerId& replica) { return peer_.addresses_of(topic, replica); }, peer_.fx);
+  report_quorum(topic);
+}
+
+// Notifies publishers and history readers when the quorum is lost or regained.
+void ReplicaManager::report_quorum(TopicState& topic) {
+  Replication& r = *topic.replication;
+  const bool needed = topic.publishers > 0 || !topic.readings.empty();
+  const bool minority = needed && r.links.minority();
+  if (std::exchange(r.told_minority, minority) == minority || !needed) return;
+  const auto reachable = r.links.reachable();
+  if (!minority) return peer_.fx.tell({TopicNotice::Kind::quorum_back, topic.tag, {}, reachable, {}});
+  std::string missing;
+  for (const PeerId& voter : r.set.voters())
+    if (voter != peer_.self.id && !peer_.links.find(voter))
+      missing += (missing.empty() ? "" : ", ") + to_text(voter).substr(0, 12);
+  std::string reason = std::to_string(r.set.quorum()) + " of " + std::to_string(r.set.size()) +
+                       " replicas of " + topic.name + " are needed, " + std::to_string(reachable) +
+                       (reachable == 1 ? " is" : " are") + " reachable; missing: " + missing;
+  peer_.fx.tell({TopicNotice::Kind::no_quorum, topic.tag, {}, reachable, std::move(reason)});
+}
+
+}  // namespace boato

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+// Opens and closes topics. It counts the uses of each topic, and joins or leaves the topic as they change.
+#pragma once
+
+#include <boato/result.hpp>
+
+#include "overlay/core/order_channels.hpp"
+#include "overlay/core/pattern_set.hpp"
+#include "overlay/core/roster_driver.hpp"
+#include "overlay/order/heads.hpp"
+
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace boato {
+
+enum class Use : std::uint8_t { subscribe, publish };
+
+// The options of a subscriber.
+struct Taking {
+  std::string_view interest = "TRUE";  // used if the topic has no local subscriber yet
+  std::optional<Order> order{};        // a weaker order than the contract's
+  bool from_beginning = false;         // total order: start at the first retained sequence number
+  std::uint64_t last = 0;              // with from_beginning: replay only this many events
+};
+
+class TopicManager {
+ public:
+  TopicManager(PeerContext& peer, TopicTable& topics, ReplicaStorage& storage, ReplicaManager& replicas,
+               OrderChannels& channels, DeliveryPipeline& delivery, RosterDriver& rosters)
+      : peer_{peer},
+        topics_{topics},
+        storage_{storage},
+        replicas_{replicas},
+        channels_{channels},
+        delivery_{delivery},
+        rosters_{rosters},
+        patterns_{peer} {}
+
+  // PeerCore documents the arguments of these functions. A false result means that nothing changed.
+  Result<TopicTag, Errc> open(Time now, std::string_view name, const std::optional<Contract>& contract,
+                              Use use, const Taking& taking);
+  bool close(Time now, TopicTag tag, Use use, std::optional<Order> order);
+  Result<bool, Errc> subscribe_pattern(Time now, std::string_view pattern, std::optional<Order> order);
+  bool unsubscribe_pattern(Time now, std::string_view pattern, std::optional<Order> order);
+
+  // Finds or instantiates the topic of a record without counting a use. Null: too many topics are open, and
+  // the drop is counted against `cause`.
+  TopicState* ensure_open(Time now, const TopicRecord& record, const PeerId& cause);
+  // Opens a newly learned topic if a pattern matches it, or matches a topic in its domain.
+  void on_new_record(Time now, const TopicRecord& record);
+  // Call this after the uses of a topic have changed. It destroys a topic that has no use left.
+  void apply_uses(Time now, TopicState& topic);
+  void destroy(Time now, TopicState& topic);
+  // Leaves every topic because the peer is shutting down. The application gets no further notices.
+  void leave_all(Time now);
+
+ private:
+  Result<TopicTag, Errc> open_carrier(Time now, std::string_view name,
+                                      const std::optional<Contract>& contract, Use use, const Taking& taking);
+  TopicState& instantiate(Time now, const TopicRecord& record);
+  void start_replay(Time now, TopicState& topic, const TopicRecord& record, std::uint64_t last);
+  void match_patterns(Time now, const TopicRecord& named);
+  void update_orders(TopicState& topic);
+  void update_delivery(TopicState& topic);
+  void update_role(Time now, TopicState& topic);
+
+  PeerContext& peer_;
+  TopicTable& topics_;
+  ReplicaStorage& storage_;
+  ReplicaManager& replicas_;
+  OrderChannels& channels_;
+  DeliveryPipeline& delivery_;
+  RosterDriver& rosters_;
+  PatternSet patterns_;
+  // The causal context of recently closed topics. Events published after a reopen depend on it.
+  std::vector<std::pair<TopicTag, Heads>> closed_contexts_;
+};
+
+}  // namespace boato

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+// Requests that a member sends to a voter when the order channel or the event cache lacks something, and the
+// voter's answer.
+#pragma once
+
+#include "overlay/core/peer_context.hpp"
+#include "overlay/wire/order_messages.hpp"
+
+namespace boato {
+
+class VoterQueries {
+ public:
+  explicit VoterQueries(PeerContext& peer) : peer_{peer} {}
+
+  // Total order: pulls a payload that left the event cache before its sequence number was due.
+  void request_evicted(Time now, TopicState& topic);
+  // Uniform delivery: asks how far the streams with waiting events are committed.
+  void request_commit_state(Time now, TopicState& topic);
+  void answer_commit_state(const LinkInfo& from, const TopicState& topic, const wire::Decided& request);
+
+ private:
+  [[nodiscard]] const LinkInfo* pick_voter(const TopicState& topic);
+
+  PeerContext& peer_;
+};
+
+}  // namespace boato
