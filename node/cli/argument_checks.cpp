@@ -22,36 +22,38 @@ Result<void> ArgumentParser::finish_pub() {
   for (const auto& [option, text] : {std::pair{"--to", &args_.pub.to}, std::pair{"--any", &args_.pub.any},
                                      std::pair{"--where-members", &args_.pub.members}}) {
     if (given_empty(option, *text))
-      return Error{Errc::bad_config, std::string{option} + " is empty: leave it out for all subscribers"};
+      return Error{Errc::bad_config,
+                   std::string{option} + " is empty: omit it to publish to all subscribers"};
   }
   auto attributes = attributes_from(pub_attributes_);
   if (!attributes) return attributes.error();
   args_.pub.attributes = *attributes;
   if (!ttl_.empty()) {
     args_.pub.ttl = parse_duration(ttl_);
-    if (!args_.pub.ttl) return Error{Errc::bad_config, "--ttl needs a time with its unit, such as 10m"};
+    if (!args_.pub.ttl) return Error{Errc::bad_config, "--ttl needs a duration with a unit, such as 10m"};
   }
   if (!within_.empty()) {
     const auto within = parse_duration(within_);
-    if (!within) return Error{Errc::bad_config, "-W needs a time with its unit, such as 10s"};
+    if (!within) return Error{Errc::bad_config, "-W needs a duration with a unit, such as 10s"};
     args_.pub.within = *within;
   }
   const std::string& any = args_.pub.any;
   if (!any.empty() && any != "random" && any != "nearest" && any != "least-loaded")
-    return Error{Errc::bad_config, "--any is random, nearest or least-loaded, not '" + printable(any) + "'"};
+    return Error{Errc::bad_config,
+                 "--any must be random, nearest or least-loaded, not '" + printable(any) + "'"};
   if (!args_.pub.to.empty() && (!any.empty() || !args_.pub.members.empty()))
-    return Error{Errc::bad_config, "--to names the subscriber: leave --any and --where-members out"};
+    return Error{Errc::bad_config, "--to cannot be combined with --any or --where-members"};
   const std::string& level = args_.pub.receipt;
   if (!level.empty() && level != "accepted" && level != "stored" && level != "ordered" && level != "all") {
     return Error{Errc::bad_config,
-                 "--receipt is accepted, stored, ordered or all, not '" + printable(level) + "'"};
+                 "--receipt must be accepted, stored, ordered or all, not '" + printable(level) + "'"};
   }
   if (args_.pub.expect && args_.pub.lines)
-    return Error{Errc::bad_config,
-                 "--expect is for one event: of several lines the first would fail the others"};
-  if (args_.pub.rate < 0) return Error{Errc::bad_config, "--rate is a number of events per second"};
+    return Error{Errc::bad_config, "--expect applies to one event and cannot be combined with --lines"};
+  if (args_.pub.rate < 0)
+    return Error{Errc::bad_config, "--rate must be a number of events per second, 0 or more"};
   if (args_.pub.lines && args_.pub.data_given && args_.pub.data != "-") {
-    return Error{Errc::bad_config, "--lines reads stdin; leave DATA out"};
+    return Error{Errc::bad_config, "--lines reads stdin and cannot be combined with DATA"};
   }
   return {};
 }
@@ -65,10 +67,10 @@ Result<void> ArgumentParser::finish_set() {
 
 Result<void> ArgumentParser::finish_sub() {
   if (given_empty("--where", args_.sub.where))
-    return Error{Errc::bad_predicate, "-w is empty: leave it out to get everything"};
+    return Error{Errc::bad_predicate, "-w is empty: omit it to receive all events"};
   if (!sub_within_.empty()) {
     args_.sub.within = parse_duration(sub_within_);
-    if (!args_.sub.within) return Error{Errc::bad_config, "-W needs a time with its unit, such as 10s"};
+    if (!args_.sub.within) return Error{Errc::bad_config, "-W needs a duration with a unit, such as 10s"};
   }
   const auto from = parse_start(args_.sub.from);
   if (!from) return Error{Errc::bad_config, "--from: " + from.error().detail};
@@ -80,16 +82,16 @@ Result<void> ArgumentParser::finish_sub() {
                      "--from and --durable need exact topic names, not " + printable(pattern)};
   if (args_.sub.exit_at_end && !past)
     return Error{Errc::bad_config,
-                 "--exit-at-end needs --from or --durable: before now there is nothing to print"};
+                 "--exit-at-end needs --from or --durable: without them no history is read"};
   if (args_.sub.show_filtered && args_.sub.where.empty())
-    return Error{Errc::bad_config, "--show-filtered needs a predicate: -w"};
+    return Error{Errc::bad_config, "--show-filtered needs a predicate (-w)"};
   if (args_.sub.optimistic && app_.get_subcommand("sub")->get_option("--format")->count() == 0)
     args_.sub.format = "%n %p\\n";
   const std::string& order = args_.sub.order;
   constexpr std::array<std::string_view, 5> orders{"none", "fifo", "causal", "total", "total-causal"};
   if (!order.empty() && std::ranges::find(orders, order) == orders.end()) {
     return Error{Errc::bad_config,
-                 "--order is none, fifo, causal, total or total-causal, not '" + printable(order) + "'"};
+                 "--order must be none, fifo, causal, total or total-causal, not '" + printable(order) + "'"};
   }
   return {};
 }
@@ -97,7 +99,7 @@ Result<void> ArgumentParser::finish_sub() {
 Result<void> ArgumentParser::finish_topic() {
   if (!topic_within_.empty()) {
     const auto within = parse_duration(topic_within_);
-    if (!within) return Error{Errc::bad_config, "-W needs a time with its unit, such as 10m"};
+    if (!within) return Error{Errc::bad_config, "-W needs a duration with a unit, such as 10m"};
     args_.topic.within = *within;
   }
   if (args_.topic.action != "create") return {};
@@ -121,7 +123,7 @@ Result<void> ArgumentParser::finish_topic() {
       contract["retain_count"] = *count;
     } else {
       return Error{Errc::bad_config,
-                   "--retain needs a time (10m), a size (64MiB) or a number of events (1000), not '" +
+                   "--retain needs a duration (10m), a size (64MiB) or a number of events (1000), not '" +
                        printable(limit) + "'"};
     }
   }
@@ -145,9 +147,9 @@ std::optional<Exit> ArgumentParser::finish() {
       return refuse(Exit::refused, Errc::not_allowed, later.sentence);
   }
   if (args_.command == "topic" && args_.topic.action == "recover") {
-    return refuse(
-        Exit::refused, Errc::not_allowed,
-        "this version does not offer topic recover; lost replicas are replaced while a majority is there");
+    return refuse(Exit::refused, Errc::not_allowed,
+                  "this version does not support topic recover; lost replicas are replaced automatically "
+                  "while a quorum is reachable");
   }
   if (args_.command == "sub" && !args_.sub.where.empty()) {
     if (const auto predicate = Predicate::parse(args_.sub.where); !predicate)
@@ -164,28 +166,28 @@ std::optional<Exit> ArgumentParser::finish() {
   if (args_.command == "topic") checked = finish_topic();
   if (args_.command == "trace" && !parse_event_id(args_.trace.event))
     checked = Error{Errc::bad_config, "'" + printable(args_.trace.event) +
-                                          "' is no id of an event: PEER:INCARNATION:SEQ, as 'boato sub "
-                                          "--format %i' and 'boato pub --json' print it"};
+                                          "' is not an event id: use PEER:INCARNATION:SEQ, as printed by "
+                                          "'boato sub --format %i' and 'boato pub --json'"};
   if (args_.command == "topo") {
     const std::string& action = args_.topo.action;
     const std::size_t files = action == "diff" ? 2 : action == "tree" ? 1 : 0;
     const bool of_tree = !args_.topo.publisher.empty() || !args_.topo.svg.empty();
     if (args_.topo.files.size() != files) {
       checked = Error{Errc::bad_config,
-                      action == "diff"   ? "topo diff needs two files made by 'boato topo json'"
+                      action == "diff"   ? "topo diff needs two files written by 'boato topo json'"
                       : action == "tree" ? "topo tree needs one topic, such as: boato topo tree hello/world"
                                          : "topo " + action + " takes no file"};
     } else if (of_tree && action != "tree") {
-      checked = Error{Errc::bad_config, "--publisher and --svg belong to topo tree"};
+      checked = Error{Errc::bad_config, "--publisher and --svg apply only to topo tree"};
     } else if (action == "tree" && args_.topo.publisher.find_first_not_of(
                                        "abcdefghijklmnopqrstuvwxyz234567") != std::string::npos) {
       checked = Error{Errc::bad_config,
-                      "--publisher is a peer's key or its first letters, as 'boato peers' "
-                      "prints them: a to z and 2 to 7"};
+                      "--publisher must be a peer id or a prefix of one (a to z and 2 to 7), as printed by "
+                      "'boato peers'"};
     }
     if (!topo_within_.empty()) {
       const auto within = parse_duration(topo_within_);
-      if (!within) checked = Error{Errc::bad_config, "-W needs a time with its unit, such as 2s"};
+      if (!within) checked = Error{Errc::bad_config, "-W needs a duration with a unit, such as 2s"};
       if (within) args_.topo.within = *within;
     }
   }

@@ -21,7 +21,7 @@
 namespace boato {
 namespace {
 
-constexpr std::string_view later_word = ": this version does not offer it";
+constexpr std::string_view later_word = ": this version does not support this command";
 
 std::vector<std::string> option_names(const CLI::App* app) {
   std::vector<std::string> names;
@@ -35,7 +35,7 @@ std::vector<std::string> option_names(const CLI::App* app) {
 template <class Number>
 CLI::Option* add_number(CLI::App* app, const std::string& names, Number& into, const std::string& what) {
   const std::function<std::string(const std::string&)> check = [](const std::string& text) {
-    return parse_count(text) ? std::string{} : "needs a number from 0 up, not '" + text + "'";
+    return parse_count(text) ? std::string{} : "needs a non-negative integer, not '" + text + "'";
   };
   return app->add_option(names, into, what)->check(check);
 }
@@ -50,7 +50,7 @@ CLI::App* ArgumentParser::command(std::string_view name) {
 }
 
 void ArgumentParser::join_option(CLI::App* app) {
-  app->add_option("--join", join_, "join through these peers as a guest, even if a local node answers")
+  app->add_option("--join", join_, "join through this peer as a guest, even if a local node is running")
       ->type_name("ADDR")
       ->allow_extra_args(false);
 }
@@ -62,12 +62,12 @@ void ArgumentParser::later_option(CLI::App* app, const std::string& names, const
 ArgumentParser::ArgumentParser() {
   app_.fallthrough();
   app_.add_option("--config", args_.sources.file, "the configuration file")->type_name("FILE");
-  app_.add_option("--set", args_.sources.set, "any key of the configuration; stronger than all else")
+  app_.add_option("--set", args_.sources.set, "set a configuration key; overrides all other sources")
       ->type_name("key=value")
       ->allow_extra_args(false);
-  app_.add_flag("--json", args_.json, "one JSON object per line");
-  app_.add_flag("-v,--verbose", args_.verbose, "say more on stderr");
-  app_.add_flag("-q,--quiet", args_.quiet, "say only errors");
+  app_.add_flag("--json", args_.json, "print one JSON object per line");
+  app_.add_flag("-v,--verbose", args_.verbose, "print more details");
+  app_.add_flag("-q,--quiet", args_.quiet, "print no messages except errors");
   app_.footer("\n" + command_list());
   add_node();
   add_pub();
@@ -79,86 +79,94 @@ ArgumentParser::ArgumentParser() {
 
 void ArgumentParser::add_node() {
   CLI::App* app = command("node");
-  app->add_option("--name", name_, "for people, and for the control socket")->type_name("N");
-  app->add_option("--listen", listen_, "address to listen on (127.0.0.1:7470); port 0: any free one")
+  app->add_option("--name", name_, "node name; also names the control socket")->type_name("N");
+  app->add_option("--listen", listen_, "address to listen on (127.0.0.1:7470); port 0 picks a free port")
       ->type_name("ADDR")
       ->allow_extra_args(false);
-  app->add_option("--join", join_, "address of any peer of the overlay")
+  app->add_option("--join", join_, "address of any peer in the overlay to join")
       ->type_name("ADDR")
       ->allow_extra_args(false);
-  app->add_option("--data-dir", data_dir_, "where the identity is kept; without it each start has a new one")
+  app->add_option("--data-dir", data_dir_,
+                  "folder for the identity and the store; without it each start has a new identity")
       ->type_name("DIR");
   app->add_option("--attr", node_attributes_, "attribute of this peer")
       ->type_name("name[:type]=value")
       ->allow_extra_args(false);
-  app->add_option("--http", http_, "serve metrics, healthz and readyz here")->type_name("ADDR");
+  app->add_option("--http", http_, "serve /metrics, /healthz and /readyz on this address")->type_name("ADDR");
   add_number(app, "--ready-fd", args_.node.ready_fd,
-             "write the ready line to this descriptor too, and close it")
+             "also write the ready line to this file descriptor, then close it")
       ->type_name("N");
 }
 
 void ArgumentParser::add_pub() {
   CLI::App* app = command("pub");
   app->add_option("TOPIC", args_.pub.topic, "the topic")->required();
-  app->add_option("DATA", args_.pub.data, "the payload; absent or '-': stdin");
-  app->add_flag("--lines", args_.pub.lines, "each line of stdin is an event");
+  app->add_option("DATA", args_.pub.data, "the payload; if omitted or '-', it is read from stdin");
+  app->add_flag("--lines", args_.pub.lines, "publish each line of stdin as one event");
   app->add_option("-k,--key", args_.pub.key, "key of the event")->type_name("KEY");
-  app->add_option("-a,--attr", pub_attributes_, "attribute; types: str i64 f64 bool hex nil")
+  app->add_option("-a,--attr", pub_attributes_, "attribute of the event; types: str i64 f64 bool hex nil")
       ->type_name("name[:type]=value")
       ->allow_extra_args(false);
-  app->add_option("--to", args_.pub.to, "for this subscriber alone: its id, or how that begins")
+  app->add_option("--to", args_.pub.to, "send only to this subscriber: its peer id or a prefix of it")
       ->type_name("PEER");
-  app->add_option("--any", args_.pub.any, "for one subscriber: random, nearest or least-loaded")
+  app->add_option("--any", args_.pub.any, "send to one subscriber: random, nearest or least-loaded")
       ->type_name("WHICH");
   app->add_option("--where-members", args_.pub.members,
-                  "for subscribers on whose attributes this is true; with --any: for one of them")
+                  "send only to subscribers whose attributes match; with --any, to one of them")
       ->type_name("PREDICATE");
-  app->add_option("--ttl", ttl_, "how long the event is worth keeping")->type_name("TIME");
+  app->add_option("--ttl", ttl_, "time to live of the event")->type_name("TIME");
   app->add_option("--type", args_.pub.type, "content type")->type_name("MIME");
-  app->add_option("--receipt", args_.pub.receipt,
-                  "what to wait for: accepted, stored, ordered or all; default: as the contract says")
+  app->add_option(
+         "--receipt", args_.pub.receipt,
+         "receipt to wait for: accepted, stored, ordered or all; the default depends on the topic's contract")
       ->type_name("LEVEL");
-  add_number(app, "--copies", args_.pub.copies, "stored: held by so many other peers")->type_name("K");
-  add_number(app, "--wait-subs", args_.pub.wait_subs, "first wait until so many subscribe")->type_name("K");
-  app->add_option("-W,--within", within_, "give up after this time without a subscriber or a receipt (10s)")
+  add_number(app, "--copies", args_.pub.copies,
+             "number of other peers that must hold the event for a 'stored' receipt")
+      ->type_name("K");
+  add_number(app, "--wait-subs", args_.pub.wait_subs, "wait for K subscribers before publishing")
+      ->type_name("K");
+  app->add_option("-W,--within", within_, "timeout for subscribers and receipts (default 10s)")
       ->type_name("TIME");
-  app->add_option("--rate", args_.pub.rate, "events per second")->type_name("R");
+  app->add_option("--rate", args_.pub.rate, "maximum number of events per second")->type_name("R");
   join_option(app);
   add_number(app, "--expect", args_.pub.expect,
-             "only if the topic, of order total, is at this number: its own is the next one then")
+             "publish only if the topic's last sequence number is N; needs total order")
       ->type_name("N");
 }
 
 void ArgumentParser::add_sub() {
   CLI::App* app = command("sub");
-  app->add_option("PATTERN", args_.sub.patterns, "topics; + is one level, # the rest")->required();
+  app->add_option("PATTERN", args_.sub.patterns,
+                  "topic names or patterns; + matches one level, # all remaining levels")
+      ->required();
   app->add_option("-w,--where", args_.sub.where,
-                  "only events that this predicate on attributes and JSON takes")
+                  "print only events that match this predicate on attributes and JSON payloads")
       ->type_name("PREDICATE");
-  app->add_flag("--show-filtered", args_.sub.show_filtered, "tell which events the predicate does not take");
-  add_number(app, "-C,--count", args_.sub.count, "end after so many events")->type_name("COUNT");
-  app->add_option("-W,--within", sub_within_, "end after this time; exit 6 if the count was not reached")
+  app->add_flag("--show-filtered", args_.sub.show_filtered,
+                "report events that do not match the predicate as gaps");
+  add_number(app, "-C,--count", args_.sub.count, "exit after COUNT events")->type_name("COUNT");
+  app->add_option("-W,--within", sub_within_,
+                  "exit after this time; exit code 6 if the count was not reached")
       ->type_name("TIME");
-  app->add_option("--order", args_.sub.order, "a weaker order than the contract's, such as none")
+  app->add_option("--order", args_.sub.order, "deliver in a weaker order than the topic's, such as none")
       ->type_name("O");
-  app->add_flag(
-      "--optimistic", args_.sub.optimistic,
-      "of order total: print events as they come, before their numbers (%n is 0), and say what to undo");
-  app->add_option("--format", args_.sub.format, "how an event is printed")->type_name("FMT");
-  app->add_flag("--ready", args_.sub.ready, "say on stderr when nothing published after it is missed");
-  add_number(app, "--ready-fd", args_.sub.ready_fd, "write the ready line to this descriptor, and close it")
+  app->add_flag("--optimistic", args_.sub.optimistic,
+                "total order only: print events before they are ordered (%n is 0), and report rollbacks");
+  app->add_option("--format", args_.sub.format, "output format of an event (see below)")->type_name("FMT");
+  app->add_flag("--ready", args_.sub.ready, "print a ready line on stderr once the subscription is active");
+  add_number(app, "--ready-fd", args_.sub.ready_fd,
+             "write the ready line to this file descriptor, then close it")
       ->type_name("N");
   join_option(app);
   app->add_option("--from", args_.sub.from,
-                  "where to begin in a topic on disk: beginning, last (of each key), last:N, N, 5m-ago, or a "
-                  "time in UTC (now)")
+                  "start position in a disk topic: now (default), beginning, last (per key), last:N, N, "
+                  "5m-ago or a UTC time")
       ->type_name("START");
-  app->add_flag("--exit-at-end", args_.sub.exit_at_end, "end when all that was there is printed");
+  app->add_flag("--exit-at-end", args_.sub.exit_at_end, "exit after the history is printed");
   app->add_option("--durable", args_.sub.durable,
-                  "go on where the last 'sub' with this name was, on whatever host; --from counts the first "
-                  "time")
+                  "resume the durable subscription NAME, from any host; --from applies only to its first use")
       ->type_name("NAME");
-  later_option(app, "--group", "--group: sharing events in a group is not offered by this version");
+  later_option(app, "--group", "--group: this version does not support consumer groups");
 }
 
 void ArgumentParser::add_topic() {
@@ -169,44 +177,52 @@ void ArgumentParser::add_topic() {
     join_option(sub);
     return sub;
   };
-  add("ls", "every topic this peer has heard of");
-  add("info", "contract and state of one topic")
+  add("ls", "list all topics known to this peer");
+  add("info", "show the contract and state of a topic")
       ->add_option("NAME", args_.topic.name, "the topic")
       ->required();
-  add("rm", "remove a topic everywhere")->add_option("NAME", args_.topic.name, "the topic")->required();
-  CLI::App* out = add("export", "write all that the replicas keep of a topic into a file, as it was signed");
-  out->add_option("NAME", args_.topic.name, "the topic, of durability disk")->required();
+  add("rm", "remove a topic from all peers")->add_option("NAME", args_.topic.name, "the topic")->required();
+  CLI::App* out = add("export", "write a topic's stored events and their signatures to a file");
+  out->add_option("NAME", args_.topic.name, "the topic; its durability must be disk")->required();
   out->add_option("FILE", args_.topic.file, "the file")->required();
-  CLI::App* in = add("import", "check such a file, and publish its events, here or in another overlay");
+  CLI::App* in = add("import", "verify an exported file and publish its events, in this or another overlay");
   in->add_option("FILE", args_.topic.file, "the file")->required();
-  in->add_option("NAME", args_.topic.name, "the topic; default: as it was called");
+  in->add_option("NAME", args_.topic.name, "the target topic (default: the exported topic's name)");
   for (CLI::App* transfer : {out, in})
-    transfer->add_option("-W,--within", topic_within_, "give up after this time (1h)")->type_name("TIME");
-  CLI::App* forget = add("forget", "have the replicas forget a durable subscription (sub --durable)");
+    transfer->add_option("-W,--within", topic_within_, "timeout (default 1h)")->type_name("TIME");
+  CLI::App* forget = add("forget", "delete a durable subscription (sub --durable)");
   forget->add_option("NAME", args_.topic.name, "the topic")->required();
   forget->add_option("CURSOR", args_.topic.cursor, "the name of the subscription")->required();
   CLI::App* recover = add("recover", "");
   recover->group("");
   recover->add_option("NAME", args_.topic.name)->required();
-  later_option(
-      recover, "--from",
-      "this version does not offer topic recover; lost replicas are replaced while a majority is there");
-  CLI::App* create = add("create", "declare a topic with its contract");
+  later_option(recover, "--from",
+               "this version does not support topic recover; lost replicas are replaced automatically while "
+               "a quorum is reachable");
+  CLI::App* create = add("create", "create a topic with a contract");
   create->add_option("NAME", args_.topic.name, "the topic")->required();
   create
       ->add_option("--reliability", reliability_,
-                   "unreliable, reliable (default) or uniform: delivered once most replicas have it")
+                   "unreliable, reliable (default) or uniform (delivered only after a quorum of replicas has "
+                   "the event)")
       ->type_name("R");
   create->add_option("--order", order_, "none, fifo (default), causal, total or total-causal")
       ->type_name("O");
   create->add_option("--durability", durability_, "memory (default) or disk")->type_name("D");
-  create->add_option("--replicas", replicas_, "how many peers keep the topic (3)")->type_name("N");
-  create->add_option("--retain", retain_, "how long, how many bytes, how many events: 10m, 64MiB, 1000")
+  create->add_option("--replicas", replicas_, "number of peers that store the topic (default 3)")
+      ->type_name("N");
+  create
+      ->add_option("--retain", retain_,
+                   "retention limit by age, size or event count: 10m, 64MiB, 1000; repeatable")
       ->type_name("LIMIT")
       ->allow_extra_args(false);
-  create->add_option("--hold", hold_, "cursors: keep what a durable cursor has not passed")->type_name("H");
+  create
+      ->add_option("--hold", hold_,
+                   "none (default) or cursors: retain events that a durable subscription has not read")
+      ->type_name("H");
   create->add_option("--sequencer", sequencer_, "decentralised (default) or centralised")->type_name("S");
-  create->add_option("--domain", domain_, "topics of one domain share one order")->type_name("D");
+  create->add_option("--domain", domain_, "ordering domain; all topics in a domain share one order")
+      ->type_name("D");
 }
 
 void ArgumentParser::add_looking() {
@@ -216,23 +232,24 @@ void ArgumentParser::add_looking() {
                    "name=value or name:type=value; types: str i64 f64 bool hex nil")
       ->required();
   CLI::App* peers = command("peers");
-  peers->add_option("--topic", args_.look.topic, "the members of this topic")->type_name("NAME");
+  peers->add_option("--topic", args_.look.topic, "list the members of this topic")->type_name("NAME");
   join_option(peers);
   CLI::App* trace = command("trace");
   trace->add_option("TOPIC", args_.trace.topic, "the topic of the event")->required();
-  trace->add_option("ID", args_.trace.event, "its id, as 'boato sub --format %i' prints it")->required();
+  trace->add_option("ID", args_.trace.event, "the event id, as printed by 'boato sub --format %i'")
+      ->required();
   join_option(trace);
   CLI::App* topo = command("topo");
   topo->add_option("ACTION", args_.topo.action, "show, json, dot, svg, stats, diff, tree")
       ->required()
       ->check(CLI::IsMember({"show", "json", "dot", "svg", "stats", "diff", "tree"}));
   topo->add_option("FILE|TOPIC", args_.topo.files,
-                   "diff: two files made by 'topo json'; tree: whose newest event is followed");
+                   "diff: two files written by 'topo json'; tree: the topic whose newest event is shown");
   topo->add_option("--publisher", args_.topo.publisher,
-                   "tree: the key of its publisher, or how it begins (the topic's only one)")
+                   "tree: the publisher's peer id or a prefix of it; optional if the topic has one publisher")
       ->type_name("KEY");
-  topo->add_option("--svg", args_.topo.svg, "tree: draw it into this file")->type_name("FILE");
-  topo->add_option("-W,--within", topo_within_, "how long to ask peers for their view (2s)")
+  topo->add_option("--svg", args_.topo.svg, "tree: also draw the tree into this SVG file")->type_name("FILE");
+  topo->add_option("-W,--within", topo_within_, "how long to wait for the peers' answers (default 2s)")
       ->type_name("TIME");
   join_option(topo);
 }
@@ -241,34 +258,38 @@ void ArgumentParser::add_tools() {
   CLI::App* key = command("key");
   key->require_subcommand(1);
   for (const auto& [action, what] :
-       {std::pair{"new", "make a key; never overwrites"}, std::pair{"show", "what may be shown of a key"}}) {
+       {std::pair{"new", "create a key; never overwrites a file"},
+        std::pair{"show", "print the fingerprint of a network key, or the peer id of an identity"}}) {
     CLI::App* sub = key->add_subcommand(action, what);
-    sub->add_option("FILE", args_.key.file, "the network key, or with --identity the data folder")
+    sub->add_option("FILE", args_.key.file, "the network key file; with --identity, the data folder")
         ->required();
-    sub->add_flag("--identity", args_.key.identity, "the identity in the data folder FILE");
+    sub->add_flag("--identity", args_.key.identity, "use the identity in the data folder FILE");
   }
   CLI::App* filter = command("filter");
   filter->require_subcommand(1);
   for (const auto& [action, what] :
-       {std::pair{"check", "whether it is a predicate, and whether it takes events"},
-        std::pair{"explain", "its canonical form, its cost, how it is indexed, and why it takes events"}}) {
+       {std::pair{"check", "check a predicate's syntax, and whether events match it"},
+        std::pair{"explain",
+                  "show a predicate's canonical form, cost and index use, and why events match it"}}) {
     CLI::App* sub = filter->add_subcommand(action, what);
     sub->add_option("PREDICATE", args_.filter.expression, "the predicate")->required();
-    sub->add_option("--event", args_.filter.events,
-                    "try it on events: objects of attributes, or lines of 'boato sub --json'; '-': stdin")
+    sub->add_option(
+           "--event", args_.filter.events,
+           "test these events: JSON objects of attributes, or output of 'boato sub --json'; '-' is stdin")
         ->type_name("FILE");
   }
   CLI::App* doctor = command("doctor");
   doctor->add_option("DATA_DIR", args_.doctor.folder, "the data folder of a peer (node.data_dir)");
   doctor->add_flag("--rescue", args_.doctor.rescue,
-                   "carry what checks of a store that is wrong into a new one; no node may run on it");
+                   "copy the intact data of a damaged store into a new store; stop the node first");
   CLI::App* config = command("config");
   config->require_subcommand(1);
-  config->add_subcommand("default", "every key with its default, reason, and whether HUP changes it");
-  config->add_subcommand("check", "reads the configuration and says what is wrong; exit 7 if something is");
-  config->add_subcommand("show", "every key with its value and where that came from");
+  config->add_subcommand("default",
+                         "print every key with its default, its description and whether SIGHUP reloads it");
+  config->add_subcommand("check", "validate the configuration; exit code 7 if it is invalid");
+  config->add_subcommand("show", "print every key with its value and the source of that value");
   command("version");
-  app_.add_flag("--version")->description("as the command version");
+  app_.add_flag("--version")->description("print the version");
   // Run before the parser, by run_program_beside; here for the list of commands.
   command("sim");
   command("bench");
@@ -347,7 +368,7 @@ std::variant<Arguments, Exit> ArgumentParser::parse(int argc, char** argv) {
     return args_;
   }
   if (app_.get_subcommands().empty()) {
-    return refuse(Exit::usage, Errc::bad_config, "which command? 'boato --help' lists them");
+    return refuse(Exit::usage, Errc::bad_config, "no command given; 'boato --help' lists the commands");
   }
   if (const auto exit = finish()) return *exit;
   return args_;

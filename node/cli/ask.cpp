@@ -44,13 +44,13 @@ std::string table(const std::vector<std::vector<std::string>>& rows) {
 
 std::string awaited_words(const Json& waiting) {
   const std::string why = waiting.value("why", "");
-  const std::string due = "number " + std::to_string(waiting.value("number", std::uint64_t{0}));
-  const std::string event = waiting.value("awaits", "an event that no peer has named");
-  if (why == "cause") return event + ", which comes before";
+  const std::string due = "sequence number " + std::to_string(waiting.value("number", std::uint64_t{0}));
+  const std::string event = waiting.value("awaits", "an unknown event");
+  if (why == "cause") return event + ", a causal predecessor";
   if (why == "payload") return event + ", which has " + due;
-  if (why == "number") return "a number; " + due + " is due";
-  if (why == "quorum") return "enough replicas, to hold it or to give it a number";
-  return event + " of the same publisher";
+  if (why == "number") return "a sequence number; " + due + " is next";
+  if (why == "quorum") return "a quorum of replicas to store or order it";
+  return event + " from the same publisher";
 }
 
 }  // namespace boato

@@ -26,9 +26,9 @@ Exit exec_beside(const std::string& program, const std::vector<std::string>& arg
   pointers.push_back(nullptr);
   ::execv(path.c_str(), pointers.data());
   return Report{"boato", false, false, false}.error(Exit::usage, Errc::no_such,
-                                                    program + " is not beside boato (" + folder +
-                                                        "): " + std::strerror(errno) +
-                                                        "; it comes with a full build");
+                                                    program + " cannot be run from the folder of boato (" +
+                                                        folder + "): " + std::strerror(errno) +
+                                                        "; a full build includes it");
 }
 
 void run_program_beside(int argc, char** argv) {

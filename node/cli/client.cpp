@@ -38,7 +38,7 @@ Result<std::unique_ptr<Client>> Client::open(const Config& config, bool guest_on
   if (!guest_only) client->socket_ = connect_control(name);
   if (client->socket_) return client;
   if (config.list("network.join").empty()) {
-    const std::string which = name.empty() ? "no node of this user" : "no node called " + printable(name);
+    const std::string which = name.empty() ? "no node of this user" : "no node named " + printable(name);
     return Error{
         Errc::closed,
         which +
@@ -66,16 +66,16 @@ Result<void> Client::become_guest(const Config& config, const std::vector<std::s
     if (joined) break;
     if (const int signal = signals_.take(); signal != 0) ::_exit(code(exit_after(signal)));
     if (std::chrono::steady_clock::now() < until) continue;
-    std::string detail = "no peer let us join through " + join_words(join) + " within 5 s";
+    std::string detail = "cannot join through " + join_words(join) + " within 5 s";
     if (!joined.error().detail.empty()) detail += " (" + joined.error().detail + ")";
     return Error{Errc::unreachable,
-                 detail + ": is 'boato node' running there, with the same network name and key?"};
+                 detail + ": check that 'boato node' runs there with the same network name and key"};
   }
   hub_ = std::make_unique<Hub>(*peer_, config);
   hub_->set_joined();
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
-    return Error{Errc::internal, "no more file descriptors"};
+    return Error{Errc::internal, "out of file descriptors"};
   socket_ = FileHandle{ends[0]};
   stop_ = FileHandle{::eventfd(0, EFD_CLOEXEC)};
   serving_ = std::thread{[this, fd = ends[1]] { serve(FileHandle{fd}, *hub_, stop_.get()); }};
@@ -157,7 +157,7 @@ Result<std::vector<Json>> Client::ask(const Json& what, Duration within) {
     }
     switch (wait(until)) {
       case Wake::time_over: return Error{Errc::timeout, "the node did not answer in time"};
-      case Wake::closed: return Error{Errc::closed, "the node has ended"};
+      case Wake::closed: return Error{Errc::closed, "the node has stopped"};
       case Wake::signal:
         if (const int signal = signals_.take(); signal != 0) ::_exit(code(exit_after(signal)));
         break;
@@ -177,7 +177,7 @@ Exit Client::leave(const Report& report, Duration within) {
   if (!closed) return report.error(closed.error());
   if (closed->unsent == 0) return Exit::done;
   return report.error(Exit::lost, Errc::timeout,
-                      std::to_string(closed->unsent) + " events were taken by no other peer");
+                      std::to_string(closed->unsent) + " events were not acknowledged by any other peer");
 }
 
 }  // namespace boato

@@ -31,41 +31,42 @@ Finding folder_itself(const std::string& folder) {
   if (!S_ISDIR(facts.st_mode)) return {State::wrong, "folder", folder + " is not a folder", ""};
   if (facts.st_uid != ::geteuid())
     return {State::wrong, "folder", folder + " belongs to another user",
-            "run this, and the peer, as its owner"};
+            "run doctor and the node as the folder's owner"};
   if ((facts.st_mode & 077) != 0)
-    return {State::wrong, "folder", folder + " can be entered by others", "chmod 700 '" + folder + "'"};
-  return {State::ok, "folder", folder + ", for its owner only"};
+    return {State::wrong, "folder", folder + " is accessible to other users", "chmod 700 '" + folder + "'"};
+  return {State::ok, "folder", folder + ", accessible only to its owner"};
 }
 
 // The lock is tried and given back at once: a peer may start meanwhile.
 Finding lock(const std::string& folder) {
   const FileHandle file{::open((folder + "/lock").c_str(), O_RDONLY | O_CLOEXEC)};
   if (!file) return {State::ok, "lock", "no peer has used this folder yet"};
-  if (::flock(file.get(), LOCK_SH | LOCK_NB) == 0) return {State::ok, "lock", "no peer has it open"};
-  return {State::note, "lock", "a peer has it open: what follows is as of now, and only looked at"};
+  if (::flock(file.get(), LOCK_SH | LOCK_NB) == 0) return {State::ok, "lock", "no peer is using this folder"};
+  return {State::note, "lock", "a peer is using this folder: the results below are a read-only snapshot"};
 }
 
 Finding identity(const std::string& folder) {
   const std::string path = folder + "/identity";
   if (!is_there(path))
     return {State::note, "identity", "none yet",
-            "the next start makes one: 'boato node --data-dir " + folder + "'"};
+            "the next start creates one: 'boato node --data-dir " + folder + "'"};
   const auto seed = read_key_file(path, "the identity file");
   if (seed) return {State::ok, "identity", to_text(peer_of(*seed))};
-  return {State::wrong, "identity", seed.error().detail, "without it this peer cannot be the one it was"};
+  return {State::wrong, "identity", seed.error().detail,
+          "restore the file: without it the peer loses its peer id"};
 }
 
 Finding incarnation(const std::string& folder) {
   const std::string path = folder + "/incarnation";
-  if (!is_there(path)) return {State::note, "incarnation", "none yet", "the next start makes one"};
+  if (!is_there(path)) return {State::note, "incarnation", "none yet", "the next start creates one"};
   std::ifstream file{path};
   std::string text;
   std::getline(file, text);
   if (!text.empty() && text.size() <= 20 && text.find_first_not_of("0123456789") == std::string::npos)
     return {State::ok, "incarnation", text};
-  return {
-      State::wrong, "incarnation", path + " is damaged",
-      "write a number of microseconds since 1970 into it that is above every earlier one: date +%s000000"};
+  return {State::wrong, "incarnation", path + " is damaged",
+          "write the current time in microseconds since 1970 into the file (date +%s000000); the value must "
+          "exceed all earlier ones"};
 }
 
 void network_keys(const std::string& folder, std::vector<Finding>& findings) {
@@ -77,7 +78,7 @@ void network_keys(const std::string& folder, std::vector<Finding>& findings) {
       findings.push_back({State::ok, name, fingerprint(*key)});
     } else {
       findings.push_back(
-          {State::wrong, name, key.error().detail, "copy it anew from another host of the overlay"});
+          {State::wrong, name, key.error().detail, "copy the key again from another host in the overlay"});
     }
   }
 }
@@ -87,7 +88,7 @@ void leftovers(const std::string& folder, std::vector<Finding>& findings) {
   for (const char* name : {"identity.new", "incarnation.new"}) {
     const std::string path = folder + '/' + name;
     if (is_there(path))
-      findings.push_back({State::note, name, "left by a start that was cut off", "rm '" + path + "'"});
+      findings.push_back({State::note, name, "left over from an interrupted start", "rm '" + path + "'"});
   }
 }
 

@@ -33,15 +33,16 @@ Exit tell(const RescueReport& found, const std::string& old, Report& report) {
                                  {"refused", found.refused},
                                  {"old", old}}));
   } else {
-    report.out.line(std::to_string(found.batches) + " batches carried over, " + std::to_string(found.bad) +
-                    " do not check, " + std::to_string(found.unreadable) +
-                    " places cannot be read; the old store is " + printable(old));
+    report.out.line(std::to_string(found.batches) + " batches copied, " + std::to_string(found.bad) +
+                    " corrupt, " + std::to_string(found.unreadable) + " rows unreadable; the old store is " +
+                    printable(old));
     if (found.refused > 0)
       report.out.line(std::to_string(found.refused) +
-                      " batches stayed behind: too much is missing around them");
+                      " batches were not copied: too many events around them are missing");
     if (found.no_room > 0)
-      report.out.line(std::to_string(found.no_room) +
-                      " batches found no room: make some, put the old store back, and rescue again");
+      report.out.line(
+          std::to_string(found.no_room) +
+          " batches did not fit on the disk: free some space, restore the old store and run --rescue again");
   }
   report.out.flush();
   return found.no_room > 0 ? Exit::refused : Exit::done;
@@ -68,7 +69,7 @@ Exit rescue_store(const std::string& folder, Report& report) {
   const auto into = LogStore::open(std::move(options));
   if (!into) return report.error(into.error());
   RescueReport found;
-  Progress progress{report, "places looked at"};
+  Progress progress{report, "rows scanned"};
   RowId seen = 1;
   const bool whole = rescue(old, nullptr, **into, found,
                             [&](RowId place, RowId) { progress.add(place - std::exchange(seen, place)); });

@@ -44,19 +44,20 @@ void by_table(const Head& head, const Row& row) {
 }
 
 void print_default(Report& report) {
-  report.out.line("# The configuration of boato. Every key with its default; uncomment what you change.");
   report.out.line(
-      "# A file is weaker than the environment (BOATO_LOG_LEVEL=debug), flags, and --set log.level=debug.");
+      "# boato configuration. Every key is shown with its default. Uncomment a key to change it.");
+  report.out.line(
+      "# The environment (BOATO_LOG_LEVEL=debug), flags and --set log.level=debug override this file.");
   by_table([&](std::string_view table) { report.out.line("\n[" + std::string{table} + ']'); },
            [&](std::string_view name, const ConfigKey& key) {
              std::vector<std::string> texts;
              if (key.kind != ConfigKind::list || !key.standard.empty()) texts.emplace_back(key.standard);
              const std::string value = written(key, texts, Json::object());
-             report.out.line("# " + std::string{key.reason} + (key.reloads ? "; HUP changes it" : ""));
+             report.out.line("# " + std::string{key.reason} + (key.reloads ? "; reloaded on SIGHUP" : ""));
              report.out.line('#' + std::string{name} + " = " + value);
            });
   report.out.line(
-      "\n# Topics to declare at the start, with the fields of their contract that differ from the default:");
+      "\n# Topics to create at startup. List only the contract fields that differ from the defaults.");
   report.out.line(
       "#[topics.\"readings/raw\"]\n#reliability = \"unreliable\"\n#order = \"none\"\n#retain_for = \"10m\"");
 }
@@ -118,7 +119,7 @@ Exit run_config(const Arguments& arguments, Report& report) {
       return action == "check" ? Exit::check_failed : exit;
     }
     if (action == "check") {
-      report.say(config->file().empty() ? "ok; there is no file, so these are the defaults"
+      report.say(config->file().empty() ? "ok; no configuration file was found, so the defaults apply"
                                         : config->file() + ": ok");
     } else {
       report.json() ? print_values_json(*config, report) : print_values(*config, report);

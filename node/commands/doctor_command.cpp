@@ -60,9 +60,9 @@ class Doctor {
       }
       report_.out.line(to_line(line));
     } else if (wrong > 0) {
-      report_.out.line(std::to_string(wrong) + (wrong == 1 ? " thing is wrong" : " things are wrong"));
+      report_.out.line(std::to_string(wrong) + (wrong == 1 ? " problem found" : " problems found"));
     } else if (!report_.quiet()) {
-      report_.out.line("nothing is wrong");
+      report_.out.line("no problems found");
     }
     report_.out.flush();
     return wrong > 0 ? Exit::check_failed : Exit::done;
@@ -84,8 +84,9 @@ Exit run_doctor(const Arguments& arguments, const Config& config, Report& report
   std::string folder = arguments.doctor.folder;
   if (folder.empty()) folder = config.value("node.data_dir").texts.front();
   if (folder.empty()) {
-    return report.error(Exit::usage, Errc::bad_config,
-                        "which data folder? 'boato doctor DATA_DIR', or node.data_dir in the configuration");
+    return report.error(
+        Exit::usage, Errc::bad_config,
+        "no data folder given: run 'boato doctor DATA_DIR', or set node.data_dir in the configuration");
   }
   if (!is_folder(folder))
     return report.error(Exit::no_such, Errc::no_such, "there is no data folder " + folder);

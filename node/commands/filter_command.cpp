@@ -35,14 +35,14 @@ void describe(const Predicate& predicate, Report& report) {
   for (const std::string& name : names_in(predicate)) reads += (reads.empty() ? "" : ", ") + name;
   report.out.line("canonical  " + printable(predicate.text()));
   report.out.line("reads      " + (reads.empty() ? "nothing" : printable(reads)));
-  report.out.line("cost       " + std::to_string(predicate.cost()) + " ns at the worst, of " +
+  report.out.line("cost       " + std::to_string(predicate.cost()) + " ns in the worst case, limit " +
                   std::to_string(predicate_cost_max));
   report.out.line("size       " + std::to_string(program.terms()) + " of " +
                   std::to_string(predicate_terms_max) + " conditions, depth " +
                   std::to_string(program.depth()) + " of " + std::to_string(predicate_depth_max) + ", " +
                   std::to_string(predicate.text().size()) + " of " + std::to_string(predicate_bytes_max) +
                   " bytes");
-  if (index.empty()) report.out.line("index      nowhere: no event makes it true");
+  if (index.empty()) report.out.line("index      none: no event can match");
   for (const std::string& line : index) report.out.line("index      " + printable(line));
 }
 
@@ -64,7 +64,7 @@ std::string reason_for(const ExplainedPart& part, const Subject& subject) {
   const Program& program = condition->program();
   for (const FieldName& name : program.names())
     if (name.reserved == Reserved::payload && subject.event != nullptr && !is_json(subject.event->type))
-      return "payloads are only read of events with --type application/json";
+      return "the payload is read only if the event has --type application/json";
   const Program::Node& root = program.root();
   if (root.kind != NodeKind::compare && root.kind != NodeKind::in) return "";
   const Program::Node& left = program.node(root.a);
@@ -72,7 +72,7 @@ std::string reason_for(const ExplainedPart& part, const Subject& subject) {
   const Value b = root.kind == NodeKind::in ? program.list(root.b).front()  // all are of one kind
                                             : value_of(program, program.node(root.b), subject);
   if (!(is_string(a) && is_number(b)) && !(is_number(a) && is_string(b))) return "";
-  const std::string why = "a number never compares with a string";
+  const std::string why = "a number cannot be compared with a string";
   if (!is_string(a) || left.kind != NodeKind::name) return why;
   const FieldName& name = program.names()[left.a];
   if (name.reserved != Reserved::none) return why;

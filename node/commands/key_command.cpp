@@ -26,8 +26,8 @@ Exit new_identity(const std::string& folder, Report& report) {
   struct stat facts {};
   if (::stat((folder + "/identity").c_str(), &facts) == 0) {
     return report.error(Exit::refused, Errc::conflict,
-                        folder + " has an identity already; 'boato key show --identity " + folder +
-                            "' shows it, and nothing replaces it");
+                        folder + " already has an identity; 'boato key show --identity " + folder +
+                            "' shows it (an identity is never overwritten)");
   }
   const auto data = DataFolder::open(folder);
   if (!data) return report.error(data.error());
@@ -39,7 +39,7 @@ Exit new_network_key(const std::string& file, Report& report) {
   struct stat facts {};
   if (::stat(file.c_str(), &facts) == 0) {
     return report.error(Exit::refused, Errc::conflict,
-                        file + " is there already; remove it first, or choose another name");
+                        file + " already exists; remove it first, or choose another name");
   }
   const Key32 key = fresh_key();
   const auto written = write_key_file(file, key);

@@ -88,10 +88,10 @@ Exit NodeRun::cannot_start(const Error& error) const {
 std::optional<Exit> NodeRun::start() {
   const std::string& name = config_.text("node.name");
   if (!name.empty() && !is_node_name(name)) {
-    return report_.error(
-        Exit::usage, Errc::bad_config,
-        "a node's name has letters, digits, '.', '_' and '-', at most 64, and no '.' in front: not '" +
-            printable(name) + "'");
+    return report_.error(Exit::usage, Errc::bad_config,
+                         "a node name must have at most 64 letters, digits, '.', '_' or '-' and must not "
+                         "start with '.': got '" +
+                             printable(name) + "'");
   }
   const int ready_fd = arguments_.node.ready_fd;
   if (ready_fd >= 0 && ::fcntl(ready_fd, F_GETFD) < 0) {
@@ -114,7 +114,8 @@ std::optional<Exit> NodeRun::start() {
     metrics_ = std::move(*metrics);
   }
   if (config_.flag("network.open") && config_.text("network.key_file").empty()) {
-    log_->line("warn", "node.open", Json{{"reason", "open overlay: anybody who reaches this node may join"}});
+    log_->line("warn", "node.open",
+               Json{{"reason", "open overlay: anyone who can reach this node can join"}});
   }
   return std::nullopt;
 }
@@ -133,12 +134,12 @@ std::optional<Exit> NodeRun::join(Signals& signals) {
     }
     if (Clock::now() < warn_at) continue;
     warn_at = Clock::now() + std::chrono::seconds{10};
-    std::string reason = "no peer lets us join through " + joined(config_.list("network.join"));
+    std::string reason = "cannot join through " + joined(config_.list("network.join"));
     if (!ready.error().detail.empty()) reason += " (" + ready.error().detail + ")";
     log_->line(
         "warn", "join.failed",
         Json{{"reason",
-              reason + ": is a node running there, with the same network name and key? Still trying"}});
+              reason + ": check that a node runs there with the same network name and key; retrying"}});
   }
   hub_->set_joined();
   return std::nullopt;
@@ -204,7 +205,8 @@ void NodeRun::on_signal(int signal) {
 void NodeRun::reload() {
   auto fresh = Config::load(arguments_.sources);
   if (!fresh) {
-    log_->line("error", "config.reload", Json{{"reason", "nothing was changed: " + fresh.error().detail}});
+    log_->line("error", "config.reload",
+               Json{{"reason", "reload failed, the configuration is unchanged: " + fresh.error().detail}});
     return;
   }
   std::string changed, later;
@@ -224,7 +226,7 @@ void NodeRun::reload() {
 // Closes gracefully; another INT or TERM ends it at once.
 Exit NodeRun::drain(Signals& signals) {
   const Duration within = config_.duration("node.drain");
-  log_->line("info", "node.drain", Json{{"reason", "at most " + to_text(within)}});
+  log_->line("info", "node.drain", Json{{"reason", "draining for at most " + to_text(within)}});
   const FileHandle done{::eventfd(0, EFD_CLOEXEC)};
   std::optional<Result<CloseReport>> closed;
   std::thread closing{[&] {
@@ -239,7 +241,7 @@ Exit NodeRun::drain(Signals& signals) {
     const int signal = signals.take();
     if (signal != SIGINT && signal != SIGTERM) continue;
     if (server_) ::unlink(server_->path().c_str());
-    report_.say("ended at once; what was not sent is lost");
+    report_.say("stopped immediately; unsent events are lost");
     ::_exit(code(Exit::lost));
   }
   closing.join();
@@ -247,8 +249,9 @@ Exit NodeRun::drain(Signals& signals) {
   server_.reset();
   if (!*closed) return report_.error(closed->error());
   if ((*closed)->unsent == 0) return Exit::done;
-  return report_.error(Exit::lost, Errc::timeout,
-                       std::to_string((*closed)->unsent) + " accepted events were taken by no other peer");
+  return report_.error(
+      Exit::lost, Errc::timeout,
+      std::to_string((*closed)->unsent) + " accepted events were not acknowledged by any other peer");
 }
 
 Exit NodeRun::run(Signals& signals) {

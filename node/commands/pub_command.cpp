@@ -126,8 +126,8 @@ void Publisher::on_answer(const Reply& answer) {
   const bool copied = pub_.receipt == "stored" || pub_.copies > 0;
   if (t == "receipt" && copied && answer.item.value("level", "") == "accepted") {
     worsen(Exit::time_over);
-    report_.say("nobody holds " + answer.item.value("id", "") +
-                " but its publisher: " + printable(pub_.topic) + " has no other members");
+    report_.say("event " + answer.item.value("id", "") +
+                " is stored only at its publisher: " + printable(pub_.topic) + " has no other members");
   }
   if (t == "receipt") progress_.add(1);
   if (answer.done) outstanding_.erase(found);
@@ -137,7 +137,7 @@ void Publisher::unknown(const std::string& event) {
   worsen(Exit::time_over);
   const std::string detail = event.empty()
                                  ? "not accepted within " + to_text(pub_.within)
-                                 : "no receipt within " + to_text(pub_.within) + "; the outcome is open";
+                                 : "no receipt within " + to_text(pub_.within) + "; the outcome is unknown";
   if (report_.json()) {
     report_.out.line(to_line(Json{
         {"t", "unknown"}, {"id", event}, {"topic", pub_.topic}, {"code", "timeout"}, {"detail", detail}}));
@@ -192,7 +192,7 @@ PayloadSource source_for(const PubArguments& pub, const Report& report) {
   const bool terminal = ::isatty(STDIN_FILENO) == 1;
   // Attributes may be all there is to say; nobody who gives some wants to be asked for more.
   if (!pub.lines && !pub.data_given && terminal && !pub.attributes.empty()) return {From::argument, ""};
-  if (terminal) report.say("reading from the terminal; Ctrl-D ends it");
+  if (terminal) report.say("reading from the terminal; press Ctrl-D to finish");
   return {pub.lines ? From::lines : From::input, ""};
 }
 
@@ -235,7 +235,7 @@ Exit publish_all(const PubArguments& pub, Client& client, Signals& signals, Repo
       case Client::Wake::closed:
         publisher.give_up();
         publisher.end();
-        return report.error(Error{Errc::closed, "the node has ended"});
+        return report.error(Error{Errc::closed, "the node has stopped"});
       case Client::Wake::signal:
         if (const int signal = signals.take(); signal != 0) {
           if (stopped_by != Exit::done) return stopped_by;

@@ -218,12 +218,12 @@ Exit run_sub(const Arguments& arguments, const Config& config, Report& report) {
     if (printer.failed()) return *printer.failed();
     switch ((*client)->wait(until, -1, true)) {
       case Client::Wake::reader_gone: end = Exit::done; break;
-      case Client::Wake::closed: end = report.error(Error{Errc::closed, "the node has ended"}); break;
+      case Client::Wake::closed: end = report.error(Error{Errc::closed, "the node has stopped"}); break;
       case Client::Wake::time_over:
         end = arguments.sub.count == 0
                   ? Exit::done
                   : report.error(Exit::time_over, Errc::timeout,
-                                 "the time is over after " + std::to_string(printer.events()) + " of " +
+                                 "timed out after " + std::to_string(printer.events()) + " of " +
                                      std::to_string(arguments.sub.count) + " events");
         break;
       case Client::Wake::signal:
@@ -237,7 +237,7 @@ Exit run_sub(const Arguments& arguments, const Config& config, Report& report) {
   static_cast<void>((*client)->leave(report, std::chrono::seconds{2}));
   if (end.value_or(Exit::done) == Exit::done && printer.lost()) {
     return report.error(Exit::lost, Errc::closed,
-                        "events of a reliable topic are lost; the gaps above say which");
+                        "events of a reliable topic were lost; see the gaps reported above");
   }
   return end.value_or(Exit::done);
 }

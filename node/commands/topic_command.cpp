@@ -32,14 +32,14 @@ void print_list(const std::vector<Json>& items, Report& report) {
 
 // `total`: else the topic is uniform, and numbers are the voters' own affair.
 void add_order(const Json& order, bool total, std::vector<std::vector<std::string>>& rows) {
-  rows.push_back(total ? std::vector<std::string>{"numbers given", "up to " + count(order, "number")}
+  rows.push_back(total ? std::vector<std::string>{"sequence numbers", "up to " + count(order, "number")}
                        : std::vector<std::string>{"decided", count(order, "number") + " events"});
   if (!order.value("voter", false)) return;
   const bool all = order.value("seated", 0) >= order.value("reachable", 0);
   rows.push_back({"voters", count(order, "reachable") + " reachable, " + count(order, "needed") + " needed" +
-                                (all ? "" : ", " + count(order, "seated") + " seated")});
+                                (all ? "" : ", " + count(order, "seated") + " can vote")});
   rows.push_back({"epoch, turn", count(order, "epoch") + ", " + count(order, "turn")});
-  rows.push_back({total ? "numbered by" : "decided by", order.value("holder", "nobody at the moment")});
+  rows.push_back({total ? "leader" : "leader", order.value("holder", "none")});
   rows.push_back({"turns", printable(order.value("rotation", ""))});
 }
 
@@ -47,7 +47,7 @@ void add_order(const Json& order, bool total, std::vector<std::vector<std::strin
 void add_waiting(const Json& waiting, std::vector<std::vector<std::string>>& rows) {
   const std::uint64_t events = waiting.value("count", std::uint64_t{0});
   rows.push_back({"held back", waiting.value("first", "") +
-                                   (events > 1 ? " and " + std::to_string(events - 1) + " behind it" : "") +
+                                   (events > 1 ? " and " + std::to_string(events - 1) + " more" : "") +
                                    " for " + awaited_words(waiting)});
 }
 
@@ -66,7 +66,7 @@ void add_replicas(const Json& item, std::vector<std::vector<std::string>>& rows)
     if (store != stores.end() && store->value("answered", false)) {
       says = printable(store->value("name", "")) + ", " + count(*store, "kept") + " events";
       if (store->value("behind", std::uint64_t{0}) > 0) says += ", " + count(*store, "behind") + " behind";
-      if (store->value("configuration", std::uint64_t{0}) == 0) says = "keeps nothing of it yet";
+      if (store->value("configuration", std::uint64_t{0}) == 0) says = "has no data for this topic yet";
     }
     rows.push_back({"replica", id + "  " + says});
   }
@@ -77,10 +77,10 @@ void print_one(const Json& item, Report& report) {
                                              {"contract", contract_words(item)}};
   if (const auto contract = contract_from(item.value("contract", Json::object()));
       contract && !contract->domain.empty())
-    rows.push_back({"domain", printable(contract->domain) + "; the rest is of all its topics"});
+    rows.push_back({"domain", printable(contract->domain) + "; the rows below cover all its topics"});
   if (item.contains("open")) {
-    rows.push_back({"taken part in",
-                    item.value("open", false) ? (item.value("ready", false) ? "yes" : "joining") : "no"});
+    rows.push_back(
+        {"joined", item.value("open", false) ? (item.value("ready", false) ? "yes" : "joining") : "no"});
     for (const char* key :
          {"members", "receivers", "mesh", "streams", "received", "held", "delivered", "duplicates", "lost"}) {
       rows.push_back({key, count(item, key)});
@@ -88,22 +88,22 @@ void print_one(const Json& item, Report& report) {
     for (const Json& waiting : item.value("waiting", Json::array()))
       if (waiting.is_object()) add_waiting(waiting, rows);
     if (item.value("held_for_quorum", std::uint64_t{0}) > 0)
-      rows.push_back({"held back",
-                      count(item, "held_for_quorum") + " events until a majority of the replicas has them"});
+      rows.push_back(
+          {"held back", count(item, "held_for_quorum") + " events until a quorum of replicas has them"});
     const Json replicas = item.value("replicas", Json::array());
     add_replicas(item, rows);
     if (!replicas.empty()) {
       rows.push_back({"reachable", count(item, "reachable")});
-      rows.push_back({"kept here", item.value("keeps", false) ? count(item, "kept") + " events" : "no"});
-      if (!item.value("keeps", false)) rows.push_back({"cursors", "ask a replica"});
+      rows.push_back({"stored here", item.value("keeps", false) ? count(item, "kept") + " events" : "no"});
+      if (!item.value("keeps", false)) rows.push_back({"cursors", "run this command at a replica"});
       for (const Json& cursor : item.value("cursors", Json::array()))
         rows.push_back({"cursor " + printable(cursor.value("name", "")),
-                        count(cursor, "behind") + " events behind, last had by " +
+                        count(cursor, "behind") + " events behind, last used by " +
                             cursor.value("owner", "").substr(0, 12)});
     }
     rows.push_back({"with a predicate", count(item, "filtered")});
     if (const std::string interest = item.value("interest", ""); !interest.empty())
-      rows.push_back({"wanted here", printable(interest)});
+      rows.push_back({"local filter", printable(interest)});
     for (const Json& local : item.value("local", Json::array())) {
       const std::string covered = local.value("covered_by", "");
       rows.push_back({"subscription", printable(local.value("where", "")) +
@@ -163,7 +163,7 @@ Exit run_topic(const Arguments& arguments, const Config& config, Report& report)
     std::string text = count(item, "events") + " events";
     if (item.value("missing", std::uint64_t{0}) > 0) text += ", " + count(item, "missing") + " are missing";
     if (item.value("duplicate", std::uint64_t{0}) > 0)
-      text += ", " + count(item, "duplicate") + " were there already";
+      text += ", " + count(item, "duplicate") + " were already present";
     report.say(text);
   }
   report.out.flush();

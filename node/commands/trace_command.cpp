@@ -15,11 +15,11 @@ constexpr Duration survey_within = std::chrono::seconds{2}, answer_within = std:
 // "delivered", "held back, for ...", "for others"
 std::string what_became(const Json& peer) {
   const std::string fate = peer.value("fate", "");
-  if (fate == "away") return "has not come";
-  if (fate == "waits") return "held back, for " + awaited_words(peer.value("waits", Json::object()));
+  if (fate == "away") return "not received";
+  if (fate == "waits") return "held back, waiting for " + awaited_words(peer.value("waits", Json::object()));
   if (fate == "delivered") return "delivered";
-  if (fate == "others") return "here, and for others";
-  if (fate == "passed") return "not missing: it was for others, or had its turn long ago";
+  if (fate == "others") return "received, but addressed to other peers";
+  if (fate == "passed") return "not missing: addressed to other peers, or processed long ago";
   return "has no subscriber now";
 }
 
@@ -36,10 +36,10 @@ std::string how_it_came(const Json& peer, const std::map<std::string, std::strin
   if (way == "own") return "published it";
   if (way != "tree" && way != "repair") return "";
   const auto known = names.find(from);
-  const std::string whom = from.empty() ? "a peer that is gone" : known != names.end() ? known->second : from;
+  const std::string whom = from.empty() ? "a disconnected peer" : known != names.end() ? known->second : from;
   const int links = peer.value("hops", 0);
   if (way == "repair") return "fetched it from " + whom;
-  return "from " + whom + (links > 1 ? ", after " + std::to_string(links) + " links" : "");
+  return "from " + whom + (links > 1 ? ", after " + std::to_string(links) + " hops" : "");
 }
 
 }  // namespace
@@ -54,13 +54,13 @@ Exit run_trace(const Arguments& arguments, const Config& config, Report& report)
   if (asked.failed) return *asked.failed;
   if (std::ranges::none_of(asked.items, knows))
     return report.error(Exit::no_such, Errc::no_such,
-                        "no peer knows this event: it is of another topic, or long gone");
+                        "no peer knows this event: it belongs to another topic, or it is no longer cached");
   if (report.json()) {
     for (const Json& peer : asked.items) report.out.line(to_line(peer));
   } else {
     std::map<std::string, std::string> names;
     for (const Json& peer : asked.items) names[peer.value("id", "")] = printable(peer.value("name", ""));
-    std::vector<std::vector<std::string>> rows{{"PEER", "HOW IT CAME", "KEPT", "WHAT BECAME OF IT"}};
+    std::vector<std::vector<std::string>> rows{{"PEER", "SOURCE", "STORED", "STATE"}};
     for (const Json& peer : asked.items)
       rows.push_back({names[peer.value("id", "")], how_it_came(peer, names),
                       peer.contains("keeps") ? (peer.value("keeps", false) ? "yes" : "no") : "",

@@ -41,20 +41,21 @@ std::string environment_name(std::string_view key) {
 std::string fault(ConfigKind kind, const std::string& text) {
   switch (kind) {
     case ConfigKind::duration:
-      return parse_duration(text) ? "" : "needs a duration with its unit, such as 10s or 250ms";
-    case ConfigKind::size: return parse_size(text) ? "" : "needs a size with its unit, such as 64MiB";
+      return parse_duration(text) ? "" : "needs a duration with a unit, such as 10s or 250ms";
+    case ConfigKind::size: return parse_size(text) ? "" : "needs a size with a unit, such as 64MiB";
     case ConfigKind::count: return parse_count(text) ? "" : "needs a whole number";
-    case ConfigKind::flag: return text == "true" || text == "false" ? "" : "is true or false";
+    case ConfigKind::flag: return text == "true" || text == "false" ? "" : "must be true or false";
     case ConfigKind::level: {
       static const std::array<std::string_view, 5> levels{"trace", "debug", "info", "warn", "error"};
       return std::find(levels.begin(), levels.end(), text) != levels.end()
                  ? ""
-                 : "is trace, debug, info, warn or error";
+                 : "must be trace, debug, info, warn or error";
     }
     case ConfigKind::rotation:
-      return text == "by-load" || text == "by-time" || text == "sticky" ? ""
-                                                                        : "is by-load, by-time or sticky";
-    case ConfigKind::format: return text == "text" || text == "json" ? "" : "is text or json";
+      return text == "by-load" || text == "by-time" || text == "sticky"
+                 ? ""
+                 : "must be by-load, by-time or sticky";
+    case ConfigKind::format: return text == "text" || text == "json" ? "" : "must be text or json";
     case ConfigKind::text:
     case ConfigKind::file:
     case ConfigKind::list:
@@ -141,7 +142,7 @@ Result<void> Config::put_topic_field(const std::string& topic, const std::string
                  origin + ": a contract has no field " + printable(field) + did_you_mean(field, fields)};
   }
   if (field == "retain_for" && !value.is_string()) {
-    return Error{Errc::bad_config, origin + ": retain_for needs a duration with its unit, such as 10m"};
+    return Error{Errc::bad_config, origin + ": retain_for needs a duration with a unit, such as 10m"};
   }
   const auto contract = contract_from(Json{{field, value}}, declared.contract);
   if (!contract) return Error{Errc::bad_config, origin + ": " + contract.error().detail};

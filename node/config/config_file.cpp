@@ -60,7 +60,7 @@ Result<void> ConfigFile::read(const std::string& path, Config& into) {
     }
     const toml::table* fields = table_node.as_table();
     if (fields == nullptr)
-      return Error{Errc::bad_config, table_at + ": " + table + " is a table: [" + table + "]"};
+      return Error{Errc::bad_config, table_at + ": " + table + " must be a table: [" + table + "]"};
     for (const auto& [key, node] : *fields) {
       const std::string name = table + '.' + std::string{key.str()};
       const std::string at = place(path, key.source().begin);
@@ -68,7 +68,7 @@ Result<void> ConfigFile::read(const std::string& path, Config& into) {
         const toml::table* contract = node.as_table();
         if (contract == nullptr)
           return Error{Errc::bad_config,
-                       at + ": a topic is a table: [topics.\"" + printable(key.str()) + "\"]"};
+                       at + ": a topic must be a table: [topics.\"" + printable(key.str()) + "\"]"};
         if (contract->empty()) {
           const auto put = into.put_topic_field(std::string{key.str()}, "", Json{}, at);
           if (!put) return put.error();
@@ -89,13 +89,13 @@ Result<void> ConfigFile::read(const std::string& path, Config& into) {
       if (spec->kind == ConfigKind::attributes) {
         const toml::table* attributes = node.as_table();
         if (attributes == nullptr)
-          return Error{Errc::bad_config, at + ": " + name + " is a table: { site = \"lab\" }"};
+          return Error{Errc::bad_config, at + ": " + name + " must be a table: { site = \"lab\" }"};
         Json object = Json::object();
         for (const auto& [attribute, value] : *attributes) {
           const auto json = typed(value);
           if (!json)
             return Error{Errc::bad_config, place(path, attribute.source().begin) +
-                                               ": an attribute is a text, a number or a bool"};
+                                               ": an attribute must be a string, a number or a boolean"};
           object[std::string{attribute.str()}] = *json;
         }
         into.attributes_ = object;
@@ -106,12 +106,12 @@ Result<void> ConfigFile::read(const std::string& path, Config& into) {
       if (const toml::array* array = node.as_array(); array != nullptr && spec->kind == ConfigKind::list) {
         for (const toml::node& element : *array) {
           const auto text = plain_text(element);
-          if (!text) return Error{Errc::bad_config, at + ": " + name + " is a list of texts"};
+          if (!text) return Error{Errc::bad_config, at + ": " + name + " must be a list of strings"};
           value.texts.push_back(*text);
         }
       } else {
         const auto text = plain_text(node);
-        if (!text) return Error{Errc::bad_config, at + ": " + name + " has a value of the wrong kind"};
+        if (!text) return Error{Errc::bad_config, at + ": " + name + " has a value of the wrong type"};
         value.texts.push_back(*text);
       }
       const auto put = into.put(*spec, std::move(value));

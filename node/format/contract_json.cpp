@@ -27,7 +27,7 @@ Result<void> read_word(const Json& json, std::string_view field, const std::arra
       if (json.get_ref<const std::string&>() == words[i]) return out = static_cast<Enum>(i), Result<void>{};
     }
   }
-  std::string why = std::string{field} + " is one of ";
+  std::string why = std::string{field} + " must be one of ";
   for (std::size_t i = 0; i < n; ++i) why.append(i == 0 ? "" : i + 1 == n ? " or " : ", ").append(words[i]);
   return Error{Errc::bad_config,
                why + ", not " + printable(json.is_string() ? json.get<std::string>() : to_line(json))};
@@ -52,7 +52,7 @@ Result<Duration> read_duration(const Json& json, std::string_view field) {
   if (json.is_string()) {
     if (const auto duration = parse_duration(json.get_ref<const std::string&>())) return *duration;
   }
-  return Error{Errc::bad_config, std::string{field} + " needs a duration with its unit, such as 10m"};
+  return Error{Errc::bad_config, std::string{field} + " needs a duration with a unit, such as 10m"};
 }
 
 Result<void> read_field(const std::string& field, const Json& json, Contract& contract) {
@@ -80,7 +80,7 @@ Result<void> read_field(const std::string& field, const Json& json, Contract& co
   if (field == "retain_bytes") contract.retain_bytes = *count;
   if (field == "retain_count") contract.retain_count = *count;
   if (field == "replicas") {
-    if (*count < 1 || *count > 63) return Error{Errc::bad_config, "replicas is a number from 1 to 63"};
+    if (*count < 1 || *count > 63) return Error{Errc::bad_config, "replicas must be a number from 1 to 63"};
     contract.replicas = static_cast<std::uint32_t>(*count);
   }
   return {};
@@ -102,7 +102,7 @@ Json to_json(const Contract& contract) {
 }
 
 Result<Contract> contract_from(const Json& fields, Contract start) {
-  if (!fields.is_object()) return Error{Errc::bad_config, "a contract is an object of fields"};
+  if (!fields.is_object()) return Error{Errc::bad_config, "a contract must be a JSON object"};
   for (const auto& [field, json] : fields.items()) {
     const auto read = read_field(field, json, start);
     if (!read) return read.error();

@@ -46,17 +46,17 @@ Result<EventFormat> EventFormat::parse(std::string_view text) {
       continue;
     }
     const std::size_t at = i++;
-    if (i == text.size()) return wrong(at, "something is missing after it");
+    if (i == text.size()) return wrong(at, "incomplete % field or \\ escape");
     if (text[at] == '\\') {
       const auto c = escaped(text[i]);
-      if (!c) return wrong(at, "escapes are \\n \\t \\0 \\\\");
+      if (!c) return wrong(at, "unknown escape; use \\n \\t \\0 \\\\");
       literal += *c;
     } else if (text[i] == '%') {
       literal += '%';
     } else if (text[i] == 'a') {
       const std::size_t end = text.find('}', i);
       if (i + 1 >= text.size() || text[i + 1] != '{' || end == std::string_view::npos)
-        return wrong(at, "an attribute is %a{name}");
+        return wrong(at, "write an attribute as %a{name}");
       flush();
       format.pieces_.push_back({'a', std::string{text.substr(i + 2, end - i - 2)}});
       i = end;
@@ -64,7 +64,7 @@ Result<EventFormat> EventFormat::parse(std::string_view text) {
       flush();
       format.pieces_.push_back({text[i], {}});
     } else {
-      return wrong(at, "there is %t %p %k %n %s %P %i %T %a{name} and %%");
+      return wrong(at, "unknown field; use %t %p %k %n %s %P %i %T %a{name} or %%");
     }
   }
   flush();

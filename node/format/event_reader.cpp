@@ -70,8 +70,8 @@ Result<std::deque<ReadEvent>> read_events(const std::string& file) {
     if ((t == "gap" || t == "status") && object.contains("topic")) return {};
     auto event = object.is_object()
                      ? event_from(object)
-                     : Result<ReadEvent>{
-                           Error{Errc::bad_config, "an event is an object of JSON, such as {\"price\":120}"}};
+                     : Result<ReadEvent>{Error{Errc::bad_config,
+                                               "an event must be a JSON object, such as {\"price\":120}"}};
     if (!event)
       return Error{Errc::bad_config, file + ":" + std::to_string(line) + ": " + event.error().detail};
     out.push_back(std::move(*event));
@@ -89,7 +89,7 @@ Result<std::deque<ReadEvent>> read_events(const std::string& file) {
     if (line.find_first_not_of(" \t\r") == std::string::npos) continue;
     if (auto added = add(Json::parse(line, nullptr, false), number); !added) return added.error();
   }
-  if (out.empty()) return Error{Errc::bad_config, name + " has no event"};
+  if (out.empty()) return Error{Errc::bad_config, name + " contains no events"};
   return out;
 }
 

@@ -30,7 +30,7 @@ Result<Json> typed_value(std::string_view name, std::string_view type, const std
   }
   if (type == "i64") {
     const auto value = parse_integer(text);
-    return value ? Result<Json>{Json(*value)} : Result<Json>{wrong("a whole number of 64 bits")};
+    return value ? Result<Json>{Json(*value)} : Result<Json>{wrong("a 64-bit integer")};
   }
   if (type == "f64") {
     const auto value = parse_number(text);
@@ -353,7 +353,7 @@ void AttributeSet::add(std::string_view name, const Value& value) {
 Result<AttributeSet> attributes_from(const Json& object) {
   AttributeSet set;
   if (object.is_null()) return set;
-  if (!object.is_object()) return Error{Errc::bad_config, "attrs is an object of names and values"};
+  if (!object.is_object()) return Error{Errc::bad_config, "attrs must be an object of names and values"};
   for (const auto& [name, json] : object.items()) {
     if (json.is_null()) {
       set.add(name, std::monostate{});
@@ -369,7 +369,7 @@ Result<AttributeSet> attributes_from(const Json& object) {
       const auto raw = json.is_object() && json.size() == 1 && json.contains("hex") && json["hex"].is_string()
                            ? from_hex(json["hex"].get_ref<const std::string&>())
                            : std::nullopt;
-      if (!raw) return Error{Errc::bad_config, "attribute " + printable(name) + " is of no known type"};
+      if (!raw) return Error{Errc::bad_config, "attribute " + printable(name) + " has an unknown type"};
       set.add(name, bytes(*raw));
     }
   }
@@ -385,7 +385,7 @@ Result<Json> attributes_from(const std::vector<std::string>& texts) {
     const std::string name = left.substr(0, colon);
     if (equals == std::string::npos || name.empty() || !is_text(name)) {
       return Error{Errc::bad_config,
-                   "an attribute is name=value or name:type=value, not '" + printable(text) + "'"};
+                   "an attribute must be name=value or name:type=value, not '" + printable(text) + "'"};
     }
     auto value = typed_value(name, colon == std::string::npos ? "" : std::string_view{left}.substr(colon + 1),
                              text.substr(equals + 1));

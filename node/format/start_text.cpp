@@ -62,8 +62,8 @@ Result<Start> parse_start(std::string_view text) {
   }
   return Error{Errc::bad_config,
                "'" + printable(text) +
-                   "' is no start: now, beginning, last, last:10 (the last ten events), 1200 (a number), "
-                   "5m-ago, or a time in UTC such as 2026-12-17T08:30"};
+                   "' is not a start position: use now, beginning, last, last:10 (the last ten events), 1200 "
+                   "(a sequence number), 5m-ago, or a time in UTC such as 2026-12-17T08:30"};
 }
 
 std::optional<EventId> parse_event_id(std::string_view text) {

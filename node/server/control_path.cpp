@@ -48,7 +48,7 @@ Result<std::string> control_folder(bool make) {
       runtime.empty() ? temporary + "/boato-" + std::to_string(::geteuid()) : runtime + "/boato";
   if (make && ::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) {
     return Error{Errc::bad_config,
-                 "cannot make the folder for control sockets, " + folder + ": " + std::strerror(errno)};
+                 "cannot create the folder for control sockets, " + folder + ": " + std::strerror(errno)};
   }
   struct stat facts {};
   if (::lstat(folder.c_str(), &facts) != 0) return Error{Errc::no_such, folder + ": " + std::strerror(errno)};
@@ -57,7 +57,7 @@ Result<std::string> control_folder(bool make) {
                  folder + " is not a folder of this user; set XDG_RUNTIME_DIR to one that is"};
   }
   if ((facts.st_mode & 077) != 0) {
-    return Error{Errc::bad_config, folder + " is open to others: chmod 700 " + folder};
+    return Error{Errc::bad_config, folder + " is accessible to other users: chmod 700 " + folder};
   }
   return folder;
 }

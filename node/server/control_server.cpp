@@ -28,14 +28,14 @@ Result<std::unique_ptr<ControlServer>> ControlServer::start(const std::string& n
   }
   std::memcpy(address.sun_path, path->data(), path->size());
   if (connect_socket(*path)) {
-    return Error{Errc::conflict, "a node called " + name + " runs already (" + *path +
+    return Error{Errc::conflict, "a node named " + name + " is already running (" + *path +
                                      " answers); give this one another --name"};
   }
   ::unlink(path->c_str());  // what a node that was killed has left
   server->listener_ = FileHandle{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
   server->stop_ = FileHandle{::eventfd(0, EFD_CLOEXEC)};
   if (::bind(server->listener_.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
-    return Error{Errc::bad_config, "cannot make the control socket " + *path + ": " + std::strerror(errno)};
+    return Error{Errc::bad_config, "cannot create the control socket " + *path + ": " + std::strerror(errno)};
   }
   server->path_ = *path;
   if (::chmod(path->c_str(), 0600) != 0 || ::listen(server->listener_.get(), 2 * clients_max) != 0) {
@@ -69,8 +69,8 @@ void ControlServer::accept_clients() {
     if (!same_user(client.get())) continue;
     if (clients_.size() >= clients_max) {
       constexpr std::string_view full =
-          "{\"id\":0,\"done\":true,\"item\":{\"t\":\"error\",\"code\":\"would_block\",\"detail\":\"64 "
-          "clients use this node already; try again later\"}}\n";
+          "{\"id\":0,\"done\":true,\"item\":{\"t\":\"error\",\"code\":\"would_block\",\"detail\":\"the node "
+          "has reached its limit of 64 clients; try again later\"}}\n";
       static_cast<void>(::send(client.get(), full.data(), full.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
       continue;
     }

@@ -18,9 +18,9 @@ Result<Contract> contract_for(const Peer& peer, const std::string& topic, const 
     Contract promised = info.contract;
     promised.domain = only.domain;
     if (*both == promised) return only;
-    return Error{Errc::conflict, printable(topic) + " has the contract of its domain, and " +
+    return Error{Errc::conflict, printable(topic) + " must have the contract of its domain, and " +
                                      printable(only.domain) + " is " + in_words(info.contract) +
-                                     ": leave out what differs"};
+                                     ": omit the options that differ"};
   }
   return only;
 }

@@ -66,9 +66,9 @@ std::string real_address(int fd) {
 Result<std::unique_ptr<MetricsServer>> MetricsServer::start(const std::string& address, Hub& hub) {
   const std::string whole = parse_count(address) ? "127.0.0.1:" + address : address;
   const std::size_t colon = whole.rfind(':');
-  const Error wrong{
-      Errc::bad_config,
-      "http.listen is an IP address and a port, 127.0.0.1:9470, or a port: not '" + printable(address) + "'"};
+  const Error wrong{Errc::bad_config,
+                    "http.listen must be a port, or an IP address and a port such as 127.0.0.1:9470, not '" +
+                        printable(address) + "'"};
   if (colon == std::string::npos) return wrong;
   std::string host = whole.substr(0, colon);
   if (host.size() > 2 && host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
@@ -160,7 +160,7 @@ bool MetricsServer::serve(Client& client, short events) {
 
 std::string MetricsServer::answer_to(const std::string& request) {
   const std::string line = request.substr(0, request.find("\r\n"));
-  if (line.compare(0, 4, "GET ") != 0) return response(405, "Method Not Allowed", "GET, please\n");
+  if (line.compare(0, 4, "GET ") != 0) return response(405, "Method Not Allowed", "only GET is supported\n");
   const std::string target = line.substr(4, line.find(' ', 4) - 4);
   const std::string path = target.substr(0, target.find('?'));
   if (path == "/metrics") {
@@ -172,13 +172,13 @@ std::string MetricsServer::answer_to(const std::string& request) {
     static_cast<void>(hub_.peer().topology());
     const bool turned = Clock::now() - from < std::chrono::seconds{1};
     return turned ? response(200, "OK", "ok\n")
-                  : response(503, "Service Unavailable", "the loop takes longer than 1 s\n");
+                  : response(503, "Service Unavailable", "the event loop took more than 1 s to respond\n");
   }
   if (path == "/readyz") {
     return hub_.joined() ? response(200, "OK", "ready\n")
                          : response(503, "Service Unavailable", "not joined to an overlay yet\n");
   }
-  return response(404, "Not Found", "there is /metrics, /healthz and /readyz\n");
+  return response(404, "Not Found", "not found; the paths are /metrics, /healthz and /readyz\n");
 }
 
 std::string MetricsServer::metrics_text() {

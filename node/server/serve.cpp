@@ -54,7 +54,7 @@ void serve(FileHandle client, Hub& hub, int stop_fd) {
     if (!take_lines(input, session)) {
       session.output() +=
           "{\"id\":0,\"done\":true,\"item\":{\"t\":\"error\",\"code\":\"too_large\",\"detail\":\"a request "
-          "has at most 1 MiB; send a payload in parts\"}}\n";
+          "must not exceed 1 MiB; send a larger payload in parts\"}}\n";
       static_cast<void>(send_some(client.get(), session.output()));
       return;
     }

@@ -58,7 +58,7 @@ Result<Target> target_of(const Topic& topic, const std::string& to, const std::s
   if (any == "random") return Target::any(Pick::random, members);
   if (any == "nearest") return Target::any(Pick::nearest, members);
   if (any == "least-loaded") return Target::any(Pick::least_loaded, members);
-  if (!any.empty()) return Error{Errc::bad_config, "any is random, nearest or least-loaded"};
+  if (!any.empty()) return Error{Errc::bad_config, "'any' must be random, nearest or least-loaded"};
   if (!members.empty()) return Target::members(members);
   if (to.empty()) return Target::everyone();
   if (PeerId whole; from_text(to, whole)) return Target::peer(whole);
@@ -71,10 +71,10 @@ Result<Target> target_of(const Topic& topic, const std::string& to, const std::s
     found = member.id;
   }
   if (several)
-    return Error{Errc::bad_name, "several members begin with " + printable(to) + ": write more letters"};
+    return Error{Errc::bad_name, "several member ids begin with " + printable(to) + ": give a longer prefix"};
   if (!found)
     return Error{Errc::no_such, "no member of " + printable(topic.name()) + " has an id that begins with " +
-                                    printable(to) + " (8 letters at least): 'boato peers --topic " +
+                                    printable(to) + " (give at least 8 characters): 'boato peers --topic " +
                                     printable(topic.name()) + "' lists them"};
   return Target::peer(*found);
 }
@@ -108,7 +108,8 @@ void Session::on_line(std::string_view line) {
       object && request.contains("id") && request["id"].is_number_integer() ? request["id"].get<Id>() : 0;
   if (!object || id <= 0) {
     return refuse(0, Error{Errc::bad_config,
-                           "a request is one line of JSON, {\"id\":1,\"do\":\"status\"}, with an id from 1"});
+                           "a request must be one line of JSON with an id of 1 or more, such as "
+                           "{\"id\":1,\"do\":\"status\"}"});
   }
   on_request(id, request);
 }
@@ -122,7 +123,7 @@ void Session::on_request(Id id, const Json& request) {
   if (verb == "unsub" || verb == "pause" || verb == "commit") {
     const auto found = subscriptions_.find(static_cast<Id>(number_in(request, "sub")));
     if (found == subscriptions_.end())
-      return refuse(id, Error{Errc::no_such, "there is no such subscription here"});
+      return refuse(id, Error{Errc::no_such, "this client has no subscription with that id"});
     if (verb == "commit") return on_commit(id, request, found->second.subscription);
     if (verb == "unsub") {
       hub_.remove_subscription(found->second.token);
@@ -178,8 +179,8 @@ void Session::on_request(Id id, const Json& request) {
   if (verb == "set") return on_set(id, request);
   if (verb == "trace") return on_trace(id, request);
   refuse(id, Error{Errc::bad_config,
-                   "do is pub, sub, unsub, commit, pause, topics, topic, status, peers, topology, trace, "
-                   "metrics, set or close"});
+                   "'do' must be pub, sub, unsub, commit, pause, topics, topic, status, peers, topology, "
+                   "trace, metrics, set or close"});
 }
 
 void Session::on_set(Id id, const Json& request) {
@@ -192,7 +193,8 @@ void Session::on_set(Id id, const Json& request) {
 
 void Session::on_trace(Id id, const Json& request) {
   const auto event = parse_event_id(text_in(request, "event"));
-  if (!event) return refuse(id, Error{Errc::bad_config, "event is an id, PEER:INCARNATION:SEQ"});
+  if (!event)
+    return refuse(id, Error{Errc::bad_config, "'event' must be an event id (PEER:INCARNATION:SEQ)"});
   const Duration within{
       static_cast<std::int64_t>(std::min<std::uint64_t>(number_in(request, "within_us"), 60'000'000))};
   const auto found = hub_.peer().trace(text_in(request, "topic"), *event, within);
@@ -215,7 +217,7 @@ void Session::on_pub(Id id, const Json& request) {
   }
   if (flag_in(request, "more")) {
     if (parts_bytes_ + payload.size() > payload_bytes_max) {
-      return refuse(id, Error{Errc::too_large, "the payload is above every limit"}, "refused");
+      return refuse(id, Error{Errc::too_large, "the payload exceeds the maximum size"}, "refused");
     }
     parts_bytes_ += payload.size();
     parts_[id] = std::move(payload);
@@ -236,7 +238,8 @@ void Session::on_pub(Id id, const Json& request) {
   if (request.contains("expect")) what.expect = number_in(request, "expect");
   const auto level = level_from(text_in(request, "receipt"));
   if (!level)
-    return refuse(id, Error{Errc::bad_config, "receipt is accepted, stored, ordered or all"}, "refused");
+    return refuse(id, Error{Errc::bad_config, "'receipt' must be accepted, stored, ordered or all"},
+                  "refused");
   what.level = *level;
   if (!publish(what)) stalled_ = std::move(what);
 }
@@ -288,10 +291,10 @@ bool Session::publish(Publish& what) {
 
 void Session::on_sub(Id id, const Json& request) {
   if (subscriptions_.size() >= subscriptions_max) {
-    return refuse(id, Error{Errc::too_large, "one client has at most 1000 subscriptions"});
+    return refuse(id, Error{Errc::too_large, "a client can have at most 1000 subscriptions"});
   }
   if (subscriptions_.find(id) != subscriptions_.end())
-    return refuse(id, Error{Errc::conflict, "this id is a subscription already"});
+    return refuse(id, Error{Errc::conflict, "a subscription with this id already exists"});
   SubscribeOptions options;
   options.where = text_in(request, "where");
   options.show_filtered = flag_in(request, "show_filtered");
@@ -320,7 +323,7 @@ void Session::on_commit(Id id, const Json& request, Subscription& subscription) 
   std::optional<EventId> event;
   for (const Json& text : request.value("upto", Json::array())) {
     event = text.is_string() ? parse_event_id(text.get<std::string>()) : std::nullopt;
-    if (!event) return refuse(id, Error{Errc::bad_config, "upto is a list of ids of events"});
+    if (!event) return refuse(id, Error{Errc::bad_config, "'upto' must be a list of event ids"});
     if (const auto taken = subscription.commit(*event, Duration{0}); !taken) return refuse(id, taken.error());
   }
   if (event && flag_in(request, "wait"))

@@ -84,7 +84,7 @@ std::optional<std::string> Book::load(Tables& tables) {
 
 std::optional<std::string> Book::load_rows(Tables& tables) {
   const auto row = tables.load_store();
-  if (!row) return "the row of the store itself does not check";
+  if (!row) return "the store's header row is corrupt";
   store = *row;
   std::uint64_t bad = 0;
   tables.each_log([&](LogRow& log, bool good) {
@@ -102,7 +102,7 @@ std::optional<std::string> Book::load_rows(Tables& tables) {
     stream_ids_.emplace(std::tuple{stream.topic, stream.publisher, stream.incarnation}, stream.id);
     streams_.emplace(stream.id, std::move(stream));
   });
-  if (bad > 0) return std::to_string(bad) + " rows of logs, topics or streams do not check";
+  if (bad > 0) return std::to_string(bad) + " rows of logs, topics or streams are corrupt";
   if (logs_.size() != store.logs || topics_.size() != store.topics || streams_.size() != store.streams)
     return "rows of logs, topics or streams are missing";
   tables.each_fault([&](RowId id, const Fault& fault) {
@@ -130,7 +130,7 @@ std::optional<std::string> Book::walk(Tables& tables, StreamRow& stream) {
     orderly = seen.account(row.range()) && orderly;
   });
   if (seen.held != stream.held || seen.rows != stream.rows || seen.sum != stream.sum || !orderly)
-    return "the index of a stream does not hold what its sum says";
+    return "the index of a stream does not match its checksum";
   stream.above = std::move(seen.above);
   return std::nullopt;
 }
@@ -143,7 +143,7 @@ std::optional<std::string> Book::walk(Tables& tables, const TopicRow& topic) {
     seen.add(row);
   });
   if (seen.rows != topic.rows || seen.sum != topic.sum)
-    return "the index of a topic does not hold what its sum says";
+    return "the index of a topic does not match its checksum";
   return std::nullopt;
 }
 

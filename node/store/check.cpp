@@ -14,8 +14,8 @@ constexpr std::int64_t rows_at_once = 256;
 constexpr std::uint64_t unreadable_max = 1000;  // places; then the rest is not looked at
 
 constexpr const char* refill =
-    "stop the peer; 'boato doctor DATA_DIR --rescue' carries what checks into a new store, the rest comes "
-    "from other replicas";
+    "stop the peer; 'boato doctor DATA_DIR --rescue' copies the intact data into a new store, and other "
+    "replicas supply the rest";
 
 using State = Finding::State;
 
@@ -44,7 +44,7 @@ class Check {
   }
   bool fine(const char* what) {
     if (db_.trouble() == Trouble::none) return true;
-    say(State::wrong, what, "it cannot be read: " + db_.why(), refill);
+    say(State::wrong, what, "the database cannot be read: " + db_.why(), refill);
     return false;
   }
   bool format() {
@@ -53,7 +53,7 @@ class Check {
     if (format == store_format) return say(State::ok, "format", std::to_string(format)), true;
     say(State::wrong, "format",
         std::to_string(format) + "; this version reads " + std::to_string(store_format),
-        "use the version of boato that made it");
+        "use the version of boato that created the store");
     return false;
   }
   bool load(const std::optional<MarkSlot>& mark);
@@ -76,7 +76,7 @@ void Check::small_rows(Tables& tables) {
   tables.each_cursor([&](RowId, const DurableCursor&, bool good) { bad += good ? 0 : 1; });
   tables.each_last_value([&](const LastValueRow&, bool good) { bad += good ? 0 : 1; });
   if (bad > 0)
-    say(State::wrong, "rows", std::to_string(bad) + " rows of cursors or last values do not check", refill);
+    say(State::wrong, "rows", std::to_string(bad) + " rows of cursors or last values are corrupt", refill);
 }
 
 bool Check::load(const std::optional<MarkSlot>& mark) {
@@ -90,7 +90,7 @@ bool Check::load(const std::optional<MarkSlot>& mark) {
   }
   if (!fine("database")) return false;
   if (book_.store.commits == 0) {  // nothing else is known without it
-    say(State::wrong, "sums", wrong.value_or("the store tells of no commit"), refill);
+    say(State::wrong, "sums", wrong.value_or("the store records no commit"), refill);
     return false;
   }
   facts_.incarnation = book_.store.incarnation;
@@ -103,18 +103,18 @@ bool Check::load(const std::optional<MarkSlot>& mark) {
         "at commit " + std::to_string(mark->commit) + " of " + std::to_string(book_.store.commits));
   } else if (mark) {
     say(State::wrong, "mark",
-        "it tells of " + std::to_string(mark->commit) + " commits, the database has " +
-            std::to_string(book_.store.commits) + ": the others are lost",
+        "the mark file records " + std::to_string(mark->commit) + " commits, the database has " +
+            std::to_string(book_.store.commits) + ": the remaining commits are lost",
         refill);
   } else if (book_.store.commits > 1) {
-    say(State::wrong, "mark", "missing or damaged, so commits may be lost without a trace", refill);
+    say(State::wrong, "mark", "missing or damaged, so lost commits cannot be detected", refill);
   }
   if (wrong) {
     say(State::wrong, "sums", *wrong, refill);
   } else {
     say(State::ok, "sums",
-        "of " + std::to_string(facts_.streams) + " streams and " + std::to_string(facts_.topics) +
-            " topics hold");
+        "checksums of " + std::to_string(facts_.streams) + " streams and " + std::to_string(facts_.topics) +
+            " topics match");
   }
   return true;
 }
@@ -174,14 +174,13 @@ void Check::rows() {
   }
   const std::string of =
       std::to_string(facts_.batches) + " batches, " + std::to_string(facts_.events) + " events";
-  if (unreadable > 0)
-    say(State::wrong, "pages", std::to_string(unreadable) + " places cannot be read", refill);
-  if (facts_.bad == 0) return say(State::ok, "events", of + ": every digest holds");
+  if (unreadable > 0) say(State::wrong, "pages", std::to_string(unreadable) + " rows cannot be read", refill);
+  if (facts_.bad == 0) return say(State::ok, "events", of + ": all digests match");
   say(State::wrong, "events",
-      of + "; " + std::to_string(facts_.bad) + " batches do not check, " + std::to_string(facts_.faulty) +
-          " of them known to the peer",
-      "they are not served to anybody; the peer fetches them again from another replica once it has come "
-      "upon them");
+      of + "; " + std::to_string(facts_.bad) + " batches are corrupt, " + std::to_string(facts_.faulty) +
+          " of them already quarantined",
+      "corrupt batches are never served; when the peer detects one, it fetches the batch again from another "
+      "replica");
 }
 
 }  // namespace
@@ -192,12 +191,12 @@ std::vector<Finding> check_store(const std::string& folder, const char* vfs, Sto
 }
 
 Finding check_space(const Space& space, const SpaceLimits& limits) {
-  if (space.total == 0) return {Finding::State::note, "space", "not known"};
+  if (space.total == 0) return {Finding::State::note, "space", "unknown"};
   const std::string text =
       std::to_string(space.free >> 20) + " MiB free of " + std::to_string(space.total >> 20) + " MiB";
   if (!limits.too_little(space)) return {Finding::State::ok, "space", text};
   return {Finding::State::wrong, "space", text + ": new events are refused (disk_full)",
-          "make room: at least " + std::to_string(limits.free_min >> 20) + " MiB and " +
+          "free disk space: at least " + std::to_string(limits.free_min >> 20) + " MiB and " +
               std::to_string(100 - limits.used_max_percent) + " % of the device must be free"};
 }
 

@@ -42,9 +42,9 @@ std::optional<Error> LogStore::prepare() {
     return Error{Errc::internal, "the store " + options_.folder + " cannot be opened: " + why};
   };
   const auto lost = [this](const std::string& why) {
-    return Error{Errc::conflict, "the store " + options_.folder + " has lost something: " + why};
+    return Error{Errc::conflict, "the store " + options_.folder + " has lost data: " + why};
   };
-  if (!mark_.is_open()) return unreadable("its mark cannot be opened");
+  if (!mark_.is_open()) return unreadable("the mark file cannot be opened");
   const auto mark = mark_.read();
   const bool has_tables = db_.number("SELECT count(*) FROM sqlite_master") > 0;
   const auto trouble = [&]() -> std::optional<Error> {
@@ -53,14 +53,16 @@ std::optional<Error> LogStore::prepare() {
   };
   if (auto error = trouble()) return error;
   if (!has_tables) {
-    if (mark) return lost("its mark tells of " + std::to_string(mark->commit) + " commits, and it is empty");
+    if (mark)
+      return lost("its mark file records " + std::to_string(mark->commit) +
+                  " commits, but the database is empty");
     if (auto error = make()) return error;
   }
   sqlite3_wal_hook(db_.raw(), on_wal, &log_pages_);
   const auto format = db_.number("SELECT format FROM store");
   if (auto error = trouble()) return error;
   if (format > store_format)
-    return unreadable("it is of format " + std::to_string(format) + ", made by a newer boato");
+    return unreadable("it has format " + std::to_string(format) + ", written by a newer version of boato");
   tables_ = Tables{db_};
   // One transaction, so that all of it is of one commit.
   db_.run("BEGIN");
@@ -68,13 +70,13 @@ std::optional<Error> LogStore::prepare() {
   db_.run("COMMIT");
   if (auto error = trouble()) return error;
   if (wrong) return lost(*wrong);
-  if (!mark && book_.store.commits > 1) return lost("its mark is missing or damaged");
+  if (!mark && book_.store.commits > 1) return lost("its mark file is missing or damaged");
   if (mark && mark->commit > book_.store.commits)
-    return lost("its mark tells of " + std::to_string(mark->commit) + " commits, it has " +
+    return lost("its mark file records " + std::to_string(mark->commit) + " commits, but the database has " +
                 std::to_string(book_.store.commits));
   // The mark stands before anything is answered.
   if (!mark_.write({book_.store.incarnation, book_.store.commits, book_.store.arrivals}) || !mark_.sync())
-    return unreadable("its mark cannot be written");
+    return unreadable("the mark file cannot be written");
   reserve_.take();
   look_at_space();
   return std::nullopt;
@@ -91,7 +93,7 @@ std::optional<Error> LogStore::make() {
   }
   if (db_.trouble() == Trouble::none) return std::nullopt;
   return Error{db_.trouble() == Trouble::full ? Errc::disk_full : Errc::internal,
-               "no store can be made in " + options_.folder + ": " + db_.why()};
+               "cannot create a store in " + options_.folder + ": " + db_.why()};
 }
 
 void LogStore::fence(const std::string& why) {
@@ -115,7 +117,7 @@ bool LogStore::commit(std::span<const Persist> batches, std::vector<Persisted>& 
   const bool had_room = !no_room_;
   if (attempt(batches, answers)) return true;
   if (!give_way()) return false;
-  if (!had_room) return fence("no room even for what must be kept"), false;
+  if (!had_room) return fence("the disk is full, even for essential writes"), false;
   // What must be kept is written into the room of the reserve, events are refused.
   if (attempt(batches, answers)) return true;
   return fence(db_.why()), false;
@@ -178,7 +180,7 @@ bool LogStore::settle() {
   if (fenced_ || !std::exchange(mark_due_, false)) return !fenced_;
   // The mark of the commit before is synced now, that of this one with the next.
   const MarkSlot mark{book_.store.incarnation, book_.store.commits, book_.store.arrivals};
-  if ((mark_.unsynced() && !mark_.sync()) || !mark_.write(mark)) fence("its mark cannot be written");
+  if ((mark_.unsynced() && !mark_.sync()) || !mark_.write(mark)) fence("the mark file cannot be written");
   return !fenced_;
 }
 
@@ -189,7 +191,7 @@ bool LogStore::idle() {
     retain();
     if (!end_commit() && !give_way()) return false;
   }
-  if (settle() && mark_.unsynced() && !mark_.sync()) fence("its mark cannot be synced");
+  if (settle() && mark_.unsynced() && !mark_.sync()) fence("the mark file cannot be synced");
   return !fenced_;
 }
 

@@ -144,7 +144,7 @@ void Store::write_loop() {
     const bool lost = std::exchange(lost_, false), stop = ending_ && group.empty();
     lock.unlock();
 
-    if (lost) log_->fence("what was read from it is not what it should hold");
+    if (lost) log_->fence("data read from the store is corrupt");
     for (const auto& [stream, fault] : faults) log_->quarantine(stream, fault);
     for (const Persist& batch : group) note_slots(batch);
     if (!group.empty()) {

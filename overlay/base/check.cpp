@@ -7,7 +7,7 @@
 namespace boato {
 
 void check_failed(const char* claim, const char* file, int line) noexcept {
-  std::fprintf(stderr, "boato: %s:%d: claim does not hold: %s\n", file, line, claim);
+  std::fprintf(stderr, "boato: %s:%d: assertion failed: %s\n", file, line, claim);
   std::abort();
 }
 

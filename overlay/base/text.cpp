@@ -260,7 +260,7 @@ std::string_view to_string(Errc code) {
 }
 
 void detail::result_misused() noexcept {
-  check_failed("Result read on the side it does not hold", __FILE__, __LINE__);
+  check_failed("Result accessed in the wrong state (value or error)", __FILE__, __LINE__);
 }
 
 }  // namespace boato

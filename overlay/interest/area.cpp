@@ -50,16 +50,16 @@ std::optional<Area> Area::make(Kind kind, std::vector<double> numbers, std::stri
   for (std::size_t i = 0; i < n; ++i) {
     which = i;
     if (kind == Kind::circle && i == 2) {
-      if (numbers[i] < 0) why = "a radius is not negative";
+      if (numbers[i] < 0) why = "the radius must not be negative";
     } else if (i % 2 == 0 ? std::abs(numbers[i]) > 90 : std::abs(numbers[i]) > 180) {
-      why = i % 2 == 0 ? "a latitude is from -90 to 90" : "a longitude is from -180 to 180";
+      why = i % 2 == 0 ? "a latitude must be from -90 to 90" : "a longitude must be from -180 to 180";
     }
     if (!why.empty()) return std::nullopt;
     if (numbers[i] == 0) numbers[i] = 0;  // -0 is 0
   }
   if (kind == Kind::box && numbers[0] > numbers[2]) {
     which = 2;
-    why = "the north of a box is not south of its south: south, west, north, east";
+    why = "north must not be less than south in box(south, west, north, east)";
     return std::nullopt;
   }
   Area area;

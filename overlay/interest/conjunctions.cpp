@@ -157,8 +157,8 @@ std::string in_words(const Conjunction& c, const Program& program) {
   const auto add = [&](const std::string& what) { out += (out.empty() ? "" : ", then ") + what; };
   for (const auto& v : c.values) add((out.empty() ? "by the value of " : "the value of ") + name(v.name));
   for (const auto& r : c.ranges) add((out.empty() ? "by the range of " : "the range of ") + name(r.name));
-  if (access(c) == Access::presence) add("where " + name(c.names[0]) + " is there");
-  if (access(c) == Access::always) add("with every event");
+  if (access(c) == Access::presence) add("where " + name(c.names[0]) + " is present");
+  if (access(c) == Access::always) add("checked for every event");
   return out + (c.exact ? "" : ", then evaluated");
 }
 

@@ -62,8 +62,7 @@ Result<Token, SyntaxError> Lexer::next() {
   if (is_letter(c) || (c == '$' && is_letter(after))) {
     std::size_t end = at_ + 1;
     while (end < text_.size() && goes_on(text_[end])) ++end;
-    if (end - at_ > predicate_name_bytes_max)
-      return fail(at_, "no attribute has a name of more than 64 bytes");
+    if (end - at_ > predicate_name_bytes_max) return fail(at_, "an attribute name must not exceed 64 bytes");
     return take(Token::Kind::name, end, std::string{text_.substr(at_, end - at_)});
   }
   return symbol();
@@ -91,15 +90,14 @@ Result<Token, SyntaxError> Lexer::number() {
     }
   }
   if (end < text_.size() && (goes_on(text_[end]) || text_[end] == '$'))
-    return fail(at_, "a number is followed by a letter: a name that begins with a digit stands in backticks");
+    return fail(at_, "a number is followed by a letter: put a name that begins with a digit in backticks");
   const char* from = text_.data() + at_;
   Token token = take(real ? Token::Kind::real : Token::Kind::integer, end, {});
   const auto error = real ? std::from_chars(from, text_.data() + end, token.real).ec
                           : std::from_chars(from, text_.data() + end, token.integer).ec;
   if (error != std::errc{})
-    return fail(token.at,
-                real ? "this number does not fit in 64 bits"
-                     : "this whole number does not fit in 64 bits; with .0 behind it, it is a double");
+    return fail(token.at, real ? "this number does not fit in 64 bits"
+                               : "this integer does not fit in 64 bits; append .0 to make it a double");
   return token;
 }
 
@@ -112,13 +110,13 @@ Result<Token, SyntaxError> Lexer::quoted(Token::Kind kind, char quote) {
       inner += text_[i++];
     } else if (kind == Token::Kind::quoted_name &&
                (inner.empty() || inner.size() > predicate_name_bytes_max)) {
-      return fail(at_, "an attribute's name has 1 to 64 bytes");
+      return fail(at_, "an attribute name must have 1 to 64 bytes");
     } else {
       return take(kind, i + 1, std::move(inner));
     }
   }
   return fail(at_, std::string{kind == Token::Kind::string ? "this string" : "this name"} +
-                       " has no end: it lacks a second " + quote);
+                       " is not terminated: add the closing " + quote);
 }
 
 Result<Token, SyntaxError> Lexer::hex() {
@@ -126,10 +124,12 @@ Result<Token, SyntaxError> Lexer::hex() {
   std::size_t i = at_ + 2;
   for (; i + 1 < text_.size() && text_[i] != '\''; i += 2) {
     const int high = hex_digit(text_[i]), low = hex_digit(text_[i + 1]);
-    if (high < 0 || low < 0) return fail(i, "bytes are pairs of hexadecimal digits, as X'00ff'");
+    if (high < 0 || low < 0)
+      return fail(i, "a byte string must be pairs of hexadecimal digits, such as X'00ff'");
     bytes += static_cast<char>(high * 16 + low);
   }
-  if (i >= text_.size() || text_[i] != '\'') return fail(at_, "these bytes have no end: X'00ff'");
+  if (i >= text_.size() || text_[i] != '\'')
+    return fail(at_, "this byte string is not terminated: write it as X'00ff'");
   return take(Token::Kind::bytes, i + 1, std::move(bytes));
 }
 
@@ -141,8 +141,8 @@ Result<Token, SyntaxError> Lexer::symbol() {
        {"&&", "'and' is written AND"},
        {"||", "'or' is written OR"},
        {"!", "'not' is written NOT"},
-       {"%", "% stands only in the string behind LIKE"},
-       {"$", "behind $ stands the name of something boato knows of an event, such as $topic"}}};
+       {"%", "% is allowed only in a LIKE pattern"},
+       {"$", "$ must be followed by the name of a built-in field, such as $topic"}}};
   const std::string_view rest = text_.substr(at_);
   if (rest.starts_with("!=")) return take(Token::Kind::symbol, at_ + 2, "<>");
   for (const auto& [sign, hint] : foreign)
@@ -150,8 +150,8 @@ Result<Token, SyntaxError> Lexer::symbol() {
   for (const std::string_view s : symbols)
     if (rest.starts_with(s)) return take(Token::Kind::symbol, at_ + s.size(), std::string{s});
   if (static_cast<unsigned char>(rest[0]) >= 0x80)
-    return fail(at_, "letters other than a to z stand in quotes: names in backticks, strings in '...'");
-  return fail(at_, "this sign has no meaning in a predicate");
+    return fail(at_, "non-ASCII characters must be quoted: names in backticks, strings in '...'");
+  return fail(at_, "this character is not allowed in a predicate");
 }
 
 }  // namespace boato

@@ -82,8 +82,7 @@ Expression Normaliser::value(Expression e) {
   } else if (const auto* d = std::get_if<double>(&result)) {
     folded.list.push_back(Literal{*d});
   } else {
-    if (!fault)
-      fault = Fault{"this calculation of constants has no value: it overflows or divides by zero", e.at};
+    if (!fault) fault = Fault{"this constant expression overflows or divides by zero", e.at};
     return e;
   }
   return folded;

@@ -40,9 +40,10 @@ std::optional<Relation> relation_of(const Token& token) {
 Result<Expression, SyntaxError> PredicateParser::parse(std::string_view text) {
   PredicateParser parser{text};
   if (!parser.failed() && parser.token_.kind == Token::Kind::end)
-    parser.fail(0, "a predicate is a condition, such as: price > 100 AND sym LIKE 'AC%'");
+    parser.fail(0, "the predicate is empty; write a condition such as: price > 100 AND sym LIKE 'AC%'");
   Expression e = parser.as_condition(parser.any());
-  if (!parser.failed() && parser.token_.kind != Token::Kind::end) parser.unexpected("the end, AND or OR");
+  if (!parser.failed() && parser.token_.kind != Token::Kind::end)
+    parser.unexpected("AND, OR or the end of the predicate");
   if (parser.error_) return std::move(*parser.error_);
   return e;
 }
@@ -67,9 +68,9 @@ void PredicateParser::fail(std::size_t at, std::string what) {
 void PredicateParser::unexpected(std::string_view wanted) {
   if (token_.kind == Token::Kind::end) {
     // Behind the last word: white space at the end is nobody's place.
-    return fail(behind_, "the predicate ends where " + std::string{wanted} + " should stand");
+    return fail(behind_, "expected " + std::string{wanted} + ", but the predicate ends");
   }
-  std::string what = "here should stand " + std::string{wanted} + ", not " +
+  std::string what = "expected " + std::string{wanted} + ", not " +
                      std::string{text_.substr(token_.at, token_.end - token_.at)};
   if (token_.kind == Token::Kind::name && !is_keyword(token_.text)) {
     const auto words = keywords();
@@ -130,7 +131,7 @@ Expression PredicateParser::test() {
   if (take_word("IN")) return in(std::move(e), no);
   if (take_word("BETWEEN")) return between(std::move(e), no);
   if (take_word("LIKE")) return like(std::move(e), no);
-  if (no) unexpected("IN, BETWEEN or LIKE behind NOT");
+  if (no) unexpected("IN, BETWEEN or LIKE after NOT");
   return e;
 }
 
@@ -141,10 +142,10 @@ Expression PredicateParser::comparison(Expression left, Relation relation) {
   Expression e = joined(NodeKind::compare, std::move(left));
   e.relation = relation;
   if (token_.is_word("NULL"))
-    fail(token_.at, "nothing is equal to NULL; a missing attribute is tested with IS NULL");
-  if (!failed() && token_.kind == Token::Kind::end) unexpected("a value behind " + sign);
-  e.parts.push_back(as_value(sum(), "behind " + sign));
-  if (relation_of(token_)) fail(token_.at, "comparisons do not chain; write 1 < x AND x < 5");
+    fail(token_.at, "NULL cannot be compared; use IS NULL to test for a missing attribute");
+  if (!failed() && token_.kind == Token::Kind::end) unexpected("a value after " + sign);
+  e.parts.push_back(as_value(sum(), "after " + sign));
+  if (relation_of(token_)) fail(token_.at, "comparisons cannot be chained; write 1 < x AND x < 5");
   if (!failed()) must_compare(e.parts[0], e.parts[1], relation);
   return e;
 }
@@ -171,7 +172,8 @@ Expression PredicateParser::product() {
 
 Expression PredicateParser::factor() {
   const std::size_t at = token_.at;
-  if (++nesting_ > predicate_nesting_max) fail(at, "more than 64 parentheses and signs inside each other");
+  if (++nesting_ > predicate_nesting_max)
+    fail(at, "parentheses and unary operators are nested more than 64 deep");
   Expression e;
   if (token_.is("+") || token_.is("-")) {
     const bool minus = token_.is("-");
@@ -191,7 +193,7 @@ Expression PredicateParser::primary() {
   const std::size_t at = token_.at;
   if (take("(")) {
     Expression e = any();
-    need(")", ", which ends the parenthesis");
+    need(")", " to close the parenthesis");
     e.enclosed = true;
     e.at = at;
     return e;
@@ -199,8 +201,8 @@ Expression PredicateParser::primary() {
   if (token_.kind == Token::Kind::quoted_name ||
       (token_.kind == Token::Kind::name && !is_keyword(token_.text)))
     return name();
-  if (token_.is_word("NULL")) fail(at, "NULL stands only behind IS or IS NOT");
-  if (token_.is_word("NOT")) fail(at, "NOT stands before a whole condition: NOT (x > 5)");
+  if (token_.is_word("NULL")) fail(at, "NULL is allowed only after IS or IS NOT");
+  if (token_.is_word("NOT")) fail(at, "NOT must precede a whole condition: NOT (x > 5)");
   Expression e;
   e.at = at;
   if (token_.is_word("TRUE") || token_.is_word("FALSE")) {
@@ -212,7 +214,7 @@ Expression PredicateParser::primary() {
   if (auto constant = literal()) {
     e.list.push_back(std::move(*constant));
   } else if (!failed()) {
-    unexpected("a value: an attribute, a number, a string, TRUE or FALSE");
+    unexpected("a value (an attribute, a number, a string, TRUE or FALSE)");
   }
   return e;
 }
@@ -230,19 +232,18 @@ Expression PredicateParser::name() {
     const auto near = one_edit_away(e.name, functions.data(), functions.size());
     const bool area = e.name == "circle" || e.name == "box" || e.name == "polygon";
     fail(e.at, "there is no function " + e.name +
-                   (area           ? "; an area stands inside within: within(geo, " + e.name + "(...))"
-                    : near.empty() ? "; there is within(geo, circle(lat, lon, metres))"
+                   (area ? "; use an area as an argument of within: within(geo, " + e.name + "(...))"
+                    : near.empty() ? "; the only function is within(geo, circle(lat, lon, metres))"
                                    : "; did you mean within?"));
   }
   if (!failed() && e.name.starts_with('$') && !reserved_from(e.name)) {
     const auto known = reserved_names();
     const std::string first = e.name.substr(0, e.name.find('.'));
     const auto near = one_edit_away(first, known.data(), known.size());
-    fail(e.at,
-         "there is no " + e.name +
-             (near.empty() ? "; there are $topic $level1 to $level16 $levels $publisher $seq $time $key "
-                             "$type $size $payload"
-                           : "; did you mean " + std::string{near} + "?"));
+    fail(e.at, "there is no " + e.name +
+                   (near.empty() ? "; the built-in fields are $topic $level1 to $level16 $levels $publisher "
+                                   "$seq $time $key $type $size $payload"
+                                 : "; did you mean " + std::string{near} + "?"));
   }
   return e;
 }

@@ -49,7 +49,7 @@ Expression PredicateParser::as_condition(Expression e) {
   if (failed()) return e;
   if (e.kind == NodeKind::name && sort_of_name(e.name) == Sort::any) e.kind = NodeKind::flag;
   if (!is_condition(e.kind))
-    fail(e.at, std::string{words(sort_of(e))} + " alone is no condition: compare it with something");
+    fail(e.at, std::string{words(sort_of(e))} + " alone is not a condition: compare it with something");
   return e;
 }
 
@@ -60,25 +60,25 @@ Expression PredicateParser::as_value(Expression e, std::string_view where) {
     e.list.push_back(Literal{e.holds});
     return e;
   }
-  fail(e.at, "a condition has no value that could stand " + std::string{where});
+  fail(e.at, "a condition cannot be used as a value " + std::string{where});
   return e;
 }
 
 Expression PredicateParser::as_number(Expression e) {
-  e = as_value(std::move(e), "in a calculation");
+  e = as_value(std::move(e), "in arithmetic");
   if (failed()) return e;
   if (const Sort sort = sort_of(e); sort != Sort::any && sort != Sort::number)
-    fail(e.at, "only numbers are calculated with, not " + std::string{words(sort)});
+    fail(e.at, "arithmetic needs numbers, not " + std::string{words(sort)});
   return e;
 }
 
 void PredicateParser::must_compare(const Expression& a, const Expression& b, Relation relation) {
   const Sort left = sort_of(a), right = sort_of(b);
   if (left != Sort::any && right != Sort::any && left != right)
-    return fail(b.at, std::string{words(left)} + " and " + std::string{words(right)} + " never compare");
+    return fail(b.at, std::string{words(left)} + " and " + std::string{words(right)} + " cannot be compared");
   const bool ordered = relation != Relation::equal && relation != Relation::unequal;
   if (ordered && (left == Sort::boolean || right == Sort::boolean))
-    fail(right == Sort::boolean ? b.at : a.at, "TRUE and FALSE have no order: = and <> compare them");
+    fail(right == Sort::boolean ? b.at : a.at, "TRUE and FALSE have no order: compare them with = or <>");
 }
 
 std::optional<Literal> PredicateParser::literal() {
@@ -104,7 +104,7 @@ Expression PredicateParser::number_literal(bool negative) {
   if (token_.kind == Token::Kind::real) {
     e.list.push_back(Literal{negative ? -token_.real : token_.real});
   } else if (token_.integer > most + (negative ? 1 : 0)) {
-    fail(token_.at, "this whole number does not fit in 64 bits; with .0 behind it, it is a double");
+    fail(token_.at, "this integer does not fit in 64 bits; append .0 to make it a double");
   } else {
     const std::uint64_t raw = negative ? 0 - token_.integer : token_.integer;
     e.list.push_back(Literal{static_cast<std::int64_t>(raw)});
@@ -119,7 +119,7 @@ Expression PredicateParser::in(Expression operand, bool negated) {
   e.negated = negated;
   e.at = operand.at;
   e.parts.push_back(as_value(std::move(operand), "before IN"));
-  need("(", " behind IN, as in: room IN ('lab', 'hall')");
+  need("(", " after IN, as in: room IN ('lab', 'hall')");
   do {
     const std::size_t at = token_.at;
     const bool minus = token_.is("-");
@@ -134,10 +134,10 @@ Expression PredicateParser::in(Expression operand, bool negated) {
     if (failed()) return e;
     if (!item) return unexpected("a number or a string"), e;
     if (!e.list.empty() && sort_of(e.list[0]) != sort_of(*item))
-      return fail(at, "the values of one IN are all numbers, all strings or all bytes"), e;
+      return fail(at, "the values of an IN list must be all numbers, all strings or all bytes"), e;
     e.list.push_back(std::move(*item));
   } while (take(","));
-  need(")", ", which ends the values of IN");
+  need(")", " to close the IN list");
   sort_values(e.list);
   if (!failed()) {
     Expression first;
@@ -180,8 +180,9 @@ Expression PredicateParser::like(Expression operand, bool negated) {
   e.kind = NodeKind::like;
   e.negated = negated;
   e.at = operand.at;
-  if (!failed() && operand.kind != NodeKind::name) fail(operand.at, "before LIKE stands an attribute");
-  if (!failed() && sort_of(operand) == Sort::number) fail(operand.at, "a number is not like a text");
+  if (!failed() && operand.kind != NodeKind::name)
+    fail(operand.at, "the left side of LIKE must be an attribute");
+  if (!failed() && sort_of(operand) == Sort::number) fail(operand.at, "LIKE needs a string, not a number");
   e.name = operand.name;
   if (!failed() && token_.kind != Token::Kind::string) unexpected("a pattern, such as 'AC%'");
   const Token pattern = token_;
@@ -193,13 +194,13 @@ Expression PredicateParser::like(Expression operand, bool negated) {
     std::size_t characters = 0;
     for (const char c : escape) characters += (static_cast<unsigned char>(c) & 0xc0) != 0x80 ? 1 : 0;
     if (!failed() && (characters != 1 || escape == "%" || escape == "_"))
-      fail(token_.at, "behind ESCAPE stands one character, and neither % nor _");
+      fail(token_.at, "ESCAPE needs one character other than % and _");
     advance();
   }
   std::size_t bad = 0;
   if (!failed()) e.pattern = LikePattern::parse(pattern.text, escape, bad);
   if (!failed() && !e.pattern)
-    fail(pattern.at, "in this pattern " + escape + " stands before something else than %, _ or itself");
+    fail(pattern.at, "in this pattern " + escape + " must be followed by %, _ or itself");
   return e;
 }
 
@@ -209,8 +210,9 @@ Expression PredicateParser::null(Expression operand) {
   e.negated = take_word("NOT");
   e.at = operand.at;
   e.name = operand.name;
-  if (!failed() && operand.kind != NodeKind::name) fail(operand.at, "before IS NULL stands an attribute");
-  if (!failed() && !take_word("NULL")) unexpected("NULL behind IS");
+  if (!failed() && operand.kind != NodeKind::name)
+    fail(operand.at, "the left side of IS NULL must be an attribute");
+  if (!failed() && !take_word("NULL")) unexpected("NULL after IS");
   return e;
 }
 
@@ -225,7 +227,8 @@ Expression PredicateParser::within(std::size_t at) {
   const std::string longitude = longitude_name(e.name);
   const bool foreign = longitude.starts_with('$') && reserved_from(longitude) != Reserved::payload;
   if (!failed() && (foreign || longitude.size() > predicate_name_bytes_max))
-    fail(token_.at, "a place is named by attributes: geo is lat and lon, home is home.lat and home.lon");
+    fail(token_.at,
+         "a place must name a pair of attributes: geo means lat and lon, home means home.lat and home.lon");
   advance();
   need(",", " and an area");
   using Named = std::pair<std::string_view, Area::Kind>;
@@ -240,7 +243,7 @@ Expression PredicateParser::within(std::size_t at) {
   advance();
   std::vector<std::size_t> places;
   std::vector<double> found = numbers(places);
-  need(")", ", which ends within");
+  need(")", " to close within");
   if (failed()) return e;
   std::string why;
   std::size_t which = 0;
@@ -263,7 +266,7 @@ std::vector<double> PredicateParser::numbers(std::vector<std::size_t>& places) {
     out.push_back(minus ? -size : size);
     advance();
   } while (!failed() && take(","));
-  need(")", ", which ends the numbers of the area");
+  need(")", " to close the area");
   return out;
 }
 

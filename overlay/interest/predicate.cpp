@@ -29,7 +29,7 @@ std::string limit(std::string_view what, std::size_t has, std::size_t most) {
 Result<Predicate, SyntaxError> Predicate::parse(std::string_view text) {
   if (text.size() > predicate_bytes_max)
     return error_at(text, 0, limit("the predicate has too many bytes", text.size(), predicate_bytes_max));
-  if (!is_utf8(text)) return error_at(text, foreign_byte(text), "here is something that is not UTF-8 text");
+  if (!is_utf8(text)) return error_at(text, foreign_byte(text), "the predicate is not valid UTF-8");
   auto parsed = PredicateParser::parse(text);
   if (!parsed) return parsed.error();
   auto normal = normal_form(std::move(*parsed));
@@ -42,16 +42,16 @@ Result<Predicate, SyntaxError> Predicate::parse(std::string_view text) {
   if (program.terms() > predicate_terms_max) {
     why = limit("the predicate has too many conditions and operators", program.terms(), predicate_terms_max);
   } else if (program.depth() > predicate_depth_max) {
-    why = limit("AND and OR stand too deep inside each other", program.depth(), predicate_depth_max);
+    why = limit("AND and OR are nested too deeply", program.depth(), predicate_depth_max);
   } else if (program.cost() > predicate_cost_max) {
-    why = limit("the predicate is too slow to evaluate, in ns at the worst", program.cost(),
+    why = limit("the predicate is too slow to evaluate (worst case, in ns)", program.cost(),
                 predicate_cost_max);
   } else if (out.text_.size() > predicate_bytes_max) {
     why = limit("the canonical form has too many bytes", out.text_.size(), predicate_bytes_max);
   }
   // NOT BETWEEN brings parentheses that were not written: at its limit, the parser's stack may not take them.
   if (why.empty() && !PredicateParser::parse(out.text_))
-    why = "the canonical form has too many parentheses and signs inside each other";
+    why = "the canonical form nests parentheses and unary operators too deeply";
   if (!why.empty()) return error_at(text, 0, std::move(why));
   return out;
 }

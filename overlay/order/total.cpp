@@ -180,8 +180,8 @@ void TotalOrder::begin_new_log(std::uint64_t generation, Effects& fx) {
            outlet_.topic,
            {},
            generation,
-           "too many of those who number its events have lost what they knew: numbers may begin again at 1, "
-           "and events of the last moments before may be missing"});
+           "too many voters lost their state: sequence numbers may restart at 1, and the most recent events "
+           "may be missing"});
 }
 
 // No lower number of the new log has come, so one who knew the old log has founded it: those below are the

@@ -55,9 +55,9 @@ TEST(ResultDeathTest, StopsTheProgramWhenReadOnTheWrongSide) {
   const Result<int> bad{Errc::closed};
   const Result<int> good{1};
   const Result<void> done;
-  EXPECT_DEATH((void)*bad, "Result read on the side");
-  EXPECT_DEATH((void)good.error(), "Result read on the side");
-  EXPECT_DEATH((void)done.error(), "Result read on the side");
+  EXPECT_DEATH((void)*bad, "Result accessed in the wrong state");
+  EXPECT_DEATH((void)good.error(), "Result accessed in the wrong state");
+  EXPECT_DEATH((void)done.error(), "Result accessed in the wrong state");
 }
 
 TEST(Errc, EachHasANameOfItsOwn) {

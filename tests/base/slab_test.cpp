@@ -130,8 +130,8 @@ TEST(EventRef, PartHoldsTheWholeSlab) {
 TEST(EventRefDeathTest, StopsTheProgramWhenAPartIsOutside) {
   SlabPool pool;
   const EventRef event = pool.copy(bytes("abc"));
-  EXPECT_DEATH((void)event.part(2, 2), "claim does not hold");
-  EXPECT_DEATH((void)event.part(0xffffffff, 2), "claim does not hold");
+  EXPECT_DEATH((void)event.part(2, 2), "assertion failed");
+  EXPECT_DEATH((void)event.part(0xffffffff, 2), "assertion failed");
 }
 
 TEST(SlabPoolDeathTest, StopsTheProgramWhenItGoesBeforeItsSlabs) {

@@ -266,20 +266,20 @@ class Checker(lab.LabTest):
         self.verdict(7, "fifo VIOLATED at back:2", self.log("back", e("a", 2), e("a", 1)))
         self.verdict(7, "fifo VIOLATED at twice:2", self.log("twice", e("a", 1), e("a", 1)))
         other = self.log("other", e("b", 1), e("a", 1), e("a", 2))
-        self.verdict(0, "total not promised, and not kept", one, other)
+        self.verdict(0, "total not required, and not satisfied", one, other)
         self.verdict(7, "total VIOLATED at other:2", "--order", "total", one, other)
         self.verdict(7, "total VIOLATED at n2:1", self.log("n1", e("a", 1, 1)), self.log("n2", e("b", 1, 1)))
         self.verdict(7, "agreement VIOLATED at hole", one, self.log("hole", e("a", 1), e("a", 3)))
         self.verdict(0, "agreement ok", one, self.log("told", e("a", 1), g("a", 2, 2), e("a", 3)))
 
     def test_wrong_use_is_said(self):
-        self.verdict(2, "name a log")
+        self.verdict(2, "no log given")
         self.verdict(2, "cannot be read", "nowhere.jsonl")
         self.log("words")
         with open(self.lab.path("words"), "w", encoding="utf-8") as file:
             file.write("hello\n")
         self.verdict(2, "words:1", "words")
-        self.verdict(2, "--order is", "--order", "some", "words")
+        self.verdict(2, "--order must be", "--order", "some", "words")
 
     def test_nothing_to_judge_is_no_verdict(self):
         one, empty = self.log("one", self.event("a", 1)), self.log("empty")

@@ -42,16 +42,16 @@ class Doctor(lab.LabTest):
     def test_a_folder_without_a_store(self):
         folder = self.data()
         found = self.checks(folder, 0)
-        self.assertEqual(found["lock"]["detail"], "no peer has it open")
+        self.assertEqual(found["lock"]["detail"], "no peer is using this folder")
         self.assertEqual(found["identity"]["detail"], self.lab.run("key", "show", "--identity", folder).text.strip())
         self.assertIn("in memory", found["store"]["detail"])
         text = self.lab.run("doctor", folder).text
         self.assertRegex(text, r"(?m)^ok    folder ")
-        self.assertTrue(text.endswith("nothing is wrong\n"))
+        self.assertTrue(text.endswith("no problems found\n"))
 
     def test_a_sound_store_is_read_to_its_last_batch(self):
         found = self.checks(self.data(1), 0)
-        self.assertIn("every digest holds", found["store events"]["detail"])
+        self.assertIn("all digests match", found["store events"]["detail"])
         self.assertEqual({found[f"store {what}"]["state"] for what in ("format", "mark", "sums")}, {"ok"})
         self.assertEqual(self.end["store"]["bad"], 0)
         self.assertGreater(self.end["store"]["events"], 900)
@@ -130,7 +130,7 @@ class Doctor(lab.LabTest):
         self.assertEqual(node.stop(), 0)
 
     def test_no_folder(self):
-        self.need_exit(self.lab.run("doctor"), 2, "which data folder", "node.data_dir")
+        self.need_exit(self.lab.run("doctor"), 2, "no data folder given", "node.data_dir")
         self.need_exit(self.lab.run("doctor", self.lab.path("none")), 5, "no data folder")
 
 

@@ -104,7 +104,7 @@ class Domains(lab.LabTest):
         self.lab.node("a")
         self.need_exit(self.at("a", "topic", "create", "shop/orders", "--domain", "shop"), 5, "shop/orders", "does not exist")
         self.declare(["a"], "shop", ["shop/orders"], "--order", "total", "--retain", "5m")
-        self.need_exit(self.at("a", "topic", "create", "x", "--domain", "shop", "--order", "fifo"), 4, "total", "leave out what differs")
+        self.need_exit(self.at("a", "topic", "create", "x", "--domain", "shop", "--order", "fifo"), 4, "total", "omit the options that differ")
         self.need_exit(self.at("a", "topic", "create", "x", "--domain", "shop/orders"), 4, "x")
         self.assertEqual(self.at("a", "topic", "create", "shop/refunds", "--domain", "shop", "--order", "total").code, 0)
         self.assertIn("total, memory, 3 replicas, retain 5m, domain shop", self.at("a", "topic", "info", "shop/orders").text)
@@ -113,7 +113,7 @@ class Domains(lab.LabTest):
             file.write('[topics."a/x"]\ndomain = "z"\n[topics.z]\norder = "causal"\n')
         self.lab.node("b", "--config", "b.toml")
         self.assertIn("causal, memory, 3 replicas, retain 10m, domain z", self.at("b", "topic", "info", "a/x").text)
-        self.need_exit(self.at("a", "topic", "rm", "shop"), 4, "domain shop", "remove those first")
+        self.need_exit(self.at("a", "topic", "rm", "shop"), 4, "domain shop", "remove them first")
         for topic in ("shop/orders", "shop/refunds", "shop"):
             self.assertEqual(self.at("a", "topic", "rm", topic).code, 0)
 

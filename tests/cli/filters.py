@@ -50,7 +50,7 @@ class Filter(lab.LabTest):
         self.assertEqual(result.code, 0, result.error)
         self.assertIn("canonical  note LIKE '%x%' AND room = 'lab' AND value > 30\n", result.text)
         self.assertIn("reads      note, room, value\n", result.text)
-        self.assertRegex(result.text, r"cost       \d+ ns at the worst, of 20000\n")
+        self.assertRegex(result.text, r"cost       \d+ ns in the worst case, limit 20000\n")
         self.assertIn("index      by the value of room, then the range of value, then evaluated\n", result.text)
 
     def test_explain_says_why(self):
@@ -77,14 +77,14 @@ class Filter(lab.LabTest):
         def why(predicate, event):
             about, verdict = self.lab.run("filter", "explain", predicate, "--event", "-", "--json", stdin=json.dumps(event).encode()).objects()
             return verdict["parts"][0].get("why", "")
-        makes_one = "a number never compares with a string; 'boato pub -a value:f64=%s' makes it a number"
+        makes_one = "a number cannot be compared with a string; 'boato pub -a value:f64=%s' makes it a number"
         self.assertEqual(why("value > 30", {"value": "31.5"}), makes_one % "31.5")
         self.assertEqual(why("value IN (30, 40)", {"value": "warm"}), makes_one % "N")
-        self.assertEqual(why("value = '30'", {"value": 30}), "a number never compares with a string")
+        self.assertEqual(why("value = '30'", {"value": 30}), "a number cannot be compared with a string")
         self.assertEqual(why("value > 30", {"value": 31.5}), "")
         self.assertEqual(why("value > 30", {"other": "x"}), "")
         event = {"t": "event", "topic": "t", "attrs": {}, "payload": '{"x":1}'}
-        unread = "payloads are only read of events with --type application/json"
+        unread = "the payload is read only if the event has --type application/json"
         self.assertEqual(why("$payload.x = 1", event), unread)
         self.assertEqual(why("$payload.y = 1", {**event, "type": "application/json"}), "")
         text = self.lab.run("filter", "explain", "$payload.x = 1", "--event", "-", stdin=json.dumps(event).encode()).text
@@ -93,7 +93,7 @@ class Filter(lab.LabTest):
     def test_a_file_without_events(self):
         for action in ("check", "explain"):
             self.need_exit(self.lab.run("filter", action, "a = 1", "--event", self.lab.folder), 2, "cannot be read: Is a directory")
-            self.need_exit(self.lab.run("filter", action, "a = 1", "--event", "-"), 2, "stdin has no event")
+            self.need_exit(self.lab.run("filter", action, "a = 1", "--event", "-"), 2, "stdin contains no events")
 
     def test_events_come_from_a_file(self):
         with open(self.lab.path("events"), "w", encoding="utf-8") as file:
@@ -103,7 +103,7 @@ class Filter(lab.LabTest):
         self.need_exit(self.lab.run("filter", "check", "a", "--event", "none"), 2, "none cannot be read")
         with open(self.lab.path("bad"), "w", encoding="utf-8") as file:
             file.write('{"price": 120}\n[1]\n')
-        self.need_exit(self.lab.run("filter", "check", "a", "--event", "bad"), 2, "bad:2:", "an object of JSON")
+        self.need_exit(self.lab.run("filter", "check", "a", "--event", "bad"), 2, "bad:2:", "must be a JSON object")
 
     def test_an_error_as_json_has_its_place(self):
         result = self.lab.run("filter", "check", "a >", "--json")

@@ -65,7 +65,7 @@ class NodeProcess(lab.LabTest):
         self.assertIn("restart=limits.links_max", line)
         write('[log]\nlevl = "debug"\n')
         node.send(signal.SIGHUP)
-        node.need(lambda: "nothing was changed" in node.err(), "the refusal")
+        node.need(lambda: "the configuration is unchanged" in node.err(), "the refusal")
         self.assertIn("boato.toml:2:1", node.err())
         self.assertTrue(node.running())
 

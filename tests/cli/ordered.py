@@ -240,9 +240,9 @@ class Ordered(lab.LabTest):
         self.assertEqual(self.info(nodes[0], "counter")["order"]["number"], 20)
         self.assertTrue(refusals, "ten writers and no race")
         late = self.lab.run("pub", "counter", "x", "--expect", "3")
-        self.need_exit(late, 4, "the topic is at 20")
+        self.need_exit(late, 4, "the topic is at sequence number 20")
         self.lab.run("topic", "create", "plain")
-        self.need_exit(self.lab.run("pub", "plain", "x", "--expect", "0"), 4, "order total")
+        self.need_exit(self.lab.run("pub", "plain", "x", "--expect", "0"), 4, "total order")
 
     def test_who_numbers_next_is_a_setting(self):
         node = self.lab.node("a", "--set", "replicas.rotation=sticky")

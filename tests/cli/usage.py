@@ -60,7 +60,7 @@ class Arguments(lab.LabTest):
         self.need_exit(self.lab.run("pub", "t", "x", "-a", "value"), 2, "name=value")
         self.need_exit(self.lab.run("pub", "t", "x", "-W", "10"), 2, "unit")
         self.need_exit(self.lab.run("pub", "t", "x", "--any", "one"), 2, "random, nearest or least-loaded")
-        self.need_exit(self.lab.run("pub", "t", "x", "--to", "abcdefgh", "--any", "random"), 2, "--to names")
+        self.need_exit(self.lab.run("pub", "t", "x", "--to", "abcdefgh", "--any", "random"), 2, "--to cannot be combined")
         self.need_exit(self.lab.run("pub", "t", "--lines", "--expect", "1"), 2, "one event")
         wrong = self.lab.run("pub", "t", "x", "--where-members", "lat >")
         self.assertEqual((wrong.code, wrong.error.splitlines()[1:]), (2, ["  lat >", "       ^"]))
@@ -82,7 +82,7 @@ class Arguments(lab.LabTest):
         for command in ("sim", "bench", "check-order"):
             process = lab.Process(self.lab, command, [alone, command, "run"])
             self.assertEqual(process.wait(), 2)
-            self.assertIn(f"boato-{command} is not beside boato", process.err())
+            self.assertIn(f"boato-{command} cannot be run from the folder of boato", process.err())
 
     def test_errors_are_objects_with_json(self):
         result = self.lab.run("--json", "sub", "t", "--group", "g")
@@ -94,16 +94,16 @@ class Arguments(lab.LabTest):
 
     def test_a_negative_number_is_refused_by_every_option_that_counts(self):
         for option in ("--copies", "--wait-subs", "--expect"):
-            self.need_exit(self.lab.run("pub", "t", "x", option, "-1"), 2, option, "from 0 up, not '-1'")
-        self.need_exit(self.lab.run("sub", "t", "-C", "-1"), 2, "--count", "from 0 up, not '-1'")
+            self.need_exit(self.lab.run("pub", "t", "x", option, "-1"), 2, option, "non-negative integer, not '-1'")
+        self.need_exit(self.lab.run("sub", "t", "-C", "-1"), 2, "--count", "non-negative integer, not '-1'")
         for command in (("sub", "t"), ("node",)):
-            self.need_exit(self.lab.run(*command, "--ready-fd", "-1"), 2, "--ready-fd", "from 0 up, not '-1'")
+            self.need_exit(self.lab.run(*command, "--ready-fd", "-1"), 2, "--ready-fd", "non-negative integer, not '-1'")
 
     def test_an_empty_text_does_not_mean_everything(self):
         """Such as that of a shell variable that is not set."""
-        self.need_exit(self.lab.run("sub", "t", "-w", ""), 2, "-w is empty: leave it out to get everything")
+        self.need_exit(self.lab.run("sub", "t", "-w", ""), 2, "-w is empty: omit it to receive all events")
         for option in ("--to", "--any", "--where-members"):
-            self.need_exit(self.lab.run("pub", "t", "x", option, ""), 2, f"{option} is empty: leave it out for all subscribers")
+            self.need_exit(self.lab.run("pub", "t", "x", option, ""), 2, f"{option} is empty: omit it to publish to all subscribers")
 
 
 class Output(lab.LabTest):
@@ -140,7 +140,7 @@ class Configuration(lab.LabTest):
         for key in keys:
             self.assertIn(f"# {key['reason']}", text)
             self.assertRegex(text, rf"(?m)^#{key['key'].split('.', 1)[1]} = ")
-        self.assertIn("HUP changes it", text)
+        self.assertIn("reloaded on SIGHUP", text)
 
     def test_the_default_file_is_accepted_also_with_every_line_uncommented(self):
         text = re.sub(r"(?m)^#(?=[a-z_\[])", "", self.lab.run("config", "default").text)
@@ -210,7 +210,7 @@ class Keys(lab.LabTest):
         self.assertRegex(made.text, r"^[0-9a-f]{16}\n$")
         self.assertEqual(stat.S_IMODE(os.stat(self.lab.path("net.key")).st_mode), 0o600)
         self.assertEqual(self.lab.run("key", "show", "net.key").text, made.text)
-        self.need_exit(self.lab.run("key", "new", "net.key"), 4, "net.key", "there already")
+        self.need_exit(self.lab.run("key", "new", "net.key"), 4, "net.key", "already exists")
 
     def test_the_key_itself_is_never_printed(self):
         self.lab.run("key", "new", "net.key")

@@ -131,7 +131,7 @@ TEST(Joining, TellsWhyNobodyCanBeReached) {
 
   EXPECT_EQ(code(ready), Errc::unreachable);
   EXPECT_THAT(ready.error().detail, HasSubstr(address));
-  EXPECT_THAT(ready.error().detail, HasSubstr("no peer listens there"));
+  EXPECT_THAT(ready.error().detail, HasSubstr("no peer is listening at this address"));
 }
 
 TEST(Joining, FindsASeedThatStartsLater) {
@@ -163,7 +163,7 @@ TEST(Joining, AnIdInTheAddressMustAnswerThere) {
   EXPECT_TRUE(right.ready(patience));
   auto ready = wrong.ready(std::chrono::milliseconds{10});
   while (code(ready) == Errc::timeout) ready = wrong.ready(std::chrono::milliseconds{10});
-  EXPECT_THAT(ready.error().detail, HasSubstr("another peer answers there"));
+  EXPECT_THAT(ready.error().detail, HasSubstr("a peer with a different id answered"));
 }
 
 TEST(Joining, AnotherNetworkKeyNeverLinks) {

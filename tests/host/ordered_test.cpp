@@ -120,7 +120,7 @@ TEST(Ordered, WhatNeedsNumbersIsRefusedWithoutThem) {
   const auto ordered = plain.publish(bytes("x"), {.receipt = ReceiptLevel::ordered});
 
   EXPECT_EQ(code(ordered), Errc::not_allowed);
-  EXPECT_THAT(ordered.error().detail, HasSubstr("order total"));
+  EXPECT_THAT(ordered.error().detail, HasSubstr("total order"));
   EXPECT_EQ(code(Machine::start(a, "plain", {.apply = [](const Event&) { return ""; }, .contract = {}})),
             Errc::not_allowed);
 }
@@ -317,7 +317,7 @@ TEST(Machines, AReplicaThatDivergesIsNamedAndStops) {
             Errc::fenced);
   const auto refused = there.submit(bytes("x"), patience);
   EXPECT_EQ(code(refused), Errc::fenced);
-  EXPECT_THAT(refused.error().detail, HasSubstr("not that of the others"));
+  EXPECT_THAT(refused.error().detail, HasSubstr("differs from the other replicas"));
   ASSERT_TRUE(third.submit(bytes("x"), patience));
   EXPECT_TRUE(here.submit(bytes("x"), patience));
 }

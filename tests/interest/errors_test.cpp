@@ -29,9 +29,9 @@ void refuses(std::initializer_list<Case> cases) {
 }
 
 TEST(Error, PointsBehindTheEndWhereSomethingIsMissing) {
-  refuses({{"price >", 8, "a value behind >"},
-           {"price >   ", 8, "a value behind >"},
-           {"", 1, "a predicate is a condition"},
+  refuses({{"price >", 8, "a value after >"},
+           {"price >   ", 8, "a value after >"},
+           {"", 1, "the predicate is empty; write a condition"},
            {"(a = 1", 7, ")"},
            {"a AND", 6, "a value"},
            {"x IN (1, 2", 11, ")"},
@@ -45,7 +45,7 @@ TEST(Error, PointsAtTheWordAndGuessesWhatWasMeant) {
            {"a ADN b", 3, "did you mean AND?"},
            {"sym lke 'a%'", 5, "did you mean LIKE?"},
            {"wihtin(geo, circle(1, 2, 3))", 1, "did you mean within?"},
-           {"circle(1, 2, 3)", 1, "inside within"},
+           {"circle(1, 2, 3)", 1, "as an argument of within"},
            {"$topik = 'a'", 1, "did you mean $topic?"},
            {"$foo = 'a'", 1, "$level1 to $level16"},
            {"$level17 = 'a'", 1, "there is no $level17"}});
@@ -57,29 +57,29 @@ TEST(Error, KnowsTheSignsOfOtherLanguages) {
            {"a = 1 || b = 2", 7, "written OR"},
            {"!a", 1, "written NOT"},
            {"a = NULL", 5, "IS NULL"},
-           {"1 < x < 5", 7, "do not chain"},
-           {"a = 'it", 5, "no end"},
+           {"1 < x < 5", 7, "cannot be chained"},
+           {"a = 'it", 5, "not terminated"},
            {"a % 2 = 1", 3, "LIKE"},
-           {"a; b", 2, "no meaning"}});
+           {"a; b", 2, "character is not allowed"}});
 }
 
 TEST(Error, RefusesWhatCanNeverBeTrueOfItsKind) {
-  refuses({{"5", 1, "alone is no condition"},
-           {"price AND 'a'", 11, "alone is no condition"},
-           {"1 = 'a'", 5, "never compare"},
-           {"x + 1 = 'a'", 9, "never compare"},
-           {"$size = 'a'", 9, "never compare"},
-           {"$topic", 1, "alone is no condition"},
+  refuses({{"5", 1, "alone is not a condition"},
+           {"price AND 'a'", 11, "alone is not a condition"},
+           {"1 = 'a'", 5, "cannot be compared"},
+           {"x + 1 = 'a'", 9, "cannot be compared"},
+           {"$size = 'a'", 9, "cannot be compared"},
+           {"$topic", 1, "alone is not a condition"},
            {"live < TRUE", 8, "no order"},
-           {"'a' + 1 = 2", 1, "only numbers"},
-           {"(a = 1) = TRUE", 1, "a condition has no value"},
+           {"'a' + 1 = 2", 1, "arithmetic needs numbers"},
+           {"(a = 1) = TRUE", 1, "a condition cannot be used as a value"},
            {"x IN (1, 'a')", 10, "all numbers"},
            {"x IN (TRUE)", 7, "a number or a string"},
-           {"x > 1 / 0", 5, "no value"},
-           {"x > 9223372036854775807 + 1", 5, "no value"},
+           {"x > 1 / 0", 5, "overflows or divides by zero"},
+           {"x > 9223372036854775807 + 1", 5, "overflows or divides by zero"},
            {"x > 9223372036854775808", 5, "64 bits"},
            {"x > 1e999", 5, "64 bits"},
-           {"x LIKE 'a!b' ESCAPE '!'", 8, "something else"},
+           {"x LIKE 'a!b' ESCAPE '!'", 8, "must be followed by %, _ or itself"},
            {"x LIKE 'a' ESCAPE 'ab'", 19, "one character"},
            {"'a' LIKE 'a%'", 1, "an attribute"},
            {"within(geo, circle(91, 0, 5))", 20, "latitude"},
@@ -137,8 +137,8 @@ TEST(Limit, OfDepth) {
 
 TEST(Limit, OfTheParsersStack) {
   EXPECT_TRUE(Predicate::parse(std::string(60, '(') + "a" + std::string(60, ')')));
-  EXPECT_THAT(error(std::string(500, '(')).what, HasSubstr("inside each other"));
-  EXPECT_THAT(error("a > " + std::string(500, '-') + "b").what, HasSubstr("inside each other"));
+  EXPECT_THAT(error(std::string(500, '(')).what, HasSubstr("nested more than 64 deep"));
+  EXPECT_THAT(error("a > " + std::string(500, '-') + "b").what, HasSubstr("nested more than 64 deep"));
   EXPECT_TRUE(Predicate::parse(repeated("NOT", " ", 200) + " a"));
 }
 

@@ -48,7 +48,7 @@ TEST(Crew, KeepsTheLastWordsOfABrokenClaim) {
 
   ASSERT_EQ(told.size(), 2U);
   EXPECT_FALSE(told[0].ended);
-  EXPECT_THAT(told[0].said, HasSubstr("claim does not hold: i != 0"));
+  EXPECT_THAT(told[0].said, HasSubstr("assertion failed: i != 0"));
   EXPECT_TRUE(told[1].ended);
   EXPECT_EQ(told[1].said, "well");
 }

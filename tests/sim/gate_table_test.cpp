@@ -56,7 +56,7 @@ TEST(GateTable, ARunThatBrokeAClaimMissesTheGoalAndIsTold) {
   m.broken = 1;
 
   EXPECT_FALSE(m.held());
-  EXPECT_THAT(line_of(gate_rows().front(), m), HasSubstr("1 runs broke a claim"));
+  EXPECT_THAT(line_of(gate_rows().front(), m), HasSubstr("1 runs failed an assertion"));
   EXPECT_FALSE(measured(Gate::Is::at_most, 1, {}).held());
 }
 

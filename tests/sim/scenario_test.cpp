@@ -49,18 +49,18 @@ TEST(ScenarioFile, ReadsEverySection) {
 
 TEST(ScenarioFile, ErrorsNameFileAndLine) {
   EXPECT_THAT(error_of("peers = 12\nseats = 3\n"), StartsWith("x.sim:2: unknown key seats"));
-  EXPECT_THAT(error_of("peers = many\n"), StartsWith("x.sim:1: 'many' is no value for peers"));
+  EXPECT_THAT(error_of("peers = many\n"), StartsWith("x.sim:1: 'many' is not a valid value for peers"));
   EXPECT_THAT(error_of("\n\n[nets]\n"), StartsWith("x.sim:3: unknown section [nets]"));
-  EXPECT_THAT(error_of("[network]\ndelay = 5ms .. 1ms\n"), HasSubstr("upside down"));
+  EXPECT_THAT(error_of("[network]\ndelay = 5ms .. 1ms\n"), HasSubstr("minimum exceeds"));
   EXPECT_THAT(error_of("[timeline]\nat 3s explode 10%\n"), StartsWith("x.sim:2: unknown action 'explode'"));
   EXPECT_THAT(error_of("[timeline]\nat noon crash 10%\n"), HasSubstr("needs a time"));
   EXPECT_THAT(error_of("[timeline]\nat 3s crash 10% loudly\n"), HasSubstr("unknown word 'loudly'"));
   EXPECT_THAT(error_of("[gates]\nbeauty = 1\n"), HasSubstr("unknown figure 'beauty'"));
-  EXPECT_THAT(error_of("[topic a]\nrate = 5\n"), HasSubstr("no value for rate"));
-  EXPECT_THAT(error_of("[network]\nloss = 120%\n"), HasSubstr("no value for loss"));
+  EXPECT_THAT(error_of("[topic a]\nrate = 5\n"), HasSubstr("not a valid value for rate"));
+  EXPECT_THAT(error_of("[network]\nloss = 120%\n"), HasSubstr("not a valid value for loss"));
   EXPECT_THAT(error_of("[timeline]\neach 1h until 3s crash 1\n"), HasSubstr("each 1h from 20s to 60s"));
   EXPECT_THAT(error_of("[timeline]\nonce 3s crash 1\n"), HasSubstr("'at', 'every' or 'each'"));
-  EXPECT_THAT(error_of("[timeline]\nat 3s pause 1 for 9s..1s\n"), HasSubstr("upside down"));
+  EXPECT_THAT(error_of("[timeline]\nat 3s pause 1 for 9s..1s\n"), HasSubstr("minimum exceeds"));
 }
 
 TEST(ScenarioFile, WhoSubscribesNamesATopicOfTheFile) {

@@ -247,7 +247,7 @@ TEST(Damage, AStoreBehindItsMarkOrWithoutItIsRefused) {
   const auto behind = lab.open();
   ASSERT_FALSE(behind);
   EXPECT_EQ(behind.error().code, Errc::conflict);
-  EXPECT_THAT(behind.error().detail, ::testing::HasSubstr("its mark tells of"));
+  EXPECT_THAT(behind.error().detail, ::testing::HasSubstr("its mark file records"));
 
   lab.options.folder = "/other";
   lab.start();

@@ -13,15 +13,12 @@
 namespace {
 
 constexpr const char* usage =
-    "boato-bench: throughput and delivery time between processes on this machine\n"
-    "\n"
-    "  boato-bench pub [options]       one publisher to one subscriber, as fast as it goes\n"
+    "boato-bench: throughput and latency between processes on this machine\n\n"
+    "  boato-bench pub [options]       one publisher to one subscriber, at the maximum rate\n"
     "  boato-bench fanout [options]    one publisher to 8 subscribers\n"
-    "  boato-bench latency [options]   delivery time at 10,000 events/s\n"
-    "  boato-bench table               pub and fanout at 16 B to 64 KiB, and latency\n"
-    "\n"
-    "  --payload BYTES   --subscribers N   --seconds S   --rate EVENTS_PER_S   --json\n"
-    "\n"
+    "  boato-bench latency [options]   latency at 10,000 events/s\n"
+    "  boato-bench table               pub and fanout at 16 B to 64 KiB, and latency\n\n"
+    "  --payload BYTES   --subscribers N   --seconds S   --rate EVENTS_PER_S   --json\n\n"
     "  boato-bench pub --payload 1024 --json\n"
     "  boato-bench fanout --subscribers 4 --seconds 5\n";
 

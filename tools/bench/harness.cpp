@@ -155,7 +155,7 @@ Outcome run(const System& system, const Work& work) {
   outcome.published = sending.sent;
   outcome.delivered_least = sending.sent;
   outcome.complete = sent;
-  if (!sent) std::fprintf(stderr, "bench: the publisher could not hand over everything\n");
+  if (!sent) std::fprintf(stderr, "bench: the publisher could not publish all events\n");
   for (const Child& child : children) {
     std::uint64_t count = 0, announced = 0;
     double seconds = 0, p50 = 0, p99 = 0;
@@ -165,7 +165,7 @@ Outcome run(const System& system, const Work& work) {
     outcome.complete = outcome.complete && told && count == announced;
     if (!told || count != announced)
       std::fprintf(stderr, "bench: a subscriber %s: %" PRIu64 " of %" PRIu64 " events\n",
-                   told ? "lacks some" : "is silent", count, sending.sent);
+                   told ? "missed events" : "did not report", count, sending.sent);
     outcome.delivered_least = std::min(outcome.delivered_least, count);
     const double speed = seconds > 0 ? static_cast<double>(count) / seconds : 0;
     if (outcome.events_per_s == 0 || speed < outcome.events_per_s) outcome.events_per_s = speed;
@@ -222,7 +222,7 @@ bool parse(int argc, char** argv, int from, Arguments& out) {
     } else {
       std::fprintf(
           stderr,
-          "bench: %s: not understood\n"
+          "bench: %s: invalid option or value\n"
           "  --payload BYTES (16 or more, default 64)   --subscribers N (1 to 64, default 1)\n"
           "  --seconds S (default 3)   --rate EVENTS_PER_S (default 0: as fast as possible)   --json\n",
           flag.c_str());

@@ -157,20 +157,20 @@ void payloads() {
       text += ",\"" + name + std::to_string(i) + "\":" + value;
     return text + "}";
   };
-  std::printf("\n%-44s %6s %12s %12s %9s\n", "1,000 predicates ask for", "bytes", "attribute/s", "payload/s",
-              "reads us");
+  std::printf("\n%-44s %6s %12s %12s %9s\n", "payload, with 1,000 predicates", "bytes", "attribute/s",
+              "payload/s", "reads us");
   payload_row("a reading", R"({"price":0.5,"unit":"EUR"})");
   payload_row("an order",
               R"({"id":"8f14e45f","price":0.5,"item":{"name":"cup","tags":["new","red"],"stock":12},)"
               R"("ship":{"city":"Faro","zip":"8000-150","lat":37.0194,"lon":-7.9304},"gift":true})");
   payload_row("a text of 4 KiB", R"({"price":0.5,"text":")" + std::string(4060, 'x') + "\"}");
-  payload_row("at the worst: short numbers", many("", "0.1"));
-  payload_row("at the worst: long names", many(std::string(17, 'n'), "1"));
-  payload_row("at the worst: long numbers", many("", "1.2345678901234567890123"));
-  payload_row("at the worst: halves between doubles", many("", "9007199254740993.00000000000000000001"));
-  payload_row("at the worst: one number", R"({"price":0.5,"x":0.)" + std::string(4060, '7') + "}");
+  payload_row("worst case: short numbers", many("", "0.1"));
+  payload_row("worst case: long names", many(std::string(17, 'n'), "1"));
+  payload_row("worst case: long numbers", many("", "1.2345678901234567890123"));
+  payload_row("worst case: halves between doubles", many("", "9007199254740993.00000000000000000001"));
+  payload_row("worst case: one number", R"({"price":0.5,"x":0.)" + std::string(4060, '7') + "}");
   payload_row(
-      "at the worst: escapes", R"({"price":0.5,"x":")" + [] {
+      "worst case: escapes", R"({"price":0.5,"x":")" + [] {
         std::string text;
         for (int i = 0; i < 670; ++i) text += "\\u00e9";
         return text;
@@ -199,7 +199,7 @@ void costs() {
     list.push_back({names.emplace_back(before + c), std::string_view{end}});
   list.push_back({"x", 1.5});
   const std::string name = names[1].find('`') == std::string::npos ? names[1] : before + "B";
-  std::printf("\n%-44s %8s %8s\n", "one condition, for the event that takes longest", "ns", "table");
+  std::printf("\n%-44s %8s %8s\n", "one condition, worst-case event", "ns", "table");
   cost_row("attribute IS NULL", name + " IS NULL", list);
   cost_row("attribute = string", name + " = '" + std::string(900, 'a') + "'", list);
   cost_row("two attributes", name + " = " + names[2], list);
@@ -226,8 +226,8 @@ int main(int argc, char** argv) {
   if (argc > 1 && !quick) {
     std::puts(
         "boato-bench-interest [--quick]\n"
-        "Events per second on one core, by the index and by asking each predicate (naive); --quick: 10,000 "
-        "predicates only.");
+        "Events per second on one core, with the index and by evaluating each predicate (naive).\n"
+        "--quick measures only 10,000 predicates.");
     return std::strcmp(argv[1], "--help") == 0 || std::strcmp(argv[1], "-h") == 0 ? 0 : 2;
   }
   std::printf("%-8s %9s %11s %12s %12s %9s %9s\n", "work", "number", "matched", "indexed/s", "naive/s",

@@ -246,15 +246,15 @@ Row topic(std::size_t count) {
 int main(int argc, char** argv) {
   const std::string word = argc > 1 ? argv[1] : "";
   if (argc > 1 && word != "--json") {
-    std::fprintf(
-        word == "--help" ? stdout : stderr,
-        "boato-bench-memory: bytes of the heap per roster member, stream, link, record and topic, beside the "
-        "design's figures\n\n  boato-bench-memory [--json]\n");
+    std::fprintf(word == "--help" ? stdout : stderr,
+                 "boato-bench-memory: heap bytes per roster member, stream, link, record and topic, compared "
+                 "with the design targets\n\n"
+                 "  boato-bench-memory [--json]\n");
     return word == "--help" ? 0 : 2;
   }
   const std::array rows{roster_member(10'000), stream(10'000), link(128), directory_record(10'000),
                         topic(1'000)};
-  if (word != "--json") std::printf("%-36s %8s %8s %9s\n", "BYTES EACH", "MADE", "DESIGN", "MEASURED");
+  if (word != "--json") std::printf("%-36s %8s %8s %9s\n", "BYTES EACH", "COUNT", "DESIGN", "MEASURED");
   for (const Row& row : rows) {
     const std::string design = row.design > 0 ? std::to_string(row.design) : "-";
     if (word == "--json")

@@ -158,10 +158,10 @@ class JGroups(System):
 
     def start(self):
         if not (shutil.which("javac") and os.path.exists(self.jar)):
-            raise Failed("it is missing: apt-get install libjgroups-java default-jdk-headless")
+            raise Failed("JGroups is not installed: apt-get install libjgroups-java default-jdk-headless")
         source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "JGroupsMember.java")
         if subprocess.run(["javac", "-nowarn", "-cp", self.jar, "-d", self.folder, source], stderr=self.log, check=False).returncode != 0:
-            raise Failed("its member does not compile")
+            raise Failed("the JGroups member does not compile")
         with zipfile.ZipFile(self.jar) as jar, open(os.path.join(self.folder, "stack.xml"), "w", encoding="utf-8") as stack:
             stack.write(jar.read("sequencer.xml").decode().replace('max_bundle_timeout="30"', f'max_bundle_timeout="{self.bundle_ms}"')
                         .replace('print_local_addr="true"', 'print_local_addr="false"'))  # on standard output

@@ -65,7 +65,7 @@ class Member:
             self.process.stdin.write(command.encode() + b"\n")
             self.process.stdin.flush()
         except OSError as error:
-            raise Failed(f"a member has ended: {error}") from error
+            raise Failed(f"a member has exited: {error}") from error
 
     def answer(self, within=PATIENCE):
         deadline = time.monotonic() + within
@@ -74,7 +74,7 @@ class Member:
                 raise Failed("a member does not answer")
             read = os.read(self.process.stdout.fileno(), 65536)
             if not read:
-                raise Failed("a member has ended")
+                raise Failed("a member has exited")
             self.buffer += read
         line, self.buffer = self.buffer.split(b"\n", 1)
         return json.loads(line)
@@ -85,7 +85,7 @@ class Member:
 
     def open(self):
         if not self.ask("open").get("open"):
-            raise Failed("a member could not take part")
+            raise Failed("a member could not join")
 
 
 def end(process):

@@ -16,11 +16,9 @@
 namespace {
 
 constexpr const char* usage =
-    "boato-bench-order: one member of an ordered topic, driven by tools/bench/order_compare\n"
-    "\n"
-    "  boato-bench-order NAME LISTEN DATA_DIR memory|disk [JOIN]...\n"
-    "\n"
-    "  NAME is a number; commands come on standard input (tools/bench/ordered.hpp).\n"
+    "boato-bench-order: one member of an ordered topic, driven by tools/bench/order_compare\n\n"
+    "  boato-bench-order NAME LISTEN DATA_DIR memory|disk [JOIN]...\n\n"
+    "  NAME is a number; commands are read from stdin (tools/bench/ordered.hpp).\n"
     "  boato-bench-order 1 127.0.0.1:7470 /tmp/one memory\n";
 
 constexpr std::chrono::seconds patience{20};

@@ -23,12 +23,11 @@ using namespace boato;
 using Clock = std::chrono::steady_clock;
 
 constexpr const char* usage =
-    "boato-bench-store: the durable store on the file system of a folder\n"
-    "\n"
-    "  boato-bench-store table [FOLDER]             all of it (two minutes, 1.3 GiB; FOLDER: here)\n"
+    "boato-bench-store: measures the durable store on the file system that holds FOLDER\n\n"
+    "  boato-bench-store table [FOLDER]             all measurements (two minutes, 1.3 GiB; default FOLDER: "
+    ".)\n"
     "  boato-bench-store write PAYLOAD N [FOLDER]   3 s of batches with N events of PAYLOAD bytes each\n"
-    "  boato-bench-store fill FOLDER MIB            makes a store of so many MiB there, and leaves it\n"
-    "\n"
+    "  boato-bench-store fill FOLDER MIB            creates a store of MIB MiB in FOLDER and keeps it\n\n"
     "  boato-bench-store table build\n"
     "  boato-bench-store fill a/store 1 && boato doctor a\n";
 

@@ -57,7 +57,7 @@ Result<void> History::read(std::istream& in, const std::string& name) {
     if (t.empty())
       return Error{Errc::bad_config,
                    name + ":" + std::to_string(number) +
-                       ": this is no line of 'boato sub --json', which prints one object a line"};
+                       ": this line is not output of 'boato sub --json' (one JSON object per line)"};
     if (t != "event" && t != "gap") continue;
     const std::string publisher = text_in(line, "publisher");
     if (publisher.empty()) continue;  // a gap in the numbers of an ordered topic
@@ -79,7 +79,7 @@ Result<void> History::read(std::istream& in, const std::string& name) {
       named.after.emplace_back();
       if (!cause.is_string() || !read_cause(cause.get<std::string>(), named.after.back()))
         return Error{Errc::bad_config, name + ":" + std::to_string(number) +
-                                           ": 'after' is a list of texts such as \"12345:6\""};
+                                           ": 'after' must be a list of strings such as \"12345:6\""};
     }
     named_.push_back(std::move(named));
   }

@@ -73,7 +73,7 @@ Violation judge_causal(const History& history) {
       const EventAt event{entry.stream, entry.first};
       if (const std::size_t line = past.after(event); line > 0)
         return at(log, entry.line) + ": " + history.name(event) + " comes after line " +
-               std::to_string(line) + ", which it happened before";
+               std::to_string(line) + ", but causally precedes it";
       past.saw(event, entry.line);
     }
   }
@@ -111,7 +111,7 @@ Violation judge_total(const History& history) {
         auto& before = latest[history.streams()[entry.stream].topic];
         if (line->second < before.first)
           return at(logs[b], entry.line) + ": " + history.name(event) + " comes after " +
-                 history.name(before.second) + ", before it in " + logs[a].name;
+                 history.name(before.second) + ", but before it in " + logs[a].name;
         before = {line->second, event};
       }
     }
@@ -139,9 +139,9 @@ Violation judge_agreement(const History& history) {
         while (missing != known[stream].end() && missing->first < runs[i].first && !reads[missing->second])
           ++missing;
         if (missing != known[stream].end() && missing->first < runs[i].first)
-          return log.name + " never got " + history.name({stream, missing->first}) +
-                 ", which others did, and was not told (was it read with a predicate? then with "
-                 "--show-filtered)";
+          return log.name + " never received " + history.name({stream, missing->first}) +
+                 ", which other subscribers received, and reported no gap (record a filtered subscription "
+                 "with --show-filtered)";
         runs[i].second = std::max(runs[i].second, runs[i - 1].second);
       }
     }

@@ -60,7 +60,7 @@ bool print(const Rule& rule, const History& history, bool json) {
   } else if (rule.asked || !violation) {
     std::cout << rule.name << (violation ? " VIOLATED at " + *violation : " ok") << "\n";
   } else {
-    std::cout << rule.name << " not promised, and not kept\n";
+    std::cout << rule.name << " not required, and not satisfied\n";
   }
   return !counts;
 }
@@ -75,14 +75,13 @@ int main(int argc, char** argv) {
     const std::string word = argv[i];
     if (word == "--help" || word == "-h") {
       std::cout << "boato check-order [--order none|fifo|causal|total|total-causal] [--json] LOG...\n\n"
-                   "Judges the lines of 'boato sub --json' of several subscribers of the same topics: the "
-                   "order of\n"
-                   "each publisher, causes before effects, one order for all, and whether all got the same. "
-                   "Without\n"
-                   "--order it asks for the strongest order that the events speak of.\n\n"
+                   "Checks the 'boato sub --json' output of several subscribers of the same topics for FIFO "
+                   "order,\n"
+                   "causal order, total order and agreement (all subscribers received the same events).\n"
+                   "Without --order, it checks the strongest order that the events carry metadata for.\n\n"
                    "  boato sub forum --json > a.jsonl          at one node, and > b.jsonl at another\n"
-                   "  boato check-order a.jsonl b.jsonl         exit 0: all held, 7: the first violation is "
-                   "shown\n";
+                   "  boato check-order a.jsonl b.jsonl\n\n"
+                   "Exit codes: 0 all checks passed, 7 a check failed (its first violation is printed).\n";
       return end(held);
     }
     if (word == "--json") {
@@ -95,9 +94,9 @@ int main(int argc, char** argv) {
       logs.push_back(word);
     }
   }
-  if (logs.empty()) return complain("name a log, such as: boato check-order a.jsonl b.jsonl");
+  if (logs.empty()) return complain("no log given; example: boato check-order a.jsonl b.jsonl");
   if (!order.empty() && std::ranges::find(orders, order) == orders.end())
-    return complain("--order is none, fifo, causal, total or total-causal, not '" + order + "'");
+    return complain("--order must be none, fifo, causal, total or total-causal, not '" + order + "'");
 
   History history;
   for (const std::string& name : logs) {

@@ -43,7 +43,7 @@ void set_replay(const std::string& command) {
 }
 void on_abort(int) {
   const auto say = [](const char* text) { (void)!write(STDERR_FILENO, text, std::strlen(text)); };
-  say("a claim of the core is broken; replay: ");
+  say("an assertion in the core failed; replay: ");
   say(replay.data());
   _exit(exit_failed);
 }
@@ -124,7 +124,7 @@ int list(const Options& o) {
   std::error_code bad;
   for (const auto& file : std::filesystem::directory_iterator{o.folder, bad})
     if (file.path().extension() == ".sim") names.push_back(file.path().stem().string());
-  if (bad) return fail_usage(o.folder + ": no folder of scenarios (give one with --folder)");
+  if (bad) return fail_usage(o.folder + ": not a scenario folder (give one with --folder)");
   std::sort(names.begin(), names.end());
   for (const std::string& name : names) {
     ScenarioError error;
@@ -216,7 +216,7 @@ bool print_rows(const Options& o, const Scenario& scenario, const std::vector<Ga
 
 // Each scenario once per seed.
 int gates(const Options& o) {
-  if (o.jobs == 0 || o.seeds == 0) return fail_usage("--jobs and --seeds are at least 1");
+  if (o.jobs == 0 || o.seeds == 0) return fail_usage("--jobs and --seeds must be at least 1");
   std::vector<Scenario> scenarios;
   std::vector<const GateRow*> open;
   for (const GateRow& row : gate_rows()) {
@@ -233,7 +233,7 @@ int gates(const Options& o) {
         return fail_usage(scenario.name + ": its [gates] do not name " + std::string{row.figure});
   for (const std::string& name : o.rows)
     if (std::ranges::none_of(gate_rows(), [&](const GateRow& row) { return named(row, name); }))
-      return fail_usage("no goal '" + name + "': they are M1 to M28, or the names of their scenarios");
+      return fail_usage("no goal '" + name + "': use M1 to M28, or the name of a goal's scenario");
   if (!o.journal.empty() && !std::ofstream{o.journal, std::ios::app})
     return fail_usage(o.journal + ": cannot be written; give --journal a file in a folder that exists");
 
@@ -293,19 +293,20 @@ int topo(const Options& o) {
   else if (o.format == "tree" && graph.event)
     std::cout << boato::tree_text(graph, o.json);
   else
-    return fail_usage(o.format == "tree" ? "nobody publishes within a minute from then: choose another --at"
-                                         : "--format is tree, json, dot or svg");
+    return fail_usage(o.format == "tree"
+                          ? "no event is published within a minute after --at: choose another time"
+                          : "--format must be tree, json, dot or svg");
   return 0;
 }
 
 int mutants(const Options& o) {
 #ifndef BOATO_MUTANTS
   (void)o;
-  return fail_usage("this build has no planted faults: configure with -DBOATO_MUTANTS=ON");
+  return fail_usage("this build has no mutants: configure with -DBOATO_MUTANTS=ON");
 #else
   const auto known = [&](const PlantedFault& f) { return f.number == o.only; };
   if (o.only != 0 && std::ranges::none_of(planted_faults(), known))
-    return fail_usage("no fault " + std::to_string(o.only) + ": boato-sim mutants --seeds 0 lists them");
+    return fail_usage("no mutant " + std::to_string(o.only) + ": boato-sim mutants --seeds 0 lists them");
   if (o.jobs == 0) return fail_usage("--jobs needs 1 or more");
   Progress progress{!o.quiet};
   const bool good =
@@ -320,69 +321,70 @@ int mutants(const Options& o) {
 // NOLINTNEXTLINE(bugprone-exception-escape): it ends in on_abort, which says how to play the run again
 int main(int argc, char** argv) {
   CLI::App app{
-      "boato-sim: thousands of real peers in one process, on virtual time, with faults and judges.\n"};
+      "boato-sim: runs thousands of real peers in one process, in virtual time, with fault injection and "
+      "checkers.\n"};
   app.name("boato-sim");
   app.require_subcommand(1);
   app.footer(
       "Examples:\n"
-      "  boato-sim list                                 which scenarios there are\n"
-      "  boato-sim run quiet-1000                       play one, print its figures and gates\n"
-      "  boato-sim run quiet-1000 --baselines           compared with flood and Plumtree in the same world\n"
-      "  boato-sim run churn --seed 8123 --peers 64     another seed, a smaller world\n"
-      "  boato-sim swarm --seeds 200                    200 random worlds, each with faults of its own\n"
-      "  boato-sim topo quiet-1000 --at 30s > world.svg a picture with the way of one event\n"
-      "  boato-sim gates                                every goal: best known, goal, measured\n"
-      "  boato-sim mutants                              do the judges find planted faults?\n"
-      "The same seed gives the same run, byte for byte. Exit codes: 0 all held, 2 usage, 7 something "
+      "  boato-sim list                                 list the scenarios\n"
+      "  boato-sim run quiet-1000                       run one, and print its figures and gates\n"
+      "  boato-sim run quiet-1000 --baselines           compare with flooding and Plumtree\n"
+      "  boato-sim run churn --seed 8123 --peers 64     use another seed and fewer peers\n"
+      "  boato-sim swarm --seeds 200                    run 200 random scenarios with random faults\n"
+      "  boato-sim topo quiet-1000 --at 30s > world.svg draw the overlay and the path of one event\n"
+      "  boato-sim gates                                measure every performance goal\n"
+      "  boato-sim mutants                              test that the checkers detect deliberate bugs\n"
+      "The same seed gives the same run, byte for byte. Exit codes: 0 passed, 2 usage error, 7 a check "
       "failed.");
   Options o;
-  app.add_option("--folder", o.folder, "Where the scenarios are")->capture_default_str();
+  app.add_option("--folder", o.folder, "Folder with the scenario files")->capture_default_str();
 
   auto* list_command = app.add_subcommand("list", "List the scenarios");
-  auto* run_command = app.add_subcommand("run", "Play one scenario");
-  run_command->add_option("scenario", o.scenario, "Its name, or a path to a .sim file")->required();
-  run_command->add_option("--seed", o.seed, "What everything random is drawn from")->capture_default_str();
-  run_command->add_option("--peers", o.peers, "Another number of peers");
+  auto* run_command = app.add_subcommand("run", "Run one scenario");
+  run_command->add_option("scenario", o.scenario, "Scenario name, or a path to a .sim file")->required();
+  run_command->add_option("--seed", o.seed, "Seed for all random choices")->capture_default_str();
+  run_command->add_option("--peers", o.peers, "Override the number of peers");
   run_command->add_flag("--json", o.json, "One JSON object instead of text");
   run_command->add_flag("--baselines", o.baselines,
-                        "Spread the same events by flood and Plumtree, and compare");
+                        "Also send the same events by flooding and Plumtree, and compare");
   run_command->add_flag("--trace", o.trace, "Print every effect of every peer");
   run_command->add_flag("--show", o.show, "Print the scenario and stop");
   run_command->add_flag("--quiet", o.quiet, "No progress on stderr");
   run_command->footer("Example: boato-sim run loss-crash-1000 --seed 7 --json | jq .figures.lost");
 
-  auto* swarm_command = app.add_subcommand("swarm", "Play random worlds, one per seed");
-  swarm_command->add_option("--seeds", o.seeds, "How many")->capture_default_str();
+  auto* swarm_command = app.add_subcommand("swarm", "Run random scenarios, one per seed");
+  swarm_command->add_option("--seeds", o.seeds, "Number of seeds")->capture_default_str();
   swarm_command->add_option("--from", o.from, "The first seed")->capture_default_str();
-  swarm_command->add_option("--peers", o.range, "Peers per world, a range")->capture_default_str();
-  swarm_command->add_flag("--causal", o.causal, "Topics are of causal order, and have more publishers");
-  swarm_command->add_flag("--disks", o.disks,
-                          "Reliable topics are kept by replicas, on disks that have troubles");
-  swarm_command->add_flag("--targets", o.targets, "Many events are for some members only");
+  swarm_command->add_option("--peers", o.range, "Range of the number of peers per scenario")
+      ->capture_default_str();
+  swarm_command->add_flag("--causal", o.causal, "Topics have causal order and more publishers");
+  swarm_command->add_flag("--disks", o.disks, "Reliable topics are stored by replicas, with disk faults");
+  swarm_command->add_flag("--targets", o.targets, "Many events are addressed to a subset of the members");
   swarm_command->add_flag("--total", o.total, "Reliable topics have a total order");
-  swarm_command->add_flag("--domains", o.domains, "Each topic is two or three that share one order");
+  swarm_command->add_flag("--domains", o.domains, "Each topic becomes a domain of two or three topics");
   swarm_command->add_flag("--uniform", o.uniform,
-                          "Reliable topics are uniform, and members die that were just handed an event");
-  swarm_command->add_option("--jobs", o.jobs, "Worlds played side by side")->capture_default_str();
+                          "Reliable topics are uniform, and members crash right after a delivery");
+  swarm_command->add_option("--jobs", o.jobs, "Number of parallel runs")->capture_default_str();
   swarm_command->add_flag("--json", o.json, "One JSON object per seed");
   swarm_command->add_flag("--trace", o.trace, "Print every effect of every peer");
-  swarm_command->add_flag("--show", o.show, "Print each world as a scenario first");
+  swarm_command->add_flag("--show", o.show, "Print each generated scenario before running it");
   swarm_command->add_flag("--quiet", o.quiet, "No progress on stderr");
   swarm_command->footer(
-      "Each seed draws its own mix of loss, duplicates, forged events, partitions in one direction or both,\n"
-      "crashes, restarts with and without their key, pauses, slow peers, clocks that jump, tiny queues. "
-      "After\n"
-      "all is healed and quiet: nothing lost, doubled or out of order, gaps exact, rosters equal and true,\n"
-      "links and meshes symmetric, directories equal, little said at rest.\n"
+      "Each seed selects a mix of faults: loss, duplicates, forged events, one-way and two-way partitions,\n"
+      "crashes, restarts with and without the key, pauses, slow peers, clock jumps and tiny queues.\n"
+      "After the faults end, the checkers verify that no event is lost, duplicated or out of order,\n"
+      "gaps are exact, rosters and directories agree, links and meshes are symmetric, and idle traffic is "
+      "low.\n"
       "Examples:\n"
       "  boato-sim swarm --seeds 2000 --peers 16-128 --jobs 2\n"
-      "  boato-sim swarm --seeds 1 --from 8123 --peers 16-128 --show      which world a seed draws");
+      "  boato-sim swarm --seeds 1 --from 8123 --peers 16-128 --show      print the scenario of one seed");
 
-  auto* topo_command = app.add_subcommand("topo", "Draw a world and the way of one event");
-  topo_command->add_option("scenario", o.scenario, "Its name, or a path to a .sim file")->required();
+  auto* topo_command = app.add_subcommand("topo", "Draw the overlay and the path of one event");
+  topo_command->add_option("scenario", o.scenario, "Scenario name, or a path to a .sim file")->required();
   topo_command->add_option("--seed", o.seed)->capture_default_str();
-  topo_command->add_option("--peers", o.peers, "Another number of peers");
-  topo_command->add_option("--at", o.at, "When, in virtual time")->capture_default_str();
+  topo_command->add_option("--peers", o.peers, "Override the number of peers");
+  topo_command->add_option("--at", o.at, "Virtual time of the snapshot")->capture_default_str();
   topo_command->add_option("--format", o.format, "tree, json, dot or svg")->capture_default_str();
   topo_command->add_flag("--json", o.json, "With --format tree: one JSON object per peer");
   topo_command->footer(
@@ -390,52 +392,50 @@ int main(int argc, char** argv) {
       "Example: boato-sim topo quiet-1000 --peers 60 --at 25s > world.svg");
 
   auto* mutants_command =
-      app.add_subcommand("mutants", "Plant known faults and see whether a judge finds each");
-  mutants_command->add_option("--seeds", o.seeds, "Worlds tried per fault at most")->default_str("500");
+      app.add_subcommand("mutants", "Enable deliberate bugs (mutants) and test that a checker detects each");
+  mutants_command->add_option("--seeds", o.seeds, "Maximum number of seeds per mutant")->default_str("500");
   mutants_command->add_option("--from", o.from, "The first seed")->capture_default_str();
-  mutants_command->add_option("--jobs", o.jobs, "Worlds played side by side")->capture_default_str();
-  mutants_command->add_option("--fault", o.only, "One fault by its number");
-  mutants_command->add_flag("--json", o.json, "One JSON object per fault");
+  mutants_command->add_option("--jobs", o.jobs, "Number of parallel runs")->capture_default_str();
+  mutants_command->add_option("--fault", o.only, "Run only the mutant with this number");
+  mutants_command->add_flag("--json", o.json, "One JSON object per mutant");
   mutants_command->add_flag("--quiet", o.quiet, "No progress on stderr");
   mutants_command->footer(
-      "Each fault is one rule of the core broken on purpose, in builds with -DBOATO_MUTANTS=ON. It is tried "
-      "in\n"
-      "worlds of the swarm, or in a small world made for it, until a judge or a claim of the core objects.\n"
+      "A mutant breaks one rule of the core on purpose. Mutants need a build with -DBOATO_MUTANTS=ON.\n"
+      "Each runs in random scenarios, or in its own small scenario, until a checker or an assertion fails.\n"
       "Exit code 7 if fewer than 95 % are found.\n"
       "Examples:\n"
-      "  boato-sim mutants --jobs 2                     all of them\n"
-      "  boato-sim mutants --fault 203 --seeds 2000     one of them, for longer\n"
+      "  boato-sim mutants --jobs 2                     run all mutants\n"
+      "  boato-sim mutants --fault 203 --seeds 2000     run one mutant with more seeds\n"
       "  boato-sim mutants --json | jq -r 'select(.found | not) | .what'");
 
   auto* gates_command =
-      app.add_subcommand("gates", "Measure every goal of the overlay beside what is known elsewhere");
+      app.add_subcommand("gates", "Measure every performance goal and compare it with the best known result");
   gates_command->add_option("--seeds", o.seeds, "Runs per scenario")->default_str("8");
   gates_command->add_option("--from", o.from, "The first seed")->capture_default_str();
-  gates_command->add_option("--row", o.rows, "Some goals or their scenarios, such as M3,crash-95")
+  gates_command->add_option("--row", o.rows, "Run only these goals or scenarios, such as M3,crash-95")
       ->delimiter(',');
   gates_command->add_option("--journal", o.journal,
-                            "A file that keeps the figures of each run; runs in it are not played again");
-  gates_command->add_option("--peers", o.peers, "Another number of peers than the scenarios have");
-  gates_command->add_option("--jobs", o.jobs, "Runs at the same time, each in a process of its own")
+                            "File that records the figures of each run; recorded runs are not repeated");
+  gates_command->add_option("--peers", o.peers, "Override the number of peers");
+  gates_command->add_option("--jobs", o.jobs, "Number of parallel runs, each in its own process")
       ->capture_default_str();
   gates_command->add_flag("--json", o.json, "One JSON array instead of text");
   gates_command->add_flag("--quiet", o.quiet, "No progress on stderr");
   gates_command->footer(
-      "The worst seed is held against the goal. * of all nodes of a shared tree do all the sending.\n"
+      "The worst seed is compared with the goal.\n"
+      "A * marks the share of nodes that do all the sending in a shared tree.\n"
       "Examples:\n"
       "  boato-sim gates                          the whole table, 8 seeds each\n"
-      "  boato-sim gates --row M1 --large         one goal with 10,000 peers: 10 GB a job\n"
-      "  boato-sim gates --large --journal runs   most of them so; resumes (a new file for each build)\n"
+      "  boato-sim gates --row M1 --large         one goal with 10,000 peers: 10 GB per job\n"
+      "  boato-sim gates --large --journal runs   all goals, resumable (use a new file for each build)\n"
       "  boato-sim gates --seeds 1 --jobs 4       a first look, four runs at a time\n"
       "  boato-sim gates --json | jq '.[] | select(.verdict == \"missed\")'\n"
-      "Exit codes: 0 all held, 2 usage, 7 a goal was missed.");
+      "Exit codes: 0 all goals met, 2 usage error, 7 a goal was missed.");
 
   for (auto* command : {run_command, gates_command}) {
-    command->add_flag("--large", o.large,
-                      "With the lines of a scenario that begin with large: (10,000 peers)");
-    command->add_flag(
-        "--introduced", o.introduced,
-        "Skip the join storm: a seed for each 1,000 peers, and members are handed their rosters");
+    command->add_flag("--large", o.large, "Apply the scenario lines that begin with 'large:' (10,000 peers)");
+    command->add_flag("--introduced", o.introduced,
+                      "Skip the join phase: use one seed per 1,000 peers and preload the rosters");
   }
 
   auto* figures_command = app.add_subcommand("figures", "List the figures that gates may name");

@@ -62,18 +62,19 @@ int main(int argc, char** argv) {
   const bool known = action == "show" || action == "dot" || action == "svg" || action == "stats" ||
                      action == "tree" || action == "diff";
   if (!known || words.size() != (action == "diff" ? 3U : 2U)) {
-    return complain("show|dot|svg|stats|tree FILE, or diff BEFORE AFTER; FILE is made by 'boato topo json'");
+    return complain(
+        "usage: show|dot|svg|stats|tree FILE, or diff BEFORE AFTER; 'boato topo json' writes these files");
   }
   std::vector<boato::Graph> graphs;
   for (std::size_t i = 1; i < words.size(); ++i) {
     const auto text = read(words[i]);
     if (!text) return complain("cannot read " + words[i] + ": " + std::strerror(errno));
     auto graph = boato::Graph::parse(*text);
-    if (!graph) return complain(words[i] + " is not a topology; 'boato topo json > FILE' makes one");
+    if (!graph) return complain(words[i] + " is not a topology; 'boato topo json > FILE' writes one");
     graphs.push_back(std::move(*graph));
   }
   if (action == "tree" && !graphs[0].event)
-    return complain("this topology tells of no event: use 'boato topo tree TOPIC', or 'boato-sim topo'");
+    return complain("this topology contains no event: use 'boato topo tree TOPIC', or 'boato-sim topo'");
   if (!picture.empty())
     if (const int failed = draw(graphs[0], picture); failed != done) return failed;
   std::string text;

@@ -118,8 +118,8 @@ std::string tree_text(const Graph& graph, bool json) {
     if (!json) text += title;
     for (const std::string& id : ids) row(id, std::nullopt);
   };
-  others("from a peer that is not linked any more:\n", tree.unlinked);
-  others("do not have it (events are kept for limits.cache_age_max):\n", tree.without);
+  others("received from a peer that is no longer linked:\n", tree.unlinked);
+  others("peers without the event (events are cached for limits.cache_age_max):\n", tree.without);
   return text;
 }
 
@@ -233,7 +233,7 @@ std::string stats_text(const GraphStats& stats, bool json) {
   };
   return row("peers", std::to_string(stats.peers) + " (" + std::to_string(stats.answered) + " answered)") +
          row("links", std::to_string(stats.links) + " (" + std::to_string(stats.active) + " active, " +
-                          std::to_string(stats.one_sided) + " told by one end only)") +
+                          std::to_string(stats.one_sided) + " reported by one end only)") +
          row("components", std::to_string(stats.components) + " (the largest has " +
                                std::to_string(stats.largest) + " peers)") +
          row("active neighbours", std::to_string(stats.degree_min) + " to " +

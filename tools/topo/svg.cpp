@@ -83,7 +83,7 @@ std::string legend(const Graph& graph) {
   };
   if (graph.event) line(summary(graph, grow(graph)));
   line(std::to_string(graph.peers.size()) + " peers: view grey, mesh green, fingers blue" +
-       (graph.event ? "; handed on red, repaired orange" : ""));
+       (graph.event ? "; forwarded red, repaired orange" : ""));
   return out;
 }
 

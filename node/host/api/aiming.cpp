@@ -26,7 +26,7 @@ Result<Bytes> aim(const TopicHandle& topic, const Target& to, const wire::EventV
     if (!predicate) return Error{Errc::bad_predicate, to_text(predicate.error(), to.where())};
     where = predicate->text();
     if (where.size() > wire::target_where_bytes_max)
-      return Error{Errc::too_large, "a predicate on members has " + std::to_string(where.size()) +
+      return Error{Errc::too_large, "the member predicate has " + std::to_string(where.size()) +
                                         " bytes in canonical form, at most " +
                                         std::to_string(wire::target_where_bytes_max) + " are allowed"};
   }
@@ -51,8 +51,8 @@ Result<Bytes> aim(const TopicHandle& topic, const Target& to, const wire::EventV
   if (*found == Found::nobody && to.kind() == Target::Kind::peer)
     return no_such(topic, to_text(to.id()) + " does not subscribe to " + topic.name);
   if (*found == Found::nobody)
-    return no_such(topic, "no member of " + topic.name + " that wants this event" +
-                              (where.empty() ? "" : " is one of those with " + where));
+    return no_such(topic, "no member of " + topic.name + " accepts this event" +
+                              (where.empty() ? "" : " and matches " + where));
   return keys.empty() ? wire::encode_target(where, room) : wire::encode_target(keys, room);
 }
 

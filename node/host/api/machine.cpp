@@ -62,8 +62,7 @@ void Machine::State::on_item(const Item& item) {
   if (gap && gap->last > version) {
     // What came before a snapshot is not needed.
     fence("operations " + std::to_string(std::max(gap->first, version + 1)) + " to " +
-          std::to_string(gap->last) +
-          " are not to be had any more: start from a snapshot of another replica");
+          std::to_string(gap->last) + " are no longer available: start from a snapshot of another replica");
     return;
   }
   if (const auto* status = std::get_if<Status>(&item)) {
@@ -75,7 +74,7 @@ void Machine::State::on_item(const Item& item) {
   if (!event || event->number() <= version) return;
   if (event->number() != version + 1)
     return fence("operation " + std::to_string(version + 1) +
-                 " did not come: start from a snapshot of another replica");
+                 " is missing: start from a snapshot of another replica");
   apply(*event);
   advance(event->number());
 }
@@ -112,8 +111,8 @@ void Machine::State::compare(const Event& told) {
   if (!at) return;
   name(self, *at);
   fence("the state of this replica at version " + std::to_string(*at) +
-        " is not that of the others: apply() rests on something else than state and operation. Start from a "
-        "snapshot of another replica");
+        " differs from the other replicas: apply() must depend only on the state and the operation; start "
+        "from a snapshot of another replica");
 }
 
 Machine::Machine(std::shared_ptr<State> state) : state_{std::move(state)} {}
@@ -126,10 +125,9 @@ Machine::~Machine() {
 Result<Machine> Machine::start(Peer& peer, std::string_view name, Options options, Duration within) {
   if (!options.apply) return Error{Errc::not_allowed, "a machine needs apply()"};
   if (options.contract.order != Order::total && options.contract.order != Order::total_causal)
-    return Error{Errc::not_allowed,
-                 "replicas are equal only if all apply in one order: order total or total_causal"};
+    return Error{Errc::not_allowed, "a replicated state machine needs order total or total_causal"};
   if (options.from && !options.restore)
-    return Error{Errc::not_allowed, "to begin with a snapshot needs restore()"};
+    return Error{Errc::not_allowed, "starting from a snapshot needs restore()"};
   auto topic = peer.topic(name, options.contract, within);
   if (!topic) return topic.error();
   auto state = std::make_shared<State>(std::move(options), peer.id());
@@ -194,7 +192,7 @@ Result<Machine::Done> Machine::place(Bytes operation, std::string_view type, Dur
   if (!sent) return sent.error();
   if (*refused) return **refused;
   if (s.fenced) return *s.fenced;
-  return Error{Errc::timeout, "the operation has no place in the order yet; it may still get one"};
+  return Error{Errc::timeout, "the operation is not ordered yet; it may still be committed"};
 }
 
 Result<std::uint64_t> Machine::read(std::uint64_t at_least, const std::function<void()>& look,

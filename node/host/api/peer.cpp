@@ -130,9 +130,9 @@ Result<void> Peer::remove_topic(std::string_view name) {
     return Error{Errc::no_such, "there is no topic " + std::string{name} + ": see boato topic ls"};
   if (removed->error() == Errc::conflict)
     return Error{Errc::conflict,
-                 "other topics are of the domain " + std::string{name} + ": remove those first"};
+                 "other topics belong to the domain " + std::string{name} + ": remove them first"};
   return Error{removed->error(),
-               std::string{name} + " was founded by another peer: only that one can remove it"};
+               std::string{name} + " was created by another peer: only its creator can remove it"};
 }
 
 std::vector<TopicInfo> Peer::topics() const {
@@ -148,8 +148,8 @@ Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions 
                                      std::function<void(const Item&)> handler) {
   if (!is_topic_pattern(pattern))
     return Error{Errc::bad_name, "'" + std::string{pattern} +
-                                     "' is not a topic name or pattern: '+' stands for one whole level, '#' "
-                                     "for the rest and comes last"};
+                                     "' is not a topic name or pattern: '+' must be a whole level, and '#' "
+                                     "must be the whole last level"};
   std::optional<EventFilter> filter;
   if (!options.where.empty()) {
     auto predicate = Predicate::parse(options.where);
@@ -159,16 +159,16 @@ Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions 
   if ((options.from.kind() != Start::Kind::now || !options.durable.empty()) &&
       pattern.find_first_of("+#") != std::string_view::npos)
     return Error{Errc::not_allowed,
-                 "the past, and a durable cursor, need the exact name of a topic, not a pattern"};
+                 "history and durable subscriptions need an exact topic name, not a pattern"};
   if (options.optimistic &&
       (pattern.find_first_of("+#") != std::string_view::npos || options.from.kind() != Start::Kind::now ||
        !options.durable.empty() || options.order.value_or(Order::total) < Order::total ||
        options.when_full != WhenFull::lag || options.show_filtered))
     return Error{Errc::not_allowed,
-                 "an optimistic subscription takes one topic by its exact name, from now on, in its own "
-                 "order, and with WhenFull::lag"};
+                 "an optimistic subscription needs an exact topic name, the topic's own order and "
+                 "WhenFull::lag, and cannot use history, a durable name or show_filtered"};
   if (options.durable.size() > 255)
-    return Error{Errc::bad_name, "the name of a durable subscription has at most 255 bytes"};
+    return Error{Errc::bad_name, "the name of a durable subscription must have at most 255 bytes"};
   const auto state =
       std::make_shared<SubscriptionState>(std::string{pattern}, std::move(options), std::move(handler));
   // Weak: the state is what its owner's callbacks speak of.
@@ -206,7 +206,7 @@ Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions 
 }
 
 Result<void> Peer::forget(std::string_view topic, std::string_view durable, Duration within) {
-  if (durable.empty()) return Error{Errc::bad_name, "a durable subscription has a name"};
+  if (durable.empty()) return Error{Errc::bad_name, "the name of the durable subscription is empty"};
   SubscribeOptions options;
   options.durable = durable;
   options.commit = Commit::manual;
@@ -240,7 +240,7 @@ std::vector<Dropped> Peer::drops() const {
 
 Result<CloseReport> Peer::close(Duration within) {
   if (impl_->common->delivery->in_own_handler())
-    return Error{Errc::wrong_thread, "close() waits for handlers, so it cannot be called in one"};
+    return Error{Errc::wrong_thread, "close() waits for handlers, so it cannot be called from a handler"};
   return impl_->host->close(within);
 }
 

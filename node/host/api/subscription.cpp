@@ -22,19 +22,19 @@ Subscription& Subscription::operator=(Subscription&& other) noexcept {
 Subscription::~Subscription() { cancel(); }
 
 Result<std::vector<Item>> Subscription::poll(Duration within, std::size_t items_max) {
-  if (!state_) return Error{Errc::closed, "this subscription was moved from, or never made"};
+  if (!state_) return Error{Errc::closed, "this subscription was moved from, or never initialised"};
   return state_->poll(within, items_max);
 }
 
 int Subscription::poll_fd() const { return state_ ? state_->poll_fd() : -1; }
 
 Result<void> Subscription::commit(Duration within) {
-  if (!state_) return Error{Errc::closed, "this subscription was moved from, or never made"};
+  if (!state_) return Error{Errc::closed, "this subscription was moved from, or never initialised"};
   return state_->commit(std::nullopt, within);
 }
 
 Result<void> Subscription::commit(const EventId& upto, Duration within) {
-  if (!state_) return Error{Errc::closed, "this subscription was moved from, or never made"};
+  if (!state_) return Error{Errc::closed, "this subscription was moved from, or never initialised"};
   return state_->commit(upto, within);
 }
 

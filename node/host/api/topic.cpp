@@ -27,21 +27,21 @@ Error too_large(const std::string& what, std::size_t bytes, std::size_t bytes_ma
 std::optional<Error> not_offered(const PublishOptions& options, const Contract& contract,
                                  std::uint32_t replicas) {
   if (options.expect && !wire::is_total(contract.order))
-    return Error{Errc::not_allowed, "only topics of order total are at a number: expect needs one of them"};
+    return Error{Errc::not_allowed, "expect needs a topic with total order"};
   if (options.expect && options.receipt != ReceiptLevel::by_contract &&
       options.receipt != ReceiptLevel::ordered)
     return Error{Errc::not_allowed,
-                 "whether expect holds is known with the number: leave receipt out, or use 'ordered'"};
+                 "expect is checked when the event is ordered: omit receipt, or use 'ordered'"};
   if (options.receipt == ReceiptLevel::ordered && !wire::is_total(contract.order))
     return Error{Errc::not_allowed,
-                 "receipt 'ordered' needs a topic of order total: use 'accepted' or 'stored'"};
+                 "receipt 'ordered' needs a topic with total order: use 'accepted' or 'stored'"};
   if (options.receipt == ReceiptLevel::all && replicas == 0)
     return Error{Errc::not_allowed,
                  "receipt 'all' needs a topic with replicas (durability disk, order total, or uniform): use "
                  "'accepted' or 'stored'"};
   if (replicas > 0 && options.copies > replicas) {
-    Error error{Errc::no_quorum,
-                "the topic has " + std::to_string(replicas) + " replicas: so many copies there cannot be"};
+    Error error{Errc::no_quorum, "the topic has " + std::to_string(replicas) +
+                                     " replicas: copies must not exceed that number"};
     error.needed = options.copies;
     error.reachable = replicas;
     return error;
@@ -76,11 +76,10 @@ std::optional<Error> encode(const TopicHandle& topic, const PublishOptions& opti
   if (!options.attributes.empty()) {
     const auto size = wire::encode_attributes(options.attributes, room.attributes);
     if (!size)
-      return Error{size.error(),
-                   size.error() == Errc::bad_name
-                       ? "attribute names are UTF-8 without NUL, not empty, and each stands once"
-                       : "attributes are above a limit: at most 32, names of 64 bytes, strings of 1 KiB, 8 "
-                         "KiB together"};
+      return Error{size.error(), size.error() == Errc::bad_name
+                                     ? "attribute names must be unique, non-empty UTF-8 without NUL"
+                                     : "the attributes exceed a limit: 32 attributes, 64 bytes per name, 1 "
+                                       "KiB per string, 8 KiB in total"};
     event.attributes = Bytes{room.attributes}.first(*size);
   }
   const std::string_view own_name = topic.own_name();

@@ -48,7 +48,8 @@ Result<void> read_past(Peer& peer, std::string_view topic, Clock::time_point unt
       if (status->kind == Status::Kind::no_quorum) return Error{Errc::no_quorum, status->detail};
     }
   }
-  return Error{Errc::timeout, "the replicas have not given all of " + std::string{topic} + " in time"};
+  return Error{Errc::timeout,
+               "the replicas did not send the full history of " + std::string{topic} + " in time"};
 }
 
 std::optional<TopicFileHead> head_of(Peer& peer, std::string_view topic) {
@@ -68,7 +69,7 @@ Result<Transfer> export_topic(Peer& peer, std::string_view topic, const std::str
   if (!head)
     return Error{Errc::no_such, "there is no topic " + std::string{topic} + "; 'boato topic ls' lists them"};
   if (const std::string& domain = head->contract.domain; !domain.empty())
-    return Error{Errc::not_allowed, std::string{topic} + " is of the domain " + domain + ": export " +
+    return Error{Errc::not_allowed, std::string{topic} + " belongs to the domain " + domain + ": export " +
                                         domain + ", which has the events of all its topics"};
   TopicFileWriter writer{file, *head};
   Transfer done;

@@ -29,8 +29,7 @@ Result<Endpoint> parse_endpoint(std::string_view text) {
   std::string_view rest = text;
   if (const auto at = rest.find('@'); at != std::string_view::npos) {
     PeerId id;
-    if (!from_text(rest.substr(0, at), id))
-      return bad("what stands before the @ is not a peer id of 52 letters");
+    if (!from_text(rest.substr(0, at), id)) return bad("the part before @ is not a 52-character peer id");
     out.id = id;
     rest.remove_prefix(at + 1);
   }
@@ -44,7 +43,7 @@ Result<Endpoint> parse_endpoint(std::string_view text) {
   if (host.starts_with('[') && host.ends_with(']'))
     host = host.substr(1, host.size() - 2);
   else if (host.find(':') != std::string_view::npos)
-    return bad("an IPv6 address stands in [ ]");
+    return bad("an IPv6 address must be enclosed in [ ]");
   if (host.empty()) return bad("it has no host");
   out.host = std::string{host};
   if (Address address; from_text(rest, address)) out.address = address;

@@ -41,7 +41,7 @@ Result<std::string> read_secret(const std::string& path, const char* what) {
   if (!S_ISREG(info.st_mode)) return Error{Errc::bad_config, path + " is not a file"};
   if ((info.st_mode & 077) != 0)
     return Error{Errc::bad_config,
-                 std::string{what} + " " + path + " can be read by others: chmod 600 '" + path + "'"};
+                 std::string{what} + " " + path + " is accessible to other users: chmod 600 '" + path + "'"};
   if (info.st_uid != ::geteuid())
     return Error{Errc::bad_config, std::string{what} + " " + path +
                                        " belongs to another user: chown it, or use a file of your own"};
@@ -72,7 +72,7 @@ Result<void> write_whole(const std::string& path, std::string_view text, bool re
   ::unlink(fresh.c_str());
   {
     const File file{::open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
-    if (file.fd < 0) return Error{Errc::bad_config, why(fresh + " cannot be made")};
+    if (file.fd < 0) return Error{Errc::bad_config, why(fresh + " cannot be created")};
     const auto written = ::write(file.fd, text.data(), text.size());
     if (written != static_cast<ssize_t>(text.size()) || ::fsync(file.fd) != 0)
       return Error{Errc::bad_config, why(fresh + " cannot be written")};
@@ -84,9 +84,9 @@ Result<void> write_whole(const std::string& path, std::string_view text, bool re
     const int error = errno;
     ::unlink(fresh.c_str());
     if (error == EEXIST)
-      return Error{Errc::bad_config, path + " is there already: remove it first, or choose another name"};
+      return Error{Errc::bad_config, path + " already exists: remove it first, or choose another name"};
     errno = error;
-    return Error{Errc::bad_config, why(path + " cannot be made")};
+    return Error{Errc::bad_config, why(path + " cannot be created")};
   }
   if (!replace) ::unlink(fresh.c_str());
   const std::string folder = std::filesystem::path{path}.parent_path().string();
@@ -102,16 +102,15 @@ Result<DataFolder> DataFolder::open(const std::string& path) {
   const std::filesystem::path folder{path};
   if (folder.has_parent_path()) std::filesystem::create_directories(folder.parent_path(), error);
   if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST)
-    return Error{Errc::bad_config, why("the data folder " + path + " cannot be made")};
+    return Error{Errc::bad_config, why("the data folder " + path + " cannot be created")};
   DataFolder result;
   result.path_ = path;
   const std::string lock = path + "/lock";
   result.lock_ = ::open(lock.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (result.lock_ < 0) return Error{Errc::bad_config, why(lock + " cannot be opened")};
   if (::flock(result.lock_, LOCK_EX | LOCK_NB) != 0)
-    return Error{Errc::bad_config,
-                 "the data folder " + path +
-                     " is in use by another peer: stop that one, or give this one a folder of its own"};
+    return Error{Errc::bad_config, "the data folder " + path +
+                                       " is in use by another peer: stop that peer, or use another folder"};
   return result;
 }
 

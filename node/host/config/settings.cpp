@@ -202,7 +202,7 @@ Result<void> apply(Settings& settings, Options& options, const std::string& name
     return Error{
         Errc::bad_config,
         name + " = '" + value +
-            "' is not a value of this key: durations need a unit (10ms, 5s, 2h), sizes may have one (64MiB)"};
+            "' is not a valid value: durations need a unit (10ms, 5s, 2h), sizes may have one (64MiB)"};
   }
   if (name == "network.name") {
     options.network = value;
@@ -247,18 +247,18 @@ Result<Settings> read_settings(Options& options) {
     if (auto applied = apply(settings, options, name, value); !applied) return applied.error();
 
   if (options.memory_max < std::size_t{16} << 20)
-    return Error{Errc::bad_config, "memory_max is below 16 MiB: a peer cannot hold its queues in less"};
+    return Error{Errc::bad_config, "memory_max must be at least 16 MiB"};
   if (settings.core.multicast.payload_max > wire::payload_bytes_limit)
-    return Error{Errc::bad_config, "limits.payload_max is above 16MiB"};
+    return Error{Errc::bad_config, "limits.payload_max must be at most 16MiB"};
   SuccessionConfig& succession = settings.core.replication.succession;
   succession.look_every = std::min(
       succession.look_every, std::max<Duration>(std::min(succession.replace_after, succession.grow_after) / 4,
                                                 std::chrono::milliseconds{100}));
   settings.link.data_frame_bytes_max = settings.core.multicast.payload_max + (std::size_t{64} << 10);
   if (options.name.size() > 64 || !is_utf8(options.name))
-    return Error{Errc::bad_config, "the name of a peer is UTF-8 and has at most 64 bytes"};
+    return Error{Errc::bad_config, "the peer name must be UTF-8 of at most 64 bytes"};
   if (options.network.empty())
-    return Error{Errc::bad_config, "the network has no name: leave it out for 'default'"};
+    return Error{Errc::bad_config, "the network name is empty: omit it to use 'default'"};
 
   for (const std::string& text : options.listen) {
     auto endpoint = parse_endpoint(text);
@@ -269,7 +269,7 @@ Result<Settings> read_settings(Options& options) {
           "listen: '" + text + "' must be an IP address and a port, e.g. 127.0.0.1:7470 or 0.0.0.0:7470"};
     if (options.network_key_file.empty() && !settings.open && !is_loopback(*endpoint->address))
       return Error{Errc::not_allowed, "listening on " + text +
-                                          " without a network key would let anybody in: give a key file "
+                                          " without a network key would let anyone join: give a key file "
                                           "(boato key new), or set network.open = true"};
     settings.listen.push_back(std::move(*endpoint));
   }

@@ -60,7 +60,8 @@ void HostLog::line(Time now, LinkId about, std::string_view event, const LogFiel
     fold.second = now;
     fold.lines = 0;
     if (left_out > 0)
-      write("log.folded", {.reason = "more lines about one link than are shown", .n = left_out});
+      write("log.folded",
+            {.reason = "log lines about one link were suppressed by the rate limit", .n = left_out});
   }
   if (++fold.lines > lines_per_s_max) {
     ++fold.left_out;

@@ -173,7 +173,7 @@ void SubscriptionState::note_handed(const Entry& entry, std::uint32_t from) {
 
 Result<void> SubscriptionState::commit(const std::optional<EventId>& upto, Duration within) {
   if (!durable())
-    return Error{Errc::not_allowed, "this subscription is not durable: SubscribeOptions::durable names it"};
+    return Error{Errc::not_allowed, "this subscription is not durable: set SubscribeOptions::durable"};
   {
     std::lock_guard lock{mutex_};
     if (upto)
@@ -352,7 +352,8 @@ bool SubscriptionState::run() {
 
 Result<std::vector<Item>> SubscriptionState::poll(Duration within, std::size_t items_max) {
   if (handler_)
-    return Error{Errc::not_allowed, "this subscription has a handler: leave the handler out to use poll()"};
+    return Error{Errc::not_allowed,
+                 "this subscription has a handler: subscribe without a handler to use poll()"};
   const auto deadline = std::chrono::steady_clock::now() + within;
   std::vector<Item> items;
   bool drained = false;

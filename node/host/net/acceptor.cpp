@@ -16,9 +16,9 @@ namespace boato {
 Result<Address> Acceptor::listen(const Address& address) {
   const auto failed = [&](int fd) {
     std::string detail = to_text(address) + ": cannot listen: " + std::strerror(errno);
-    if (errno == EADDRINUSE) detail += "; choose another port, or port 0 for any free one";
+    if (errno == EADDRINUSE) detail += "; choose another port, or port 0 to pick a free port";
     if (errno == EADDRNOTAVAIL) detail += "; it is not an address of this machine";
-    if (errno == EACCES) detail += "; ports below 1024 need a privilege, choose a higher one";
+    if (errno == EACCES) detail += "; ports below 1024 need privileges, so choose a higher port";
     if (fd >= 0) ::close(fd);
     return Error{Errc::unreachable, std::move(detail)};
   };

@@ -82,7 +82,9 @@ void Network::on_accept(int fd, const Address& from) {
   if (entry.ticket == 0) {
     ++counts_.strangers_refused;
     parts_.log->line(now, LinkId{}, "limit.hit",
-                     {.level = "warn", .address = to_text(from), .reason = "strangers from this address"});
+                     {.level = "warn",
+                      .address = to_text(from),
+                      .reason = "too many unauthenticated connections from this address"});
     ::close(fd);
     return;
   }
@@ -92,7 +94,7 @@ void Network::on_accept(int fd, const Address& from) {
     if (oldest != connections_.end()) {
       (*oldest)->ticket = 0;
       ++counts_.strangers_refused;
-      gone(now, **oldest, CloseReason::full, "too many strangers");
+      gone(now, **oldest, CloseReason::full, "too many unauthenticated connections");
     }
   }
   tune(fd);
@@ -212,8 +214,8 @@ void Network::gone(Time now, Connection& c, CloseReason why, const std::string& 
   if (c.dial != 0) {
     std::string text = cause.empty() ? std::string{to_string(why)} : cause;
     if (greeting && (why == CloseReason::cut || refused))
-      text = "it answers, but refuses us: is it of this network, and is the network key the same?";
-    if (why == CloseReason::wrong_peer) text = "another peer answers there";
+      text = "the peer refused the handshake: check that the network name and the network key match";
+    if (why == CloseReason::wrong_peer) text = "a peer with a different id answered at this address";
     remember(c.remote, std::move(text));
     try_next(now, std::exchange(c.dial, 0));
   }
@@ -234,7 +236,7 @@ void Network::on_up(Time now, Connection& c, const PeerHello& hello) {
     const bool fine = wire::parse_statement(hello.record, statement) &&
                       statement.type == wire::StatementType::peer_record && statement.issuer == hello.id &&
                       wire::decode_record(statement.body, record);
-    if (!fine) return gone(now, c, CloseReason::protocol, "its record is malformed");
+    if (!fine) return gone(now, c, CloseReason::protocol, "the peer record is malformed");
     up.flags = record.flags;
     up.addresses = record.addresses;
   }

@@ -56,7 +56,7 @@ void Network::on_connected(Time now, Connection& c) {
   ::getsockopt(c.socket.fd(), SOL_SOCKET, SO_ERROR, &error, &size);
   if (error != 0) {
     std::string cause = std::strerror(error);
-    if (error == ECONNREFUSED) cause += ": no peer listens there";
+    if (error == ECONNREFUSED) cause += ": no peer is listening at this address";
     return gone(now, c, CloseReason::cut, cause);
   }
   c.give_up = never;
@@ -105,7 +105,8 @@ void Network::shed_partial_bytes(Time now) {
       oldest = c.get();
   }
   if (sum <= parts_.settings->partial_bytes_max || !oldest) return;
-  parts_.log->line(now, oldest->id, "limit.hit", {.level = "warn", .reason = "bytes of unfinished frames"});
+  parts_.log->line(now, oldest->id, "limit.hit",
+                   {.level = "warn", .reason = "partly received frames exceed limits.partial_bytes_max"});
   end(now, *oldest, CloseReason::slow);
 }
 

@@ -74,8 +74,8 @@ std::optional<Result<Receipt>> ReceiptBook::answer(Seq seq, std::uint32_t copies
   const auto place = places_.find(seq);
   if (copies == ordered && !place) return std::nullopt;
   if (place && place->refused) {
-    Error error{Errc::expect_failed, "the topic is at " + std::to_string(place->number - 1) +
-                                         ", not where the event expected it: it was not published"};
+    Error error{Errc::expect_failed, "the topic is at sequence number " + std::to_string(place->number - 1) +
+                                         ", not at the expected one: the event was not published"};
     error.number = place->number - 1;
     return Result<Receipt>{std::move(error)};
   }
@@ -166,7 +166,7 @@ void ReceiptBook::close() {
   changed_.notify_all();
   for (auto& [seq, pending] : callbacks_) {
     run_([callback = std::move(pending.callback)] {
-      callback(Error{Errc::closed, "the peer was closed before anyone confirmed the event"});
+      callback(Error{Errc::closed, "the peer was closed before the event was acknowledged"});
     });
   }
   callbacks_.clear();
@@ -184,8 +184,8 @@ Result<Receipt> ReceiptBook::wait(Seq seq, std::uint32_t copies, Duration within
   --waiting_;
   if (receipt) return *receipt;
   if (minority_) return *minority_;
-  if (closed_) return Error{Errc::closed, "the peer was closed before anyone confirmed the event"};
-  return Error{Errc::timeout, "nobody has confirmed the event yet; this peer goes on trying"};
+  if (closed_) return Error{Errc::closed, "the peer was closed before the event was acknowledged"};
+  return Error{Errc::timeout, "the event is not acknowledged yet; this peer keeps retrying"};
 }
 
 void ReceiptBook::when(Seq seq, std::uint32_t copies, Callback callback) {

@@ -53,13 +53,13 @@ Result<std::unique_ptr<HostStore>> HostStore::open(const std::string& folder, st
 
 Result<void> HostStore::make() {
   if (::mkdir(folder_.c_str(), 0700) != 0 && errno != EEXIST)
-    return Error{Errc::bad_config, "the store " + folder_ + " cannot be made: " + std::strerror(errno)};
+    return Error{Errc::bad_config, "the store " + folder_ + " cannot be created: " + std::strerror(errno)};
   auto store = Store::open({folder_, nullptr, incarnation_, {}, {}}, {}, [this](StoreAnswer&& answer) {
     inbox_.post([this, answer = std::move(answer)] { on_answer(answer); });
   });
   if (!store)
     return Error{Errc::bad_config, "the store " + folder_ + " cannot be used: " + store.error().detail +
-                                       "; boato doctor says what to do"};
+                                       "; run 'boato doctor' for repair advice"};
   store_ = std::move(*store);
   return {};
 }
@@ -68,7 +68,8 @@ Result<void> HostStore::recover() {
   LogReader reader{folder_, nullptr};
   const auto fail = [&](Errc why) {
     return Error{Errc::bad_config, "the store " + folder_ + " cannot be read (" +
-                                       std::string{to_string(why)} + "); boato doctor says what to do"};
+                                       std::string{to_string(why)} +
+                                       "); run 'boato doctor' for repair advice"};
   };
   const auto logs = reader.logs();
   if (!logs) return fail(logs.error());

@@ -108,7 +108,7 @@ Result<TopicFile> read_topic_file(const std::string& path) {
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   struct stat info {};
   if (fd < 0 || ::fstat(fd, &info) != 0 || !S_ISREG(info.st_mode)) {
-    const std::string why = fd < 0 ? std::strerror(errno) : "it is no file";
+    const std::string why = fd < 0 ? std::strerror(errno) : "it is not a regular file";
     if (fd >= 0) ::close(fd);
     return wrong(path, "cannot be read: " + why);
   }
@@ -123,13 +123,13 @@ Result<TopicFile> read_topic_file(const std::string& path) {
   constexpr std::size_t digest_bytes = sizeof(Digest::raw);
   const Bytes all = file.bytes;
   if (all.size() < magic.size() + digest_bytes || text(all.first(magic.size())) != magic)
-    return wrong(path, "is no exported topic");
+    return wrong(path, "is not a topic export");
   const Bytes content = all.first(all.size() - digest_bytes);
   Digest chain;
   for (std::size_t at = 0; at < content.size(); at += block_bytes)
     chain = chained(chain, content.subspan(at, std::min(block_bytes, content.size() - at)));
   if (!std::ranges::equal(view(chain), all.last(digest_bytes)))
-    return wrong(path, "is damaged or cut off: its digest does not hold");
+    return wrong(path, "is damaged or truncated: its digest does not match");
 
   ByteReader in{content.subspan(magic.size())};
   const auto string_of = [&] { return in.bytes(in.be<std::uint16_t>()); };
@@ -146,7 +146,8 @@ Result<TopicFile> read_topic_file(const std::string& path) {
     good = batch && wire::signature_holds(fast_crypto(), file.head.network, file.head.topic, *batch);
     if (good) file.batches.push_back(*batch);
   }
-  if (!good || !in.done()) return wrong(path, "has a batch that its publisher has not signed so");
+  if (!good || !in.done())
+    return wrong(path, "contains a batch that is malformed or has an invalid signature");
   return file;
 }
 

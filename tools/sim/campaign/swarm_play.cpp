@@ -85,7 +85,7 @@ bool play_swarm(const SwarmOptions& o) {
     work_on(
         o.from, o.seeds, o.jobs, most, [&](std::uint64_t seed) { return play_one(seed, o); }, done);
   if (!o.json) {
-    std::cout << o.seeds << " seeds, " << failed << " failed, " << deliveries << " deliveries judged\n";
+    std::cout << o.seeds << " seeds, " << failed << " failed, " << deliveries << " deliveries checked\n";
     for (const auto& [judge, times] : by_judge) std::cout << "  " << times << " by " << judge << "\n";
   }
   return failed == 0;

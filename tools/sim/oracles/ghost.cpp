@@ -203,7 +203,7 @@ Ghost::Heard Ghost::delivered(Time now, std::uint32_t peer, const Delivery& deli
     verdicts_.add(now, rule, "peer " + std::to_string(peer) + ": " + what);
   };
   const auto batch = wire::parse_batch(delivery.batch.bytes(), wire::payload_bytes_limit);
-  if (!batch) return bad("content", "delivered bytes that are no batch"), heard;
+  if (!batch) return bad("content", "delivered bytes that are not a batch"), heard;
   const std::uint32_t topic = topic_of(delivery.topic);
   const std::uint32_t at = topic == none ? none : stream_of(topic, batch->publisher, batch->incarnation);
   if (at == none) return bad("published", "delivered an event of an unknown stream"), heard;
@@ -228,7 +228,8 @@ Ghost::Heard Ghost::delivered(Time now, std::uint32_t peer, const Delivery& deli
       continue;
     }
     EventRecord& record = stream.events[seq - 1];
-    if (content_hash(event) != record.hash) bad("content", name(stream, seq) + " came with other bytes");
+    if (content_hash(event) != record.hash)
+      bad("content", name(stream, seq) + " was delivered with different bytes");
     const Session& s = sessions_[session];
     const bool total = wire::is_total(topics_[topic].contract.order);
     if (total) {  // also of what the application lets go: numbers go to all
@@ -239,8 +240,8 @@ Ghost::Heard Ghost::delivered(Time now, std::uint32_t peer, const Delivery& deli
     }
     const bool ours = !for_us || for_us(event);
     if (for_us && ours != record.aim.takes(peer, says(peer)))
-      bad("target",
-          name(stream, seq) + (ours ? " is for others, and was handed out" : " was left out, and is for it"));
+      bad("target", name(stream, seq) + (ours ? " was delivered to a member that is not a recipient"
+                                              : " was skipped at a member that is a recipient"));
     if (!ours) continue;
     if (!s.filters.empty() && !s.filters.back().second.takes(record.x))
       continue;  // the application lets it go
@@ -249,12 +250,12 @@ Ghost::Heard Ghost::delivered(Time now, std::uint32_t peer, const Delivery& deli
       bad("duplicate", name(stream, seq) + " was delivered again");
       continue;
     }
-    if (got.missing.has(seq)) bad("gap", name(stream, seq) + " came after it was told as missing");
+    if (got.missing.has(seq)) bad("gap", name(stream, seq) + " came after it was reported missing");
     // A subscription that begins now may be handed what is older late: it could have missed it altogether.
     const bool late = s.reader == ReaderId{} && record.at < s.opened;
     if (topics_[topic].causal() && !before(topic).delivered(peer, place_of(session), at, seq) &&
         record.at > topics_[topic].forgot && !late)
-      bad("causal", name(stream, seq) + " came after one that it happened before");
+      bad("causal", name(stream, seq) + " was delivered after an event that it causally precedes");
     const bool ordered = topics_[topic].contract.order != Order::none;
     if (ordered && seq <= got.last)
       bad("fifo", name(stream, seq) + " came after " + std::to_string(got.last));
@@ -268,8 +269,8 @@ Ghost::Heard Ghost::delivered(Time now, std::uint32_t peer, const Delivery& deli
         left_out = stream.events[between - 1].at > s.ready && owes(s, stream.events[between - 1], now);
     }
     if (left_out)
-      bad("gap", name(stream, seq) + " came behind " + std::to_string(got.last) +
-                     ", and nothing was told of those between");
+      bad("gap", name(stream, seq) + " came after " + std::to_string(got.last) +
+                     ", and no gap was reported for the events between");
     got.last = std::max(got.last, seq);
     got.all.set(seq);
     if (now - record.at > soon) got.late.set(seq);
@@ -308,21 +309,21 @@ void Ghost::gap(Time now, std::uint32_t peer, const GapNotice& gap, bool keeps) 
           !got_.contains(std::uint64_t{session} << 32 | i) &&
           sessions_[session].opened - streams_[i].events[gap.last.raw() - 1].at <= soon)
         return;
-    return bad("a gap without a publisher, and no stream since the subscription has passed it by");
+    return bad("a gap without a publisher, and no stream has skipped events since the subscription");
   }
   const std::uint32_t at = topic == none ? none : stream_of(topic, gap.publisher, gap.incarnation);
-  if (at == none || session == none) return bad("a gap in a stream that is not there");
+  if (at == none || session == none) return bad("a gap in an unknown stream");
   const Stream& stream = streams_[at];
   Got& got = got_[std::uint64_t{session} << 32 | at];
   if (gap.last.raw() > stream.events.size())
-    return bad(name(stream, gap.last.raw()) + " was told as missing and never published");
+    return bad(name(stream, gap.last.raw()) + " was reported missing and never published");
   const bool ordered = topics_[topic].contract.order != Order::none;
   if (ordered && gap.first.raw() <= got.last)
-    bad(name(stream, gap.first.raw()) + " was told as missing after " + std::to_string(got.last));
+    bad(name(stream, gap.first.raw()) + " was reported missing after " + std::to_string(got.last));
   if (ordered && got.last > 0 && gap.first.raw() > got.last + 1 && sessions_[session].filters.empty() &&
       !topics_[topic].aimed)
-    bad(name(stream, gap.first.raw()) + " was told as missing behind " + std::to_string(got.last) +
-        ", and nothing of those between");
+    bad(name(stream, gap.first.raw()) + " was reported missing after " + std::to_string(got.last) +
+        ", and the events between were not reported");
   // Who begins now does not lack what was before. Who subscribes by pattern is owed what was published since
   // the topic was made, which is moments before its subscription. In an unreliable topic that many found at
   // once nobody tells a member where to begin, and nothing repairs; of events for some only their publisher
@@ -333,12 +334,12 @@ void Ghost::gap(Time now, std::uint32_t peer, const GapNotice& gap, bool keeps) 
   if (const Duration early = s.opened - stream.events[gap.first.raw() - 1].at;
       told && gap.reason == GapReason::lost && s.reader == ReaderId{} && got.last == 0 && early > soon)
     bad(name(stream, gap.first.raw()) + " to " + std::to_string(gap.last.raw()) +
-        " were told as missing, the first from " +
+        " were reported missing, the first from " +
         std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(early).count()) +
         " ms before the subscription");
   for (std::uint64_t seq = gap.first.raw(); seq <= gap.last.raw(); ++seq) {
-    if (got.all.has(seq)) bad(name(stream, seq) + " was told as missing, and had come");
-    if (got.missing.has(seq)) bad(name(stream, seq) + " was told as missing twice");
+    if (got.all.has(seq)) bad(name(stream, seq) + " was reported missing, but had been delivered");
+    if (got.missing.has(seq)) bad(name(stream, seq) + " was reported missing twice");
     got.missing.set(seq);
   }
   got.last = std::max(got.last, gap.last.raw());
@@ -356,7 +357,7 @@ void Ghost::not_for(Time now, std::uint32_t peer, const GapNotice& gap) {
     if (stream.ended == never && stream.events[seq - 1].at > s.ready && owes(s, stream.events[seq - 1], now))
       return verdicts_.add(
           now, "gap",
-          "peer " + std::to_string(peer) + ": " + name(stream, seq) + " was left out, and is owed");
+          "peer " + std::to_string(peer) + ": " + name(stream, seq) + " was skipped, but must be delivered");
 }
 
 void Ghost::ordered(Time now, std::uint32_t peer, Incarnation incarnation, const OrderedNotice& o) {
@@ -367,7 +368,7 @@ void Ghost::ordered(Time now, std::uint32_t peer, Incarnation incarnation, const
   if (at == none || streams_[at].incarnation != incarnation || o.last.raw() > streams_[at].events.size())
     return verdicts_.add(
         now, "receipt",
-        "peer " + std::to_string(peer) + " is told of numbers of events it has not published");
+        "peer " + std::to_string(peer) + " received sequence numbers for events that it did not publish");
   const auto condition = conditions_.find({at, o.first.raw()});
   if (o.refused) {
     const bool right = condition != conditions_.end() && condition->second.only_as != o.number;
@@ -410,7 +411,7 @@ void Ghost::judge_condition(Time now, const NumberJudge::Event& event, const Num
                       std::to_string(place.number));
   if (condition.refused == place.generation)
     verdicts_.add(now, "condition",
-                  which + " was handed out, and its publisher was told that it has no number");
+                  which + " was delivered, but its publisher was notified that it was rejected");
 }
 
 void Ghost::refounded(TopicTag tag) {

@@ -92,7 +92,8 @@ void Ghost::judge(Time now) {
       const bool stayed = stream.ended == never && !topic.undecided;
       if (stayed && event.aim.any && !event.aim.withdrawn && event.deliveries == 0 &&
           event.aim.only != stream.publisher)
-        verdicts_.add(now, "target", name(stream, seq) + " is for any one member, and none took it");
+        verdicts_.add(now, "target",
+                      name(stream, seq) + " is addressed to any one member, but no member received it");
       bool seen = std::ranges::any_of(correct, [&](const auto& m) { return m.second->all.has(seq); });
       if (!seen && !stayed && !topic.undecided && topic.contract.reliability == Reliability::uniform)
         seen = anybody_got(topic, s, seq);
@@ -110,7 +111,7 @@ void Ghost::judge(Time now) {
         ++lost_;
         ++missed_;
         verdicts_.add(now, stayed ? "complete" : "agreement",
-                      "peer " + std::to_string(session->peer) + " never got " + name(stream, seq) +
+                      "peer " + std::to_string(session->peer) + " never received " + name(stream, seq) +
                           ", published at " + std::to_string(event.at.time_since_epoch().count() / 1000) +
                           " ms");
       }

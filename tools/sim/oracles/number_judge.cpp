@@ -20,7 +20,7 @@ void NumberJudge::delivered(Time now, std::uint32_t session, std::uint32_t topic
                             const Event& event) {
   Topic& t = topics_[topic];
   if (t.refounded) return;
-  if (at.number == 0) return verdicts_.add(now, "total", "an event without a number was handed out");
+  if (at.number == 0) return verdicts_.add(now, "total", "an event without a sequence number was delivered");
   place(now, t, at, event);
   Session& s = sessions_[session];
   s.topic = topic;
@@ -37,7 +37,7 @@ void NumberJudge::gap(Time now, std::uint32_t session, std::uint64_t first, std:
   if (s.last.number > 0 && first <= s.last.number)
     verdicts_.add(
         now, "total",
-        "number " + std::to_string(first) + " was told as missing after " + std::to_string(s.last.number));
+        "number " + std::to_string(first) + " was reported missing after " + std::to_string(s.last.number));
   if (s.last.number > 0 && first > s.last.number + 1)
     s.left_out.push_back({{s.last.generation, s.last.number + 1}, first - s.last.number - 1});
   if (s.last.number > 0) s.last.number = std::max(s.last.number, last);
@@ -63,7 +63,7 @@ void NumberJudge::judge(Time now, const Known& known) {
           continue;
         verdicts_.add(now, "dense",
                       "number " + std::to_string(from.number + n) + ", " + known.name(event->second) +
-                          ", was left out without a word");
+                          ", was skipped without a gap report");
         break;
       }
   }
@@ -72,9 +72,9 @@ void NumberJudge::judge(Time now, const Known& known) {
     const std::uint64_t newest = t.events.rbegin()->first.generation;
     for (const auto& [at, event] : t.receipts)
       if (at.generation == newest && known.lost(event)) {
-        verdicts_.add(
-            now, "ordered",
-            known.name(event) + " was said to have number " + std::to_string(at.number) + ", and is lost");
+        verdicts_.add(now, "ordered",
+                      known.name(event) + " was acknowledged with number " + std::to_string(at.number) +
+                          ", and is lost");
         break;
       }
   }

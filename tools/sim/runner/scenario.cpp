@@ -124,7 +124,7 @@ class Parser {
     }
     if (out_.peers == 0) return fail("peers must be at least 1"), std::nullopt;
     if (out_.network.delay_min > out_.network.delay_max)
-      return fail("delay: the range is upside down"), std::nullopt;
+      return fail("delay: the minimum exceeds the maximum"), std::nullopt;
     for (std::size_t i = 0; i < out_.actions.size(); ++i)
       if (const Action& a = out_.actions[i]; !a.topic.empty() && !has_topic(a.topic))
         return line_ = lines_of_actions_[i], fail("no section [topic " + a.topic + "]"), std::nullopt;
@@ -171,7 +171,7 @@ class Parser {
 
   bool one(std::string_view line) {
     if (line.front() == '[') {
-      if (line.back() != ']') return fail("a section ends with ']'");
+      if (line.back() != ']') return fail("a section header must end with ']'");
       const std::string_view section = trim(line.substr(1, line.size() - 2));
       if (section == "network" || section == "timeline" || section == "gates") {
         section_ = section;
@@ -181,7 +181,7 @@ class Parser {
         out_.topics.back().name = trim(section.substr(6));
       } else {
         return fail("unknown section [" + std::string{section} +
-                    "]: there are [network], [topic NAME], [timeline], [gates]");
+                    "]: use [network], [topic NAME], [timeline], [gates]");
       }
       return true;
     }
@@ -201,7 +201,7 @@ class Parser {
     if (!known)
       return fail("unknown key " + std::string{key} +
                   (section_.empty() ? "" : " in [" + std::string{section_} + "]"));
-    if (!good) return fail("'" + std::string{value} + "' is no value for " + std::string{key});
+    if (!good) return fail("'" + std::string{value} + "' is not a valid value for " + std::string{key});
     return true;
   }
 
@@ -342,7 +342,7 @@ class Parser {
           next() != "to" || !duration(next(), a.last))
         return fail("expected: each 1h from 20s to 60s ...");
     } else {
-      return fail("a line of the timeline begins with 'at', 'every' or 'each'");
+      return fail("a timeline line must begin with 'at', 'every' or 'each'");
     }
     const std::string_view name = next();
     const auto verb = std::ranges::find(action_verbs, name, &ActionVerb::second);
@@ -381,7 +381,7 @@ class Parser {
                                                         : range(time, a.lasting, a.lasting_max)))
           return fail("'for' needs a time such as 20s, or 500ms..30s");
         if (a.lasting_max.count() > 0 && a.lasting_max < a.lasting)
-          return fail("'for' has a range that is upside down");
+          return fail("'for' has a range whose minimum exceeds its maximum");
       } else if (word == "by") {
         if (!duration(next(), a.by)) return fail("'by' needs a time");
       } else if (word == "to") {
@@ -415,12 +415,12 @@ class Parser {
       std::string_view unit;
       const std::string_view value = trim(line.substr(at + sign.size()));
       if (!number(value, g.value, unit) || !(unit.empty() || unit == "%"))
-        return fail("'" + std::string{value} + "' is no number");
+        return fail("'" + std::string{value} + "' is not a number");
       if (unit == "%") g.value /= 100;
       out_.gates.push_back(std::move(g));
       return true;
     }
-    return fail("a gate is FIGURE <= NUMBER, FIGURE >= NUMBER or FIGURE = NUMBER");
+    return fail("a gate must be FIGURE <= NUMBER, FIGURE >= NUMBER or FIGURE = NUMBER");
   }
 
   std::string file_;
@@ -447,7 +447,7 @@ std::optional<Scenario> load_scenario(const std::string& name, const std::string
   read << in.rdbuf();  // not by iterators: a folder can be opened, and they throw
   if (!in.is_open() || !read) {
     error.text = path ? name + ": cannot be read, or is empty"
-                      : "no scenario '" + name + "': boato-sim list shows those there are";
+                      : "no scenario '" + name + "': boato-sim list shows the available scenarios";
     return {};
   }
   const std::string text = std::move(read).str();

@@ -60,7 +60,7 @@ void World::judge_rest() {
   for (const auto& [peer, other, role] : bad)
     verdicts_.add(now_, role == wire::view_active ? "views" : "mesh",
                   "peer " + std::to_string(peer) + " sees peer " + std::to_string(other) +
-                      " as a neighbour, which does not see it so");
+                      " as a neighbour, but the link is one-sided");
 
   // One component: nobody is left on an island.
   std::vector<std::uint32_t> root(peers());
@@ -127,7 +127,7 @@ void World::judge_rest() {
               m.record->incarnation != peers_[peer].self.incarnation)
             verdicts_.add(now_, "roster",
                           "peer " + std::to_string(members[i]) + " in " + topics_[t].name +
-                              ": an entry of an earlier start of peer " + std::to_string(peer));
+                              ": an entry of an earlier incarnation of peer " + std::to_string(peer));
       auto known = core(members[i]).members(topics_[t].tag);
       std::ranges::sort(known);
       if (known == expected) continue;

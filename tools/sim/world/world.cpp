@@ -380,7 +380,7 @@ void World::on_timer(std::uint32_t peer) {
   p.last_wake = now_;
   if (p.wakes_here > wakes_at_once_max) {
     verdicts_.add(now_, "clock",
-                  "peer " + std::to_string(peer) + " asks to be woken again and again at one moment (" +
+                  "peer " + std::to_string(peer) + " repeatedly sets a timer for the same instant (" +
                       whose_deadline(*p.core, t) + ")");
     p.armed = now_ + std::chrono::milliseconds{10};
     heap_.plan(p.armed, Happening::timer, peer);

@@ -125,7 +125,7 @@ void World::on_receipt(std::uint32_t peer, const TakenNotice& taken) {
   const std::size_t held = voters_that_hold(*record, key, range);
   if (held < taken.holders)
     verdicts_.add(now_, "receipt",
-                  "peer " + std::to_string(peer) + " is told that " + std::to_string(taken.holders) +
+                  "peer " + std::to_string(peer) + " is notified that " + std::to_string(taken.holders) +
                       " replicas hold " + std::to_string(range.first.raw()) + ".." +
                       std::to_string(range.last.raw()) + " of its stream; " + std::to_string(held) + " do");
   if (taken.holders < record->replicas.quorum()) return;
@@ -151,7 +151,9 @@ void World::judge_renumbered(std::uint32_t peer, TopicTag tag) {
                       return i < peers() && peers_[i].disk && peers_[i].disk->wiped();
                     });
   if (gone) return ghost_.refounded(tag);
-  verdicts_.add(now_, "total", "peer " + std::to_string(peer) + " is told that numbers on disk begin again");
+  verdicts_.add(
+      now_, "total",
+      "peer " + std::to_string(peer) + " is notified that the sequence numbers of a disk topic restart");
 }
 
 // Slow and full disks are over, everybody has had time: nothing that was acknowledged is missing anywhere.
@@ -173,7 +175,8 @@ void World::judge_disks() {
         verdicts_.add(now_, "acked",
                       "peer " + std::to_string(i) + " lacks some of " + std::to_string(range.first.raw()) +
                           ".." + std::to_string(range.last.raw()) + " of peer " +
-                          std::to_string(peer_of(key.publisher)) + ", which a quorum was said to hold");
+                          std::to_string(peer_of(key.publisher)) +
+                          ", which was acknowledged as stored by a quorum");
       }
     }
   }

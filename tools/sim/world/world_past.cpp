@@ -48,7 +48,7 @@ void World::open_past(std::uint32_t peer, std::uint64_t starts, std::uint32_t to
                           durable == 0 ? "" : "d" + std::to_string(durable), filter ? text_of(*filter) : "");
   if (!id)
     return verdicts_.add(now_, "open",
-                         "peer " + std::to_string(peer) + " may not read the past of " + t.name + ": " +
+                         "peer " + std::to_string(peer) + " may not read the history of " + t.name + ": " +
                              std::string{to_string(id.error())});
   Reader reader;
   reader.peer = peer;
@@ -166,7 +166,7 @@ void World::on_fenced(std::uint32_t peer, ReaderId id, const PeerId& by) {
   const TopicRecord* record = reader ? record_of(reader->topic) : nullptr;
   if (record && by != this->id(peer) && knows_replicas(peer, reader->topic)) {
     if (loyal(*reader, *record) > record->replicas.size() - record->replicas.quorum())
-      usurped(*reader, ", which no quorum has as another one's");
+      usurped(*reader, ", although no quorum has assigned it to another reader");
     // Who had nothing of it before has come later, or waited for the replicas; and where two foundings meet
     // each has had an owner.
     const bool comes = std::ranges::any_of(readers_, [&](const Reader& r) {
@@ -175,7 +175,7 @@ void World::on_fenced(std::uint32_t peer, ReaderId id, const PeerId& by) {
     });
     const bool forgotten =
         std::ranges::any_of(peers_, [](const SimPeer& p) { return p.disk && p.disk->wiped(); });
-    if (reader->first != never && !comes && !forgotten) usurped(*reader, " to one that had it before");
+    if (reader->first != never && !comes && !forgotten) usurped(*reader, " to a previous owner");
   }
   for (Durable& d : durables_)
     if (d.peer == peer && d.reader == id) d.peer = ~std::uint32_t{0};
@@ -194,8 +194,8 @@ void World::judge_fence(Reader& reader) {
     reader.contested = std::min(reader.contested, now_);
   if (reader.contested == never || other_last - reader.contested <= fenced_within) return;
   verdicts_.add(now_, "fenced",
-                "peer " + std::to_string(reader.peer) + " goes on with the durable subscription " +
-                    std::to_string(reader.durable) + ", and so does another one");
+                "peer " + std::to_string(reader.peer) + " continues the durable subscription " +
+                    std::to_string(reader.durable) + ", and so does another reader");
 }
 
 // The application takes its time, and dies with its peer.
@@ -241,7 +241,7 @@ void World::judge_gap(std::uint32_t peer, const GapNotice& gap) {
   if (let_go(topic, {gap.publisher, gap.incarnation}, gap.last) == expired) return;
   verdicts_.add(
       now_, "expired",
-      "peer " + std::to_string(peer) + " is told that " + std::to_string(gap.first.raw()) + ".." +
+      "peer " + std::to_string(peer) + " is notified that " + std::to_string(gap.first.raw()) + ".." +
           std::to_string(gap.last.raw()) +
           (expired ? " have expired, and every replica keeps them" : " are lost, and they have expired"));
 }
@@ -278,7 +278,7 @@ void World::judge_live(std::uint32_t peer, ReaderId id) {
         if (reader->filter && !reader->filter->takes(ghost_.x_of(topic, key, seq))) continue;
         if (ghost_.got(peer, topic, key, seq, id) || let_go(reader->topic, key, seq)) continue;
         return verdicts_.add(now_, "live",
-                             "peer " + std::to_string(peer) + " says it has the past, and lacks " +
+                             "peer " + std::to_string(peer) + " reports a complete history, but lacks " +
                                  std::to_string(seq.raw()) + " of peer " +
                                  std::to_string(peer_of(key.publisher)));
       }

@@ -197,7 +197,7 @@ void World::want_pattern(std::uint32_t peer, std::string pattern) {
 void World::pattern_opened(std::uint32_t peer, TopicTag tag) {
   for (const SimTopic& topic : topics_)
     if (topic.known && topic.tag == tag) return ghost_.opened(now_, peer, topic.ghost);
-  verdicts_.add(now_, "pattern", "peer " + std::to_string(peer) + " opened a topic that nobody made");
+  verdicts_.add(now_, "pattern", "peer " + std::to_string(peer) + " opened a topic that was never created");
 }
 
 bool World::wants(std::uint32_t peer, std::uint32_t topic) const {

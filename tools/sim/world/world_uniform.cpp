@@ -69,7 +69,7 @@ void World::judge_uniform(std::uint32_t peer, const Delivery& delivery, bool fir
   for (const PeerId& voter : record->replicas.voters()) held += has_held(t, voter, key) >= last ? 1 : 0;
   if (held < record->replicas.quorum())
     verdicts_.add(now_, "uniform",
-                  "peer " + std::to_string(peer) + " is handed event " + std::to_string(last.raw()) +
+                  "peer " + std::to_string(peer) + " delivers event " + std::to_string(last.raw()) +
                       " of peer " + std::to_string(peer_of(key.publisher)) + ", which " +
                       std::to_string(held) + " of " + std::to_string(record->replicas.size()) +
                       " replicas have held");
