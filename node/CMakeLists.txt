@@ -84,6 +84,7 @@ set(program_sources
   cli/command_list.cpp
   cli/data_check.cpp
   cli/payload_source.cpp
+  cli/status_summary.cpp
   cli/store_rescue.cpp
   commands/config_command.cpp
   commands/doctor_command.cpp

@@ -2,6 +2,7 @@
 // status, peers, topo: looking at a peer and at the overlay around it.
 #include "node/cli/ask.hpp"
 #include "node/cli/beside.hpp"
+#include "node/cli/status_summary.hpp"
 #include "node/commands/commands.hpp"
 #include "node/util/text.hpp"
 
@@ -57,7 +58,7 @@ std::string words_of(const Json& attributes) {
 }
 
 void print_members(const std::vector<Json>& items, Report& report) {
-  std::vector<std::vector<std::string>> rows{{"MEMBER", "TAKES", "SAYS", ""}};
+  std::vector<std::vector<std::string>> rows{{"MEMBER", "FILTER", "ATTRIBUTES", ""}};
   for (const Json& item : items) {
     const std::string interest = item.value("interest", "");
     rows.push_back({item.value("id", ""),
@@ -94,6 +95,10 @@ Exit run_status(const Arguments& arguments, const Config& config, Report& report
   if (asked.failed) return *asked.failed;
   if (report.json()) {
     print_json(asked.items, report);
+  } else if (!asked.items.empty() && !report.verbose() && ::isatty(STDOUT_FILENO) == 1) {
+    report.out.write(status_summary(asked.items.front()));
+    print_drops(asked.items.front().value("drops", Json::array()), report);
+    report.out.line("\nRun 'boato status -v' for all fields and counters.");
   } else if (!asked.items.empty()) {
     std::vector<std::vector<std::string>> rows;
     for (const auto& [key, value] : asked.items.front().items()) {
@@ -160,7 +165,7 @@ Exit run_topo(const Arguments& arguments, const Config& config, Report& report) 
   const int memory = ::memfd_create("topology", 0);
   if (memory < 0 || !write_all(memory, document) || ::lseek(memory, 0, SEEK_SET) != 0 ||
       ::dup2(memory, STDIN_FILENO) < 0) {
-    return report.error(Exit::fault, Errc::internal, "no memory file for the topology");
+    return report.error(Exit::fault, Errc::internal, "cannot create an in-memory file for the topology");
   }
   words.emplace_back("-");
   return exec_beside("boato-topo", words);

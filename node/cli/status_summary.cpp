@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/status_summary.hpp"
+
+#include "node/cli/ask.hpp"
+#include "node/util/text.hpp"
+
+#include <array>
+#include <cstdint>
+#include <cstdio>
+#include <string_view>
+#include <vector>
+
+namespace boato {
+namespace {
+
+using Rows = std::vector<std::vector<std::string>>;
+
+// A counter that stays zero on a healthy node.
+struct Symptom {
+  std::string_view counter;
+  std::string_view meaning;
+};
+
+constexpr Symptom symptoms[] = {
+    {"boato_gaps_total{reason=lost}", "events lost"},
+    {"boato_gaps_total{reason=refused}", "invalid events not delivered"},
+    {"boato_events_dropped_total{reason=refused}", "events refused outside the receive window"},
+    {"boato_publish_refused_total{code=would_block}", "publishes refused by backpressure"},
+    {"boato_lagging_subscriptions", "subscriptions lagging now"},
+    {"boato_handshakes_refused_total", "handshakes refused"},
+    {"boato_limit_hits_total{limit=strangers}", "unauthenticated connections over the limit"},
+    {"boato_limit_hits_total{limit=links}", "links over the limit"},
+    {"boato_limit_hits_total{limit=link_queue}", "reliable queue overflows"},
+    {"boato_limit_hits_total{limit=unreliable_queue}", "unreliable queue overflows"},
+    {"boato_core_total{counter=lagging}", "times a link lagged"},
+    {"boato_core_total{counter=frames_malformed}", "malformed frames"},
+    {"boato_core_total{counter=frames_unknown}", "frames of an unknown type"},
+    {"boato_core_total{counter=signatures_bad}", "invalid signatures"},
+    {"boato_core_total{counter=hops_exceeded}", "frames over the hop limit"},
+    {"boato_core_total{counter=casts_undeliverable}", "undeliverable multicasts"},
+    {"boato_core_total{counter=streams_refused}", "publisher streams over the limit"},
+    {"boato_core_total{counter=held_overflow}", "overflows of the ordering buffer"},
+    {"boato_core_total{counter=causes_forgone}", "causal dependencies given up"},
+    {"boato_core_total{counter=roster_refused}", "roster updates refused"},
+    {"boato_core_total{counter=directory_refused}", "topic records refused"},
+    {"boato_core_total{counter=directory_conflicts}", "conflicting topic records"},
+};
+
+// Sums the counter `name`. A name without labels covers all its label values.
+std::uint64_t total(const Json& counters, std::string_view name) {
+  std::uint64_t sum = 0;
+  for (const auto& [key, value] : counters.items()) {
+    const bool matches = key.starts_with(name) && (key.size() == name.size() || key[name.size()] == '{');
+    if (matches && value.is_number_unsigned()) sum += value.get<std::uint64_t>();
+  }
+  return sum;
+}
+
+std::string rounded_size(std::uint64_t bytes) {
+  if (bytes < 1024) return std::to_string(bytes) + " B";
+  constexpr std::array units{"KiB", "MiB", "GiB", "TiB"};
+  double size = static_cast<double>(bytes) / 1024;
+  std::size_t unit = 0;
+  for (; size >= 1024 && unit + 1 < units.size(); ++unit) size /= 1024;
+  std::array<char, 32> text{};
+  std::snprintf(text.data(), text.size(), "%.1f %s", size, units[unit]);
+  return text.data();
+}
+
+// Shows the two largest units, such as "3h 12m".
+std::string rounded_duration(std::uint64_t seconds) {
+  const std::uint64_t minutes = seconds / 60, hours = minutes / 60, days = hours / 24;
+  if (days > 0) return std::to_string(days) + "d " + std::to_string(hours % 24) + "h";
+  if (hours > 0) return std::to_string(hours) + "h " + std::to_string(minutes % 60) + "m";
+  if (minutes > 0) return std::to_string(minutes) + "m " + std::to_string(seconds % 60) + "s";
+  return std::to_string(seconds) + "s";
+}
+
+std::string listen_addresses(const Json& status) {
+  std::string text;
+  for (const Json& address : status.value("listen", Json::array()))
+    if (address.is_string()) text += (text.empty() ? "" : " ") + printable(address.get<std::string>());
+  return text.empty() ? "-" : text;
+}
+
+Rows overview(const Json& status, const Json& counters) {
+  const auto text = [&](const char* key) { return printable(status.value(key, "")); };
+  const auto number = [&](const char* key) { return std::to_string(status.value(key, std::uint64_t{0})); };
+  const auto count = [&](std::string_view name) { return std::to_string(total(counters, name)); };
+  const auto size = [&](std::string_view name) { return rounded_size(total(counters, name)); };
+  return {
+      {"name", text("name")},
+      {"id", text("id")},
+      {"version", text("version")},
+      {"pid", number("pid")},
+      {"uptime", rounded_duration(status.value("uptime_s", std::uint64_t{0}))},
+      {"network",
+       text("network") + (status.value("closed", false) ? ", with a network key" : ", no network key")},
+      {"joined", status.value("joined", false) ? "yes" : "no"},
+      {"listen", listen_addresses(status)},
+      {"links", number("links") + " (" + count("boato_links{role=active}") + " to overlay neighbours)"},
+      {"peers", count("boato_members") + " known, " + count("boato_core_total{counter=members_gone}") +
+                    " declared gone, " + count("boato_core_total{counter=dials_failed}") +
+                    " failed connection attempts"},
+      {"topics", number("topics")},
+      {"subscriptions", number("subscriptions")},
+      {"events", count("boato_events_published_total") + " published, " +
+                     count("boato_events_received_total") + " received, " +
+                     count("boato_events_delivered_total") + " delivered, " +
+                     count("boato_events_forwarded_total") + " forwarded"},
+      {"traffic", size("boato_wire_bytes_total{direction=in}") + " in, " +
+                      size("boato_wire_bytes_total{direction=out}") + " out"},
+      {"buffers", size("boato_queue_bytes") + " in queues and caches"},
+  };
+}
+
+Rows warnings(const Json& status, const Json& counters) {
+  Rows rows;
+  if (!status.value("joined", false)) rows.push_back({"warning", "this node has not joined an overlay"});
+  for (const Symptom& symptom : symptoms) {
+    if (const std::uint64_t count = total(counters, symptom.counter); count > 0)
+      rows.push_back({"warning", std::string{symptom.meaning} + ": " + std::to_string(count)});
+  }
+  return rows;
+}
+
+}  // namespace
+
+std::string status_summary(const Json& status) {
+  const Json counters = status.value("counters", Json::object());
+  const Rows problems = warnings(status, counters);
+  return table(overview(status, counters)) + '\n' + (problems.empty() ? "no warnings\n" : table(problems));
+}
+
+}  // namespace boato

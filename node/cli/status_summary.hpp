@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+// The short form of `boato status`, shown on a terminal.
+#pragma once
+
+#include "node/util/json.hpp"
+
+#include <string>
+
+namespace boato {
+
+// Formats a node's status reply as a table of about 15 rows, followed by one warning for each problem.
+// The caller prints the table of drops.
+[[nodiscard]] std::string status_summary(const Json& status);
+
+}  // namespace boato
