@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/status_summary.hpp"
 
-#include "node/cli/ask.hpp"
 #include "node/util/text.hpp"
 
 #include <array>
@@ -13,7 +12,11 @@
 namespace boato {
 namespace {
 
-using Rows = std::vector<std::vector<std::string>>;
+struct Row {
+  std::string label;
+  std::string value;
+};
+using Rows = std::vector<Row>;
 
 // A counter that stays zero on a healthy node.
 struct Symptom {
@@ -124,12 +127,23 @@ Rows warnings(const Json& status, const Json& counters) {
   return rows;
 }
 
+std::string aligned(const Rows& rows) {
+  constexpr std::size_t label_width = 15;
+  std::string text;
+  for (Row row : rows) {
+    row.label.resize(label_width, ' ');
+    text.append(row.label).append(row.value).append("\n");
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string status_summary(const Json& status) {
   const Json counters = status.value("counters", Json::object());
   const Rows problems = warnings(status, counters);
-  return table(overview(status, counters)) + '\n' + (problems.empty() ? "no warnings\n" : table(problems));
+  return aligned(overview(status, counters)) + '\n' +
+         (problems.empty() ? "no warnings\n" : aligned(problems));
 }
 
 }  // namespace boato
