@@ -11,6 +11,7 @@ option(BOATO_INVARIANTS "Checks that cost more than O(1), after every handler" O
 option(BOATO_MUTANTS "Planted faults that the tests must find; test builds only" OFF)
 option(BOATO_HARDEN "Stack protector, control-flow protection, fortified libc calls, read-only relocations" OFF)
 option(BOATO_OPENSSL "Seal and open records with OpenSSL's libcrypto if it is found; the bytes are the same" ON)
+option(BOATO_QUICK_SANITIZE "Shorten the compile time of a sanitizer build (Clang and Ninja only)" OFF)
 option(BOATO_UNITY "Compile the sources of a folder as one translation unit" ON)
 # A third of the compile time. BESIDE: not for the library, so that each of its sources proves that it includes what it needs.
 set(BOATO_PCH ${PROJECT_IS_TOP_LEVEL} CACHE STRING "Precompile the headers of others: ON, OFF or BESIDE")

@@ -165,6 +165,7 @@ target_sources(boato PRIVATE
 )
 
 boato_unity(boato)
+boato_unit(boato overlay_core peer_core.cpp)
 boato_unit(boato multicast multicast)
 boato_unit(boato stream_replica effects replica stream)
 # These files define a file-local name that another file of their folder also defines.

@@ -14,6 +14,7 @@ if(BOATO_BUILD_TESTS)
   )
 
   boato_script_test(rules house house/refuses.py)
+  boato_script_test(lint house house/lint_test.py)
   boato_script_test(judges house netns64/judge_test.py)
   boato_script_test(owed house readings/judge_test.py)
   boato_script_test(acknowledged house powercut/judge_test.py)
@@ -146,6 +147,15 @@ if(BOATO_BUILD_TESTS)
       sim/mutants_test.cpp
       LINK boato_sim
     )
+    # tools/check runs this sample of quick faults from different parts of the core.
+    if(TARGET boato_test_planted)
+      foreach(fault IN ITEMS 100 141 160 180 201 206 402 453 551 561)
+        add_test(NAME mutants.${fault} COMMAND boato_test_planted --gtest_filter=Faults/Planted.IsFound/${fault})
+        # The expression also fails the test if the filter matches no fault.
+        set_tests_properties(mutants.${fault} PROPERTIES
+          LABELS mutants TIMEOUT 900 PASS_REGULAR_EXPRESSION "PASSED  . 1 test")
+      endforeach()
+    endif()
   endif()
   boato_test(multicast
     multicast/allocation_test.cpp
@@ -195,6 +205,22 @@ if(BOATO_BUILD_TESTS)
     store/store_test.cpp
     LINK boato_store PkgConfig::sqlite
   )
+
+  boato_short_tests(base effects host order past roster stream wire)
+  # Each of these files defines a file-local name that another file of its folder also defines.
+  boato_unit(boato_test_host second host/ordered_test.cpp host/strangers_test.cpp)
+  boato_unit(boato_test_interest second interest/payload_test.cpp)
+  boato_unit(boato_test_membership second membership/dialer_test.cpp membership/directory_test.cpp)
+  boato_unit(boato_test_past second past/spans_test.cpp)
+  boato_unit(boato_test_roster second roster/suspicion_test.cpp)
+  boato_unit(boato_test_sim second sim/baselines_test.cpp sim/heap_test.cpp)
+  boato_unit(boato_test_stream second stream/event_cache_test.cpp)
+  boato_unit(boato_test_stream third stream/have_codec_test.cpp)
+  boato_unit(boato_test_stream fourth stream/stream_test.cpp)
+  boato_unit(boato_test_wire second wire/batch_test.cpp wire/messages_test.cpp)
+  boato_unit(boato_test_wire third wire/hash_tree_test.cpp)
+  boato_unit(boato_test_wire fourth wire/statement_test.cpp)
+
   if(TARGET boato_host)
     boato_script_test(consumer install install/run)
   endif()

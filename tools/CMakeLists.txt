@@ -116,6 +116,7 @@ add_library(boato_topo STATIC ${topo_sources})
 target_include_directories(boato_topo PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_features(boato_topo PUBLIC cxx_std_20)
 target_link_libraries(boato_topo PRIVATE boato_warnings nlohmann_json::nlohmann_json)
+boato_quick_sanitize(boato_topo -O0 -fno-sanitize=all)
 boato_unity(boato_topo)
 boato_unit(boato_topo print topo/print.cpp)
 
@@ -128,6 +129,8 @@ if(sim_sources)
   boato_unit(boato_sim tools_sim_baselines sim/engine sim/mutation)
   boato_unit(boato_sim tools_sim_campaign sim/engine/full_transport.cpp)
   boato_precompile(boato_sim)
+  # The sample of mutants needs the core of the sanitizer build. It does not need sanitizers in the simulator.
+  boato_quick_sanitize(boato_sim -fno-sanitize=all)
 endif()
 
 # boato_program(<target> <source>... [LINK <target>...]): a program that may use everything that is built.

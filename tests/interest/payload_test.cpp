@@ -140,7 +140,7 @@ TEST(Payload, GivesNoHalfValueAtTheLastByteRead) {
 TEST(Payload, ReadsWhatAnotherReaderReads) {
   std::size_t read = 0, compared = 0;
   Rng rng{11};
-  for (std::uint64_t seed = 1; seed <= 20'000; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 21'000; ++seed) {
     Dice dice{seed};
     std::string text = "[" + dice.json(6) + "," + dice.json(6) + "]";
     for (std::uint64_t i = 0, n = rng.below(3); i < n; ++i) {

@@ -5,7 +5,9 @@ add_library(boato_warnings INTERFACE)
 target_compile_options(boato_warnings INTERFACE
   -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wold-style-cast -Wnon-virtual-dtor
   # In GCC's -Wconversion for C++ it is not included, in clang's it is.
-  $<$<CXX_COMPILER_ID:Clang>:-Wno-sign-conversion>)
+  $<$<CXX_COMPILER_ID:Clang>:-Wno-sign-conversion>
+  # These flags make Clang agree with GCC on shadowed names and on a class that is declared as a struct.
+  $<$<CXX_COMPILER_ID:Clang>:-Wshadow-field-in-constructor -Wshadow-uncaptured-local -Wno-mismatched-tags>)
 
 if(PROJECT_IS_TOP_LEVEL)
   if(NOT CMAKE_BUILD_TYPE)
@@ -35,9 +37,13 @@ function(boato_precompile target)
   target_precompile_headers(${target} PRIVATE
     <algorithm> <array> <chrono> <functional> <map> <memory> <optional> <span> <string> <string_view> <tuple> <variant> <vector>
     ${ARGN})
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    target_compile_options(${target} PRIVATE -fpch-preprocess)  # ccache asks for it
-  endif()
+  boato_cacheable_pch(${target})
+endfunction()
+
+# boato_cacheable_pch(<target>): adds the flags that ccache needs for a target with a precompiled header.
+function(boato_cacheable_pch target)
+  target_compile_options(${target} PRIVATE
+    $<$<CXX_COMPILER_ID:GNU>:-fpch-preprocess> "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
 endfunction()
 
 set(CMAKE_CXX_EXTENSIONS OFF)
@@ -50,6 +56,20 @@ if(BOATO_SANITIZE)
   add_link_options(-fsanitize=${BOATO_SANITIZE})
   add_compile_definitions(_GLIBCXX_ASSERTIONS)
 endif()
+
+if(BOATO_QUICK_SANITIZE)
+  # ccache knows the list only under the flag's older name. The relative path lets checkouts share cache entries.
+  file(RELATIVE_PATH ignorelist ${CMAKE_BINARY_DIR} ${CMAKE_CURRENT_LIST_DIR}/sanitizer-ignorelist.txt)
+  # GCC 12 does not detect use after return by default either.
+  add_compile_options(-fsanitize-blacklist=${ignorelist} -fsanitize-address-use-after-return=never)
+endif()
+
+# boato_quick_sanitize(<target> <flag>...): adds the flags if BOATO_QUICK_SANITIZE is on.
+function(boato_quick_sanitize target)
+  if(BOATO_QUICK_SANITIZE)
+    target_compile_options(${target} PRIVATE ${ARGN})
+  endif()
+endfunction()
 
 if(BOATO_HARDEN)
   add_compile_options(-fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)

@@ -8,10 +8,9 @@ if(BOATO_BUILD_TESTS)
   add_executable(boato_test_pch EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/pch_main.cpp)
   target_link_libraries(boato_test_pch PRIVATE boato boato_warnings boato_msgpack PkgConfig::sodium GTest::gmock)
   set_target_properties(boato_test_pch PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
-  target_precompile_headers(boato_test_pch PRIVATE <gtest/gtest.h> <gmock/gmock.h> <msgpack.hpp>)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    target_compile_options(boato_test_pch PRIVATE -fpch-preprocess)
-  endif()
+  target_precompile_headers(boato_test_pch PRIVATE
+    <chrono> <deque> <ranges> <span> <variant> <gtest/gtest.h> <gmock/gmock.h>)
+  boato_cacheable_pch(boato_test_pch)
 endif()
 
 # All that tests one room: the tests that do not link the simulator.
@@ -34,14 +33,27 @@ function(boato_test room)
     ${arg_LINK} boato boato_warnings boato_msgpack PkgConfig::sodium GTest::gmock_main)
   set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
   target_precompile_headers(${target} REUSE_FROM boato_test_pch)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    target_compile_options(${target} PRIVATE -fpch-preprocess)
-  endif()
+  boato_cacheable_pch(${target})
+  boato_unity(${target})
+  # Tests use short file-local names, which would otherwise count as shadowed in the other files of their unit.
+  set_target_properties(${target} PROPERTIES
+    UNITY_BUILD_CODE_BEFORE_INCLUDE "#pragma GCC diagnostic ignored \"-Wshadow\"")
   if(NOT "boato_sim" IN_LIST arg_LINK)
     add_dependencies(unit-tests ${target})
   endif()
   gtest_discover_tests(${target} TEST_PREFIX "${room}." DISCOVERY_TIMEOUT 120
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} PROPERTIES LABELS ${room} TIMEOUT 900)
+endfunction()
+
+# boato_short_tests(<room>...): these tests compute so little that optimising them takes longer than running them.
+# A pragma turns optimisation off, because -O0 would need a second precompiled header.
+function(boato_short_tests)
+  foreach(room IN LISTS ARGN)
+    if(BOATO_QUICK_SANITIZE AND TARGET boato_test_${room})
+      set_property(TARGET boato_test_${room} APPEND_STRING PROPERTY
+        UNITY_BUILD_CODE_BEFORE_INCLUDE "\n#pragma clang optimize off")
+    endif()
+  endforeach()
 endfunction()
 
 # boato_script_test(<name> <label> <script> [<argument>...]): runs a script of this folder; it passes if it exits 0.

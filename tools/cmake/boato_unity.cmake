@@ -22,6 +22,9 @@ endfunction()
 # boato_unit(<target> <unit> <path>...): moves sources to the named unit. A path is a file, or a folder with its
 # sub-folders, relative to the calling CMakeLists.txt. A later call overrides an earlier one.
 function(boato_unit target unit)
+  if(NOT TARGET ${target})
+    return()
+  endif()
   boato_sources_of(${target} sources)
   foreach(path IN LISTS ARGN)
     cmake_path(ABSOLUTE_PATH path NORMALIZE)

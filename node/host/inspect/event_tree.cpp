@@ -12,7 +12,7 @@ namespace boato {
 namespace {
 
 constexpr std::size_t id_letters = 52;
-constexpr std::size_t peers_max = 10000;
+constexpr std::size_t tree_peers_max = 10000;
 
 bool begins_id(const std::string& text) {
   PeerId id;
@@ -41,7 +41,7 @@ Result<EventTree> Peer::event_tree(std::string_view topic, std::string_view publ
   const std::string name{topic}, begin{publisher};
   if (!begins_id(begin)) return Error{Errc::bad_name, "'" + begin + "' is not a peer id or a prefix of one"};
   SurveyTopic about{name, {lowest(begin), 0, 0}};
-  const std::vector<Topology> views = survey(within, peers_max, about);
+  const std::vector<Topology> views = survey(within, tree_peers_max, about);
   if (views.empty())
     return Error{Errc::no_such, "there is no topic " + name + "; run 'boato topic ls' to list the topics"};
   std::vector<StreamHead> told;
@@ -58,12 +58,12 @@ Result<EventTree> Peer::event_tree(std::string_view topic, std::string_view publ
     return Error{Errc::no_such, (begin.empty() ? "no peer" : "no peer whose id starts with " + begin) +
                                     " has published in " + name};
   about.event = {event->stream.publisher, event->stream.incarnation.raw(), event->newest.raw()};
-  return EventTree{name, about.event, survey(within, peers_max, about)};
+  return EventTree{name, about.event, survey(within, tree_peers_max, about)};
 }
 
 Result<EventTree> Peer::trace(std::string_view topic, const EventId& event, Duration within) const {
   const std::string name{topic};
-  std::vector<Topology> views = survey(within, peers_max, {name, event});
+  std::vector<Topology> views = survey(within, tree_peers_max, {name, event});
   if (views.empty())
     return Error{Errc::no_such, "there is no topic " + name + "; run 'boato topic ls' to list the topics"};
   std::erase_if(views, [](const Topology& view) { return view.way == Topology::Way::none; });
