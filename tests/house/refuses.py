@@ -16,14 +16,14 @@ class House(unittest.TestCase):
     def setUp(self):
         self.root = tempfile.mkdtemp()
         self.addCleanup(shutil.rmtree, self.root)
-        for name in ("layers.py", "tidy.py"):
+        for name in ("headers.py", "layers.py", "source_tree.py", "tidy.py"):
             os.makedirs(os.path.join(self.root, "tools/dev"), exist_ok=True)
             shutil.copy(os.path.join(ROOT, "tools/dev", name), os.path.join(self.root, "tools/dev"))
         for top in ("overlay", "node", "tools", "tests"):
             self.plant(f"{top}/CMakeLists.txt", "# SPDX-License-Identifier: Apache-2.0\n")
         self.plant("include/boato/types.hpp", HEADER + "#include <array>\n")
         self.plant("overlay/base/a.hpp", HEADER + "#include <boato/types.hpp>\n")
-        self.plant("build/dev/generated/boato/version.hpp", HEADER)
+        self.plant("build/sanitize/generated/boato/version.hpp", HEADER)
 
     def plant(self, path, text):
         path = os.path.join(self.root, path)
@@ -131,6 +131,13 @@ class Tidy(House):
         self.plant("overlay/base/b.hpp", HEADER + "inline std::string s;\n")
         self.refused("b.hpp: does not compile alone", "tools/dev/tidy.py")
 
+    def test_refuses_a_header_that_relies_on_the_includes_of_another(self):
+        self.plant("overlay/base/b.hpp", HEADER + "#include <vector>\nstruct B {};\n")
+        for use in ("inline B b;", "inline std::vector<int> v;"):
+            with self.subTest(use):
+                self.plant("overlay/base/c.hpp", HEADER + use + "\n")
+                self.refused("c.hpp: does not compile alone", "tools/dev/tidy.py")
+
     def test_looks_again_at_a_header_whose_includes_changed(self):
         self.plant("overlay/base/b.hpp", HEADER + '#include "overlay/base/a.hpp"\ninline std::array<int, 1> s;\n')
         self.passes("tools/dev/tidy.py")
@@ -146,6 +153,14 @@ class Tidy(House):
         self.plant("tools/CMakeLists.txt", "# SPDX-License-Identifier: Apache-2.0\nsim/mutation/mutants.cpp\n")
         self.plant("tools/sim/mutation/mutants.cpp", SPDX + '    {101, "base", "x"},\n    {102, "base", "y"},\n')
         self.refused("fault 102 is planted nowhere", "tools/dev/tidy.py")
+
+    def test_counts_a_named_fault_only_where_it_is_used(self):
+        self.plant("overlay/core/mutants.hpp", HEADER + "namespace mutant {\ninline constexpr int lost = 101;\n}\n")
+        self.plant("tools/CMakeLists.txt", "# SPDX-License-Identifier: Apache-2.0\nsim/mutation/mutants.cpp\n")
+        self.plant("tools/sim/mutation/mutants.cpp", SPDX + '    {101, "core", "x"},\n')
+        self.refused("fault 101 is planted nowhere", "tools/dev/tidy.py")
+        self.plant("overlay/core/b.hpp", HEADER + "#define BOATO_MUTANT(n) false\ninline bool b = BOATO_MUTANT(mutant::lost);\n")
+        self.passes("tools/dev/tidy.py")
 
     def test_refuses_a_file_without_its_licence(self):
         self.plant("overlay/base/b.hpp", "#pragma once\n")

@@ -1,0 +1,193 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Runs flake8, mypy and clang-tidy on the files that tools/dev/lint-exempt.txt does not list.
+
+mypy skips tests/. clang-tidy needs a configured build folder: cmake --preset sanitize.
+The exit code is 0 without findings, 1 with findings, and 2 if the linters could not run.
+"""
+import argparse
+import hashlib
+import json
+import os
+import re
+import shlex
+import subprocess
+import sys
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from source_tree import ROOT, project_files
+
+EXEMPT_LIST = "tools/dev/lint-exempt.txt"
+COMPILER = "clang++-16"
+CLANG_TIDY = "clang-tidy-16"
+FINDING = re.compile(r"^(?=\S+:\d+:\d+: (?:warning|error): )", re.M)
+
+
+@dataclass
+class Unit:
+    """Files that clang-tidy reads as one translation unit, so that it parses their common headers once."""
+
+    flags: list[str]
+    files: list[str] = field(default_factory=list)
+
+
+def exempt_files() -> set[str]:
+    lines = (ROOT / EXEMPT_LIST).read_text().splitlines()
+    return {line.split()[0] for line in lines if line.strip() and not line.startswith("#")}
+
+
+def is_python(path: str) -> bool:
+    if Path(path).suffix == ".py":
+        return True
+    with open(ROOT / path, "rb") as file:
+        return re.match(rb"#!.*\bpython", file.readline(200)) is not None
+
+
+def is_cpp(path: str) -> bool:
+    return Path(path).suffix in (".cpp", ".hpp", ".cc", ".h")
+
+
+def is_header(path: str) -> bool:
+    return Path(path).suffix in (".hpp", ".h")
+
+
+def relative(path: str | Path) -> str:
+    return os.path.relpath(Path(path).resolve(), ROOT)
+
+
+def findings_of(command: list[str]) -> list[str]:
+    run = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
+    return [(run.stdout + run.stderr).strip()] if run.returncode != 0 else []
+
+
+def lint_python(files: list[str]) -> list[str]:
+    findings = findings_of(["flake8", *files]) if files else []
+    sources = [path for path in files if not path.startswith("tests/")]
+    # mypy runs once per folder, because scripts in different folders may have the same module name.
+    for folder in sorted({Path(path).parent for path in sources}):
+        findings += findings_of(["mypy", *(path for path in sources if Path(path).parent == folder)])
+    return findings
+
+
+def compiled_units(build: Path) -> list[Unit]:
+    """Returns the translation units of the build, each with the flags that affect parsing."""
+    units = []
+    for entry in json.loads((build / "compile_commands.json").read_text()):
+        command = re.sub(r" -isystem ", " -isystem", entry["command"])
+        flags = [word for word in shlex.split(command) if word.startswith(("-D", "-I", "-isystem", "-std="))]
+        source = Path(entry["directory"], entry["file"])
+        if source.parent.name == "Unity":
+            included = re.findall(r'^#include "(.*)"', source.read_text(), re.M)
+            units.append(Unit(flags, [relative(path) for path in included]))
+        elif not source.resolve().is_relative_to(build):
+            units.append(Unit(flags, [relative(source)]))
+    return units
+
+
+def nearest(units: list[Unit], path: str) -> Unit:
+    """Returns the unit with a file in the folder of the path, or else in the closest folder."""
+    def closeness(other: str) -> tuple[int, bool]:
+        return len(Path(os.path.commonpath([path, other])).parts), Path(other).parent == Path(path).parent
+
+    return max(units, key=lambda unit: max(map(closeness, unit.files)))
+
+
+def units_to_lint(files: list[str], build: Path) -> list[Unit]:
+    """Groups sources as the unity build does, because their file-local names are known not to clash there."""
+    compiled = compiled_units(build)
+    remaining = set(files)
+    units = []
+    for unit in compiled:
+        if sources := [path for path in unit.files if path in remaining]:
+            units.append(Unit(unit.flags, sources))
+            remaining -= set(sources)
+    # Headers and sources without a compile command, such as fuzz targets, borrow the flags of a neighbour.
+    for path in sorted(remaining, key=lambda path: (is_header(path), path)):
+        beside = [unit for unit in units if any(Path(other).parent == Path(path).parent for other in unit.files)]
+        if is_header(path) and beside:
+            beside[0].files.insert(0, path)
+        else:
+            units.append(Unit(nearest(compiled, path).flags, [path]))
+    return units
+
+
+def lint_unit(unit: Unit, cache: Path) -> list[str]:
+    text = "".join(f'#include "{ROOT / path}"  // NOLINT(bugprone-suspicious-include)\n' for path in unit.files)
+    flags = [*unit.flags, "-w"]
+    # The cache key covers the rules and the preprocessed text with its comments and macros.
+    expanded = subprocess.run([COMPILER, *flags, "-E", "-C", "-dD", "-x", "c++", "-"],
+                              input=text.encode(), capture_output=True)
+    rules = (ROOT / ".clang-tidy").read_bytes() + Path(__file__).read_bytes()
+    passed = cache / hashlib.sha256(rules + text.encode() + expanded.stdout).hexdigest()
+    if passed.exists():
+        return []
+    with tempfile.NamedTemporaryFile("w", suffix=".cpp", dir=cache) as source:
+        source.write(text)
+        source.flush()
+        own_files = "/(" + "|".join(re.escape(Path(path).name) for path in unit.files) + ")$"
+        run = subprocess.run([CLANG_TIDY, "--quiet", f"--config-file={ROOT / '.clang-tidy'}",
+                              f"--header-filter={own_files}", source.name, "--", *flags],
+                             cwd=ROOT, capture_output=True, text=True)
+    # clang-tidy also reports a finding in another file if one of its notes points into this unit.
+    reported = FINDING.split(run.stdout)[1:]
+    findings = [finding.strip() for finding in reported
+                if relative(finding.split(":")[0]) in unit.files or "[clang-diagnostic-error]" in finding]
+    if run.returncode < 0 or run.returncode > 0 and not reported:
+        findings.append(f"clang-tidy failed on {' '.join(unit.files)}:\n{run.stdout}{run.stderr}")
+    if not findings:
+        passed.touch()
+    return findings
+
+
+def lint_cpp(files: list[str], build: Path) -> list[str]:
+    if not files:
+        return []
+    units = units_to_lint(files, build)
+    cache = build / "lint"
+    cache.mkdir(exist_ok=True)
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        return [finding for findings in pool.map(lambda unit: lint_unit(unit, cache), units) for finding in findings]
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("files", nargs="*", metavar="FILE", help="lint only these files")
+    parser.add_argument("--only", choices=("python", "cpp"), help="lint only one language")
+    parser.add_argument("--all", action="store_true", help="run clang-tidy on exempt files too (slow)")
+    parser.add_argument("--build", type=Path, default=ROOT / "build/sanitize", metavar="DIR",
+                        help="the configured build folder (default: build/sanitize)")
+    arguments = parser.parse_args()
+    for path in arguments.files:
+        if not Path(path).is_file() or relative(path).startswith("../"):
+            parser.error(f"{path} is not a file of the project")
+    return arguments
+
+
+def main() -> int:
+    arguments = parse_arguments()
+    files = [relative(path) for path in arguments.files] or project_files()
+    exempt = exempt_files()
+    python = [path for path in files if arguments.only != "cpp" and path not in exempt and is_python(path)]
+    cpp = [path for path in files
+           if arguments.only != "python" and is_cpp(path) and (arguments.all or path not in exempt)]
+    build = arguments.build.resolve()
+    if cpp and not (build / "compile_commands.json").exists():
+        print(f"lint: {build} is not configured. Run: cmake --preset sanitize", file=sys.stderr)
+        return 2
+    try:
+        findings = lint_python(python) + lint_cpp(cpp, build)
+    except FileNotFoundError as error:
+        print(f"lint: {error.filename} is missing. Run: tools/dev/bootstrap", file=sys.stderr)
+        return 2
+    for finding in findings:
+        print(finding)
+    skipped = len(exempt.intersection(files).difference(cpp))
+    print(f"lint: checked {len(python)} Python and {len(cpp)} C++ files; {EXEMPT_LIST} exempts {skipped}")
+    return 1 if findings else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
