@@ -3,7 +3,7 @@
 include(boato_tests)
 
 if(BOATO_BUILD_TESTS)
-  boato_test(base
+  boato_test(base SHORT
     base/bytes_test.cpp
     base/ranges_test.cpp
     base/result_test.cpp
@@ -27,7 +27,7 @@ if(BOATO_BUILD_TESTS)
     link/records_test.cpp
   )
 
-  boato_test(wire
+  boato_test(wire SHORT
     wire/attributes_test.cpp
     wire/batch_test.cpp
     wire/causes_test.cpp
@@ -58,7 +58,7 @@ if(BOATO_BUILD_TESTS)
     replica/settling_test.cpp
     replica/succession_test.cpp
   )
-  boato_test(past
+  boato_test(past SHORT
     past/attachment_test.cpp
     past/cursor_test.cpp
     past/inheritance_test.cpp
@@ -68,11 +68,11 @@ if(BOATO_BUILD_TESTS)
     past/teller_test.cpp
     past/waiting_test.cpp
   )
-  boato_test(effects
+  boato_test(effects SHORT
     effects/effects_test.cpp
     effects/link_table_test.cpp
   )
-  boato_test(roster
+  boato_test(roster SHORT
     roster/farewell_test.cpp
     roster/join_test.cpp
     roster/messages_test.cpp
@@ -95,7 +95,7 @@ if(BOATO_BUILD_TESTS)
     interest/payload_test.cpp
     interest/topic_interest_test.cpp
   )
-  boato_test(stream
+  boato_test(stream SHORT
     stream/allocation_test.cpp
     stream/event_cache_test.cpp
     stream/have_codec_test.cpp
@@ -121,7 +121,7 @@ if(BOATO_BUILD_TESTS)
     sequencer/world.cpp
     sequencer/world_links.cpp
   )
-  boato_test(order
+  boato_test(order SHORT
     order/causal_test.cpp
     order/delivery_test.cpp
     order/fifo_test.cpp
@@ -149,7 +149,7 @@ if(BOATO_BUILD_TESTS)
     )
     # tools/check runs this sample of quick faults from different parts of the core.
     if(TARGET boato_test_planted)
-      foreach(fault IN ITEMS 100 141 160 180 201 206 402 453 551 561)
+      foreach(fault IN ITEMS 124 145 146 182 201 206 223 402 453 561)
         add_test(NAME mutants.${fault} COMMAND boato_test_planted --gtest_filter=Faults/Planted.IsFound/${fault})
         # The expression also fails the test if the filter matches no fault.
         set_tests_properties(mutants.${fault} PROPERTIES
@@ -174,7 +174,7 @@ if(BOATO_BUILD_TESTS)
     multicast/waiting_repairs_test.cpp
   )
 
-  boato_test(host
+  boato_test(host SHORT
     host/domain_test.cpp
     host/drops_test.cpp
     host/filter_test.cpp
@@ -206,7 +206,6 @@ if(BOATO_BUILD_TESTS)
     LINK boato_store PkgConfig::sqlite
   )
 
-  boato_short_tests(base effects host order past roster stream wire)
   # Each of these files defines a file-local name that another file of its folder also defines.
   boato_unit(boato_test_host second host/ordered_test.cpp host/strangers_test.cpp)
   boato_unit(boato_test_interest second interest/payload_test.cpp)

@@ -1,25 +1,34 @@
 # SPDX-License-Identifier: Apache-2.0
 
+# boato_add_test_pch(<target>): a precompiled header for the tests. The target is a program, because a static library
+# is compiled as PIC, a program is compiled as PIE, and a precompiled header fits only one of the two.
+function(boato_add_test_pch target)
+  file(CONFIGURE OUTPUT pch_main.cpp CONTENT "int main() {}\n")
+  add_executable(${target} EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/pch_main.cpp)
+  target_link_libraries(${target} PRIVATE boato boato_warnings boato_msgpack PkgConfig::sodium GTest::gmock)
+  set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+  target_precompile_headers(${target} PRIVATE
+    <chrono> <deque> <ranges> <span> <variant> <gtest/gtest.h> <gmock/gmock.h>)
+  boato_cacheable_pch(${target})
+endfunction()
+
 if(BOATO_BUILD_TESTS)
   find_package(GTest REQUIRED)
-  # One precompiled header for all rooms. The target that makes it is a program, because a static library's code is
-  # compiled as PIC and a program's as PIE, and a precompiled header fits one of them only.
-  file(CONFIGURE OUTPUT pch_main.cpp CONTENT "int main() {}\n")
-  add_executable(boato_test_pch EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/pch_main.cpp)
-  target_link_libraries(boato_test_pch PRIVATE boato boato_warnings boato_msgpack PkgConfig::sodium GTest::gmock)
-  set_target_properties(boato_test_pch PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
-  target_precompile_headers(boato_test_pch PRIVATE
-    <chrono> <deque> <ranges> <span> <variant> <gtest/gtest.h> <gmock/gmock.h>)
-  boato_cacheable_pch(boato_test_pch)
+  boato_add_test_pch(boato_test_pch)
+  if(BOATO_QUICK_SANITIZE)
+    boato_add_test_pch(boato_short_test_pch)
+    target_compile_options(boato_short_test_pch PRIVATE -O0)
+  endif()
 endif()
 
 # All that tests one room: the tests that do not link the simulator.
 add_custom_target(unit-tests)
 
-# boato_test(<room> <source>... [LINK <target>...]): <build>/tests/boato_test_<room>, each TEST a test of its own with the
+# boato_test(<room> [SHORT] <source>... [LINK <target>...]): <build>/tests/boato_test_<room>, each TEST a test of its own with the
 # label <room>. Does nothing while a target it links is not built.
+# SHORT marks tests that compute so little that optimising them takes longer than running them.
 function(boato_test room)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" LINK)
+  cmake_parse_arguments(PARSE_ARGV 1 arg SHORT "" LINK)
   foreach(library IN LISTS arg_LINK)
     if(NOT TARGET ${library})
       message(STATUS "boato_test_${room}: skipped, ${library} is not built")
@@ -32,7 +41,12 @@ function(boato_test room)
   target_link_libraries(${target} PRIVATE
     ${arg_LINK} boato boato_warnings boato_msgpack PkgConfig::sodium GTest::gmock_main)
   set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
-  target_precompile_headers(${target} REUSE_FROM boato_test_pch)
+  if(arg_SHORT AND BOATO_QUICK_SANITIZE)
+    target_compile_options(${target} PRIVATE -O0)
+    target_precompile_headers(${target} REUSE_FROM boato_short_test_pch)
+  else()
+    target_precompile_headers(${target} REUSE_FROM boato_test_pch)
+  endif()
   boato_cacheable_pch(${target})
   boato_unity(${target})
   # Tests use short file-local names, which would otherwise count as shadowed in the other files of their unit.
@@ -43,17 +57,6 @@ function(boato_test room)
   endif()
   gtest_discover_tests(${target} TEST_PREFIX "${room}." DISCOVERY_TIMEOUT 120
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} PROPERTIES LABELS ${room} TIMEOUT 900)
-endfunction()
-
-# boato_short_tests(<room>...): these tests compute so little that optimising them takes longer than running them.
-# A pragma turns optimisation off, because -O0 would need a second precompiled header.
-function(boato_short_tests)
-  foreach(room IN LISTS ARGN)
-    if(BOATO_QUICK_SANITIZE AND TARGET boato_test_${room})
-      set_property(TARGET boato_test_${room} APPEND_STRING PROPERTY
-        UNITY_BUILD_CODE_BEFORE_INCLUDE "\n#pragma clang optimize off")
-    endif()
-  endforeach()
 endfunction()
 
 # boato_script_test(<name> <label> <script> [<argument>...]): runs a script of this folder; it passes if it exits 0.
