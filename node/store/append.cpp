@@ -38,6 +38,10 @@ std::optional<Refusal> LogStore::apply(const AppendBatch& op) {
   }
   if (stream == nullptr) stream = &book_.add_stream(topic->id, op.publisher, op.incarnation);
   if (!stream->account(range)) return Refusal::too_many_holes;
+  // The empty key marks the last value of a topic whose events have all expired.
+  if (const auto last =
+          book_.topic(stream->topic).rows == 0 ? tables_.find_last_value(stream->topic, "") : std::nullopt)
+    drop(book_.topic(stream->topic), last->at);
   const RowId at = ++book_.store.arrivals;
   insert(*stream, op, digest, at);
   note_keys(*stream, op, at);

@@ -54,7 +54,7 @@ void LogReader::open() {
               "first >= ?2 ORDER BY first"};
   event_ = {db_, ("SELECT " + std::string{event_columns} + ", bytes FROM events WHERE at = ?1").c_str()};
   last_values_ = {db_,
-                  "SELECT topic, key, at, place, \"check\" FROM last_values WHERE topic = ?1 AND key > ?2 "
+                  "SELECT topic, key, at, place, \"check\" FROM last_values WHERE topic = ?1 AND key >= ?2 "
                   "ORDER BY key"};
 }
 
@@ -229,11 +229,12 @@ LogReader::Answer<LastValueSlice> LogReader::last_values(const TopicPath& path,
     if (!topic) return trouble(Errc::no_such);
     Slice slice;
     Budget budget{limits};
-    // Keys are not empty, so all of them come after the empty one.
+
     bool row = last_values_.first(*topic, std::string_view{after ? *after : std::string_view{}});
     for (; row; row = last_values_.next()) {
       LastValueRow value;
       if (!boato::take(last_values_, value)) return lost();
+      if (value.key == after) continue;
       if (!budget.take(slice.batches.empty() ? 0 : slice.batches.back().bytes.size())) break;
       slice.batches.clear();
       if (!take(value.at, *topic, nullptr, 0, slice, why)) return why;

@@ -14,6 +14,8 @@ namespace {
 
 constexpr std::size_t rows_max = 512;  // let go in one transaction, so that it stays short
 
+std::uint64_t rows_always_kept(const TopicRow& topic) { return topic.retain.evicts_newest ? 0 : 1; }
+
 bool over(const EventRow& row, std::uint64_t clock) {
   return row.state != RowState::expired && row.expires > 0 && row.expires <= clock;
 }
@@ -50,7 +52,7 @@ bool LogStore::retain(TopicRow& topic) {
     // Last values under the floors are the oldest of all.
     if (const auto at = tables_.oldest(topic.id, RowState::last_value, 0)) return drop(topic, *at), true;
   }
-  if (topic.rows <= 1) return false;
+  if (topic.rows <= rows_always_kept(topic)) return false;
   // A row that does not check says nothing of its age, and is let go with what comes after it.
   for (RowId from = 0;;) {
     const auto at = tables_.oldest(topic.id, RowState::held, from);
@@ -64,7 +66,8 @@ bool LogStore::retain(TopicRow& topic) {
     }
     const std::uint64_t age = book_.store.clock - std::min(book_.store.clock, found->row.stored);
     const bool old = limit.age.count() > 0 && age > static_cast<std::uint64_t>(limit.age.count());
-    if (!heavy && !many && !old) {
+    const bool newest = topic.rows == 1;
+    if (!old && (newest || (!heavy && !many))) {
       topic.due = found->row.stored + static_cast<std::uint64_t>(limit.age.count());
       return false;
     }
@@ -74,6 +77,8 @@ bool LogStore::retain(TopicRow& topic) {
       return false;
     }
     if (heavy) tables_.drop_last_values(*at);
+    if (newest && !heavy && !tables_.is_last_value(*at))
+      tables_.save(LastValueRow{topic.id, "", *at, static_cast<std::uint16_t>(found->row.count - 1)});
     raise_floor(*stream, found->row.last());
     return true;
   }
@@ -90,7 +95,8 @@ std::vector<FloorRaised> LogStore::take_floors() {
 Duration LogStore::due() {
   std::uint64_t soonest = tables_.next_expiry().value_or(number_max.raw());
   for (const auto& [id, topic] : book_.topics())
-    if (topic.retain.age.count() > 0 && topic.rows > 1) soonest = std::min(soonest, topic.due);
+    if (topic.retain.age.count() > 0 && topic.rows > rows_always_kept(topic))
+      soonest = std::min(soonest, topic.due);
   if (soonest == number_max.raw()) return Duration{0};
   return Duration{static_cast<Duration::rep>(std::max(soonest, book_.store.clock + 1) - book_.store.clock)};
 }

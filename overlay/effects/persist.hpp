@@ -44,6 +44,8 @@ struct Retention {
   std::uint64_t bytes = 0;
   std::uint64_t events = 0;
   bool held = false;  // age and number let go of nothing before HoldFrom has said what cursors need
+  // The age limit also evicts the topic's newest batch, which stays readable as its last value. Not stored.
+  bool evicts_newest = false;
   auto operator<=>(const Retention&) const = default;
 };
 

@@ -234,6 +234,19 @@ TEST(LastValue, OfATopicWithoutKeysIsItsNewest) {
   EXPECT_THAT(last_values(lab), ElementsAre(std::pair{"", Piece{1, 4, 1}}));
 }
 
+TEST(LastValue, OfATopicWithoutKeysIsAllThatOutlivesTheAge) {
+  Lab lab;
+  lab.start({.age = seconds{10}, .evicts_newest = true});
+  ASSERT_TRUE(lab.keep(lab.append({1, 1, 1}), lab.append({1, 2, 3})));
+  lab.now += seconds{60};
+  ASSERT_TRUE(lab.keep());
+
+  EXPECT_THAT(held(lab), IsEmpty());
+  EXPECT_THAT(last_values(lab), ElementsAre(std::pair{"", Piece{1, 4, 1}}));
+  ASSERT_TRUE(lab.keep(lab.append({1, 5, 1})));
+  EXPECT_THAT(last_values(lab), ElementsAre(std::pair{"", Piece{1, 5, 1}}));
+}
+
 TEST(Replay, FromATimeIsTheSuffixFromWhereItWasFirstReached) {
   Lab lab;
   lab.start();
