@@ -5,6 +5,7 @@
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/target.hpp"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <optional>
@@ -12,8 +13,9 @@
 namespace boato {
 namespace {
 
-// These limits apply per outbox and loop iteration, so that the loop returns to its sockets regularly.
-// They allow as many full batches as the core hashes at once.
+// These limits apply to all outboxes together in one loop iteration. The core learns the backlog of its links
+// only between iterations, so a larger budget would overrun them. They allow as many full batches as the core
+// hashes at once.
 constexpr std::size_t pump_batches_max = 32;
 constexpr std::size_t pump_bytes_max = std::size_t{768} << 10;
 
@@ -22,30 +24,36 @@ constexpr std::size_t pump_bytes_max = std::size_t{768} << 10;
 bool PublishPump::pump(Time now) {
   for (const auto& [tag, seq] : std::exchange(retries_, {})) {
     const TopicHandle* handle = handles_.find(tag);
-    if (handle && !retry(*handle, seq)) drops_.add(DropReason::undeliverable, handle->name, common_.id, 1);
+    if (!handle || !retry(*handle, seq))
+      drops_.add(DropReason::undeliverable, handle ? handle->name : "", common_.id, 1);
   }
   common_.outboxes->take_marked(active_outboxes_);
   if (active_outboxes_.empty()) return false;
-  bool more = false;
-  std::erase_if(active_outboxes_, [&](const std::shared_ptr<Outbox>& outbox) {
+  // Round robin: an outbox that still has events goes behind the ones that got no turn.
+  Budget budget{pump_batches_max, pump_bytes_max};
+  std::size_t visited = 0;
+  for (; visited < active_outboxes_.size() && !budget.spent(); ++visited) {
+    std::shared_ptr<Outbox>& outbox = active_outboxes_[visited];
     const TopicTag tag = outbox->topic();
     // An outbox under backpressure stays active. The pump checks it again after the next network flush.
-    if (!core_.has_room(tag) && handles_.find(tag)) return false;
+    if (!core_.has_room(tag) && handles_.find(tag)) continue;
     outbox->set_divisible(core_.divides(tag));
-    const bool empty = take_batches(*outbox);
+    if (take_batches(*outbox, budget)) outbox.reset();
     publish_batches(now, tag);
-    more = more || !empty;
-    return empty;
-  });
+  }
+  std::rotate(active_outboxes_.begin(), active_outboxes_.begin() + static_cast<std::ptrdiff_t>(visited),
+              active_outboxes_.end());
+  std::erase(active_outboxes_, nullptr);
   common_.outboxes->refill(common_.home->slabs());
-  return more;
+  return budget.spent();
 }
 
-bool PublishPump::take_batches(Outbox& outbox) {
-  for (std::size_t bytes = 0; batches_.size() < pump_batches_max && bytes < pump_bytes_max;) {
+bool PublishPump::take_batches(Outbox& outbox, Budget& budget) {
+  while (!budget.spent()) {
     Outbox::Batch batch;
     if (!outbox.take(batch, common_.home->slabs())) return true;
-    bytes += batch.builder.size();
+    --budget.batches;
+    budget.bytes -= std::min<std::size_t>(budget.bytes, batch.builder.size());
     batches_.push_back(std::move(batch));
   }
   return false;

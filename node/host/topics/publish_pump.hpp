@@ -19,21 +19,25 @@ class PublishPump {
   PublishPump(PeerCommon& common, PeerCore& core, HostLog& log, DropTable& drops, const HandleTable& handles)
       : common_{common}, core_{core}, log_{log}, drops_{drops}, handles_{handles} {}
 
-  // Publishes a bounded number of batches from each outbox. Returns true if more batches are queued in a
-  // topic that is not under backpressure.
+  // Publishes a bounded number of batches from the outboxes. Returns true if it stopped at that bound.
   bool pump(Time now);
 
   void on_acknowledged(const TakenNotice& notice);
   void on_ordered(const OrderedNotice& notice);
-  // Handles the notices `no_quorum` and `quorum_back`.
+  // The notice `no_quorum` fails the waiting receipts. Any other notice ends that state.
   void on_quorum_change(const TopicNotice& notice);
   // An event addressed to one of several members was not accepted by the first of them. The next pump()
   // publishes the event again for the remaining members.
   void schedule_retry(TopicTag tag, Seq seq);
 
  private:
+  struct Budget {
+    std::size_t batches = 0, bytes = 0;
+    [[nodiscard]] bool spent() const { return batches == 0 || bytes == 0; }
+  };
+
   // Returns true if the outbox is empty afterwards.
-  bool take_batches(Outbox& outbox);
+  bool take_batches(Outbox& outbox, Budget& budget);
   void publish_batches(Time now, TopicTag tag);
   // Returns false if the event cannot be published again.
   bool retry(const TopicHandle& handle, Seq seq);
