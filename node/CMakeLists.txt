@@ -40,6 +40,8 @@ set(host_sources
   host/publish/outbox.cpp
   host/publish/receipts.cpp
   host/storage/host_store.cpp
+  host/storage/catalog_file.cpp
+  host/storage/catalog_keeper.cpp
   host/storage/store_reads.cpp
   host/storage/topic_file.cpp
   host/topics/dispatcher.cpp

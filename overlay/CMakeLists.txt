@@ -36,6 +36,7 @@ target_sources(boato PRIVATE
   membership/domains.cpp
   membership/directory_merge.cpp
   membership/directory_spread.cpp
+  membership/genesis.cpp
   membership/joining.cpp
   membership/link_budget.cpp
   membership/liveness.cpp
@@ -147,16 +148,19 @@ target_sources(boato PRIVATE
   core/history_router.cpp
   core/inspector.cpp
   core/link_manager.cpp
+  core/name_lookup.cpp
   core/order_channels.cpp
   core/pattern_set.cpp
   core/peer_context.cpp
   core/publish_path.cpp
+  core/readiness.cpp
   core/reconfigurator.cpp
   core/replica_manager.cpp
   core/replica_storage.cpp
   core/roster_driver.cpp
   core/sequencer_driver.cpp
   core/topic_manager.cpp
+  core/topic_mover.cpp
   core/topic_table.cpp
   core/topic_timers.cpp
   core/view_exchange.cpp

@@ -16,6 +16,7 @@ PeerCore::~PeerCore() = default;
 
 void PeerCore::finish_step(Time now) {
   last_step_ = now;
+  peer_.update_isolation();
   router_.route_loopback(now);
   if (peer_.membership.take_active_changed()) peer_.directory.on_active(now, peer_.active_links(), peer_.fx);
   follower_.apply_changes(now);
@@ -30,6 +31,14 @@ void PeerCore::prepare_effects() {
   }
   links_.emit_granted_dials();
   storage_.flush_disk(last_step_);
+}
+
+void PeerCore::remember(Time now, std::span<const std::vector<std::byte>> declarations,
+                        std::span<const Address> peers) {
+  for (const auto& statements : declarations) peer_.directory.recover(now, statements);
+  if (peers.empty()) return;
+  peer_.membership.add_remembered(now, peers);
+  peer_.expect_neighbours(now);
 }
 
 void PeerCore::start(Time now, std::span<const Address> seeds) {
@@ -86,6 +95,7 @@ void PeerCore::on_deadline(Time now) {
   if (links_.sweep_due(now)) {
     links_.sweep(now);
     views_.expire_requests(now);
+    names_.expire(now);
   }
   finish_step(now);
   expected_deadline_ = std::max(now, next_deadline());
@@ -209,6 +219,11 @@ void PeerCore::set_roster(Time now, TopicTag tag, std::span<const MemberRecord* 
   topic->roster.set_members(now, records, peer_.fx);
   rosters_.apply_roster_changes(now, *topic);
   topics_.reschedule(now, *topic);
+}
+
+bool PeerCore::topic_accepted(TopicTag tag) const {
+  const TopicState* topic = topics_.find(tag);
+  return topic && (topic->outside || replicas_have_accepted(peer_, *topic));
 }
 
 void PeerCore::check_invariants() const {

@@ -10,6 +10,7 @@
 
 #include "overlay/core/directory_follower.hpp"
 #include "overlay/core/frame_router.hpp"
+#include "overlay/core/readiness.hpp"
 #include "overlay/core/topic_timers.hpp"
 #include "overlay/multicast/selective/addressee.hpp"
 
@@ -36,6 +37,10 @@ class PeerCore {
   void recover(Time now, std::vector<StoredTopic> stored) { storage_.recover(now, std::move(stored)); }
   void start(Time now, std::span<const Address> seeds);
   void add_seeds(Time now, std::span<const Address> seeds);  // for names that were resolved after start()
+  // Passes what an earlier run stored of directory().declarations() and of its neighbours' addresses. Call it
+  // after recover() and before start().
+  void remember(Time now, std::span<const std::vector<std::byte>> declarations,
+                std::span<const Address> peers);
   void on_link_up(Time now, const LinkUp& up);
   void on_link_down(Time now, LinkId link, CloseReason why);
   void on_dial_failed(Time now, const DialWish& dial);  // none of the addresses answered
@@ -67,7 +72,11 @@ class PeerCore {
 
   // --- Topics and subscriptions
 
-  // Opens a topic, and creates it if it is unknown. Each call needs one close_topic with the same use and
+  // Asks the neighbours about a name that would be created. Call it until it returns true, then open the
+  // topic.
+  [[nodiscard]] bool look_up(Time now, std::string_view name) { return names_.poll(now, name); }
+  // Opens a topic. An unknown name is created, and an implicit topic gives way to a contract.
+  // Each call needs one close_topic with the same use and
   // order. For a topic in a domain, the result is the tag of the domain's carrier topic. Errors:
   //   bad_name, bad_predicate
   //   conflict     the topic has another contract
@@ -78,7 +87,7 @@ class PeerCore {
   Result<TopicTag, Errc> open_topic(Time now, std::string_view name, const std::optional<Contract>& contract,
                                     Use use, const Taking& taking = {});
   void close_topic(Time now, TopicTag topic, Use use, std::optional<Order> order = {});
-  // Deletes a topic that this peer created. Errors: no_such, not_allowed, conflict (it carries a domain).
+  // Deletes a topic. Errors: no_such, conflict (it carries a domain).
   Result<void, Errc> remove_topic(Time now, std::string_view name);
   // Sets the predicate for the events that other members send to this peer. Every matching event that is
   // published from now on arrives, and some others may. Errors: no_such, bad_predicate.
@@ -118,6 +127,10 @@ class PeerCore {
   // a quorum has answered; its text is not empty if no replica had the deleted cursor. 0: no such cursor.
   std::uint64_t save(Time now, TopicTag topic, ReaderId reader, bool forget = false) {
     return readers_.save(now, topic, reader, forget);
+  }
+  // A quorum has the reader's cursor, or the reader has none.
+  [[nodiscard]] bool reader_ready(TopicTag topic, ReaderId reader) const {
+    return readers_.position_is_durable(topic, reader);
   }
   [[nodiscard]] bool saves() const { return readers_.has_unsaved_cursor(); }
 
@@ -168,6 +181,9 @@ class PeerCore {
   // How long to wait for settled() before a topic is created.
   [[nodiscard]] Duration settle_within() const { return peer_.bootstrap_timeout(); }
   [[nodiscard]] bool topic_ready(TopicTag topic) const { return topics_.ready(topic); }
+  // A quorum of the replicas has opened the topic, or it has no replicas.
+  [[nodiscard]] bool topic_accepted(TopicTag topic) const;
+  [[nodiscard]] std::vector<Recovery> recoveries() const { return pending_recoveries(peer_, topics_); }
   [[nodiscard]] std::vector<TopicView> topics() const { return inspector_.topics(); }
   [[nodiscard]] std::optional<TopicView> topic(TopicTag tag) const { return inspector_.topic(tag); }
   // The members of an open topic in ring order, each with whether it receives events.
@@ -214,15 +230,17 @@ class PeerCore {
   SequencerDriver sequencers_{peer_, topics_, storage_, channels_, delivery_, publisher_};
   Reconfigurator reconfigurator_{peer_,    topics_,   storage_, replicas_, channels_,
                                  readers_, delivery_, rosters_, manager_,  sequencers_};
-  DirectoryFollower follower_{peer_, topics_, storage_, replicas_, rosters_, manager_, reconfigurator_};
+  DirectoryFollower follower_{peer_,    topics_,  storage_,   replicas_,
+                              rosters_, manager_, publisher_, reconfigurator_};
   TopicTimers timers_{peer_,     topics_,  replicas_, channels_,      readers_,
                       delivery_, rosters_, manager_,  reconfigurator_};
   Inspector inspector_{peer_, topics_, rosters_};
   ViewExchange views_{peer_, topics_, inspector_};
   AntiEntropy anti_entropy_{peer_, topics_};
+  NameLookup names_{peer_};
   LinkManager links_{peer_, topics_, rosters_};
   FrameRouter router_{peer_,    topics_,         storage_, replicas_,     readers_, delivery_,
-                      rosters_, reconfigurator_, views_,   anti_entropy_, links_};
+                      rosters_, reconfigurator_, views_,   anti_entropy_, names_,   links_};
   Addressee addressee_;
   Time last_step_{};
   Time expected_deadline_ = never;  // a much later on_deadline means that the process was suspended

@@ -174,6 +174,11 @@ if(BOATO_BUILD_TESTS)
     multicast/waiting_repairs_test.cpp
   )
 
+  boato_test(core
+    core/genesis_test.cpp
+    core/lifecycle_test.cpp
+  )
+
   boato_test(host SHORT
     host/domain_test.cpp
     host/drops_test.cpp

@@ -52,6 +52,13 @@ struct CloseReport {
   bool left_cleanly = false;
 };
 
+// A topic in which this peer is a replica that does not count fully yet, usually after a restart.
+struct Recovering {
+  std::string topic;  // empty: the peer has not yet learned from a neighbour which topics there are
+  std::size_t reachable = 0, replicas = 0;
+  bool progressing = false;  // false: it waits for replicas that are unreachable
+};
+
 // What a replica says that it keeps of a topic.
 struct Kept {
   struct Stream {
@@ -227,6 +234,8 @@ class Peer {
   // Waits until joined to an overlay through any of `join`; at once if there is none. Errors: timeout,
   // unreachable (with causes).
   Result<void> ready(Duration within);
+  // Empty when this peer votes again in all its topics. The next peer of a rolling restart may stop then.
+  [[nodiscard]] std::vector<Recovering> recovering() const;
   [[nodiscard]] const PeerId& id() const;
   [[nodiscard]] const std::string& name() const;
   [[nodiscard]] std::vector<std::string> addresses() const;
@@ -235,15 +244,17 @@ class Peer {
   // closed.
   Result<void> set_attribute(const Attribute& attribute);
 
-  // First use founds the topic; no contract = what is declared, else the default. Waits until the peer takes
-  // part in it. Errors: conflict (declared with another contract), bad_name, not_allowed (a contract that is
-  // not offered), timeout.
-  // Contract::domain names a topic that is there already, else no_such. The new one shares its order,
-  // causality, numbers and replicas, and promises what that one does: all other fields are left as they are,
-  // or are the same. Who subscribes to the topic that names a domain gets the events of all its topics.
+  // Opens a topic for publishing. With a contract, it declares the topic and waits until a majority of the
+  // replicas has accepted it. Without one, an unknown name becomes an implicit topic with the default
+  // contract. An implicit topic gives way to any declaration: its handles and subscriptions go on under the
+  // new contract. Errors: conflict (declared with another contract), bad_name, not_allowed (an unsupported
+  // contract), timeout. Contract::domain names a topic that is there already, else no_such. The new one
+  // shares its order, causality, numbers and replicas, and promises what that one does: all other fields are
+  // left as they are, or are the same. Who subscribes to the topic that names a domain gets the events of all
+  // its topics.
   Result<Topic> topic(std::string_view name, std::optional<Contract> contract = {},
                       Duration within = std::chrono::seconds{5});
-  // Removes the topic's record everywhere. Errors: no_such, not_allowed (founded by another peer).
+  // Removes the topic everywhere, whichever peer created it. Errors: no_such, conflict (it names a domain).
   Result<void> remove_topic(std::string_view name);
   // Every topic this peer has heard of.
   [[nodiscard]] std::vector<TopicInfo> topics() const;

@@ -90,9 +90,9 @@ struct PublishOptions {
 class Publication {
  public:
   [[nodiscard]] const EventId& id() const { return id_; }
-  // Waits for the receipt. Errc::timeout: the outcome is open and this peer goes on trying under the same id;
-  // publishing the content again would duplicate it. Errc::expect_failed: see PublishOptions::expect.
-  // Errc::closed: the peer was closed first.
+  // Waits for the receipt. Errc::expect_failed means that the event is refused (see PublishOptions::expect).
+  // After any other error (timeout, no_quorum, closed) the outcome is unknown: the event may still be
+  // delivered under the same id, so publishing the content again can duplicate it.
   Result<Receipt> wait(Duration within) const;
 
  private:

@@ -71,6 +71,8 @@ struct Contract {
   Hold hold = Hold::none;  // cursors: what a live durable cursor has not passed outlives age and count
   Sequencer sequencer = Sequencer::decentralised;
   std::string domain{};  // empty = its own; else the name of a topic that says all the rest: see Peer::topic
+  // Publishing is refused with no_quorum while the topic has fewer replicas. 0: any number will do.
+  std::uint32_t min_replicas = 0;
   bool operator==(const Contract&) const = default;
 };
 

@@ -81,7 +81,7 @@ constexpr ConfigKey keys[] = {
 
     {"limits.payload_max", Kind::size, "1MiB", false,
      "maximum payload of one event, up to 16MiB; must be the same on every peer"},
-    {"limits.topics_max", Kind::count, "1024", false, "maximum number of topics that this peer has open"},
+    {"limits.topics_max", Kind::count, "16384", false, "maximum number of topics that this peer has open"},
     {"limits.patterns_max", Kind::count, "256", false, "maximum number of subscribed wildcard patterns"},
     {"limits.subscriptions_max", Kind::count, "10000", false,
      "maximum number of subscriptions in this process"},

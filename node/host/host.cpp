@@ -83,6 +83,7 @@ Host::Host(HostParts parts) : parts_{std::move(parts)}, common_{parts_.common} {
   self_.attributes = parts_.attributes;
   self_.crypto = &crypto;
   self_.secret = &parts_.identity.secret;
+  self_.flags = wire::flag_lifecycle;
   self_.started_us = wall_now_us() - static_cast<std::uint64_t>(monotonic_now().time_since_epoch().count());
   if (parts_.options.role == Role::guest) self_.flags |= wire::flag_guest;
   if (parts_.options.listen.empty()) self_.flags |= wire::flag_no_inbound;
@@ -132,6 +133,13 @@ Result<void> Host::start() {
                        answer.batches.push_back(common_->home->slabs().copy(bytes));
                      core_->on_read(monotonic_now(), read.wish, answer);
                    }});
+  }
+
+  if (!parts_.catalog_path.empty()) {
+    auto catalog = read_catalog(parts_.catalog_path);
+    if (!catalog) return catalog.error();
+    core_->remember(now_, catalog->declarations, catalog->peers);
+    catalog_ = std::make_unique<CatalogKeeper>(loop_, *log_, parts_.catalog_path, std::move(*catalog));
   }
 
   LinkSetup setup;
@@ -272,6 +280,7 @@ void Host::turn() {
   if (topics_->publish(now_)) again_ = true;
   carry_out();
   inspector_->collect_responses(now_);
+  if (catalog_) catalog_->update(now_, *core_);
   // Writing tells the core how much waits, and links that break are told: both may answer.
   for (int round = 0; round < 4; ++round) {
     network_->flush(now_);

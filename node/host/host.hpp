@@ -11,6 +11,7 @@
 #include "node/host/config/settings.hpp"
 #include "node/host/inspect/host_inspector.hpp"
 #include "node/host/net/network.hpp"
+#include "node/host/storage/catalog_keeper.hpp"
 #include "node/host/storage/host_store.hpp"
 #include "node/host/topics/local_topics.hpp"
 #include "node/host/topics/peer_common.hpp"
@@ -36,6 +37,8 @@ struct HostParts {
   std::vector<std::byte> attributes;  // encoded
   std::shared_ptr<PeerCommon> common;
   std::string store_folder;  // empty: this peer keeps nothing
+  std::string catalog_path;  // empty: this peer remembers nothing
+  bool restarted = false;    // its identity comes from an earlier run
 };
 
 // What a peer says of itself, as it travels. Errors: too_large, bad_name.
@@ -61,6 +64,9 @@ class Host {
   [[nodiscard]] LocalTopics& topics() { return *topics_; }
   [[nodiscard]] HostInspector& inspector() { return *inspector_; }
   Result<void> set_attribute(const Attribute& attribute);
+  // Whether the data folder has every declaration and removal that this peer knows.
+  [[nodiscard]] bool catalog_current() const { return !catalog_ || catalog_->current(*core_); }
+  [[nodiscard]] bool restarted() const { return parts_.restarted; }
   Result<void, Errc> remove_topic(std::string_view name);  // its handles are closed when this returns
 
  private:
@@ -93,7 +99,8 @@ class Host {
   std::vector<Address> addresses_;  // where we can be dialled
   std::vector<std::byte> peer_record_;
   Self self_;
-  std::unique_ptr<HostStore> store_;  // null: this peer is no replica
+  std::unique_ptr<HostStore> store_;        // null: this peer is no replica
+  std::unique_ptr<CatalogKeeper> catalog_;  // null without a data folder
   std::unique_ptr<RecordPool> records_;
   std::unique_ptr<KnockFilter> knocks_;
   std::unique_ptr<PeerCore> core_;

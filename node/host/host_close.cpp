@@ -58,7 +58,7 @@ void Host::step_close() {
       return enter(Phase::closing);
     case Phase::closing:
       network_->flush(now_);
-      if (!network_->empty() && now_ < phase_by_) return;
+      if ((!network_->empty() || !catalog_current()) && now_ < phase_by_) return;
       phase_ = Phase::ended;
       uv_stop(&loop_);
       return;

@@ -36,11 +36,14 @@ struct CoreConfig {
   bool interest_routed = true;  // false: no other peer sees our predicates, and we are sent everything
   Duration narrow_after = std::chrono::seconds{10};     // an interest that only lets go is told so late
   Duration attributes_every = std::chrono::seconds{1};  // what a peer says of itself is told so often at most
-  std::size_t topics_max = 1024;                        // open at one peer
+  std::size_t topics_max = 16384;                       // open at one peer
   std::size_t patterns_max = 256;
   std::size_t views_max = 16384;                           // answers of topology tools that nobody has taken
   Duration stay_after_founding = std::chrono::seconds{1};  // news of a topic spreads in hundreds of ms
   Duration sweep_every = std::chrono::seconds{1};
+  Duration expect_neighbours_for =
+      std::chrono::minutes{10};  // after a restart, before a peer counts as alone
+  Duration name_lookup_within = std::chrono::seconds{1};
   Duration slept_least = std::chrono::seconds{1};  // so late comes no deadline in a process that runs
   LinkBudgetConfig links;
 };

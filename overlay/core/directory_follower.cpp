@@ -19,6 +19,7 @@ void DirectoryFollower::apply_changes(Time now) {
     switch (change.kind) {
       case DirectoryChange::Kind::added:
         if (!record) break;
+        close_successor(now, *record);
         manager_.on_new_record(now, *record);
         open_if_replica(now, *record);
         break;
@@ -60,6 +61,10 @@ void DirectoryFollower::on_conflict_lost(Time now, TopicTag tag, const TopicReco
     if (topic->replication) reconfigurator_.adopt_record(now, *topic, *winner);
     return topics_.reschedule(now, *topic);
   }
+  if (winner && topic && TopicManager::is_supported(winner->contract)) {
+    mover_.move(now, *topic, *winner);
+    return manager_.on_new_record(now, *winner);
+  }
   const std::string name = topic ? topic->name : winner ? winner->name : "the topic";
   peer_.fx.tell({TopicNotice::Kind::refused, tag, winner ? winner->creator : PeerId{}, 0,
                  "another declaration of " + name + " is older: open it again with its contract"});
@@ -71,11 +76,21 @@ void DirectoryFollower::on_conflict_lost(Time now, TopicTag tag, const TopicReco
   if (!was_open) open_if_replica(now, *winner);
 }
 
+// The name may have been used again after its implicit topic was removed. A declaration that arrives late
+// takes the name back.
+void DirectoryFollower::close_successor(Time now, const TopicRecord& record) {
+  TopicState* successor = topics_.find(tag_of(topic_id(*peer_.self.crypto, record.name, record.life + 1)));
+  if (!successor) return;
+  peer_.fx.tell({TopicNotice::Kind::refused, successor->tag, record.creator, 0,
+                 "another declaration of " + record.name + " is older: open it again with its contract"});
+  manager_.destroy(now, *successor);
+}
+
 void DirectoryFollower::on_removed(Time now, TopicTag tag) {
   TopicState* topic = topics_.find(tag);
   if (topic && topic->replica()) replicas_.save_record(*topic, nullptr);
   peer_.fx.tell(
-      {TopicNotice::Kind::refused, tag, {}, 0, (topic ? topic->name : "it") + " was removed by its creator"});
+      {TopicNotice::Kind::refused, tag, {}, 0, (topic ? topic->name : "the topic") + " was removed"});
   if (topic) manager_.destroy(now, *topic);
 }
 

@@ -3,20 +3,23 @@
 #pragma once
 
 #include "overlay/core/reconfigurator.hpp"
+#include "overlay/core/topic_mover.hpp"
 
 namespace boato {
 
 class DirectoryFollower {
  public:
   DirectoryFollower(PeerContext& peer, TopicTable& topics, ReplicaStorage& storage, ReplicaManager& replicas,
-                    RosterDriver& rosters, TopicManager& manager, Reconfigurator& reconfigurator)
+                    RosterDriver& rosters, TopicManager& manager, PublishPath& publisher,
+                    Reconfigurator& reconfigurator)
       : peer_{peer},
         topics_{topics},
         storage_{storage},
         replicas_{replicas},
         rosters_{rosters},
         manager_{manager},
-        reconfigurator_{reconfigurator} {}
+        reconfigurator_{reconfigurator},
+        mover_{peer, replicas, manager, publisher} {}
 
   void apply_changes(Time now);
 
@@ -24,6 +27,7 @@ class DirectoryFollower {
   void open_if_replica(Time now, const TopicRecord& record);
   void on_contacts(Time now, TopicState& topic, const TopicRecord& record);
   void on_conflict_lost(Time now, TopicTag tag, const TopicRecord* winner);
+  void close_successor(Time now, const TopicRecord& record);
   void on_removed(Time now, TopicTag tag);
 
   PeerContext& peer_;
@@ -33,6 +37,7 @@ class DirectoryFollower {
   RosterDriver& rosters_;
   TopicManager& manager_;
   Reconfigurator& reconfigurator_;
+  TopicMover mover_;
 };
 
 }  // namespace boato

@@ -293,6 +293,8 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::topic_names: return to_directory<wire::TopicNames>(f);
     case Kind::topic_fetch: return to_directory<wire::TopicFetch>(f);
     case Kind::directory_ranges: return to_directory<wire::DirectoryRanges>(f);
+    case Kind::name_query: return to<wire::NameQuery>(names_, f);
+    case Kind::name_answer: return to<wire::NameAnswer>(names_, f);
 
     case Kind::neighbor: return to_membership<wire::Neighbor>(f);
     case Kind::accept: return to_membership<wire::Accept>(f);

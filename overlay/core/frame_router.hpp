@@ -5,6 +5,7 @@
 #include "overlay/core/anti_entropy.hpp"
 #include "overlay/core/history_router.hpp"
 #include "overlay/core/link_manager.hpp"
+#include "overlay/core/name_lookup.hpp"
 #include "overlay/core/reconfigurator.hpp"
 #include "overlay/core/view_exchange.hpp"
 #include "overlay/multicast/repair/waiting_repairs.hpp"
@@ -17,7 +18,7 @@ class FrameRouter {
   FrameRouter(PeerContext& peer, TopicTable& topics, ReplicaStorage& storage, ReplicaManager& replicas,
               HistoryReaders& readers, DeliveryPipeline& delivery, RosterDriver& rosters,
               Reconfigurator& reconfigurator, ViewExchange& views, AntiEntropy& anti_entropy,
-              LinkManager& links)
+              NameLookup& names, LinkManager& links)
       : peer_{peer},
         topics_{topics},
         storage_{storage},
@@ -27,6 +28,7 @@ class FrameRouter {
         reconfigurator_{reconfigurator},
         views_{views},
         anti_entropy_{anti_entropy},
+        names_{names},
         links_{links},
         history_{peer, topics, storage, readers},
         farewell_{peer.self, peer.slabs} {}
@@ -86,6 +88,7 @@ class FrameRouter {
   Reconfigurator& reconfigurator_;
   ViewExchange& views_;
   AntiEntropy& anti_entropy_;
+  NameLookup& names_;
   LinkManager& links_;
   HistoryRouter history_;
   Farewell farewell_;

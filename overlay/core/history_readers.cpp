@@ -128,6 +128,14 @@ bool HistoryReaders::has_unsaved_cursor() const {
   });
 }
 
+bool HistoryReaders::position_is_durable(TopicTag tag, ReaderId id) const {
+  const TopicState* topic = topics_.find(tag);
+  const Reading* reading = topic ? find(*topic, id) : nullptr;
+  if (!reading || !reading->cursor) return true;
+  const Attachment& cursor = *reading->cursor;
+  return cursor.fenced() || (cursor.begun() && (cursor.saved() > 0 || cursor.clean()));
+}
+
 void HistoryReaders::report_cursor(Time now, TopicState& topic, Reading& reading) {
   const ReaderId id = reading.reader.id();
   Attachment& cursor = *reading.cursor;

@@ -30,6 +30,7 @@ class HistoryReaders {
   void acknowledge(Time now, TopicTag tag, ReaderId id, std::span<const StreamSpan> taken);
   std::uint64_t save(Time now, TopicTag tag, ReaderId id, bool forget);
   [[nodiscard]] bool has_unsaved_cursor() const;
+  [[nodiscard]] bool position_is_durable(TopicTag tag, ReaderId id) const;
   // The reader stays until its cursor is saved or a timeout passes. False: there is no such open reader.
   bool close(Time now, TopicState& topic, ReaderId id);
   static void close_numbered(TopicState& topic, ReaderId id);

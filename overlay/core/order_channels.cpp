@@ -41,6 +41,7 @@ TopicRecord OrderChannels::channel_record(const TopicRecord& topic) const {
   if (channel.contract.retain_count > 0) channel.contract.retain_count = 2 * topic.contract.retain_count;
   channel.replicas = topic.replicas;
   channel.founders = topic.founders;
+  channel.founder_incarnations = topic.founder_incarnations;
   for (const ReplicaChange& change : topic.changes) channel.changes.push_back({change.replicas, {}});
   return channel;
 }
@@ -118,7 +119,7 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
     o.channel->multicast.raise_mark({view.generation, view.number});
   } else {
     o.recovered = o.channel->multicast.mark();  // a late voter has not seen the earlier announcements
-    const bool restarted = record.created_us < peer_.self.incarnation.raw() && o.recovered == 0;
+    const bool restarted = record.predates(peer_.self.id, peer_.self.incarnation) && o.recovered == 0;
     if (restarted && topic.delivery.total() && !topic.delivery.total()->begun() &&
         !BOATO_MUTANT(mutant::restarted_voter_starts_at_one))
       o.unaware_until = now + position_timeout;

@@ -60,7 +60,17 @@ StreamTag PeerContext::stream_tag(const TopicId& topic, const StreamKey& stream)
 }
 
 bool PeerContext::bootstrapped() const {
-  return membership.joined() && (directory.compared() || links.size() == 0);
+  const bool knows_no_peer = links.size() == 0 && neighbours_expected_until_ == Time{};
+  return membership.joined() && (directory.compared() || knows_no_peer);
+}
+
+void PeerContext::expect_neighbours(Time now) {
+  neighbours_expected_until_ = now + config.expect_neighbours_for;
+}
+
+void PeerContext::update_isolation() {
+  if (!membership.active().empty()) neighbours_expected_until_ = Time{};
+  isolated_until_ = membership.joined() ? neighbours_expected_until_ : never;
 }
 
 Duration PeerContext::bootstrap_timeout() const {

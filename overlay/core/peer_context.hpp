@@ -49,10 +49,15 @@ class PeerContext {
   [[nodiscard]] wire::AddressList addresses_of(const TopicState& topic, const PeerId& peer) const;
   [[nodiscard]] StreamTag stream_tag(const TopicId& topic, const StreamKey& stream) const;
 
-  // The peer has joined and has compared its directory with a neighbour, if it has one.
+  // The peer has joined and has compared its directory with a neighbour, or it knows of no other peer.
   [[nodiscard]] bool bootstrapped() const;
   // How long to wait for bootstrapped(). It is longer when other peers exist, since thousands may be joining.
   [[nodiscard]] Duration bootstrap_timeout() const;
+  // Before this time the peer may be cut off from its overlay. The reference follows later changes.
+  [[nodiscard]] const Time& isolated_until() const { return isolated_until_; }
+  void update_isolation();
+  // The peer had neighbours before its restart. It counts as cut off for a while, unless it finds one.
+  void expect_neighbours(Time now);
   void note_link_up() { met_a_peer_ = true; }
   void note_link_down(Time now, const LinkInfo& link, CloseReason why);
 
@@ -77,6 +82,8 @@ class PeerContext {
  private:
   std::vector<LinkId> active_;
   bool met_a_peer_ = false;
+  Time neighbours_expected_until_{};
+  Time isolated_until_{};
   bool turned_away_ = false;  // a busy seed refused this peer during bootstrap
 };
 

@@ -44,29 +44,36 @@ bool PublishPath::publish(Time now, TopicState& topic, wire::BatchBuilder& batch
   const Self& self = peer_.self;
   Effects& fx = peer_.fx;
   const std::uint16_t count = batch.count();
-  const StreamTag own = topic.multicast.own_tag();
-  if (const auto causes = topic.delivery.causes(now, own); !causes.empty()) {
+  if (const auto causes = topic.delivery.causes(now, topic.multicast.own_tag()); !causes.empty()) {
     const std::size_t before = batch.size();
     batch = namer_.name(batch, causes);
     fx.count(Counter::cause_bytes, batch.size() - before);
   }
   const EventRef bytes = batch.finish({self.crypto, self.secret, &self.network, &topic.id, self.id,
                                        self.incarnation, first, topic.multicast.divides()});
+  if (!send(now, topic, bytes)) return false;
+  fx.count(Counter::events_published, count);
+  return true;
+}
+
+bool PublishPath::send(Time now, TopicState& topic, const EventRef& bytes) {
+  Effects& fx = peer_.fx;
+  const StreamTag own = topic.multicast.own_tag();
   const auto view = wire::parse_batch(bytes.bytes(), peer_.config.multicast.payload_max);
   BOATO_CHECK(view.has_value());
   const Arrived* arrived = topic.multicast.publish(now, *view, bytes, peer_.membership.mass_death(now), fx);
   if (!arrived) {
-    fx.tell({TopicNotice::Kind::refused, topic.application_topic().tag, self.id, 0,
+    fx.tell({TopicNotice::Kind::refused, topic.application_topic().tag, peer_.self.id, 0,
              "another process has started with this peer's identity: give each its own data folder"});
     manager_.destroy(now, topic.application_topic());
     return false;
   }
-  topic.next_own = Seq{first.raw() + count};
+  topic.next_own = next(view->last());
+
   topic.delivery.published(now, own, view->last());
-  if (topic.replication) topic.replication->settling.published(now, first, view->last(), bytes);
+  if (topic.replication) topic.replication->settling.published(now, view->first, view->last(), bytes);
   if (topic.replica())
     topic.replication->holder->keep(now, own, *view, bytes, storage_.journal_of(topic), fx);
-  fx.count(Counter::events_published, count);
   delivery_.on_batch(now, topic, *arrived);
   topics_.reschedule(now, topic);
   return true;
@@ -75,7 +82,8 @@ bool PublishPath::publish(Time now, TopicState& topic, wire::BatchBuilder& batch
 bool PublishPath::has_room(TopicTag tag) const {
   const TopicState* topic = topics_.find(tag);
   return topic && topic->multicast.caster().has_room() &&
-         (!topic->replication || topic->replication->settling.has_room());
+         (!topic->replication || (topic->replication->settling.has_room() &&
+                                  topic->replication->set.size() >= topic->contract.min_replicas));
 }
 
 bool PublishPath::divides(TopicTag tag) const {
@@ -90,11 +98,10 @@ std::uint64_t PublishPath::unacknowledged_events(TopicTag tag) const {
 }
 
 bool PublishPath::should_stay(Time now) const {
-  const auto stay_us = static_cast<std::uint64_t>(peer_.config.stay_after_founding.count());
   return peer_.links.size() > 0 && std::ranges::any_of(topics_.all(), [&](const auto& topic) {
            const TopicRecord* record = peer_.directory.find(topic->tag);
            return record && record->creator == peer_.self.id && topic->next_own > Seq{1} &&
-                  record->created_us + stay_us > peer_.self.wall_us(now);
+                  now < topic->opened_at + peer_.config.stay_after_founding;
          });
 }
 

@@ -109,6 +109,7 @@ void Reconfigurator::apply_configuration(Time now, TopicState& topic, const Topi
   const bool named = r.set.has(peer_.self.id);
   r.number = record.configuration();
   r.settling.reseat(before);
+  if (!topic.numbers) peer_.fx.tell({TopicNotice::Kind::reconfigured, topic.tag, {}, r.set.size(), {}});
   for (auto& reading : topic.readings) reading->ask_anew(now);
   if (r.succession) r.succession->on_change(now);
   r.wake(now);
@@ -134,11 +135,22 @@ void Reconfigurator::apply_voters(Time now, TopicState& topic, const TopicRecord
   readers_.pass_numbers(now, channel);
 }
 
+bool Reconfigurator::same_channel(const TopicState& topic, const TopicRecord& record) const {
+  return !topic.ordering || topic.ordering->channel->id == channels_.channel_record(record).id;
+}
+
 void Reconfigurator::adopt_record(Time now, TopicState& topic, const TopicRecord& record) {
   Replication& r = *topic.replication;
   // A replica that lost its disk may have created the topic again before it heard from the others.
   const bool lost = replicas_.lost_its_copy(record);
-  if (r.set == record.replicas && !lost) return;
+  if (r.founding == record.genesis_hash) return;
+  if (r.set == record.replicas && r.number == record.configuration() && !lost &&
+      same_channel(topic, record)) {
+    r.founding = record.genesis_hash;
+    if (r.succession) r.succession->on_change(now);
+    if (topic.replica()) replicas_.save_record(topic, &record);
+    return;
+  }
   r.set = record.replicas;
   const bool named = r.set.has(peer_.self.id);
   r.number = record.configuration();
@@ -148,6 +160,7 @@ void Reconfigurator::adopt_record(Time now, TopicState& topic, const TopicRecord
   if (r.succession) r.succession->on_change(now);
   r.wake(now);
   r.settling.restart();
+  peer_.fx.tell({TopicNotice::Kind::reconfigured, topic.tag, {}, r.set.size(), {}});
   for (auto& reading : topic.readings) reading->ask_anew(now);
   if (const auto own = topic.streams.find(topic.multicast.own_tag()); own && topic.next_own > Seq{1})
     peer_.cache.each(topic.slot, *own, {Seq{1}, Seq{topic.next_own.raw() - 1}},

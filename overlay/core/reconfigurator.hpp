@@ -38,6 +38,7 @@ class Reconfigurator {
   void propose_voters(Time now, TopicState& topic, const LinkInfo& from, const wire::Nominate& message);
   void become_replica(Time now, TopicState& topic, const TopicRecord& record);
   void apply_voters(Time now, TopicState& topic, const TopicRecord& record);
+  [[nodiscard]] bool same_channel(const TopicState& topic, const TopicRecord& record) const;
   void adopt_voters(Time now, TopicState& topic, const TopicRecord& record);
 
   PeerContext& peer_;

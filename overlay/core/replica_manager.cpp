@@ -42,6 +42,18 @@ wire::ReplicaSet ReplicaManager::choose(const TopicId& topic, const Contract& co
   return choose_replicas(*self.crypto, topic, candidates, contract.replicas, stay);
 }
 
+FirstReplicas ReplicaManager::choose_first(const TopicId& topic, const Contract& contract) const {
+  FirstReplicas first{choose(topic, contract), {}};
+  for (const PeerId& replica : first.set.voters()) {
+    Incarnation incarnation = replica == peer_.self.id ? peer_.self.incarnation : Incarnation{};
+    for (const KnownPeer& known : peer_.membership.passive())
+      if (known.id == replica) incarnation = known.incarnation;
+    if (const LinkInfo* link = peer_.links.find(replica)) incarnation = link->incarnation;
+    first.incarnations.push_back(incarnation);
+  }
+  return first;
+}
+
 bool ReplicaManager::can_replicate(const Contract& contract) const {
   return contract.durability == Durability::disk ? (peer_.self.flags & wire::flag_storage) != 0
                                                  : (peer_.self.flags & wire::flag_guest) == 0;
@@ -52,7 +64,7 @@ bool ReplicaManager::lost_its_copy(const TopicRecord& record) const {
       record.replicas.size() <= 1 || BOATO_MUTANT(mutant::lost_disk_counts_as_caught_up))
     return false;
   const StoredTopic* stored = storage_.recovered(record.id);
-  return stored ? stored->whole == 0 : record.created_us < peer_.self.incarnation.raw();
+  return stored ? stored->whole == 0 : record.predates(peer_.self.id, peer_.self.incarnation);
 }
 
 void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& record, bool nominated) {
@@ -61,13 +73,15 @@ void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& re
   const Self& self = peer_.self;
   if (!topic.on_disk()) r.settling.set_in_memory();
   if (!can_replicate(contract)) return;
-  const StoredTopic* stored = storage_.recovered(record.id);
+  const StoredTopic* stored = topic.on_disk() ? storage_.recovered(record.id) : nullptr;
   if (!r.set.has(self.id) && !stored && !nominated) return;
 
   const bool held_by_cursors = contract.hold == Hold::cursors;
+  // Where voters decide, `--from last` reads the log, so its newest batch must stay there.
+  const bool evicts_newest = topic.on_disk() && !wire::is_decided(contract) && !topic.numbers;
   const LogSlot log = storage_.journal_of(topic).open(
-      topic.id,
-      Retention{contract.retain_for, contract.retain_bytes, contract.retain_count, held_by_cursors});
+      topic.id, Retention{contract.retain_for, contract.retain_bytes, contract.retain_count, held_by_cursors,
+                          evicts_newest});
   r.holder.emplace(Holder::Context{peer_.config.replication.holder, self, peer_.links, r.set, r.number,
                                    topic.tag, topic.id, peer_.slabs, wire::is_total(contract.order)},
                    log);
@@ -187,10 +201,17 @@ void ReplicaManager::on(const LinkInfo& from, const wire::Held& message) {
 void ReplicaManager::on(const LinkInfo& from, const wire::Settled& message) {
   TopicState* topic = topics_.find(message.topic);
   if (!topic || !topic->replica()) return peer_.drop_unknown_topic(from, message.topic);
-  if (topic->on_disk()) return;
   const StreamKey key{from.peer, from.incarnation};
-  topic->replication->holder->begin_behind(peer_.stream_tag(topic->id, key), key, message.upto);
-  topics_.schedule_sequencer(*topic);
+  start_stream_after(*topic, key, message.upto);
+}
+
+void ReplicaManager::start_stream_after(TopicState& topic, const StreamKey& stream, Seq last) {
+  const StreamTag tag = peer_.stream_tag(topic.id, stream);
+  if (topic.on_disk())
+    topic.replication->holder->inherit(tag, stream, last, storage_.disk_journal());
+  else
+    topic.replication->holder->begin_behind(tag, stream, last);
+  topics_.schedule_sequencer(topic);
 }
 
 void ReplicaManager::on(const LinkInfo& from, const wire::Expired& message) {

@@ -20,6 +20,7 @@ class ReplicaManager {
   // The peers in `stay` keep their place.
   [[nodiscard]] wire::ReplicaSet choose(const TopicId& topic, const Contract& contract,
                                         std::span<const PeerId> stay = {}) const;
+  [[nodiscard]] FirstReplicas choose_first(const TopicId& topic, const Contract& contract) const;
   [[nodiscard]] bool can_replicate(const Contract& contract) const;
   // This peer is a replica of a disk topic, but its store has lost the topic or has not caught up since.
   [[nodiscard]] bool lost_its_copy(const TopicRecord& record) const;
@@ -31,6 +32,8 @@ class ReplicaManager {
   // A nonzero `ticket` is reported to the reconfiguration machine when the write is on disk.
   void save_record(TopicState& topic, const TopicRecord* record, std::uint64_t ticket = 0);
 
+  // Makes this peer's replica stop waiting for the events of a stream up to `last`.
+  void start_stream_after(TopicState& topic, const StreamKey& stream, Seq last);
   // Makes a new replica fetch the events that this peer received before it became one.
   static void fetch_passed_events(Time now, TopicState& topic);
   // Starts copying events and cursors from the `former` replicas for configuration `number`.

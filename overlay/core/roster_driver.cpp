@@ -164,7 +164,7 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
       case RosterChange::Kind::left:
         with_channel(topic, [&](TopicState& t) {
           t.multicast.on_member_changed(now, change.peer, fx);
-          t.multicast.on_member_left(fx);
+          t.multicast.on_member_left(now, fx);
         });
         fx.tell({TopicNotice::Kind::member_left, topic.tag, change.peer, 0, {}});
         break;

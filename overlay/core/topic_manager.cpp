@@ -13,24 +13,25 @@ namespace {
 
 constexpr std::size_t closed_contexts_max = 256;
 
-// A contract that this version cannot honour is refused, never weakened.
-bool is_supported(const Contract& c) {
-  return DeliveryQueue::offers(c.order) &&
-         (!wire::has_replicas(c) || c.reliability != Reliability::unreliable) &&
-         (c.hold == Hold::none || (c.durability == Durability::disk && !wire::is_decided(c))) &&
-         (c.sequencer == Sequencer::decentralised || wire::is_total(c.order)) && c.domain.empty();
-}
-
 // Only the first local subscriber can replay a total order.
 bool can_replay(const TopicRecord& record, const TopicState* topic) {
-  return wire::is_total(record.contract.order) && (!topic || !topic->delivers());
+  return wire::is_total(record.contract.order) && (!topic || (topic->ordering && !topic->delivers()));
 }
 
 std::uint32_t& subscribers_in(TopicState& topic, Order order) {
-  return topic.readers[static_cast<std::size_t>(served_as(topic.contract.order, order))];
+  return topic.readers[static_cast<std::size_t>(order)];
 }
 
 }  // namespace
+
+bool TopicManager::is_supported(const Contract& c) {
+  const std::size_t voters = std::min<std::size_t>(c.replicas - (c.replicas + 1) % 2, wire::voters_max);
+  return DeliveryQueue::offers(c.order) &&
+         (!wire::has_replicas(c) || c.reliability != Reliability::unreliable) &&
+         (c.hold == Hold::none || (c.durability == Durability::disk && !wire::is_decided(c))) &&
+         (c.sequencer == Sequencer::decentralised || wire::is_total(c.order)) && c.domain.empty() &&
+         c.min_replicas <= (wire::has_replicas(c) ? voters : 0);
+}
 
 // The events of a topic in a domain travel in the domain's own topic, the carrier.
 Result<TopicTag, Errc> TopicManager::open(Time now, std::string_view name,
@@ -58,11 +59,11 @@ Result<TopicTag, Errc> TopicManager::open_carrier(Time now, std::string_view nam
   if (!wanted) return Errc::bad_predicate;
   if (contract && !is_supported(*contract)) return Errc::not_allowed;
   const TopicRecord* known = peer_.directory.find(name);
-  const Order order = (known ? known->contract : contract.value_or(Contract{})).order;
+  const Order order = (known && !known->implicit ? known->contract : contract.value_or(Contract{})).order;
   if (taking.order && !gives(order, *taking.order)) return Errc::not_allowed;
   const auto declared = peer_.directory.declare(
       now, name, contract, peer_.active_links(),
-      [&](const TopicId& id) { return replicas_.choose(id, *contract); }, peer_.fx);
+      [&](const TopicId& id) { return replicas_.choose_first(id, *contract); }, peer_.fx);
   if (!declared) return declared.error();
   const TopicRecord& record = **declared;
   if (!is_supported(record.contract)) return Errc::not_allowed;
@@ -110,6 +111,7 @@ TopicState* TopicManager::ensure_open(Time now, const TopicRecord& record, const
 
 TopicState& TopicManager::instantiate(Time now, const TopicRecord& record) {
   TopicState& topic = topics_.insert(record, nullptr);
+  topic.opened_at = now;
   if (topic.replication) replicas_.open_log(now, topic, record);
   const auto context = std::ranges::find(closed_contexts_, record.tag, &std::pair<TopicTag, Heads>::first);
   if (context != closed_contexts_.end()) {
@@ -175,7 +177,8 @@ void TopicManager::apply_uses(Time now, TopicState& topic) {
 void TopicManager::update_orders(TopicState& topic) {
   OrderSet orders = patterns_.orders_for(topic);
   for (std::size_t i = 0; i < topic.readers.size(); ++i)
-    if (topic.readers[i] > 0) orders.add(static_cast<Order>(i));
+    if (const auto order = static_cast<Order>(i); topic.readers[i] > 0 && gives(topic.contract.order, order))
+      orders.add(served_as(topic.contract.order, order));
   topic.delivery.serve(orders, peer_.fx);
 }
 
@@ -263,7 +266,7 @@ void TopicManager::match_patterns(Time now, const TopicRecord& named) {
   if (match.order_too_weak) peer_.fx.tell({TopicNotice::Kind::unordered, carrier->tag, {}, 0, named.name});
   if (!match.wanted) return;
   TopicState* topic = ensure_open(now, *carrier, carrier->creator);
-  if (!topic) return;
+  if (!topic) return peer_.fx.tell({TopicNotice::Kind::over_limit, carrier->tag, {}, 0, named.name});
   // The notice repeats for each topic of a domain, because each may match another subscription.
   if (topic->patterns == 0 || &named != carrier)
     peer_.fx.tell({TopicNotice::Kind::opened, topic->tag, {}, 0, topic->name});

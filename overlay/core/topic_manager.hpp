@@ -39,6 +39,9 @@ class TopicManager {
         rosters_{rosters},
         patterns_{peer} {}
 
+  // A contract that this version cannot honour is refused, never weakened.
+  [[nodiscard]] static bool is_supported(const Contract& contract);
+
   // PeerCore documents the arguments of these functions. A false result means that nothing changed.
   Result<TopicTag, Errc> open(Time now, std::string_view name, const std::optional<Contract>& contract,
                               Use use, const Taking& taking);

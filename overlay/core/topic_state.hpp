@@ -53,6 +53,7 @@ struct TopicState {
     EventCache& cache;
     CastLedger& casts;
     HoldBudget& holds;
+    const Time& isolated_until;
   };
   // `numbered`: the topic whose order channel this is; outlives it.
   TopicState(const World& world, const TopicRecord& record, TopicSlot topic_slot, Rng rng,
@@ -62,6 +63,8 @@ struct TopicState {
         slot{topic_slot},
         name{record.name},
         contract{record.contract},
+        implicit{record.implicit},
+        created_us{record.created_us},
         numbers{numbered},
         own_roster{numbered ? nullptr
                             : std::make_unique<RosterMachine>(world.config.roster, record.id, world.self,
@@ -77,14 +80,26 @@ struct TopicState {
                                                                      record.genesis_hash},
                                                   record.tag, world.self, world.links)},
         multicast{
-            MulticastContext{world.config.multicast, world.self, world.links, roster.roster(), streams,
-                             world.cache, world.slabs, record.tag, record.id, topic_slot, name,
+            MulticastContext{world.config.multicast,
+                             world.self,
+                             world.links,
+                             roster.roster(),
+                             streams,
+                             world.cache,
+                             world.slabs,
+                             record.tag,
+                             record.id,
+                             topic_slot,
+                             name,
                              record.contract.reliability != Reliability::unreliable,
-                             replication ? &replication->set : nullptr, nullptr,
-                             selects(record.contract) && !numbered, numbered != nullptr,
+                             replication ? &replication->set : nullptr,
+                             nullptr,
+                             selects(record.contract) && !numbered,
+                             numbered != nullptr,
                              replication && centralised(record.contract) && !numbered,
                              record.contract.order == Order::causal && !wire::is_decided(record.contract),
-                             numbered ? Duration{0} : wire::retention_in_caches(record.contract)},
+                             numbered ? Duration{0} : wire::retention_in_caches(record.contract),
+                             &world.isolated_until},
             world.casts, rng.fork("multicast")} {}
 
   // Its events may go to those alone that want them. Causes and numbers name events that anybody may have to
@@ -105,7 +120,10 @@ struct TopicState {
   TopicSlot slot;
   std::string name;
   Contract contract;
+  bool implicit;  // both as in the record that the topic was opened with
+  std::uint64_t created_us;
   TopicState* numbers;  // this is the order channel of that topic; null: an application's topic
+
   std::unique_ptr<Ordering> ordering;  // null: nobody decides
   std::uint32_t subscribers = 0, publishers = 0, patterns = 0;
   std::array<std::uint32_t, 5> readers{};  // of the subscribers, by the order they asked for
@@ -118,6 +136,7 @@ struct TopicState {
   std::string interest{interest_everything}, announced{interest_everything};
   Time narrow_at = never;
   Seq next_own{1};
+  Time opened_at{};
   // A total order in memory is read from its past: the last so many numbers (0: all), which ends with `upto`,
   // once that is known.
   struct Replay {

@@ -27,8 +27,8 @@ TopicState& TopicTable::insert(const TopicRecord& record, TopicState* ordered) {
     slot = free_slots_.back();
     free_slots_.pop_back();
   }
-  const TopicState::World world{peer_.config, peer_.self,  peer_.links, peer_.records,
-                                peer_.slabs,  peer_.cache, peer_.casts, peer_.holds};
+  const TopicState::World world{peer_.config, peer_.self,  peer_.links, peer_.records,         peer_.slabs,
+                                peer_.cache,  peer_.casts, peer_.holds, peer_.isolated_until()};
   return **topics_.insert(
       at, std::make_unique<TopicState>(world, record, slot, peer_.rng.fork("topic"), ordered));
 }

@@ -81,6 +81,11 @@ struct TopicNotice {
     renumbered,   // the total order begins again at 1: `text` says why
     untaken,  // our own event `number` is for one of several members, and the first, `peer`, did not take it:
               // publish it again for the others
+    moved,    // the topic has another contract and stays open: `text` says why; `number` is 1 if it was
+              // implicit
+    reconfigured,  // the topic has `number` replicas now
+    over_limit,    // a pattern matched the topic `text`, but too many topics are open
+    streams_full,  // events of `peer` were dropped, because the topic has too many streams
   };
   Kind kind{};
   TopicTag topic;
@@ -96,6 +101,12 @@ struct TakenNotice {
   TopicTag topic;
   Seq first, last;  // of our own stream
   std::uint32_t holders = 0;
+  std::uint32_t replicas =
+      0;  // in the configuration under which `holders` was counted; 0: the topic has none
+
+  // The receipt levels `stored` and `all` hold.
+  [[nodiscard]] bool stored() const { return holders > replicas / 2; }
+  [[nodiscard]] bool on_all_replicas() const { return replicas > 0 && holders >= replicas; }
 };
 
 // Own events have their place in the topic's total order, for ever.

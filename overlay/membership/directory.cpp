@@ -13,8 +13,7 @@
 namespace boato {
 namespace {
 
-constexpr std::uint64_t created_max = std::uint64_t{1} << 62;  // so that raising it never wraps
-constexpr std::uint64_t created_step = 1000;                   // us
+constexpr std::uint64_t created_step = 1000;  // us
 constexpr std::uint64_t as_young_us = 10'000'000;
 constexpr Duration meet_others = std::chrono::seconds{1};
 constexpr std::size_t statements_max = 2 + 2 * contacts_max + changes_max;
@@ -48,44 +47,58 @@ const TopicRecord* Directory::find(std::string_view name) const {
   return best;
 }
 
+const TopicRecord* Directory::newest(std::string_view name) const {
+  const TopicRecord* found = nullptr;
+  for (const auto& r : records_)
+    if (r->name == name && (!found || r->life > found->life)) found = r.get();
+  return found;
+}
+
+bool Directory::fetching(TopicTag topic) const {
+  return std::ranges::find(fetches_, topic, &Fetch::topic) != fetches_.end();
+}
+
+std::vector<std::vector<std::byte>> Directory::declarations() const {
+  std::vector<std::vector<std::byte>> stored;
+  for (const auto& record : records_) {
+    if (record->implicit && record->alive()) continue;
+    std::vector<std::byte>& statements = stored.emplace_back();
+    append_founding(*record, statements);
+    statements.insert(statements.end(), record->tombstone.begin(), record->tombstone.end());
+  }
+  return stored;
+}
+
 Result<const TopicRecord*, Errc> Directory::declare(Time now, std::string_view name,
                                                     const std::optional<Contract>& contract, Active active,
                                                     const Choose& choose, Effects& fx) {
   if (!is_topic_name(name)) return Errc::bad_name;
   if (contract && !wire::is_contract(*contract)) return Errc::too_large;
-  if (const TopicRecord* known = find(name)) {
+  const TopicRecord* known = find(name);
+  if (known && !(contract && known->implicit)) {
     if (contract && *contract != known->contract) return Errc::conflict;
     return known;
   }
-  std::uint64_t life = 0;
-  for (const auto& r : records_)
-    if (r->name == name) life = std::max(life, r->life + 1);
-
-  std::array<std::byte, wire::contract_bytes_max> contract_room;
-  wire::TopicGenesis genesis;
-  genesis.name = name;
-  genesis.contract = wire::encode_contract(contract.value_or(Contract{}), contract_room);
-  genesis.life = life;
-  genesis.created_us = std::min(created_max, std::max(self_.wall_us(now), greatest_created_ + created_step));
-  genesis.nonce = rng_.next();
-  std::array<std::byte, wire::statement_body_bytes_max> body;
-  auto size = wire::encode_record(genesis, body);
+  GenesisDraft draft{name, contract};
+  draft.replaces = known;
+  if (const TopicRecord* removed = known ? nullptr : newest(name)) draft.life = removed->life + 1;
+  if (known) draft.life = known->life;
+  draft.created_us =
+      std::min(creation_time_max, std::max(self_.wall_us(now), greatest_created_ + created_step));
+  draft.nonce = rng_.next();
+  const TopicId id = topic_id(*self_.crypto, name, draft.life);
   if (contract && wire::has_replicas(*contract)) {
-    const wire::ReplicaSet replicas = choose(topic_id(*self_.crypto, name, life));
-    if (replicas.empty()) return Errc::no_quorum;
-    const std::vector<std::byte> packed = replicas.packed();
-    size = wire::encode_record(wire::ReplicatedGenesis{genesis.name, genesis.contract, genesis.life,
-                                                       genesis.created_us, genesis.nonce, packed},
-                               body);
+    draft.replicas = choose(id);
+    if (draft.replicas.set.empty()) return Errc::no_quorum;
   }
-  BOATO_CHECK(size.has_value());
+  std::array<std::byte, wire::statement_body_bytes_max> body;
   std::array<std::byte, wire::statement_bytes_max> room;
   const Bytes signed_bytes = wire::sign_statement(
       *self_.crypto, self_.network, self_.id, *self_.secret,
-      {wire::StatementType::topic_genesis, self_.incarnation, 1, Bytes{body}.first(*size)}, room);
+      {wire::StatementType::topic_genesis, self_.incarnation, 1, encode_genesis(draft, body)}, room);
   wire::StatementView statement;
   BOATO_CHECK(wire::parse_statement(signed_bytes, statement));
-  const TopicTag tag = tag_of(topic_id(*self_.crypto, name, life));
+  const TopicTag tag = tag_of(id);
   if (merge_genesis(statement, tag) != Merge::changed) return Errc::too_large;
   TopicRecord& record = *at(tag);
   changed(record);
@@ -100,11 +113,14 @@ void Directory::recover(Time now, Bytes founding) {
       !wire::decode_record(statement.body, parsed))
     return;
   const TopicTag tag = tag_of(topic_id(*self_.crypto, parsed.name, parsed.life));
-  if (merge_genesis(statement, tag) != Merge::changed) return;
+  if (merge_genesis(statement, tag) > Merge::changed) return;
   TopicRecord& record = *at(tag);
-  for (Bytes rest = founding.subspan(statement.whole.size()); !rest.empty();) {
+  for (Bytes rest = founding.subspan(statement.whole.size()); wire::parse_statement(rest, statement);) {
     const Bytes words = same_words(rest);
-    if (words.empty() || merge_change(record, words) != Merge::changed) break;
+    if (statement.type == wire::StatementType::topic_tombstone)
+      merge_tombstone(record, statement);
+    else
+      merge_change(record, words);
     rest = rest.subspan(words.size());
   }
   changed(record);
@@ -144,10 +160,11 @@ void Directory::withdraw_contact(Time now, TopicTag topic, Bytes goodbye, Active
 Result<void, Errc> Directory::remove(Time now, TopicTag topic, Active active, Effects& fx) {
   TopicRecord* record = at(topic);
   if (!record || !record->alive()) return Errc::no_such;
-  if (record->creator != self_.id) return Errc::not_allowed;
-  const wire::TopicTombstone tombstone{record->id, self_.wall_us(now)};
+  const std::uint64_t removed_us = self_.wall_us(now);
   std::array<std::byte, 64> body;
-  const auto size = wire::encode_record(tombstone, body);
+  const auto size = record->implicit
+                        ? wire::encode_record(wire::ImplicitTombstone{record->id, removed_us}, body)
+                        : wire::encode_record(wire::TopicTombstone{record->id, removed_us}, body);
   BOATO_CHECK(size.has_value());
   std::array<std::byte, wire::statement_bytes_max> room;
   const Bytes signed_bytes = wire::sign_statement(

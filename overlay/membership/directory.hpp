@@ -3,8 +3,8 @@
 // and names a few members to begin with. Changes spread over the active view: whole to a few neighbours at
 // once, by name to the others, who fetch what they lack; range fingerprints with a neighbour now and then
 // find what was lost. Everything in a record is a signed statement, checked before it is kept or passed on.
-// Two geneses of one topic are decided alike by everybody, from the records alone: the earlier `created`,
-// then the smaller hash. Contacts are the greatest (incarnation, version) per peer, and of those the newest
+// Two geneses of one topic are decided alike by everybody, from the records alone (genesis.hpp).
+// Contacts are the greatest (incarnation, version) per peer, and of those the newest
 // few. Knows topics, statements and the links it is given as active; does not know rosters, nor who chose the
 // links.
 #pragma once
@@ -16,6 +16,7 @@
 #include "overlay/effects/effects.hpp"
 #include "overlay/effects/link_table.hpp"
 #include "overlay/effects/self.hpp"
+#include "overlay/membership/genesis.hpp"
 #include "overlay/membership/topic_record.hpp"
 #include "overlay/wire/directory_messages.hpp"
 
@@ -33,7 +34,7 @@ namespace boato {
 struct DirectoryConfig {
   std::size_t records_max = 65536;
   std::size_t records_bytes_max = std::size_t{64} << 20;  // statements of all records
-  std::size_t per_creator_max = 4096;
+  std::size_t per_creator_max = 32768;
   std::size_t push_at_once = 3;
   Duration names_after = std::chrono::milliseconds{50};
   Duration compare_every = std::chrono::seconds{60};
@@ -55,7 +56,7 @@ struct DirectoryChange {
     conflict_lost,  // the founding known so far lost to one with another contract or other replicas: the
                     // record has it
     replicas,       // they have decided who follows them: the record has it
-    removed,        // deleted by its creator
+    removed,        // deleted
   };
   TopicTag topic;
   Kind kind{};
@@ -67,17 +68,18 @@ class Directory {
 
   Directory(const DirectoryConfig& config, const Self& self, Rng rng);
 
-  // A topic by name: the one there is, or a new one with this contract (the default if none is given).
+  // Returns the topic of this name. Without a contract, an unknown name becomes an implicit topic. With a
+  // contract, an unknown name or an implicit topic becomes a declared one.
   // The record stays where it is until it is removed. `choose` names the replicas of a new topic that has
   // some (wire::has_replicas). Errors: bad_name; conflict (the topic has another contract); too_large (a
   // contract beyond its limits, or no room for another record); no_quorum (nobody is known who could be a
   // replica).
-  using Choose = std::function<wire::ReplicaSet(const TopicId&)>;
+  using Choose = std::function<FirstReplicas(const TopicId&)>;
   Result<const TopicRecord*, Errc> declare(Time now, std::string_view name,
                                            const std::optional<Contract>& contract, Active active,
                                            const Choose& choose, Effects& fx);
-  // A founding that this peer kept over its restart, with who the replicas have been (append_founding). What
-  // is no statement, or does not hold, is passed over.
+  // Merges a record that this peer stored: its genesis, configurations and tombstone. Invalid parts are
+  // skipped.
   void recover(Time now, Bytes founding);
   // The topic's replicas have decided who follows them: the same words of a quorum, type configuration.
   void configure(Time now, TopicTag topic, Bytes statements, Active active, Effects& fx);
@@ -90,7 +92,7 @@ class Directory {
   // Takes us out of the topic's contacts, if we are one: `goodbye` is our entry with flag_leaving. Who is no
   // contact leaves without a word here, or every departure would be a change of a record that all peers hold.
   void withdraw_contact(Time now, TopicTag topic, Bytes goodbye, Active active, Effects& fx);
-  // Deletes a topic that this peer created. Errors: no_such, not_allowed.
+  // Deletes a topic, whichever peer created it. Errors: no_such.
   Result<void, Errc> remove(Time now, TopicTag topic, Active active, Effects& fx);
 
   // Compares with neighbours that are new. Call whenever the active view has changed.
@@ -104,6 +106,12 @@ class Directory {
 
   [[nodiscard]] const TopicRecord* find(TopicTag topic) const;  // null: unknown, or removed
   [[nodiscard]] const TopicRecord* find(std::string_view name) const;
+  // The record with the highest life of this name, even if it is removed. Null: there is none.
+  [[nodiscard]] const TopicRecord* newest(std::string_view name) const;
+  [[nodiscard]] bool fetching(TopicTag topic) const;
+  // What a peer stores across restarts: declared topics and removals, each in the form that recover() takes.
+  [[nodiscard]] std::vector<std::vector<std::byte>> declarations() const;
+  [[nodiscard]] std::uint64_t declarations_revision() const { return declarations_revision_; }
   // Calls f(const TopicRecord&) for every topic that is not removed, by rising tag.
   template <class F>
   void each(F&& f) const {
@@ -171,6 +179,7 @@ class Directory {
   std::vector<std::byte> packed_;  // reused
   std::size_t bytes_ = 0;
   std::uint64_t greatest_created_ = 0;
+  std::uint64_t declarations_revision_ = 0;
   std::uint64_t news_ = 0;           // changes of records, ever
   std::uint64_t news_compared_ = 0;  // when the last comparison began
   Time next_compare_ = never;

@@ -15,9 +15,6 @@
 namespace boato {
 namespace {
 
-constexpr std::uint64_t created_max = std::uint64_t{1} << 62;
-constexpr auto genesis_personal = personal("boato/1 genesis");
-
 bool holds(const Self& self, const wire::StatementView& statement) {
   if (BOATO_MUTANT(121)) return true;  // directory: signatures are not checked
   return wire::statement_holds(*self.crypto, self.network, statement);
@@ -28,67 +25,39 @@ std::vector<std::byte> copy(Bytes bytes) { return {bytes.begin(), bytes.end()}; 
 }  // namespace
 
 Directory::Merge Directory::merge_genesis(const wire::StatementView& statement, TopicTag topic) {
-  wire::TopicGenesis genesis;
-  auto fresh = std::make_unique<TopicRecord>();
-  if (!wire::decode_record(statement.body, genesis) || !is_topic_name(genesis.name) ||
-      genesis.created_us > created_max || !wire::decode_contract(genesis.contract, fresh->contract))
-    return Merge::refused;
-  if (wire::has_replicas(fresh->contract)) {
-    wire::ReplicatedGenesis replicated;
-    if (!wire::decode_record(statement.body, replicated)) return Merge::refused;
-    const auto replicas = wire::ReplicaSet::parse(replicated.replicas);
-    if (!replicas) return Merge::refused;
-    fresh->replicas = fresh->founders = *replicas;
-  }
-  fresh->id = topic_id(*self_.crypto, genesis.name, genesis.life);
-  fresh->tag = tag_of(fresh->id);
-  if (fresh->tag != topic) return Merge::refused;
-  const std::array<Bytes, 1> parts{statement.whole};
-  fresh->genesis_hash = self_.crypto->hash(genesis_personal, parts);
+  auto fresh = decode_genesis(*self_.crypto, statement);
+  if (!fresh || fresh->tag != topic) return Merge::refused;
   TopicRecord* known = at(topic);
   if (known && known->genesis_hash == fresh->genesis_hash) return Merge::same;
   if (known && known->id != fresh->id)
     return Merge::refused;  // two names made to share a tag: the first stays
-  fresh->created_us = genesis.created_us;
-  if (known) {
-    const auto rank = [](const TopicRecord& r) { return std::tie(r.created_us, r.genesis_hash); };
-    bool wins = rank(*fresh) < rank(*known);
-    if (BOATO_MUTANT(120)) wins = false;  // directory: whoever was heard of first stays
-    if (!wins) return Merge::same;
-  }
+  // 120: the record that arrived first stays
+  if (known && (!genesis_wins(*fresh, *known) || BOATO_MUTANT(120))) return Merge::same;
   if (!holds(self_, statement)) return Merge::forged;
-  greatest_created_ = std::max(greatest_created_, genesis.created_us);
-  fresh->life = genesis.life;
-  fresh->name = genesis.name;
-  fresh->creator = statement.issuer;
-  fresh->genesis = copy(statement.whole);
+  greatest_created_ = std::max(greatest_created_, fresh->created_us);
+  if (!fresh->implicit) ++declarations_revision_;
   if (!known) {
-    const TopicTag tag = fresh->tag;
     if (!insert(std::move(fresh))) return Merge::refused;
-    tell(tag, DirectoryChange::Kind::added);
+    tell(topic, DirectoryChange::Kind::added);
     return Merge::changed;
   }
-  const bool other_contract = known->contract != fresh->contract || known->replicas != fresh->replicas;
+  // Replicas sign their configurations for one genesis, so they must hear of another one in any case.
+  const bool affects_users = known->contract != fresh->contract || !fresh->replicas.empty();
   const bool was_alive = known->alive();
   --count_of(known->creator);
   ++count_of(fresh->creator);
-  if (known->creator != fresh->creator) {  // a tombstone is its creator's only
-    known->tombstone.clear();
-    known->removed_us = 0;
+  if (!known->removed_as_implicit || fresh->implicit) {
+    fresh->tombstone = std::move(known->tombstone);
+    fresh->removed_us = known->removed_us;
+    fresh->removed_as_implicit = known->removed_as_implicit;
   }
-  known->creator = fresh->creator;
-  known->created_us = fresh->created_us;
-  known->genesis_hash = fresh->genesis_hash;
-  known->genesis = std::move(fresh->genesis);
-  known->contract = std::move(fresh->contract);
-  known->replicas = std::move(fresh->replicas);
-  known->founders = std::move(fresh->founders);
-  known->changes.clear();
-  if (!was_alive && known->alive()) {
-    tell(topic, DirectoryChange::Kind::added);
-  } else if (other_contract) {
-    tell(topic, DirectoryChange::Kind::conflict_lost);
-  }
+  fresh->contacts = std::move(known->contacts);
+  fresh->farewells = std::move(known->farewells);
+  fresh->version = known->version;
+  fresh->counted = known->counted;
+  *known = std::move(*fresh);
+  if (known->alive() && !was_alive) tell(topic, DirectoryChange::Kind::added);
+  if (known->alive() && was_alive && affects_users) tell(topic, DirectoryChange::Kind::conflict_lost);
   return Merge::changed;
 }
 
@@ -138,16 +107,21 @@ Directory::Merge Directory::merge_contact(TopicRecord& record, const wire::State
 
 Directory::Merge Directory::merge_tombstone(TopicRecord& record, const wire::StatementView& statement) {
   wire::TopicTombstone tombstone;
-  if (!wire::decode_record(statement.body, tombstone) || tombstone.topic != record.id ||
-      statement.issuer != record.creator)
-    return Merge::refused;
-  // Two tombstones say the same; one is kept by everybody.
-  if (!record.alive() && !std::ranges::lexicographical_compare(statement.whole, record.tombstone))
-    return Merge::same;
+  if (!wire::decode_record(statement.body, tombstone) || tombstone.topic != record.id) return Merge::refused;
+  wire::ImplicitTombstone longer;
+  const bool as_implicit = wire::decode_record(statement.body, longer) && longer.implicit;
+  if (as_implicit && !record.implicit) return Merge::same;
+  // All peers keep the same one of two tombstones. One that also covers a declaration is preferred.
+  const bool preferred = as_implicit != record.removed_as_implicit
+                             ? !as_implicit
+                             : std::ranges::lexicographical_compare(statement.whole, record.tombstone);
+  if (!record.alive() && !preferred) return Merge::same;
   if (!holds(self_, statement)) return Merge::forged;
   const bool was_alive = record.alive();
   record.tombstone = copy(statement.whole);
   record.removed_us = tombstone.removed_us;
+  record.removed_as_implicit = as_implicit;
+  ++declarations_revision_;
   if (was_alive) tell(record.tag, DirectoryChange::Kind::removed);
   return Merge::changed;
 }
@@ -174,6 +148,7 @@ Directory::Merge Directory::merge_change(TopicRecord& record, Bytes words) {
   if (static_cast<std::size_t>(std::popcount(voters)) < record.replicas.quorum()) return Merge::refused;
   record.replicas = *replicas;
   record.changes.push_back({*replicas, copy(words)});
+  ++declarations_revision_;
   tell(record.tag, DirectoryChange::Kind::replicas);
   return Merge::changed;
 }

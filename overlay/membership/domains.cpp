@@ -14,7 +14,8 @@ bool inherits(const Contract& said, const Contract& domain) {
   };
   return agrees(&Contract::reliability) && agrees(&Contract::order) && agrees(&Contract::durability) &&
          agrees(&Contract::replicas) && agrees(&Contract::retain_for) && agrees(&Contract::retain_bytes) &&
-         agrees(&Contract::retain_count) && agrees(&Contract::hold) && agrees(&Contract::sequencer);
+         agrees(&Contract::retain_count) && agrees(&Contract::hold) && agrees(&Contract::sequencer) &&
+         agrees(&Contract::min_replicas);
 }
 
 }  // namespace
@@ -32,6 +33,7 @@ const TopicRecord* Domains::carrier(std::string_view name) const {
 
 Result<std::string, Errc> Domains::of(std::string_view name, const std::optional<Contract>& declared) const {
   const TopicRecord* known = directory_.find(name);
+  if (known && known->implicit && declared) known = nullptr;
   const std::string domain = known ? known->contract.domain : declared ? declared->domain : std::string{};
   if (domain.empty()) return domain;
   const TopicRecord* carries = directory_.find(domain);

@@ -17,8 +17,13 @@ void Membership::on_start(Time now, std::span<const Address> seeds, Effects& fx)
 }
 
 void Membership::add_seeds(Time now, std::span<const Address> seeds, Effects&) {
+  must_join_ = must_join_ || std::ranges::any_of(seeds, [&](const Address& a) { return !is_own(a); });
+  add_remembered(now, seeds);
+}
+
+void Membership::add_remembered(Time now, std::span<const Address> peers) {
   const bool had = !seeds_.empty();
-  for (const Address& address : seeds) {
+  for (const Address& address : peers) {
     const bool known = std::ranges::any_of(seeds_, [&](const Seed& s) { return s.address == address; });
     if (known || is_own(address) || seeds_.size() >= config_.seeds_max) continue;
     seeds_.push_back({address, {}});

@@ -19,7 +19,7 @@ Membership::Membership(const MembershipConfig& config, const Self& self, const L
       ghosts_{config.ghosts_max} {}
 
 std::size_t Membership::cap() const {
-  return started_ && seeds_.empty() ? config_.active_seed_max : config_.active_max;
+  return started_ && !must_join_ ? config_.active_seed_max : config_.active_max;
 }
 
 std::size_t Membership::target() const {

@@ -42,6 +42,9 @@ class Membership {
   Membership(const MembershipConfig& config, const Self& self, const LinkTable& links, Rng rng);
 
   void on_start(Time now, std::span<const Address> seeds, Effects& fx);
+  // Peers of an earlier run. They are dialled like seeds, but a peer that reaches none still counts as
+  // joined.
+  void add_remembered(Time now, std::span<const Address> peers);
   void add_seeds(Time now, std::span<const Address> seeds, Effects& fx);
   // After the link is in the LinkTable.
   void on_link_up(Time now, const LinkInfo& link, Effects& fx);
@@ -86,7 +89,7 @@ class Membership {
   }
 
   // Has a neighbour, or never had a seed to ask.
-  [[nodiscard]] bool joined() const { return !active_.empty() || (started_ && seeds_.empty()); }
+  [[nodiscard]] bool joined() const { return !active_.empty() || (started_ && !must_join_); }
   [[nodiscard]] std::span<const ActivePeer> active() const { return active_; }
   // Whether it is another than at the last call.
   [[nodiscard]] bool take_active_changed() { return std::exchange(active_changed_, false); }
@@ -224,6 +227,7 @@ class Membership {
   bool active_changed_ = true;
   PeerSet passive_, ghosts_;  // of a ghost, `heard` is when it was given up
   std::vector<Seed> seeds_;
+  bool must_join_ = false;  // a seed was configured, not just remembered
   std::vector<Ask> asks_;
   std::vector<Splicing> splices_;
   std::vector<Doubt> doubts_;

@@ -22,6 +22,12 @@ std::size_t TopicRecord::bytes() const {
   return sum;
 }
 
+bool TopicRecord::predates(const PeerId& replica, Incarnation incarnation) const {
+  if (founder_incarnations.empty()) return created_us < incarnation.raw();  // compares two hosts' clocks
+  const auto founder = founders.index_of(replica);
+  return !founder || founder_incarnations[*founder] != incarnation;
+}
+
 TopicId topic_id(const Crypto& crypto, std::string_view name, std::uint64_t life) {
   const std::array<std::byte, 32> no_owner{};
   std::array<std::byte, 8> life_bytes;

@@ -47,12 +47,15 @@ struct TopicRecord {
   std::vector<ReplicaChange> changes;
   PeerId creator;
   std::uint64_t created_us = 0;
+  bool implicit = false;                          // created by first use; it gives way to any declaration
+  std::vector<Incarnation> founder_incarnations;  // in the order of `founders`; empty in records of 0.1.0
   Digest genesis_hash;
   std::vector<std::byte> genesis;
   std::vector<TopicContact> contacts;   // newest first
   std::vector<TopicContact> farewells;  // newest first: keep those who left from coming back as contacts
   std::vector<std::byte> tombstone;
   std::uint64_t removed_us = 0;
+  bool removed_as_implicit = false;
   std::uint64_t version = 0;  // hash of all statements: differs whenever the record does
   std::size_t counted = 0;    // bytes() as the directory's total has it
 
@@ -67,6 +70,8 @@ struct TopicRecord {
     return founders.has(peer) ||
            std::ranges::any_of(changes, [&](const ReplicaChange& c) { return c.replicas.has(peer); });
   }
+  // Whether an earlier process with this replica's identity may have held state of the topic.
+  [[nodiscard]] bool predates(const PeerId& replica, Incarnation incarnation) const;
   [[nodiscard]] std::size_t bytes() const;  // of all statements
 };
 

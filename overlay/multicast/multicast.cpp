@@ -114,6 +114,8 @@ Multicast::Came Multicast::take_in(Time now, const LinkInfo& from, const EventRe
   if (place.found == StreamSet::Found::stale) return drop(DropReason::stale, Came::duplicate);
   if (place.found == StreamSet::Found::full) {
     fx.count(Counter::streams_refused);
+    if (std::exchange(refused_stream_, batch.publisher) != batch.publisher)
+      fx.tell({TopicNotice::Kind::streams_full, context_.tag, batch.publisher, 0, {}});
     return drop(DropReason::streams_full, Came::unwanted);
   }
   arrived_.stream = place.index;
@@ -311,7 +313,7 @@ void Multicast::send_waiting(Time now, Effects& fx) {
   if (!index) return;
   const Seq last = context_.streams[*index].frontier();
   if (cast_upto_ >= last) return;
-  const bool alone = !outside_ && context_.receivers().size() <= (taking_ ? 1U : 0U);
+  const bool alone = is_alone();
   context_.cache.each(context_.slot, *index, {next(cast_upto_), last}, [&](const CachedBatch& b) {
     cast_upto_ = b.last;
     voucher_.hear(now, b.stream, b.last);
@@ -324,10 +326,9 @@ void Multicast::send_waiting(Time now, Effects& fx) {
     if (context_.centralised && !BOATO_MUTANT(566))
       return hand_to_voters(now, duty, fx), true;  // 566: to all
     caster_.forward(now, duty, context_.self.id, fx);
-    if (alone && counts_taken()) fx.taken({context_.tag, b.first, b.last, 0});
     return true;
   });
-  if (alone) own_.clear();
+  if (alone) acknowledge_alone(now, fx);
   cast_upto_ = last;
 }
 

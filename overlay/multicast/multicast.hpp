@@ -201,7 +201,7 @@ class Multicast {
   // A duty of ours was taken; counts how many hold our own batches.
   void taken(const Duty& duty, Effects& fx);
   // A member left. If it was the last other one, nobody will take what nobody has taken: publishers are told.
-  void on_member_left(Effects& fx);
+  void on_member_left(Time now, Effects& fx);
 
   void on_link_up(Time now, const LinkInfo& link, Effects& fx);
   void on_link_down(Time now, LinkId link);
@@ -336,6 +336,10 @@ class Multicast {
   // receipts.cpp
   void heard_taken(std::span<const SeqRange> runs, Effects& fx);
   void hand_untaken(Time now, Effects& fx);
+  [[nodiscard]] bool is_alone() const {
+    return !outside_ && context_.receivers().size() <= (taking_ ? 1U : 0U);
+  }
+  void acknowledge_alone(Time now, Effects& fx);
   void hand_to_one_that_wants(Time now, SeqRange events, const EventRef& bytes, Effects& fx);
 
   MulticastContext context_;
@@ -370,6 +374,7 @@ class Multicast {
   std::optional<Unread> unread_;
   HaveEntry have_entry_;
   MulticastCounts counts_;
+  PeerId refused_stream_;  // the publisher that the last notice `streams_full` named
 
   struct Own {  // one of our own batches, or a run of its events, that somebody may still have to take
     Seq first, last;

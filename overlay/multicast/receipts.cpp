@@ -3,6 +3,7 @@
 // repair, which brings no TAKEN, so what has no holder at all is handed to one more member, until one takes
 // it.
 #include "overlay/base/mutant.hpp"
+#include "overlay/multicast/base/isolation.hpp"
 #include "overlay/multicast/multicast.hpp"
 #include "overlay/wire/target.hpp"
 
@@ -68,8 +69,15 @@ void Multicast::divide_own(std::span<const Chooser::Portion> runs) {
     own_.insert(++at, {run.events.first, run.events.last, 0, published});
 }
 
-void Multicast::on_member_left(Effects& fx) {
-  if (outside_ || context_.receivers().size() > (taking_ ? 1U : 0U)) return;
+void Multicast::on_member_left(Time now, Effects& fx) {
+  if (is_alone()) acknowledge_alone(now, fx);
+}
+
+void Multicast::acknowledge_alone(Time now, Effects& fx) {
+  if (may_miss_receivers(context_, now)) {
+    if (!own_.empty()) untaken_at_ = std::min(untaken_at_, now + untaken_after);
+    return;
+  }
   for (std::size_t i = 0; i < own_.size(); ++i)
     if (own_[i].holders == 0 && counts_taken()) fx.taken({context_.tag, own_[i].first, own_[i].last, 0});
   own_.clear();
@@ -101,6 +109,7 @@ void Multicast::hand_untaken(Time now, Effects& fx) {
   untaken_at_ = never;
   const auto index = context_.streams.find(own_tag_);
   if (!index || outside_ || !running_) return;
+  if (is_alone()) return acknowledge_alone(now, fx);
   const bool listing = chooser_ && chooser_->listing();
   if (BOATO_MUTANT(243)) return;  // their publisher never hears of them
   const auto warm = caster_.warm().all();

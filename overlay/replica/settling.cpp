@@ -66,7 +66,7 @@ void Settling::on_held(const PeerId& replica, Seq upto, Effects& fx) {
     }
     if (taken.holders != count) {
       if (taken.holders > 0) fx.taken(taken);
-      taken = {tag_, own.first, own.last, count};
+      taken = {tag_, own.first, own.last, count, static_cast<std::uint32_t>(set_.size())};
     }
     taken.last = own.last;
   }
@@ -86,7 +86,8 @@ void Settling::on_link_down(const PeerId& peer) {
 // What a replica that has started anew need not have. What waits to be decided for so long never will be:
 // nobody has it any more.
 Seq Settling::past(Time now) const {
-  if (!in_memory_ || settled_ == own_.size()) return {};
+  if (settled_ == own_.size()) return {};
+  if (!in_memory_) return abandoned_;
   const Seq held{own_[settled_].first.raw() - 1};
   const Seq decided = BOATO_MUTANT(414) ? held : std::max(gone_, decided_);  // 414: what a majority held is
   if (decided >= held) return held;

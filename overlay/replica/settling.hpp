@@ -46,6 +46,9 @@ class Settling {
   // before, and is told so. What they only held it still has to number.
   void set_in_memory() { in_memory_ = true; }
 
+  // Our events up to here were evicted before the topic had replicas. The replicas start after them.
+  void start_after(Seq evicted) { abandoned_ = evicted; }
+
   [[nodiscard]] bool has_room() const { return bytes_ < config_.window_bytes; }
   // Events that no quorum holds.
   [[nodiscard]] std::uint64_t unsettled() const;
@@ -74,6 +77,7 @@ class Settling {
   std::size_t settled_ = 0;  // of own_
   Seq gone_;                 // when the replicas were others: nobody can bring them more than what lies above
   Seq decided_;              // by their log
+  Seq abandoned_;            // see start_after
   std::array<Seq, wire::voters_max> held_{};
   std::size_t bytes_ = 0;
   Time due_ = never;

@@ -20,7 +20,7 @@ bool is_contract(const Contract& c) {
   return c.reliability <= Reliability::uniform && c.order <= Order::total_causal &&
          c.durability <= Durability::disk && c.replicas >= 1 && c.replicas <= contract_replicas_max &&
          c.retain_for.count() >= 0 && c.hold <= Hold::cursors && c.sequencer <= Sequencer::centralised &&
-         (c.domain.empty() || is_topic_name(c.domain));
+         c.min_replicas <= contract_replicas_max && (c.domain.empty() || is_topic_name(c.domain));
 }
 
 Bytes encode_contract(const Contract& c, std::span<std::byte> room) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Messages of the topic directory. All travel in the control flow. Each comment states the receiver's duty.
+// Messages of the topic directory. Each comment states the receiver's duty.
 #pragma once
 
 #include "overlay/wire/fields.hpp"
@@ -36,11 +36,36 @@ struct ReplicatedGenesis {
              &ReplicatedGenesis::created_us, &ReplicatedGenesis::nonce, &ReplicatedGenesis::replicas>{};
 };
 
-// Body of a statement of type topic_tombstone: the creator deletes its topic.
+// The genesis of a declared topic. It appends fields to ReplicatedGenesis, which release 0.1.0 skips.
+// `created_us` is what that release ranks by. It lies just before the implicit topic that this one replaces.
+struct DeclaredGenesis {
+  std::string_view name;
+  Bytes contract;
+  std::uint64_t life = 0, created_us = 0, nonce = 0;
+  Bytes replicas;      // empty if the contract needs none
+  Bytes incarnations;  // of the replicas at creation, 8 bytes each, in their order
+  std::uint64_t declared_us = 0;
+  std::uint32_t min_replicas = 0;
+  static constexpr auto fields =
+      Fields<&DeclaredGenesis::name, &DeclaredGenesis::contract, &DeclaredGenesis::life,
+             &DeclaredGenesis::created_us, &DeclaredGenesis::nonce, &DeclaredGenesis::replicas,
+             &DeclaredGenesis::incarnations, &DeclaredGenesis::declared_us, &DeclaredGenesis::min_replicas>{};
+};
+
+// Body of a statement of type topic_tombstone: any peer deletes a topic.
 struct TopicTombstone {
   TopicId topic;
   std::uint64_t removed_us = 0;
   static constexpr auto fields = Fields<&TopicTombstone::topic, &TopicTombstone::removed_us>{};
+};
+
+// The tombstone of an implicit topic. It does not delete a declared topic with the same id.
+struct ImplicitTombstone {
+  TopicId topic;
+  std::uint64_t removed_us = 0;
+  bool implicit = true;
+  static constexpr auto fields =
+      Fields<&ImplicitTombstone::topic, &ImplicitTombstone::removed_us, &ImplicitTombstone::implicit>{};
 };
 
 // Body of a statement of type configuration: its issuer, a replica by the one before, has accepted in ballot
@@ -85,6 +110,23 @@ struct TopicFetch {
   static constexpr Kind kind = Kind::topic_fetch;
   List<TopicTag, topic_names_max> topics;
   static constexpr auto fields = Fields<&TopicFetch::topics>{};
+};
+
+// Sent only to peers with flag_lifecycle. Receiver: answer with NAME_ANSWER.
+struct NameQuery {
+  static constexpr Kind kind = Kind::name_query;
+  std::uint32_t token = 0;
+  std::string_view name;
+  static constexpr auto fields = Fields<&NameQuery::token, &NameQuery::name>{};
+};
+
+// The sender's newest record of the name, removed or not; a zero tag if it has none. Receiver: fetch it.
+struct NameAnswer {
+  static constexpr Kind kind = Kind::name_answer;
+  std::uint32_t token = 0;
+  TopicTag topic;
+  std::uint64_t version = 0;
+  static constexpr auto fields = Fields<&NameAnswer::token, &NameAnswer::topic, &NameAnswer::version>{};
 };
 
 // Claims and lists of base/ranges.hpp over the sorted map topic tag -> version. Receiver: answer with what

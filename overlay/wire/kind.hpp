@@ -29,6 +29,8 @@ enum class Kind : std::uint8_t {
   topic_names = 17,
   topic_fetch = 18,
   directory_ranges = 19,
+  name_query = 20,
+  name_answer = 21,
   // roster: who is in a topic
   roster_join = 32,
   roster_welcome = 33,

@@ -25,9 +25,9 @@ struct Held {
   static constexpr auto fields = Fields<&Held::topic, &Held::streams, &Held::configuration>{};
 };
 
-// The sender publishes in a topic that replicas keep in memory. They have held its stream up to `upto`, and
-// it gives those events to nobody any more. Receiver: a replica that knows nothing of the stream, since it
-// has started anew, begins behind that number; anybody else ignores it.
+// The sender is a publisher, and no longer sends its events up to `upto`. In a memory topic the replicas have
+// held them. In a disk topic they were evicted before the topic was declared. Receiver: a replica that lacks
+// them starts the stream after that number; anybody else ignores it.
 struct Settled {
   static constexpr Kind kind = Kind::settled;
   TopicTag topic;

@@ -87,16 +87,16 @@ TEST(TopicOpening, IsSeenByOthersThatDoNotTakePart) {
   EXPECT_THAT(names, Contains("here"));
 }
 
-TEST(TopicRemoval, IsTheFoundersAlone) {
+TEST(TopicRemoval, WorksAtAnyPeer) {
   Peer a = started();
   Topic topic = opened(a, "old");
   Peer b = joined(a);
   Topic at_b = opened(b, "old");
 
-  EXPECT_EQ(code(b.remove_topic("old")), Errc::not_allowed);
   EXPECT_EQ(code(b.remove_topic("never")), Errc::no_such);
-  EXPECT_TRUE(a.remove_topic("old"));
-  EXPECT_EQ(code(topic.publish(bytes("x"))), Errc::closed);
+  EXPECT_TRUE(b.remove_topic("old"));
+  EXPECT_EQ(code(at_b.publish(bytes("x"))), Errc::closed);
+  EXPECT_EQ(code(topic.wait_members(5, patience)), Errc::closed);
 }
 
 TEST(Survey, FindsEveryPeer) {

@@ -38,7 +38,7 @@ Result<const TopicRecord*, Errc> declare(World& world, std::size_t i, std::strin
       world.now, name, contract, active_links(node),
       [&](const TopicId&) {
         const std::array voters{PeerId{}};
-        return wire::ReplicaSet{voters};
+        return FirstReplicas{wire::ReplicaSet{voters}, {Incarnation{1}}};
       },
       node.fx);
   world.settle(node);
@@ -366,11 +366,9 @@ TEST(Directory, ADeletedTopicIsGoneEverywhereAndItsSuccessorIsAnotherTopic) {
   const auto record = declare(world, 2, "short");
   const TopicTag tag = (*record)->tag;
   world.run(1s);
-  EXPECT_EQ(world[5].directory->remove(world.now, tag, active_links(world[5]), world[5].fx).error(),
-            Errc::not_allowed);
 
-  ASSERT_TRUE(world[2].directory->remove(world.now, tag, active_links(world[2]), world[2].fx));
-  world.settle(world[2]);
+  ASSERT_TRUE(world[7].directory->remove(world.now, tag, active_links(world[7]), world[7].fx));
+  world.settle(world[7]);
   world.run(1s);
   for (const auto& node : world.nodes) EXPECT_EQ(node->directory->find("short"), nullptr) << node->index;
   const auto successor = declare(world, 5, "short", ordered());

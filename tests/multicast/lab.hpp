@@ -73,6 +73,7 @@ class Lab {
     peer->self.crypto = &toy_crypto();
     peer->self.secret = &peer->secret;
     peer->self.incarnation = Incarnation{1};
+    peer->self.flags = wire::flag_lifecycle;
     peer->self.addresses.push_back(address(peers_.size()));
     peer->core = std::make_unique<PeerCore>(config_, peer->self, slabs_, records_,
                                             Rng{1000 * seed_ + peers_.size() + 1});

@@ -12,12 +12,21 @@
 #include <sodium.h>
 
 #include <filesystem>
+#include <thread>
 
 namespace boato {
 
 namespace {
 
 const Error closed_error{Errc::closed, "the peer is closed"};
+
+// A declaration or a removal is reported as done only when a restart cannot undo it.
+void await_catalog(const PeerImpl& peer) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{5};
+  while (!peer.common->inbox.call([&] { return peer.host->catalog_current(); }).value_or(true) &&
+         std::chrono::steady_clock::now() < deadline)
+    std::this_thread::sleep_for(std::chrono::milliseconds{1});
+}
 
 Result<void> read_keys(const Options& options, HostParts& parts) {
   if (options.network_key_file.empty()) return {};
@@ -70,11 +79,15 @@ Result<Peer> Peer::start(Options options) {
     impl->folder = std::move(*folder);
     const auto kept = impl->folder.identity(seed);
     if (!kept) return kept.error();
+    parts.restarted = *kept != seed;
     seed = *kept;
     const auto next = impl->folder.next_incarnation(incarnation.raw());
     if (!next) return next.error();
     incarnation = *next;
-    if (options.role == Role::full) parts.store_folder = impl->folder.path() + "/store";
+    if (options.role == Role::full) {
+      parts.store_folder = impl->folder.path() + "/store";
+      parts.catalog_path = impl->folder.path() + "/catalog";
+    }
   }
   parts.identity = make_identity(fast_crypto(), seed, link_entropy, incarnation);
   sodium_memzero(seed.data(), seed.size());
@@ -98,6 +111,17 @@ Result<Peer> Peer::start(Options options) {
 }
 
 Result<void> Peer::ready(Duration within) { return impl_->host->ready(within); }
+std::vector<Recovering> Peer::recovering() const {
+  std::vector<Recovering> topics;
+  impl_->common->inbox.call([&] {
+    const PeerCore& core = impl_->host->core();
+    if (impl_->host->restarted() && !core.settled()) topics.push_back({});
+    for (Recovery& r : core.recoveries())
+      topics.push_back({std::move(r.topic), r.reachable, r.replicas, r.progressing});
+  });
+  return topics;
+}
+
 const PeerId& Peer::id() const { return impl_->common->id; }
 const std::string& Peer::name() const { return impl_->common->name; }
 std::vector<std::string> Peer::addresses() const { return impl_->common->addresses; }
@@ -119,20 +143,21 @@ Result<Topic> Peer::topic(std::string_view name, std::optional<Contract> contrac
   if (!posted) return closed_error;
   auto handle = request->answer.take();
   if (!handle) return handle.error();
+  if (request->contract) await_catalog(*impl_);
   return TopicAccess::make(std::move(*handle));
 }
 
 Result<void> Peer::remove_topic(std::string_view name) {
   const auto removed = impl_->common->inbox.call([&] { return impl_->host->remove_topic(name); });
   if (!removed) return closed_error;
-  if (*removed) return {};
+  if (*removed) {
+    await_catalog(*impl_);
+    return {};
+  }
   if (removed->error() == Errc::no_such)
     return Error{Errc::no_such, "there is no topic " + std::string{name} + ": see boato topic ls"};
-  if (removed->error() == Errc::conflict)
-    return Error{Errc::conflict,
-                 "other topics belong to the domain " + std::string{name} + ": remove them first"};
-  return Error{removed->error(),
-               std::string{name} + " was created by another peer: only its creator can remove it"};
+  return Error{Errc::conflict,
+               "other topics belong to the domain " + std::string{name} + ": remove them first"};
 }
 
 std::vector<TopicInfo> Peer::topics() const {

@@ -39,6 +39,15 @@ std::optional<Error> not_offered(const PublishOptions& options, const Contract& 
     return Error{Errc::not_allowed,
                  "receipt 'all' needs a topic with replicas (durability disk, order total, or uniform): use "
                  "'accepted' or 'stored'"};
+  if (replicas < contract.min_replicas) {
+    Error error{Errc::no_quorum,
+                "the topic has " + std::to_string(replicas) + " of the " +
+                    std::to_string(contract.min_replicas) +
+                    " replicas that its contract requires: start more nodes and wait until it has grown"};
+    error.needed = contract.min_replicas;
+    error.reachable = replicas;
+    return error;
+  }
   if (replicas > 0 && options.copies > replicas) {
     Error error{Errc::no_quorum, "the topic has " + std::to_string(replicas) +
                                      " replicas: copies must not exceed that number"};
@@ -52,16 +61,6 @@ std::optional<Error> not_offered(const PublishOptions& options, const Contract& 
   if (options.copies > ReceiptBook::copies_max)
     return Error{Errc::not_allowed, "copies may be at most " + std::to_string(ReceiptBook::copies_max)};
   return std::nullopt;
-}
-
-// What so many hold as there are replicas all of them hold.
-ReceiptBook::Callback told_all(ReceiptBook::Callback callback) {
-  return [callback = std::move(callback)](const Result<Receipt>& result) {
-    if (!result) return callback(result);
-    Receipt receipt = *result;
-    receipt.reached = ReceiptLevel::all;
-    callback(receipt);
-  };
 }
 
 struct Encoded {
@@ -114,9 +113,9 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
   PeerCommon& peer = *handle->peer;
   if (handle->gone) return Error{Errc::closed, handle->name + " is closed for publishing"};
   if (payload.size() > peer.payload_max) return too_large("the payload", payload.size(), peer.payload_max);
-  if (auto error = not_offered(options, handle->contract, handle->replicas)) return std::move(*error);
-  const bool total = wire::is_total(handle->contract.order);
-  const bool decided = wire::is_decided(handle->contract);
+  if (auto error = not_offered(options, handle->contract(), handle->replicas)) return std::move(*error);
+  const bool total = wire::is_total(handle->contract().order);
+  const bool decided = wire::is_decided(handle->contract());
   // Known beforehand, so the event need not exist: nobody could say what became of it.
   if (decided && options.on_minority == OnMinority::refuse)
     if (auto minority = handle->receipts->minority()) return std::move(*minority);
@@ -148,12 +147,11 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
 
   ReceiptLevel level = options.receipt;
   if (level == ReceiptLevel::by_contract)
-    level = total                                                     ? ReceiptLevel::ordered
-            : handle->contract.reliability == Reliability::unreliable ? ReceiptLevel::accepted
-                                                                      : ReceiptLevel::stored;
-  std::uint32_t copies = std::max(options.copies, 1U);
-  if (handle->replicas > 0 && options.copies == 0) copies = handle->replicas / 2 + 1;  // a majority
-  if (level == ReceiptLevel::all) copies = handle->replicas;
+    level = total                                                       ? ReceiptLevel::ordered
+            : handle->contract().reliability == Reliability::unreliable ? ReceiptLevel::accepted
+                                                                        : ReceiptLevel::stored;
+  std::uint32_t copies = options.copies > 0 ? options.copies : ReceiptBook::stored;
+  if (level == ReceiptLevel::all) copies = ReceiptBook::all;
   if (level == ReceiptLevel::ordered) copies = ReceiptBook::ordered;
   Publication publication = TopicAccess::publication(handle, *seq, level, copies);
   if (options.on_receipt) {
@@ -164,8 +162,7 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
       peer.delivery->post(
           [callback = options.on_receipt, result = Result<Receipt>{receipt}] { callback(result); });
     } else {
-      handle->receipts->when(*seq, copies,
-                             level == ReceiptLevel::all ? told_all(options.on_receipt) : options.on_receipt);
+      handle->receipts->when(*seq, copies, options.on_receipt);
     }
   }
   return publication;
@@ -181,9 +178,7 @@ Result<Receipt> Publication::wait(Duration within) const {
     receipt.reached = ReceiptLevel::accepted;
     return receipt;
   }
-  auto receipt = topic_->receipts->wait(Seq{id_.seq}, copies_, within);
-  if (receipt && level_ == ReceiptLevel::all) receipt->reached = level_;
-  return receipt;
+  return topic_->receipts->wait(Seq{id_.seq}, copies_, within);
 }
 
 Result<Publication> TopicAccess::publish(const Topic& topic, Bytes payload, const PublishOptions& options,
@@ -206,7 +201,7 @@ const std::string& Topic::name() const {
 
 const Contract& Topic::contract() const {
   static const Contract none;
-  return handle_ ? handle_->contract : none;
+  return handle_ ? handle_->contract() : none;
 }
 
 std::vector<Member> Topic::members() const {

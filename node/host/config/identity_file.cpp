@@ -97,6 +97,10 @@ Result<void> write_whole(const std::string& path, std::string_view text, bool re
 
 }  // namespace
 
+Result<void> replace_file(const std::string& path, std::string_view text) {
+  return write_whole(path, text, true);
+}
+
 Result<DataFolder> DataFolder::open(const std::string& path) {
   std::error_code error;
   const std::filesystem::path folder{path};

@@ -39,6 +39,8 @@ class DataFolder {
   int lock_ = -1;
 };
 
+// Replaces a file atomically (mode 0600). It is on disk when this returns.
+[[nodiscard]] Result<void> replace_file(const std::string& path, std::string_view text);
 // 32 bytes, raw or as 64 hexadecimal digits. `what` names the file for people.
 [[nodiscard]] Result<Key32> read_key_file(const std::string& path, const char* what);
 // Makes such a file (hexadecimal, 0600). Fails if it exists.

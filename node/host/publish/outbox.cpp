@@ -148,7 +148,7 @@ Seq Outbox::put(std::unique_lock<std::mutex>& lock, const wire::EventView& event
   const Seq seq{++last_};
   const bool mark = !std::exchange(marked_, true);
   const bool after_pause = mark && lone();
-  if (signer_.self && !signing_ && full_.size() >= signed_at_once && hub_->much_waits()) sign_some(lock);
+  if (may_sign_ && !signing_ && full_.size() >= signed_at_once && hub_->much_waits()) sign_some(lock);
   lock.unlock();
   if (mark) hub_->mark(shared_from_this());
   if (after_pause) sign_ahead();
@@ -156,7 +156,7 @@ Seq Outbox::put(std::unique_lock<std::mutex>& lock, const wire::EventView& event
 }
 
 bool Outbox::lone() {
-  if (!signer_.self) return false;
+  if (!may_sign_) return false;
   const auto now = std::chrono::steady_clock::now();
   const bool pause = last_ - marked_by_ <= 2 && now - marked_at_ >= lone_after;
   pauses_ = pause ? pauses_ + 1 : 0;
@@ -257,6 +257,11 @@ void Outbox::use_rest(const wire::BatchBuilder& taken) {
     rest_ = taken.slab().share();
     rest_from_ = end;
   }
+}
+
+void Outbox::stop_signing() {
+  std::lock_guard lock{mutex_};
+  may_sign_ = false;
 }
 
 void Outbox::close() {

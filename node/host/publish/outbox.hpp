@@ -106,6 +106,8 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   [[nodiscard]] TopicTag topic() const { return topic_; }
   // Events of a batch go to different members: whoever signs ahead makes it divisible.
   void set_divisible(bool divisible) { divisible_.store(divisible, std::memory_order_relaxed); }
+  // The topic has become causal, so only the loop thread can sign its batches.
+  void stop_signing();
   // The oldest batch; false: empty, and the next event marks the outbox again.
   bool take(Batch& batch, SlabPool& slabs);
   // Nothing is accepted any more.
@@ -149,6 +151,7 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   bool awaited_ = false;    // by the loop
   std::uint64_t last_ = 0;  // number of the newest event
   std::uint64_t waiting_ = 0;
+  bool may_sign_ = signer_.self != nullptr;
   bool marked_ = false;
   bool closed_ = false;
   std::uint64_t marked_by_ = 0;  // the event that marked the outbox last, and when

@@ -84,9 +84,13 @@ std::optional<Result<Receipt>> ReceiptBook::answer(Seq seq, std::uint32_t copies
     receipt.generation = place->generation;
     receipt.lsn = place->lsn;
   }
-  for (std::uint32_t k = static_cast<std::uint32_t>(taken_.size()); k >= std::max(copies, 1U); --k) {
+  const bool level_holds =
+      copies == stored ? stored_.holds(seq) : copies == all && on_all_replicas_.holds(seq);
+  const std::uint32_t needed = level_holds ? 1 : std::max(copies, 1U);
+  for (std::uint32_t k = static_cast<std::uint32_t>(taken_.size()); k >= needed; --k) {
     if (!taken_[k - 1].holds(seq)) continue;
     receipt.reached = place ? ReceiptLevel::ordered : ReceiptLevel::stored;
+    if (copies == all) receipt.reached = ReceiptLevel::all;
     receipt.stored_by = k;
     return receipt;
   }
@@ -101,10 +105,14 @@ std::optional<Result<Receipt>> ReceiptBook::answer(Seq seq, std::uint32_t copies
 
 void ReceiptBook::on_taken(const TakenNotice& taken) {
   std::lock_guard lock{mutex_};
-  note_taken(taken.first, taken.last, std::min(taken.holders, copies_max));
+  note_taken(taken);
 }
 
-void ReceiptBook::note_taken(Seq first, Seq last, std::uint32_t holders) {
+void ReceiptBook::note_taken(const TakenNotice& taken) {
+  const Seq first = taken.first, last = taken.last;
+  const std::uint32_t holders = std::min(taken.holders, copies_max);
+  if (taken.stored()) stored_.add(first, last);
+  if (taken.on_all_replicas()) on_all_replicas_.add(first, last);
   if (holders == 0) alone_.add(first, last);
   if (taken_.size() < holders) taken_.resize(holders);
   for (std::uint32_t k = 0; k < holders; ++k) taken_[k].add(first, last);
@@ -112,7 +120,7 @@ void ReceiptBook::note_taken(Seq first, Seq last, std::uint32_t holders) {
   for (auto at = again_.lower_bound(first); at != again_.end() && at->first <= last;) {
     const Seq before = at->second;
     at = again_.erase(at);
-    note_taken(before, before, holders);
+    note_taken({taken.topic, before, before, taken.holders, taken.replicas});
   }
 }
 
@@ -160,15 +168,12 @@ std::optional<Error> ReceiptBook::minority() const {
   return minority_;
 }
 
-void ReceiptBook::close() {
+void ReceiptBook::close(const std::string& reason) {
   std::lock_guard lock{mutex_};
-  closed_ = true;
+  closed_.emplace(Errc::closed, reason + " before the event was acknowledged");
   changed_.notify_all();
-  for (auto& [seq, pending] : callbacks_) {
-    run_([callback = std::move(pending.callback)] {
-      callback(Error{Errc::closed, "the peer was closed before the event was acknowledged"});
-    });
-  }
+  for (auto& [seq, pending] : callbacks_)
+    run_([callback = std::move(pending.callback), error = *closed_] { callback(error); });
   callbacks_.clear();
 }
 
@@ -184,7 +189,7 @@ Result<Receipt> ReceiptBook::wait(Seq seq, std::uint32_t copies, Duration within
   --waiting_;
   if (receipt) return *receipt;
   if (minority_) return *minority_;
-  if (closed_) return Error{Errc::closed, "the peer was closed before the event was acknowledged"};
+  if (closed_) return *closed_;
   return Error{Errc::timeout, "the event is not acknowledged yet; this peer keeps retrying"};
 }
 
@@ -195,7 +200,7 @@ void ReceiptBook::when(Seq seq, std::uint32_t copies, Callback callback) {
   } else if (minority_) {
     run_([callback = std::move(callback), result = Result<Receipt>{*minority_}] { callback(result); });
   } else if (closed_) {
-    run_([callback = std::move(callback)] { callback(Errc::closed); });
+    run_([callback = std::move(callback), error = *closed_] { callback(error); });
   } else {
     callbacks_.emplace(seq.raw(), Pending{copies, std::move(callback)});
   }

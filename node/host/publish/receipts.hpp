@@ -51,6 +51,8 @@ class ReceiptBook {
  public:
   static constexpr std::uint32_t copies_max = 16;
   static constexpr std::uint32_t ordered = 0;  // instead of copies: its place in the total order
+  // Also instead of copies: a majority, or all, of the replicas that the topic has when they acknowledge.
+  static constexpr std::uint32_t stored = copies_max + 1, all = copies_max + 2;
   using Callback = std::function<void(const Result<Receipt>&)>;
   using Run = std::function<void(std::function<void()>)>;  // on the delivery thread
 
@@ -64,12 +66,12 @@ class ReceiptBook {
   // The event `again` is `seq` once more: its receipt counts for both.
   void follow(Seq seq, Seq again);
   void set_minority(std::optional<Error> why);
-  void close();
+  void close(const std::string& reason = "the peer was closed");
 
   // Any thread. Why events would get no place at this moment; nothing: they would.
   [[nodiscard]] std::optional<Error> minority() const;
-  // Any thread. `copies` is 1 to copies_max, or `ordered`. Errors: timeout, closed, no_quorum (the event is
-  // out all the same, and this peer goes on trying), expect_failed.
+  // Any thread. `copies` is 1 to copies_max, or a level above. Errors: timeout, closed, no_quorum (the event
+  // is out all the same, and this peer goes on trying), expect_failed.
   Result<Receipt> wait(Seq seq, std::uint32_t copies, Duration within);
   void when(Seq seq, std::uint32_t copies, Callback callback);
 
@@ -79,7 +81,7 @@ class ReceiptBook {
     Callback callback;
   };
   [[nodiscard]] std::optional<Result<Receipt>> answer(Seq seq, std::uint32_t copies) const;
-  void note_taken(Seq first, Seq last, std::uint32_t holders);
+  void note_taken(const TakenNotice& taken);
   void answer_callbacks(Seq first, Seq last);
 
   const PeerId self_;
@@ -91,11 +93,12 @@ class ReceiptBook {
   std::uint32_t waiting_ = 0;  // guarded by mutex_, as all below
   SeqSet alone_;               // there was nobody else to take these
   std::vector<SeqSet> taken_;  // [k - 1]: by at least k others
+  SeqSet stored_, on_all_replicas_;
   PlaceBook places_;
   std::multimap<std::uint64_t, Pending> callbacks_;  // by seq
   std::map<Seq, Seq> again_;                         // the event that each repeats
   std::optional<Error> minority_;
-  bool closed_ = false;
+  std::optional<Error> closed_;
 };
 
 }  // namespace boato

@@ -65,13 +65,14 @@ void Dispatcher::on_gap(const GapNotice& notice) {
 }
 
 void Dispatcher::on_topic_change(const Route& route, const TopicNotice& notice) {
-  const bool renumbered = notice.kind == TopicNotice::Kind::renumbered;
+  const bool restarts =
+      notice.kind == TopicNotice::Kind::renumbered || notice.kind == TopicNotice::Kind::moved;
   Status status;
   status.topic = *route.name;
   if (notice.kind == TopicNotice::Kind::lagging) {
     status.kind = Status::Kind::lagging;
     status.behind = notice.number;
-  } else if (renumbered) {
+  } else if (restarts) {
     status.kind = Status::Kind::topic_refused;
     status.detail = notice.text;
     status.peer = notice.peer;
@@ -84,7 +85,7 @@ void Dispatcher::on_topic_change(const Route& route, const TopicNotice& notice) 
     const auto* wait = subscriptions_.find_ready_wait(*subscriber.feed, route.tag);
     if (subscriber.provisional || (wait && !wait->repeated)) continue;
     notify(*subscriber.feed, status);
-    if (renumbered && !wait) subscriptions_.repeat_ready_wait(*subscriber.feed, route.tag);
+    if (restarts && !wait) subscriptions_.repeat_ready_wait(*subscriber.feed, route.tag);
   }
 }
 
@@ -105,6 +106,15 @@ void Dispatcher::on_order_mismatch(const TopicNotice& notice) {
     status.detail = order_error(name, provided, requested).detail;
     notify(*feed, std::move(status));
   }
+}
+
+void Dispatcher::on_topic_limit(const std::string& name) {
+  Status status;
+  status.kind = Status::Kind::topic_refused;
+  status.topic = name;
+  status.detail = open_error(Errc::too_large, name).detail;
+  for (const auto& feed : subscriptions_.feeds())
+    if (feed->wildcard() && pattern_takes(feed->subscription().pattern(), name)) notify(*feed, status);
 }
 
 void Dispatcher::notify(Feed& feed, Item item) {

@@ -22,11 +22,14 @@ class Dispatcher {
   // --- Output of the core
   void on_delivery(const Delivery& delivery);
   void on_gap(const GapNotice& notice);
-  // Handles the notices `lagging`, `member_joined`, `member_left` and `renumbered`. A feed receives none of
-  // them before its first `ready`.
+  // Handles the notices `lagging`, `member_joined`, `member_left`, `renumbered` and `moved`. A feed receives
+  // none of them before its first `ready`.
   void on_topic_change(const Route& route, const TopicNotice& notice);
   // A pattern matched a topic that does not provide the requested order. Notifies each such feed once.
   void on_order_mismatch(const TopicNotice& notice);
+
+  // A pattern matched a topic that cannot be opened. Notifies the feeds of that pattern.
+  void on_topic_limit(const std::string& name);
 
   // --- Statuses
   void notify(Feed& feed, Item item);

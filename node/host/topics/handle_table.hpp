@@ -32,8 +32,14 @@ class HandleTable {
   // Returns the handle for `name`, which is the topic `tag` or a topic in its domain. The handle of a topic
   // in a domain is created on first use. Requires that find(tag) succeeds.
   [[nodiscard]] std::shared_ptr<TopicHandle> acquire(TopicTag tag, const std::string& name);
-  // Discards the topic's queued events, closes its receipts and removes its handles.
-  void remove(TopicTag tag);
+  // Discards the topic's queued events, closes its receipts and removes its handles. Returns the number of
+  // discarded events.
+  std::uint64_t remove(TopicTag tag, const std::string& reason);
+  // Copies the topic's current contract and replica count into its handles.
+  void refresh(TopicTag tag);
+  // Invalidates the handles that the application holds. The stream, its queued events and its receipts go on,
+  // and acquire() returns a new handle.
+  void revoke(TopicTag tag);
   // Invalidates the handle of one topic in a domain. The other topics in the domain stay open.
   void remove_from_domain(TopicTag own_tag);
 
@@ -57,7 +63,9 @@ class HandleTable {
     std::vector<DomainTopic> domain_topics;
   };
 
-  void shut_down(const TopicHandle& handle);
+  [[nodiscard]] static std::shared_ptr<TopicHandle> share_stream(const TopicHandle& with,
+                                                                 const std::string& name, Contract contract);
+  std::uint64_t shut_down(const TopicHandle& handle, const std::string& reason);
 
   PeerCommon& common_;
   PeerCore& core_;

@@ -64,6 +64,13 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
       subscriptions_.attach_patterns(notice.topic);
       break;
     case Kind::unordered: dispatcher_.on_order_mismatch(notice); break;
+    case Kind::over_limit: dispatcher_.on_topic_limit(notice.text); break;
+    case Kind::streams_full:
+      if (!route) break;
+      dispatcher_.notify_all(*route, Status::Kind::topic_refused,
+                             "events of " + to_text(notice.peer) + " are dropped: " + *route->name +
+                                 " has too many streams (limits.streams_max)");
+      break;
     case Kind::untaken: pump_.schedule_retry(notice.topic, Seq{notice.number}); break;
     case Kind::ready:
       // process_pending() polls for readiness instead, because a later subscription needs `ready` too.
@@ -71,6 +78,8 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
     case Kind::refused:
       if (route) {
         log_conflict(now, *route, notice);
+        if (const std::uint64_t discarded = handles_.remove(notice.topic, notice.text))
+          drops_.add(DropReason::topic_closed, *route->name, common_.id, discarded);
         opener_.on_topic_closed(now, *route, notice.text);
       } else {
         // A topic in a domain has no route of its own.
@@ -78,6 +87,15 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
         common_.inbox.wake();
       }
       break;
+    case Kind::moved:
+      if (!route) break;
+      if (notice.number == 0) log_conflict(now, *route, notice);
+      pump_.on_quorum_change(notice);
+      opener_.on_topic_moved(*route, notice);
+      dispatcher_.on_topic_change(*route, notice);
+      common_.inbox.wake();
+      break;
+    case Kind::reconfigured: handles_.refresh(notice.topic); break;
     case Kind::renumbered:
       if (route) log_conflict(now, *route, notice);
       [[fallthrough]];

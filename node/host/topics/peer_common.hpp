@@ -13,6 +13,7 @@
 #include "node/host/publish/receipts.hpp"
 
 #include <atomic>
+#include <forward_list>
 #include <memory>
 #include <string>
 #include <vector>
@@ -41,16 +42,25 @@ struct TopicHandle {
   std::shared_ptr<PeerCommon> peer;
   TopicTag tag;
   std::string name;
-  Contract contract;
-  std::uint32_t replicas = 0;  // that keep it; 0: nobody does
+  std::atomic<std::uint32_t> replicas{0};  // that keep it; 0: nobody does
   std::shared_ptr<Outbox> outbox;
   std::shared_ptr<ReceiptBook> receipts;
   std::uint64_t life = 0;         // of one of a domain: as of its record
   std::atomic<bool> gone{false};  // deleted, while others of its domain go on
+  // Any thread. The reference stays valid when the topic gets another contract.
+  [[nodiscard]] const Contract& contract() const { return *contract_.load(std::memory_order_acquire); }
+  // Loop thread.
+  void set_contract(Contract contract) {
+    contract_.store(&contracts_.emplace_front(std::move(contract)), std::memory_order_release);
+  }
   // As events name it: empty unless it shares the stream with others.
   [[nodiscard]] std::string_view own_name() const {
-    return contract.domain.empty() ? std::string_view{} : std::string_view{name};
+    return contract().domain.empty() ? std::string_view{} : std::string_view{name};
   }
+
+ private:
+  std::forward_list<Contract> contracts_;
+  std::atomic<const Contract*> contract_{nullptr};
 };
 
 struct TopicAccess {

@@ -104,6 +104,25 @@ void SubscriptionTable::detach(const Feed& feed) {
   std::erase_if(ready_waits_, [&](const ReadyWait& wait) { return wait.feed == &feed; });
 }
 
+std::vector<Feed*> SubscriptionTable::update_orders(TopicTag tag) {
+  const Order provided = contract_order(tag);
+  std::vector<Feed*> detached;
+  std::vector<Subscriber>& subscribers = routes_.at(tag).subscribers;
+  for (Subscriber& subscriber : subscribers) {
+    Feed& feed = *subscriber.feed;
+    const Order requested = feed.order().value_or(provided);
+    if (gives(provided, requested) && !feed.optimistic() && !feed.subscription().reads_past())
+      subscriber.order = served_as(provided, requested);
+    else
+      detached.push_back(&feed);
+  }
+  for (const Feed* feed : detached) {
+    std::erase_if(subscribers, [&](const Subscriber& s) { return s.feed == feed; });
+    std::erase_if(ready_waits_, [&](const ReadyWait& wait) { return wait.feed == feed && wait.tag == tag; });
+  }
+  return detached;
+}
+
 const SubscriptionTable::ReadyWait* SubscriptionTable::find_ready_wait(const Feed& feed, TopicTag tag) const {
   const auto wait =
       std::ranges::find_if(ready_waits_, [&](const ReadyWait& w) { return w.feed == &feed && w.tag == tag; });
@@ -117,7 +136,7 @@ void SubscriptionTable::repeat_ready_wait(Feed& feed, TopicTag tag) {
 std::vector<SubscriptionTable::ReadyWait> SubscriptionTable::take_ready() {
   std::vector<ReadyWait> ready;
   std::erase_if(ready_waits_, [&](const ReadyWait& wait) {
-    if (!core_.topic_ready(wait.tag)) return false;
+    if (!core_.topic_ready(wait.tag) || !core_.reader_ready(wait.tag, wait.feed->reader)) return false;
     ready.push_back(wait);
     return true;
   });

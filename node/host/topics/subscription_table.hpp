@@ -71,6 +71,10 @@ class SubscriptionTable {
   // Detaches a feed that names one topic.
   void detach(const Feed& feed);
 
+  // Adapts the subscribers to the topic's new contract. Detaches and returns those that cannot continue: the
+  // contract lacks their order, or they depend on the old topic's history or sequence numbers.
+  [[nodiscard]] std::vector<Feed*> update_orders(TopicTag tag);
+
   // --- The status `ready`
   [[nodiscard]] const ReadyWait* find_ready_wait(const Feed& feed, TopicTag tag) const;
   void repeat_ready_wait(Feed& feed, TopicTag tag);

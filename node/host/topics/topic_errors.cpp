@@ -3,6 +3,34 @@
 
 namespace boato {
 
+namespace {
+
+std::string conflict_advice(const std::string& name) {
+  return ": use the existing contract (see 'boato topic info " + name + "'), or run 'boato topic rm " + name +
+         "' and create the topic again";
+}
+
+}  // namespace
+
+Error conflict_error(const std::string& name, const Contract& existing, const Contract& declared) {
+  std::string fields;
+  const auto compare = [&](auto Contract::*field, const char* label) {
+    if (existing.*field != declared.*field) (fields += fields.empty() ? "" : ", ") += label;
+  };
+  compare(&Contract::reliability, "reliability");
+  compare(&Contract::order, "order");
+  compare(&Contract::durability, "durability");
+  compare(&Contract::replicas, "replicas");
+  compare(&Contract::min_replicas, "min_replicas");
+  compare(&Contract::retain_for, "retain_for");
+  compare(&Contract::retain_bytes, "retain_bytes");
+  compare(&Contract::retain_count, "retain_count");
+  compare(&Contract::hold, "hold");
+  compare(&Contract::sequencer, "sequencer");
+  return {Errc::conflict,
+          name + " already exists with another contract, which differs in " + fields + conflict_advice(name)};
+}
+
 Error open_error(Errc code, const std::string& name) {
   switch (code) {
     case Errc::bad_name:
@@ -10,17 +38,14 @@ Error open_error(Errc code, const std::string& name) {
                         "' is not a valid topic name: a name has 1 to 16 levels separated by '/', at most "
                         "255 bytes, and no '+' or '#'"};
     case Errc::conflict:
-      return {code, name +
-                        " already exists with another contract, which its first user chose or got by "
-                        "default: use the existing contract (see 'boato topic info " +
-                        name + "'), or stop the topic's users, run 'boato topic rm " + name +
-                        "' and create the topic again"};
+      return {code, name + " already exists with another contract" + conflict_advice(name)};
     case Errc::not_allowed:
       return {code, "the contract of " + name +
                         " is not supported by this version: an unreliable topic needs durability memory and "
                         "order none, fifo or causal; a topic that retains events for cursors must be "
                         "reliable and on disk, and cannot have order total; a centralised sequencer needs "
-                        "order total; a topic that names a domain cannot belong to another domain"};
+                        "order total; a topic that names a domain cannot belong to another domain; "
+                        "min_replicas needs a topic with replicas, and cannot exceed their odd number"};
     case Errc::no_such:
       return {code, "the domain of " + name +
                         " does not exist: first create a topic with the domain's name and the contract that "

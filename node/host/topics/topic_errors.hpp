@@ -11,6 +11,9 @@ namespace boato {
 
 // Explains an error code of PeerCore::open_topic or PeerCore::subscribe_pattern.
 [[nodiscard]] Error open_error(Errc code, const std::string& name);
+// Names the fields in which a declaration differs from the existing topic.
+[[nodiscard]] Error conflict_error(const std::string& name, const Contract& existing,
+                                   const Contract& declared);
 // Explains that the topic's order does not provide the order that a subscription requested.
 [[nodiscard]] Error order_error(const std::string& name, Order provided, Order requested);
 

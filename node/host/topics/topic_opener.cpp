@@ -52,6 +52,7 @@ void TopicOpener::open_for_feed(Time now, Feed& feed) {
 
 void TopicOpener::forget(const Feed& feed) {
   std::erase_if(pending_, [&](const PendingOpen& pending) { return pending.feed == &feed; });
+  std::erase_if(reopening_, [&](const auto& entry) { return entry.first == &feed; });
 }
 
 void TopicOpener::on_topic_closed(Time now, const Route& route, const std::string& reason) {
@@ -61,8 +62,23 @@ void TopicOpener::on_topic_closed(Time now, const Route& route, const std::strin
     feed.reader = {};  // The core closed the reader together with the topic.
     if (!feed.wildcard() && std::exchange(feed.opened, false)) open_for_feed(now, feed);
   }
-  handles_.remove(route.tag);
   subscriptions_.remove_route(route.tag);
+}
+
+void TopicOpener::on_topic_moved(const Route& route, const TopicNotice& notice) {
+  if (notice.number == 0) handles_.revoke(route.tag);
+  handles_.refresh(route.tag);
+  for (Feed* feed : subscriptions_.update_orders(route.tag)) {
+    if (!feed->wildcard()) {
+      reopening_.emplace_back(feed, notice.text);
+      continue;
+    }
+    Status status;
+    status.kind = Status::Kind::topic_refused;
+    status.topic = *route.name;
+    status.detail = order_error(*route.name, subscriptions_.contract_order(route.tag), *feed->order()).detail;
+    dispatcher_.notify(*feed, std::move(status));
+  }
 }
 
 void TopicOpener::on_domain_topic_closed(TopicTag own_tag, const std::string& reason) {
@@ -70,7 +86,9 @@ void TopicOpener::on_domain_topic_closed(TopicTag own_tag, const std::string& re
 }
 
 bool TopicOpener::process_pending(Time now) {
-  const bool has_work = !closed_domain_topics_.empty() || !pending_.empty();
+  const bool has_work = !closed_domain_topics_.empty() || !pending_.empty() || !reopening_.empty();
+  for (const auto& [feed, reason] : std::exchange(reopening_, {}))
+    if (feed->opened) reopen(now, *feed, reason);
   if (!closed_domain_topics_.empty()) {
     for (const auto& [own_tag, reason] : std::exchange(closed_domain_topics_, {}))
       leave_domain_topic(now, own_tag, reason);
@@ -95,32 +113,40 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
     // The peer opens a topic for publishing once, however many handles the application holds. The topic's
     // sequence numbers therefore continue until the peer closes.
     const TopicHandle* existing = handles_.find_by_name(pending.name);
-    if (existing && (!request.contract || *request.contract == existing->contract)) {
+    const TopicRecord* known = core_.directory().find(pending.name);
+    pending.declares = request.contract && (!known || known->implicit);
+    if (existing && !pending.declares && (!request.contract || *request.contract == existing->contract())) {
       pending.tag = existing->tag;
     } else if (const auto tag = core_.open_topic(now, pending.name, request.contract, Use::publish)) {
       pending.tag = *tag;
       handles_.add(*tag, *ensure_route(*tag, pending.name).name, pending.peer);
     } else {
       if (is_transient_open_error(tag.error()) && now < pending.discovery_deadline) return false;
-      request.answer.give(open_error(tag.error(), pending.name));
+      const TopicRecord* other =
+          tag.error() == Errc::conflict ? core_.domains().carrier(pending.name) : nullptr;
+      request.answer.give(other && request.contract && request.contract->domain.empty() &&
+                                  other->name == pending.name
+                              ? conflict_error(pending.name, other->contract, *request.contract)
+                              : open_error(tag.error(), pending.name));
       return true;
     }
   }
 
   if (!handles_.find(*pending.tag)) {
     request.answer.give(open_error(Errc::conflict, pending.name));
-  } else if (core_.topic_ready(*pending.tag)) {
+  } else if (core_.topic_ready(*pending.tag) && (!pending.declares || core_.topic_accepted(*pending.tag))) {
     request.answer.give(handles_.acquire(*pending.tag, pending.name));
   } else if (now >= pending.deadline) {
-    request.answer.give(Error{Errc::timeout, "no member of " + pending.name +
-                                                 " answered in time: the topic stays open, try again"});
+    const char* silent = core_.topic_ready(*pending.tag) ? "too few replicas of " : "no member of ";
+    request.answer.give(
+        Error{Errc::timeout, silent + pending.name + " answered in time: the topic stays open, try again"});
   } else {
     return false;
   }
   return true;
 }
 
-bool TopicOpener::advance_feed(Time now, const PendingOpen& pending) {
+bool TopicOpener::advance_feed(Time now, PendingOpen& pending) {
   Feed& feed = *pending.feed;
   const TopicRecord* carrier = core_.domains().carrier(pending.name);
   if (awaits_discovery(now, pending, carrier)) return false;
@@ -151,11 +177,18 @@ bool TopicOpener::advance_feed(Time now, const PendingOpen& pending) {
   return true;
 }
 
-bool TopicOpener::awaits_discovery(Time now, const PendingOpen& pending, const TopicRecord* carrier) const {
-  if (carrier || now >= pending.discovery_deadline) return false;
+bool TopicOpener::awaits_discovery(Time now, PendingOpen& pending, const TopicRecord* carrier) {
+  if (now >= pending.discovery_deadline) return false;
+  // A record from the data folder names no members until the peer has met a neighbour.
+  const bool usable = carrier && (!carrier->contacts.empty() || !carrier->replicas.empty());
+  const bool replaces = carrier && carrier->implicit && pending.request && pending.request->contract;
+  if (usable && !replaces) return false;
   if (!core_.settled() && now < pending.queued_at + core_.settle_within()) return true;
+  if (carrier && !replaces) return false;
   // A known topic without a carrier is in a domain whose record has not arrived yet.
-  return core_.directory().find(pending.name) != nullptr;
+  if (!carrier && core_.directory().find(pending.name)) return true;
+  pending.looked_up = pending.looked_up || core_.look_up(now, pending.name);
+  return !pending.looked_up;
 }
 
 // The route of a topic in a domain has the carrier's name.
@@ -204,18 +237,20 @@ Error TopicOpener::subscribe_error(Errc code, const SubscriptionState& subscript
 
 void TopicOpener::leave_domain_topic(Time now, TopicTag own_tag, const std::string& reason) {
   handles_.remove_from_domain(own_tag);
-  for (const auto& feed : subscriptions_.feeds()) {
-    if (feed->wildcard() || !feed->opened || feed->named != own_tag) continue;
-    Status status;
-    status.kind = Status::Kind::topic_refused;
-    status.detail = reason;
-    dispatcher_.notify(*feed, std::move(status));
-    history_.close_reader(now, *feed);
-    subscriptions_.detach(*feed);
-    feed->opened = false;
-    core_.close_topic(now, feed->topic, Use::subscribe, feed->order());
-    open_for_feed(now, *feed);
-  }
+  for (const auto& feed : subscriptions_.feeds())
+    if (!feed->wildcard() && feed->opened && feed->named == own_tag) reopen(now, *feed, reason);
+}
+
+void TopicOpener::reopen(Time now, Feed& feed, const std::string& reason) {
+  Status status;
+  status.kind = Status::Kind::topic_refused;
+  status.detail = reason;
+  dispatcher_.notify(feed, std::move(status));
+  history_.close_reader(now, feed);
+  subscriptions_.detach(feed);
+  feed.opened = false;
+  core_.close_topic(now, feed.topic, Use::subscribe, feed.order());
+  open_for_feed(now, feed);
 }
 
 }  // namespace boato

@@ -2,8 +2,9 @@
 // TopicOpener opens topics in the core for publishers and for subscriptions that name one topic. It reopens
 // a subscription when its topic is deleted or replaced. Loop thread only.
 //
-// Opening an unknown name creates the topic. TopicOpener delays this until the peer has bootstrapped or a
-// short timeout has passed, so that a new peer does not create a topic that already exists.
+// Opening an unknown name creates the topic. TopicOpener delays this until the peer has bootstrapped and has
+// asked its neighbours, or a short timeout has passed, so that it does not create a topic that already
+// exists.
 #pragma once
 
 #include "node/host/base/answer.hpp"
@@ -45,10 +46,13 @@ class TopicOpener {
   // Drops the queued work of a feed that is about to be destroyed.
   void forget(const Feed& feed);
 
-  // The core has closed the topic, because it was deleted or another creation record won. Publishers get an
-  // error. Subscriptions reopen the name. The call destroys `route`.
+  // The core has closed the topic, because it was deleted or joined a domain. Subscriptions
+  // reopen the name. The call destroys `route`.
   void on_topic_closed(Time now, const Route& route, const std::string& reason);
-  // The same has happened to a topic in a domain, and the domain stays open. Leaving the topic needs calls
+  // The core has moved the topic to another contract. Handles of a declared topic become invalid, since the
+  // application asked for the old contract. A subscription that cannot simply continue is reopened.
+  void on_topic_moved(const Route& route, const TopicNotice& notice);
+  // A topic in a domain was closed, and the domain stays open. Leaving the topic needs calls
   // into the core, which is still draining its effects, so process_pending() does the work.
   void on_domain_topic_closed(TopicTag own_tag, const std::string& reason);
 
@@ -68,17 +72,20 @@ class TopicOpener {
     Time discovery_deadline = never;  // ends the wait for bootstrap, for replicas and for a domain
     Time deadline = never;            // ends the wait for the topic to become ready
     std::optional<TopicTag> tag;      // set once the topic of a request is open
+    bool looked_up = false;           // the neighbours were asked about the name
+    bool declares = false;            // the request creates the topic, so it waits for the replicas
   };
 
   // The advance functions return true when the entry is finished.
   bool advance_request(Time now, PendingOpen& pending);
-  bool advance_feed(Time now, const PendingOpen& pending);
-  [[nodiscard]] bool awaits_discovery(Time now, const PendingOpen& pending, const TopicRecord* carrier) const;
+  bool advance_feed(Time now, PendingOpen& pending);
+  [[nodiscard]] bool awaits_discovery(Time now, PendingOpen& pending, const TopicRecord* carrier);
   const Route& ensure_route(TopicTag tag, const std::string& name);
   void attach_feed(Time now, Feed& feed, TopicTag tag);
   void reject_feed(Feed& feed, Error error);
   [[nodiscard]] Error subscribe_error(Errc code, const SubscriptionState& subscription) const;
   void leave_domain_topic(Time now, TopicTag own_tag, const std::string& reason);
+  void reopen(Time now, Feed& feed, const std::string& reason);
 
   PeerCore& core_;
   HandleTable& handles_;
@@ -87,6 +94,7 @@ class TopicOpener {
   HistoryFeeds& history_;
   std::vector<PendingOpen> pending_;
   std::vector<std::pair<TopicTag, std::string>> closed_domain_topics_;  // each with the reason
+  std::vector<std::pair<Feed*, std::string>> reopening_;                // each with the reason
 };
 
 }  // namespace boato

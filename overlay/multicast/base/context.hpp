@@ -37,6 +37,7 @@ struct MulticastContext {
   bool centralised = false;                    // to the voters alone, who hand them on with their numbers
   bool causal = false;                         // events name what they come after
   Duration retention{0};                       // wire::retention_in_caches
+  const Time* isolated_until = nullptr;        // until then the peer may be cut off from its overlay
   // What a voter says of numbers on its own link may be passed on unchecked: who trusts it with the order can
   // trust it with a signature.
   [[nodiscard]] bool trusts(const PeerId& publisher) const {

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/storage/catalog_file.hpp"
+
+#include "node/host/base/addresses.hpp"
+#include "node/host/config/identity_file.hpp"
+#include "overlay/base/text.hpp"
+
+#include <sodium.h>
+
+#include <cerrno>
+#include <cstring>
+#include <fstream>
+#include <optional>
+#include <string_view>
+
+namespace boato {
+namespace {
+
+constexpr std::string_view catalog_format = "boato-catalog-1";
+constexpr std::string_view catalog_end = "end";
+constexpr int catalog_base64 = sodium_base64_VARIANT_ORIGINAL;
+
+std::string catalog_encode(Bytes data) {
+  std::string out(sodium_base64_encoded_len(data.size(), catalog_base64), '\0');
+  sodium_bin2base64(out.data(), out.size(), reinterpret_cast<const unsigned char*>(data.data()), data.size(),
+                    catalog_base64);
+  out.pop_back();  // the terminating NUL
+  return out;
+}
+
+std::optional<std::vector<std::byte>> catalog_decode(std::string_view text) {
+  std::vector<std::byte> out(text.size());
+  std::size_t size = 0;
+  if (text.empty() || sodium_base642bin(reinterpret_cast<unsigned char*>(out.data()), out.size(), text.data(),
+                                        text.size(), nullptr, &size, nullptr, catalog_base64) != 0)
+    return std::nullopt;
+  out.resize(size);
+  return out;
+}
+
+bool read_catalog_line(std::string_view line, Catalog& catalog) {
+  const std::size_t space = line.find(' ');
+  if (space == std::string_view::npos) return false;
+  const std::string_view kind = line.substr(0, space), value = line.substr(space + 1);
+  if (kind == "topic") {
+    auto statements = catalog_decode(value);
+    if (statements) catalog.declarations.push_back(std::move(*statements));
+    return statements.has_value();
+  }
+  const auto endpoint = parse_endpoint(value);
+  if (kind != "peer" || !endpoint || !endpoint->address) return false;
+  catalog.peers.push_back(*endpoint->address);
+  return true;
+}
+
+}  // namespace
+
+Result<Catalog> read_catalog(const std::string& path) {
+  Catalog catalog;
+  std::ifstream file{path};
+  if (!file && errno == ENOENT) return catalog;
+  if (!file) return Error{Errc::bad_config, path + " cannot be read: " + std::strerror(errno)};
+  std::string line;
+  std::getline(file, line);
+  if (line != catalog_format && line.starts_with("boato-catalog-"))
+    return Error{Errc::bad_config, path + " was written by a newer version of boato"};
+  if (line == catalog_format)
+    while (std::getline(file, line) && read_catalog_line(line, catalog)) {
+    }
+  if (line == catalog_end) return catalog;
+  return Error{Errc::bad_config,
+               path + " is damaged: delete it, and the node learns the topics from its peers again"};
+}
+
+Result<void> write_catalog(const std::string& path, const Catalog& catalog) {
+  std::string text = std::string{catalog_format} + '\n';
+  for (const Address& peer : catalog.peers) text += "peer " + to_text(peer) + '\n';
+  for (const auto& statements : catalog.declarations) text += "topic " + catalog_encode(statements) + '\n';
+  (text += catalog_end) += '\n';
+  return replace_file(path, text);
+}
+
+}  // namespace boato

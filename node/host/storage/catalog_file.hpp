@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+// The file `catalog` in the data folder: the declared and removed topics that this peer knows, and the
+// addresses of recent peers. docs/design/store.md describes the format.
+#pragma once
+
+#include <boato/result.hpp>
+
+#include "overlay/base/strong.hpp"
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+namespace boato {
+
+struct Catalog {
+  std::vector<std::vector<std::byte>> declarations;  // as Directory::declarations() returns them
+  std::vector<Address> peers;
+  bool operator==(const Catalog&) const = default;
+};
+
+// A missing file is an empty catalog. Errors: bad_config (unreadable, damaged, or of a newer format).
+[[nodiscard]] Result<Catalog> read_catalog(const std::string& path);
+// Replaces the file atomically. It is on disk when this returns.
+[[nodiscard]] Result<void> write_catalog(const std::string& path, const Catalog& catalog);
+
+}  // namespace boato

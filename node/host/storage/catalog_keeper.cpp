@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/storage/catalog_keeper.hpp"
+
+#include "node/host/base/clock.hpp"
+#include "overlay/peer_core.hpp"
+
+#include <algorithm>
+
+namespace boato {
+namespace {
+
+constexpr std::size_t remembered_addresses_max = 16;
+constexpr Duration neighbour_check_interval = std::chrono::milliseconds{100};
+constexpr Duration catalog_retry_interval = std::chrono::seconds{5};
+
+}  // namespace
+
+bool CatalogKeeper::note_neighbours(const PeerCore& core) {
+  std::vector<Address>& peers = catalog_.peers;
+  bool added = false;
+  for (const ActivePeer& neighbour : core.membership().active()) {
+    const LinkInfo* link = core.links().find(neighbour.link);
+    if (!link || link->addresses.empty() || (link->flags & (wire::flag_guest | wire::flag_no_inbound)) != 0)
+      continue;
+    added |= std::erase(peers, link->addresses[0]) == 0;
+    peers.insert(peers.begin(), link->addresses[0]);
+  }
+  // More neighbours than fit would otherwise look new at every check.
+  added = added && (peers.size() <= remembered_addresses_max ||
+                    core.membership().active().size() <= remembered_addresses_max);
+  peers.resize(std::min(peers.size(), remembered_addresses_max));
+  return added;
+}
+
+void CatalogKeeper::update(Time now, const PeerCore& core) {
+  const std::uint64_t revision = core.directory().declarations_revision();
+  if (writing_ || (now < next_check_ && (error_ || revision == revision_))) return;
+  next_check_ = now + neighbour_check_interval;
+  bool changed = note_neighbours(core) || error_;
+  if (std::exchange(revision_, revision) != revision) {
+    auto declarations = core.directory().declarations();
+    changed = changed || declarations != catalog_.declarations;
+    catalog_.declarations = std::move(declarations);
+  }
+  if (!changed) return;
+  writing_ = true;
+  work_.data = this;
+  uv_queue_work(
+      &loop_, &work_,
+      [](uv_work_t* work) {
+        auto& keeper = *static_cast<CatalogKeeper*>(work->data);
+        const auto written = write_catalog(keeper.path_, keeper.catalog_);
+        keeper.error_ = written ? std::nullopt : std::optional{written.error()};
+      },
+      [](uv_work_t* work, int) { static_cast<CatalogKeeper*>(work->data)->on_written(); });
+}
+
+void CatalogKeeper::on_written() {
+  writing_ = false;
+  if (!error_) return;
+  const Time now = monotonic_now();
+  next_check_ = now + catalog_retry_interval;
+  log_.line(now, LinkId{}, "catalog.write_failed", {.level = "error", .reason = error_->detail});
+}
+
+bool CatalogKeeper::current(const PeerCore& core) const {
+  return !writing_ && (error_ || revision_ == core.directory().declarations_revision());
+}
+
+}  // namespace boato

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/readiness.hpp"
+
+#include "overlay/core/topic_state.hpp"
+#include "overlay/wire/records.hpp"
+
+#include <algorithm>
+
+namespace boato {
+
+bool replicas_have_accepted(const PeerContext& peer, const TopicState& topic) {
+  if (!topic.replication) return true;
+  const wire::ReplicaSet& set = topic.replication->set;
+  const auto accepted = std::ranges::count_if(set.voters(), [&](const PeerId& replica) {
+    if (replica == peer.self.id) return topic.replica();
+    const MemberRecord* member = topic.roster.roster().find(replica);
+    return member && (member->flags & wire::flag_replica) != 0;
+  });
+  return static_cast<std::size_t>(accepted) >= set.quorum();
+}
+
+std::vector<Recovery> pending_recoveries(const PeerContext& peer, const TopicTable& topics) {
+  std::vector<Recovery> pending;
+  for (const auto& topic : topics.all()) {
+    if (topic->numbers || !topic->replica() || !topic->replication->set.has(peer.self.id)) continue;
+    const Replication& r = *topic->replication;
+    Recovery recovery{topic->name, r.links.reachable(), r.set.size()};
+    const OrderVoter* voter = topic->voter();
+    if (recovery.reachable < r.set.quorum()) {
+      recovery.progressing = false;
+    } else if (!r.is_whole()) {
+      recovery.progressing =
+          recovery.reachable == r.set.size();  // a state transfer may wait for all replicas
+    } else if (voter && !voter->seated()) {
+      // Without a log that gives it a voter slot, it needs all voters to start one.
+      recovery.progressing = voter->view().generation > 0 || recovery.reachable == r.set.size();
+    } else {
+      continue;
+    }
+    pending.push_back(std::move(recovery));
+  }
+  return pending;
+}
+
+}  // namespace boato

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+// Decides when the replicas of a topic are ready: after the topic's creation, and after this peer's restart.
+#pragma once
+
+#include "overlay/core/topic_table.hpp"
+
+#include <string>
+#include <vector>
+
+namespace boato {
+
+// A topic in which this peer is a replica that does not count fully yet.
+struct Recovery {
+  std::string topic;
+  std::size_t reachable = 0, replicas = 0;
+  bool progressing = false;  // the replicas that this peer needs are reachable, so waiting helps
+};
+
+// A quorum of the topic's replicas has opened it. True for a topic without replicas.
+[[nodiscard]] bool replicas_have_accepted(const PeerContext& peer, const TopicState& topic);
+[[nodiscard]] std::vector<Recovery> pending_recoveries(const PeerContext& peer, const TopicTable& topics);
+
+}  // namespace boato

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+// Decides whether a publisher that sees no receiver may conclude that there is none.
+#pragma once
+
+#include "overlay/multicast/base/context.hpp"
+#include "overlay/wire/records.hpp"
+
+#include <algorithm>
+
+namespace boato {
+
+// True if the peer is cut off from its overlay, or a receiver became unreachable within the retention. Events
+// then stay unacknowledged. A receiver that left, or that has restarted and is linked again, does not count.
+[[nodiscard]] inline bool may_miss_receivers(const MulticastContext& context, Time now) {
+  if (context.retention == Duration{0}) return false;
+  if (context.isolated_until != nullptr && now < *context.isolated_until) return true;
+  return std::ranges::any_of(context.roster.gone(), [&](const Gone& gone) {
+    const MemberRecord& member = *gone.last;
+    if ((member.flags & wire::flag_leaving) != 0 || !context.receives(member) ||
+        now - gone.since >= context.retention)
+      return false;
+    const LinkInfo* link = context.links.find(member.id);
+    return !link || link->incarnation <= member.incarnation;
+  });
+}
+
+}  // namespace boato

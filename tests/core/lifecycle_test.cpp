@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+// Creation, replacement and removal of topics, and what publishers are told, on whole cores in virtual time.
+#include "tests/multicast/lab.hpp"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <chrono>
+
+namespace boato::lab {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::minutes;
+using std::chrono::seconds;
+
+constexpr std::size_t overlay_size = 4;
+
+bool was_told(const Lab::Peer& peer, TopicNotice::Kind kind) {
+  return std::ranges::count(peer.notices, kind, &TopicNotice::kind) > 0;
+}
+
+bool has_receipt(const Lab::Peer& peer, std::uint64_t seq) {
+  return std::ranges::any_of(
+      peer.taken, [&](const TakenNotice& t) { return t.first.raw() <= seq && seq <= t.last.raw(); });
+}
+
+std::vector<std::uint64_t> ids_of(const Lab::Peer& peer) {
+  std::vector<std::uint64_t> ids;
+  ids.reserve(peer.got.size());
+  for (const Got& got : peer.got) ids.push_back(got.seq);
+  return ids;
+}
+
+void hold_back_gossip(Lab& lab) {
+  lab.drop = [](const Lab::Packet&, wire::Kind kind) {
+    return kind >= wire::Kind::topic_push && kind <= wire::Kind::directory_ranges;
+  };
+}
+
+// Peer 1 subscribes to an implicit topic, and peer 2 publishes its first event there.
+TopicTag use_implicit_topic(Lab& lab) {
+  lab.pass(seconds{5});
+  const TopicTag tag = lab.open(1, Use::subscribe);
+  lab.pass(seconds{1});
+  lab.open(2, Use::publish);
+  EXPECT_TRUE(lab.gather(tag));
+  lab.publish(2, tag, "first");
+  lab.pass(seconds{1});
+  return tag;
+}
+
+class GivingWay : public ::testing::TestWithParam<Order> {};
+
+TEST_P(GivingWay, SubscribersMoveAndTheStreamContinues) {
+  Lab lab{overlay_size};
+  const TopicTag tag = use_implicit_topic(lab);
+  const Contract declared{.order = GetParam(), .retain_for = minutes{20}};
+
+  EXPECT_EQ(lab.open(3, Use::publish, declared), tag);
+  for (int i = 0; i < 20; ++i) {
+    lab.publish(2, tag, "during");
+    lab.pass(milliseconds{1});
+  }
+  lab.pass(seconds{10});
+  lab.publish(2, tag, "last");
+  lab.pass(seconds{2});
+
+  EXPECT_TRUE(was_told(lab.at(1), TopicNotice::Kind::moved));
+  EXPECT_EQ(lab.at(1).core->topic(tag)->contract, declared);
+  std::vector<std::uint64_t> ids = ids_of(lab.at(1));
+  std::ranges::sort(ids);
+  if (wire::is_total(GetParam())) ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+  ASSERT_EQ(ids.size(), 22U);
+  for (std::uint64_t seq = 1; seq <= ids.size(); ++seq) {
+    EXPECT_EQ(ids[seq - 1], seq);
+    EXPECT_TRUE(has_receipt(lab.at(2), seq)) << seq;
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Orders, GivingWay,
+                         ::testing::Values(Order::none, Order::fifo, Order::causal, Order::total));
+
+TEST(Lifecycle, EventsOfAPublisherThatMissedTheDeclarationReachItsReplicas) {
+  Lab lab{overlay_size};
+  lab.pass(seconds{5});
+  hold_back_gossip(lab);
+  const TopicTag tag = lab.open(2, Use::publish);
+  lab.publish(2, tag, "early");
+  lab.pass(seconds{1});
+  lab.open(1, Use::subscribe, Contract{.order = Order::total});
+  lab.pass(seconds{1});
+
+  lab.drop = nullptr;
+  lab.pass(seconds{30});
+
+  EXPECT_EQ(times(lab.at(1), "early"), 1U);
+  EXPECT_TRUE(std::ranges::any_of(lab.at(2).taken,
+                                  [](const TakenNotice& t) { return t.replicas == 3 && t.stored(); }));
+}
+
+TEST(Lifecycle, TwoDeclarationsStillConflict) {
+  Lab lab{2};
+  lab.pass(seconds{5});
+  lab.open(0, Use::publish, Contract{});
+  lab.pass(seconds{1});
+
+  EXPECT_EQ(lab.at(1).core->open_topic(lab.now(), "t", Contract{.order = Order::none}, Use::publish).error(),
+            Errc::conflict);
+}
+
+TEST(Lifecycle, ALookupFindsATopicThatGossipHasNotBrought) {
+  Lab lab{2};
+  lab.pass(seconds{5});
+  hold_back_gossip(lab);
+  lab.open(0, Use::publish, Contract{.order = Order::none});
+  lab.drop = nullptr;
+  ASSERT_EQ(lab.at(1).core->directory().find("t"), nullptr);
+
+  const Time start = lab.now();
+  while (!lab.at(1).core->look_up(lab.now(), "t")) {
+    lab.settle(1);
+    lab.pass(milliseconds{1});
+  }
+
+  EXPECT_NE(lab.at(1).core->directory().find("t"), nullptr);
+  EXPECT_LT(lab.now() - start, milliseconds{10});
+}
+
+TEST(Lifecycle, ALookupEndsWhenANeighbourIsSilent) {
+  Lab lab{2};
+  lab.pass(seconds{5});
+  lab.kill(0, false);
+
+  EXPECT_FALSE(lab.at(1).core->look_up(lab.now(), "t"));
+  lab.settle(1);
+  lab.pass(CoreConfig{}.name_lookup_within);
+  EXPECT_TRUE(lab.at(1).core->look_up(lab.now(), "t"));
+}
+
+TEST(Lifecycle, ARemovalOutranksAnOlderDeclarationThatArrivesLate) {
+  Lab lab{2};
+  lab.pass(seconds{5});
+  hold_back_gossip(lab);
+  lab.open(0, Use::publish, Contract{});
+  lab.pass(seconds{1});
+  lab.open(1, Use::publish, Contract{});
+  ASSERT_TRUE(lab.at(1).core->remove_topic(lab.now(), "t"));
+  lab.settle(1);
+
+  lab.drop = nullptr;
+  lab.pass(seconds{60});
+
+  EXPECT_EQ(lab.at(0).core->directory().find("t"), nullptr);
+  EXPECT_EQ(lab.at(1).core->directory().find("t"), nullptr);
+}
+
+TEST(Lifecycle, RemovingAnImplicitTopicDoesNotRemoveItsDeclaredNamesake) {
+  Lab lab{2};
+  lab.pass(seconds{5});
+  hold_back_gossip(lab);
+  const TopicTag tag = lab.open(0, Use::publish, Contract{});
+  lab.open(1, Use::publish);
+  ASSERT_TRUE(lab.at(1).core->remove_topic(lab.now(), "t"));
+  const TopicTag successor = lab.open(1, Use::subscribe);
+
+  lab.drop = nullptr;
+  lab.pass(seconds{60});
+
+  ASSERT_NE(lab.at(1).core->directory().find("t"), nullptr);
+  EXPECT_EQ(lab.at(1).core->directory().find("t")->tag, tag);
+  EXPECT_FALSE(lab.at(1).core->topic(successor).has_value());
+  EXPECT_FALSE(was_told(lab.at(0), TopicNotice::Kind::refused));
+}
+
+TEST(Lifecycle, APublisherThatLostItsOnlySubscriberGetsNoReceiptWithinTheRetention) {
+  Lab lab{overlay_size};
+  const TopicTag tag = use_implicit_topic(lab);
+  lab.kill(1);
+  lab.pass(minutes{1});
+  ASSERT_EQ(lab.at(2).core->topic(tag)->receivers, 0U);
+
+  lab.publish(2, tag, "second");
+  lab.pass(minutes{5});
+  EXPECT_FALSE(has_receipt(lab.at(2), 2));
+  EXPECT_EQ(lab.at(2).core->untaken_events(tag), 1U);
+
+  lab.pass(minutes{5});
+  EXPECT_TRUE(has_receipt(lab.at(2), 2));
+}
+
+TEST(Lifecycle, ASubscriberThatLeavesDoesNotHoldUpReceipts) {
+  Lab lab{overlay_size};
+  const TopicTag tag = use_implicit_topic(lab);
+  lab.at(1).core->close_topic(lab.now(), tag, Use::subscribe);
+  lab.settle(1);
+  lab.pass(seconds{1});
+
+  lab.publish(2, tag, "second");
+
+  EXPECT_TRUE(has_receipt(lab.at(2), 2));
+}
+
+TEST(Lifecycle, APublisherThatLostItsOverlayGetsNoReceipt) {
+  Lab lab{2};
+  lab.pass(seconds{5});
+  const TopicTag tag = lab.open(1, Use::publish);
+  lab.kill(0);
+  lab.pass(seconds{1});
+
+  lab.publish(1, tag, "alone");
+  lab.pass(seconds{30});
+
+  EXPECT_FALSE(has_receipt(lab.at(1), 1));
+}
+
+TEST(Lifecycle, ATopicWithTooFewReplicasTakesNoEvents) {
+  Lab lab{1};
+  const TopicTag tag = lab.open(0, Use::publish, Contract{.order = Order::total, .min_replicas = 3});
+  lab.pass(seconds{1});
+  EXPECT_FALSE(lab.at(0).core->has_room(tag));
+
+  lab.add();
+  lab.add();
+  lab.pass(minutes{2});
+
+  EXPECT_TRUE(was_told(lab.at(0), TopicNotice::Kind::reconfigured));
+  EXPECT_TRUE(lab.at(0).core->has_room(tag));
+}
+
+}  // namespace
+}  // namespace boato::lab
