@@ -113,6 +113,7 @@ set(program_sources
   main.cpp
   server/control_path.cpp
   server/control_server.cpp
+  server/declaration.cpp
   server/domain_contract.cpp
   server/hub.cpp
   server/metrics_server.cpp

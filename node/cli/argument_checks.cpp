@@ -104,10 +104,11 @@ Result<void> ArgumentParser::finish_topic() {
   }
   if (args_.topic.action != "create") return {};
   Json& contract = args_.topic.contract;
-  const std::array<std::pair<const char*, const std::string*>, 7> fields{{{"reliability", &reliability_},
+  const std::array<std::pair<const char*, const std::string*>, 8> fields{{{"reliability", &reliability_},
                                                                           {"order", &order_},
                                                                           {"durability", &durability_},
                                                                           {"replicas", &replicas_},
+                                                                          {"min_replicas", &min_replicas_},
                                                                           {"hold", &hold_},
                                                                           {"sequencer", &sequencer_},
                                                                           {"domain", &domain_}}};

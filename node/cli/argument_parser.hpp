@@ -51,7 +51,8 @@ class ArgumentParser {
       topic_within_{}, sink_{};
   std::vector<std::string> listen_{}, join_{}, node_attributes_{}, pub_attributes_{}, set_attributes_{},
       retain_{}, sinks_{};
-  std::string reliability_{}, order_{}, durability_{}, replicas_{}, hold_{}, sequencer_{}, domain_{};
+  std::string reliability_{}, order_{}, durability_{}, replicas_{}, min_replicas_{}, hold_{}, sequencer_{},
+      domain_{};
 };
 
 }  // namespace boato

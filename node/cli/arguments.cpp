@@ -212,8 +212,12 @@ void ArgumentParser::add_topic() {
   create->add_option("--replicas", replicas_, "number of peers that store the topic (default 3)")
       ->type_name("N");
   create
+      ->add_option("--min-replicas", min_replicas_,
+                   "refuse events while the topic has fewer replicas (default: any number will do)")
+      ->type_name("N");
+  create
       ->add_option("--retain", retain_,
-                   "retention limit by age, size or event count: 10m, 64MiB, 1000; repeatable")
+                   "retention limit by age, size or event count: 10m, 64MiB, 1000; repeatable (default: 10GiB on disk, 10m in memory)")
       ->type_name("LIMIT")
       ->allow_extra_args(false);
   create

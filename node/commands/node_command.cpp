@@ -6,6 +6,7 @@
 #include "node/format/item_json.hpp"
 #include "node/server/control_path.hpp"
 #include "node/server/control_server.hpp"
+#include "node/server/declaration.hpp"
 #include "node/server/hub.hpp"
 #include "node/server/metrics_server.hpp"
 #include "node/server/node_status.hpp"
@@ -53,6 +54,7 @@ class NodeRun {
  private:
   std::optional<Exit> start();
   std::optional<Exit> join(Signals& signals);
+  std::optional<Exit> recover(Signals& signals);
   std::optional<Exit> declare_topics();
   std::optional<Exit> hear_all();
   void say_ready();
@@ -141,7 +143,31 @@ std::optional<Exit> NodeRun::join(Signals& signals) {
         Json{{"reason",
               reason + ": check that a node runs there with the same network name and key; retrying"}});
   }
-  hub_->set_joined();
+  return std::nullopt;
+}
+
+// A rolling restart stops the next node when this one is ready. This node must vote again by then.
+std::optional<Exit> NodeRun::recover(Signals& signals) {
+  constexpr auto dial_within = std::chrono::seconds{2}, recover_within = std::chrono::seconds{15};
+  const auto start = Clock::now();
+  auto waiting = peer_->recovering();
+  while (!waiting.empty() &&
+         Clock::now() - start <
+             (std::ranges::any_of(waiting, &Recovering::progressing) ? recover_within : dial_within)) {
+    pollfd polled{signals.fd(), POLLIN, 0};
+    ::poll(&polled, 1, 10);
+    const int signal = signals.take();
+    if (signal == SIGINT || signal == SIGTERM) return drain(signals);
+    if (signal != 0) on_signal(signal);
+    waiting = peer_->recovering();
+  }
+  for (const Recovering& topic : waiting) {
+    const std::string reason = topic.topic.empty()
+                                   ? "no peer has told this node yet which topics exist"
+                                   : "this node does not vote yet: " + std::to_string(topic.reachable) +
+                                         " of " + std::to_string(topic.replicas) + " replicas are reachable";
+    log_->line("warn", "node.waiting", Json{{"topic", topic.topic}, {"reason", reason}});
+  }
   return std::nullopt;
 }
 
@@ -149,8 +175,10 @@ std::optional<Exit> NodeRun::declare_topics() {
   for (const bool of_domain : {false, true})  // the topics that name domains come first
     for (const auto& [name, declared] : config_.topics()) {
       if (declared.contract.domain.empty() == of_domain) continue;
-      const auto topic = hub_->topic(name, declared.contract);
-      if (!topic)
+      const auto topic = declare_topic(*hub_, name, declared.fields);
+      if (!topic && topic.error().code == Errc::timeout)  // the topic exists, and its replicas may come later
+        log_->line("warn", "node.waiting", Json{{"topic", name}, {"reason", topic.error().detail}});
+      else if (!topic)
         return report_.error(Error{topic.error().code, declared.origin + ": " + topic.error().detail});
     }
   return std::nullopt;
@@ -257,8 +285,10 @@ Exit NodeRun::drain(Signals& signals) {
 Exit NodeRun::run(Signals& signals) {
   if (const auto exit = start()) return *exit;
   if (const auto exit = join(signals)) return *exit;
+  if (const auto exit = recover(signals)) return *exit;
   if (const auto exit = declare_topics()) return *exit;
   if (const auto exit = hear_all()) return *exit;
+  hub_->set_joined();
   say_ready();
   while (true) {
     pollfd polled{signals.fd(), POLLIN, 0};

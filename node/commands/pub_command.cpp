@@ -50,7 +50,7 @@ class Publisher {
     std::string event;  // its id, once it is accepted
   };
   void send(std::int64_t id, std::string_view payload);
-  void unknown(const std::string& event);
+  void unknown(const std::string& event, const std::optional<Error>& cause = {});
   void worsen(Exit exit) {
     if (exit_ == Exit::done) exit_ = exit;
   }
@@ -107,7 +107,10 @@ void Publisher::on_answer(const Reply& answer) {
   }
   if (found == outstanding_.end()) return;
   if (t == "accepted") found->second.event = answer.item.value("id", "");
-  if (t == "unknown") unknown(found->second.event);
+  if (t == "unknown") {
+    unknown(found->second.event, error_of(answer.item));
+    stopped_ = true;
+  }
   if (t == "refused" || t == "error") {
     const Error error = error_of(answer.item);
     worsen(exit_for(error.code));
@@ -133,17 +136,20 @@ void Publisher::on_answer(const Reply& answer) {
   if (answer.done) outstanding_.erase(found);
 }
 
-void Publisher::unknown(const std::string& event) {
+// `cause`: why the node stopped waiting. Without one, the time of -W has passed.
+void Publisher::unknown(const std::string& event, const std::optional<Error>& cause) {
   worsen(Exit::time_over);
   const std::string detail = event.empty()
                                  ? "not accepted within " + to_text(pub_.within)
                                  : "no receipt within " + to_text(pub_.within) + "; the outcome is unknown";
   if (report_.json()) {
-    report_.out.line(to_line(Json{
-        {"t", "unknown"}, {"id", event}, {"topic", pub_.topic}, {"code", "timeout"}, {"detail", detail}}));
-  } else {
-    write_all(STDERR_FILENO, "unknown " + (event.empty() ? std::string{"-"} : event) + '\n');
+    Json item = to_json(cause.value_or(Error{Errc::timeout, detail}), "unknown");
+    item["id"] = event;
+    item["topic"] = pub_.topic;
+    return report_.out.line(to_line(item));
   }
+  const std::string why = cause ? " (" + printable(cause->detail) + ")" : "";
+  write_all(STDERR_FILENO, "unknown " + (event.empty() ? std::string{"-"} : event) + why + '\n');
 }
 
 void Publisher::on_time(ClientTime now) {

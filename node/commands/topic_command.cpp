@@ -72,6 +72,35 @@ void add_replicas(const Json& item, std::vector<std::vector<std::string>>& rows)
   }
 }
 
+void print_created(const Json& item, Report& report) {
+  std::vector<std::vector<std::string>> rows{{"topic", printable(item.value("topic", ""))},
+                                             {"contract", contract_words(item)}};
+  for (const Json& replica : item.value("replicas", Json::array()))
+    if (replica.is_string()) rows.push_back({"replica", replica.get<std::string>()});
+  report.out.write(table(rows));
+}
+
+void warn_of_unused_fields(const Json& fields, Report& report) {
+  const auto contract = contract_from(fields);
+  if (!contract || !contract->domain.empty()) return;
+  const bool replicated = contract->durability == Durability::disk || contract->order >= Order::total ||
+                          contract->reliability == Reliability::uniform;
+  const auto warn = [&](const char* field, const std::string& text) {
+    if (fields.contains(field)) report.say("warning: " + text);
+  };
+  if (replicated) {
+    if (contract->replicas % 2 == 0 || contract->replicas > 7)
+      warn("replicas", "a topic has 1, 3, 5 or 7 replicas, so --replicas is rounded down");
+    return;
+  }
+  const std::string reason = " has no effect: only disk, uniform and totally ordered topics have replicas";
+  warn("replicas", "--replicas" + reason);
+  warn("retain_bytes", "--retain with a size" + reason);
+  warn("retain_count", "--retain with a number of events" + reason);
+  if (contract->reliability == Reliability::unreliable)
+    warn("retain_for", "--retain has no effect: an unreliable topic retains nothing");
+}
+
 void print_one(const Json& item, Report& report) {
   std::vector<std::vector<std::string>> rows{{"topic", printable(item.value("topic", ""))},
                                              {"contract", contract_words(item)}};
@@ -152,12 +181,15 @@ Exit run_topic(const Arguments& arguments, const Config& config, Report& report)
       finds ? std::function<bool(const Result<std::vector<Json>>&)>{enough} : nullptr,
       std::chrono::seconds{action == "info" ? 3 : 1});
   if (asked.failed) return *asked.failed;
+  if (action == "create") warn_of_unused_fields(arguments.topic.contract, report);
   if (report.json()) {
     for (const Json& item : asked.items) report.out.line(to_line(item));
   } else if (action == "ls") {
     print_list(asked.items, report);
   } else if (action == "info" && !asked.items.empty()) {
     print_one(asked.items.front(), report);
+  } else if (action == "create" && !asked.items.empty()) {
+    print_created(asked.items.front(), report);
   } else if (transfers && !asked.items.empty()) {
     const Json& item = asked.items.front();
     std::string text = count(item, "events") + " events";

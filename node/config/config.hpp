@@ -72,6 +72,7 @@ class Config {
   [[nodiscard]] const Json& attributes() const { return attributes_; }
   struct Declared {
     Contract contract;
+    Json fields = Json::object();  // as they were given
     std::string origin;
   };
   [[nodiscard]] const std::map<std::string, Declared>& topics() const { return topics_; }

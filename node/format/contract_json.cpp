@@ -72,13 +72,17 @@ Result<void> read_field(const std::string& field, const Json& json, Contract& co
     contract.retain_for = *duration;
     return {};
   }
-  if (field != "replicas" && field != "retain_bytes" && field != "retain_count") {
+  if (field != "replicas" && field != "min_replicas" && field != "retain_bytes" && field != "retain_count") {
     return Error{Errc::bad_config, "a contract has no field " + printable(field)};
   }
   const auto count = read_count(json, field);
   if (!count) return count.error();
   if (field == "retain_bytes") contract.retain_bytes = *count;
   if (field == "retain_count") contract.retain_count = *count;
+  if (field == "min_replicas") {
+    if (*count > 7) return Error{Errc::bad_config, "min_replicas must be a number from 0 to 7"};
+    contract.min_replicas = static_cast<std::uint32_t>(*count);
+  }
   if (field == "replicas") {
     if (*count < 1 || *count > 63) return Error{Errc::bad_config, "replicas must be a number from 1 to 63"};
     contract.replicas = static_cast<std::uint32_t>(*count);
@@ -98,7 +102,8 @@ Json to_json(const Contract& contract) {
               {"retain_count", contract.retain_count},
               {"hold", word(hold_words, contract.hold)},
               {"sequencer", word(sequencers, contract.sequencer)},
-              {"domain", contract.domain}};
+              {"domain", contract.domain},
+              {"min_replicas", contract.min_replicas}};
 }
 
 Result<Contract> contract_from(const Json& fields, Contract start) {
@@ -115,6 +120,7 @@ std::string in_words(const Contract& contract) {
   text.append(word(reliabilities, contract.reliability)).append(", ").append(word(orders, contract.order));
   text.append(", ").append(word(durabilities, contract.durability));
   text += ", " + std::to_string(contract.replicas) + (contract.replicas == 1 ? " replica" : " replicas");
+  if (contract.min_replicas > 0) text += " (at least " + std::to_string(contract.min_replicas) + ")";
   if (contract.retain_for.count() > 0) text += ", retain " + to_text(contract.retain_for);
   if (contract.retain_bytes > 0) text += ", retain " + size_text(contract.retain_bytes);
   if (contract.retain_count > 0) text += ", retain " + std::to_string(contract.retain_count) + " events";

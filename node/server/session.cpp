@@ -5,7 +5,7 @@
 
 #include "node/format/item_json.hpp"
 #include "node/format/start_text.hpp"
-#include "node/server/domain_contract.hpp"
+#include "node/server/declaration.hpp"
 #include "node/server/node_status.hpp"
 #include "node/util/text.hpp"
 
@@ -264,9 +264,9 @@ bool Session::publish(Publish& what) {
   options.on_receipt = [mailbox = mailbox_, id = what.id, name = what.topic,
                         from = std::chrono::steady_clock::now()](const Result<Receipt>& receipt) {
     const auto took = std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - from);
-    Json item = receipt
-                    ? to_json(*receipt, name, took)
-                    : to_json(receipt.error(), receipt.error().code == Errc::timeout ? "unknown" : "refused");
+    Json item = receipt ? to_json(*receipt, name, took)
+                        : to_json(receipt.error(),
+                                  receipt.error().code == Errc::expect_failed ? "refused" : "unknown");
     item["topic"] = name;
     mailbox->put(envelope(id, to_line(item), true));
   };
@@ -334,11 +334,13 @@ void Session::on_commit(Id id, const Json& request, Subscription& subscription) 
 void Session::on_topic(Id id, const Json& request) {
   const std::string name = text_in(request, "topic");
   if (flag_in(request, "create")) {
-    const auto contract = contract_for(hub_.peer(), name, request.value("contract", Json::object()));
-    if (!contract) return refuse(id, contract.error());
-    const auto topic = hub_.topic(name, *contract);
+    const auto topic = declare_topic(hub_, name, request.value("contract", Json::object()));
     if (!topic) return refuse(id, topic.error());
-    return answer(id, Json{{"t", "topic"}, {"topic", name}, {"contract", to_json((*topic)->contract())}},
+    Json replicas = Json::array();
+    for (const TopicInfo& info : hub_.peer().topics())
+      if (info.name == name) replicas = to_json(info)["replicas"];
+    const Json contract = to_json((*topic)->contract());
+    return answer(id, Json{{"t", "topic"}, {"topic", name}, {"contract", contract}, {"replicas", replicas}},
                   true);
   }
   if (const std::string file = text_in(request, "file"); !file.empty()) {

@@ -191,7 +191,7 @@ class Durable(lab.LabTest):
         for node in nodes[1:]:
             node.kill()
         pub = self.lab.run("--set", "node.name=a", "pub", "orders", "x", "-W", "30s")
-        self.need_exit(pub, 3, "replicas of orders are needed", "missing")
+        self.need_exit(pub, 6, "unknown", "replicas of orders are needed", "missing")
         for node in nodes[1:]:
             self.assertIn(node.id[:12], pub.error)
 

@@ -97,7 +97,9 @@ class Uniform(lab.LabTest):
         sub.need(lambda: sub.lines() == ["one"], "the event")
         for node in [n for n in nodes if n.id in info["replicas"]][:2]:
             node.kill()
-        self.need_exit(self.at(alive, "pub", "news", "two", "-W", "60s"), 3, "of news are needed", "missing")
+        first = self.at(alive, "pub", "news", "two", "-W", "60s")  # accepted, unless the node already knows
+        self.need_exit(first, 6 if first.error.startswith("unknown") else 3, "of news are needed", "missing")
+        self.need_exit(self.at(alive, "pub", "news", "three", "-W", "60s"), 3, "of news are needed", "missing")
         self.assertEqual(sub.lines(), ["one"])
 
     def test_late_readers_weaker_orders_and_predicates(self):

@@ -1,0 +1,251 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Topics and receipts through start-up, restarts, growth and cuts, on real processes."""
+import os
+import shutil
+import signal
+import socket
+
+import lab
+from lab import until
+
+
+def free_address():
+    with socket.socket() as taken:
+        taken.bind(("127.0.0.1", 0))
+        return f"127.0.0.1:{taken.getsockname()[1]}"
+
+
+class Host:
+    """A node that keeps its address and its arguments across restarts."""
+
+    def __init__(self, test, name, *args, join=None, disk=True):
+        self.lab, self.name, self.address = test.lab, name, free_address()
+        self.args = list(args) + (["--data-dir", self.lab.path(name)] if disk else [])
+        self.join = join.address if join else None
+        self.env = {"BOATO_NODE_NAME": name}
+        self.start()
+
+    def start(self):
+        self.node = self.lab.node(self.name, *self.args, join=self.join, listen=self.address)
+
+    def restart(self):
+        self.node.stop()
+        self.start()
+
+    def run(self, *args):
+        return self.lab.run(*args, env=self.env)
+
+    def sub(self, *args):
+        return self.lab.sub(f"{self.name}-{len(self.lab.processes)}", *args, "--json", env=self.env)
+
+    def history(self, topic):
+        return self.run("sub", topic, "--from", "beginning", "--exit-at-end", "-W", "20s").text.split()
+
+    def info(self, topic):
+        return self.run("topic", "info", topic, "--json").objects()[0]
+
+    def topics(self):
+        return [item["topic"] for item in self.run("topic", "ls", "--json").objects()]
+
+
+def payloads(subscriber):
+    return [event["payload"] for event in subscriber.objects("event")]
+
+
+class Lifecycle(lab.LabTest):
+    def cluster(self, *args, **how):
+        first = Host(self, "a", *args, **how)
+        hosts = [first] + [Host(self, name, *args, join=first, **how) for name in "bc"]
+        for host in hosts:
+            until(lambda h=host: len(h.run("peers", "--json").objects()) >= 2, f"{host.name} knows the others")
+        return hosts
+
+    def done(self, result):
+        self.assertEqual(result.code, 0, result.error)
+        return result
+
+    def test_an_event_published_right_after_the_creation_is_stored(self):
+        a, b, c = self.cluster()
+        for number in range(5):
+            self.done(a.run("topic", "create", f"t{number}", "--durability", "disk"))
+            receipt = self.done(b.run("pub", f"t{number}", "x", "--json")).objects()[0]
+            self.assertEqual(receipt["level"], "stored")
+            self.assertEqual(c.history(f"t{number}"), ["x"])
+
+    def test_an_early_subscriber_neither_blocks_a_declaration_nor_misses_events(self):
+        a, b, c = self.cluster()
+        early = c.sub("orders")
+        self.done(b.run("pub", "orders", "one", "--wait-subs", "1"))
+        self.done(a.run("topic", "create", "orders", "--durability", "disk"))
+        self.done(b.run("pub", "orders", "two"))
+        until(lambda: a.history("orders") == ["one", "two"], "both events are on disk")
+        early.need(lambda: "two" in payloads(early), "the second event")
+        self.assertEqual(payloads(early), ["one", "two"])
+        self.assertIn("topic_refused", [status["state"] for status in early.objects("status")])
+
+    def test_create_prints_the_contract_and_warns_of_options_without_effect(self):
+        a = Host(self, "a")
+        created = self.done(a.run("topic", "create", "log", "--durability", "disk"))
+        self.assertIn("retain 10GiB", created.text.replace(" GiB", "GiB"))
+        self.assertNotIn("10m", created.text)
+        self.assertIn(a.node.id, created.text)
+        self.assertIn("--replicas has no effect", self.done(a.run("topic", "create", "t", "--replicas", "5")).error)
+
+    def test_a_declaration_that_made_a_topic_with_the_old_default_retention_is_accepted(self):
+        a = Host(self, "a")
+        self.done(a.run("topic", "create", "log", "--durability", "disk", "--retain", "10m"))
+        self.assertIn("retain 10m", self.done(a.run("topic", "create", "log", "--durability", "disk")).text)
+
+    def test_a_topic_with_too_few_replicas_refuses_events(self):
+        a = Host(self, "a")
+        self.done(a.run("topic", "create", "t", "--durability", "disk", "--min-replicas", "3"))
+        self.need_exit(a.run("pub", "t", "x"), 3, "1 of the 3 replicas")
+
+    def test_the_newest_event_expires_but_stays_the_last_value(self):
+        a = Host(self, "a")
+        self.done(a.run("topic", "create", "t", "--durability", "disk", "--retain", "1s"))
+        self.done(a.run("pub", "t", "x"))
+        until(lambda: a.history("t") == [], "the event expires")
+        self.assertEqual(a.run("sub", "t", "--from", "last", "--exit-at-end", "-W", "20s").text, "x\n")
+
+    def test_a_pattern_is_told_of_a_topic_beyond_the_limit(self):
+        a = Host(self, "a", disk=False)
+        b = Host(self, "b", "--set", "limits.topics_max=1", "--set", "node.broadcast=false", join=a, disk=False)
+        subscriber = b.sub("dev/#")
+        for name in ("dev/1", "dev/2"):
+            self.done(a.run("pub", name, "x"))
+        subscriber.need(lambda: any("limits.topics_max" in s.get("detail", "") for s in subscriber.objects("status")),
+                        "a status that names the limit")
+
+    def test_a_subscriber_is_told_of_a_stream_beyond_the_limit(self):
+        a = Host(self, "a", "--set", "limits.streams_max=1", disk=False)
+        subscriber = a.sub("t")
+        for payload in "xy":
+            self.lab.run("pub", "t", payload, "--join", a.address)
+        subscriber.need(lambda: any("limits.streams_max" in s.get("detail", "") for s in subscriber.objects("status")),
+                        "a status that names the limit")
+
+    def test_a_conflict_names_the_fields_that_differ(self):
+        a = Host(self, "a")
+        self.done(a.run("topic", "create", "t", "--order", "causal"))
+        self.need_exit(a.run("topic", "create", "t", "--replicas", "5"), 4, "differs in order, replicas")
+
+    def test_events_of_a_node_that_restarted_alone_move_into_the_declared_topic(self):
+        first = Host(self, "first", disk=False)
+        replica = Host(self, "replica", join=first)
+        self.done(replica.run("topic", "create", "orders", "--durability", "disk"))
+        replica.node.send(signal.SIGSTOP)
+        first.node.kill()
+        first.start()
+        alone = self.done(first.run("pub", "orders", "alone", "--json")).objects()[0]
+        replica.node.send(signal.SIGCONT)
+        until(lambda: first.info("orders")["contract"]["durability"] == "disk", "the declaration arrives")
+        joined = self.done(first.run("pub", "orders", "joined", "--json", "-W", "30s")).objects()[0]
+        self.assertNotEqual(alone["id"], joined["id"])
+        self.assertEqual(replica.history("orders"), ["alone", "joined"])
+
+    def test_a_restarted_first_node_remembers_topics_and_peers(self):
+        a, b, c = self.cluster()
+        self.done(b.run("topic", "create", "notes", "--order", "causal"))
+        until(lambda: "notes" in a.topics(), "a knows the topic")
+        a.node.stop()
+        for host in (b, c):
+            host.node.send(signal.SIGSTOP)
+        a.address = free_address()  # nobody can dial it
+        a.start()
+        self.assertEqual(a.info("notes")["contract"]["order"], "causal")
+        self.assertEqual(a.run("pub", "notes", "cut off", "-W", "3s").code, 6)
+        for host in (b, c):
+            host.node.send(signal.SIGCONT)
+        until(lambda: a.run("peers", "--json").objects(), "a has dialled a peer that it remembered")
+
+    def test_a_catalog_of_format_1_opens_whole(self):
+        os.mkdir(self.lab.path("a"), 0o700)
+        shutil.copy(os.path.join(os.path.dirname(os.path.abspath(__file__)), "catalog-1"), self.lab.path("a/catalog"))
+        a = Host(self, "a")
+        self.assertEqual(sorted(a.topics()), ["ledger", "notes"])
+        self.assertEqual(a.info("notes")["contract"]["order"], "causal")
+        self.assertEqual(a.info("ledger")["contract"]["min_replicas"], 1)
+
+    def test_a_damaged_catalog_is_named(self):
+        a = Host(self, "a")
+        self.done(a.run("topic", "create", "t"))
+        a.node.stop()
+        os.truncate(self.lab.path("a/catalog"), 40)
+        result = self.lab.run("node", "--name", "a", "--listen", "127.0.0.1:0", *a.args)
+        self.assertEqual(result.code, 2, result.error)
+        self.assertIn("catalog is damaged", result.error)
+
+    def test_any_node_removes_a_topic_and_an_absent_replica_does_not_bring_it_back(self):
+        a, b, c = self.cluster()
+        self.done(a.run("topic", "create", "old", "--durability", "disk"))
+        self.done(a.run("pub", "old", "x", "--receipt", "all"))
+        a.node.stop()
+        self.done(b.run("topic", "rm", "old"))
+        b.node.kill()
+        c.node.kill()
+        a.start()
+        b.start()
+        until(lambda: "old" not in a.topics(), "the creator learns of the removal")
+        self.assertNotIn("old", b.topics())
+        self.done(b.run("topic", "create", "old", "--order", "causal"))
+
+    def test_receipts_follow_the_replica_set_when_it_grows(self):
+        soon = ("--set", "replicas.grow_after=1s")
+        a = Host(self, "a", *soon)
+        self.done(a.run("topic", "create", "t", "--durability", "disk"))
+        self.done(a.run("pub", "t", "early"))
+        others = [Host(self, name, *soon, join=a) for name in "bc"]
+        until(lambda: len(a.info("t")["replicas"]) == 3, "three replicas")
+        self.done(a.run("pub", "t", "grown", "--copies", "3"))
+        for host in others:
+            host.node.send(signal.SIGSTOP)
+        for level in ("stored", "all"):
+            self.assertEqual(a.run("pub", "t", level, "--receipt", level, "-W", "1s").code, 6, level)
+
+    def test_an_accepted_event_without_a_quorum_is_unknown_not_refused(self):
+        a, b, c = self.cluster()
+        self.done(a.run("topic", "create", "t", "--order", "total", "--durability", "disk"))
+        self.done(a.run("pub", "t", "start", "--receipt", "all"))
+        for host in (b, c):
+            host.node.send(signal.SIGSTOP)
+        result = a.run("pub", "t", "open", "--json", "-W", "50s")
+        answer = result.objects()[0]
+        self.assertEqual((result.code, answer["t"], answer["code"]), (6, "unknown", "no_quorum"))
+        self.assertTrue(answer["id"])
+
+    def test_a_cut_off_publisher_and_its_node_do_not_report_success(self):
+        far = Host(self, "far", disk=False)
+        near = Host(self, "near", "--set", "node.drain=1s", join=far, disk=False)
+        far.sub("t")
+        self.done(near.run("pub", "t", "start", "--wait-subs", "1"))
+        far.node.kill()
+        until(lambda: near.info("t")["receivers"] == 0, "the subscriber is given up")
+        self.assertEqual(near.run("pub", "t", "important", "-W", "1s").code, 6)
+        self.assertEqual(near.node.stop(), 8)
+
+    def test_a_durable_subscription_is_ready_only_when_its_cursor_is_saved(self):
+        a, b, c = self.cluster()
+        self.done(a.run("topic", "create", "d", "--durability", "disk"))
+        for number in range(6):
+            name = f"reader{number}"
+            reader = Host(self, name, join=a, disk=False)
+            reader.sub("d", "--durable", name)
+            reader.node.kill()
+            self.done(c.run("pub", "d", name))
+            self.assertEqual(b.run("sub", "d", "--durable", name, "--exit-at-end", "-W", "20s").text.split(), [name])
+
+    def test_a_rolling_restart_that_waits_for_ready_keeps_an_order_in_memory(self):
+        hosts = self.cluster()
+        self.done(hosts[0].run("topic", "create", "t", "--order", "total"))
+        writer = Host(self, "writer", join=hosts[1], disk=False)
+        before = self.done(writer.run("pub", "t", "before", "--json")).objects()[0]
+        for host in hosts * 2:
+            host.restart()
+        after = self.done(writer.run("pub", "t", "after", "--json", "-W", "30s")).objects()[0]
+        self.assertEqual((before["number"], after["number"]), (1, 2))
+
+
+if __name__ == "__main__":
+    lab.main()
