@@ -1,0 +1,82 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Makes the fixture of stored.py with the released program in $BOATO_BIN.
+
+The archive holds three data folders, their network key, an export file and expected.json.
+The file expected.json records the commands and what the released program read back.
+The keys in the archive protect nothing.
+"""
+import json
+import os
+import tarfile
+import time
+
+from hosts import FIXTURE, Host, lab
+
+CREATE = {
+    "orders": ["--durability", "disk"],
+    "ledger": ["--order", "total", "--durability", "disk", "--retain", "30d"],
+    "prices": ["--durability", "disk", "--replicas", "3", "--retain", "7d", "--retain", "64MiB"],
+}
+CURSORS = {"orders": 7, "ledger": 5}  # the cursor "billing" has read so many events
+
+
+def fill(place, hosts):
+    first = hosts[0]
+    for name, options in CREATE.items():
+        first.run("topic", "create", name, *options)
+        for host in hosts:
+            host.await_replicas(name)
+    for number in range(12):
+        host = hosts[number % 3]
+        host.pub("orders", f"order {number}", "--receipt", "all", "-a", f"size:i64={number}", "--type", "text/plain")
+        host.pub("ledger", f"entry {number}", "--receipt", "all")
+        first.pub("prices", f"price {number}", "--receipt", "all", "-k", f"item{number % 4}")
+    batch = "".join(f"bulk {number}\n" for number in range(50)).encode()
+    first.run("pub", "orders", "--lines", "--receipt", "all", stdin=batch)
+    first.run("topic", "export", "orders", place.path("orders.export"))
+    read = {}
+    for name, count in CURSORS.items():
+        items = first.run("sub", name, "--durable", "billing", "--from", "beginning", "-C", str(count))
+        read[name] = [item["id"] for item in items if item["t"] == "event"]
+    return {
+        "made": int(time.time()),
+        "ids": {host.name: host.id for host in hosts},
+        "create": CREATE,
+        "contracts": {name: first.topic(name)["contract"] for name in CREATE},
+        "events": {name: first.history(name) for name in CREATE},
+        "last": first.read("prices", "--from", "last"),
+        "read": read,
+    }
+
+
+def anonymous(entry):
+    entry.uid = entry.gid = 0
+    entry.uname = entry.gname = ""
+    return None if entry.name.endswith(".reserve") else entry
+
+
+def main():
+    place = lab.Lab()
+    try:
+        place.run("key", "new", "network.key")
+        first = Host(place, "a", lab.BOATO, 0).start()
+        hosts = [first] + [Host(place, name, lab.BOATO, 1 + i, join=first).start() for i, name in enumerate("bc")]
+        for host in hosts:
+            host.await_peers(2)
+        expected = fill(place, hosts)
+        hosts[2].node.kill()  # one folder is left as after a crash
+        for host in hosts[:2]:
+            host.node.stop()
+        with open(place.path("expected.json"), "w") as file:
+            json.dump(expected, file, indent=1)
+        with tarfile.open(FIXTURE, "w:xz") as archive:
+            for name in ("a", "b", "c", "network.key", "orders.export", "expected.json"):
+                archive.add(place.path(name), name, filter=anonymous)
+        print(f"{FIXTURE}: {os.path.getsize(FIXTURE)} bytes")
+    finally:
+        place.close()
+
+
+if __name__ == "__main__":
+    main()

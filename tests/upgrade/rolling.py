@@ -1,0 +1,160 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Old and new nodes share topics through a rolling upgrade, with traffic flowing.
+
+  BOATO_BIN=build/release/bin tests/upgrade/rolling.py OLD_BOATO
+
+Three replicas are upgraded one by one. One old and one new client node publish and subscribe all the time.
+"""
+import os
+import sys
+import threading
+import unittest
+
+from hosts import Host, lab, payloads
+from lab import until
+
+OLD = None
+CONTRACTS = {
+    "plain": ["--order", "causal"],
+    "disk": ["--durability", "disk"],
+    "ordered": ["--order", "total"],
+    "ordered-disk": ["--order", "total", "--durability", "disk"],
+}
+
+
+class Traffic(threading.Thread):
+    """Publishes to each topic in turn, and keeps the answers."""
+
+    def __init__(self, host, topics):
+        super().__init__(daemon=True)
+        self.host, self.topics, self.stopping = host, topics, threading.Event()
+        self.receipts, self.failures, self.rounds = {topic: {} for topic in topics}, [], 0
+        self.start()
+
+    def run(self):
+        while not self.stopping.wait(0.02):
+            for topic in self.topics:
+                payload = f"{self.host.name} {self.rounds}"
+                try:
+                    self.receipts[topic][payload] = self.host.pub(topic, payload)
+                except AssertionError as failure:
+                    self.failures.append(str(failure))
+            self.rounds += 1
+
+    def await_rounds(self):
+        goal = self.rounds + 3
+        until(lambda: self.rounds >= goal, f"traffic from {self.host.name}")
+
+    def stop(self):
+        self.stopping.set()
+        self.join()
+
+
+class Rolling(lab.LabTest):
+    def setUp(self):
+        super().setUp()
+        self.lab.run("key", "new", "network.key")
+        first = Host(self.lab, "a", OLD, 0).start()
+        self.replicas = [first] + [Host(self.lab, n, OLD, 1 + i, join=first).start() for i, n in enumerate("bc")]
+        for host in self.replicas:
+            host.await_peers(2)
+
+    def client(self, name, program, index):
+        host = Host(self.lab, name, program, index, join=self.replicas[2], folder=False).start()
+        host.await_peers(3)
+        return host
+
+    def upgrade(self, host):
+        self.assertEqual(host.node.stop(), 0, host.node.err())
+        host.run("doctor", host.name)
+        before, host.program = host.id, lab.BOATO
+        self.assertEqual(host.start().id, before)
+
+    def await_contract(self, host, topic, contract):
+        fields = ("reliability", "order", "durability")
+        until(lambda: all(host.topic(topic).get("contract", {}).get(field) == contract[field] for field in fields),
+              f"{host.name} knows the contract of {topic}")
+
+    def need_events(self, subscriber, receipts):
+        subscriber.need(lambda: set(receipts) <= set(payloads(subscriber.objects("event"))), "all acknowledged events")
+        self.assertEqual(subscriber.objects("gap"), [])
+        self.need_same(subscriber.objects("event"), receipts)
+
+    def need_same(self, events, receipts):
+        self.assertCountEqual([(event["payload"], event["id"], event["number"]) for event in events],
+                              [(payload, receipt["id"], receipt["number"]) for payload, receipt in receipts.items()])
+        numbers = [event["number"] for event in events if event["number"]]
+        self.assertEqual(numbers, list(range(1, len(numbers) + 1)))
+
+    def test_traffic_flows_through_the_upgrade(self):
+        contracts = {name: self.replicas[0].run("topic", "create", name, *options)[0]["contract"]
+                     for name, options in CONTRACTS.items()}
+        clients = [self.client("old", OLD, 3), self.client("new", lab.BOATO, 4)]
+        for host in self.replicas + clients:
+            for name, contract in contracts.items():
+                self.await_contract(host, name, contract)
+        topics = ["implicit", *CONTRACTS]
+        subscribers = {topic: [host.sub(topic) for host in clients] for topic in topics}
+        traffic = [Traffic(host, topics) for host in clients]
+        for source in traffic:
+            self.addCleanup(source.stop)
+        for host in self.replicas + [None]:
+            for source in traffic:
+                source.await_rounds()
+            if host:
+                self.upgrade(host)
+        for source in traffic:
+            source.stop()
+            self.assertEqual(source.failures, [])
+        for topic in topics:
+            with self.subTest(topic):
+                receipts = {**traffic[0].receipts[topic], **traffic[1].receipts[topic]}
+                for subscriber in subscribers[topic]:
+                    self.need_events(subscriber, receipts)
+                for host in self.replicas + clients if topic.endswith("disk") else []:
+                    self.need_same(host.history(topic), receipts)
+
+    def test_old_nodes_use_topics_that_a_new_node_created(self):
+        new, old, _ = self.replicas
+        self.upgrade(new)
+        new.await_peers(2)
+        for name, options in CONTRACTS.items():
+            with self.subTest(name):
+                self.await_contract(old, name, new.run("topic", "create", name, *options)[0]["contract"])
+                subscribers = [old.sub(name), new.sub(name)]
+                receipts = {host.name: host.pub(name, host.name) for host in (old, new)}
+                for subscriber in subscribers:
+                    self.need_events(subscriber, receipts)
+                for host in self.replicas if name.endswith("disk") else []:
+                    self.need_same(host.history(name), receipts)
+
+    def test_a_declaration_of_a_new_node_replaces_an_implicit_topic_of_old_nodes(self):
+        new, old, other = self.replicas
+        self.upgrade(new)
+        new.await_peers(2)
+        for name, options in CONTRACTS.items():
+            with self.subTest(name):
+                subscribers = [other.sub(name), new.sub(name)]
+                old.pub(name, "before", "--wait-subs", "2")
+                for subscriber in subscribers:
+                    subscriber.need(lambda: subscriber.objects("event"), "the first event")
+                contract = new.run("topic", "create", name, *options)[0]["contract"]
+                for host in self.replicas:
+                    self.await_contract(host, name, contract)
+                for subscriber in subscribers:
+                    subscriber.need(lambda: [s["state"] for s in subscriber.objects("status")].count("ready") > 1,
+                                    "ready under the declared contract")
+                after = {host.name for host in (old, new) if host.pub(name, host.name)}
+                for subscriber in subscribers:
+                    subscriber.need(lambda: after <= set(payloads(subscriber.objects("event"))), "the later events")
+                    self.assertCountEqual(payloads(subscriber.objects("event")), ["before", *after])
+                for host in self.replicas if name.endswith("disk") else []:
+                    self.assertLessEqual(after, set(payloads(host.history(name))))
+
+
+if __name__ == "__main__":
+    if len(sys.argv) < 2 or not os.path.isfile(sys.argv[1]):
+        sys.exit(__doc__)
+    OLD = os.path.abspath(sys.argv.pop(1))
+    unittest.main(verbosity=2)

@@ -1,0 +1,103 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The current programs open the data folders and the export file of release 0.1.0 whole.
+
+Events and cursors expire by age. The nodes therefore run with their clocks set to a minute after the fixture was made.
+"""
+import json
+import tarfile
+import time
+
+from hosts import FIXTURE, Host, lab, loopback, payloads
+
+KEPT = ("id", "number", "time_us", "key", "type", "attrs", "payload")
+
+
+def kept(events):
+    """The stored fields of events. Only an ordered topic fixes the order between publishers."""
+    ordered = sorted(events, key=lambda event: (event["publisher"], event["incarnation"]))
+    return [{field: event[field] for field in KEPT} for event in ordered]
+
+
+class Stored(lab.LabTest):
+    def setUp(self):
+        super().setUp()
+        with tarfile.open(FIXTURE) as archive:
+            archive.extractall(self.lab.folder)
+        with open(self.lab.path("expected.json")) as file:
+            self.expected = json.load(file)
+        self.clock = self.expected["made"] + 60 - int(time.time())
+        first = Host(self.lab, "a", lab.BOATO, 0, clock=self.clock)
+        self.hosts = [first] + [Host(self.lab, name, lab.BOATO, 1 + i, join=first, clock=self.clock)
+                                for i, name in enumerate("bc")]
+
+    def tearDown(self):
+        for process in self.lab.processes:
+            process.kill()
+            loopback.forget_clock(process.pid)
+
+    def start(self):
+        for host in self.hosts:
+            host.launch()
+        for host in self.hosts:
+            host.ready()
+        for host in self.hosts:
+            for name in self.expected["create"]:
+                host.await_replicas(name)
+
+    def stop(self):
+        for host in self.hosts:
+            self.assertEqual(host.node.stop(), 0, host.node.err())
+
+    def need_clean_folders(self):
+        total = sum(len(events) for events in self.expected["events"].values())
+        for host in self.hosts:
+            summary = host.run("doctor", host.name)[-1]
+            self.assertEqual(summary["wrong"], 0, host.name)
+            self.assertGreaterEqual(summary["store"]["events"], total, host.name)
+
+    def test_the_folders_open_whole(self):
+        self.need_clean_folders()
+        self.start()
+        self.assertEqual({host.name: host.id for host in self.hosts}, self.expected["ids"])
+        for host in self.hosts:
+            for name, events in self.expected["events"].items():
+                self.assertLessEqual(self.expected["contracts"][name].items(), host.topic(name)["contract"].items())
+                self.assertEqual(kept(host.history(name)), kept(events), f"{name} at {host.name}")
+            self.assertEqual([event["number"] for event in host.history("ledger")], list(range(1, 13)))
+            self.assertCountEqual(kept(host.read("prices", "--from", "last")), kept(self.expected["last"]))
+        for name, read in self.expected["read"].items():
+            unread = [event for event in self.expected["events"][name] if event["id"] not in read]
+            self.assertEqual(kept(self.hosts[1].read(name, "--durable", "billing")), kept(unread), name)
+
+    def test_the_declarations_are_accepted_and_publishing_continues(self):
+        self.start()
+        for host in self.hosts:
+            for name, options in self.expected["create"].items():
+                contract = host.run("topic", "create", name, *options)[0]["contract"]
+                self.assertLessEqual(self.expected["contracts"][name].items(), contract.items())
+        for number, host in enumerate(self.hosts, 13):
+            receipts = {name: host.pub(name, host.name) for name in self.expected["create"]}
+            self.assertEqual(receipts["ledger"]["number"], number)
+        self.stop()
+        self.need_clean_folders()
+        self.start()
+        for name, events in self.expected["events"].items():
+            history = self.hosts[2].history(name)
+            self.assertCountEqual(payloads(history), payloads(events) + ["a", "b", "c"])
+            self.assertEqual(len({event["id"] for event in history}), len(history))
+
+    def test_the_export_file_is_imported(self):
+        host = Host(self.lab, "fresh", lab.BOATO, 3, clock=self.clock).start()
+        events = self.expected["events"]["orders"]
+        host.run("topic", "create", "orders", *self.expected["create"]["orders"])
+        self.assertEqual(host.run("topic", "import", self.lab.path("orders.export"))[0]["events"], len(events))
+        imported = host.history("orders")
+        self.assertCountEqual([(e["attrs"]["$origin"], e["payload"], e["attrs"].get("size")) for e in imported],
+                              [(e["id"], e["payload"], e["attrs"].get("size")) for e in events])
+        host.run("topic", "import", self.lab.path("orders.export"))
+        self.assertEqual(len(host.history("orders")), len(events))
+
+
+if __name__ == "__main__":
+    lab.main()
