@@ -18,6 +18,7 @@ if(BOATO_BUILD_TESTS)
   boato_script_test(judges house netns64/judge_test.py)
   boato_script_test(owed house readings/judge_test.py)
   boato_script_test(acknowledged house powercut/judge_test.py)
+  boato_script_test(accounted house walk/checker_test.py)
   boato_test(link
     link/blake2b_test.cpp
     link/crypto_test.cpp
@@ -246,6 +247,8 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(order_compare cli ../tools/bench/order_compare --quick --systems boato,boato-disk --only throughput)
     boato_script_test(outsiders cli cli/outsiders.py)
     boato_script_test(readme cli cli/readme.py)
+    boato_script_test(upgrade cli upgrade/stored.py)
+    boato_script_test(walk cli walk/run.py --seed 1 --seeds 2)
     boato_script_test(swarm32 cli swarm32/run.py --runs 2)
     boato_script_test(kills crash powercut/run.py --events 30000 --cuts 3 --lose)
     boato_script_test(disks crash powercut/spoil.py --rounds 6 --events 3000)

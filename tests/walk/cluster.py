@@ -1,0 +1,246 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The processes of a walk: commands with timed output, and nodes that stop, pause and start again."""
+import json
+import os
+import signal
+import socket
+import subprocess
+import sys
+import threading
+import time
+
+from plan import CONFIGURED
+from record import IMPLICIT, NEVER, Change, Record, Run, View
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cli"))
+import lab  # noqa: E402
+import loopback  # noqa: E402
+
+RETENTION_MINUTES = 1200  # far longer than any clock error; a declaration adds its mark
+CONFIGURED_MARK = 1
+
+
+def retention(mark):
+    return f"{RETENTION_MINUTES + mark}m"
+
+
+def mark_in(topic):
+    minutes = topic["contract"]["retain_us"] // 60_000_000 if topic else 0
+    return max(minutes - RETENTION_MINUTES, IMPLICIT)
+
+
+class Child:
+    """A boato process. `items` holds its JSON lines, each with a time at or after its printing."""
+
+    def __init__(self, cluster, label, args, node="", clock=0, stdin=subprocess.DEVNULL):
+        self.cluster, self.clock, self.items, self.finished = cluster, clock, [], False
+        env = cluster.lab.env({"BOATO_NETWORK_KEY_FILE": "network.key", **loopback.clock(clock)})
+        env.update({"BOATO_NODE_NAME": node} if node else {})
+        with cluster.spawning:
+            if cluster.closed:
+                raise SystemExit
+            self.err_path = cluster.lab.path(f"{len(cluster.children)}-{label}.err")
+            with open(self.err_path, "wb") as err:
+                self.process = subprocess.Popen([lab.BOATO, *args, "--json"], stdin=stdin, stdout=subprocess.PIPE,
+                                                stderr=err, env=env, cwd=cluster.lab.folder, bufsize=0)
+            cluster.children.append(self)
+        self.changed = threading.Condition()
+        threading.Thread(target=self.collect, daemon=True).start()
+
+    def collect(self):
+        with open(self.process.stdout.fileno(), "rb", closefd=False) as lines:
+            for line in lines:
+                if line.endswith(b"\n"):
+                    with self.changed:
+                        self.items.append((self.cluster.now(), json.loads(line)))
+                        self.changed.notify_all()
+        self.process.stdout.close()
+        self.process.wait()
+        if self.clock:
+            loopback.forget_clock(self.process.pid)
+        with self.changed:
+            self.finished = True
+            self.changed.notify_all()
+
+    def await_line(self, index, within):
+        with self.changed:
+            self.changed.wait_for(lambda: len(self.items) > index or self.finished, within)
+        return self.items[index][1] if len(self.items) > index else None
+
+    def wait(self, within):
+        """Returns the exit code. A process that does not end in time is killed, and None is returned."""
+        with self.changed:
+            if self.changed.wait_for(lambda: self.finished, within):
+                return self.process.returncode
+        self.process.kill()
+        self.process.wait()
+        return None
+
+    def last_error(self):
+        with open(self.err_path, errors="replace") as file:
+            return "".join(file.readlines()[-1:]).strip()
+
+
+class Node:
+    """One machine. Each start has a new node name, so a command cannot reach a later start by mistake."""
+
+    def __init__(self, cluster, machine):
+        self.cluster, self.machine, self.address = cluster, machine, loopback.address(machine.index)
+        self.runs, self.child, self.busy = [], None, threading.RLock()
+        self.member = self.ready = self.met = self.paused = False
+
+    @property
+    def run(self):
+        return self.runs[-1]
+
+    def running(self):
+        return bool(self.runs) and self.run.ended == NEVER and not self.child.finished
+
+    def start(self, clock=0):
+        if self.running():
+            return
+        cluster, machine = self.cluster, self.machine
+        args = ["node", "--listen", self.address, "--set", "node.drain=2s", "--set", "replicas.grow_after=1s"]
+        args += [word for name in machine.join for word in ("--join", cluster.nodes[name].address)]
+        args += ["--data-dir", machine.name] if machine.folder else []
+        args += ["--config", "declaring.toml"] if machine.declares else []
+        run = Run(f"{machine.name}{len(self.runs) + 1}", clock=clock)
+        self.member, self.met = True, False
+        change = self.declaration(run)
+        child = self.child = Child(cluster, run.name, args, node=run.name, clock=clock)
+        self.runs.append(run)
+        cluster.record.nodes.append(run)
+        cluster.log(f"start {run.name} {machine} clock={clock}")
+        threading.Thread(target=self.watch, args=(run, child, change), daemon=True).start()
+
+    def declaration(self, run):
+        """Records the declaration in the node's configuration."""
+        cluster, machine = self.cluster, self.machine
+        if not machine.declares:
+            return None
+        remembers = machine.folder and any(earlier.peer for earlier in self.runs)
+        others = [node for node in cluster.members() if node is not self]
+        whole = all(node.ready and node.met and not node.paused for node in others) and bool(machine.join or not others)
+        change = Change(CONFIGURED, run, View(CONFIGURED_MARK if remembers else None, whole=whole), cluster.now(),
+                        mark=CONFIGURED_MARK, contract=cluster.plan.configured)
+        cluster.record.changes.append(change)
+        return change
+
+    def watch(self, run, child, change):
+        cluster = self.cluster
+        line = child.await_line(0, None)
+        if line:
+            run.peer = line["id"]
+            for earlier in self.runs:
+                if earlier is not run and self.machine.folder and earlier.back == NEVER:
+                    earlier.peer, earlier.back = run.peer, cluster.now()
+            self.ready = run is self.run and run.ended == NEVER
+            cluster.log(f"ready {run.name} {run.peer[:6]}")
+        if change:
+            change.ended = cluster.now()
+            change.view.whole &= bool(line) and cluster.undisturbed(change.began)
+            view = self.view(run, CONFIGURED)
+            if line and view.mark == CONFIGURED_MARK:
+                change.answer, change.replicas = "done", view.replicas
+        run.code = child.wait(None)
+        if not run.signalled:
+            run.ended, self.ready = cluster.now(), False
+        cluster.log(f"ended {run.name} with {run.code} {child.last_error() if run.code not in (0, -9) else ''}")
+
+    def await_ready(self, within):
+        deadline = time.monotonic() + within
+        while not self.ready and time.monotonic() < deadline:
+            time.sleep(0.005)
+        return self.ready
+
+    def stop(self, number):
+        if not self.running():
+            return
+        run, self.ready = self.run, False
+        run.signalled, run.ended = True, self.cluster.now()
+        self.cluster.log(f"{number.name} {run.name}")
+        if number == signal.SIGTERM and not run.peer:
+            number = signal.SIGKILL  # the process may have no signal handler yet
+        self.child.process.send_signal(number)
+        if self.child.wait(self.cluster.patience) is None:
+            self.cluster.record.troubles.append(f"{run.name} did not stop")
+
+    def pause(self, seconds):
+        if not self.running():
+            return
+        run, began, self.paused = self.run, self.cluster.now(), True
+        run.pauses.append((began, NEVER))
+        self.cluster.log(f"SIGSTOP {run.name}")
+        self.child.process.send_signal(signal.SIGSTOP)
+        self.cluster.healing.wait(seconds)
+        self.child.process.send_signal(signal.SIGCONT)
+        run.pauses[-1], self.paused = (began, self.cluster.now()), False
+        self.cluster.log(f"SIGCONT {run.name}")
+
+    def ask(self, run, *requests):
+        """Returns the items that the control socket gives for each request, or None."""
+        answers, unanswered = [[] for _ in requests], len(requests)
+        try:
+            with socket.socket(socket.AF_UNIX) as link:
+                link.settimeout(0.1 if self.paused else 5)
+                link.connect(self.cluster.lab.path(f"run/boato/{run.name}.sock"))
+                link.sendall("".join(json.dumps({"id": i + 1, "do": verb}) + "\n"
+                                     for i, verb in enumerate(requests)).encode())
+                for line in link.makefile("rb"):
+                    answer = json.loads(line)
+                    if answer.get("item") and answer["id"]:
+                        answers[answer["id"] - 1].append(answer["item"])
+                    unanswered -= bool(answer.get("done"))
+                    if not unanswered:
+                        return answers
+        except (OSError, ValueError):
+            pass
+        return None
+
+    def view(self, run, name):
+        answers = self.ask(run, "topics", "peers")
+        if not answers or any(item["t"] == "error" for items in answers for item in items):
+            return View()
+        topic = next((item for item in answers[0] if item["topic"] == name), None)
+        linked = {item["id"] for item in answers[1]}
+        whole = all(node.ready and not node.paused and (node is self or node.run.peer in linked)
+                    for node in self.cluster.members())
+        self.met |= whole and run is self.run
+        return View(mark_in(topic), tuple(topic["replicas"]) if topic else (), whole, self.met and run is self.run)
+
+
+class Cluster:
+    def __init__(self, plan, patience):
+        self.plan, self.patience, self.lab, self.record = plan, patience, lab.Lab(), Record()
+        self.children, self.lines, self.gone, self.closed = [], [], set(), False
+        self.spawning, self.healing, self.origin = threading.Lock(), threading.Event(), time.monotonic()
+        self.nodes = {name: Node(self, machine) for name, machine in plan.machines.items()}
+        self.lab.run("key", "new", "network.key")
+        with open(self.lab.path("declaring.toml"), "w") as file:
+            file.write(f'[topics."{CONFIGURED}"]\nretain_for = "{retention(CONFIGURED_MARK)}"\n')
+            file.writelines(f'{field} = "{value}"\n' for field, value in vars(plan.configured).items())
+
+    def now(self):
+        return time.monotonic() - self.origin
+
+    def log(self, text):
+        self.lines.append(f"{self.now():7.3f} {text}")
+
+    def members(self):
+        return [node for node in self.nodes.values() if node.member]
+
+    def undisturbed(self, since):
+        """True if no node has stopped or paused since that time."""
+        return not any(since < run.ended < NEVER or any(until > since for _, until in run.pauses)
+                       for run in self.record.nodes)
+
+    def close(self):
+        with self.spawning:
+            self.closed = True
+        for node in self.nodes.values():
+            if node.runs:
+                node.run.signalled = True
+        for child in self.children:
+            child.process.kill()
+        for child in self.children:
+            child.wait(None)

@@ -1,0 +1,147 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Draws the actions of a walk. The plan depends only on the seed and the duration."""
+import random
+from collections import namedtuple
+
+from record import Contract
+
+Action = namedtuple("Action", "at verb args")
+Machine = namedtuple("Machine", "name index folder declares join")
+
+CONTRACTS = [
+    Contract(), Contract(order="none"), Contract(order="causal"),
+    Contract("unreliable"), Contract("unreliable", "none"),
+    Contract("uniform"), Contract(order="total"), Contract(order="total-causal"),
+    Contract(durability="disk"), Contract(durability="disk"), Contract(order="causal", durability="disk"),
+    Contract("uniform", durability="disk"), Contract(order="total", durability="disk"),
+    Contract(order="total", durability="disk"),
+]
+CONFIGURED = "w/conf"  # some configurations declare this topic, so the walk never removes it
+NEVER_DECLARED = "w/free"
+MANAGED = ("w/t1", "w/t2", "w/t3")
+TOPICS = (CONFIGURED, NEVER_DECLARED) + MANAGED
+PATTERN = "w/#"
+CLOCKS = (-3600, -90, 90, 3600)
+NODES_MAX = 6
+
+
+class Plan:
+    def __init__(self, seed, seconds):
+        self.rng = rng = random.Random(seed)
+        self.configured = rng.choice(CONTRACTS)
+        self.folder_share, self.declaring_share = rng.choice((1, 1, 0.6)), rng.choice((0, 0.5, 1))
+        self.wrong_clock_share = rng.choice((0, 0, 0.3))
+        self.machines, self.up, self.down, self.actions = {}, [], [], []
+        self.declared, self.marks, self.now = {}, 1, 0.0
+        self.may_lose_folder = True
+
+        first = [self.new_machine() for _ in range(rng.choice((1, 3, 3, 3, 4)))]
+        for name in rng.sample(first, len(first)):
+            self.start(name)
+            self.now += rng.choice((0, 0, 0.2))
+        faults = rng.choice((0.5, 1, 1.5))
+        weights = {self.publish: 45, self.subscribe: 10, self.read: 4, self.create: 9, self.remove: 2,
+                   self.start_any: 7, self.grow: 1.5 if len(first) > 1 else 5, self.term: 1.5 * faults,
+                   self.kill: 1.5 * faults, self.restart: 2 * faults, self.roll: 0.7 * faults,
+                   self.shrink: 0.7 * faults, self.pause: 2 * faults}
+        while self.now < seconds:
+            rng.choices(list(weights), list(weights.values()))[0]()
+            self.now += rng.expovariate(1 / 0.07)
+
+    def add(self, verb, **args):
+        self.actions.append(Action(self.now, verb, args))
+
+    def new_machine(self):
+        """The first machine has no address to join. The others join through it, and some through another one too."""
+        rng, earlier = self.rng, list(self.machines)
+        name = "abcdefghijklmnopqrstuvwxyz"[len(self.machines)]
+        join = tuple(sorted({"a", rng.choice(earlier)})) if earlier else ()
+        self.machines[name] = Machine(name, len(self.machines), rng.random() < self.folder_share,
+                                      rng.random() < self.declaring_share, join)
+        return name
+
+    def clock(self):
+        return self.rng.choice(CLOCKS) if self.rng.random() < self.wrong_clock_share else 0
+
+    def place(self):
+        return {"node": self.rng.choice(self.up), "guest": self.rng.random() < 0.25}
+
+    def start(self, name):
+        self.up.append(name)
+        self.add("start", node=name, clock=self.clock())
+
+    def start_any(self):
+        if self.down:
+            self.start(self.down.pop(self.rng.randrange(len(self.down))))
+
+    def grow(self):
+        if len(self.up + self.down) < NODES_MAX and len(self.machines) < 26:
+            self.start(self.new_machine())
+
+    def stop(self, verb):
+        if len(self.up) > 1:
+            self.down.append(self.up.pop(self.rng.randrange(len(self.up))))
+            self.add(verb, node=self.down[-1])
+
+    def term(self):
+        self.stop("term")
+
+    def kill(self):
+        self.stop("kill")
+
+    def restart(self):
+        names = list(self.up) if self.rng.random() < 0.15 else [self.rng.choice(self.up)]
+        verb = self.rng.choice(("term", "kill"))
+        for name in names:
+            self.add(verb, node=name)
+        for name in self.rng.sample(names, len(names)):
+            self.add("start", node=name, clock=self.clock())
+
+    def roll(self):
+        self.add("roll", nodes=self.rng.sample(self.up, len(self.up)))
+
+    def shrink(self):
+        """At most one data folder is lost, so a topic with three replicas keeps its quorum."""
+        names = [name for name in self.up if name != "a" and (self.may_lose_folder or not self.machines[name].folder)]
+        if names and len(self.up + self.down) > 3 and len(self.up) > 1:
+            name = self.rng.choice(names)
+            self.up.remove(name)
+            self.may_lose_folder &= not self.machines[name].folder
+            self.add("shrink", node=name)
+
+    def pause(self):
+        seconds = self.rng.choice((0.3, 1, 2, 4))
+        for name in self.rng.sample(self.up, min(len(self.up), self.rng.choice((1, 1, 2)))):
+            self.add("pause", node=name, seconds=seconds)
+
+    def create(self):
+        """Repeats the declaration of a topic that has one. Half of the creations are followed at once by events."""
+        rng, topic = self.rng, self.rng.choice(MANAGED)
+        if topic not in self.declared:
+            self.marks += 1
+            self.declared[topic] = self.marks, rng.choice(CONTRACTS)
+        mark, contract = self.declared[topic]
+        self.add("create", topic=topic, mark=mark, contract=contract, node=rng.choice(self.up),
+                 centralised=contract.total and mark % 3 == 0, then=rng.choice(self.up) if rng.random() < 0.5 else None)
+
+    def remove(self):
+        if self.declared:
+            topic = self.rng.choice(sorted(self.declared))
+            del self.declared[topic]
+            self.add("remove", topic=topic, node=self.rng.choice(self.up))
+
+    def publish(self):
+        rng, place = self.rng, self.place()
+        self.add("publish", topic=rng.choice(TOPICS), count=rng.choice((1, 1, 3, 8)), **place,
+                 asked=rng.choice(("",) * 7 + ("accepted", "stored", "all")),
+                 clock=self.clock() if place["guest"] else 0)
+
+    def subscribe(self):
+        self.add("subscribe", pattern=self.rng.choice(TOPICS * 2 + (PATTERN,)), **self.place())
+
+    def read(self):
+        topics = [topic for topic, (_, contract) in sorted(self.declared.items()) if contract.disk]
+        topics += [CONFIGURED] if self.configured.disk else []
+        if topics:
+            self.add("read", topic=self.rng.choice(topics), kind=self.rng.choice(("history", "durable")),
+                     **self.place())

@@ -1,0 +1,112 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What a walk observed. Times are seconds on the walk's own monotonic clock.
+
+Each declaration of a name has a mark, a number that the walk encodes in the retention of the contract.
+A node's contract therefore shows which life of the topic the node is in.
+"""
+import math
+from dataclasses import dataclass, field
+
+NEVER = math.inf
+IMPLICIT = 0  # the mark of a topic that is implicit or absent
+
+
+@dataclass(frozen=True)
+class Contract:
+    reliability: str = "reliable"
+    order: str = "fifo"
+    durability: str = "memory"
+
+    @property
+    def total(self):
+        return self.order.startswith("total")
+
+    @property
+    def uniform(self):
+        return self.total or self.reliability == "uniform"
+
+    @property
+    def disk(self):
+        return self.durability == "disk"
+
+
+@dataclass
+class Run:
+    """One process of a node or a guest."""
+    name: str
+    peer: str = ""
+    ended: float = NEVER  # when the walk began to end it
+    back: float = NEVER  # when the same peer was ready again
+    code: int = None
+    signalled: bool = False
+    pauses: list = field(default_factory=list)  # (from, until)
+    clock: int = 0
+
+
+@dataclass
+class View:
+    """What a node knew just before a command that used it."""
+    mark: int = None  # None: the node did not answer
+    replicas: tuple = ()
+    whole: bool = False  # the node was linked to all nodes, and none of them stopped during the command
+    met: bool = False  # the node has been linked to all nodes at some time
+
+
+@dataclass
+class Change:
+    """A declaration (with a contract) or a removal (without one)."""
+    topic: str
+    run: Run
+    view: View
+    began: float
+    ended: float = NEVER
+    answer: str = "unknown"  # done, refused or unknown
+    mark: int = None
+    contract: Contract = None
+    replicas: tuple = ()
+
+
+@dataclass
+class Event:
+    """A published event. No two events have the same payload."""
+    topic: str
+    payload: str
+    run: Run
+    view: View
+    began: float
+    ended: float = NEVER
+    asked: str = ""  # the value of --receipt
+    answer: str = "unknown"  # receipt, refused or unknown
+    receipt: dict = field(default_factory=dict)  # the line that pub printed
+
+
+@dataclass
+class Reader:
+    """One run of sub."""
+    pattern: str
+    kind: str  # live, history or durable
+    run: Run
+    view: View
+    began: float
+    ended: float = NEVER  # NEVER: it still runs
+    complete: bool = False  # it has read to the end of the stored events
+    final: bool = False  # it began after all faults had ended
+    items: list = field(default_factory=list)  # (time, line)
+
+
+@dataclass
+class Ending:
+    """The state of a topic after all faults have ended."""
+    mark: int = None  # None: the nodes disagree
+    replicas: tuple = ()
+    trouble: str = ""  # why the topic cannot be used
+
+
+@dataclass
+class Record:
+    nodes: list = field(default_factory=list)
+    changes: list = field(default_factory=list)
+    events: list = field(default_factory=list)
+    readers: list = field(default_factory=list)
+    endings: dict = field(default_factory=dict)
+    troubles: list = field(default_factory=list)  # nodes that did not start or stop
