@@ -14,7 +14,7 @@
   unusable  a topic or a subscription does not work after the faults have ended
   node      a node crashed, or did not start or stop
 """
-from collections import defaultdict, namedtuple
+from collections import Counter, defaultdict, namedtuple
 from itertools import combinations
 
 from record import IMPLICIT, NEVER, Contract, Ending
@@ -148,6 +148,12 @@ class Topic:
         drained = event.run.code == 0  # a peer exits with 8 if it holds events that nobody has taken
         return event.receipt["level"] in QUORUM_LEVELS or not event.asked or (drained and event.run.ended < NEVER)
 
+    def is_readable(self, event, mark):
+        """True if the receipt says that readers get the event at once. In a uniform topic it must be committed."""
+        if self.contracts[mark].uniform:
+            return bool(event.receipt.get("number"))
+        return event.receipt["level"] in QUORUM_LEVELS
+
     def last_generation(self):
         numbered = [event for event in self.events.values() if event.receipt.get("number")]
         return max(numbered, key=lambda event: event.began).receipt["generation"] if numbered else None
@@ -196,16 +202,13 @@ class Topic:
         return values
 
     def deliveries(self):
-        seen = set()
-        for reader, item in self.delivered():
-            payload, who = item["payload"], describe(reader)
-            if payload not in self.events:
-                yield "invented", f"{who} got {payload}"
-            elif self.events[payload].answer == "refused":
-                yield "refused", f"{who} got {payload}, which was refused"
-            if (id(reader), payload) in seen:
-                yield "twice", f"{who} got {payload} twice"
-            seen.add((id(reader), payload))
+        refused = {payload for payload, event in self.events.items() if event.answer == "refused"}
+        for reader, items in self.readers:
+            got = Counter(item["payload"] for _, item in items if item["t"] == "event")
+            wrong = {"invented": [payload for payload in got if payload not in self.events],
+                     "refused": [payload for payload in got if payload in refused],
+                     "twice": [payload for payload in got if got[payload] > 1]}
+            yield from ((rule, f"{describe(reader)} got {payloads}") for rule, payloads in wrong.items() if payloads)
 
     def ids(self):
         owners = defaultdict(list)
@@ -288,7 +291,7 @@ class Topic:
             if not self.contracts[mark].disk or (self.is_contested(mark) and not reader.final):
                 continue
             owed = [event for event in self.events.values() if event.ended < reader.began and (
-                self.is_safe(event, mark) and (reader.final or event.receipt["level"] in QUORUM_LEVELS)
+                self.is_safe(event, mark) and (reader.final or self.is_readable(event, mark))
                 or reader.final and self.is_held(event))]
             yield from missing(describe(reader), owed, items)
 
@@ -301,7 +304,7 @@ class Topic:
                  for at, item in items if is_state(item, "ready")]
         if last and ready and not self.is_contested(mark):
             owed = [event for event in self.events.values() if min(ready) < event.began < event.ended < last[-1].began
-                    and self.is_safe(event, mark) and event.receipt["level"] in QUORUM_LEVELS]
+                    and self.is_safe(event, mark) and self.is_readable(event, mark)]
             yield from missing("the durable subscription", owed, [item for _, items in durable for item in items])
 
     def subscriptions(self):

@@ -104,6 +104,14 @@ class Checking(unittest.TestCase):
         self.read(event)
         self.expect("lost")
 
+    def test_an_ordered_event_may_be_stored_before_it_is_readable(self):
+        self.create(TOTAL_DISK)
+        self.publish(asked="stored")
+        self.read(final=False)
+        self.expect()
+        self.read()
+        self.expect("lost")
+
     def test_a_declaration_binds_a_node_that_has_not_heard_of_it(self):
         self.create(DISK)
         self.publish(run=self.guest(), view=View(IMPLICIT, whole=True), level="accepted")

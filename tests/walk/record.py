@@ -91,6 +91,7 @@ class Reader:
     ended: float = NEVER  # NEVER: it still runs
     complete: bool = False  # it has read to the end of the stored events
     final: bool = False  # it began after all faults had ended
+    repeated: bool = False  # a later final reader has taken its place
     items: list = field(default_factory=list)  # (time, line)
 
 

@@ -276,7 +276,7 @@ class Walk:
                 earlier = [r for r in self.record.readers if r.final and r.kind == "history" and r.pattern == topic]
                 if earlier and self.read(nodes[0].machine.name, topic, "history", final=True).complete:
                     for reader in earlier:
-                        reader.final = False
+                        reader.final, reader.repeated = False, True
             self.note_ended_readers()
             faults = checker.check(self.record)
         return faults
@@ -294,6 +294,8 @@ class Walk:
     def transcript(self):
         lines = list(self.cluster.lines)
         for reader in self.record.readers:
+            if reader.repeated:
+                continue
             words = [f"{at:.2f}:{item.get('topic', '')[2:] + ':' if '#' in reader.pattern else ''}{word(item)}"
                      for at, item in reader.items if not item.get("state", "").startswith("member_")]
             lines.append(f"{checker.describe(reader)}, until {reader.ended:.2f}: {' '.join(words)}")
