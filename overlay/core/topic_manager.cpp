@@ -148,6 +148,7 @@ void TopicManager::leave_all(Time now) {
 
 void TopicManager::apply_uses(Time now, TopicState& topic) {
   if (!topic.in_use()) return destroy(now, topic);
+  if (peer_.leaving) return;  // a roster that was left cannot be joined again
   update_orders(topic);
   // A guest must be a member to receive events or sequence numbers.
   const bool guest = (peer_.self.flags & wire::flag_guest) != 0;

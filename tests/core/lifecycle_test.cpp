@@ -99,6 +99,16 @@ TEST(Lifecycle, EventsOfAPublisherThatMissedTheDeclarationReachItsReplicas) {
                                   [](const TakenNotice& t) { return t.replicas == 3 && t.stored(); }));
 }
 
+TEST(Lifecycle, AReplicaThatIsLeavingDoesNotJoinAgainForALateSubscriber) {
+  Lab lab{1};
+  const TopicTag tag = lab.open(0, Use::publish, Contract{.order = Order::total});
+  lab.at(0).core->leave(lab.now());
+
+  lab.open(0, Use::subscribe);
+
+  EXPECT_EQ(lab.at(0).core->roster(tag), nullptr);
+}
+
 TEST(Lifecycle, TwoDeclarationsStillConflict) {
   Lab lab{2};
   lab.pass(seconds{5});
