@@ -181,7 +181,7 @@ class PeerCore {
   // How long to wait for settled() before a topic is created.
   [[nodiscard]] Duration settle_within() const { return peer_.bootstrap_timeout(); }
   [[nodiscard]] bool topic_ready(TopicTag topic) const { return topics_.ready(topic); }
-  // A quorum of the replicas has opened the topic, or it has no replicas.
+  // Enough replicas have opened the topic to acknowledge events, or it has no replicas.
   [[nodiscard]] bool topic_accepted(TopicTag topic) const;
   [[nodiscard]] std::vector<Recovery> recoveries() const { return pending_recoveries(peer_, topics_); }
   [[nodiscard]] std::vector<TopicView> topics() const { return inspector_.topics(); }

@@ -244,8 +244,8 @@ class Peer {
   // closed.
   Result<void> set_attribute(const Attribute& attribute);
 
-  // Opens a topic for publishing. With a contract, it declares the topic and waits until a majority of the
-  // replicas has accepted it. Without one, an unknown name becomes an implicit topic with the default
+  // Opens a topic for publishing. With a contract, it declares the topic and waits until enough
+  // replicas have accepted it. Without one, an unknown name becomes an implicit topic with the default
   // contract. An implicit topic gives way to any declaration: its handles and subscriptions go on under the
   // new contract. Errors: conflict (declared with another contract), bad_name, not_allowed (an unsupported
   // contract), timeout. Contract::domain names a topic that is there already, else no_such. The new one

@@ -56,7 +56,7 @@ bool PublishPath::publish(Time now, TopicState& topic, wire::BatchBuilder& batch
   return true;
 }
 
-bool PublishPath::send(Time now, TopicState& topic, const EventRef& bytes) {
+bool PublishPath::send(Time now, TopicState& topic, const EventRef& bytes, bool deliver_locally) {
   Effects& fx = peer_.fx;
   const StreamTag own = topic.multicast.own_tag();
   const auto view = wire::parse_batch(bytes.bytes(), peer_.config.multicast.payload_max);
@@ -74,7 +74,7 @@ bool PublishPath::send(Time now, TopicState& topic, const EventRef& bytes) {
   if (topic.replication) topic.replication->settling.published(now, view->first, view->last(), bytes);
   if (topic.replica())
     topic.replication->holder->keep(now, own, *view, bytes, storage_.journal_of(topic), fx);
-  delivery_.on_batch(now, topic, *arrived);
+  if (deliver_locally) delivery_.on_batch(now, topic, *arrived);
   topics_.reschedule(now, topic);
   return true;
 }

@@ -25,7 +25,7 @@ class PublishPath {
   // False: another process uses this peer's identity. The topic is then destroyed.
   bool publish(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first);
   // The same for an own batch that is already signed.
-  bool send(Time now, TopicState& topic, const EventRef& bytes);
+  bool send(Time now, TopicState& topic, const EventRef& bytes, bool deliver_locally = true);
 
   // PeerCore documents these functions.
   [[nodiscard]] bool has_room(TopicTag tag) const;

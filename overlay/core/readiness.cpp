@@ -16,7 +16,8 @@ bool replicas_have_accepted(const PeerContext& peer, const TopicState& topic) {
     const MemberRecord* member = topic.roster.roster().find(replica);
     return member && (member->flags & wire::flag_replica) != 0;
   });
-  return static_cast<std::size_t>(accepted) >= set.quorum();
+  // Voters can start their log only when all of them are present.
+  return static_cast<std::size_t>(accepted) >= (topic.ordering ? set.size() : set.quorum());
 }
 
 std::vector<Recovery> pending_recoveries(const PeerContext& peer, const TopicTable& topics) {

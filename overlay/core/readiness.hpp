@@ -16,7 +16,7 @@ struct Recovery {
   bool progressing = false;  // the replicas that this peer needs are reachable, so waiting helps
 };
 
-// A quorum of the topic's replicas has opened it. True for a topic without replicas.
+// Enough of the topic's replicas have opened it to acknowledge events. True for a topic without replicas.
 [[nodiscard]] bool replicas_have_accepted(const PeerContext& peer, const TopicState& topic);
 [[nodiscard]] std::vector<Recovery> pending_recoveries(const PeerContext& peer, const TopicTable& topics);
 

@@ -102,7 +102,7 @@ void TopicMover::resume_stream(Time now, TopicState& topic, const Snapshot& snap
     if (topic.replica()) replicas_.start_stream_after(topic, own, snapshot.evicted);
   }
   for (const EventRef& batch : snapshot.own_batches)
-    if (!publisher_.send(now, topic, batch)) return;
+    if (!publisher_.send(now, topic, batch, topic.ordering != nullptr)) return;
 }
 
 }  // namespace boato

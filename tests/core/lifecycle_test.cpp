@@ -109,6 +109,30 @@ TEST(Lifecycle, AReplicaThatIsLeavingDoesNotJoinAgainForALateSubscriber) {
   EXPECT_EQ(lab.at(0).core->roster(tag), nullptr);
 }
 
+TEST(Lifecycle, OwnEventsAreNotDeliveredAgainWhenTheirTopicGivesWay) {
+  Lab lab{1};
+  const TopicTag tag = lab.open(0, Use::subscribe);
+  lab.open(0, Use::publish);
+  lab.publish(0, tag, "x");
+
+  lab.open(0, Use::publish, Contract{.order = Order::none});
+  lab.pass(seconds{5});
+
+  EXPECT_EQ(times(lab.at(0), "x"), 1U);
+}
+
+TEST(Lifecycle, AnOrderedTopicIsAcceptedOnlyWhenAllItsVotersHaveIt) {
+  Lab lab{3};
+  lab.pass(seconds{5});
+  lab.kill(2, false);
+
+  const TopicTag tag = lab.open(0, Use::publish, Contract{.order = Order::total});
+  lab.pass(seconds{1});
+
+  ASSERT_EQ(lab.at(0).core->topic(tag)->members, 2U);
+  EXPECT_FALSE(lab.at(0).core->topic_accepted(tag));
+}
+
 TEST(Lifecycle, TwoDeclarationsStillConflict) {
   Lab lab{2};
   lab.pass(seconds{5});

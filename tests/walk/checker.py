@@ -207,8 +207,20 @@ class Topic:
             got = Counter(item["payload"] for _, item in items if item["t"] == "event")
             wrong = {"invented": [payload for payload in got if payload not in self.events],
                      "refused": [payload for payload in got if payload in refused],
-                     "twice": [payload for payload in got if got[payload] > 1]}
+                     "twice": self.repeated(items)}
             yield from ((rule, f"{describe(reader)} got {payloads}") for rule, payloads in wrong.items() if payloads)
+
+    def repeated(self, items):
+        """The events that came twice. Those of an implicit topic come again when a uniform topic replaces it."""
+        uniform = any(contract.uniform for contract in self.contracts.values())
+        seen, twice = set(), []
+        for _, item in items:
+            if uniform and is_state(item, "topic_refused") and "was declared" in item.get("detail", ""):
+                seen.clear()
+            if item["t"] == "event":
+                twice += [item["payload"]] if item["payload"] in seen else []
+                seen.add(item["payload"])
+        return twice
 
     def ids(self):
         owners = defaultdict(list)
