@@ -217,7 +217,8 @@ void ArgumentParser::add_topic() {
       ->type_name("N");
   create
       ->add_option("--retain", retain_,
-                   "retention limit by age, size or event count: 10m, 64MiB, 1000; repeatable (default: 10GiB on disk, 10m in memory)")
+                   "retention limit by age, size or event count: 10m, 64MiB, 1000; repeatable (default: "
+                   "10GiB on disk, 10m in memory)")
       ->type_name("LIMIT")
       ->allow_extra_args(false);
   create
