@@ -289,7 +289,8 @@ class Ordered(lab.LabTest):
             if node.id in voters:
                 node.kill()
         pub = self.lab.run("--set", f"node.name={alive.name[5:]}", "pub", "orders", "x", "-W", "60s")
-        self.need_exit(pub, 3, "of orders are needed", "missing")
+        # The node still holds the event and offers it again if the voters return.
+        self.need_exit(pub, 6, "unknown", "of orders are needed", "missing")
 
 
 class Register(lab.LabTest):
