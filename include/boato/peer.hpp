@@ -248,10 +248,10 @@ class Peer {
   // replicas have accepted it. Without one, an unknown name becomes an implicit topic with the default
   // contract. An implicit topic gives way to any declaration: its handles and subscriptions go on under the
   // new contract. Errors: conflict (declared with another contract), bad_name, not_allowed (an unsupported
-  // contract), timeout. Contract::domain names a topic that is there already, else no_such. The new one
-  // shares its order, causality, numbers and replicas, and promises what that one does: all other fields are
-  // left as they are, or are the same. Who subscribes to the topic that names a domain gets the events of all
-  // its topics.
+  // contract), timeout.
+  // Contract::domain must name an existing topic, or the error is no_such. The new topic shares that topic's
+  // order, causality, numbers, replicas and guarantees. All other contract fields must keep their defaults or
+  // match that topic. A subscriber of that topic receives the events of every topic in the domain.
   Result<Topic> topic(std::string_view name, std::optional<Contract> contract = {},
                       Duration within = std::chrono::seconds{5});
   // Removes the topic everywhere, whichever peer created it. Errors: no_such, conflict (it names a domain).
