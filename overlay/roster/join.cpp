@@ -228,7 +228,10 @@ void RosterMachine::become_ready(Time now, LinkId link, Effects& fx) {
   // reach we name ourselves; those that only have no time for us are better contacts than we are.
   const auto out_of_reach =
       static_cast<std::size_t>(std::ranges::count(contacts_, true, &Contact::out_of_reach));
-  if (2 * out_of_reach > contacts_.size()) change(RosterChange::Kind::announce_contact, self_.id);
+  // A member that nobody let in must name itself too: its contacts may have restarted, and be members no
+  // more.
+  if ((link == LinkId{} && !contacts_.empty()) || 2 * out_of_reach > contacts_.size())
+    change(RosterChange::Kind::announce_contact, self_.id);
   // Two that have come back together may have let each other in, and know nobody else: whom neither of them
   // knows is asked as well.
   if (link != LinkId{} && !BOATO_MUTANT(156)) {

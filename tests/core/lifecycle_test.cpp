@@ -133,6 +133,29 @@ TEST(Lifecycle, AnOrderedTopicIsAcceptedOnlyWhenAllItsVotersHaveIt) {
   EXPECT_FALSE(lab.at(0).core->topic_accepted(tag));
 }
 
+TEST(Lifecycle, MembersMeetAlthoughTheOnlyContactIsLinkedAndNoMemberAnyMore) {
+  Lab lab{overlay_size};
+  lab.pass(seconds{5});
+  const TopicTag tag = lab.open(0, Use::publish);
+  lab.pass(seconds{1});
+  hold_back_gossip(lab);
+  lab.at(0).core->close_topic(lab.now(), tag, Use::publish);
+  lab.settle(0);
+  // The others never learn that the contact has left, as after a crash and a restart.
+  lab.drop = [](const Lab::Packet& packet, wire::Kind kind) {
+    return packet.from == 0 && kind >= wire::Kind::topic_push;
+  };
+
+  lab.open(1, Use::subscribe);
+  ASSERT_TRUE(lab.gather(tag));
+  lab.open(2, Use::publish);
+  ASSERT_TRUE(lab.gather(tag));
+  lab.publish(2, tag, "x");
+  lab.pass(seconds{1});
+
+  EXPECT_EQ(times(lab.at(1), "x"), 1U);
+}
+
 TEST(Lifecycle, TwoDeclarationsStillConflict) {
   Lab lab{2};
   lab.pass(seconds{5});
