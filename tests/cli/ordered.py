@@ -288,9 +288,11 @@ class Ordered(lab.LabTest):
         for node in nodes:
             if node.id in voters:
                 node.kill()
-        pub = self.lab.run("--set", f"node.name={alive.name[5:]}", "pub", "orders", "x", "-W", "60s")
-        # The node still holds the event and offers it again if the voters return.
-        self.need_exit(pub, 6, "unknown", "of orders are needed", "missing")
+        pub = ("--set", f"node.name={alive.name[5:]}", "pub", "orders", "x", "-W", "60s")
+        # The node may accept the first event before it notices the loss. It then holds that event for the voters.
+        first = self.lab.run(*pub)
+        self.need_exit(first, 6 if "unknown" in first.error else 3, "of orders are needed", "missing")
+        self.need_exit(self.lab.run(*pub), 3, "of orders are needed", "missing")
 
 
 class Register(lab.LabTest):
