@@ -138,7 +138,7 @@ bool DeliveryPipeline::restore_evicted(Time now, const LinkInfo& from, TopicStat
   const auto batch = wire::parse_batch(bytes.bytes(), peer_.config.multicast.payload_max);
   if (!batch || topic.streams[*stream].key() != StreamKey{batch->publisher, batch->incarnation}) return true;
   const SeqRange range{batch->first, batch->last()};
-  const bool evicted = topic.streams[*stream].accounted(range) && total->waits(*stream, range.last) &&
+  const bool evicted = topic.streams[*stream].accounted(range) && !total->had_turn(*stream, range.last) &&
                        !peer_.cache.find(topic.slot, *stream, range.first);
   if (!evicted) return true;  // new events take the normal path
   if (!topic.multicast.verify(*batch, peer_.fx)) {

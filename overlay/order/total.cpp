@@ -35,7 +35,7 @@ void TotalOrder::insert(StreamIndex stream, Held item) {
 bool TotalOrder::on_batch(const Arrival& arrival, std::span<const SeqRange> fresh, Effects& fx) {
   if (next_ == 0) return true;  // the cache has it, should it be due one day
   bool all = true;
-  const Seq done = queue_of(arrival.stream).done;
+  const Seq done = queue_of(arrival.stream).passed();
   for (SeqRange piece : fresh) {
     if (piece.last <= done) continue;  // from before this member began
     piece.first = std::max(piece.first, next(done));
@@ -52,8 +52,8 @@ bool TotalOrder::on_batch(const Arrival& arrival, std::span<const SeqRange> fres
 
 void TotalOrder::on_gap(StreamIndex stream, SeqRange range, GapReason reason) {
   Queue& q = queue_of(stream);
-  if (next_ == 0 || range.last <= q.done) return;
-  Seq from = std::max(range.first, next(q.done));
+  if (next_ == 0 || range.last <= q.passed()) return;
+  Seq from = std::max(range.first, next(q.passed()));
   for (std::size_t i = 0; i < q.held.size() && from <= range.last; ++i) {  // what is held inside stays
     const SeqRange have = q.held[i].range;
     if (have.last < from) continue;
@@ -109,8 +109,8 @@ bool TotalOrder::gives_up(Time now) {
 
 void TotalOrder::start_at(StreamIndex stream, Seq frontier) {
   Queue& q = queue_of(stream);
-  if (frontier <= q.done) return;
-  q.done = frontier;
+  if (frontier <= q.passed()) return;
+  q.before = frontier;
   while (!q.held.empty() && q.held.front().range.last <= frontier) drop_front(q);
   if (!q.held.empty() && q.held.front().range.first <= frontier) q.held[0].range.first = next(frontier);
 }
@@ -270,8 +270,10 @@ void TotalOrder::hand_out(StreamIndex stream, const NumberedRun& run, std::uint3
 // Some of a run whose number is due. False: its payload is not here.
 bool TotalOrder::serve(NumberedRun& run, StreamIndex stream, const Shelf& shelf, Effects& fx) {
   Queue& q = queue_of(stream);
-  if (run.first <= q.done) {  // from before this member began; or it came under an old log's number
-    advance(run, std::min<std::uint64_t>(run.count, q.done.raw() - run.first.raw() + 1));
+  // It came under an old log's number, or it is from before this member began. After the first delivery
+  // no number may be skipped.
+  if (const Seq skipped = first_ ? q.passed() : q.done; run.first <= skipped) {
+    advance(run, std::min<std::uint64_t>(run.count, skipped.raw() - run.first.raw() + 1));
     return true;
   }
   while (!q.held.empty() && q.held.front().range.last < run.first) drop_front(q);

@@ -8,7 +8,7 @@
 //                                            +--> next number --> application
 //   numbers -> on_run ---> runs by number ---+
 // Invariants: (1) numbers of one generation go out rising, each at most once, and behind begin() none is left
-// out without a word, but those of events from before the member's start in their stream;
+// out without a word, but those of earlier events that precede the first delivery;
 // (2) events of one stream go out in their order; (3) runs are disjoint, rising and not below `next`.
 #pragma once
 
@@ -105,7 +105,10 @@ class TotalOrder {
   [[nodiscard]] HeldBack held() const;
   void explain(std::vector<Waiting>& out, std::optional<StreamIndex> only = {}) const;
   [[nodiscard]] bool waits(StreamIndex stream, Seq seq) const {
-    return stream.raw() < queues_.size() && queues_[stream.raw()].done < seq;
+    return stream.raw() < queues_.size() && queues_[stream.raw()].passed() < seq;
+  }
+  [[nodiscard]] bool had_turn(StreamIndex stream, Seq seq) const {
+    return stream.raw() >= queues_.size() || seq <= queues_[stream.raw()].done;
   }
   [[nodiscard]] std::uint64_t next_number() const { return next_; }
   [[nodiscard]] std::uint64_t generation() const { return generation_; }
@@ -126,6 +129,10 @@ class TotalOrder {
     Seq nowhere;      // what has left the cache up to here is not to be had again
     Ring<Held> held;  // by rising number; disjoint
     bool listed = false;
+    // Events up to here were published before this member began. One that gets its number later is still
+    // owed.
+    Seq before;
+    [[nodiscard]] Seq passed() const { return std::max(done, before); }
   };
   struct Recall {
     StreamIndex stream;

@@ -207,6 +207,20 @@ TEST(Total, LeavesOutWhatIsFromBeforeItsStart) {
   EXPECT_THAT(lab.take(), ElementsAre("9:a3"));
 }
 
+TEST(Total, SkipsNoNumberAfterItsFirstDelivery) {
+  TotalLab lab{0};
+  lab.payload(lab.a, 1);
+  lab.order.start_at(lab.index(lab.a), Seq{1});
+  lab.order.begin(3);
+  lab.payload(lab.b, 1, 2);
+
+  lab.number(lab.b, 3, 1);
+  lab.number(lab.a, 4, 1);
+  lab.number(lab.b, 5, 2);
+
+  EXPECT_THAT(lab.take(), ElementsAre("3:b1", "4:a1", "5:b2"));
+}
+
 TEST(Total, PassesOverWhatNeverGetsANumber) {
   TotalLab lab;
   lab.payload(lab.a, 1, 3);
