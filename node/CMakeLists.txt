@@ -3,6 +3,7 @@
 
 # boato::host: one peer on a libuv loop of its own; implements the public API.
 set(host_sources
+  host/api/administration.cpp
   host/api/aiming.cpp
   host/api/event.cpp
   host/api/machine.cpp
@@ -92,6 +93,7 @@ set(program_sources
   commands/doctor_command.cpp
   commands/filter_command.cpp
   commands/key_command.cpp
+  commands/leave_command.cpp
   commands/look_commands.cpp
   commands/node_command.cpp
   commands/pub_command.cpp
@@ -111,6 +113,7 @@ set(program_sources
   format/report.cpp
   format/start_text.cpp
   main.cpp
+  server/admin_requests.cpp
   server/control_path.cpp
   server/control_server.cpp
   server/declaration.cpp

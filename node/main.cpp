@@ -21,12 +21,13 @@ Exit run_version(Report& report) {
 }
 
 using Command = Exit (*)(const Arguments&, const Config&, Report&);
-constexpr std::array<std::pair<std::string_view, Command>, 10> commands{{{"node", run_node},
+constexpr std::array<std::pair<std::string_view, Command>, 11> commands{{{"node", run_node},
                                                                          {"pub", run_pub},
                                                                          {"sub", run_sub},
                                                                          {"topic", run_topic},
                                                                          {"status", run_status},
                                                                          {"set", run_set},
+                                                                         {"leave", run_leave},
                                                                          {"peers", run_peers},
                                                                          {"topo", run_topo},
                                                                          {"trace", run_trace},

@@ -31,6 +31,7 @@ target_sources(boato PRIVATE
   link/send_queue.cpp
   link/sodium.cpp
   link/toy_crypto.cpp
+  membership/amendments.cpp
   membership/dialer.cpp
   membership/directory.cpp
   membership/domains.cpp
@@ -144,10 +145,12 @@ target_sources(boato PRIVATE
   core/delivery_pipeline.cpp
   core/directory_follower.cpp
   core/frame_router.cpp
+  core/handover.cpp
   core/history_readers.cpp
   core/history_router.cpp
   core/inspector.cpp
   core/link_manager.cpp
+  core/lost_replicas.cpp
   core/name_lookup.cpp
   core/order_channels.cpp
   core/pattern_set.cpp

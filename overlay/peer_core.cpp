@@ -2,6 +2,7 @@
 #include "overlay/peer_core.hpp"
 
 #include "overlay/core/topic_state.hpp"
+#include "overlay/membership/amendments.hpp"
 
 #include <algorithm>
 
@@ -150,6 +151,35 @@ Result<void, Errc> PeerCore::remove_topic(Time now, std::string_view name) {
   const auto removed = peer_.directory.remove(now, record->tag, peer_.active_links(), peer_.fx);
   finish_step(now);
   return removed;
+}
+
+Result<void, Errc> PeerCore::update_topic(Time now, std::string_view name, const Contract& contract) {
+  const TopicRecord* record = peer_.directory.find(name);
+  if (!record) return Errc::no_such;
+  if (record->implicit || !record->contract.domain.empty() || !wire::is_contract(contract) ||
+      !TopicManager::is_supported(contract))
+    return Errc::not_allowed;
+  peer_.directory.configure(now, record->tag, sign_update(peer_.self, *record, contract),
+                            peer_.active_links(), peer_.fx);
+  finish_step(now);
+  return {};
+}
+
+Result<void, Errc> PeerCore::recover_topic(Time now, std::string_view name, const PeerId& survivor) {
+  const TopicRecord* record = peer_.directory.find(name);
+  if (!record) return Errc::no_such;
+  if (record->replicas.empty() || wire::recoveries_in(record->configuration()) >= wire::recoveries_max)
+    return Errc::not_allowed;
+  peer_.directory.configure(now, record->tag, sign_recovery(peer_.self, *record, survivor),
+                            peer_.active_links(), peer_.fx);
+  finish_step(now);
+  return {};
+}
+
+std::vector<HandoverStep> PeerCore::hand_over(Time now) {
+  std::vector<HandoverStep> steps = handover_.advance(now);
+  finish_step(now);
+  return steps;
 }
 
 Result<void, Errc> PeerCore::set_interest(Time now, TopicTag topic, std::string_view predicate) {

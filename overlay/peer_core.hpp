@@ -89,6 +89,15 @@ class PeerCore {
   void close_topic(Time now, TopicTag topic, Use use, std::optional<Order> order = {});
   // Deletes a topic. Errors: no_such, conflict (it carries a domain).
   Result<void, Errc> remove_topic(Time now, std::string_view name);
+  // Takes the retention and the number of replicas of a declared topic from `contract`. Errors: no_such,
+  // not_allowed (the topic is implicit or in a domain, or the result is not a supported contract).
+  Result<void, Errc> update_topic(Time now, std::string_view name, const Contract& contract);
+  // Makes `survivor` the only replica, without a quorum. Errors: no_such, not_allowed (the topic has no
+  // replicas, or has been recovered too often).
+  Result<void, Errc> recover_topic(Time now, std::string_view name, const PeerId& survivor);
+  // Moves this peer's replicas to other peers. Call it until every step is done, or cancel it.
+  std::vector<HandoverStep> hand_over(Time now);
+  void cancel_handover(Time now) { handover_.cancel(now); }
   // Sets the predicate for the events that other members send to this peer. Every matching event that is
   // published from now on arrives, and some others may. Errors: no_such, bad_predicate.
   Result<void, Errc> set_interest(Time now, TopicTag topic, std::string_view predicate);
@@ -234,13 +243,14 @@ class PeerCore {
                               rosters_, manager_, publisher_, reconfigurator_};
   TopicTimers timers_{peer_,     topics_,  replicas_, channels_,      readers_,
                       delivery_, rosters_, manager_,  reconfigurator_};
+  Handover handover_{peer_, topics_, replicas_};
   Inspector inspector_{peer_, topics_, rosters_};
   ViewExchange views_{peer_, topics_, inspector_};
   AntiEntropy anti_entropy_{peer_, topics_};
   NameLookup names_{peer_};
   LinkManager links_{peer_, topics_, rosters_};
-  FrameRouter router_{peer_,    topics_,         storage_, replicas_,     readers_, delivery_,
-                      rosters_, reconfigurator_, views_,   anti_entropy_, names_,   links_};
+  FrameRouter router_{peer_,           topics_,   storage_, replicas_,     readers_, delivery_, rosters_,
+                      reconfigurator_, handover_, views_,   anti_entropy_, names_,   links_};
   Addressee addressee_;
   Time last_step_{};
   Time expected_deadline_ = never;  // a much later on_deadline means that the process was suspended

@@ -176,6 +176,7 @@ if(BOATO_BUILD_TESTS)
   )
 
   boato_test(core
+    core/amendments_test.cpp
     core/genesis_test.cpp
     core/lifecycle_test.cpp
   )
@@ -191,6 +192,7 @@ if(BOATO_BUILD_TESTS)
     host/outbox_signing_test.cpp
     host/parts_test.cpp
     host/publish_test.cpp
+    host/receipts_test.cpp
     host/state_comparison_test.cpp
     host/strangers_test.cpp
     host/subscription_test.cpp
@@ -238,6 +240,7 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(status cli cli/status.py)
     boato_script_test(durable cli cli/durable.py)
     boato_script_test(lifecycle cli cli/lifecycle.py)
+    boato_script_test(admin cli cli/admin.py)
     boato_script_test(past cli cli/past.py)
     boato_script_test(ordered cli cli/ordered.py)
     boato_script_test(ordered_disk cli cli/ordered_disk.py)

@@ -45,10 +45,11 @@ struct Options {
       set{};  // any key of the configuration's [limits] and [network] tables
 };
 
-// What was accepted and nobody else holds.
+// What was accepted and nobody else holds. Unreliable events count only if they never left this peer.
 struct CloseReport {
-  std::uint64_t unsent = 0;
-  std::uint64_t unstored = 0;
+  std::uint64_t unsent = 0;  // events that subscribers or replicas are owed, and have not acknowledged
+  std::uint64_t unstored =
+      0;  // those, and the events that were published while their topic had no subscriber
   bool left_cleanly = false;
 };
 

@@ -89,6 +89,9 @@ struct SubscribeOptions {
   // Also events whose target leaves this peer out, as far as they come here: for archives.
   bool also_for_others = false;
   bool show_filtered = false;  // hand out a Gap{not_for_you} for the events that `where` does not take
+  // With Start::beginning(): reads what the reachable replicas hold, even without a quorum. Acknowledged
+  // events may then be missing without a gap.
+  bool from_minority = false;
 };
 
 // A handle: destruction cancels. It may outlive its Peer.

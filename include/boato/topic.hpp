@@ -25,7 +25,7 @@ struct Receipt {
   std::uint64_t number = 0;      // ordered: committed at this place for ever
   std::uint64_t generation = 0;  // for diagnosis: which founding of the topic
   std::uint64_t lsn = 0;         // for diagnosis: which place in the domain's log
-  bool duplicate = false;        // a retry of ours had already got through
+  bool duplicate = false;        // it got through only after this peer had sent it again
 };
 
 // Who, among the members of the topic that subscribe, gets the event. Targets select, they do not hide: in

@@ -16,11 +16,13 @@ struct Transfer {
   std::uint64_t events = 0;
   std::uint64_t missing = 0;    // export: told as gaps; import: 0
   std::uint64_t duplicate = 0;  // import: were there already, from an earlier try
+  bool minority = false;        // export: no quorum was reachable, so acknowledged events may be missing
 };
 
 // Writes everything that the replicas keep of the topic at this moment. The file is there whole or not at
-// all. Errors: no_such, not_allowed (not on disk), no_quorum, bad_config (the file cannot be written),
-// timeout.
+// all. Without a quorum it writes what the reachable replicas keep. Errors: no_such, not_allowed (not on
+// disk), no_quorum (no replica is reachable, or the quorum was lost during the export), bad_config (the file
+// cannot be written), timeout.
 [[nodiscard]] Result<Transfer> export_topic(Peer& peer, std::string_view topic, const std::string& file,
                                             Duration within);
 

@@ -102,7 +102,9 @@ Result<void> ArgumentParser::finish_topic() {
     if (!within) return Error{Errc::bad_config, "-W needs a duration with a unit, such as 10m"};
     args_.topic.within = *within;
   }
-  if (args_.topic.action != "create") return {};
+  if (args_.topic.action == "update" && replicas_.empty() && retain_.empty())
+    return Error{Errc::bad_config, "topic update needs --retain or --replicas"};
+  if (args_.topic.action != "create" && args_.topic.action != "update") return {};
   Json& contract = args_.topic.contract;
   const std::array<std::pair<const char*, const std::string*>, 8> fields{{{"reliability", &reliability_},
                                                                           {"order", &order_},
@@ -147,11 +149,6 @@ std::optional<Exit> ArgumentParser::finish() {
     if (later.option->count() > 0 && !later.sentence.empty())
       return refuse(Exit::refused, Errc::not_allowed, later.sentence);
   }
-  if (args_.command == "topic" && args_.topic.action == "recover") {
-    return refuse(Exit::refused, Errc::not_allowed,
-                  "this version does not support topic recover; lost replicas are replaced automatically "
-                  "while a quorum is reachable");
-  }
   if (args_.command == "sub" && !args_.sub.where.empty()) {
     if (const auto predicate = Predicate::parse(args_.sub.where); !predicate)
       return refuse_predicate(predicate.error(), args_.sub.where, {"boato sub", args_.json, false, false});
@@ -164,7 +161,7 @@ std::optional<Exit> ArgumentParser::finish() {
   if (args_.command == "set") checked = finish_set();
   if (args_.command == "pub") checked = finish_pub();
   if (args_.command == "sub") checked = finish_sub();
-  if (args_.command == "topic") checked = finish_topic();
+  if (args_.command == "topic" || args_.command == "leave") checked = finish_topic();
   if (args_.command == "trace" && !parse_event_id(args_.trace.event))
     checked = Error{Errc::bad_config, "'" + printable(args_.trace.event) +
                                           "' is not an event id: use PEER:INCARNATION:SEQ, as printed by "

@@ -193,12 +193,22 @@ void ArgumentParser::add_topic() {
   CLI::App* forget = add("forget", "delete a durable subscription (sub --durable)");
   forget->add_option("NAME", args_.topic.name, "the topic")->required();
   forget->add_option("CURSOR", args_.topic.cursor, "the name of the subscription")->required();
-  CLI::App* recover = add("recover", "");
-  recover->group("");
-  recover->add_option("NAME", args_.topic.name)->required();
-  later_option(recover, "--from",
-               "this version does not support topic recover; lost replicas are replaced automatically while "
-               "a quorum is reachable");
+  CLI::App* recover = add("recover", "continue a topic that has lost a majority of its replicas for good");
+  recover->add_option("NAME", args_.topic.name, "the topic")->required();
+  recover
+      ->add_option("--from", args_.topic.survivor,
+                   "the replica to continue with (default: the one with the most events)")
+      ->type_name("ID");
+  recover->add_flag("--force", args_.topic.force,
+                    "recover the topic; without it, only show what may be lost");
+  CLI::App* update = add("update", "change the retention or the number of replicas of a topic");
+  update->add_option("NAME", args_.topic.name, "the topic")->required();
+  update->add_option("--replicas", replicas_, "number of peers that store the topic")->type_name("N");
+  update
+      ->add_option("--retain", retain_,
+                   "retention limit: 10m, 64MiB, 1000; repeatable; replaces all present limits")
+      ->type_name("LIMIT")
+      ->allow_extra_args(false);
   CLI::App* create = add("create", "create a topic with a contract");
   create->add_option("NAME", args_.topic.name, "the topic")->required();
   create
@@ -232,6 +242,7 @@ void ArgumentParser::add_topic() {
 
 void ArgumentParser::add_looking() {
   join_option(command("status"));
+  command("leave")->add_option("-W,--within", topic_within_, "timeout (default 1h)")->type_name("TIME");
   command("set")
       ->add_option("ATTRIBUTE", set_attributes_,
                    "name=value or name:type=value; types: str i64 f64 bool hex nil")

@@ -49,8 +49,10 @@ struct SubArguments {
 
 struct TopicArguments {
   std::string action{}, name{};
-  std::string file{};    // export, import
-  std::string cursor{};  // forget
+  std::string file{};      // export, import
+  std::string cursor{};    // forget
+  std::string survivor{};  // recover
+  bool force = false;
   Duration within = std::chrono::hours{1};
   Json contract = Json::object();  // the fields that were given
 };

@@ -44,10 +44,12 @@ constexpr CommandText texts[] = {
      "number,\n"
      "%P publisher, %i event id, %T time, %a{name} attribute, %% percent sign.\n"
      "Escapes: \\n \\t \\0 \\\\. The default format is '%p\\n'."},
-    {"topic", "list, show, create or remove topics", "boato topic ls",
+    {"topic", "list, show, create, change or remove topics", "boato topic ls",
      "  boato topic ls\n"
      "  boato topic info orders\n"
      "  boato topic create readings --reliability unreliable --order none --retain 10m --retain 64MiB\n"
+     "  boato topic update orders --retain 30d --replicas 5\n"
+     "  boato topic recover orders --force     after the loss of a majority of the replicas\n"
      "  boato topic export orders orders.boato\n"
      "  boato topic import orders.boato --join other-overlay:7470\n"
      "  boato topic forget orders billing      delete the durable subscription 'billing'\n"
@@ -61,6 +63,10 @@ constexpr CommandText texts[] = {
      "The members of the node's topics see the change after about a second ('boato peers --topic NAME').\n"
      "'boato pub --where-members' selects subscribers by these attributes. 'boato node --attr' sets them at "
      "startup."},
+    {"leave", "hand this node's replicas to other nodes, then stop it", "boato leave",
+     "  boato leave\n\n"
+     "Use it to retire a node for good. For a restart, stop the node with SIGTERM.\n"
+     "If the handover fails, the node keeps running."},
     {"status", "show the state of this peer", "boato status",
      "  boato status          a summary, with drops and warnings\n"
      "  boato status -v       all fields and counters\n"

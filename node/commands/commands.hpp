@@ -15,6 +15,7 @@ Exit run_sub(const Arguments& arguments, const Config& config, Report& report);
 Exit run_topic(const Arguments& arguments, const Config& config, Report& report);
 Exit run_status(const Arguments& arguments, const Config& config, Report& report);
 Exit run_set(const Arguments& arguments, const Config& config, Report& report);
+Exit run_leave(const Arguments& arguments, const Config& config, Report& report);
 Exit run_peers(const Arguments& arguments, const Config& config, Report& report);
 Exit run_trace(const Arguments& arguments, const Config& config, Report& report);
 Exit run_topo(const Arguments& arguments, const Config& config, Report& report);

@@ -10,7 +10,7 @@
 namespace boato {
 namespace {
 
-constexpr Duration answer_within = std::chrono::seconds{15};
+constexpr Duration answer_within = std::chrono::seconds{20};
 
 std::string contract_words(const Json& item) {
   const auto contract = contract_from(item.value("contract", Json::object()));
@@ -57,7 +57,12 @@ void add_replicas(const Json& item, std::vector<std::vector<std::string>>& rows)
   std::uint64_t configuration = 0;
   for (const Json& s : stores)
     configuration = std::max(configuration, s.value("configuration", std::uint64_t{0}));
-  if (configuration > 0) rows.push_back({"replica set", "no. " + std::to_string(configuration)});
+  // A recovery raises the high 32 bits of the number, and restarts the low 8 bits.
+  if (configuration > 0)
+    rows.push_back(
+        {"replica set",
+         "no. " + std::to_string(configuration & 0xff) +
+             (configuration >> 32 > 0 ? " after recovery " + std::to_string(configuration >> 32) : "")});
   for (const Json& replica : item.value("replicas", Json::array())) {
     if (!replica.is_string()) continue;
     const std::string id = replica.get<std::string>();
@@ -80,8 +85,44 @@ void print_created(const Json& item, Report& report) {
   report.out.write(table(rows));
 }
 
-void warn_of_unused_fields(const Json& fields, Report& report) {
-  const auto contract = contract_from(fields);
+void print_recovery(const Json& item, Report& report) {
+  std::vector<std::vector<std::string>> rows{{"topic", printable(item.value("topic", ""))}};
+  add_replicas(item, rows);
+  rows.push_back({"survivor", item.value("survivor", "")});
+  report.out.write(table(rows));
+  report.out.line(item.value("risk", ""));
+}
+
+void print_transfer(const Json& item, Report& report) {
+  std::string text = count(item, "events") + " events";
+  if (item.value("missing", std::uint64_t{0}) > 0) text += ", " + count(item, "missing") + " are missing";
+  if (item.value("duplicate", std::uint64_t{0}) > 0)
+    text += ", " + count(item, "duplicate") + " were already present";
+  report.say(text);
+}
+
+Json topic_request(const TopicArguments& topic) {
+  const std::string& action = topic.action;
+  if (action == "ls") return Json{{"do", "topics"}};
+  Json request{{"do", "topic"}, {"topic", topic.name}};
+  if (action == "info") request["stores"] = true;
+  if (action == "rm") request["remove"] = true;
+  if (action == "forget") request["forget"] = topic.cursor;
+  if (action == "create" || action == "update")
+    request.update(Json{{action, true}, {"contract", topic.contract}});
+  if (action == "recover")
+    request.update(Json{{"recover", true}, {"from", topic.survivor}, {"force", topic.force}});
+  if (action == "export" || action == "import") {
+    request["file"] = std::filesystem::absolute(topic.file).string();
+    request["import"] = action == "import";
+    request["within_us"] = static_cast<std::uint64_t>(topic.within.count());
+  }
+  return request;
+}
+
+// `fields` are those that the user gave, and `item` has the contract in force.
+void warn_of_unused_fields(const Json& fields, const Json& item, Report& report) {
+  const auto contract = contract_from(item.value("contract", Json::object()));
   if (!contract || !contract->domain.empty()) return;
   const bool replicated = contract->durability == Durability::disk || contract->order >= Order::total ||
                           contract->reliability == Reliability::uniform;
@@ -151,54 +192,47 @@ void print_one(const Json& item, Report& report) {
 
 Exit run_topic(const Arguments& arguments, const Config& config, Report& report) {
   const std::string& action = arguments.topic.action;
-  Json request{{"do", "topic"}, {"topic", arguments.topic.name}};
-  if (action == "ls") request = Json{{"do", "topics"}};
-  if (action == "info") request["stores"] = true;
-  if (action == "rm") request["remove"] = true;
-  if (action == "forget") request["forget"] = arguments.topic.cursor;
-  if (action == "create") {
-    request["create"] = true;
-    request["contract"] = arguments.topic.contract;
-  }
+  const Json request = topic_request(arguments.topic);
   const bool transfers = action == "export" || action == "import";
-  if (transfers) {
-    request["file"] = std::filesystem::absolute(arguments.topic.file).string();
-    request["import"] = action == "import";
-    request["within_us"] = static_cast<std::uint64_t>(arguments.topic.within.count());
-  }
+  const bool declares = action == "create" || action == "update";
   const bool looks = action == "ls" || action == "info";
-  const bool finds = looks || action == "rm";
+  const bool finds =
+      looks || action == "rm" || action == "update" || action == "recover" || action == "export";
   const auto known_by = std::chrono::steady_clock::now() + std::chrono::seconds{1};
   const auto answers = [](const Json& store) { return store.value("answered", false); };
   const auto enough = [&](const Result<std::vector<Json>>& items) {
     if (!items) return items.error().code != Errc::no_such || std::chrono::steady_clock::now() > known_by;
     // A guest has no links to the replicas yet when it asks them first.
-    return !items->empty() &&
-           (action != "info" || std::ranges::all_of(items->front().value("stores", Json::array()), answers));
+    return !looks ||
+           (!items->empty() && (action != "info" ||
+                                std::ranges::all_of(items->front().value("stores", Json::array()), answers)));
   };
   const Asked asked = ask_once(
       arguments, config, report, request, transfers ? arguments.topic.within + answer_within : answer_within,
       finds ? std::function<bool(const Result<std::vector<Json>>&)>{enough} : nullptr,
       std::chrono::seconds{action == "info" ? 3 : 1});
   if (asked.failed) return *asked.failed;
-  if (action == "create") warn_of_unused_fields(arguments.topic.contract, report);
+  const Json item = asked.items.empty() ? Json::object() : asked.items.front();
+  if (declares) warn_of_unused_fields(arguments.topic.contract, item, report);
+  if (item.value("minority", false))
+    report.say("warning: no quorum of replicas is reachable, so the file may lack acknowledged events");
   if (report.json()) {
-    for (const Json& item : asked.items) report.out.line(to_line(item));
+    for (const Json& each : asked.items) report.out.line(to_line(each));
   } else if (action == "ls") {
     print_list(asked.items, report);
-  } else if (action == "info" && !asked.items.empty()) {
-    print_one(asked.items.front(), report);
-  } else if (action == "create" && !asked.items.empty()) {
-    print_created(asked.items.front(), report);
-  } else if (transfers && !asked.items.empty()) {
-    const Json& item = asked.items.front();
-    std::string text = count(item, "events") + " events";
-    if (item.value("missing", std::uint64_t{0}) > 0) text += ", " + count(item, "missing") + " are missing";
-    if (item.value("duplicate", std::uint64_t{0}) > 0)
-      text += ", " + count(item, "duplicate") + " were already present";
-    report.say(text);
+  } else if (action == "info") {
+    print_one(item, report);
+  } else if (declares) {
+    print_created(item, report);
+  } else if (action == "recover") {
+    print_recovery(item, report);
+  } else if (transfers) {
+    print_transfer(item, report);
   }
   report.out.flush();
+  if (action == "recover" && !arguments.topic.force)
+    return report.error(
+        Error{Errc::not_allowed, "nothing was changed: add --force to accept the possible loss"});
   return Exit::done;
 }
 

@@ -34,7 +34,7 @@ Result<void> read_word(const Json& json, std::string_view field, const std::arra
 }
 
 Result<std::uint64_t> read_count(const Json& json, std::string_view field) {
-  if (json.is_number_unsigned()) return json.get<std::uint64_t>();
+  if (json.is_number_unsigned() || (json.is_number_integer() && json >= 0)) return json.get<std::uint64_t>();
   if (json.is_string()) {
     const auto& text = json.get_ref<const std::string&>();
     if (const auto count = parse_count(text)) return *count;

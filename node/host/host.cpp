@@ -45,7 +45,10 @@ struct Host::Effects {
     else
       host.topics_->on_notice(host.now_, notice);
   }
-  void on_taken(const TakenNotice& taken) const { host.topics_->on_acknowledged(taken); }
+  void on_taken(const TakenNotice& taken) const {
+    if (taken.holders == 0) host.report_.unstored += taken.last.raw() - taken.first.raw() + 1;
+    host.topics_->on_acknowledged(taken);
+  }
   void on_ordered(const OrderedNotice& ordered) const { host.topics_->on_ordered(ordered); }
   void on_persist(Persist&& batch) const { host.store_->persist(std::move(batch)); }
   void on_read(const ReadWish& wish) const { host.store_->read(wish); }

@@ -42,7 +42,8 @@ void Host::step_close() {
       const std::uint64_t unsent = topics_->unsent_events();
       if (unsent > 0 && !over) return;
       if ((core_->should_stay(now_) || core_->saves()) && !over) return;
-      report_.unsent = report_.unstored = unsent;
+      report_.unsent = unsent;
+      report_.unstored += unsent;
       core_->leave(now_);
       carry_out();
       network_->flush(now_);

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/server/session.hpp"
 
-#include <boato/transfer.hpp>
-
 #include "node/format/item_json.hpp"
 #include "node/format/start_text.hpp"
-#include "node/server/declaration.hpp"
+#include "node/server/admin_requests.hpp"
 #include "node/server/node_status.hpp"
+#include "node/server/request_fields.hpp"
 #include "node/util/text.hpp"
 
 #include <sys/eventfd.h>
@@ -25,22 +24,6 @@ std::string envelope(std::int64_t id, std::string_view item, bool done) {
   if (done) line += ",\"done\":true";
   if (!item.empty()) (line += ",\"item\":") += item;
   return line += "}\n";
-}
-
-// A member of the object if it is a text, else empty.
-std::string text_in(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_string() ? found->get<std::string>() : std::string{};
-}
-
-std::uint64_t number_in(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
-}
-
-bool flag_in(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_boolean() && found->get<bool>();
 }
 
 std::optional<ReceiptLevel> level_from(const std::string& word) {
@@ -176,11 +159,17 @@ void Session::on_request(Id id, const Json& request) {
     answer_done(id);
     return hub_.ask_to_end();
   }
+  if (verb == "leave") {
+    const auto left = leave_overlay(hub_, request);
+    if (!left) return refuse(id, left.error());
+    answer(id, *left, true);
+    return hub_.ask_to_end();
+  }
   if (verb == "set") return on_set(id, request);
   if (verb == "trace") return on_trace(id, request);
   refuse(id, Error{Errc::bad_config,
                    "'do' must be pub, sub, unsub, commit, pause, topics, topic, status, peers, topology, "
-                   "trace, metrics, set or close"});
+                   "trace, metrics, set, leave or close"});
 }
 
 void Session::on_set(Id id, const Json& request) {
@@ -333,39 +322,9 @@ void Session::on_commit(Id id, const Json& request, Subscription& subscription) 
 
 void Session::on_topic(Id id, const Json& request) {
   const std::string name = text_in(request, "topic");
-  if (flag_in(request, "create")) {
-    const auto topic = declare_topic(hub_, name, request.value("contract", Json::object()));
-    if (!topic) return refuse(id, topic.error());
-    Json replicas = Json::array();
-    for (const TopicInfo& info : hub_.peer().topics())
-      if (info.name == name) replicas = to_json(info)["replicas"];
-    const Json contract = to_json((*topic)->contract());
-    return answer(id, Json{{"t", "topic"}, {"topic", name}, {"contract", contract}, {"replicas", replicas}},
-                  true);
-  }
-  if (const std::string file = text_in(request, "file"); !file.empty()) {
-    const Duration within{static_cast<std::int64_t>(number_in(request, "within_us"))};
-    const auto done = flag_in(request, "import") ? import_topic(hub_.peer(), file, name, within)
-                                                 : export_topic(hub_.peer(), name, file, within);
-    if (!done) return refuse(id, done.error());
-    return answer(id,
-                  Json{{"t", "transfer"},
-                       {"topic", name},
-                       {"events", done->events},
-                       {"missing", done->missing},
-                       {"duplicate", done->duplicate}},
-                  true);
-  }
-  if (flag_in(request, "remove")) {
-    const auto removed = hub_.peer().remove_topic(name);
-    if (!removed) return refuse(id, removed.error());
-    hub_.forget(name);
-    return answer_done(id);
-  }
-  if (const std::string cursor = text_in(request, "forget"); !cursor.empty()) {
-    const auto forgotten = hub_.peer().forget(name, cursor);
-    if (!forgotten) return refuse(id, forgotten.error());
-    return answer_done(id);
+  if (const auto changed = administer_topic(hub_, request)) {
+    if (!*changed) return refuse(id, changed->error());
+    return (*changed)->is_null() ? answer_done(id) : answer(id, **changed, true);
   }
   if (const std::uint64_t wanted = number_in(request, "wait_subs"); wanted > 0) {
     waiting_.push_back({id, name, nullptr, static_cast<std::size_t>(wanted)});

@@ -22,6 +22,7 @@
 // metrics   -                                                     metric ...
 // set       attrs, of this peer                                   done
 // close     -                                                     done; then the node ends as by TERM
+// admin_requests.hpp lists the requests that change topics, and `leave`.
 #pragma once
 
 #include <boato/peer.hpp>

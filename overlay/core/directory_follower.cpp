@@ -31,6 +31,9 @@ void DirectoryFollower::apply_changes(Time now) {
         if (record && topic && topic->replication) reconfigurator_.apply_configuration(now, *topic, *record);
         if (record && !topic) open_if_replica(now, *record);
         break;
+      case DirectoryChange::Kind::updated:
+        if (record && topic) reconfigurator_.apply_contract(now, *topic, *record);
+        break;
       case DirectoryChange::Kind::removed: on_removed(now, change.topic); break;
     }
   }
@@ -57,7 +60,7 @@ void DirectoryFollower::on_contacts(Time now, TopicState& topic, const TopicReco
 void DirectoryFollower::on_conflict_lost(Time now, TopicTag tag, const TopicRecord* winner) {
   peer_.fx.count(Counter::directory_conflicts);
   TopicState* topic = topics_.find(tag);
-  if (winner && topic && topic->contract == winner->contract) {
+  if (winner && topic && winner->accepts(topic->contract)) {
     if (topic->replication) reconfigurator_.adopt_record(now, *topic, *winner);
     return topics_.reschedule(now, *topic);
   }

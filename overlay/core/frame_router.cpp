@@ -262,6 +262,8 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::settled: return to<wire::Settled>(replicas_, f);
     case Kind::nominate: return to<wire::Nominate>(reconfigurator_, f);
     case Kind::nominated: return to<wire::Nominated>(reconfigurator_, f);
+    case Kind::transfer_query: return to<wire::TransferQuery>(handover_, f);
+    case Kind::transfer_done: return to<wire::TransferDone>(handover_, f);
 
     case Kind::order: return to_sequencer<wire::Order>(f);
     case Kind::ordered: return to_sequencer<wire::Ordered>(f);

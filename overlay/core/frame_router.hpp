@@ -3,6 +3,7 @@
 #pragma once
 
 #include "overlay/core/anti_entropy.hpp"
+#include "overlay/core/handover.hpp"
 #include "overlay/core/history_router.hpp"
 #include "overlay/core/link_manager.hpp"
 #include "overlay/core/name_lookup.hpp"
@@ -17,8 +18,8 @@ class FrameRouter {
  public:
   FrameRouter(PeerContext& peer, TopicTable& topics, ReplicaStorage& storage, ReplicaManager& replicas,
               HistoryReaders& readers, DeliveryPipeline& delivery, RosterDriver& rosters,
-              Reconfigurator& reconfigurator, ViewExchange& views, AntiEntropy& anti_entropy,
-              NameLookup& names, LinkManager& links)
+              Reconfigurator& reconfigurator, Handover& handover, ViewExchange& views,
+              AntiEntropy& anti_entropy, NameLookup& names, LinkManager& links)
       : peer_{peer},
         topics_{topics},
         storage_{storage},
@@ -26,6 +27,7 @@ class FrameRouter {
         delivery_{delivery},
         rosters_{rosters},
         reconfigurator_{reconfigurator},
+        handover_{handover},
         views_{views},
         anti_entropy_{anti_entropy},
         names_{names},
@@ -86,6 +88,7 @@ class FrameRouter {
   DeliveryPipeline& delivery_;
   RosterDriver& rosters_;
   Reconfigurator& reconfigurator_;
+  Handover& handover_;
   ViewExchange& views_;
   AntiEntropy& anti_entropy_;
   NameLookup& names_;

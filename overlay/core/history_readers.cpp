@@ -194,7 +194,7 @@ void HistoryReaders::add_numbered(Time now, TopicState& topic, ReaderId id, std:
                               topic.id, topic.contract.order},
       id, from));
   // A start time is resolved by the time at which the replicas stored the sequence numbers.
-  if (start.kind == PastKind::time) topic.number_readers.back()->begin_at(start);
+  if (start.kind == PastKind::time || start.minority) topic.number_readers.back()->begin_at(start);
   read_channel(now, topic, *topic.number_readers.back());
 }
 

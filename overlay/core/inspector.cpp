@@ -10,7 +10,7 @@ namespace {
 
 // Adds every stream of a replica's store, including streams that are no longer open.
 void describe_stored_streams(const TopicState& topic, const ViewQuestion& question, PeerView& view) {
-  view.configuration = topic.replication->number;
+  view.configuration = topic.replication->lost ? 0 : topic.replication->number;
   for (const KeptStream& kept : topic.replication->holder->kept().all()) {
     const auto stream = topic.streams.find(kept.tag);
     const Seq newest = std::max(stream ? topic.streams[*stream].highest() : Seq{}, kept.stored.highest());

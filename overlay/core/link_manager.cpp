@@ -54,7 +54,7 @@ void LinkManager::report_link_up(Time now, TopicState& topic, const LinkInfo& li
     rosters_.apply_roster_changes(now, topic);
   }
   if (topic.outside) rosters_.find_entry(now, topic);
-  if (topic.replication) topic.replication->wake(now);
+  if (topic.replication) topic.replication->on_link_up(now, link.peer);
   if (topic.replica()) {
     topic.replication->holder->on_link_up(link);
     topic.replication->holder->tell(peer_.fx);
@@ -114,6 +114,7 @@ void LinkManager::on_dial_failed(Time now, const DialWish& dial) {
   peer_.membership.on_dial_failed(now, dial, peer_.fx);
   if (dial.peer == PeerId{}) return;
   for (const auto& topic : topics_.all()) {
+    if (topic->replication) topic->replication->links.on_dial_failed(now, dial);
     if (!topic->started) continue;
     if (topic->own_roster) topic->roster.on_dial_failed(now, dial.peer, peer_.fx);
     topic->multicast.on_dial_failed(now, dial.peer, peer_.fx);

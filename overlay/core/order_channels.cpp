@@ -42,7 +42,8 @@ TopicRecord OrderChannels::channel_record(const TopicRecord& topic) const {
   channel.replicas = topic.replicas;
   channel.founders = topic.founders;
   channel.founder_incarnations = topic.founder_incarnations;
-  for (const ReplicaChange& change : topic.changes) channel.changes.push_back({change.replicas, {}});
+  for (const ReplicaChange& change : topic.changes)
+    channel.changes.push_back({change.replicas, {}, change.number});
   return channel;
 }
 
@@ -96,6 +97,11 @@ void OrderChannels::become_voter(Time now, TopicState& topic, const TopicRecord&
   if (!topic.voter()) start_voter(now, topic, record);
 }
 
+bool OrderChannels::is_outdated(const OrderVoter& voter, const TopicRecord& record) const {
+  const bool survivor = wire::is_recovery(record.configuration()) && record.replicas.has(peer_.self.id);
+  return !survivor && voter.predates(record.configuration());
+}
+
 // The voter of a disk topic resumes from its journal.
 void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& record) {
   Ordering& o = *topic.ordering;
@@ -112,7 +118,8 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
   const bool same_record = stored && stored->genesis.starts_with(text(record.genesis));
   const auto journal = same_record ? std::exchange(stored->order, {}) : StoredTopic{}.order;
   if (!journal.empty() && !BOATO_MUTANT(mutant::voter_ignores_its_journal)) {
-    if (!o.sequencer->recover(journal)) create();  // a damaged journal makes it a new incarnation
+    // A damaged or outdated journal makes it a new incarnation.
+    if (!o.sequencer->recover(journal) || is_outdated(*o.sequencer, record)) create();
     const OrderVoterView view = o.sequencer->view();
     o.generation = view.generation;
     o.recovered = view.number;

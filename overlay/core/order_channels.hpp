@@ -7,6 +7,8 @@
 
 namespace boato {
 
+class OrderVoter;
+
 class OrderChannels {
  public:
   // Marks the disk reads of a voter that scans its own log for conditional events.
@@ -22,6 +24,8 @@ class OrderChannels {
   void close(TopicState& topic);
   // Replicates the channel too, and follows the voters' log until this peer gets a voter slot.
   void become_voter(Time now, TopicState& topic, const TopicRecord& record);
+  // A recovery has replaced this voter's log with that of another voter.
+  [[nodiscard]] bool is_outdated(const OrderVoter& voter, const TopicRecord& record) const;
   // Reports newly stored events to the voter. They are withheld while a scan runs.
   void report_stored(Time now, TopicState& topic);
 

@@ -47,11 +47,15 @@ Directory::Active PeerContext::active_links() {
 
 wire::AddressList PeerContext::addresses_of(const TopicState& topic, const PeerId& peer) const {
   if (const MemberRecord* member = topic.roster.roster().find(peer)) return member->addresses();
-  if (const TopicRecord* record = directory.find(topic.tag))
+  const TopicRecord* record = directory.find(topic.tag);
+  if (record)
     for (const TopicContact& contact : record->contacts)
       if (contact.peer == peer) return contact.addresses;
   for (const KnownPeer& known : membership.passive())
     if (known.id == peer) return known.addresses;
+  if (record)
+    for (const TopicContact& contact : record->farewells)
+      if (contact.peer == peer) return contact.addresses;
   return {};
 }
 

@@ -78,6 +78,7 @@ class PeerContext {
   HoldBudget holds;
   Reconciler reconciler;
   bool leaving = false;
+  bool handing_over = false;  // the peer gives up its replicas, and takes no new ones
 
  private:
   std::vector<LinkId> active_;

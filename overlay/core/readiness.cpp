@@ -1,12 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/readiness.hpp"
 
+#include "overlay/core/lost_replicas.hpp"
 #include "overlay/core/topic_state.hpp"
 #include "overlay/wire/records.hpp"
 
 #include <algorithm>
 
 namespace boato {
+
+namespace {
+
+// This peer runs in the place of a replica, and the other replicas will replace that one now.
+std::optional<Recovery> pending_replacement(const PeerContext& peer, const TopicRecord& record) {
+  const bool disk = record.contract.durability == Durability::disk;
+  if (disk && (peer.self.flags & wire::flag_storage) == 0) return std::nullopt;
+  bool succeeds = false;
+  std::size_t reachable = 0;
+  for (const PeerId& replica : record.replicas.voters()) {
+    succeeds = succeeds || successor_of(peer, record, replica) == peer.self.id;
+    reachable += peer.links.find(replica) ? 1 : 0;
+  }
+  if (!succeeds || record.replicas.size() == 1 || record.replicas.has(peer.self.id)) return std::nullopt;
+  return Recovery{record.name, reachable, record.replicas.size(), reachable >= record.replicas.quorum()};
+}
+
+}  // namespace
 
 bool replicas_have_accepted(const PeerContext& peer, const TopicState& topic) {
   if (!topic.replication) return true;
@@ -40,6 +59,9 @@ std::vector<Recovery> pending_recoveries(const PeerContext& peer, const TopicTab
     }
     pending.push_back(std::move(recovery));
   }
+  peer.directory.each([&](const TopicRecord& record) {
+    if (auto replacement = pending_replacement(peer, record)) pending.push_back(std::move(*replacement));
+  });
   return pending;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/reconfigurator.hpp"
 
+#include "overlay/core/lost_replicas.hpp"
 #include "overlay/core/topic_state.hpp"
 
 #include <string>
@@ -37,7 +38,8 @@ void Reconfigurator::prepare_as_nominee(Time now, const LinkInfo& from, const wi
   if (!proposed) return peer_.reject_malformed(from);
   const TopicRecord* record = peer_.directory.find(message.topic);
   if (!record || !proposed->has(peer_.self.id) || !record->replicas.has(from.peer) || peer_.leaving ||
-      record->configuration() + 1 != message.number || !replicas_.can_replicate(record->contract) ||
+      peer_.handing_over || record->configuration() + 1 != message.number ||
+      !replicas_.can_replicate(record->contract) ||
       (record->contract.durability != Durability::disk && !wire::is_decided(record->contract)))
     return;
   TopicState* topic = manager_.ensure_open(now, *record, from.peer);
@@ -67,7 +69,9 @@ void Reconfigurator::propose_voters(Time now, TopicState& topic, const LinkInfo&
   const Replication& r = *topic.replication;
   if (const Seats* committed = voter->configuration(); committed && committed->number == message.number)
     return r.succession->testify(from, message, committed->peers(), committed->generation, peer_.fx);
-  if (message.number != r.number + 1 || !r.set.has(from.peer) || r.succession->drops_one(*proposed)) return;
+  if (message.number != r.number + 1 || !r.set.has(from.peer) ||
+      r.succession->drops_one(*proposed, from.peer))
+    return;
   voter->appoint(now, message.number, *proposed, false);
   topics_.schedule_sequencer(topic);
 }
@@ -75,6 +79,7 @@ void Reconfigurator::propose_voters(Time now, TopicState& topic, const LinkInfo&
 void Reconfigurator::on_deadline(Time now, TopicState& topic) {
   Replication& r = *topic.replication;
   replicas_.advance_state_transfer(now, topic);
+  if (!topic.numbers) review_lost_replicas(now, peer_, topic, replicas_);
   if (!r.succession || r.succession->next_deadline() > now) return;
   bool caught_up = r.is_whole();
   if (r.succession->by_log()) {
@@ -108,10 +113,11 @@ void Reconfigurator::apply_configuration(Time now, TopicState& topic, const Topi
   const wire::ReplicaSet before = std::exchange(r.set, record.replicas);
   const bool named = r.set.has(peer_.self.id);
   r.number = record.configuration();
-  r.settling.reseat(before);
+  r.settling.reseat(before, peer_.fx);
   if (!topic.numbers) peer_.fx.tell({TopicNotice::Kind::reconfigured, topic.tag, {}, r.set.size(), {}});
   for (auto& reading : topic.readings) reading->ask_anew(now);
   if (r.succession) r.succession->on_change(now);
+  if (r.succession && wire::is_recovery(r.number)) r.succession->hurry(now);
   r.wake(now);
   if (!r.holder && named && !topic.numbers) become_replica(now, topic, record);
   if (!topic.on_disk()) r.whole = r.number;
@@ -124,10 +130,19 @@ void Reconfigurator::apply_configuration(Time now, TopicState& topic, const Topi
   topics_.reschedule(now, topic);
 }
 
+void Reconfigurator::apply_contract(Time now, TopicState& topic, const TopicRecord& record) {
+  replicas_.apply_contract(now, topic, record);
+  topic.multicast.set_retention(wire::retention_in_caches(record.contract));
+  if (topic.ordering)
+    replicas_.apply_contract(now, *topic.ordering->channel, channels_.channel_record(record));
+  peer_.fx.tell({TopicNotice::Kind::reconfigured, topic.tag, {}, record.replicas.size(), {}});
+}
+
 void Reconfigurator::apply_voters(Time now, TopicState& topic, const TopicRecord& record) {
   TopicState& channel = *topic.ordering->channel;
   const wire::ReplicaSet former = channel.replication->set;
   apply_configuration(now, channel, channels_.channel_record(record));
+  if (topic.voter() && channels_.is_outdated(*topic.voter(), record)) topic.ordering->sequencer.reset();
   if (topic.replica() && record.replicas.has(peer_.self.id)) channels_.become_voter(now, topic, record);
   if (OrderVoter* voter = topic.voter()) voter->appoint(now, record.configuration(), record.replicas, true);
   topics_.schedule_sequencer(topic);

@@ -29,6 +29,8 @@ class Reconfigurator {
 
   // Applies a newer configuration of the same creation record. Sequence numbers continue.
   void apply_configuration(Time now, TopicState& topic, const TopicRecord& record);
+  // Applies an updated retention and number of replicas.
+  void apply_contract(Time now, TopicState& topic, const TopicRecord& record);
   // Switches to the replicas of an older creation record with the same contract. This peer sends them its own
   // cached events, and keeps serving what it has stored.
   void adopt_record(Time now, TopicState& topic, const TopicRecord& record);

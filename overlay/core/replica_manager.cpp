@@ -24,6 +24,14 @@ std::uint64_t host_of(const wire::AddressList& addresses) {
   return get_be<std::uint64_t>(ip) * 31 + get_be<std::uint64_t>(ip + 8);
 }
 
+Retention retention_of(const TopicState& topic) {
+  const Contract& contract = topic.contract;
+  // Where voters decide, `--from last` reads the log, so its newest batch must stay there.
+  const bool evicts_newest = topic.on_disk() && !wire::is_decided(contract) && !topic.numbers;
+  return {contract.retain_for, contract.retain_bytes, contract.retain_count, contract.hold == Hold::cursors,
+          evicts_newest};
+}
+
 }  // namespace
 
 wire::ReplicaSet ReplicaManager::choose(const TopicId& topic, const Contract& contract,
@@ -34,11 +42,13 @@ wire::ReplicaSet ReplicaManager::choose(const TopicId& topic, const Contract& co
   };
   const Self& self = peer_.self;
   std::vector<Candidate> candidates;
-  if (eligible(self.flags)) candidates.push_back({self.id, host_of(self.addresses), true});
+  if (eligible(self.flags) && !peer_.handing_over)
+    candidates.push_back({self.id, host_of(self.addresses), true});
   for (const LinkInfo& link : peer_.links.all())
     if (eligible(link.flags)) candidates.push_back({link.peer, host_of(link.addresses), true});
   for (const KnownPeer& known : peer_.membership.passive())
-    if (disk && eligible(known.flags)) candidates.push_back({known.id, host_of(known.addresses), false});
+    if (disk && !peer_.handing_over && eligible(known.flags))
+      candidates.push_back({known.id, host_of(known.addresses), false});
   return choose_replicas(*self.crypto, topic, candidates, contract.replicas, stay);
 }
 
@@ -77,11 +87,7 @@ void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& re
   if (!r.set.has(self.id) && !stored && !nominated) return;
 
   const bool held_by_cursors = contract.hold == Hold::cursors;
-  // Where voters decide, `--from last` reads the log, so its newest batch must stay there.
-  const bool evicts_newest = topic.on_disk() && !wire::is_decided(contract) && !topic.numbers;
-  const LogSlot log = storage_.journal_of(topic).open(
-      topic.id, Retention{contract.retain_for, contract.retain_bytes, contract.retain_count, held_by_cursors,
-                          evicts_newest});
+  const LogSlot log = storage_.journal_of(topic).open(topic.id, retention_of(topic));
   r.holder.emplace(Holder::Context{peer_.config.replication.holder, self, peer_.links, r.set, r.number,
                                    topic.tag, topic.id, peer_.slabs, wire::is_total(contract.order)},
                    log);
@@ -118,6 +124,17 @@ void ReplicaManager::start_reconfiguration_machine(Time now, TopicState& topic, 
       Rng{mix(topic.tag.raw() + ring_place(peer_.self.id))});
   if (stored) r.succession->recover(stored->promised, bytes(stored->genesis));
   r.succession->start(now);
+  if (wire::is_recovery(r.number)) r.succession->hurry(now);
+}
+
+void ReplicaManager::apply_contract(Time now, TopicState& topic, const TopicRecord& record) {
+  topic.contract = record.contract;
+  if (!topic.replica()) return;
+  Replication& r = *topic.replication;
+  storage_.journal_of(topic).set_retention(r.holder->log(), topic.id, retention_of(topic));
+  save_record(topic, &record);
+  if (r.succession) r.succession->want(now, topic.contract.replicas);
+  topics_.reschedule(now, topic);
 }
 
 void ReplicaManager::restore(Time now, TopicState& topic, const StoredTopic& stored) {
@@ -160,6 +177,7 @@ void ReplicaManager::start_state_transfer(Time now, TopicState& topic, const wir
   Replication& r = *topic.replication;
   Inheritance::Own own = r.whole > 0 ? Inheritance::Own::former : Inheritance::Own::nothing;
   if (r.lost) own = Inheritance::Own::lost;
+  if (wire::is_recovery(number)) own = Inheritance::Own::former;  // the survivor has all that is left
   topic.telling->inheritance.emplace(
       Inheritance::Context{peer_.config.past, peer_.self, peer_.links, topic.tag, topic.id, *r.holder,
                            storage_.disk_journal()},

@@ -31,6 +31,8 @@ class ReplicaManager {
   // Stores what the replica must know after a restart. A null record marks the topic as removed.
   // A nonzero `ticket` is reported to the reconfiguration machine when the write is on disk.
   void save_record(TopicState& topic, const TopicRecord* record, std::uint64_t ticket = 0);
+  // Applies an updated retention and number of replicas.
+  void apply_contract(Time now, TopicState& topic, const TopicRecord& record);
 
   // Makes this peer's replica stop waiting for the events of a stream up to `last`.
   void start_stream_after(TopicState& topic, const StreamKey& stream, Seq last);

@@ -86,6 +86,7 @@ struct TopicNotice {
     reconfigured,  // the topic has `number` replicas now
     over_limit,    // a pattern matched the topic `text`, but too many topics are open
     streams_full,  // events of `peer` were dropped, because the topic has too many streams
+    resent,        // own events up to `number` that no quorum had acknowledged were sent again
   };
   Kind kind{};
   TopicTag topic;
@@ -124,6 +125,7 @@ struct DialWish {
   PeerId peer;  // all zero: whoever answers there
   wire::AddressList addresses;
   bool awaited = false;  // an event waits for this link: it comes before links that are good to have
+  bool vacant = false;   // set by the host in a failed dial: each address refused, or another peer answered
 };
 
 class Effects {

@@ -27,7 +27,8 @@ enum class PastKind : std::uint8_t {  // wire values
 struct PastStart {
   PastKind kind{};
   std::uint64_t value = 0;
-  std::string after{};  // last: of the keys behind this one
+  std::string after{};    // last: of the keys behind this one
+  bool minority = false;  // the reachable replicas suffice, even without a quorum
 };
 
 // The numbers above `from` and up to `upto` of one stream.

@@ -16,7 +16,7 @@ namespace {
 constexpr std::uint64_t created_step = 1000;  // us
 constexpr std::uint64_t as_young_us = 10'000'000;
 constexpr Duration meet_others = std::chrono::seconds{1};
-constexpr std::size_t statements_max = 2 + 2 * contacts_max + changes_max;
+constexpr std::size_t statements_max = 3 + 2 * contacts_max + changes_max;
 
 }  // namespace
 
@@ -76,7 +76,7 @@ Result<const TopicRecord*, Errc> Directory::declare(Time now, std::string_view n
   if (contract && !wire::is_contract(*contract)) return Errc::too_large;
   const TopicRecord* known = find(name);
   if (known && !(contract && known->implicit)) {
-    if (contract && *contract != known->contract) return Errc::conflict;
+    if (contract && !known->accepts(*contract)) return Errc::conflict;
     return known;
   }
   GenesisDraft draft{name, contract};
@@ -205,7 +205,7 @@ void Directory::on(Time now, const LinkInfo& from, const wire::TopicPush& m, Act
       if (merged == Merge::changed) tell(m.topic, DirectoryChange::Kind::contacts);
     } else if (statement.type == wire::StatementType::topic_tombstone) {
       merged = merge_tombstone(*record, statement);
-    } else if (statement.type == wire::StatementType::configuration) {
+    } else if (statement.type >= wire::StatementType::configuration) {
       merged = merge_change(*record, statement.whole);
     }
     if (merged == Merge::changed)
@@ -270,6 +270,7 @@ void Directory::on(Time now, const LinkInfo& from, const wire::DirectoryRanges& 
   const auto equal = [&] {
     const bool older = from.incarnation.raw() + as_young_us < self_.incarnation.raw();
     const Time met = young_until_ == never ? now : young_until_ - config_.young;
+    exchanged_ = true;
     compared_ = compared_ || !records_.empty() || older || now >= met + meet_others || BOATO_MUTANT(124);
     if (!compared_ && young_until_ != never) next_compare_ = std::min(next_compare_, met + meet_others);
   };

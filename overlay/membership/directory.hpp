@@ -57,6 +57,7 @@ struct DirectoryChange {
                     // record has it
     replicas,       // they have decided who follows them: the record has it
     removed,        // deleted
+    updated,        // its retention or its number of replicas has changed
   };
   TopicTag topic;
   Kind kind{};
@@ -82,6 +83,7 @@ class Directory {
   // skipped.
   void recover(Time now, Bytes founding);
   // The topic's replicas have decided who follows them: the same words of a quorum, type configuration.
+  // It also takes one statement of amendments.hpp.
   void configure(Time now, TopicTag topic, Bytes statements, Active active, Effects& fx);
   // Puts a roster entry of ours among the topic's contacts.
   void announce_contact(Time now, TopicTag topic, Bytes statement, Active active, Effects& fx);
@@ -122,6 +124,8 @@ class Directory {
   // Whether a comparison with a neighbour has ended equal since the start: a name that is not found then
   // is most likely not in use.
   [[nodiscard]] bool compared() const { return compared_ && fetches_.empty(); }
+  // The same, even if the neighbour has just started too.
+  [[nodiscard]] bool exchanged() const { return exchanged_ && fetches_.empty(); }
   [[nodiscard]] std::span<const DirectoryChange> changes() const { return changes_; }
   void clear_changes() { changes_.clear(); }
   void check_invariants() const;
@@ -149,6 +153,9 @@ class Directory {
   Merge merge_contact(TopicRecord& record, const wire::StatementView& statement);
   Merge merge_tombstone(TopicRecord& record, const wire::StatementView& statement);
   Merge merge_change(TopicRecord& record, Bytes words);
+  Merge merge_update(TopicRecord& record, const wire::StatementView& statement);
+  Merge merge_recovery(TopicRecord& record, const wire::StatementView& statement);
+  Merge append_change(TopicRecord& record, ReplicaChange change);
   [[nodiscard]] bool long_dead(Time now, Bytes statements) const;
   [[nodiscard]] bool expired(Time now, std::uint64_t removed_us) const;
   TopicRecord* insert(std::unique_ptr<TopicRecord> record);
@@ -184,7 +191,7 @@ class Directory {
   std::uint64_t news_compared_ = 0;  // when the last comparison began
   Time next_compare_ = never;
   Time young_until_ = never;
-  bool compared_ = false;
+  bool compared_ = false, exchanged_ = false;
 };
 
 }  // namespace boato

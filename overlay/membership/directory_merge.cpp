@@ -3,6 +3,7 @@
 // the same record, in whatever order statements came.
 #include "overlay/base/mutant.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/membership/amendments.hpp"
 #include "overlay/membership/directory.hpp"
 #include "overlay/wire/contract.hpp"
 #include "overlay/wire/records.hpp"
@@ -131,8 +132,11 @@ Directory::Merge Directory::merge_tombstone(TopicRecord& record, const wire::Sta
 Directory::Merge Directory::merge_change(TopicRecord& record, Bytes words) {
   wire::StatementView word;
   wire::Configuration decided;
-  if (!wire::parse_statement(words, word) || word.type != wire::StatementType::configuration ||
-      !wire::decode_record(word.body, decided) || decided.founding != record.genesis_hash)
+  if (!wire::parse_statement(words, word)) return Merge::refused;
+  if (word.type == wire::StatementType::topic_update) return merge_update(record, word);
+  if (word.type == wire::StatementType::topic_recovery) return merge_recovery(record, word);
+  if (word.type != wire::StatementType::configuration) return Merge::same;  // of a later version
+  if (!wire::decode_record(word.body, decided) || decided.founding != record.genesis_hash)
     return Merge::refused;
   if (decided.number != record.configuration() + 1) return Merge::same;
   const auto replicas = wire::ReplicaSet::parse(decided.replicas);
@@ -146,10 +150,35 @@ Directory::Merge Directory::merge_change(TopicRecord& record, Bytes words) {
     voters |= 1U << *voter;
   }
   if (static_cast<std::size_t>(std::popcount(voters)) < record.replicas.quorum()) return Merge::refused;
-  record.replicas = *replicas;
-  record.changes.push_back({*replicas, copy(words)});
+  return append_change(record, {*replicas, copy(words), decided.number});
+}
+
+Directory::Merge Directory::append_change(TopicRecord& record, ReplicaChange change) {
+  record.replicas = change.replicas;
+  record.changes.push_back(std::move(change));
   ++declarations_revision_;
   tell(record.tag, DirectoryChange::Kind::replicas);
+  return Merge::changed;
+}
+
+Directory::Merge Directory::merge_recovery(TopicRecord& record, const wire::StatementView& statement) {
+  ReplicaChange change = decode_recovery(record, statement);
+  if (change.number == 0) return Merge::same;
+  if (!holds(self_, statement)) return Merge::forged;
+  // A recovery is valid without the changes before it. They only name the former voters of a stored log.
+  if (record.contract.durability != Durability::disk || record.changes.size() >= changes_max)
+    record.changes.clear();
+  return append_change(record, std::move(change));
+}
+
+Directory::Merge Directory::merge_update(TopicRecord& record, const wire::StatementView& statement) {
+  DecodedUpdate decoded = decode_update(record, statement);
+  if (!decoded.update) return Merge::same;
+  if (!holds(self_, statement)) return Merge::forged;
+  record.update = std::move(decoded.update);
+  record.contract = std::move(decoded.contract);
+  ++declarations_revision_;
+  tell(record.tag, DirectoryChange::Kind::updated);
   return Merge::changed;
 }
 

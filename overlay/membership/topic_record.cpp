@@ -15,7 +15,7 @@ constexpr auto record_personal = personal("boato/1 record");
 }  // namespace
 
 std::size_t TopicRecord::bytes() const {
-  std::size_t sum = genesis.size() + tombstone.size();
+  std::size_t sum = genesis.size() + tombstone.size() + (update ? update->statement.size() : 0);
   for (const ReplicaChange& c : changes) sum += c.statements.size();
   for (const TopicContact& c : contacts) sum += c.statement.size();
   for (const TopicContact& c : farewells) sum += c.statement.size();
@@ -40,6 +40,7 @@ void append_founding(const TopicRecord& record, std::vector<std::byte>& out) {
   out.insert(out.end(), record.genesis.begin(), record.genesis.end());
   for (const ReplicaChange& c : record.changes)
     out.insert(out.end(), c.statements.begin(), c.statements.end());
+  if (record.update) out.insert(out.end(), record.update->statement.begin(), record.update->statement.end());
 }
 
 void append_statements(const TopicRecord& record, std::vector<std::byte>& out) {
@@ -61,7 +62,7 @@ Bytes same_words(Bytes statements) {
 }
 
 std::uint64_t version_of(const Crypto& crypto, const TopicRecord& record) {
-  std::array<Bytes, 3 + 2 * contacts_max> parts;
+  std::array<Bytes, 4 + 2 * contacts_max> parts;
   std::size_t n = 0;
   parts[n++] = record.genesis;
   // Of a decision each peer may have the words of another quorum: what was decided counts.
@@ -72,6 +73,7 @@ std::uint64_t version_of(const Crypto& crypto, const TopicRecord& record) {
     put_be(present.data() + present.size() - 8, record.configuration());
     parts[n++] = present;
   }
+  if (record.update) parts[n++] = record.update->statement;
   parts[n++] = record.tombstone;
   for (const TopicContact& c : record.contacts) parts[n++] = c.statement;
   for (const TopicContact& c : record.farewells) parts[n++] = c.statement;

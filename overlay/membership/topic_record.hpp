@@ -4,12 +4,14 @@
 
 #include "overlay/base/crypto.hpp"
 #include "overlay/base/strong.hpp"
+#include "overlay/wire/configuration_number.hpp"
 #include "overlay/wire/fields.hpp"
 #include "overlay/wire/replica_set.hpp"
 #include "overlay/wire/statement.hpp"
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,7 +35,15 @@ inline constexpr std::size_t changes_max = 64;  // of who the replicas are, ever
 // A configuration after the founding, with the words of a quorum of the one before.
 struct ReplicaChange {
   wire::ReplicaSet replicas;
-  std::vector<std::byte> statements;
+  std::vector<std::byte> statements;  // one statement, if it is a recovery
+  std::uint64_t number = 0;
+};
+
+// The newest update of a contract.
+struct ContractUpdate {
+  Contract declared;  // the contract of the genesis
+  std::uint64_t version = 0;
+  std::vector<std::byte> statement;
 };
 
 struct TopicRecord {
@@ -41,9 +51,10 @@ struct TopicRecord {
   TopicTag tag;
   std::uint64_t life = 0;
   std::string name;
-  Contract contract;
-  wire::ReplicaSet replicas;  // the present ones; none unless wire::has_replicas(contract)
-  wire::ReplicaSet founders;  // by the founding
+  Contract contract;                             // in force
+  std::shared_ptr<const ContractUpdate> update;  // null: it is the declared one
+  wire::ReplicaSet replicas;                     // the present ones; none unless wire::has_replicas(contract)
+  wire::ReplicaSet founders;                     // by the founding
   std::vector<ReplicaChange> changes;
   PeerId creator;
   std::uint64_t created_us = 0;
@@ -60,9 +71,14 @@ struct TopicRecord {
   std::size_t counted = 0;    // bytes() as the directory's total has it
 
   [[nodiscard]] bool alive() const { return tombstone.empty(); }
-  [[nodiscard]] std::uint64_t configuration() const { return 1 + changes.size(); }
-  // The replicas by the configuration before the present one.
+  [[nodiscard]] std::uint64_t configuration() const { return changes.empty() ? 1 : changes.back().number; }
+  // Whether a declaration succeeds. Configuration files may still hold the contract from before an update.
+  [[nodiscard]] bool accepts(const Contract& declared) const {
+    return declared == contract || (update && declared == update->declared);
+  }
+  // The replicas by the configuration before the present one. A recovery takes nothing over from them.
   [[nodiscard]] const wire::ReplicaSet& former() const {
+    if (wire::is_recovery(configuration())) return replicas;
     return changes.size() < 2 ? founders : changes[changes.size() - 2].replicas;
   }
   // Whether the peer is a replica, or was one.

@@ -71,6 +71,10 @@ class Multicast {
     expect_events(now);
     begin(now);
   }
+  void set_retention(Duration retention) {
+    context_.retention = retention;
+    context_.cache.retain(context_.slot, retention, context_.slabs);
+  }
   void set_kept(const KeptStreams* kept) { context_.kept = kept; }
   // What members tell joiners besides where streams begin; opaque here. The greatest counts.
   struct Mark {

@@ -21,6 +21,16 @@ std::optional<LinkId> PastReader::link_to(const PeerId& voter) const {
   return link ? std::optional{link->id} : std::nullopt;
 }
 
+std::size_t PastReader::reachable() const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      context_.set.voters(), [&](const PeerId& voter) { return link_to(voter).has_value(); }));
+}
+
+std::size_t PastReader::quorum() const {
+  return start_.minority ? std::clamp<std::size_t>(reachable(), 1, context_.set.quorum())
+                         : context_.set.quorum();
+}
+
 std::optional<LinkId> PastReader::any_link() {
   const auto voters = context_.set.voters();
   for (std::size_t i = 0; i < voters.size(); ++i)
@@ -107,11 +117,10 @@ void PastReader::from_cache(Time now, TopicSlot slot, const StreamSet& streams, 
 
 void PastReader::give_up(Time now, Effects& fx) {
   if (open_ == 0) return;
-  const auto reachable = static_cast<std::size_t>(std::ranges::count_if(
-      context_.set.voters(), [&](const PeerId& voter) { return link_to(voter).has_value(); }));
+  const bool has_quorum = reachable() >= quorum();
   for (Track& t : tracks_) {
     if (t.want <= t.done || t.after) continue;
-    if (reachable < context_.set.quorum()) t.since = now;  // those who are away may have it
+    if (!has_quorum) t.since = now;  // those who are away may have it
     if (t.since + context_.config.give_up_after > now) continue;
     const Seq upto = t.ahead > Seq{} ? Seq{t.ahead.raw() - 1} : t.want;
     fx.count(Counter::events_lost, upto.raw() - t.done.raw());

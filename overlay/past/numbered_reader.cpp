@@ -37,15 +37,7 @@ void NumberedReader::take_numbers(Time now, bool whole, bool read,
       if (i < d.index || !well_formed_runs(event.payload)) continue;
       RunReader reader{event.payload};
       for (NumberedRun run; reader.next(run);) {
-        if (run.generation < generation_) continue;
-        if (run.generation > generation_) {
-          if (generation_ != 0) begin_anew(now);
-          generation_ = run.generation;
-        }
-        known_ = std::max(known_, run.end() - 1);
-        if (run.end() <= next_) continue;  // a second holder repeats what it has not seen told
-        if (run.number < next_) run.skip(next_ - run.number);
-        place_run(runs_, run);
+        take_run(run);
       }
     }
   }
@@ -54,7 +46,45 @@ void NumberedReader::take_numbers(Time now, bool whole, bool read,
   wake(now);
 }
 
+void NumberedReader::take_run(NumberedRun run) {
+  if (const auto [start, fresh] = generations_.try_emplace(run.generation, run.number);
+      fresh || run.number < start->second) {
+    start->second = run.number;
+    void_older_numbers(run.generation, run.number);
+  }
+  if (!clip(run)) return;
+  known_ = std::max(known_, run.end() - 1);
+  if (run.end() <= next_) return;  // a second holder repeats what it has not seen told
+  if (run.number < next_) run.skip(next_ - run.number);
+  place_run(runs_, run);
+}
+
+// Removes the numbers that a later generation has assigned again. False: none is left.
+bool NumberedReader::clip(NumberedRun& run) const {
+  for (auto later = generations_.upper_bound(run.generation); later != generations_.end(); ++later) {
+    if (run.number >= later->second) return false;
+    run.count = static_cast<std::uint32_t>(std::min(run.end(), later->second) - run.number);
+  }
+  return true;
+}
+
+// A generation continues the log of a survivor, which may have lacked the last numbers.
+void NumberedReader::void_older_numbers(std::uint64_t generation, std::uint64_t from) {
+  if (generations_.begin()->first == generation) return;
+  const Ring<NumberedRun> runs = std::exchange(runs_, {});
+  if (generation_ < generation) next_ = std::max(from_, std::min(next_, from));
+  known_ = next_ - 1;
+  for (std::size_t i = 0; i < runs.size(); ++i) {
+    NumberedRun run = runs[i];
+    if (!clip(run)) continue;
+    place_run(runs_, run);
+    known_ = std::max(known_, run.end() - 1);
+  }
+  past_ = std::min(past_, known_);
+}
+
 void NumberedReader::begin_anew(Time now) {
+  generations_.clear();
   channel_.clear();
   runs_.clear();
   next_ = from_;
@@ -132,6 +162,7 @@ void NumberedReader::tell_gap(std::uint64_t count, GapReason reason, Effects& fx
 // So many of the run in front have had their turn.
 void NumberedReader::pass(std::uint64_t count) {
   NumberedRun& run = runs_[0];
+  generation_ = run.generation;
   Source& source = sources_[run.stream];
   source.done = std::max(source.done, Seq{run.first.raw() + count - 1});
   for (auto at = given_.lower_bound({run.stream, Seq{}});
@@ -207,7 +238,8 @@ std::optional<LinkId> NumberedReader::any_link() {
     ++reachable;
     if (!chosen) chosen = link ? link->id : LinkId{};  // a replica on this peer is spoken to over link zero
   }
-  if (reachable < context_.set.quorum()) waits_since_ = never;  // those who are away may have it
+  if (reachable < (channel_start_.minority ? 1 : context_.set.quorum()))
+    waits_since_ = never;  // those who are away may have it
   return chosen;
 }
 

@@ -90,6 +90,9 @@ class NumberedReader {
   [[nodiscard]] bool knows_next() const { return !runs_.empty() && runs_.front().number <= next_; }
   void wake(Time at) { due_ = std::min(due_, at); }
   void name(const StreamKey& key, Seq floor);
+  void take_run(NumberedRun run);
+  [[nodiscard]] bool clip(NumberedRun& run) const;
+  void void_older_numbers(std::uint64_t generation, std::uint64_t from);
   void expire(StreamTag tag, SeqRange range);
   void keep(StreamTag tag, Seq first, Given given);
   [[nodiscard]] const Given* given(StreamTag tag, Seq seq) const;
@@ -107,9 +110,10 @@ class NumberedReader {
   std::vector<Delivery> channel_;
   Ring<NumberedRun> runs_;  // by number, disjoint, from next_ on
   std::uint64_t next_;
-  std::uint64_t generation_ = 0;
-  std::uint64_t known_ = 0;  // the highest number heard of
-  std::uint64_t past_ = 0;   // the past ends here
+  std::uint64_t generation_ = 0;                        // of the last number that had its turn
+  std::map<std::uint64_t, std::uint64_t> generations_;  // the lowest known number of each
+  std::uint64_t known_ = 0;                             // the highest number heard of
+  std::uint64_t past_ = 0;                              // the past ends here
   bool whole_ = false, read_ = false, live_ = false, room_ = true;
   bool begun_ = false;  // something has gone out
   std::map<StreamTag, Source> sources_;

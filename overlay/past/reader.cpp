@@ -220,7 +220,7 @@ std::size_t PastReader::answers() const {
 // Who is not named by then is new, and wanted whole.
 bool PastReader::sure(Time now) const {
   const std::size_t told = answers();
-  return told >= context_.set.quorum() || (told > 0 && now - began_ >= context_.config.unsure_after);
+  return told >= quorum() || (told > 0 && now - began_ >= context_.config.unsure_after);
 }
 
 bool PastReader::on(Time now, const LinkInfo& from, const wire::PastTell& tell, Effects& fx) {

@@ -79,7 +79,7 @@ class PastReader {
 
   [[nodiscard]] bool live() const { return live_; }
   // A quorum has said where streams begin.
-  [[nodiscard]] bool knows_starts() const { return begun_ && answers() >= context_.set.quorum(); }
+  [[nodiscard]] bool knows_starts() const { return begun_ && answers() >= quorum(); }
   // Where each stream began for this reader.
   [[nodiscard]] std::vector<StreamSpan> starts() const;
   [[nodiscard]] std::uint64_t behind() const;  // events that are known and not handed out
@@ -137,6 +137,8 @@ class PastReader {
     return !resumed_ && (start_.kind == PastKind::now || start_.kind == PastKind::last);
   }
   [[nodiscard]] std::size_t answers() const;
+  [[nodiscard]] std::size_t reachable() const;
+  [[nodiscard]] std::size_t quorum() const;
   [[nodiscard]] bool sure(Time now) const;
   [[nodiscard]] std::optional<LinkId> link_to(const PeerId& voter) const;
   [[nodiscard]] std::optional<LinkId> any_link();

@@ -16,6 +16,10 @@ LogSlot Journal::open(const TopicId& topic, const Retention& retain) {
   return log;
 }
 
+void Journal::set_retention(LogSlot log, const TopicId& topic, const Retention& limits) {
+  if (!failed_) ops_.emplace_back(KeepTopic{log, topic, limits});
+}
+
 void Journal::save(LogSlot log, LogMeta meta, TopicTag tag, std::uint64_t word) {
   if (failed_) return;
   if (word > 0)

@@ -47,6 +47,7 @@ class Journal {
 
   // A log of this topic, opened or made, that keeps events so long.
   [[nodiscard]] LogSlot open(const TopicId& topic, const Retention& retain);
+  void set_retention(LogSlot log, const TopicId& topic, const Retention& limits);
   // Kept with it: the topic's founding and who its replicas have been, so that both are known again when all
   // peers have restarted, and what this voter has promised.
   void save(LogSlot log, LogMeta meta, TopicTag tag, std::uint64_t word);

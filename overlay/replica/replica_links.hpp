@@ -13,6 +13,7 @@
 #include <chrono>
 #include <cstddef>
 #include <utility>
+#include <vector>
 
 namespace boato {
 
@@ -61,6 +62,21 @@ class ReplicaLinks {
   // Fewer than a quorum are, and were not for a while.
   [[nodiscard]] bool minority() const { return minority_; }
 
+  void on_link_up(const PeerId& peer) {
+    std::erase_if(vacant_, [&](const auto& entry) { return entry.first == peer || !set_.has(entry.first); });
+  }
+  void on_dial_failed(Time now, const DialWish& dial) {
+    if (!dial.vacant)
+      on_link_up(dial.peer);
+    else if (set_.has(dial.peer) && vacant_since(dial.peer) == never)
+      vacant_.emplace_back(dial.peer, now);
+  }
+  // Since then, the host of this replica has answered every dial without it. `never`: it may be running.
+  [[nodiscard]] Time vacant_since(const PeerId& peer) const {
+    const auto at = std::ranges::find(vacant_, peer, &std::pair<PeerId, Time>::first);
+    return at == vacant_.end() ? never : at->second;
+  }
+
  private:
   const ReplicaLinksConfig& config_;
   const wire::ReplicaSet& set_;
@@ -68,6 +84,7 @@ class ReplicaLinks {
   const LinkTable& links_;
   Time due_ = never, below_since_ = never;
   bool wanted_ = false, minority_ = false;
+  std::vector<std::pair<PeerId, Time>> vacant_;
 };
 
 }  // namespace boato

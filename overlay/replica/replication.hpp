@@ -45,6 +45,10 @@ struct Replication {
     links.wake(now);
     if (succession) succession->start(now);
   }
+  void on_link_up(Time now, const PeerId& peer) {
+    links.on_link_up(peer);
+    wake(now);
+  }
   void on_link_down(Time now, const PeerId& peer) {
     settling.on_link_down(peer);
     if (set.has(peer)) wake(now);

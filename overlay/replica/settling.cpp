@@ -27,10 +27,10 @@ void Settling::restart() {
   due_ = never;
 }
 
-void Settling::reseat(const wire::ReplicaSet& former) {
+void Settling::reseat(const wire::ReplicaSet& former, Effects& fx) {
   const std::array<Seq, wire::voters_max> said = std::exchange(held_, {});
-  for (std::size_t i = 0; i < set_.size(); ++i)
-    if (const auto before = former.index_of(set_.voters()[i])) held_[i] = said[*before];
+  for (const PeerId& replica : set_.voters())  // a smaller set may have a quorum already
+    if (const auto before = former.index_of(replica)) on_held(replica, said[*before], fx);
 }
 
 std::uint32_t Settling::holders(Seq last) const {
@@ -103,6 +103,7 @@ std::uint64_t Settling::unsettled() const {
 void Settling::on_deadline(Time now, Effects& fx) {
   if (due_ > now) return;
   due_ = never;
+  Seq resent;
   for (std::size_t v = 0; v < set_.size(); ++v) {
     const PeerId& voter = set_.voters()[v];
     const LinkInfo* link = voter == self_ ? nullptr : links_.find(voter);
@@ -116,8 +117,10 @@ void Settling::on_deadline(Time now, Effects& fx) {
       if (now - own.pushed < config_.push_after) break;
       bytes += own.bytes.size();
       fx.send(link->id, Flow::repair, wire::Repair{tag_, false}, own.bytes);
+      resent = std::max(resent, own.last);
     }
   }
+  if (resent > Seq{}) fx.tell({TopicNotice::Kind::resent, tag_, {}, resent.raw(), {}});
   for (std::size_t i = settled_; i < own_.size(); ++i) {
     if (now - own_[i].pushed >= config_.push_after) own_[i].pushed = now;
     due_ = std::min(due_, own_[i].pushed + config_.push_after);

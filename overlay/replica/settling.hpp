@@ -31,7 +31,7 @@ class Settling {
   // theirs to fetch; published() is called again for what the peer still has.
   void restart();
   // The replicas have decided who follows them: what those who stay have said still holds.
-  void reseat(const wire::ReplicaSet& former);
+  void reseat(const wire::ReplicaSet& former, Effects& fx);
   void published(Time now, Seq first, Seq last, const EventRef& bytes);
   // The replica holds all up to `upto`. Nothing if it is no voter.
   void on_held(const PeerId& replica, Seq upto, Effects& fx);

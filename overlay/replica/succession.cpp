@@ -13,6 +13,12 @@ namespace boato {
 
 using wire::NominateStep;
 
+namespace {
+
+constexpr Duration hurry_for = std::chrono::seconds{10}, hurried_look_every = std::chrono::milliseconds{100};
+
+}  // namespace
+
 void Succession::recover(const Epoch& promised, Bytes kept) {
   if (BOATO_MUTANT(411)) return;  // forgets over a restart what it has promised and accepted
   promised_ = promised;
@@ -27,6 +33,34 @@ void Succession::on_change(Time now) {
   give_up(now);
   away_since_ = never_yet();
   few_since_ = never;
+}
+
+void Succession::hurry(Time now) {
+  hurry_until_ = now + hurry_for;
+  if (!step_) due_ = now;
+}
+
+void Succession::want(Time now, std::uint32_t replicas) {
+  if (std::exchange(wanted_, replicas) != replicas) hurry(now);
+}
+
+void Succession::on_gone(Time now, const PeerId& replica) {
+  const auto index = context_.set.index_of(replica);
+  const Time overdue = now - context_.config.replace_after;
+  if (!index || away_since_[*index] <= overdue) return;
+  away_since_[*index] = overdue;
+  hurry(now);
+}
+
+void Succession::set_resigning(Time now, bool resigning) {
+  if (std::exchange(resigning_, resigning) == resigning) return;
+  if (!gathers_) give_up(now);
+  hurry(now);
+}
+
+Time Succession::next_look(Time now) {
+  return now +
+         rng_.jitter(resigning_ || now < hurry_until_ ? hurried_look_every : context_.config.look_every);
 }
 
 // --- the voter
@@ -67,7 +101,7 @@ void Succession::on(const LinkInfo& from, const wire::Nominate& m, bool whole, E
   if (m.step == NominateStep::accept) {
     const auto next = wire::ReplicaSet::parse(m.replicas);
     if (!next) return fx.refuse(DropReason::malformed, from.id, from.peer, context_.tag);
-    if (drops_one(*next)) return fx.send(from.id, Flow::control, answer);
+    if (drops_one(*next, from.peer)) return fx.send(from.id, Flow::control, answer);
     accepted_ = signed_word(m, ballot);
   }
   answer.granted = true;
@@ -76,7 +110,8 @@ void Succession::on(const LinkInfo& from, const wire::Nominate& m, bool whole, E
   answers_.push_back({++mark_, from.id, answer, accepted_});
 }
 
-bool Succession::drops_one(const wire::ReplicaSet& next) const {
+bool Succession::drops_one(const wire::ReplicaSet& next, const PeerId& proposer) const {
+  if (context_.set.has(proposer) && (!next.has(proposer) || context_.set.size() > target())) return false;
   return std::ranges::any_of(context_.set.voters(),
                              [&](const PeerId& voter) { return !next.has(voter) && here(voter); });
 }
@@ -102,15 +137,23 @@ void Succession::on_saved(std::uint64_t mark, bool kept, Effects& fx) {
 
 // --- the proposer
 
-bool Succession::enough() const {
-  const std::size_t most = std::min<std::size_t>(context_.wanted, wire::voters_max);
-  return context_.set.size() >= most - (most % 2 == 0 ? 1 : 0);
+std::size_t Succession::target() const {
+  const std::size_t most = std::min<std::size_t>(wanted_, wire::voters_max);
+  return most - (most % 2 == 0 ? 1 : 0);
+}
+
+// A smaller set keeps the first of these.
+std::vector<PeerId> Succession::reachable_first(std::vector<PeerId> replicas) const {
+  std::ranges::stable_partition(replicas, [&](const PeerId& replica) { return here(replica); });
+  if (replicas.size() > target()) replicas.resize(target());
+  return replicas;
 }
 
 // Nobody is away, and nobody is wanted or to be had.
 bool Succession::may_rest() const {
   return std::ranges::all_of(context_.set.voters(), [&](const PeerId& voter) { return here(voter); }) &&
-         (enough() || context_.links.size() == 0);
+         (context_.set.size() == target() || context_.links.size() == 0) &&
+         !(resigning_ && context_.set.has(context_.self.id));
 }
 
 // Those who stay, if others are to keep the topic with them. Only the first that is here looks: the others
@@ -118,8 +161,10 @@ bool Succession::may_rest() const {
 std::optional<std::vector<PeerId>> Succession::look(Time now) {
   std::vector<PeerId> stay;
   const auto voters = context_.set.voters();
-  bool first = true;
+  if (resigning_ && !context_.set.has(context_.self.id)) return std::nullopt;
+  bool first = !resigning_;
   for (std::size_t i = 0; i < voters.size(); ++i) {
+    if (resigning_ && voters[i] == context_.self.id) continue;
     if (here(voters[i])) {
       if (first && voters[i] != context_.self.id) return std::nullopt;
       first = false;
@@ -130,23 +175,31 @@ std::optional<std::vector<PeerId>> Succession::look(Time now) {
     if (away_since_[i] == never || now - away_since_[i] < context_.config.replace_after)
       stay.push_back(voters[i]);
   }
-  if (stay.size() == voters.size() && enough()) return std::nullopt;
-  return stay;
+  if (stay.size() == voters.size() && voters.size() == target()) return std::nullopt;
+  return reachable_first(std::move(stay));
 }
 
 void Succession::propose(Time now, wire::ReplicaSet next, Effects& fx) {
   const bool grows = std::ranges::all_of(context_.set.voters(), [&](const PeerId& v) { return next.has(v); });
-  if (next == context_.set || next.size() < context_.set.size()) {
+  const std::size_t fewest = resigning_ ? 1 : std::min(context_.set.size(), target());
+  if (next == context_.set || next.size() < fewest) {
     few_since_ = never;
     return;
   }
   if (grows && few_since_ == never) few_since_ = now;
-  if (grows && now - few_since_ < context_.config.grow_after) return;
+  if (grows && now >= hurry_until_ && now - few_since_ < context_.config.grow_after) return;
   next_ = std::move(next);
   step_ = NominateStep::ready;
   ready_.clear();
   until_ = now + context_.config.give_up_after;
+  if (std::ranges::all_of(next_.voters(), [&](const PeerId& peer) { return context_.set.has(peer); }))
+    return begin_deciding(now, fx);
   ask(now, fx);
+}
+
+void Succession::begin_deciding(Time now, Effects& fx) {
+  if (context_.by_log) return begin_gathering(now, fx);
+  begin_ballot(now, fx);
 }
 
 void Succession::begin_ballot(Time now, Effects& fx) {
@@ -190,7 +243,7 @@ void Succession::take_word(std::size_t voter, const wire::Configuration& said, B
 }
 
 void Succession::ask(Time now, Effects& fx) {
-  due_ = now + rng_.jitter(context_.config.again_after);
+  due_ = now + rng_.jitter(now < hurry_until_ ? hurried_look_every : context_.config.again_after);
   const std::vector<std::byte> packed = next_.packed();
   const auto send = [&](const PeerId& peer) {
     const LinkInfo* link = context_.links.find(peer);
@@ -220,7 +273,7 @@ void Succession::ask_again(Time now, Effects& fx) {
 void Succession::give_up(Time now) {
   step_.reset();
   until_ = never;
-  due_ = now + rng_.jitter(context_.config.look_every);
+  due_ = next_look(now);
 }
 
 std::vector<std::byte> Succession::on(Time now, const LinkInfo& from, const wire::Nominated& m, Effects& fx) {
@@ -236,8 +289,7 @@ std::vector<std::byte> Succession::on(Time now, const LinkInfo& from, const wire
     const bool all = std::ranges::all_of(next_.voters(), [&](const PeerId& peer) {
       return context_.set.has(peer) || std::ranges::find(ready_, peer) != ready_.end();
     });
-    if (all && context_.by_log) begin_gathering(now, fx);
-    if (all && !context_.by_log) begin_ballot(now, fx);
+    if (all) begin_deciding(now, fx);
     return {};
   }
   const auto voter = context_.set.index_of(from.peer);

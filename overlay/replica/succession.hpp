@@ -8,8 +8,8 @@
 // differ. Of a topic with a total order the voters' log decides instead (overlay/sequencer/seating.cpp): the
 // one who proposes tells the voters until it has, and gathers their signed words. Rules: (1) a voter says
 // nothing that its disk has not; (2) it votes on the next change only when it holds what it owed to the last
-// one; (3) nobody is voted out whom the voter can reach. Knows peers and ballots; does not know events, nor
-// how a newcomer gets them (overlay/past/inheritance.hpp).
+// one; (3) nobody is voted out whom the voter can reach, unless the set shrinks or the proposer leaves it.
+// Knows peers and ballots; does not know events, nor how a newcomer gets them (overlay/past/inheritance.hpp).
 #pragma once
 
 #include "overlay/base/rng.hpp"
@@ -44,13 +44,21 @@ class Succession {
     std::uint32_t wanted = 0;  // replicas, by the contract
     bool by_log = false;       // the voters' log decides
   };
-  Succession(const Context& context, Rng rng) : context_{context}, rng_{rng} {}
+  Succession(const Context& context, Rng rng) : context_{context}, rng_{rng}, wanted_{context.wanted} {}
 
   // What this voter had said when its process began. `kept`: as kept() gave it; statements of others before
   // its own are passed over.
   void recover(const Epoch& promised, Bytes kept);
   // There are other replicas now: what was asked about them is over.
   void on_change(Time now);
+  // The next changes are made without the usual delays.
+  void hurry(Time now);
+  // The contract asks for this many replicas now.
+  void want(Time now, std::uint32_t replicas);
+  // This replica will not return, so it is replaced at once.
+  void on_gone(Time now, const PeerId& replica);
+  // While this is set, this replica proposes a configuration without itself.
+  void set_resigning(Time now, bool resigning);
 
   // --- as a voter
   // `whole`: this peer holds all that it owes to the present configuration.
@@ -63,8 +71,8 @@ class Succession {
 
   // --- by the log
   [[nodiscard]] bool by_log() const { return context_.by_log; }
-  // Whether somebody whom we can reach would have no say any more.
-  [[nodiscard]] bool drops_one(const wire::ReplicaSet& next) const;
+  // Whether the proposal breaks rule 3.
+  [[nodiscard]] bool drops_one(const wire::ReplicaSet& next, const PeerId& proposer) const;
   // Answers with our word that the log has decided these, in that generation of it. All say the same.
   void testify(const LinkInfo& from, const wire::Nominate& m, const wire::ReplicaSet& decided,
                std::uint64_t generation, Effects& fx) const;
@@ -84,7 +92,7 @@ class Succession {
   template <class Choose>
   void on_deadline(Time now, bool whole, Choose&& choose, Effects& fx) {
     if (due_ > now) return;
-    due_ = now + rng_.jitter(context_.config.look_every);
+    due_ = next_look(now);
     if (step_) return ask_again(now, fx);
     if (const auto stay = look(now); stay && whole) propose(now, choose(std::span<const PeerId>{*stay}), fx);
     if (!step_ && may_rest()) due_ = never;
@@ -110,7 +118,10 @@ class Succession {
   [[nodiscard]] bool here(const PeerId& peer) const {
     return peer == context_.self.id || context_.links.find(peer);
   }
-  [[nodiscard]] bool enough() const;  // as many as the contract asks for
+  [[nodiscard]] std::size_t target() const;  // the size of the set that the contract asks for
+  [[nodiscard]] Time next_look(Time now);
+  [[nodiscard]] std::vector<PeerId> reachable_first(std::vector<PeerId> replicas) const;
+  void begin_deciding(Time now, Effects& fx);
   [[nodiscard]] bool may_rest() const;
   [[nodiscard]] std::optional<std::vector<PeerId>> look(Time now);
   [[nodiscard]] std::vector<std::byte> signed_word(const wire::Nominate& m, const Epoch& ballot) const;
@@ -125,6 +136,9 @@ class Succession {
 
   const Context context_;
   Rng rng_;
+  std::uint32_t wanted_;
+  bool resigning_ = false;
+  Time hurry_until_{};
   // The voter.
   Epoch promised_;
   std::vector<std::byte> accepted_;  // our statement on the next configuration; empty: none

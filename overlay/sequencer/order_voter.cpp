@@ -5,6 +5,7 @@
 
 #include "overlay/base/check.hpp"
 #include "overlay/base/mutant.hpp"
+#include "overlay/wire/configuration_number.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -97,6 +98,9 @@ void OrderVoter::on_link_down(Time now, const PeerId& peer) {
 
 void OrderVoter::flush(Time now, Effects& fx) {
   stirred_ = false;
+  if (wish_ && wish_->decided && wish_->voters.has(self_.id) && predates(wish_->number) &&
+      wire::is_recovery(wish_->number))
+    take_over(now);
   if (forked_) return;
   // Alone there is nobody to ask, and nothing to wait for.
   if (alone() && std::holds_alternative<Following>(role_)) canvass(now, fx);
@@ -173,7 +177,10 @@ Duration OrderVoter::patience() const {
 }
 
 // Something has changed for the better, or there is somebody else to wait for.
-void OrderVoter::moved(Time) { waits_since_ = never; }
+void OrderVoter::moved(Time) {
+  waits_since_ = never;
+  willing_ = {};
+}
 
 void OrderVoter::pace(Time now) {
   if (!waiting()) {
@@ -208,6 +215,7 @@ void OrderVoter::on_deadline(Time now, Effects& fx) {
     }
   }
   const auto over = [&](const auto* bid) { return bid && bid->until <= now; };
+  if (const auto* asks = std::get_if<Canvassing>(&role_); over(asks)) willing_ = asks->votes;
   if (over(std::get_if<Canvassing>(&role_)) || over(std::get_if<Standing>(&role_))) {
     role_ = Following{};
     again_at_ = now + rng_.jitter(std::max(config_.stagger * static_cast<Duration::rep>(1 + rng_.below(4)),

@@ -82,6 +82,12 @@ class OrderVoter {
   void appoint(Time now, std::uint64_t number, const wire::ReplicaSet& voters, bool decided);
   // What the log has decided about that; null: there is none.
   [[nodiscard]] const Seats* configuration() const;
+  // The log has seats from before the recovery that this configuration follows from. Only the survivor's log
+  // continues, so any other voter must discard such a log.
+  [[nodiscard]] bool predates(std::uint64_t configuration) const;
+  // All voters except the `lost` ones would follow this one, but too few of them remember the log to elect
+  // it.
+  [[nodiscard]] bool is_deadlocked(std::span<const PeerId> lost) const;
   // Streams of a state that was installed, each with the last event that has a number: what came before has
   // had its turn. Memory: nobody may have it any more.
   [[nodiscard]] std::vector<std::pair<StreamKey, Seq>> take_begun() { return std::exchange(begun_, {}); }
@@ -246,6 +252,7 @@ class OrderVoter {
   [[nodiscard]] Time bid(Time now);
   void stand(Time now, Effects& fx);
   void win(Time now, Elected how);
+  void take_over(Time now);
 
   // keeping.cpp: the disk
   struct Asked {
@@ -297,6 +304,7 @@ class OrderVoter {
   LogPosition agreed_;             // up to here our log is that of this epoch
   std::uint64_t agreed_once_ = 0;  // up to here it was that of some epoch
   std::optional<Given> given_;
+  Votes willing_{};                          // in the last canvass, if it failed and nothing has moved since
   std::uint64_t rounds_ = 0, attempts_ = 0;  // seen; made
   unsigned bids_ = 0;                        // since the last holder was seen at work
   Time bid_until_{};                         // of the candidate that was promised last

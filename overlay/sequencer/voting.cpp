@@ -3,6 +3,7 @@
 //   suspects -> CANVASS: would you follow? -> PREPARE: promise! -> a majority has -> START, the first entry
 #include "overlay/base/mutant.hpp"
 #include "overlay/sequencer/order_voter.hpp"
+#include "overlay/wire/configuration_number.hpp"
 
 #include <algorithm>
 
@@ -165,13 +166,46 @@ void OrderVoter::win(Time now, Elected how) {
     e.seats.generation = generation_ + 1;
     for (Seat& seat : e.seats.voters) {
       seat.life = stood.votes[seat.place].value_or(Incarnation{});
-      e.seats.generation = std::max(e.seats.generation, seat.life.raw());
+      e.seats.generation = std::max(e.seats.generation, wire::least_generation(e.seats.number, seat.life));
     }
   }
   log_.append(e);
   take_turn(now, 1);
   // Who promised has said where its log ends; the others ask if they lack more than this entry.
   for (std::size_t i = 0; i < places_max; ++i) voters_[i].sent = stood.known[i].value_or(log_.tail() - 1);
+}
+
+bool OrderVoter::is_deadlocked(std::span<const PeerId> lost) const {
+  for (std::size_t i = 0; i < places_max; ++i)
+    if (voters_[i].peer && !willing_[i] && (seats().empty() || sits(i)) &&
+        std::ranges::count(lost, *voters_[i].peer) == 0)
+      return false;
+  return counts_ && willing_[me_].has_value();
+}
+
+bool OrderVoter::predates(std::uint64_t configuration) const {
+  const auto active = seats();
+  return !active.empty() && wire::lineage_of(active.back().seats.number) < wire::lineage_of(configuration);
+}
+
+// The survivor of a recovery continues its log alone, in a new generation. Later voters start from a
+// snapshot, since committed events may be lost.
+void OrderVoter::take_over(Time now) {
+  const std::uint64_t number = std::exchange(wish_, std::nullopt)->number;
+  if (const std::uint64_t kept = std::max(log_.whole(), log_.committed()); log_.tail() > kept)
+    log_.cut(kept + 1);
+  log_.give_up(log_.committed());
+  log_.trim(0);
+  state_changed_ = unplaced_ = true;
+  forked_ = false;
+  const auto place = static_cast<std::uint8_t>(me_ == no_place ? 0 : me_);
+  adopt(now, {rounds_ + 1, place, self_.incarnation});
+  Entry e{EntryKind::found, promised_, {}, {}, 0, {}};
+  e.seats = {
+      std::max(generation_ + 1, wire::least_generation(number, life_)), number, {{place, self_.id, life_}}};
+  log_.append(e);
+  place_voters();
+  take_turn(now, 1);
 }
 
 }  // namespace boato

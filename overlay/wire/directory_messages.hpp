@@ -82,6 +82,27 @@ struct Configuration {
              &Configuration::proposer, &Configuration::start, &Configuration::replicas>{};
 };
 
+// Body of a statement of type topic_update: any peer changes these fields of a declared contract. The
+// statement with the highest version applies. Release 0.1.0 skips it.
+struct TopicUpdate {
+  Digest genesis;
+  std::uint64_t retain_us = 0, retain_bytes = 0, retain_count = 0;
+  std::uint32_t replicas = 0;
+  static constexpr auto fields =
+      Fields<&TopicUpdate::genesis, &TopicUpdate::retain_us, &TopicUpdate::retain_bytes,
+             &TopicUpdate::retain_count, &TopicUpdate::replicas>{};
+};
+
+// Body of a statement of type topic_recovery: any peer makes `survivor` the only replica, without a quorum.
+// Release 0.1.0 skips it.
+struct TopicRecovery {
+  Digest genesis;
+  std::uint64_t recoveries = 0;  // of the topic, including this one
+  PeerId survivor;
+  static constexpr auto fields =
+      Fields<&TopicRecovery::genesis, &TopicRecovery::recoveries, &TopicRecovery::survivor>{};
+};
+
 // Receiver: check each signature, merge, and tell its other neighbours what was new. An unknown topic without
 // its genesis: fetch it.
 struct TopicPush {

@@ -82,7 +82,9 @@ enum class Kind : std::uint8_t {
   decided = 83,  // of a uniform topic
   offer = 84,    // multicast: what a publisher that is gone has left
   coming = 85,   // multicast: a large batch is on its way
-  // 86 to 95: replicas, order and receipts; 96 to 111: queues; 112 to 127: tools
+  transfer_query = 86,
+  transfer_done = 87,
+  // 88 to 95: replicas, order and receipts; 96 to 111: queues; 112 to 127: tools
   view_ask = 112,
   view_tell = 113,
 };

@@ -70,4 +70,21 @@ struct Nominated {
              &Nominated::higher, &Nominated::statement>{};
 };
 
+// The sender wants to leave, and was a replica before this configuration. Sent only to peers with
+// flag_lifecycle. Receiver: answer with TRANSFER_DONE if it has caught up for the configuration.
+struct TransferQuery {
+  static constexpr Kind kind = Kind::transfer_query;
+  TopicTag topic;
+  std::uint64_t configuration = 0;
+  static constexpr auto fields = Fields<&TransferQuery::topic, &TransferQuery::configuration>{};
+};
+
+// The sender needs nothing more from the replicas of earlier configurations.
+struct TransferDone {
+  static constexpr Kind kind = Kind::transfer_done;
+  TopicTag topic;
+  std::uint64_t configuration = 0;
+  static constexpr auto fields = Fields<&TransferDone::topic, &TransferDone::configuration>{};
+};
+
 }  // namespace boato::wire

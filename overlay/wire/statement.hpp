@@ -20,7 +20,9 @@ enum class StatementType : std::uint8_t {
   equivocation = 4,
   configuration = 5,
   suspicion = 6,
-  topic_tombstone = 7
+  topic_tombstone = 7,
+  topic_update = 8,
+  topic_recovery = 9
 };
 
 inline constexpr std::size_t statement_header_bytes = 52;

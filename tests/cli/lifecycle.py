@@ -4,53 +4,10 @@
 import os
 import shutil
 import signal
-import socket
 
 import lab
+from hosts import Host, payloads
 from lab import until
-
-
-def free_address():
-    with socket.socket() as taken:
-        taken.bind(("127.0.0.1", 0))
-        return f"127.0.0.1:{taken.getsockname()[1]}"
-
-
-class Host:
-    """A node that keeps its address and its arguments across restarts."""
-
-    def __init__(self, test, name, *args, join=None, disk=True):
-        self.lab, self.name, self.address = test.lab, name, free_address()
-        self.args = list(args) + (["--data-dir", self.lab.path(name)] if disk else [])
-        self.join = join.address if join else None
-        self.env = {"BOATO_NODE_NAME": name}
-        self.start()
-
-    def start(self):
-        self.node = self.lab.node(self.name, *self.args, join=self.join, listen=self.address)
-
-    def restart(self):
-        self.node.stop()
-        self.start()
-
-    def run(self, *args):
-        return self.lab.run(*args, env=self.env)
-
-    def sub(self, *args):
-        return self.lab.sub(f"{self.name}-{len(self.lab.processes)}", *args, "--json", env=self.env)
-
-    def history(self, topic):
-        return self.run("sub", topic, "--from", "beginning", "--exit-at-end", "-W", "20s").text.split()
-
-    def info(self, topic):
-        return self.run("topic", "info", topic, "--json").objects()[0]
-
-    def topics(self):
-        return [item["topic"] for item in self.run("topic", "ls", "--json").objects()]
-
-
-def payloads(subscriber):
-    return [event["payload"] for event in subscriber.objects("event")]
 
 
 class Lifecycle(lab.LabTest):

@@ -71,7 +71,6 @@ class Arguments(lab.LabTest):
 
     def test_what_this_version_does_not_offer_is_refused_in_words(self):
         for args in [("sub", "t", "--group", "g"),
-                     ("topic", "recover", "t", "--from", "x"),
                      ("group", "create", "g"), ("queue", "create", "q"), ("req", "t", "x")]:
             with self.subTest(args=args):
                 self.need_exit(self.lab.run(*args), 4, "version")

@@ -48,6 +48,19 @@ TEST(Closing, CountsWhatNobodyElseHolds) {
   EXPECT_EQ(report->unsent, 10U);
 }
 
+TEST(Closing, CountsEventsWithoutASubscriberAsUnstored) {
+  Peer a = started();
+  auto topic = a.topic("news");
+  ASSERT_TRUE(topic);
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(topic->publish(bytes("x")));
+
+  const auto report = a.close(patience);
+
+  ASSERT_TRUE(report);
+  EXPECT_EQ(report->unsent, 0U);
+  EXPECT_EQ(report->unstored, 3U);
+}
+
 TEST(Closing, ASecondCallGetsTheFirstReport) {
   Peer a = started();
   const auto first = a.close();

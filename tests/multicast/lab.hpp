@@ -162,6 +162,7 @@ class Lab {
     }
   }
 
+  bool dials_refused = false;  // by the hosts of dead peers; else those hosts are silent
   // Asked for each frame; true drops it.
   std::function<bool(const Packet&, wire::Kind)> drop;
   std::function<void(Packet&, wire::Kind)> change;
@@ -250,7 +251,9 @@ class Lab {
       settle(other);
       return;
     }
-    at(i).core->on_dial_failed(now_, wish);
+    DialWish failed = wish;
+    failed.vacant = dials_refused;
+    at(i).core->on_dial_failed(now_, failed);
   }
   LinkUp up(LinkId link, std::size_t peer, bool dialed) {
     return {link, at(peer).self.id,    at(peer).self.incarnation, dialed,

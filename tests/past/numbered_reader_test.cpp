@@ -27,10 +27,10 @@ class NumberedReading : public ::testing::Test, protected lab::ReplicaLab {
   }
   // Events [first, first + count) of peer `of` have the numbers from `number` on.
   void number(std::uint64_t number, std::uint8_t of, std::uint64_t first, std::uint32_t count,
-              std::uint8_t voter = 1) {
+              std::uint8_t voter = 1, std::uint64_t generation = 1) {
     std::array<std::byte, 200> record;
     RunWriter writer{record};
-    ASSERT_TRUE(writer.add({1, number, number, tag_of_stream(of), Seq{first}, count}));
+    ASSERT_TRUE(writer.add({generation, number, number, tag_of_stream(of), Seq{first}, count}));
     wire::EventView event;
     event.payload = writer.written();
     wire::BatchBuilder builder{slabs.take(4096)};
@@ -130,6 +130,18 @@ TEST_F(NumberedReading, AnEmptyTopicIsLiveAtOnce) {
   begin();
   numbers_end();
   EXPECT_EQ(out(), "live");
+}
+
+TEST_F(NumberedReading, ALaterGenerationReplacesOnlyTheNumbersThatItAssignsAgain) {
+  begin();
+  number(1, 8, 1, 4);
+  number(3, 9, 1, 1, 1, 2);
+  numbers_end();
+  name({span(8, 0, 2), span(9, 0, 1)});
+  give(8, 1, 2);
+  give(9, 1, 1);
+  end_of_answer();
+  EXPECT_EQ(out(), "1-2=8:1 3-3=9:1 live");
 }
 
 TEST_F(NumberedReading, HandsOutByNumberWhateverTheOrderOfArrival) {

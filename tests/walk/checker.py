@@ -77,6 +77,14 @@ class Topic:
 
     # What the faults of the walk may have done to the topic.
 
+    def may_need_recovery(self):
+        """True if a disk topic has lost its majority, or may have lost a voter before its log could start."""
+        running = {run.peer for run in self.record.nodes if run.ended == NEVER}
+        return self.dead or (self.contract.disk and self.contract.uniform and not running >= set(self.ending.replicas))
+
+    def was_resized(self, before=NEVER):
+        return any(at < before and topic in (self.name, None) for at, topic in self.record.resizes)
+
     def is_contested(self, mark):
         """True if two nodes may have created the topic without being able to know of each other."""
         creations = [change for change in self.declarations if change.view.mark != change.mark]
@@ -107,6 +115,7 @@ class Topic:
         declarations = [change for change in self.declarations if change.mark == mark]
         began = min(change.began for change in declarations)
         replicas = min((change.replicas for change in declarations), key=len)
+        replicas = () if self.was_resized() else replicas
         runs = [run for run in self.record.nodes if len(replicas) < 3 or run.peer in replicas]
         outages = [(run.ended, run.back) for run in runs if run.ended < NEVER and run.back > began]
         if len(replicas) < 3:
@@ -117,6 +126,8 @@ class Topic:
     def is_continuous(self, mark):
         """True if the topic has no reason to begin a new generation."""
         contract = self.contracts[mark]
+        if self.dead and mark == self.ending.mark:
+            return False
         return not self.is_contested(mark) and (contract.disk or not contract.uniform or self.keeps_memory(mark))
 
     def mark_of(self, event):
@@ -142,6 +153,8 @@ class Topic:
         """True if the replicas of that declaration must have the event."""
         contract = self.contracts[mark]
         if event.answer != "receipt" or self.mark_of(event) != mark or not (contract.disk or contract.uniform):
+            return False
+        if self.dead and mark == self.ending.mark:
             return False
         if contract.uniform and not self.is_continuous(mark):
             return contract.total and contract.disk and event.receipt.get("generation") == self.last_generation()
@@ -290,7 +303,7 @@ class Topic:
             mark, level = event.view.mark, event.receipt.get("level")
             if not self.lasts(mark, event.ended) or not self.contracts[mark].disk or self.is_contested(mark):
                 continue
-            count = len(event.view.replicas)
+            count = 1 if self.was_resized(before=event.ended) else len(event.view.replicas)
             needed = {"stored": count // 2 + 1, "all": count}.get(level, 0)
             if event.answer == "receipt" and event.receipt["stored_by"] < needed:
                 yield "receipt", f"{event.payload} is {level} with {event.receipt['stored_by']} of {count} replicas"
@@ -345,7 +358,7 @@ class Topic:
 
     def final_state(self):
         mark = self.ending.mark
-        if self.ending.trouble and not self.dead:
+        if self.ending.trouble:
             yield "unusable", self.ending.trouble
         if mark is None:
             return

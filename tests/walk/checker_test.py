@@ -313,13 +313,12 @@ class Checking(unittest.TestCase):
         self.record.endings["t"] = Ending(1, PEERS)
         self.expect("contract")
 
-    def test_only_the_loss_of_most_disks_may_end_a_topic(self):
+    def test_a_topic_is_usable_after_its_recovery(self):
         self.create(TOTAL_DISK)
-        self.record.endings["t"].trouble = "no receipt"
-        self.kill(self.b, back=False)
-        self.expect("unusable")
-        self.kill(self.c, back=False)
+        self.kill(self.b, self.c, back=False)
         self.expect()
+        self.record.endings["t"].trouble = "no receipt"
+        self.expect("unusable")
 
     def test_a_topic_in_memory_outlives_its_replicas(self):
         self.create(TOTAL)

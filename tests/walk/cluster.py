@@ -100,7 +100,8 @@ class Node:
         if self.running():
             return
         cluster, machine = self.cluster, self.machine
-        args = ["node", "--listen", self.address, "--set", "node.drain=2s", "--set", "replicas.grow_after=1s"]
+        args = ["node", "--listen", self.address, "--set", "node.drain=2s", "--set", "replicas.grow_after=1s",
+                "--set", "replicas.replace_after=5s"]
         args += [word for name in machine.join for word in ("--join", cluster.nodes[name].address)]
         args += ["--data-dir", machine.name] if machine.folder else []
         args += ["--config", "declaring.toml"] if machine.declares else []
@@ -164,6 +165,19 @@ class Node:
         self.child.process.send_signal(number)
         if self.child.wait(self.cluster.patience) is None:
             self.cluster.record.troubles.append(f"{run.name} did not stop")
+
+    def leave(self):
+        """An operator whose handover fails stops the node anyway."""
+        if self.running() and self.ready:
+            run, self.ready = self.run, False
+            run.signalled, run.ended = True, self.cluster.now()
+            command = Child(self.cluster, f"leave-{run.name}", ["leave", "-W", "3s"], node=run.name)
+            code = command.wait(self.cluster.patience)
+            self.cluster.log(f"leave {run.name}: exit {code} {command.last_error()}")
+            self.child.process.send_signal(signal.SIGTERM if code not in (0, 8) else 0)
+            if self.child.wait(self.cluster.patience) is None:
+                self.cluster.record.troubles.append(f"{run.name} did not stop")
+        self.stop(signal.SIGTERM)
 
     def pause(self, seconds):
         if not self.running():

@@ -43,7 +43,7 @@ class Plan:
         weights = {self.publish: 45, self.subscribe: 10, self.read: 4, self.create: 9, self.remove: 2,
                    self.start_any: 7, self.grow: 1.5 if len(first) > 1 else 5, self.term: 1.5 * faults,
                    self.kill: 1.5 * faults, self.restart: 2 * faults, self.roll: 0.7 * faults,
-                   self.shrink: 0.7 * faults, self.pause: 2 * faults}
+                   self.shrink: 0.7 * faults, self.pause: 2 * faults, self.update: 1.5}
         while self.now < seconds:
             rng.choices(list(weights), list(weights.values()))[0]()
             self.now += rng.expovariate(1 / 0.07)
@@ -107,7 +107,7 @@ class Plan:
             name = self.rng.choice(names)
             self.up.remove(name)
             self.may_lose_folder &= not self.machines[name].folder
-            self.add("shrink", node=name)
+            self.add(self.rng.choice(("shrink", "leave")), node=name)
 
     def pause(self):
         seconds = self.rng.choice((0.3, 1, 2, 4))
@@ -129,6 +129,11 @@ class Plan:
             topic = self.rng.choice(sorted(self.declared))
             del self.declared[topic]
             self.add("remove", topic=topic, node=self.rng.choice(self.up))
+
+    def update(self):
+        if self.declared:
+            topic = self.rng.choice(sorted(self.declared))
+            self.add("update", topic=topic, node=self.rng.choice(self.up), replicas=self.rng.choice((1, 3, 5)))
 
     def publish(self):
         rng, place = self.rng, self.place()

@@ -101,6 +101,7 @@ class Ending:
     mark: int = None  # None: the nodes disagree
     replicas: tuple = ()
     trouble: str = ""  # why the topic cannot be used
+    recovered: bool = False  # by `topic recover`; `replicas` are those before it
 
 
 @dataclass
@@ -109,5 +110,6 @@ class Record:
     changes: list = field(default_factory=list)
     events: list = field(default_factory=list)
     readers: list = field(default_factory=list)
+    resizes: list = field(default_factory=list)  # (time, topic) of updates; the topic is None if a node left
     endings: dict = field(default_factory=dict)
     troubles: list = field(default_factory=list)  # nodes that did not start or stop

@@ -24,7 +24,7 @@ from cluster import Child, Cluster, lab, retention
 from plan import TOPICS, Plan
 from record import NEVER, Change, Ending, Event, Reader, Run
 
-NODE_VERBS = ("start", "term", "kill", "shrink", "pause")
+NODE_VERBS = ("start", "term", "kill", "shrink", "leave", "pause")
 COMMAND_WITHIN = "3s"  # a command that gives up has an unknown outcome, which is no fault
 
 
@@ -75,9 +75,12 @@ class Walk:
                 node.start(clock)
             elif verb == "pause":
                 node.pause(seconds)
+            elif verb == "leave":
+                self.record.resizes.append((self.now(), None))
+                node.leave()
             else:
                 node.stop(signal.SIGKILL if verb == "kill" else signal.SIGTERM)
-            if verb == "shrink":
+            if verb in ("shrink", "leave"):
                 self.shrink(name)
 
     def shrink(self, name):
@@ -139,6 +142,20 @@ class Walk:
 
     def remove(self, node, topic):
         self.change(node, topic, ["rm", topic])
+
+    def update(self, node, topic, replicas):
+        """Changes the number of replicas. The retention stays, because it carries the declaration's mark."""
+        with self.topic_locks[topic]:
+            entered = self.enter(node, topic)
+            if entered and entered[2].mark:
+                self.record.resizes.append((self.now(), topic))
+                self.administer(entered[0], node, "update", topic, "--replicas", str(replicas))
+
+    def administer(self, run, node, *args):
+        child, _ = self.command(run, node, False, ["topic", *args])
+        code = child.wait(self.patience)
+        self.log(f"topic {' '.join(args)} at {run.name}: exit {code} {child.last_error() if code else ''}")
+        return code == 0
 
     def publish(self, node, topic, count=1, guest=False, asked="", clock=0):
         """Publishes events one after the other, so that each answer belongs to a known payload."""
@@ -232,7 +249,7 @@ class Walk:
 
         def agreed():
             views = [node.view(node.run, topic) for node in nodes]
-            ending.replicas = views[0].replicas
+            ending.replicas = ending.replicas if ending.recovered else views[0].replicas
             ending.mark = views[0].mark if len({(view.mark, view.replicas) for view in views}) == 1 else None
             return ending.mark is not None and all(view.met for view in views)
 
@@ -240,8 +257,11 @@ class Walk:
             views = "; ".join(show(node.view(node.run, topic)) for node in nodes)
             ending.trouble = f"the nodes are not all linked, or disagree: {views}"
             return
-        if checker.Topic(self.record, topic).dead:
-            return self.log(f"{topic} has lost the majority of its disks")
+        if checker.Topic(self.record, topic).may_need_recovery():
+            survivor = next((node for node in nodes if node.run.peer in ending.replicas), None)
+            if not survivor:
+                return self.log(f"{topic} has lost all its disks")
+            ending.recovered = self.administer(survivor.run, survivor.machine.name, "recover", topic, "--force")
         names = [node.machine.name for node in nodes]
         reader = self.subscribe(names[-1], topic)
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <boato/peer.hpp>
 
+#include "node/host/api/administration.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/delivery/subscription_state.hpp"
@@ -12,21 +13,12 @@
 #include <sodium.h>
 
 #include <filesystem>
-#include <thread>
 
 namespace boato {
 
 namespace {
 
 const Error closed_error{Errc::closed, "the peer is closed"};
-
-// A declaration or a removal is reported as done only when a restart cannot undo it.
-void await_catalog(const PeerImpl& peer) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{5};
-  while (!peer.common->inbox.call([&] { return peer.host->catalog_current(); }).value_or(true) &&
-         std::chrono::steady_clock::now() < deadline)
-    std::this_thread::sleep_for(std::chrono::milliseconds{1});
-}
 
 Result<void> read_keys(const Options& options, HostParts& parts) {
   if (options.network_key_file.empty()) return {};
@@ -115,7 +107,10 @@ std::vector<Recovering> Peer::recovering() const {
   std::vector<Recovering> topics;
   impl_->common->inbox.call([&] {
     const PeerCore& core = impl_->host->core();
-    if (impl_->host->restarted() && !core.settled()) topics.push_back({});
+    // A peer with a new identity may still run in the place of a replica.
+    const bool informed =
+        impl_->host->restarted() ? core.settled() : core.settled() || core.directory().exchanged();
+    if (!informed) topics.push_back({});
     for (Recovery& r : core.recoveries())
       topics.push_back({std::move(r.topic), r.reachable, r.replicas, r.progressing});
   });

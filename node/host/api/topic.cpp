@@ -151,7 +151,7 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
             : handle->contract().reliability == Reliability::unreliable ? ReceiptLevel::accepted
                                                                         : ReceiptLevel::stored;
   std::uint32_t copies = options.copies > 0 ? options.copies : ReceiptBook::stored;
-  if (level == ReceiptLevel::all) copies = ReceiptBook::all;
+  if (level == ReceiptLevel::all) copies = total ? ReceiptBook::all_ordered : ReceiptBook::all;
   if (level == ReceiptLevel::ordered) copies = ReceiptBook::ordered;
   Publication publication = TopicAccess::publication(handle, *seq, level, copies);
   if (options.on_receipt) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <boato/transfer.hpp>
 
+#include "node/host/api/administration.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/storage/topic_file.hpp"
@@ -9,6 +10,7 @@
 #include "overlay/wire/event_topic.hpp"
 #include "overlay/wire/target.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <map>
 #include <optional>
@@ -28,10 +30,11 @@ std::string origin_of(const wire::BatchView& batch, std::uint64_t seq) {
 
 // Hands everything that is kept of a topic to f(const Item&), until all of it is out.
 template <class F>
-Result<void> read_past(Peer& peer, std::string_view topic, Clock::time_point until, F&& f) {
+Result<void> read_past(Peer& peer, std::string_view topic, Clock::time_point until, bool minority, F&& f) {
   SubscribeOptions options;
   options.from = Start::beginning();
   options.also_for_others = true;
+  options.from_minority = minority;
   auto subscription = peer.subscribe(topic, options);
   if (!subscription) return subscription.error();
   while (Clock::now() < until) {
@@ -45,7 +48,7 @@ Result<void> read_past(Peer& peer, std::string_view topic, Clock::time_point unt
       }
       if (status->kind == Status::Kind::live) return {};
       if (status->kind == Status::Kind::topic_refused) return Error{Errc::not_allowed, status->detail};
-      if (status->kind == Status::Kind::no_quorum) return Error{Errc::no_quorum, status->detail};
+      if (status->kind == Status::Kind::no_quorum && !minority) return Error{Errc::no_quorum, status->detail};
     }
   }
   return Error{Errc::timeout,
@@ -71,10 +74,17 @@ Result<Transfer> export_topic(Peer& peer, std::string_view topic, const std::str
   if (const std::string& domain = head->contract.domain; !domain.empty())
     return Error{Errc::not_allowed, std::string{topic} + " belongs to the domain " + domain + ": export " +
                                         domain + ", which has the events of all its topics"};
-  TopicFileWriter writer{file, *head};
   Transfer done;
+  if (head->contract.durability == Durability::disk) {
+    const auto replicas = poll_replicas(peer, topic);
+    if (!replicas) return replicas.error();
+    if (std::ranges::none_of(*replicas, is_intact))
+      return Error{Errc::no_quorum, "no replica of " + std::string{topic} + " is reachable"};
+    done.minority = !has_quorum(*replicas);
+  }
+  TopicFileWriter writer{file, *head};
   std::map<std::pair<PeerId, std::uint64_t>, std::uint64_t> written;  // last number of each stream
-  const auto read = read_past(peer, topic, Clock::now() + within, [&](const Item& item) {
+  const auto read = read_past(peer, topic, Clock::now() + within, done.minority, [&](const Item& item) {
     if (const Gap* gap = std::get_if<Gap>(&item)) done.missing += gap->last - gap->first + 1;
     const Event* event = std::get_if<Event>(&item);
     if (!event) return;
@@ -101,7 +111,7 @@ Result<Transfer> import_topic(Peer& peer, const std::string& file, std::string_v
   // What an earlier try has brought here is not brought again.
   std::set<std::string, std::less<>> here;
   if (topic->contract().durability == Durability::disk) {
-    const auto read = read_past(peer, to, until, [&](const Item& item) {
+    const auto read = read_past(peer, to, until, false, [&](const Item& item) {
       const Event* event = std::get_if<Event>(&item);
       const Value* origin = event ? event->find(origin_name) : nullptr;
       if (origin && std::holds_alternative<std::string_view>(*origin))

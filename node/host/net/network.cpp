@@ -216,6 +216,8 @@ void Network::gone(Time now, Connection& c, CloseReason why, const std::string& 
     if (greeting && (why == CloseReason::cut || refused))
       text = "the peer refused the handshake: check that the network name and the network key match";
     if (why == CloseReason::wrong_peer) text = "a peer with a different id answered at this address";
+    const bool other_peer = why == CloseReason::wrong_peer || why == CloseReason::self;
+    if (const auto at = dials_.find(c.dial); at != dials_.end() && other_peer) ++at->second.vacant;
     remember(c.remote, std::move(text));
     try_next(now, std::exchange(c.dial, 0));
   }

@@ -75,7 +75,8 @@ class Network {
  private:
   struct Dial {
     DialWish wish;
-    std::size_t next = 0;  // address
+    std::size_t next = 0;    // address
+    std::size_t vacant = 0;  // addresses that refused, or at which another peer answered
   };
   struct Sink;
   static void on_poll(void* owner, int status, int events);

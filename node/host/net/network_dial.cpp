@@ -16,7 +16,7 @@ namespace boato {
 
 void Network::dial(Time now, const DialWish& wish) {
   const std::uint64_t dial = ++last_dial_;
-  dials_.emplace(dial, Dial{wish, 0});
+  dials_.emplace(dial, Dial{wish, 0, 0});
   try_next(now, dial);
 }
 
@@ -35,6 +35,7 @@ void Network::try_next(Time now, std::uint64_t dial) {
     }
     tune(fd);
     if (::connect(fd, target.get(), target.size) != 0 && errno != EINPROGRESS) {
+      if (errno == ECONNREFUSED) ++each.vacant;
       remember(address, std::strerror(errno));
       ::close(fd);
       continue;
@@ -46,6 +47,7 @@ void Network::try_next(Time now, std::uint64_t dial) {
     c.socket.watch(UV_WRITABLE);
     return;
   }
+  each.wish.vacant = each.vacant > 0 && each.vacant == each.wish.addresses.size();
   failed_dials_.push_back(each.wish);
   dials_.erase(at);
 }
@@ -57,6 +59,7 @@ void Network::on_connected(Time now, Connection& c) {
   if (error != 0) {
     std::string cause = std::strerror(error);
     if (error == ECONNREFUSED) cause += ": no peer is listening at this address";
+    if (const auto at = dials_.find(c.dial); at != dials_.end() && error == ECONNREFUSED) ++at->second.vacant;
     return gone(now, c, CloseReason::cut, cause);
   }
   c.give_up = never;

@@ -71,8 +71,10 @@ std::optional<OrderedNotice> PlaceBook::find(Seq seq) const {
 std::optional<Result<Receipt>> ReceiptBook::answer(Seq seq, std::uint32_t copies) const {
   Receipt receipt;
   receipt.id = {self_, incarnation_.raw(), seq.raw()};
+  receipt.duplicate = resent_.holds(seq);
   const auto place = places_.find(seq);
-  if (copies == ordered && !place) return std::nullopt;
+  if ((copies == ordered || copies == all_ordered) && !place) return std::nullopt;
+  if (copies == all_ordered) copies = all;
   if (place && place->refused) {
     Error error{Errc::expect_failed, "the topic is at sequence number " + std::to_string(place->number - 1) +
                                          ", not at the expected one: the event was not published"};
@@ -127,6 +129,12 @@ void ReceiptBook::note_taken(const TakenNotice& taken) {
 void ReceiptBook::follow(Seq seq, Seq again) {
   std::lock_guard lock{mutex_};
   again_.emplace(again, seq);
+  resent_.add(seq, seq);
+}
+
+void ReceiptBook::on_resent(Seq last) {
+  std::lock_guard lock{mutex_};
+  if (stored_.frontier() < last) resent_.add(next(stored_.frontier()), last);
 }
 
 void ReceiptBook::on_ordered(const OrderedNotice& place) {

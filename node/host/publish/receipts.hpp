@@ -26,6 +26,7 @@ class SeqSet {
  public:
   void add(Seq first, Seq last);
   [[nodiscard]] bool holds(Seq seq) const;
+  [[nodiscard]] Seq frontier() const { return Seq{upto_}; }
   [[nodiscard]] std::size_t runs() const { return above_.size(); }
 
  private:
@@ -53,6 +54,7 @@ class ReceiptBook {
   static constexpr std::uint32_t ordered = 0;  // instead of copies: its place in the total order
   // Also instead of copies: a majority, or all, of the replicas that the topic has when they acknowledge.
   static constexpr std::uint32_t stored = copies_max + 1, all = copies_max + 2;
+  static constexpr std::uint32_t all_ordered = copies_max + 3;  // both `all` and `ordered`
   using Callback = std::function<void(const Result<Receipt>&)>;
   using Run = std::function<void(std::function<void()>)>;  // on the delivery thread
 
@@ -62,6 +64,8 @@ class ReceiptBook {
   // Loop thread.
   void on_taken(const TakenNotice& taken);
   void on_ordered(const OrderedNotice& ordered);
+  // The events up to `last` that are not stored yet were sent again.
+  void on_resent(Seq last);
   // Too few replicas are reachable: who waits is told so. Nothing: enough are again.
   // The event `again` is `seq` once more: its receipt counts for both.
   void follow(Seq seq, Seq again);
@@ -93,7 +97,7 @@ class ReceiptBook {
   std::uint32_t waiting_ = 0;  // guarded by mutex_, as all below
   SeqSet alone_;               // there was nobody else to take these
   std::vector<SeqSet> taken_;  // [k - 1]: by at least k others
-  SeqSet stored_, on_all_replicas_;
+  SeqSet stored_, on_all_replicas_, resent_;
   PlaceBook places_;
   std::multimap<std::uint64_t, Pending> callbacks_;  // by seq
   std::map<Seq, Seq> again_;                         // the event that each repeats

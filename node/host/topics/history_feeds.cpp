@@ -43,6 +43,7 @@ Result<void> HistoryFeeds::open_reader(Time now, const Route& route, Feed& feed)
   const SubscribeOptions& options = feed.subscription().options();
   const std::string& name = feed.subscription().pattern();
   PastStart start = history_start_of(options.from);
+  start.minority = options.from_minority;
   // If replicas commit the events, only a reader of all committed events can find the newest one per key.
   const TopicRecord* record = core_.directory().find(route.tag);
   if (start.kind == PastKind::last && options.durable.empty() && record && wire::is_decided(record->contract))

@@ -71,6 +71,10 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
                              "events of " + to_text(notice.peer) + " are dropped: " + *route->name +
                                  " has too many streams (limits.streams_max)");
       break;
+    case Kind::resent:
+      if (const TopicHandle* handle = handles_.find(notice.topic))
+        handle->receipts->on_resent(Seq{notice.number});
+      break;
     case Kind::untaken: pump_.schedule_retry(notice.topic, Seq{notice.number}); break;
     case Kind::ready:
       // process_pending() polls for readiness instead, because a later subscription needs `ready` too.

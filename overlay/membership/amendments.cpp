@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/membership/amendments.hpp"
+
+#include "overlay/wire/contract.hpp"
+#include "overlay/wire/directory_messages.hpp"
+#include "overlay/wire/records.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace boato {
+namespace {
+
+template <class Body>
+std::vector<std::byte> sign_amendment(const Self& self, wire::StatementType type, std::uint64_t version,
+                                      const Body& body) {
+  std::array<std::byte, wire::statement_body_bytes_max> encoded;
+  const auto size = wire::encode_record(body, encoded);
+  BOATO_CHECK(size.has_value());
+  std::array<std::byte, wire::statement_bytes_max> room;
+  const Bytes statement =
+      wire::sign_statement(*self.crypto, self.network, self.id, *self.secret,
+                           {type, self.incarnation, version, Bytes{encoded}.first(*size)}, room);
+  return {statement.begin(), statement.end()};
+}
+
+bool is_newer_update(const wire::StatementView& statement, const ContractUpdate& known) {
+  if (statement.version != known.version) return statement.version > known.version;
+  return std::ranges::lexicographical_compare(statement.whole, known.statement);
+}
+
+}  // namespace
+
+std::vector<std::byte> sign_update(const Self& self, const TopicRecord& record, const Contract& contract) {
+  const wire::TopicUpdate update{record.genesis_hash, static_cast<std::uint64_t>(contract.retain_for.count()),
+                                 contract.retain_bytes, contract.retain_count, contract.replicas};
+  return sign_amendment(self, wire::StatementType::topic_update,
+                        record.update ? record.update->version + 1 : 1, update);
+}
+
+std::vector<std::byte> sign_recovery(const Self& self, const TopicRecord& record, const PeerId& survivor) {
+  const std::uint64_t recoveries = wire::recoveries_in(record.configuration()) + 1;
+  return sign_amendment(self, wire::StatementType::topic_recovery, recoveries,
+                        wire::TopicRecovery{record.genesis_hash, recoveries, survivor});
+}
+
+DecodedUpdate decode_update(const TopicRecord& record, const wire::StatementView& statement) {
+  wire::TopicUpdate update;
+  if (!wire::decode_record(statement.body, update) || update.genesis != record.genesis_hash ||
+      record.implicit || update.retain_us > static_cast<std::uint64_t>(Duration::max().count()) ||
+      (record.update && !is_newer_update(statement, *record.update)))
+    return {};
+  Contract contract = record.contract;
+  contract.retain_for = Duration{static_cast<Duration::rep>(update.retain_us)};
+  contract.retain_bytes = update.retain_bytes;
+  contract.retain_count = update.retain_count;
+  contract.replicas = update.replicas;
+  if (!wire::is_contract(contract)) return {};
+  return {std::make_shared<const ContractUpdate>(
+              ContractUpdate{record.update ? record.update->declared : record.contract,
+                             statement.version,
+                             {statement.whole.begin(), statement.whole.end()}}),
+          contract};
+}
+
+ReplicaChange decode_recovery(const TopicRecord& record, const wire::StatementView& statement) {
+  wire::TopicRecovery recovery;
+  if (!wire::decode_record(statement.body, recovery) || recovery.genesis != record.genesis_hash ||
+      record.replicas.empty() || recovery.recoveries == 0 || recovery.recoveries > wire::recoveries_max)
+    return {};
+  const std::uint64_t number = wire::recovery_number(recovery.recoveries, recovery.survivor);
+  if (number <= record.configuration()) return {};
+  return {wire::ReplicaSet{std::span{&recovery.survivor, 1}},
+          {statement.whole.begin(), statement.whole.end()},
+          number};
+}
+
+}  // namespace boato

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+// Updates and recoveries: the statements with which any peer changes the record of a declared topic.
+#pragma once
+
+#include "overlay/effects/self.hpp"
+#include "overlay/membership/topic_record.hpp"
+
+#include <vector>
+
+namespace boato {
+
+// Takes the retention and the number of replicas from `contract`.
+[[nodiscard]] std::vector<std::byte> sign_update(const Self& self, const TopicRecord& record,
+                                                 const Contract& contract);
+[[nodiscard]] std::vector<std::byte> sign_recovery(const Self& self, const TopicRecord& record,
+                                                   const PeerId& survivor);
+
+// The record's update after this statement. Null: the statement is malformed, outdated, or belongs to another
+// genesis. The signature is not checked.
+struct DecodedUpdate {
+  std::shared_ptr<const ContractUpdate> update;
+  Contract contract;
+};
+[[nodiscard]] DecodedUpdate decode_update(const TopicRecord& record, const wire::StatementView& statement);
+// The same for a recovery. Its number is 0 if the statement changes nothing.
+[[nodiscard]] ReplicaChange decode_recovery(const TopicRecord& record, const wire::StatementView& statement);
+
+}  // namespace boato

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+// The number of a replica configuration. It starts at 1 and rises by one with each change by a quorum.
+// A recovery has no quorum, so it jumps to a number above all that the lost majority could have decided:
+//   recoveries (10 bits) | hash of the survivor (24 bits) | changes since the recovery, from 1 (8 bits)
+// Concurrent recoveries with one survivor are therefore equal. Otherwise the higher number wins.
+#pragma once
+
+#include "overlay/base/strong.hpp"
+
+#include <cstdint>
+
+namespace boato::wire {
+
+inline constexpr std::uint64_t recoveries_max = 1023;
+
+[[nodiscard]] constexpr std::uint64_t recoveries_in(std::uint64_t configuration) {
+  return configuration >> 32;
+}
+// Equal for all configurations that follow from one recovery by quorum decisions. 0: there was no recovery.
+[[nodiscard]] constexpr std::uint64_t lineage_of(std::uint64_t configuration) { return configuration >> 8; }
+[[nodiscard]] constexpr std::uint64_t index_in_lineage(std::uint64_t configuration) {
+  return configuration & 0xff;
+}
+[[nodiscard]] constexpr bool is_recovery(std::uint64_t configuration) {
+  return recoveries_in(configuration) > 0 && index_in_lineage(configuration) == 1;
+}
+
+[[nodiscard]] inline std::uint64_t recovery_number(std::uint64_t recoveries, const PeerId& survivor) {
+  return recoveries << 32 | (ring_place(survivor) & 0xffffff00) | 1;
+}
+
+// The lowest generation of a log that a voter with this incarnation starts. Every log of a later lineage has
+// a higher generation, whatever the voters' clocks say.
+[[nodiscard]] constexpr std::uint64_t least_generation(std::uint64_t configuration, Incarnation voter) {
+  constexpr std::uint64_t low_bits = (std::uint64_t{1} << 44) - 1;
+  if (recoveries_in(configuration) == 0) return voter.raw();
+  return (configuration >> 22) << 44 | ((voter.raw() >> 8) & low_bits);
+}
+
+}  // namespace boato::wire

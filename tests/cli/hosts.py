@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Nodes that a test stops and starts again."""
+import itertools
+
+import loopback
+
+ADDRESSES = itertools.count()
+
+
+class Host:
+    """A node that keeps its address and its arguments across restarts."""
+
+    def __init__(self, test, name, *args, join=None, disk=True):
+        self.lab, self.name, self.address = test.lab, name, loopback.address(next(ADDRESSES))
+        self.args = list(args) + (["--data-dir", self.lab.path(name)] if disk else [])
+        self.join = join.address if join else None
+        self.env = {"BOATO_NODE_NAME": name}
+        self.start()
+
+    def start(self):
+        self.node = self.lab.node(self.name, *self.args, join=self.join, listen=self.address)
+
+    def restart(self):
+        self.node.stop()
+        self.start()
+
+    @property
+    def id(self):
+        return self.node.id
+
+    def run(self, *args):
+        return self.lab.run(*args, env=self.env)
+
+    def sub(self, *args):
+        return self.lab.sub(f"{self.name}-{len(self.lab.processes)}", *args, "--json", env=self.env)
+
+    def history(self, topic):
+        return self.run("sub", topic, "--from", "beginning", "--exit-at-end", "-W", "20s").text.split()
+
+    def info(self, topic):
+        return self.run("topic", "info", topic, "--json").objects()[0]
+
+    def topics(self):
+        return [item["topic"] for item in self.run("topic", "ls", "--json").objects()]
+
+
+def payloads(subscriber):
+    return [event["payload"] for event in subscriber.objects("event")]

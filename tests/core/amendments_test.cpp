@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+// Updates, recoveries and handovers on whole cores in virtual time.
+#include "tests/multicast/lab.hpp"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <chrono>
+
+namespace boato::lab {
+namespace {
+
+class OrderedTopic : public ::testing::Test {
+ protected:
+  static constexpr std::size_t peers = 5;
+
+  void SetUp() override {
+    lab.pass(std::chrono::seconds{5});
+    tag = lab.open(0, Use::publish, Contract{.order = Order::total});
+    lab.pass(std::chrono::seconds{1});
+    for (std::size_t i = 0; i < peers; ++i)
+      (record(0).replicas.has(lab.at(i).self.id) ? voters : others).push_back(i);
+    ASSERT_EQ(voters.size(), 3U);
+    lab.open(others[0], Use::subscribe);
+    lab.open(others[1], Use::publish);
+    ASSERT_TRUE(lab.gather(tag));
+    publish("before");
+  }
+
+  const TopicRecord& record(std::size_t peer) { return *lab.at(peer).core->directory().find(tag); }
+  void publish(std::string_view payload) {
+    lab.publish(others[1], tag, payload);
+    lab.pass(std::chrono::seconds{10});
+  }
+  std::size_t delivered(std::string_view payload) { return times(lab.at(others[0]), payload); }
+  std::size_t renumberings() {
+    return static_cast<std::size_t>(
+        std::ranges::count(lab.at(others[0]).notices, TopicNotice::Kind::renumbered, &TopicNotice::kind));
+  }
+  void lose_voters(std::size_t count) {
+    for (std::size_t i = 0; i < count; ++i) lab.kill(voters[i]);
+    lab.pass(std::chrono::minutes{12});
+  }
+
+  Lab lab{peers};
+  TopicTag tag;
+  std::vector<std::size_t> voters, others;
+};
+
+TEST_F(OrderedTopic, SilentVotersAreNotTakenForLost) {
+  lose_voters(2);
+  publish("after");
+
+  EXPECT_EQ(record(voters[2]).configuration(), 1U);
+  EXPECT_EQ(delivered("after"), 0U);
+}
+
+TEST_F(OrderedTopic, ALostMajorityStartsANewGeneration) {
+  lab.dials_refused = true;
+  lose_voters(2);
+  publish("after");
+
+  EXPECT_EQ(delivered("before"), 1U);
+  EXPECT_EQ(delivered("after"), 1U);
+  EXPECT_EQ(renumberings(), 1U);
+  EXPECT_EQ(record(others[0]).replicas.size(), 3U);
+}
+
+TEST_F(OrderedTopic, AMemberTakesOverWhenAllVotersAreLost) {
+  lab.dials_refused = true;
+  lose_voters(3);
+  publish("after");
+
+  EXPECT_EQ(delivered("before"), 1U);
+  EXPECT_EQ(delivered("after"), 1U);
+  EXPECT_EQ(renumberings(), 1U);
+}
+
+TEST_F(OrderedTopic, ConcurrentRecoveriesConverge) {
+  lab.kill(voters[0]);
+  for (const std::size_t i : {voters[1], voters[2]}) {
+    ASSERT_TRUE(lab.at(i).core->recover_topic(lab.now(), "t", lab.at(i).self.id));
+    lab.settle(i);
+  }
+  lab.pass(std::chrono::seconds{30});
+  publish("after");
+
+  EXPECT_EQ(record(voters[1]).version, record(voters[2]).version);
+  EXPECT_EQ(record(voters[1]).replicas.size(), 3U);
+  EXPECT_EQ(delivered("after"), 1U);
+}
+
+TEST_F(OrderedTopic, ConcurrentUpdatesConvergeAndTheDeclarationStaysValid) {
+  const Contract declared = record(0).contract;
+  for (const std::size_t i : others) {
+    Contract contract = declared;
+    contract.retain_count = 100 + i;
+    ASSERT_TRUE(lab.at(i).core->update_topic(lab.now(), "t", contract));
+    lab.settle(i);
+  }
+  lab.pass(std::chrono::seconds{1});
+
+  for (std::size_t i = 0; i < peers; ++i) EXPECT_EQ(record(i).contract, record(0).contract);
+  EXPECT_GE(lab.at(voters[0]).core->topic(tag)->contract.retain_count, 100U);
+  EXPECT_EQ(lab.open(voters[0], Use::publish, declared), tag);
+}
+
+TEST_F(OrderedTopic, AVoterHandsOverWithoutANewGeneration) {
+  const std::size_t leaving = voters[1];
+  std::vector<HandoverStep> steps;
+  for (int i = 0; i < 100 && (steps.empty() || steps[0].state != HandoverStep::State::done); ++i) {
+    steps = lab.at(leaving).core->hand_over(lab.now());
+    lab.settle(leaving);
+    lab.pass(std::chrono::milliseconds{50});
+  }
+  ASSERT_EQ(steps.at(0).state, HandoverStep::State::done);
+  lab.kill(leaving);
+  lab.kill(voters[0]);
+  publish("after");
+
+  EXPECT_EQ(delivered("after"), 1U);
+  EXPECT_EQ(renumberings(), 0U);
+}
+
+}  // namespace
+}  // namespace boato::lab
