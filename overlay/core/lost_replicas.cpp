@@ -9,13 +9,6 @@
 namespace boato {
 namespace {
 
-const wire::AddressList* listed_addresses(const TopicRecord& record, const PeerId& peer) {
-  for (const auto* list : {&record.contacts, &record.farewells})
-    if (const auto at = std::ranges::find(*list, peer, &TopicContact::peer); at != list->end())
-      return &at->addresses;
-  return nullptr;
-}
-
 bool is_lost(Time now, const PeerContext& peer, const TopicState& topic, const TopicRecord& record,
              const PeerId& replica) {
   const Time since = topic.replication->links.vacant_since(replica);
@@ -27,12 +20,11 @@ bool is_lost(Time now, const PeerContext& peer, const TopicState& topic, const T
 
 std::optional<PeerId> successor_of(const PeerContext& peer, const TopicRecord& record,
                                    const PeerId& replica) {
-  const wire::AddressList* addresses = listed_addresses(record, replica);
-  if (replica == peer.self.id || peer.links.find(replica) || !addresses || addresses->empty())
-    return std::nullopt;
-  if (std::ranges::equal(*addresses, peer.self.addresses)) return peer.self.id;
+  const wire::AddressList addresses = record.addresses_of(replica);
+  if (replica == peer.self.id || peer.links.find(replica) || addresses.empty()) return std::nullopt;
+  if (addresses == peer.self.addresses) return peer.self.id;
   for (const LinkInfo& link : peer.links.all())
-    if (std::ranges::equal(*addresses, link.addresses)) return link.peer;
+    if (addresses == link.addresses) return link.peer;
   return std::nullopt;
 }
 

@@ -53,10 +53,7 @@ wire::AddressList PeerContext::addresses_of(const TopicState& topic, const PeerI
       if (contact.peer == peer) return contact.addresses;
   for (const KnownPeer& known : membership.passive())
     if (known.id == peer) return known.addresses;
-  if (record)
-    for (const TopicContact& contact : record->farewells)
-      if (contact.peer == peer) return contact.addresses;
-  return {};
+  return record ? record->addresses_of(peer) : wire::AddressList{};
 }
 
 StreamTag PeerContext::stream_tag(const TopicId& topic, const StreamKey& stream) const {

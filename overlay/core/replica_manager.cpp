@@ -55,11 +55,16 @@ wire::ReplicaSet ReplicaManager::choose(const TopicId& topic, const Contract& co
 FirstReplicas ReplicaManager::choose_first(const TopicId& topic, const Contract& contract) const {
   FirstReplicas first{choose(topic, contract), {}};
   for (const PeerId& replica : first.set.voters()) {
-    Incarnation incarnation = replica == peer_.self.id ? peer_.self.incarnation : Incarnation{};
-    for (const KnownPeer& known : peer_.membership.passive())
-      if (known.id == replica) incarnation = known.incarnation;
-    if (const LinkInfo* link = peer_.links.find(replica)) incarnation = link->incarnation;
-    first.incarnations.push_back(incarnation);
+    const auto add = [&](const auto& peer) {
+      first.incarnations.push_back(peer.incarnation);
+      first.addresses.push_back(peer.addresses);
+    };
+    if (replica == peer_.self.id)
+      add(peer_.self);
+    else if (const LinkInfo* link = peer_.links.find(replica))
+      add(*link);
+    else
+      add(*std::ranges::find(peer_.membership.passive(), replica, &KnownPeer::id));
   }
   return first;
 }

@@ -56,7 +56,7 @@ DecodedUpdate decode_update(const TopicRecord& record, const wire::StatementView
   contract.retain_count = update.retain_count;
   contract.replicas = update.replicas;
   if (!wire::is_contract(contract)) return {};
-  return {std::make_shared<const ContractUpdate>(
+  return {std::make_unique<const ContractUpdate>(
               ContractUpdate{record.update ? record.update->declared : record.contract,
                              statement.version,
                              {statement.whole.begin(), statement.whole.end()}}),

@@ -18,7 +18,7 @@ namespace boato {
 // The record's update after this statement. Null: the statement is malformed, outdated, or belongs to another
 // genesis. The signature is not checked.
 struct DecodedUpdate {
-  std::shared_ptr<const ContractUpdate> update;
+  std::unique_ptr<const ContractUpdate> update;
   Contract contract;
 };
 [[nodiscard]] DecodedUpdate decode_update(const TopicRecord& record, const wire::StatementView& statement);

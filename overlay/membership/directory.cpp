@@ -62,9 +62,7 @@ std::vector<std::vector<std::byte>> Directory::declarations() const {
   std::vector<std::vector<std::byte>> stored;
   for (const auto& record : records_) {
     if (record->implicit && record->alive()) continue;
-    std::vector<std::byte>& statements = stored.emplace_back();
-    append_founding(*record, statements);
-    statements.insert(statements.end(), record->tombstone.begin(), record->tombstone.end());
+    append_stored(*record, stored.emplace_back());
   }
   return stored;
 }

@@ -103,6 +103,7 @@ Directory::Merge Directory::merge_contact(TopicRecord& record, const wire::State
   list.insert(place, {statement.issuer, statement.incarnation, statement.version, entry.addresses,
                       copy(statement.whole)});
   if (list.size() > contacts_max) list.pop_back();
+  if (record.stores_contact(statement.issuer)) ++declarations_revision_;
   return Merge::changed;
 }
 
@@ -133,6 +134,7 @@ Directory::Merge Directory::merge_change(TopicRecord& record, Bytes words) {
   wire::StatementView word;
   wire::Configuration decided;
   if (!wire::parse_statement(words, word)) return Merge::refused;
+  if (word.type == wire::StatementType::roster_entry) return merge_contact(record, word);
   if (word.type == wire::StatementType::topic_update) return merge_update(record, word);
   if (word.type == wire::StatementType::topic_recovery) return merge_recovery(record, word);
   if (word.type != wire::StatementType::configuration) return Merge::same;  // of a later version

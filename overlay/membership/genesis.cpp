@@ -51,7 +51,10 @@ Bytes encode_genesis(const GenesisDraft& draft, std::span<std::byte> buffer) {
   const wire::DeclaredGenesis genesis{draft.name,   contract,         draft.life,
                                       legacy_rank,  draft.nonce,      replicas,
                                       incarnations, draft.created_us, draft.contract->min_replicas};
-  return buffer.first(*wire::encode_record(genesis, buffer));
+  if (draft.replicas.addresses.empty()) return buffer.first(*wire::encode_record(genesis, buffer));
+  wire::LocatedGenesis located{genesis};
+  for (const wire::AddressList& addresses : draft.replicas.addresses) located.addresses.push_back(addresses);
+  return buffer.first(*wire::encode_record(located, buffer));
 }
 
 std::unique_ptr<TopicRecord> decode_genesis(const Crypto& crypto, const wire::StatementView& statement) {
@@ -64,6 +67,9 @@ std::unique_ptr<TopicRecord> decode_genesis(const Crypto& crypto, const wire::St
   record->created_us = genesis.created_us;
   if (wire::DeclaredGenesis declared; wire::decode_record(statement.body, declared)) {
     if (!decode_declaration(declared, *record)) return nullptr;
+    if (wire::LocatedGenesis located;
+        wire::decode_record(statement.body, located) && located.addresses.size() == record->founders.size())
+      record->founder_addresses.assign(located.addresses.begin(), located.addresses.end());
   } else {
     record->implicit = record->contract == Contract{};  // release 0.1.0 wrote declarations in the short form
   }

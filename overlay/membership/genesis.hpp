@@ -15,10 +15,11 @@ namespace boato {
 // The largest creation time. Raising a time up to it cannot overflow.
 inline constexpr std::uint64_t creation_time_max = std::uint64_t{1} << 62;
 
-// The first replicas of a topic, and the incarnation in which the creator knew each of them.
+// The first replicas of a topic, with the incarnations and addresses that the creator knew.
 struct FirstReplicas {
   wire::ReplicaSet set;
   std::vector<Incarnation> incarnations;
+  std::vector<wire::AddressList> addresses{};
 };
 
 struct GenesisDraft {

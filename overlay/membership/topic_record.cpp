@@ -28,6 +28,14 @@ bool TopicRecord::predates(const PeerId& replica, Incarnation incarnation) const
   return !founder || founder_incarnations[*founder] != incarnation;
 }
 
+wire::AddressList TopicRecord::addresses_of(const PeerId& peer) const {
+  for (const auto* list : {&contacts, &farewells})
+    if (const auto at = std::ranges::find(*list, peer, &TopicContact::peer); at != list->end())
+      return at->addresses;
+  const auto founder = founders.index_of(peer);
+  return founder && !founder_addresses.empty() ? founder_addresses[*founder] : wire::AddressList{};
+}
+
 TopicId topic_id(const Crypto& crypto, std::string_view name, std::uint64_t life) {
   const std::array<std::byte, 32> no_owner{};
   std::array<std::byte, 8> life_bytes;
@@ -41,6 +49,14 @@ void append_founding(const TopicRecord& record, std::vector<std::byte>& out) {
   for (const ReplicaChange& c : record.changes)
     out.insert(out.end(), c.statements.begin(), c.statements.end());
   if (record.update) out.insert(out.end(), record.update->statement.begin(), record.update->statement.end());
+}
+
+void append_stored(const TopicRecord& record, std::vector<std::byte>& out) {
+  append_founding(record, out);
+  out.insert(out.end(), record.tombstone.begin(), record.tombstone.end());
+  for (const auto* list : {&record.contacts, &record.farewells})
+    for (const TopicContact& c : *list)
+      if (record.stores_contact(c.peer)) out.insert(out.end(), c.statement.begin(), c.statement.end());
 }
 
 void append_statements(const TopicRecord& record, std::vector<std::byte>& out) {

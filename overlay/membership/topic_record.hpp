@@ -52,14 +52,15 @@ struct TopicRecord {
   std::uint64_t life = 0;
   std::string name;
   Contract contract;                             // in force
-  std::shared_ptr<const ContractUpdate> update;  // null: it is the declared one
+  std::unique_ptr<const ContractUpdate> update;  // null: it is the declared one
   wire::ReplicaSet replicas;                     // the present ones; none unless wire::has_replicas(contract)
   wire::ReplicaSet founders;                     // by the founding
   std::vector<ReplicaChange> changes;
   PeerId creator;
   std::uint64_t created_us = 0;
-  bool implicit = false;                          // created by first use; it gives way to any declaration
-  std::vector<Incarnation> founder_incarnations;  // in the order of `founders`; empty in records of 0.1.0
+  bool implicit = false;                             // created by first use; it gives way to any declaration
+  std::vector<Incarnation> founder_incarnations;     // in the order of `founders`; empty in records of 0.1.0
+  std::vector<wire::AddressList> founder_addresses;  // the same
   Digest genesis_hash;
   std::vector<std::byte> genesis;
   std::vector<TopicContact> contacts;   // newest first
@@ -88,6 +89,12 @@ struct TopicRecord {
   }
   // Whether an earlier process with this replica's identity may have held state of the topic.
   [[nodiscard]] bool predates(const PeerId& replica, Incarnation incarnation) const;
+  // The last addresses of a contact, a departed contact or a first replica. Empty for other peers.
+  [[nodiscard]] wire::AddressList addresses_of(const PeerId& peer) const;
+  // Whether peers store this contact. Only its addresses show that the voter of a memory topic has stopped.
+  [[nodiscard]] bool stores_contact(const PeerId& peer) const {
+    return contract.durability == Durability::memory && replicas.has(peer);
+  }
   [[nodiscard]] std::size_t bytes() const;  // of all statements
 };
 
@@ -97,6 +104,8 @@ struct TopicRecord {
 
 // What a replica keeps of the record: the founding, and who the replicas have been.
 void append_founding(const TopicRecord& record, std::vector<std::byte>& out);
+// What a peer's catalog keeps: the same, the tombstone, and the contacts of stores_contact().
+void append_stored(const TopicRecord& record, std::vector<std::byte>& out);
 // All statements of the record behind each other: genesis, changes, tombstone, contacts, farewells.
 void append_statements(const TopicRecord& record, std::vector<std::byte>& out);
 // The statements at the front that say the same, as those of a decision do; empty if there is none.

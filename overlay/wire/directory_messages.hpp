@@ -4,6 +4,7 @@
 
 #include "overlay/wire/fields.hpp"
 #include "overlay/wire/kind.hpp"
+#include "overlay/wire/replica_set.hpp"
 
 #include <cstdint>
 #include <string_view>
@@ -50,6 +51,17 @@ struct DeclaredGenesis {
       Fields<&DeclaredGenesis::name, &DeclaredGenesis::contract, &DeclaredGenesis::life,
              &DeclaredGenesis::created_us, &DeclaredGenesis::nonce, &DeclaredGenesis::replicas,
              &DeclaredGenesis::incarnations, &DeclaredGenesis::declared_us, &DeclaredGenesis::min_replicas>{};
+};
+
+// A DeclaredGenesis with replicas also has their addresses, in their order. Other peers can then tell whether
+// a replica has stopped, even if it never joined the topic.
+struct LocatedGenesis : DeclaredGenesis {
+  List<AddressList, voters_max> addresses{};
+  static constexpr auto fields =
+      Fields<&DeclaredGenesis::name, &DeclaredGenesis::contract, &DeclaredGenesis::life,
+             &DeclaredGenesis::created_us, &DeclaredGenesis::nonce, &DeclaredGenesis::replicas,
+             &DeclaredGenesis::incarnations, &DeclaredGenesis::declared_us, &DeclaredGenesis::min_replicas,
+             &LocatedGenesis::addresses>{};
 };
 
 // Body of a statement of type topic_tombstone: any peer deletes a topic.

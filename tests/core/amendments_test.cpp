@@ -122,5 +122,21 @@ TEST_F(OrderedTopic, AVoterHandsOverWithoutANewGeneration) {
   EXPECT_EQ(renumberings(), 0U);
 }
 
+TEST(LostVoters, VotersThatNeverJoinedAreRecognisedByTheirFirstAddresses) {
+  Lab lab{3};
+  lab.pass(std::chrono::seconds{5});
+  lab.dials_refused = true;
+  lab.drop = [](const Lab::Packet&, wire::Kind) { return true; };
+  const TopicTag tag = lab.open(0, Use::subscribe, Contract{.order = Order::total});
+  lab.open(0, Use::publish);
+  lab.kill(1);
+  lab.kill(2);
+  lab.pass(std::chrono::minutes{12});
+
+  const TopicRecord& record = *lab.at(0).core->directory().find(tag);
+  EXPECT_EQ(record.addresses_of(lab.at(1).self.id), lab.at(1).self.addresses);
+  EXPECT_EQ(record.replicas.size(), 1U);
+}
+
 }  // namespace
 }  // namespace boato::lab

@@ -36,5 +36,11 @@ TEST_F(Receipts, LevelAllWaitsForTheSequenceNumberInATotalOrder) {
   EXPECT_EQ(receipt(1, ReceiptBook::all_ordered)->number, 7U);
 }
 
+TEST_F(Receipts, ARemovedTopicReportsNoMissingQuorum) {
+  book.set_minority(Error{Errc::no_quorum, "too few replicas"});
+  book.close("t was removed");
+  EXPECT_FALSE(book.minority());
+}
+
 }  // namespace
 }  // namespace boato

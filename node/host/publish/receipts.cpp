@@ -178,6 +178,8 @@ std::optional<Error> ReceiptBook::minority() const {
 
 void ReceiptBook::close(const std::string& reason) {
   std::lock_guard lock{mutex_};
+  minority_.reset();  // it described the closed topic, and must not refuse events for a successor
+  in_minority_.store(false, std::memory_order_relaxed);
   closed_.emplace(Errc::closed, reason + " before the event was acknowledged");
   changed_.notify_all();
   for (auto& [seq, pending] : callbacks_)
