@@ -120,12 +120,10 @@ class Schedule {
   }
   // As Dispatcher::wake().
   void end_turn(Feed& feed) {
-    feed.refill(
-        [this](TopicTag, const StreamKey& stream, SeqRange range) {
-          const auto p = static_cast<std::size_t>(std::ranges::find(ids_, stream.publisher) - ids_.begin());
-          return home_->lend(event(p, range.first.raw()), &topic_, 0);
-        },
-        [this](TopicTag) { return &topic_; });
+    feed.refill([this](TopicTag, const StreamKey& stream, SeqRange range) {
+      const auto p = static_cast<std::size_t>(std::ranges::find(ids_, stream.publisher) - ids_.begin());
+      return home_->lend(event(p, range.first.raw()), &topic_, 0);
+    });
     feed.end_turn();
     home_->collect();
   }

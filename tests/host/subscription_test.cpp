@@ -191,6 +191,30 @@ TEST(Subscriptions, ASlowOneLagsAndCatchesUp) {
   EXPECT_TRUE(heard.gaps().empty());
 }
 
+TEST(Subscriptions, TheBacklogOfARemovedTopicIsAGap) {
+  constexpr std::size_t count = 2000;
+  Peer a = started();
+  Heard heard;
+  std::promise<void> go;
+  auto gate = go.get_future().share();
+  auto sub = a.subscribe("fast", {.queue_bytes_max = 64 << 10}, [&](const Item& item) {
+    if (std::holds_alternative<Event>(item)) gate.wait();
+    heard.add(item);
+  });
+  auto all = a.subscribe("fast", {});
+  auto topic = a.topic("fast");
+  ASSERT_TRUE(topic);
+  const std::string payload(200, 'x');
+  for (std::size_t i = 0; i < count; ++i) ASSERT_TRUE(topic->publish(bytes(payload)));
+  reached(*all, count);
+
+  ASSERT_TRUE(a.remove_topic("fast"));
+  go.set_value();
+
+  EXPECT_TRUE(heard.accounts_for(count));
+  EXPECT_GT(missing(heard.gaps()), 0U);
+}
+
 TEST(Subscriptions, WhatLeftTheCacheOfALaggingOneIsAGap) {
   constexpr std::size_t count = 4000;
   Peer a = started();

@@ -7,6 +7,7 @@ namespace boato {
 
 void Feed::deliver(TopicTag topic_tag, Order order, SharedBatch* batch, std::uint32_t index,
                    std::uint32_t count) {
+  received = true;
   // In other orders replicas know these events by themselves.
   if (batch->number > 0 && !past_over_ && subscription_->options().from.kind() == Start::Kind::last)
     return newest_.add(batch, index, count);  // each of them is looked at when it is handed out
@@ -111,12 +112,11 @@ void Feed::lose(const Stream& stream, SeqRange range) {
   subscription_->tell(std::move(gap));
 }
 
-bool Feed::refill(const Find& find, const NameOf& name_of) {
+bool Feed::refill(const Find& find) {
   if (!lags() || !subscription_->begin_refill()) return false;
   bool any = false;
   while (!streams_.empty()) {
     Stream& stream = streams_.front();
-    if (!name_of(stream.topic)) stream.missed.clear();  // the topic was closed here
     any = true;
     if (!refill(stream, find)) return true;
     const std::string name = stream.name;

@@ -75,9 +75,9 @@ class Feed {
   [[nodiscard]] bool lags() const { return !streams_.empty(); }
   // The first batch with numbers of the range, lent with one reference; null if none is held any more.
   using Find = std::function<SharedBatch*(TopicTag topic, const StreamKey& stream, SeqRange range)>;
-  using NameOf = std::function<const std::string*(TopicTag topic)>;
+
   // Catches up as far as the queue takes it. True if anything was put in.
-  bool refill(const Find& find, const NameOf& name_of);
+  bool refill(const Find& find);
 
   // A reader of its own in the core, if the subscription begins in the past: nothing else is for it.
   ReaderId reader{};
@@ -85,10 +85,11 @@ class Feed {
 
   // Reads a total order from its beginning: only numbers tell what that is, and they give weaker orders too.
   bool by_number = false;
-  bool touched = false;  // something was put in this turn: wake it
-  bool opened = false;   // an exact name: the core has it open
-  TopicTag topic{};      // then: the one that carries its events,
-  TopicTag named{};      // and the one it asked for
+  bool touched = false;   // something was put in this turn: wake it
+  bool received = false;  // events have arrived, perhaps before `ready`
+  bool opened = false;    // an exact name: the core has it open
+  TopicTag topic{};       // then: the one that carries its events,
+  TopicTag named{};       // and the one it asked for
 
  private:
   struct Stream {

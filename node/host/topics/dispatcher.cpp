@@ -83,7 +83,9 @@ void Dispatcher::on_topic_change(const Route& route, const TopicNotice& notice) 
   }
   for (const auto& subscriber : route.subscribers) {
     const auto* wait = subscriptions_.find_ready_wait(*subscriber.feed, route.tag);
-    if (subscriber.provisional || (wait && !wait->repeated)) continue;
+    // Before its first `ready`, a subscription is told only of a restart that can repeat its events.
+    const bool unready = wait && !wait->repeated;
+    if (subscriber.provisional || (unready && !(restarts && subscriber.feed->received))) continue;
     notify(*subscriber.feed, status);
     if (restarts && !wait) subscriptions_.repeat_ready_wait(*subscriber.feed, route.tag);
   }
@@ -146,11 +148,7 @@ void Dispatcher::refill(Feed& feed) {
     const EventRef cached = route ? core_.held(tag, stream, range) : EventRef{};
     return cached ? share_batch(cached, *route, 0) : nullptr;
   };
-  const auto name_of = [this](TopicTag tag) {
-    const Route* route = subscriptions_.find_route(tag);
-    return route ? route->name : nullptr;
-  };
-  if (feed.refill(find_batch, name_of)) mark_for_wake(feed);
+  if (feed.refill(find_batch)) mark_for_wake(feed);
 }
 
 void Dispatcher::mark_for_wake(Feed& feed) {
