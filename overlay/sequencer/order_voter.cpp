@@ -241,6 +241,13 @@ void OrderVoter::try_again(Time now, Effects& fx) {
     say(now, fx);
     return canvass(now, fx);
   }
+  // In memory, restarted voters may have copied a log whose committed payload is gone everywhere. None of
+  // them could stand for election while it waits for that payload.
+  if (!config_.disk && !seated() && !link(holder_) && log_.whole() < log_.committed() &&
+      now - waits_since_ >= 2 * config_.again_max) {
+    begun_ = log_.state(log_.committed()).streams;
+    log_.give_up(log_.committed());
+  }
   if (idle && electable() && suspects(now)) return canvass(now, fx);
   if (!counts_)  // what nobody says any more is nothing to wait for
     for (Voter& v : voters_)

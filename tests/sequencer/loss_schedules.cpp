@@ -47,6 +47,26 @@ std::string all_of_a_memory_topic_start_anew() {
   return v;
 }
 
+std::string all_restart_and_only_the_log_outlives_them() {
+  VoterWorld world{fixed()};
+  const std::size_t stream = world.new_stream(), leader = begin(world);
+  world.publish(stream, 10);
+  world.run(seconds{1});
+  world.end_stream(stream);
+  world.spread = false;
+  for (const std::size_t i : {(leader + 1) % 3, (leader + 2) % 3, leader}) {
+    world.crash(i);
+    world.restart(i);
+    world.run(milliseconds{500});
+  }
+  Verdict v;
+  const OrderLog& log = world.voter((leader + 1) % 3).log();
+  v.holds(log.whole() < log.committed(), "no committed payload is lost");
+  world.run(seconds{10});
+  v.holds(world.holder().has_value() && world.voter(0).seated(), "no new generation has started");
+  return v;
+}
+
 std::string the_power_goes_for_all() {
   VoterWorld world{on_disk()};
   const std::size_t stream = world.new_stream();
@@ -156,6 +176,7 @@ std::vector<Schedule> loss_schedules() {
   return {
       BOATO_SCHEDULE(a_wiped_voter_comes_back_under_its_name),
       BOATO_SCHEDULE(all_of_a_memory_topic_start_anew),
+      BOATO_SCHEDULE(all_restart_and_only_the_log_outlives_them),
       BOATO_SCHEDULE(the_power_goes_for_all),
       BOATO_SCHEDULE(a_promise_goes_with_the_power),
       BOATO_SCHEDULE(a_disk_has_lied_about_its_sync),
