@@ -207,11 +207,12 @@ void TopicManager::update_role(Time now, TopicState& topic) {
   rosters_.apply_roster_changes(now, topic);
   topic.told_ready = false;  // `ready` means more for a subscriber than for a publisher
   if (!topic.wants_events()) return topic.multicast.stop_taking();
-  // Multicast asks for the start positions when the roster is ready.
-  if (!topic.roster.ready()) return topic.multicast.expect_events(now);
+
   if (!topic.replays())  // a replay includes the peer's own earlier events
     topic.streams.each(
         [&](StreamIndex index, const Stream& s) { topic.delivery.start_at(index, s.frontier(), peer_.fx); });
+  // Multicast asks for the start positions when the roster is ready.
+  if (!topic.roster.ready()) return topic.multicast.expect_events(now);
   topic.multicast.take_events(now, std::nullopt, peer_.fx);
 }
 

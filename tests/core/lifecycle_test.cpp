@@ -156,6 +156,22 @@ TEST(Lifecycle, MembersMeetAlthoughTheOnlyContactIsLinkedAndNoMemberAnyMore) {
   EXPECT_EQ(times(lab.at(1), "x"), 1U);
 }
 
+TEST(Lifecycle, APublisherThatSubscribesWhileItJoinsGetsItsOwnLaterEvents) {
+  Lab lab{overlay_size};
+  lab.pass(seconds{5});
+  const TopicTag tag = lab.open(0, Use::subscribe);
+  lab.pass(seconds{1});
+  lab.open(1, Use::publish);
+  lab.publish(1, tag, "early");
+  lab.open(1, Use::subscribe);
+  ASSERT_TRUE(lab.gather(tag));
+
+  lab.publish(1, tag, "late");
+  lab.pass(seconds{2});
+
+  EXPECT_EQ(times(lab.at(1), "late"), 1U);
+}
+
 TEST(Lifecycle, TwoDeclarationsStillConflict) {
   Lab lab{2};
   lab.pass(seconds{5});

@@ -8,6 +8,7 @@ BOATO_BIN names the folder with the programs. The exit code is 0 if all seeds pa
 """
 import argparse
 import itertools
+import json
 import os
 import random
 import signal
@@ -309,6 +310,10 @@ class Walk:
         for topic in TOPICS:
             self.background(self.examine, topic, nodes)
         self.join()
+        for node in nodes:
+            for item in (node.ask(node.run, "topics") or [[]])[0]:
+                if item.get("topic") in self.record.endings and self.record.endings[item["topic"]].trouble:
+                    self.log(f"state at {node.run.name}: {json.dumps(item)}")
         return self.judge(nodes)
 
     def transcript(self):
