@@ -50,6 +50,7 @@ set(host_sources
   host/topics/history_feeds.cpp
   host/topics/local_topics.cpp
   host/topics/member_waiter.cpp
+  host/topics/prefix_mover.cpp
   host/topics/publish_pump.cpp
   host/topics/subscription_table.cpp
   host/topics/topic_errors.cpp
@@ -123,6 +124,7 @@ set(program_sources
   server/node_status.cpp
   server/serve.cpp
   server/session.cpp
+  server/topic_lookup.cpp
   util/log.cpp
   util/nearest.cpp
   util/signals.cpp

@@ -3,6 +3,7 @@
 target_sources(boato PRIVATE
   base/check.cpp
   base/mutant.cpp
+  base/prefix.cpp
   base/ranges.cpp
   base/slab.cpp
   base/text.cpp

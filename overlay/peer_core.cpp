@@ -138,6 +138,12 @@ Result<TopicTag, Errc> PeerCore::open_topic(Time now, std::string_view name,
   return tag;
 }
 
+Result<TopicTag, Errc> PeerCore::open_shadowed(Time now, std::string_view name, const Taking& taking) {
+  const auto tag = manager_.open_carrier(now, name, std::nullopt, Use::subscribe, taking);
+  if (tag) finish_step(now);
+  return tag;
+}
+
 void PeerCore::close_topic(Time now, TopicTag topic, Use use, std::optional<Order> order) {
   if (manager_.close(now, topic, use, order)) finish_step(now);
 }

@@ -86,6 +86,8 @@ class PeerCore {
   //   no_such      the domain does not exist
   Result<TopicTag, Errc> open_topic(Time now, std::string_view name, const std::optional<Contract>& contract,
                                     Use use, const Taking& taking = {});
+  // Subscribes to the implicit topic that Domains::shadowed returns for the name.
+  Result<TopicTag, Errc> open_shadowed(Time now, std::string_view name, const Taking& taking);
   void close_topic(Time now, TopicTag topic, Use use, std::optional<Order> order = {});
   // Deletes a topic. Errors: no_such, conflict (it carries a domain).
   Result<void, Errc> remove_topic(Time now, std::string_view name);

@@ -253,6 +253,9 @@ class Peer {
   // Contract::domain must name an existing topic, or the error is no_such. The new topic shares that topic's
   // order, causality, numbers, replicas and guarantees. All other contract fields must keep their defaults or
   // match that topic. A subscriber of that topic receives the events of every topic in the domain.
+  // A name that ends in "/#" declares a prefix topic: the domain of every name under it that is not declared
+  // already. These names need no declaration and have no state. Events are published to them, not to the
+  // prefix.
   Result<Topic> topic(std::string_view name, std::optional<Contract> contract = {},
                       Duration within = std::chrono::seconds{5});
   // Removes the topic everywhere, whichever peer created it. Errors: no_such, conflict (it names a domain).
@@ -262,7 +265,7 @@ class Peer {
 
   // pattern: a name, or with `+` (one level) and `#` (the rest). A peer's own events come too. Each topic
   // keeps its own order. Poll style: take items with Subscription::poll. Errors: bad_name, not_allowed,
-  // bad_predicate.
+  // bad_predicate. A pattern can read history, or be durable, only within one prefix topic.
   Result<Subscription> subscribe(std::string_view pattern, SubscribeOptions options = {});
   // Handler style: runs on the delivery thread, or where Options::deliver_on says; never twice at a time for
   // one subscription.

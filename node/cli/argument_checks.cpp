@@ -77,9 +77,10 @@ Result<void> ArgumentParser::finish_sub() {
   const bool past = from->kind() != Start::Kind::now || !args_.sub.durable.empty();
   if (past)
     for (const std::string& pattern : args_.sub.patterns)
-      if (pattern.find_first_of("+#") != std::string::npos)
+      if (pattern.starts_with('+') || pattern.starts_with('#'))
         return Error{Errc::not_allowed,
-                     "--from and --durable need exact topic names, not " + printable(pattern)};
+                     "--from and --durable need exact topic names or patterns within a prefix topic, not " +
+                         printable(pattern)};
   if (args_.sub.exit_at_end && !past)
     return Error{Errc::bad_config,
                  "--exit-at-end needs --from or --durable: without them no history is read"};

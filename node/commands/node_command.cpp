@@ -172,15 +172,14 @@ std::optional<Exit> NodeRun::recover(Signals& signals) {
 }
 
 std::optional<Exit> NodeRun::declare_topics() {
-  for (const bool of_domain : {false, true})  // the topics that name domains come first
-    for (const auto& [name, declared] : config_.topics()) {
-      if (declared.contract.domain.empty() == of_domain) continue;
-      const auto topic = declare_topic(*hub_, name, declared.fields);
-      if (!topic && topic.error().code == Errc::timeout)  // the topic exists, and its replicas may come later
-        log_->line("warn", "node.waiting", Json{{"topic", name}, {"reason", topic.error().detail}});
-      else if (!topic)
-        return report_.error(Error{topic.error().code, declared.origin + ": " + topic.error().detail});
-    }
+  for (const std::string& name : declaration_order(config_)) {
+    const auto& declared = config_.topics().at(name);
+    const auto topic = declare_topic(*hub_, name, declared.fields);
+    if (!topic && topic.error().code == Errc::timeout)  // the topic exists, and its replicas may come later
+      log_->line("warn", "node.waiting", Json{{"topic", name}, {"reason", topic.error().detail}});
+    else if (!topic)
+      return report_.error(Error{topic.error().code, declared.origin + ": " + topic.error().detail});
+  }
   return std::nullopt;
 }
 

@@ -7,6 +7,7 @@
 #include "node/format/item_json.hpp"
 #include "node/server/declaration.hpp"
 #include "node/server/request_fields.hpp"
+#include "node/server/topic_lookup.hpp"
 #include "node/util/text.hpp"
 
 #include <algorithm>
@@ -22,9 +23,8 @@ Duration timeout_in(const Json& request) {
 }
 
 Json describe_topic(Hub& hub, const std::string& name, const Contract& contract) {
-  Json replicas = Json::array();
-  for (const TopicInfo& info : hub.peer().topics())
-    if (info.name == name) replicas = to_json(info)["replicas"];
+  const auto info = lookup_topic(hub.peer(), name);
+  const Json replicas = info ? to_json(*info)["replicas"] : Json::array();
   return Json{{"t", "topic"}, {"topic", name}, {"contract", to_json(contract)}, {"replicas", replicas}};
 }
 

@@ -3,6 +3,9 @@
 
 #include "node/server/domain_contract.hpp"
 
+#include <algorithm>
+#include <utility>
+
 namespace boato {
 namespace {
 
@@ -28,6 +31,18 @@ Result<std::shared_ptr<Topic>> declare_topic(Hub& hub, const std::string& name, 
   if (topic || topic.error().code != Errc::conflict || contract == *literal) return topic;
   auto existing = hub.topic(name, *literal);
   return existing ? existing : topic;
+}
+
+std::vector<std::string> declaration_order(const Config& config) {
+  const auto rank = [&](const std::string& name) {
+    const std::string& domain = config.topics().at(name).contract.domain;
+    if (name.ends_with('#')) return std::pair{2, -static_cast<int>(name.size())};
+    return std::pair{domain.empty() ? 0 : domain.ends_with('#') ? 3 : 1, 0};
+  };
+  std::vector<std::string> names;
+  for (const auto& [name, declared] : config.topics()) names.push_back(name);
+  std::ranges::stable_sort(names, {}, rank);
+  return names;
 }
 
 }  // namespace boato

@@ -6,6 +6,7 @@
 #include "node/server/admin_requests.hpp"
 #include "node/server/node_status.hpp"
 #include "node/server/request_fields.hpp"
+#include "node/server/topic_lookup.hpp"
 #include "node/util/text.hpp"
 
 #include <sys/eventfd.h>
@@ -302,7 +303,8 @@ void Session::on_sub(Id id, const Json& request) {
   const std::string pattern = text_in(request, "pattern");
   auto subscription = hub_.peer().subscribe(pattern, options);
   if (!subscription) return refuse(id, subscription.error());
-  const bool wildcard = pattern.find_first_of("+#") != std::string::npos;
+  const bool wildcard = pattern.find_first_of("+#") != std::string::npos && options.durable.empty() &&
+                        options.from.kind() == Start::Kind::now;
   subscriptions_.emplace(
       id, Subscribed{std::move(*subscription), pattern, hub_.add_subscription(pattern), false, !wildcard});
 }
@@ -330,10 +332,8 @@ void Session::on_topic(Id id, const Json& request) {
     waiting_.push_back({id, name, nullptr, static_cast<std::size_t>(wanted)});
     return;
   }
-  const std::vector<TopicInfo> topics = hub_.peer().topics();
-  const auto found =
-      std::find_if(topics.begin(), topics.end(), [&](const TopicInfo& info) { return info.name == name; });
-  if (found == topics.end()) {
+  const auto found = lookup_topic(hub_.peer(), name);
+  if (!found) {
     return refuse(
         id, Error{Errc::no_such, "there is no topic " + printable(name) + "; 'boato topic ls' lists them"});
   }
@@ -383,13 +383,6 @@ bool Session::answered(Waiting& waiting) {
   return true;
 }
 
-// Whether nothing is missed of the topics that this peer has heard of.
-bool Session::all_ready(const std::string& pattern) const {
-  const std::vector<TopicInfo> topics = hub_.peer().topics();
-  return std::all_of(topics.begin(), topics.end(),
-                     [&](const TopicInfo& info) { return info.ready || !takes(pattern, info.name); });
-}
-
 void Session::hand_out(Id id, const Item& item) {
   if (const auto* gap = std::get_if<Gap>(&item)) {
     Json json = to_json(*gap);
@@ -420,7 +413,7 @@ void Session::turn() {
   for (auto entry = subscriptions_.begin(); entry != subscriptions_.end();) {
     auto& [id, subscribed] = *entry;
     bool closed = false;
-    if (!subscribed.told_ready && all_ready(subscribed.pattern)) {
+    if (!subscribed.told_ready && all_topics_ready(hub_.peer(), subscribed.pattern)) {
       subscribed.told_ready = true;
       Status ready;
       ready.kind = Status::Kind::ready;

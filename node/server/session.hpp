@@ -116,7 +116,6 @@ class Session {
   bool publish(Publish& what);  // false: no room yet
   void hand_out(Id id, const Item& item);
   bool answered(Waiting& waiting);
-  [[nodiscard]] bool all_ready(const std::string& pattern) const;
 
   Hub& hub_;
   std::shared_ptr<Mailbox> mailbox_;

@@ -31,7 +31,8 @@ bool NameLookup::poll(Time now, std::string_view name) {
 
 void NameLookup::on(const LinkInfo& from, const wire::NameQuery& message) {
   wire::NameAnswer answer{message.token, {}, 0};
-  const TopicRecord* record = peer_.directory.find(message.name);
+  const TopicRecord* record = peer_.domains.prefix_of(message.name);
+  if (!record) record = peer_.directory.find(message.name);
   if (!record) record = peer_.directory.newest(message.name);
   if (record) answer = {message.token, record->tag, record->version};
   peer_.fx.send(from.id, Flow::control, answer);

@@ -35,7 +35,7 @@ bool PatternSet::remove(std::string_view text, std::optional<Order> order) {
 PatternSet::Match PatternSet::match(const TopicRecord& named, Order offered) const {
   Match result;
   for (const Pattern& pattern : patterns_) {
-    if (!pattern_takes(pattern.text, named.name)) continue;
+    if (!pattern_reaches(pattern.text, named.name)) continue;
     if (!gives(offered, pattern.order.value_or(Order::none))) {
       result.order_too_weak = true;
       continue;

@@ -45,6 +45,7 @@ Result<TopicTag, Errc> TopicManager::open(Time now, std::string_view name,
   const auto domain = peer_.domains.of(name, contract);
   if (!domain) return domain.error();
   if (domain->empty()) return open_carrier(now, name, contract, use, taking);
+  if (has_wildcard(*domain)) return open_carrier(now, *domain, std::nullopt, use, taking);
   Contract in_domain;
   in_domain.domain = *domain;
   const auto record = peer_.directory.declare(now, name, in_domain, peer_.active_links(), {}, peer_.fx);
@@ -74,6 +75,7 @@ Result<TopicTag, Errc> TopicManager::open_carrier(Time now, std::string_view nam
   const TopicTag tag = topic->tag;
   if (use == Use::subscribe && !topic->delivers()) RosterDriver::reset_interest(*topic, *wanted);
   if (taking.from_beginning) start_replay(now, *topic, record, taking.last);
+  if (taking.from_first_event && !topic->wants_events()) topic->multicast.want_early();
   ++(use == Use::subscribe ? topic->subscribers : topic->publishers);
   if (taking.order) ++subscribers_in(*topic, *taking.order);
   apply_uses(now, *topic);
@@ -222,7 +224,7 @@ Result<bool, Errc> TopicManager::subscribe_pattern(Time now, std::string_view pa
   if (!added || !*added) return added;
   std::vector<TopicTag> matching;
   peer_.directory.each([&](const TopicRecord& record) {
-    if (pattern_takes(pattern, record.name)) matching.push_back(record.tag);
+    if (pattern_reaches(pattern, record.name)) matching.push_back(record.tag);
   });
   for (const TopicTag tag : matching)
     if (const TopicRecord* record = peer_.directory.find(tag)) match_patterns(now, *record);
@@ -252,6 +254,8 @@ bool TopicManager::unsubscribe_pattern(Time now, std::string_view pattern, std::
 // The records of a domain's topics may arrive before the record of their carrier.
 void TopicManager::on_new_record(Time now, const TopicRecord& record) {
   peer_.domains.learn(record);
+  if (peer_.domains.enclosing(record.name))
+    peer_.fx.tell({TopicNotice::Kind::rerouted, record.tag, record.creator, 0, record.name});
   if (patterns_.empty()) return;
   match_patterns(now, record);
   std::vector<TopicTag> carried;

@@ -24,6 +24,7 @@ struct Taking {
   std::optional<Order> order{};        // a weaker order than the contract's
   bool from_beginning = false;         // total order: start at the first retained sequence number
   std::uint64_t last = 0;              // with from_beginning: replay only this many events
+  bool from_first_event = false;       // the subscriber is older than the topic
 };
 
 class TopicManager {
@@ -49,6 +50,9 @@ class TopicManager {
   Result<bool, Errc> subscribe_pattern(Time now, std::string_view pattern, std::optional<Order> order);
   bool unsubscribe_pattern(Time now, std::string_view pattern, std::optional<Order> order);
 
+  // Like open(), but it opens the topic of this very name, without regard to domains.
+  Result<TopicTag, Errc> open_carrier(Time now, std::string_view name,
+                                      const std::optional<Contract>& contract, Use use, const Taking& taking);
   // Finds or instantiates the topic of a record without counting a use. Null: too many topics are open, and
   // the drop is counted against `cause`.
   TopicState* ensure_open(Time now, const TopicRecord& record, const PeerId& cause);
@@ -61,8 +65,6 @@ class TopicManager {
   void leave_all(Time now);
 
  private:
-  Result<TopicTag, Errc> open_carrier(Time now, std::string_view name,
-                                      const std::optional<Contract>& contract, Use use, const Taking& taking);
   TopicState& instantiate(Time now, const TopicRecord& record);
   void start_replay(Time now, TopicState& topic, const TopicRecord& record, std::uint64_t last);
   void match_patterns(Time now, const TopicRecord& named);

@@ -87,6 +87,7 @@ struct TopicNotice {
     over_limit,    // a pattern matched the topic `text`, but too many topics are open
     streams_full,  // events of `peer` were dropped, because the topic has too many streams
     resent,        // own events up to `number` that no quorum had acknowledged were sent again
+    rerouted,  // the new record `text` is a prefix topic or lies under one: names may have another carrier
   };
   Kind kind{};
   TopicTag topic;

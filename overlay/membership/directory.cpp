@@ -2,6 +2,7 @@
 #include "overlay/membership/directory.hpp"
 
 #include "overlay/base/mutant.hpp"
+#include "overlay/base/prefix.hpp"
 #include "overlay/base/ranges_answer.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/wire/contract.hpp"
@@ -36,21 +37,16 @@ const TopicRecord* Directory::find(TopicTag topic) const {
 // A name means its first life that is not deleted: later lives of a living one mean nothing, so nobody gains
 // by inventing them.
 const TopicRecord* Directory::find(std::string_view name) const {
-  for (std::uint64_t life = 0;; ++life) {
-    const TopicRecord* record = at(tag_of(topic_id(*self_.crypto, name, life)));
-    if (!record || record->name != name) break;
-    if (record->alive()) return record;
-  }
-  const TopicRecord* best = nullptr;  // tombstones of its first lives may have expired
-  for (const auto& r : records_)
-    if (r->alive() && r->name == name && (!best || r->life < best->life)) best = r.get();
+  const TopicRecord* best = nullptr;
+  for (auto [entry, end] = by_name_.equal_range(name); entry != end; ++entry)
+    if (entry->second->alive() && (!best || entry->second->life < best->life)) best = entry->second;
   return best;
 }
 
 const TopicRecord* Directory::newest(std::string_view name) const {
   const TopicRecord* found = nullptr;
-  for (const auto& r : records_)
-    if (r->name == name && (!found || r->life > found->life)) found = r.get();
+  for (auto [entry, end] = by_name_.equal_range(name); entry != end; ++entry)
+    if (!found || entry->second->life > found->life) found = entry->second;
   return found;
 }
 
@@ -70,14 +66,15 @@ std::vector<std::vector<std::byte>> Directory::declarations() const {
 Result<const TopicRecord*, Errc> Directory::declare(Time now, std::string_view name,
                                                     const std::optional<Contract>& contract, Active active,
                                                     const Choose& choose, Effects& fx) {
-  if (!is_topic_name(name)) return Errc::bad_name;
+  const std::string wire_name = to_wire_name(name);
+  if (!is_topic_name(wire_name) || from_wire_name(wire_name) != name) return Errc::bad_name;
   if (contract && !wire::is_contract(*contract)) return Errc::too_large;
   const TopicRecord* known = find(name);
   if (known && !(contract && known->implicit)) {
     if (contract && !known->accepts(*contract)) return Errc::conflict;
     return known;
   }
-  GenesisDraft draft{name, contract};
+  GenesisDraft draft{wire_name, contract};
   draft.replaces = known;
   if (const TopicRecord* removed = known ? nullptr : newest(name)) draft.life = removed->life + 1;
   if (known) draft.life = known->life;
@@ -338,7 +335,7 @@ void Directory::check_invariants() const {
     BOATO_DCHECK(tag_of(r.id) == r.tag && !r.genesis.empty());
     sum += r.counted;
   }
-  BOATO_CHECK(sum == bytes_);
+  BOATO_CHECK(sum == bytes_ && by_name_.size() == records_.size());
   std::size_t created = 0;
   for (const Creator& c : creators_) created += c.records;
   BOATO_CHECK(created == records_.size());

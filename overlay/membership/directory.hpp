@@ -23,9 +23,11 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -179,6 +181,7 @@ class Directory {
   std::vector<std::unique_ptr<TopicRecord>> records_;  // by tag
   std::vector<RangeEntry> ranges_;                     // tag -> version, beside records_
   std::vector<Creator> creators_;                      // by place
+  std::multimap<std::string, const TopicRecord*, std::less<>> by_name_;
   std::vector<Spread> spreads_;
   std::vector<Fetch> fetches_;
   std::vector<LinkId> known_active_;  // sorted

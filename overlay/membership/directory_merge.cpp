@@ -215,6 +215,7 @@ TopicRecord* Directory::insert(std::unique_ptr<TopicRecord> record) {
       count_of(record->creator) >= config_.per_creator_max)
     return nullptr;
   ++count_of(record->creator);
+  by_name_.emplace(record->name, record.get());
   const auto place =
       std::ranges::lower_bound(records_, record->tag, {}, [](const auto& r) { return r->tag; });
   ranges_.insert(ranges_.begin() + (place - records_.begin()), {record->tag.raw(), record->version});
@@ -222,7 +223,11 @@ TopicRecord* Directory::insert(std::unique_ptr<TopicRecord> record) {
 }
 
 void Directory::drop(TopicRecord& record) {
-  --count_of(record.creator);
+  if (--count_of(record.creator) == 0)
+    std::erase_if(creators_, [](const Creator& creator) { return creator.records == 0; });
+  auto named = by_name_.lower_bound(record.name);
+  while (named->second != &record) ++named;
+  by_name_.erase(named);
   bytes_ -= record.counted;
   const auto place = std::ranges::lower_bound(records_, record.tag, {}, [](const auto& r) { return r->tag; });
   ranges_.erase(ranges_.begin() + (place - records_.begin()));

@@ -18,6 +18,11 @@ bool inherits(const Contract& said, const Contract& domain) {
          agrees(&Contract::min_replicas);
 }
 
+// A name under a prefix topic can be declared only with the contract that it has already.
+bool agrees_with_prefix(const Contract& said, const TopicRecord& prefix) {
+  return said.domain == prefix.name ? inherits(said, prefix.contract) : said == prefix.contract;
+}
+
 }  // namespace
 
 const TopicRecord* Domains::carrier(const TopicRecord& topic) const {
@@ -26,14 +31,40 @@ const TopicRecord* Domains::carrier(const TopicRecord& topic) const {
   return domain && domain->contract.domain.empty() ? domain : nullptr;
 }
 
+const TopicRecord* Domains::prefix_of(std::string_view name) const {
+  const TopicRecord* own = directory_.find(name);
+  return own && !own->implicit ? nullptr : enclosing(name);
+}
+
+const TopicRecord* Domains::enclosing(std::string_view name) const {
+  for (std::string candidate{name};; candidate.resize(candidate.rfind('/'))) {
+    if (const TopicRecord* prefix = directory_.find(candidate + "/#"); prefix && !prefix->implicit)
+      return prefix;
+    if (candidate.find('/') == std::string::npos) return nullptr;
+  }
+}
+
+const TopicRecord* Domains::shadowed(std::string_view name) const {
+  const TopicRecord* own = directory_.find(name);
+  return own && prefix_of(name) ? own : nullptr;
+}
+
 const TopicRecord* Domains::carrier(std::string_view name) const {
+  if (const TopicRecord* prefix = prefix_of(name)) return prefix;
   const TopicRecord* topic = directory_.find(name);
   return topic ? carrier(*topic) : nullptr;
 }
 
 Result<std::string, Errc> Domains::of(std::string_view name, const std::optional<Contract>& declared) const {
+  if (const TopicRecord* prefix = prefix_of(name)) {
+    if (declared && (has_wildcard(name) || !agrees_with_prefix(*declared, *prefix))) return Errc::conflict;
+    return prefix->name;
+  }
   const TopicRecord* known = directory_.find(name);
   if (known && known->implicit && declared) known = nullptr;
+  if (has_wildcard(name) && !known && !declared) return Errc::no_such;
+  if (declared && !declared->domain.empty() && (has_wildcard(name) || has_wildcard(declared->domain)))
+    return Errc::not_allowed;
   const std::string domain = known ? known->contract.domain : declared ? declared->domain : std::string{};
   if (domain.empty()) return domain;
   const TopicRecord* carries = directory_.find(domain);
@@ -55,7 +86,7 @@ void Domains::learn(const TopicRecord& topic) {
 }
 
 bool Domains::takes_any(std::string_view pattern, std::string_view name) const {
-  bool taken = pattern_takes(pattern, name);
+  bool taken = pattern_reaches(pattern, name);
   if (!taken) each_in(name, [&](const TopicRecord& other) { taken |= pattern_takes(pattern, other.name); });
   return taken;
 }

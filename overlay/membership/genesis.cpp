@@ -2,6 +2,7 @@
 #include "overlay/membership/genesis.hpp"
 
 #include "overlay/base/bytes.hpp"
+#include "overlay/base/prefix.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/wire/contract.hpp"
 #include "overlay/wire/directory_messages.hpp"
@@ -74,7 +75,7 @@ std::unique_ptr<TopicRecord> decode_genesis(const Crypto& crypto, const wire::St
     record->implicit = record->contract == Contract{};  // release 0.1.0 wrote declarations in the short form
   }
   if (record->created_us > creation_time_max) return nullptr;
-  record->name = genesis.name;
+  record->name = from_wire_name(genesis.name);
   record->life = genesis.life;
   record->id = topic_id(crypto, genesis.name, genesis.life);
   record->tag = tag_of(record->id);

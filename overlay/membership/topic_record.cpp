@@ -2,6 +2,7 @@
 #include "overlay/membership/topic_record.hpp"
 
 #include "overlay/base/bytes.hpp"
+#include "overlay/base/prefix.hpp"
 
 #include <algorithm>
 #include <array>
@@ -40,7 +41,8 @@ TopicId topic_id(const Crypto& crypto, std::string_view name, std::uint64_t life
   const std::array<std::byte, 32> no_owner{};
   std::array<std::byte, 8> life_bytes;
   put_be(life_bytes.data(), life);
-  const std::array<Bytes, 3> parts{no_owner, bytes(name), life_bytes};
+  const std::string wire_name = to_wire_name(name);
+  const std::array<Bytes, 3> parts{no_owner, bytes(wire_name), life_bytes};
   return TopicId{crypto.hash(topic_personal, parts).raw};
 }
 

@@ -153,7 +153,8 @@ struct NameQuery {
   static constexpr auto fields = Fields<&NameQuery::token, &NameQuery::name>{};
 };
 
-// The sender's newest record of the name, removed or not; a zero tag if it has none. Receiver: fetch it.
+// The prefix topic that carries the name, or else the sender's newest record of the name, removed or not; a
+// zero tag if it has none. Receiver: fetch it.
 struct NameAnswer {
   static constexpr Kind kind = Kind::name_answer;
   std::uint32_t token = 0;

@@ -6,6 +6,7 @@
 #include "node/host/base/clock.hpp"
 #include "node/host/delivery/subscription_state.hpp"
 #include "node/host/topics/topic_errors.hpp"
+#include "overlay/base/prefix.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/link/sodium.hpp"
 #include "overlay/wire/attributes.hpp"
@@ -19,6 +20,28 @@ namespace boato {
 namespace {
 
 const Error closed_error{Errc::closed, "the peer is closed"};
+
+Result<std::shared_ptr<TopicHandle>> request_topic(const PeerImpl& peer,
+                                                   const std::shared_ptr<TopicRequest>& request) {
+  const bool posted = peer.common->inbox.post(
+      [common = peer.common, request] { common->host->topics().open(common->host->now(), request, common); });
+  return posted ? request->answer.take() : closed_error;
+}
+
+// History belongs to one carrier, so a pattern can read it only within a prefix topic.
+Result<void> require_prefix_topic(const PeerImpl& peer, std::string_view pattern) {
+  auto request = std::make_shared<TopicRequest>();
+  request->name = std::string{pattern};
+  request->within = std::chrono::seconds{5};
+  request->find_only = true;
+  const auto found = request_topic(peer, request);
+  if (found) return {};
+  if (found.error().code == Errc::closed) return found.error();
+  return Error{Errc::not_allowed,
+               "history and durable subscriptions need an exact topic name, or a pattern within a prefix "
+               "topic, not " +
+                   request->name};
+}
 
 Result<void> read_keys(const Options& options, HostParts& parts) {
   if (options.network_key_file.empty()) return {};
@@ -127,16 +150,12 @@ Result<void> Peer::set_attribute(const Attribute& attribute) {
 }
 
 Result<Topic> Peer::topic(std::string_view name, std::optional<Contract> contract, Duration within) {
-  if (!is_topic_name(name)) return open_error(Errc::bad_name, std::string{name});
+  if (!is_topic_name(name) && !is_prefix_name(name)) return open_error(Errc::bad_name, std::string{name});
   auto request = std::make_shared<TopicRequest>();
   request->name = std::string{name};
   request->contract = std::move(contract);
   request->within = within;
-  const bool posted = impl_->common->inbox.post([common = impl_->common, request] {
-    common->host->topics().open(common->host->now(), request, common);
-  });
-  if (!posted) return closed_error;
-  auto handle = request->answer.take();
+  auto handle = request_topic(*impl_, request);
   if (!handle) return handle.error();
   if (request->contract) await_catalog(*impl_);
   return TopicAccess::make(std::move(*handle));
@@ -149,6 +168,13 @@ Result<void> Peer::remove_topic(std::string_view name) {
     await_catalog(*impl_);
     return {};
   }
+  const auto prefix = impl_->common->inbox.call([&] {
+    const TopicRecord* record = impl_->host->core().domains().prefix_of(name);
+    return record ? record->name : std::string{};
+  });
+  if (prefix && !prefix->empty())
+    return Error{Errc::not_allowed,
+                 std::string{name} + " has no state of its own: it belongs to the prefix topic " + *prefix};
   if (removed->error() == Errc::no_such)
     return Error{Errc::no_such, "there is no topic " + std::string{name} + ": see boato topic ls"};
   return Error{Errc::conflict,
@@ -176,10 +202,8 @@ Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions 
     if (!predicate) return Error{Errc::bad_predicate, to_text(predicate.error(), options.where)};
     if (!predicate->takes_all()) filter.emplace(std::move(*predicate));
   }
-  if ((options.from.kind() != Start::Kind::now || !options.durable.empty()) &&
-      pattern.find_first_of("+#") != std::string_view::npos)
-    return Error{Errc::not_allowed,
-                 "history and durable subscriptions need an exact topic name, not a pattern"};
+  if ((options.from.kind() != Start::Kind::now || !options.durable.empty()) && has_wildcard(pattern))
+    if (const auto within = require_prefix_topic(*impl_, pattern); !within) return within.error();
   if (options.optimistic &&
       (pattern.find_first_of("+#") != std::string_view::npos || options.from.kind() != Start::Kind::now ||
        !options.durable.empty() || options.order.value_or(Order::total) < Order::total ||

@@ -112,6 +112,8 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
   if (!handle) return Error{Errc::closed, "this topic handle is empty"};
   PeerCommon& peer = *handle->peer;
   if (handle->gone) return Error{Errc::closed, handle->name + " is closed for publishing"};
+  if (handle->name.ends_with('#'))
+    return Error{Errc::bad_name, handle->name + " is a prefix topic: publish to a name under it"};
   if (payload.size() > peer.payload_max) return too_large("the payload", payload.size(), peer.payload_max);
   if (auto error = not_offered(options, handle->contract(), handle->replicas)) return std::move(*error);
   const bool total = wire::is_total(handle->contract().order);
@@ -183,15 +185,15 @@ Result<Receipt> Publication::wait(Duration within) const {
 
 Result<Publication> TopicAccess::publish(const Topic& topic, Bytes payload, const PublishOptions& options,
                                          Bytes target) {
-  return boato::publish(topic.handle_, payload, options, true, target);
+  return boato::publish(current(topic.handle_), payload, options, true, target);
 }
 
 Result<Publication> Topic::publish(Bytes payload, const PublishOptions& options) {
-  return boato::publish(handle_, payload, options, true);
+  return boato::publish(current(handle_), payload, options, true);
 }
 
 Result<Publication> Topic::try_publish(Bytes payload, const PublishOptions& options) {
-  return boato::publish(handle_, payload, options, false);
+  return boato::publish(current(handle_), payload, options, false);
 }
 
 const std::string& Topic::name() const {
@@ -201,17 +203,17 @@ const std::string& Topic::name() const {
 
 const Contract& Topic::contract() const {
   static const Contract none;
-  return handle_ ? handle_->contract() : none;
+  return handle_ ? current(handle_)->contract() : none;
 }
 
 std::vector<Member> Topic::members() const {
   std::vector<Member> out;
   if (!handle_) return out;
   handle_->peer->inbox.call([&] {
-    const Roster* roster = handle_->peer->host->core().roster(handle_->tag);
+    const TopicHandle& handle = *current(handle_);
+    const Roster* roster = handle.peer->host->core().roster(handle.tag);
     if (!roster) return;
-    const bool shared =
-        !handle_->own_name().empty() || handle_->peer->host->core().domains().has(handle_->name);
+    const bool shared = !handle.own_name().empty() || handle.peer->host->core().domains().has(handle.name);
     for (const RingMember& m : roster->all()) {
       const bool receives = may_receive(*m.record, shared ? std::string_view{handle_->name} : "");
       const std::string_view text = m.record->interest_text();
@@ -232,7 +234,7 @@ Result<void> Topic::wait_members(std::size_t count, Duration within) {
   const Error closed{Errc::closed, "the peer is closed"};
   if (!handle_) return closed;
   auto request = std::make_shared<MembersRequest>();
-  request->topic = handle_->tag;
+  request->topic = current(handle_)->tag;
   request->name = handle_->name;
   request->count = count;
   request->within = within;

@@ -58,6 +58,9 @@ Result<void> read_past(Peer& peer, std::string_view topic, Clock::time_point unt
 std::optional<TopicFileHead> head_of(Peer& peer, std::string_view topic) {
   const auto head = PeerAccess::impl(peer).common->inbox.call([&]() -> std::optional<TopicFileHead> {
     const PeerCore& core = PeerAccess::impl(peer).host->core();
+    if (const TopicRecord* prefix = core.domains().prefix_of(topic))
+      return TopicFileHead{core.self().network, prefix->id, std::string{topic},
+                           Contract{.domain = prefix->name}};
     const TopicRecord* record = core.directory().find(topic);
     if (!record) return std::nullopt;
     return TopicFileHead{core.self().network, record->id, record->name, record->contract};

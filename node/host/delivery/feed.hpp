@@ -90,6 +90,7 @@ class Feed {
   bool opened = false;    // an exact name: the core has it open
   TopicTag topic{};       // then: the one that carries its events,
   TopicTag named{};       // and the one it asked for
+  TopicTag shadowed{};    // an implicit topic of that name under a prefix topic, which it receives as well
 
  private:
   struct Stream {

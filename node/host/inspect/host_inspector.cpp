@@ -80,7 +80,7 @@ std::vector<TopicInfo> HostInspector::topics() const {
     if (!carrier) return out.push_back(std::move(info));
     const TopicRecord& record = *carrier;
     info.contract = record.contract;
-    info.contract.domain = named.contract.domain;
+    if (carrier != &named) info.contract.domain = record.name;
     const auto voters = record.replicas.voters();
     info.replicas.assign(voters.begin(), voters.end());
     std::optional<TopicView> own;

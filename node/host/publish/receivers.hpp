@@ -14,7 +14,7 @@ namespace boato {
 // are the same; empty: all members are its own.
 [[nodiscard]] inline bool may_receive(const MemberRecord& member, std::string_view one_of) {
   if (!member.subscribes()) return false;
-  if (one_of.empty() || member.interest_text() == interest_everything) return true;
+  if (one_of.empty() || one_of.ends_with('#') || member.interest_text() == interest_everything) return true;
   const auto interest = Predicate::parse(member.interest_text());
   return !interest || reaches(*interest, one_of);
 }

@@ -97,7 +97,7 @@ void Dispatcher::on_order_mismatch(const TopicNotice& notice) {
   for (const auto& feed : subscriptions_.feeds()) {
     const Order requested = feed->subscription().order().value_or(provided);
     if (!feed->wildcard() || gives(provided, requested) ||
-        !pattern_takes(feed->subscription().pattern(), name))
+        !pattern_reaches(feed->subscription().pattern(), name))
       continue;
     const std::pair<const Feed*, TopicTag> mismatch{feed.get(), notice.topic};
     if (std::ranges::find(reported_mismatches_, mismatch) != reported_mismatches_.end()) continue;
@@ -116,7 +116,7 @@ void Dispatcher::on_topic_limit(const std::string& name) {
   status.topic = name;
   status.detail = open_error(Errc::too_large, name).detail;
   for (const auto& feed : subscriptions_.feeds())
-    if (feed->wildcard() && pattern_takes(feed->subscription().pattern(), name)) notify(*feed, status);
+    if (feed->wildcard() && pattern_reaches(feed->subscription().pattern(), name)) notify(*feed, status);
 }
 
 void Dispatcher::notify(Feed& feed, Item item) {
@@ -191,7 +191,7 @@ void Dispatcher::close() {
 
 SharedBatch* Dispatcher::share_batch(const EventRef& bytes, const Route& route, std::uint8_t hops) {
   SharedBatch* batch = common_.home->lend(bytes, route.name, hops);
-  if (batch->named) mark_deleted_topics(*batch);
+  if (batch->named && !has_wildcard(*route.name)) mark_deleted_topics(*batch);
   if (!batch->aimed) return batch;
   batch->elsewhere.resize(batch->events.size());
   for (std::uint32_t i = 0; i < batch->events.size(); ++i)

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/topics/handle_table.hpp"
 
+#include "overlay/base/text.hpp"
 #include "overlay/peer_core.hpp"
 
+#include <algorithm>
 #include <functional>
 #include <utility>
 
@@ -13,22 +15,37 @@ const TopicHandle* HandleTable::find(TopicTag tag) const {
   return entry == entries_.end() ? nullptr : entry->second.handle.get();
 }
 
-const TopicHandle* HandleTable::find_by_name(std::string_view name) const {
+std::vector<std::shared_ptr<TopicHandle>> HandleTable::all() const {
+  std::vector<std::shared_ptr<TopicHandle>> handles;
   for (const auto& [tag, entry] : entries_) {
-    if (entry.handle->name == name) return entry.handle.get();
-    for (const DomainTopic& topic : entry.domain_topics)
-      if (topic.handle->name == name) return topic.handle.get();
+    handles.push_back(entry.handle);
+    for (const auto& [name, topic] : entry.domain_topics) handles.push_back(topic.handle);
   }
-  return nullptr;
+  return handles;
 }
 
-void HandleTable::add(TopicTag tag, const std::string& name, const std::shared_ptr<PeerCommon>& peer) {
-  if (entries_.contains(tag)) return refresh(tag);
+Result<TopicTag, Errc> HandleTable::open(Time now, const std::string& name,
+                                         const std::optional<Contract>& contract,
+                                         const std::shared_ptr<PeerCommon>& peer) {
+  const TopicRecord* carrier = core_.domains().carrier(name);
+  if (carrier && !contract && entries_.contains(carrier->tag)) return carrier->tag;
+  const auto tag = core_.open_topic(now, name, contract, Use::publish);
+  if (!tag) return tag;
+  if (entries_.contains(*tag)) {
+    core_.close_topic(now, *tag, Use::publish);
+    refresh(*tag);
+  } else {
+    add(*tag, peer);
+  }
+  return tag;
+}
+
+void HandleTable::add(TopicTag tag, const std::shared_ptr<PeerCommon>& peer) {
   const auto view = core_.topic(tag);
   auto handle = std::make_shared<TopicHandle>();
   handle->peer = peer;
   handle->tag = tag;
-  handle->name = name;
+  handle->name = view ? view->name : std::string{};
   handle->set_contract(view ? view->contract : Contract{});
   handle->replicas = view ? static_cast<std::uint32_t>(view->replicas.size()) : 0;
   // A publishing thread cannot sign a causal event. The signature covers the event's causal dependencies,
@@ -53,7 +70,7 @@ void HandleTable::refresh(TopicTag tag) {
     handle.replicas = static_cast<std::uint32_t>(record->replicas.size());
   };
   update(*entry->second.handle);
-  for (const DomainTopic& topic : entry->second.domain_topics) update(*topic.handle);
+  for (const auto& [name, topic] : entry->second.domain_topics) update(*topic.handle);
   if (record->contract.order == Order::causal) entry->second.handle->outbox->stop_signing();
 }
 
@@ -62,8 +79,26 @@ void HandleTable::revoke(TopicTag tag) {
   if (found == entries_.end()) return;
   Entry& entry = found->second;
   entry.handle->gone = true;
-  for (const DomainTopic& topic : std::exchange(entry.domain_topics, {})) topic.handle->gone = true;
+  for (const auto& [name, topic] : std::exchange(entry.domain_topics, {})) topic.handle->gone = true;
   entry.handle = share_stream(*entry.handle, entry.handle->name, entry.handle->contract());
+}
+
+void HandleTable::supersede(const std::shared_ptr<TopicHandle>& handle,
+                            std::shared_ptr<TopicHandle> successor) {
+  handle->successor = std::move(successor);
+  handle->gone = true;
+  Entry& entry = entries_.at(handle->tag);
+  if (entry.handle == handle)
+    entry.handle = share_stream(*handle, handle->name, handle->contract());
+  else
+    entry.domain_topics.erase(handle->name);
+}
+
+// Only this thread makes a handle that the table alone holds visible again, so the count cannot rise.
+void HandleTable::prune(Entry& entry) {
+  constexpr std::size_t prune_at_least = 64;
+  std::erase_if(entry.domain_topics, [](const auto& topic) { return topic.second.handle.use_count() == 1; });
+  entry.prune_at = std::max(prune_at_least, 2 * entry.domain_topics.size());
 }
 
 std::shared_ptr<TopicHandle> HandleTable::share_stream(const TopicHandle& with, const std::string& name,
@@ -83,15 +118,16 @@ std::shared_ptr<TopicHandle> HandleTable::acquire(TopicTag tag, const std::strin
   Entry& entry = entries_.at(tag);
   const TopicHandle& carrier = *entry.handle;
   if (name == carrier.name) return entry.handle;
-  for (const DomainTopic& topic : entry.domain_topics)
-    if (topic.handle->name == name) return topic.handle;
+  if (const auto known = entry.domain_topics.find(name); known != entry.domain_topics.end())
+    return known->second.handle;
+  if (entry.domain_topics.size() >= entry.prune_at) prune(entry);
 
   Contract contract = carrier.contract();
   contract.domain = carrier.name;
   auto handle = share_stream(carrier, name, std::move(contract));
-  const TopicRecord* record = core_.directory().find(name);
+  const TopicRecord* record = has_wildcard(carrier.name) ? nullptr : core_.directory().find(name);
   handle->life = record ? record->life : 0;
-  entry.domain_topics.push_back({record ? record->tag : carrier.tag, handle});
+  entry.domain_topics.emplace(handle->name, DomainTopic{record ? record->tag : carrier.tag, handle});
   return handle;
 }
 
@@ -104,9 +140,9 @@ std::uint64_t HandleTable::remove(TopicTag tag, const std::string& reason) {
 
 void HandleTable::remove_from_domain(TopicTag own_tag) {
   for (auto& [tag, entry] : entries_)
-    std::erase_if(entry.domain_topics, [&](const DomainTopic& topic) {
-      if (topic.own_tag != own_tag) return false;
-      topic.handle->gone = true;
+    std::erase_if(entry.domain_topics, [&](const auto& topic) {
+      if (topic.second.own_tag != own_tag) return false;
+      topic.second.handle->gone = true;
       return true;
     });
 }

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,11 +25,13 @@ class HandleTable {
 
   // Returns null if the topic is not open for publishing. For a domain, returns the carrier's handle.
   [[nodiscard]] const TopicHandle* find(TopicTag tag) const;
-  // Also finds the handles of topics in a domain.
-  [[nodiscard]] const TopicHandle* find_by_name(std::string_view name) const;
+  // The handles of all topics, including those in domains.
+  [[nodiscard]] std::vector<std::shared_ptr<TopicHandle>> all() const;
 
-  // Creates the handle of a topic that the core has opened for publishing, unless the handle exists.
-  void add(TopicTag tag, const std::string& name, const std::shared_ptr<PeerCommon>& peer);
+  // Opens a topic in the core and creates the handle of its carrier. The table holds one use of each carrier,
+  // however many handles the application has. Errors: those of PeerCore::open_topic.
+  Result<TopicTag, Errc> open(Time now, const std::string& name, const std::optional<Contract>& contract,
+                              const std::shared_ptr<PeerCommon>& peer);
   // Returns the handle for `name`, which is the topic `tag` or a topic in its domain. The handle of a topic
   // in a domain is created on first use. Requires that find(tag) succeeds.
   [[nodiscard]] std::shared_ptr<TopicHandle> acquire(TopicTag tag, const std::string& name);
@@ -40,6 +43,8 @@ class HandleTable {
   // Invalidates the handles that the application holds. The stream, its queued events and its receipts go on,
   // and acquire() returns a new handle.
   void revoke(TopicTag tag);
+  // Redirects a handle whose name has another carrier now. Without a successor the handle is closed.
+  void supersede(const std::shared_ptr<TopicHandle>& handle, std::shared_ptr<TopicHandle> successor);
   // Invalidates the handle of one topic in a domain. The other topics in the domain stay open.
   void remove_from_domain(TopicTag own_tag);
 
@@ -60,9 +65,13 @@ class HandleTable {
   };
   struct Entry {
     std::shared_ptr<TopicHandle> handle;
-    std::vector<DomainTopic> domain_topics;
+    std::map<std::string_view, DomainTopic> domain_topics;  // each key points into its handle
+    std::size_t prune_at = 0;                               // a size of domain_topics
   };
 
+  void add(TopicTag tag, const std::shared_ptr<PeerCommon>& peer);
+  // Drops the handles of topics in the domain that the application no longer holds.
+  static void prune(Entry& entry);
   [[nodiscard]] static std::shared_ptr<TopicHandle> share_stream(const TopicHandle& with,
                                                                  const std::string& name, Contract contract);
   std::uint64_t shut_down(const TopicHandle& handle, const std::string& reason);

@@ -17,13 +17,15 @@ LocalTopics::LocalTopics(PeerCommon& common, PeerCore& core, HostLog& log, DropT
       pump_{common, core, log, drops, handles_},
       dispatcher_{common, core, subscriptions_},
       history_{core, subscriptions_, dispatcher_},
-      opener_{core, handles_, subscriptions_, dispatcher_, history_},
+      prefixes_{core, handles_, subscriptions_},
+      opener_{core, handles_, subscriptions_, dispatcher_, history_, prefixes_},
       member_waiter_{common.id, core} {}
 
 Result<void> LocalTopics::subscribe(Time now, const std::shared_ptr<SubscriptionState>& subscription,
                                     std::optional<EventFilter> filter) {
   const std::string& pattern = subscription->pattern();
-  const bool wildcard = has_wildcard(pattern);
+  // A pattern that reads history lies within one prefix topic, and is opened like a name.
+  const bool wildcard = has_wildcard(pattern) && !subscription->reads_past();
   if (wildcard)
     if (const auto subscribed = core_.subscribe_pattern(now, pattern, subscription->order()); !subscribed)
       return open_error(subscribed.error(), pattern);
@@ -39,6 +41,7 @@ void LocalTopics::unsubscribe(Time now, const SubscriptionState* subscription) {
   opener_.forget(*feed);
   dispatcher_.forget(*feed);
   history_.close_reader(now, *feed);
+  prefixes_.leave_shadowed(now, *feed);
   if (feed->wildcard())
     core_.unsubscribe_pattern(now, subscription->pattern(), subscription->order());
   else if (feed->opened)
@@ -97,6 +100,10 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
       pump_.on_quorum_change(notice);
       opener_.on_topic_moved(*route, notice);
       dispatcher_.on_topic_change(*route, notice);
+      common_.inbox.wake();
+      break;
+    case Kind::rerouted:
+      opener_.on_rerouted();
       common_.inbox.wake();
       break;
     case Kind::reconfigured: handles_.refresh(notice.topic); break;

@@ -7,6 +7,7 @@
 //   PublishPump        moves batches from outboxes into the core
 //   Dispatcher         delivers events, gaps and statuses to feeds
 //   HistoryFeeds       history readers and durable cursors
+//   PrefixMover        moves handles and feeds to a new prefix topic
 //   TopicOpener        opens and reopens topics in the core
 //   MemberWaiter       waits until a topic has enough subscribers
 #pragma once
@@ -90,6 +91,7 @@ class LocalTopics {
   PublishPump pump_;
   Dispatcher dispatcher_;
   HistoryFeeds history_;
+  PrefixMover prefixes_;
   TopicOpener opener_;
   MemberWaiter member_waiter_;
 };

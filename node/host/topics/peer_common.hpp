@@ -47,6 +47,8 @@ struct TopicHandle {
   std::shared_ptr<ReceiptBook> receipts;
   std::uint64_t life = 0;         // of one of a domain: as of its record
   std::atomic<bool> gone{false};  // deleted, while others of its domain go on
+  // Takes this handle's place when the name has moved to a prefix topic. It is set before `gone`.
+  std::shared_ptr<TopicHandle> successor;
   // Any thread. The reference stays valid when the topic gets another contract.
   [[nodiscard]] const Contract& contract() const { return *contract_.load(std::memory_order_acquire); }
   // Loop thread.
@@ -62,6 +64,11 @@ struct TopicHandle {
   std::forward_list<Contract> contracts_;
   std::atomic<const Contract*> contract_{nullptr};
 };
+
+// Any thread. The handle itself, or its last successor.
+[[nodiscard]] inline const std::shared_ptr<TopicHandle>& current(const std::shared_ptr<TopicHandle>& handle) {
+  return handle && handle->gone && handle->successor ? current(handle->successor) : handle;
+}
 
 struct TopicAccess {
   // With a target as another event had it; empty: everybody.

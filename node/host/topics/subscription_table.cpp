@@ -52,9 +52,7 @@ const SubscriptionTable::Route& SubscriptionTable::ensure_route(TopicTag tag, co
 }
 
 void SubscriptionTable::remove_route(TopicTag tag) {
-  for (const Subscriber& subscriber : routes_.at(tag).subscribers)
-    std::erase_if(ready_waits_,
-                  [&](const ReadyWait& wait) { return wait.feed == subscriber.feed && wait.tag == tag; });
+  for (const Subscriber& subscriber : routes_.at(tag).subscribers) cancel_ready_wait(*subscriber.feed, tag);
   last_found_ = nullptr;
   routes_.erase(tag);
 }
@@ -83,7 +81,7 @@ void SubscriptionTable::attach(TopicTag tag, Feed& feed) {
   route.subscribers.push_back(
       {&feed, served_as(provided, requested), domain_filter(route, feed), provisional});
   mark_interest_changed(route);
-  if (!provisional) ready_waits_.push_back({&feed, tag});
+  if (!provisional && tag != feed.shadowed) ready_waits_.push_back({&feed, tag});
 }
 
 // Every pattern is attached to every domain. The first events of a new topic in the domain can arrive before
@@ -96,12 +94,16 @@ void SubscriptionTable::attach_patterns(TopicTag tag) {
       attach(tag, *feed);
 }
 
-void SubscriptionTable::detach(const Feed& feed) {
-  if (const auto route = routes_.find(feed.topic); route != routes_.end()) {
+void SubscriptionTable::detach(TopicTag tag, const Feed& feed) {
+  if (const auto route = routes_.find(tag); route != routes_.end()) {
     std::erase_if(route->second.subscribers, [&](const Subscriber& s) { return s.feed == &feed; });
     mark_interest_changed(route->second);
   }
-  std::erase_if(ready_waits_, [&](const ReadyWait& wait) { return wait.feed == &feed; });
+  cancel_ready_wait(feed, tag);
+}
+
+void SubscriptionTable::cancel_ready_wait(const Feed& feed, TopicTag tag) {
+  std::erase_if(ready_waits_, [&](const ReadyWait& wait) { return wait.feed == &feed && wait.tag == tag; });
 }
 
 std::vector<Feed*> SubscriptionTable::update_orders(TopicTag tag) {
@@ -118,7 +120,7 @@ std::vector<Feed*> SubscriptionTable::update_orders(TopicTag tag) {
   }
   for (const Feed* feed : detached) {
     std::erase_if(subscribers, [&](const Subscriber& s) { return s.feed == feed; });
-    std::erase_if(ready_waits_, [&](const ReadyWait& wait) { return wait.feed == feed && wait.tag == tag; });
+    cancel_ready_wait(*feed, tag);
   }
   return detached;
 }

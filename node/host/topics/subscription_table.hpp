@@ -69,7 +69,7 @@ class SubscriptionTable {
   void attach(TopicTag tag, Feed& feed);
   void attach_patterns(TopicTag tag);
   // Detaches a feed that names one topic.
-  void detach(const Feed& feed);
+  void detach(TopicTag tag, const Feed& feed);
 
   // Adapts the subscribers to the topic's new contract. Detaches and returns those that cannot continue: the
   // contract lacks their order, or they depend on the old topic's history or sequence numbers.
@@ -78,6 +78,7 @@ class SubscriptionTable {
   // --- The status `ready`
   [[nodiscard]] const ReadyWait* find_ready_wait(const Feed& feed, TopicTag tag) const;
   void repeat_ready_wait(Feed& feed, TopicTag tag);
+  void cancel_ready_wait(const Feed& feed, TopicTag tag);
   // Removes and returns the waits whose topics are ready.
   [[nodiscard]] std::vector<ReadyWait> take_ready();
 

@@ -31,12 +31,19 @@ Error conflict_error(const std::string& name, const Contract& existing, const Co
           name + " already exists with another contract, which differs in " + fields + conflict_advice(name)};
 }
 
+Error under_prefix_error(const std::string& name, const std::string& prefix) {
+  return {Errc::conflict, name + " lies under the prefix topic " + prefix +
+                              " and has its contract: declare exceptions before the prefix topic, or choose "
+                              "another name"};
+}
+
 Error open_error(Errc code, const std::string& name) {
   switch (code) {
     case Errc::bad_name:
       return {code, "'" + name +
                         "' is not a valid topic name: a name has 1 to 16 levels separated by '/', at most "
-                        "255 bytes, and no '+' or '#'"};
+                        "255 bytes, and no '+' or '#'; 'NAME/#' can be declared as a prefix topic, and names "
+                        "under 'boato/prefix/' are reserved"};
     case Errc::conflict:
       return {code, name + " already exists with another contract" + conflict_advice(name)};
     case Errc::not_allowed:
@@ -44,7 +51,8 @@ Error open_error(Errc code, const std::string& name) {
                         " is not supported by this version: an unreliable topic needs durability memory and "
                         "order none, fifo or causal; a topic that retains events for cursors must be "
                         "reliable and on disk, and cannot have order total; a centralised sequencer needs "
-                        "order total; a topic that names a domain cannot belong to another domain; "
+                        "order total; a topic that names a domain cannot belong to another domain; a prefix "
+                        "topic holds only the names under it; "
                         "min_replicas needs a topic with replicas, and cannot exceed their odd number"};
     case Errc::no_such:
       return {code, "the domain of " + name +

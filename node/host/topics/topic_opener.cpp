@@ -2,6 +2,7 @@
 #include "node/host/topics/topic_opener.hpp"
 
 #include "node/host/topics/topic_errors.hpp"
+#include "overlay/base/text.hpp"
 #include "overlay/interest/topic_interest.hpp"
 #include "overlay/order/strength.hpp"
 #include "overlay/peer_core.hpp"
@@ -59,6 +60,8 @@ void TopicOpener::on_topic_closed(Time now, const Route& route, const std::strin
   dispatcher_.notify_all(route, Status::Kind::topic_refused, reason);
   for (const auto& subscriber : route.subscribers) {
     Feed& feed = *subscriber.feed;
+    if (feed.shadowed == route.tag) feed.shadowed = {};
+    if (!feed.wildcard() && feed.topic != route.tag) continue;
     feed.reader = {};  // The core closed the reader together with the topic.
     if (!feed.wildcard() && std::exchange(feed.opened, false)) open_for_feed(now, feed);
   }
@@ -86,7 +89,9 @@ void TopicOpener::on_domain_topic_closed(TopicTag own_tag, const std::string& re
 }
 
 bool TopicOpener::process_pending(Time now) {
-  const bool has_work = !closed_domain_topics_.empty() || !pending_.empty() || !reopening_.empty();
+  const bool has_work =
+      !closed_domain_topics_.empty() || !pending_.empty() || !reopening_.empty() || rerouted_;
+  if (std::exchange(rerouted_, false)) reroute(now);
   for (const auto& [feed, reason] : std::exchange(reopening_, {}))
     if (feed->opened) reopen(now, *feed, reason);
   if (!closed_domain_topics_.empty()) {
@@ -110,28 +115,34 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
   TopicRequest& request = *pending.request;
   if (!pending.tag) {
     if (awaits_discovery(now, pending, core_.domains().carrier(pending.name))) return false;
-    // The peer opens a topic for publishing once, however many handles the application holds. The topic's
-    // sequence numbers therefore continue until the peer closes.
-    const TopicHandle* existing = handles_.find_by_name(pending.name);
-    const TopicRecord* known = core_.directory().find(pending.name);
-    pending.declares = request.contract && (!known || known->implicit);
-    if (existing && !pending.declares && (!request.contract || *request.contract == existing->contract())) {
-      pending.tag = existing->tag;
-    } else if (const auto tag = core_.open_topic(now, pending.name, request.contract, Use::publish)) {
-      pending.tag = *tag;
-      handles_.add(*tag, *ensure_route(*tag, pending.name).name, pending.peer);
-    } else {
-      if (is_transient_open_error(tag.error()) && now < pending.discovery_deadline) return false;
-      const TopicRecord* other =
-          tag.error() == Errc::conflict ? core_.domains().carrier(pending.name) : nullptr;
-      request.answer.give(other && request.contract && request.contract->domain.empty() &&
-                                  other->name == pending.name
-                              ? conflict_error(pending.name, other->contract, *request.contract)
-                              : open_error(tag.error(), pending.name));
+    if (request.find_only) {
+      if (core_.domains().carrier(pending.name))
+        request.answer.give(std::shared_ptr<TopicHandle>{});
+      else
+        request.answer.give(open_error(Errc::no_such, pending.name));
       return true;
     }
+    const TopicRecord* known = core_.directory().find(pending.name);
+    pending.declares = request.contract && (!known || known->implicit);
+    const auto tag = handles_.open(now, pending.name, request.contract, pending.peer);
+    if (!tag) {
+      const bool names_nothing =
+          tag.error() == Errc::no_such && !request.contract && has_wildcard(pending.name);
+      if (!names_nothing && is_transient_open_error(tag.error()) && now < pending.discovery_deadline)
+        return false;
+      request.answer.give(request_error(names_nothing ? Errc::bad_name : tag.error(), request));
+      return true;
+    }
+    pending.tag = *tag;
+    ensure_route(*tag, pending.name);
   }
 
+  // A prefix topic may have arrived while the request waited for its topic to become ready.
+  if (const TopicRecord* carrier = core_.domains().carrier(pending.name);
+      carrier && carrier->tag != *pending.tag) {
+    pending.tag.reset();
+    return false;
+  }
   if (!handles_.find(*pending.tag)) {
     request.answer.give(open_error(Errc::conflict, pending.name));
   } else if (core_.topic_ready(*pending.tag) && (!pending.declares || core_.topic_accepted(*pending.tag))) {
@@ -144,6 +155,16 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
     return false;
   }
   return true;
+}
+
+Error TopicOpener::request_error(Errc code, const TopicRequest& request) const {
+  const TopicRecord* other = code == Errc::conflict ? core_.domains().carrier(request.name) : nullptr;
+  if (!other || !request.contract) return open_error(code, request.name);
+  if (other->name != request.name && has_wildcard(other->name))
+    return under_prefix_error(request.name, other->name);
+  return other->name == request.name && request.contract->domain.empty()
+             ? conflict_error(request.name, other->contract, *request.contract)
+             : open_error(code, request.name);
 }
 
 bool TopicOpener::advance_feed(Time now, PendingOpen& pending) {
@@ -167,6 +188,7 @@ bool TopicOpener::advance_feed(Time now, PendingOpen& pending) {
   if (const Start& from = feed.subscription().options().from; from.kind() == Start::Kind::events)
     taking.last = from.value();
   taking.order = feed.order();
+  taking.from_first_event = pending.from_first_event;
 
   const auto tag = core_.open_topic(now, pending.name, std::nullopt, Use::subscribe, taking);
   if (!tag && is_transient_open_error(tag.error())) return false;
@@ -181,14 +203,42 @@ bool TopicOpener::awaits_discovery(Time now, PendingOpen& pending, const TopicRe
   if (now >= pending.discovery_deadline) return false;
   // A record from the data folder names no members until the peer has met a neighbour.
   const bool usable = carrier && (!carrier->contacts.empty() || !carrier->replicas.empty());
-  const bool replaces = carrier && carrier->implicit && pending.request && pending.request->contract;
-  if (usable && !replaces) return false;
+  const bool certain = carrier && !may_have_other_carrier(pending, *carrier);
+  if (usable && certain) return false;
   if (!core_.settled() && now < pending.queued_at + core_.settle_within()) return true;
-  if (carrier && !replaces) return false;
+  if (certain) return false;
   // A known topic without a carrier is in a domain whose record has not arrived yet.
   if (!carrier && core_.directory().find(pending.name)) return true;
   pending.looked_up = pending.looked_up || core_.look_up(now, pending.name);
   return !pending.looked_up;
+}
+
+// A name that is not declared itself gives way to a record that may still be on its way. The peer asks before
+// a declaration, and before its first use of the carrier. Later names under a prefix topic cost no question.
+bool TopicOpener::may_have_other_carrier(const PendingOpen& pending, const TopicRecord& carrier) const {
+  if (!carrier.implicit && !core_.domains().prefix_of(pending.name)) return false;
+  if (pending.request) return pending.request->contract || !handles_.find(carrier.tag);
+  // A live subscription to an implicit topic moves later without a loss.
+  if (carrier.implicit) return pending.feed->subscription().reads_past();
+  return !subscriptions_.find_route(carrier.tag);
+}
+
+void TopicOpener::reroute(Time now) {
+  prefixes_.move_handles(now);
+  for (const auto& feed : subscriptions_.feeds()) {
+    if (feed->wildcard() || !feed->opened) continue;
+    prefixes_.follow_shadowed(now, *feed);
+    const std::string& name = feed->subscription().pattern();
+    const TopicRecord* carrier = core_.domains().carrier(name);
+    if (!carrier || carrier->tag == feed->topic) continue;
+    const TopicRecord* former = core_.directory().find(feed->topic);
+    const bool waited =
+        former && carrier->created_us >= former->created_us && !feed->subscription().reads_past();
+    reopen(now, *feed, carrier->name + " was declared: its contract applies to " + name + " from here on");
+    pending_.back().from_first_event = waited;
+    pending_.back().looked_up = true;
+  }
+  subscriptions_.remove_unused_routes();
 }
 
 // The route of a topic in a domain has the carrier's name.
@@ -199,7 +249,8 @@ const TopicOpener::Route& TopicOpener::ensure_route(TopicTag tag, const std::str
 
 void TopicOpener::attach_feed(Time now, Feed& feed, TopicTag tag) {
   const std::string& name = feed.subscription().pattern();
-  const TopicRecord* record = core_.directory().find(name);
+  prefixes_.follow_shadowed(now, feed);
+  const TopicRecord* record = core_.domains().prefix_of(name) ? nullptr : core_.directory().find(name);
   const Route& route = ensure_route(tag, name);
   feed.opened = true;
   feed.topic = tag;
@@ -247,7 +298,10 @@ void TopicOpener::reopen(Time now, Feed& feed, const std::string& reason) {
   status.detail = reason;
   dispatcher_.notify(feed, std::move(status));
   history_.close_reader(now, feed);
-  subscriptions_.detach(feed);
+  if (feed.topic == feed.shadowed)
+    subscriptions_.cancel_ready_wait(feed, feed.topic);
+  else
+    subscriptions_.detach(feed.topic, feed);
   feed.opened = false;
   core_.close_topic(now, feed.topic, Use::subscribe, feed.order());
   open_for_feed(now, feed);

@@ -9,6 +9,7 @@
 
 #include "node/host/base/answer.hpp"
 #include "node/host/topics/history_feeds.hpp"
+#include "node/host/topics/prefix_mover.hpp"
 
 #include <memory>
 #include <optional>
@@ -25,6 +26,7 @@ struct TopicRequest {
   std::string name;
   std::optional<Contract> contract;
   Duration within{};
+  bool find_only = false;  // opens nothing: the answer is null if the name has a carrier, and else an error
   Answer<Result<std::shared_ptr<TopicHandle>>> answer;
 };
 
@@ -33,12 +35,13 @@ class TopicOpener {
   using Route = SubscriptionTable::Route;
 
   TopicOpener(PeerCore& core, HandleTable& handles, SubscriptionTable& subscriptions, Dispatcher& dispatcher,
-              HistoryFeeds& history)
+              HistoryFeeds& history, PrefixMover& prefixes)
       : core_{core},
         handles_{handles},
         subscriptions_{subscriptions},
         dispatcher_{dispatcher},
-        history_{history} {}
+        history_{history},
+        prefixes_{prefixes} {}
 
   // These two functions queue the work. process_pending() does it.
   void open_for_publishing(Time now, std::shared_ptr<TopicRequest> request, std::shared_ptr<PeerCommon> peer);
@@ -55,6 +58,8 @@ class TopicOpener {
   // A topic in a domain was closed, and the domain stays open. Leaving the topic needs calls
   // into the core, which is still draining its effects, so process_pending() does the work.
   void on_domain_topic_closed(TopicTag own_tag, const std::string& reason);
+  // A prefix topic, or a topic under one, has appeared. process_pending() moves the affected names.
+  void on_rerouted() { rerouted_ = true; }
 
   // Returns true if the core may have new effects.
   bool process_pending(Time now);
@@ -74,12 +79,16 @@ class TopicOpener {
     std::optional<TopicTag> tag;      // set once the topic of a request is open
     bool looked_up = false;           // the neighbours were asked about the name
     bool declares = false;            // the request creates the topic, so it waits for the replicas
+    bool from_first_event = false;    // the feed waited in an implicit topic when its carrier was declared
   };
 
   // The advance functions return true when the entry is finished.
   bool advance_request(Time now, PendingOpen& pending);
   bool advance_feed(Time now, PendingOpen& pending);
   [[nodiscard]] bool awaits_discovery(Time now, PendingOpen& pending, const TopicRecord* carrier);
+  [[nodiscard]] bool may_have_other_carrier(const PendingOpen& pending, const TopicRecord& carrier) const;
+  [[nodiscard]] Error request_error(Errc code, const TopicRequest& request) const;
+  void reroute(Time now);
   const Route& ensure_route(TopicTag tag, const std::string& name);
   void attach_feed(Time now, Feed& feed, TopicTag tag);
   void reject_feed(Feed& feed, Error error);
@@ -92,6 +101,8 @@ class TopicOpener {
   SubscriptionTable& subscriptions_;
   Dispatcher& dispatcher_;
   HistoryFeeds& history_;
+  PrefixMover& prefixes_;
+  bool rerouted_ = false;
   std::vector<PendingOpen> pending_;
   std::vector<std::pair<TopicTag, std::string>> closed_domain_topics_;  // each with the reason
   std::vector<std::pair<Feed*, std::string>> reopening_;                // each with the reason

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/server/topic_lookup.hpp"
+
+#include "node/util/text.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace boato {
+namespace {
+
+// Whether the pattern matches the topic, or some name under a prefix topic.
+bool may_match(std::string_view pattern, std::string_view topic) {
+  if (!topic.ends_with('#')) return takes(pattern, topic);
+  // Only the pattern's levels that lie within the prefix decide.
+  topic.remove_suffix(2);
+  std::size_t end = pattern.find('/');
+  for (auto more = std::ranges::count(topic, '/'); more > 0 && end != std::string_view::npos; --more)
+    end = pattern.find('/', end + 1);
+  return takes(pattern.substr(0, end), topic);
+}
+
+}  // namespace
+
+std::optional<TopicInfo> lookup_topic(const Peer& peer, const std::string& name) {
+  std::optional<TopicInfo> innermost;
+  for (TopicInfo& info : peer.topics()) {
+    if (info.name == name) return std::move(info);
+    if (info.name.ends_with('#') && takes(info.name, name) &&
+        (!innermost || info.name.size() > innermost->name.size()))
+      innermost = std::move(info);
+  }
+  if (innermost) innermost->contract.domain = std::exchange(innermost->name, name);
+  return innermost;
+}
+
+bool all_topics_ready(const Peer& peer, std::string_view pattern) {
+  return std::ranges::all_of(
+      peer.topics(), [&](const TopicInfo& info) { return info.ready || !may_match(pattern, info.name); });
+}
+
+}  // namespace boato
