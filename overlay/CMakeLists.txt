@@ -150,6 +150,8 @@ target_sources(boato PRIVATE
   core/history_readers.cpp
   core/history_router.cpp
   core/inspector.cpp
+  core/idle_streams.cpp
+  core/lease_keeper.cpp
   core/link_manager.cpp
   core/lost_replicas.cpp
   core/name_lookup.cpp

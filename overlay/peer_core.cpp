@@ -19,7 +19,10 @@ void PeerCore::finish_step(Time now) {
   last_step_ = now;
   peer_.update_isolation();
   router_.route_loopback(now);
-  if (peer_.membership.take_active_changed()) peer_.directory.on_active(now, peer_.active_links(), peer_.fx);
+  if (peer_.membership.take_active_changed()) {
+    peer_.directory.on_active(now, peer_.active_links(), peer_.fx);
+    leases_.on_active_changed(now);
+  }
   follower_.apply_changes(now);
   links_.report_deaths(now);
   links_.pace_dials(now);
@@ -97,6 +100,8 @@ void PeerCore::on_deadline(Time now) {
     links_.sweep(now);
     views_.expire_requests(now);
     names_.expire(now);
+    leases_.sweep(now);
+    idle_streams_.fold_ended();
   }
   finish_step(now);
   expected_deadline_ = std::max(now, next_deadline());
@@ -134,8 +139,22 @@ Result<TopicTag, Errc> PeerCore::open_topic(Time now, std::string_view name,
                                             const std::optional<Contract>& contract, Use use,
                                             const Taking& taking) {
   const auto tag = manager_.open(now, name, contract, use, taking);
-  if (tag) finish_step(now);
+  if (!tag) return tag;
+  if (use == Use::publish) idle_streams_.resume(now, *tag);
+  leases_.on_opened(now, *tag);
+  finish_step(now);
   return tag;
+}
+
+std::vector<TopicTag> PeerCore::release_idle(Time now, std::span<const TopicTag> unused) {
+  std::vector<TopicTag> released = idle_streams_.release(now, unused);
+  if (!released.empty()) finish_step(now);
+  return released;
+}
+
+Seq PeerCore::last_published(TopicTag tag) const {
+  const TopicState* topic = topics_.find(tag);
+  return topic ? Seq{topic->next_own.raw() - 1} : Seq{};
 }
 
 Result<TopicTag, Errc> PeerCore::open_shadowed(Time now, std::string_view name, const Taking& taking) {

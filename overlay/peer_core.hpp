@@ -10,6 +10,7 @@
 
 #include "overlay/core/directory_follower.hpp"
 #include "overlay/core/frame_router.hpp"
+#include "overlay/core/idle_streams.hpp"
 #include "overlay/core/readiness.hpp"
 #include "overlay/core/topic_timers.hpp"
 #include "overlay/multicast/selective/addressee.hpp"
@@ -89,6 +90,12 @@ class PeerCore {
   // Subscribes to the implicit topic that Domains::shadowed returns for the name.
   Result<TopicTag, Errc> open_shadowed(Time now, std::string_view name, const Taking& taking);
   void close_topic(Time now, TopicTag topic, Use use, std::optional<Order> order = {});
+  // `unused` lists topics that are open for publishing, but that the application no longer holds. Closes and
+  // returns the implicit ones whose events are acknowledged and older than the retention. When the peer is
+  // crowded, the oldest ones are closed after CoreConfig::idle_when_crowded.
+  [[nodiscard]] std::vector<TopicTag> release_idle(Time now, std::span<const TopicTag> unused);
+  [[nodiscard]] bool crowded() const { return topics_.crowded(); }
+  [[nodiscard]] bool topics_full() const { return topics_.full(); }
   // Deletes a topic. Errors: no_such, conflict (it carries a domain).
   Result<void, Errc> remove_topic(Time now, std::string_view name);
   // Takes the retention and the number of replicas of a declared topic from `contract`. Errors: no_such,
@@ -147,9 +154,11 @@ class PeerCore {
 
   // --- Publishing
 
-  // Publishes a batch. `first` must continue this peer's stream in the topic, which starts at 1. The batch's
+  // Publishes a batch. `first` must be the number after last_published(). The batch's
   // slab must belong to the peer's pool. False: the topic is not open for publishing.
   bool publish(Time now, TopicTag topic, wire::BatchBuilder& batch, Seq first);
+  // The last number of this peer's stream. It is not 0 in a topic that was released and opened again.
+  [[nodiscard]] Seq last_published(TopicTag topic) const;
   // Backpressure: false while more than half of the topic's first-hop links are full, or too many events
   // await a quorum. Ask again after the next drain.
   [[nodiscard]] bool has_room(TopicTag topic) const { return publisher_.has_room(topic); }
@@ -250,9 +259,11 @@ class PeerCore {
   ViewExchange views_{peer_, topics_, inspector_};
   AntiEntropy anti_entropy_{peer_, topics_};
   NameLookup names_{peer_};
+  LeaseKeeper leases_{peer_, topics_, manager_};
+  IdleStreams idle_streams_{peer_, topics_, replicas_, rosters_, manager_};
   LinkManager links_{peer_, topics_, rosters_};
   FrameRouter router_{peer_,           topics_,   storage_, replicas_,     readers_, delivery_, rosters_,
-                      reconfigurator_, handover_, views_,   anti_entropy_, names_,   links_};
+                      reconfigurator_, handover_, views_,   anti_entropy_, names_,   leases_,   links_};
   Addressee addressee_;
   Time last_step_{};
   Time expected_deadline_ = never;  // a much later on_deadline means that the process was suspended

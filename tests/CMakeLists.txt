@@ -179,6 +179,8 @@ if(BOATO_BUILD_TESTS)
     core/amendments_test.cpp
     core/genesis_test.cpp
     core/lifecycle_test.cpp
+    core/prefix_test.cpp
+    core/release_test.cpp
   )
 
   boato_test(host SHORT
@@ -191,6 +193,7 @@ if(BOATO_BUILD_TESTS)
     host/ordered_test.cpp
     host/outbox_signing_test.cpp
     host/parts_test.cpp
+    host/prefix_test.cpp
     host/publish_test.cpp
     host/receipts_test.cpp
     host/state_comparison_test.cpp
@@ -241,6 +244,7 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(durable cli cli/durable.py)
     boato_script_test(lifecycle cli cli/lifecycle.py)
     boato_script_test(admin cli cli/admin.py)
+    boato_script_test(many_names cli cli/many_names.py)
     boato_script_test(past cli cli/past.py)
     boato_script_test(ordered cli cli/ordered.py)
     boato_script_test(ordered_disk cli cli/ordered_disk.py)

@@ -293,6 +293,7 @@ Exit NodeRun::run(Signals& signals) {
     pollfd polled{signals.fd(), POLLIN, 0};
     ::poll(&polled, 1, 10'000);
     log_->unfold();
+    hub_->drop_idle_topics();
     const int signal = signals.take();
     if (signal == SIGINT || signal == SIGTERM) return drain(signals);
     if (signal != 0) on_signal(signal);

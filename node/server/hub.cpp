@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace boato {
 
@@ -14,39 +15,40 @@ std::chrono::seconds Hub::uptime() const {
   return std::chrono::duration_cast<std::chrono::seconds>(std::chrono::steady_clock::now() - started_);
 }
 
+std::shared_ptr<Topic> Hub::cached(std::string_view name) {
+  const std::lock_guard lock{mutex_};
+  if (const auto found = recent_.find(name); found != recent_.end()) return found->second;
+  const auto found = older_.find(name);
+  return found == older_.end() ? nullptr : recent_.insert(older_.extract(found)).position->second;
+}
+
 Result<std::shared_ptr<Topic>> Hub::topic(std::string_view name, std::optional<Contract> contract) {
-  if (!contract) {
-    const std::lock_guard lock{mutex_};
-    const auto found = topics_.find(name);
-    if (found != topics_.end()) {
-      found->second.used = ++uses_;
-      return found->second.topic;
-    }
-  }
+  if (auto topic = contract ? nullptr : cached(name)) return topic;
   // Without the lock: this may wait for others.
   auto opened = peer_.topic(name, contract);
+  if (!opened && opened.error().code == Errc::too_large) {  // the cache may be what keeps the peer full
+    drop_idle_topics();
+    drop_idle_topics();
+    opened = peer_.topic(name, contract);
+  }
   if (!opened) return opened.error();
   auto topic = std::make_shared<Topic>(std::move(*opened));
-  std::shared_ptr<Topic> closed;  // closed after the lock is given back
   const std::lock_guard lock{mutex_};
-  if (topics_.size() >= topics_max && topics_.find(name) == topics_.end()) {
-    const auto oldest = std::min_element(topics_.begin(), topics_.end(), [](const auto& a, const auto& b) {
-      return a.second.used < b.second.used;
-    });
-    closed = std::move(oldest->second.topic);
-    topics_.erase(oldest);
-  }
-  topics_[std::string{name}] = Open{topic, ++uses_};
+  if (recent_.size() >= generation_max) older_ = std::exchange(recent_, {});
+  older_.erase(std::string{name});
+  recent_[std::string{name}] = topic;
   return topic;
 }
 
 void Hub::forget(std::string_view name) {
-  std::shared_ptr<Topic> closed;
   const std::lock_guard lock{mutex_};
-  const auto found = topics_.find(name);
-  if (found == topics_.end()) return;
-  closed = std::move(found->second.topic);
-  topics_.erase(found);
+  recent_.erase(std::string{name});
+  older_.erase(std::string{name});
+}
+
+void Hub::drop_idle_topics() {
+  const std::lock_guard lock{mutex_};
+  older_ = std::exchange(recent_, {});
 }
 
 std::uint64_t Hub::add_subscription(std::string_view pattern) {

@@ -31,10 +31,11 @@ class Hub {
   void set_joined() { joined_ = true; }
   [[nodiscard]] bool joined() const { return joined_; }
 
-  // Topics stay open after a client has gone, so that the next one publishes in the same stream and no member
-  // has to leave and come back. At most topics_max; then the one that was used longest ago is closed.
+  // Recently used handles are cached, which saves a call to the peer's thread for each event.
   Result<std::shared_ptr<Topic>> topic(std::string_view name, std::optional<Contract> contract);
   void forget(std::string_view name);
+  // Drops the handles that were not used since the previous call, so that the peer can release their topics.
+  void drop_idle_topics();
 
   // Subscriptions of clients here, which no roster counts one by one.
   std::uint64_t add_subscription(std::string_view pattern);
@@ -47,11 +48,10 @@ class Hub {
   void ask_to_end();
 
  private:
-  static constexpr std::size_t topics_max = 1000;
-  struct Open {
-    std::shared_ptr<Topic> topic;
-    std::uint64_t used = 0;
-  };
+  using Handles = std::map<std::string, std::shared_ptr<Topic>, std::less<>>;
+  static constexpr std::size_t generation_max = 1000;
+
+  [[nodiscard]] std::shared_ptr<Topic> cached(std::string_view name);
 
   Peer& peer_;
   std::string network_;
@@ -59,8 +59,8 @@ class Hub {
   std::atomic<bool> joined_{false};
   std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
   mutable std::mutex mutex_;
-  std::map<std::string, Open, std::less<>> topics_;  // guarded by mutex_, as all below
-  std::uint64_t uses_ = 0, next_token_ = 1;
+  Handles recent_, older_;  // guarded by mutex_, as all below
+  std::uint64_t next_token_ = 1;
   std::map<std::uint64_t, std::string> patterns_;
 };
 

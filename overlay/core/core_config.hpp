@@ -40,6 +40,7 @@ struct CoreConfig {
   std::size_t patterns_max = 256;
   std::size_t views_max = 16384;                           // answers of topology tools that nobody has taken
   Duration stay_after_founding = std::chrono::seconds{1};  // news of a topic spreads in hundreds of ms
+  Duration idle_when_crowded = std::chrono::seconds{5};    // before a publisher releases a topic early
   Duration sweep_every = std::chrono::seconds{1};
   Duration expect_neighbours_for =
       std::chrono::minutes{10};  // after a restart, before a peer counts as alone

@@ -212,6 +212,21 @@ void DeliveryPipeline::notify_ready(Time now, TopicState& topic) {
     return;
   topic.told_ready = true;
   peer_.fx.tell({TopicNotice::Kind::ready, topic.tag, {}, 0, {}});
+  for (const RingMember& member : topic.roster.roster().all())
+    start_resumed_stream(now, topic, *member.record);
+}
+
+void DeliveryPipeline::start_resumed_stream(Time now, TopicState& topic, const MemberRecord& member) {
+  wire::ResumedRosterEntry entry;
+  if ((member.flags & wire::flag_resumed) == 0 || member.id == peer_.self.id || topic.replica() ||
+      topic.ordering || !wire::decode_record(member.body(), entry))
+    return;
+  const Seq after{std::min(entry.resumption.after, std::uint64_t{1} << 62)};
+  const std::chrono::milliseconds idle{
+      std::min<std::uint64_t>(entry.resumption.idle_ms, std::uint64_t{1} << 40)};
+  const StreamTag tag = peer_.stream_tag(topic.id, {member.id, member.incarnation});
+  if (const auto stream = topic.multicast.start_late_stream(now, tag, after, idle))
+    topic.delivery.start_at(*stream, after, peer_.fx);
 }
 
 void DeliveryPipeline::on_position_known(Time now, TopicState& topic) {

@@ -12,6 +12,8 @@
 
 namespace boato {
 
+struct MemberRecord;
+
 struct Arrived;
 struct NumberedRun;
 struct Shelf;
@@ -37,6 +39,8 @@ class DeliveryPipeline {
 
   // Sends the `ready` notice once, when the topic has become ready.
   void notify_ready(Time now, TopicState& topic);
+  // If the member has resumed its stream, skips the numbers that it used before this peer subscribed.
+  void start_resumed_stream(Time now, TopicState& topic, const MemberRecord& member);
   // A restarted voter has learned the current sequence number, or has stopped waiting for it.
   void on_position_known(Time now, TopicState& topic);
 

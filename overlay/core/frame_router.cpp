@@ -179,6 +179,7 @@ void FrameRouter::on_cast(Incoming& f) {
   if (!peer_.decode(f.from, f.in, f.fields, m)) return;
   TopicState* topic = find_started(f.from, m.topic);
   if (!topic) return peer_.casts.received(f.now, f.from.id, m.number, peer_.fx);
+  if ((f.from.flags & wire::flag_guest) != 0) topic->guest_cast_at = f.now;
   const EventRef batch = peer_.body_of(f.frame, f.in);
   if constexpr (std::is_same_v<M, wire::Cast>)
     on_batch(f.now, f.from, *topic,
@@ -291,7 +292,10 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::roster_gather: return to_roster<wire::RosterGather>(f);
     case Kind::roster_spread: return to_roster<wire::RosterSpread>(f);
 
-    case Kind::topic_push: return to_directory<wire::TopicPush>(f);
+    case Kind::topic_push:
+      return f.fields < wire::width<wire::LeasedTopicPush> ? to_directory<wire::TopicPush>(f)
+                                                           : to_directory<wire::LeasedTopicPush>(f);
+    case Kind::topic_leases: return to<wire::TopicLeases>(leases_, f);
     case Kind::topic_names: return to_directory<wire::TopicNames>(f);
     case Kind::topic_fetch: return to_directory<wire::TopicFetch>(f);
     case Kind::directory_ranges: return to_directory<wire::DirectoryRanges>(f);

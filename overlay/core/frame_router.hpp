@@ -5,6 +5,7 @@
 #include "overlay/core/anti_entropy.hpp"
 #include "overlay/core/handover.hpp"
 #include "overlay/core/history_router.hpp"
+#include "overlay/core/lease_keeper.hpp"
 #include "overlay/core/link_manager.hpp"
 #include "overlay/core/name_lookup.hpp"
 #include "overlay/core/reconfigurator.hpp"
@@ -19,7 +20,7 @@ class FrameRouter {
   FrameRouter(PeerContext& peer, TopicTable& topics, ReplicaStorage& storage, ReplicaManager& replicas,
               HistoryReaders& readers, DeliveryPipeline& delivery, RosterDriver& rosters,
               Reconfigurator& reconfigurator, Handover& handover, ViewExchange& views,
-              AntiEntropy& anti_entropy, NameLookup& names, LinkManager& links)
+              AntiEntropy& anti_entropy, NameLookup& names, LeaseKeeper& leases, LinkManager& links)
       : peer_{peer},
         topics_{topics},
         storage_{storage},
@@ -31,6 +32,7 @@ class FrameRouter {
         views_{views},
         anti_entropy_{anti_entropy},
         names_{names},
+        leases_{leases},
         links_{links},
         history_{peer, topics, storage, readers},
         farewell_{peer.self, peer.slabs} {}
@@ -92,6 +94,7 @@ class FrameRouter {
   ViewExchange& views_;
   AntiEntropy& anti_entropy_;
   NameLookup& names_;
+  LeaseKeeper& leases_;
   LinkManager& links_;
   HistoryRouter history_;
   Farewell farewell_;

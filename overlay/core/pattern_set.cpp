@@ -21,7 +21,7 @@ Result<bool, Errc> PatternSet::add(Time now, std::string_view text, std::optiona
     return false;
   }
   if (patterns_.size() >= peer_.config.patterns_max) return Errc::too_large;
-  patterns_.push_back({std::string{text}, order, 1, peer_.self.wall_us(now)});
+  patterns_.push_back({std::string{text}, order, 1, peer_.self.wall_us(now), now});
   return true;
 }
 
@@ -32,7 +32,7 @@ bool PatternSet::remove(std::string_view text, std::optional<Order> order) {
   return true;
 }
 
-PatternSet::Match PatternSet::match(const TopicRecord& named, Order offered) const {
+PatternSet::Match PatternSet::match(Time now, const TopicRecord& named, Order offered) const {
   Match result;
   for (const Pattern& pattern : patterns_) {
     if (!pattern_reaches(pattern.text, named.name)) continue;
@@ -41,7 +41,10 @@ PatternSet::Match PatternSet::match(const TopicRecord& named, Order offered) con
       continue;
     }
     result.wanted = true;
-    result.from_first_event |= named.created_us >= pattern.since_us;
+    // An older implicit topic may return just after this peer has released it.
+    const bool may_return = named.implicit && (peer_.self.flags & wire::flag_lifecycle) != 0 &&
+                            now - pattern.since >= peer_.config.directory.lease_min;
+    result.from_first_event |= may_return || named.created_us >= pattern.since_us;
   }
   return result;
 }

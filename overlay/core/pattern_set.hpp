@@ -31,7 +31,7 @@ class PatternSet {
   [[nodiscard]] bool empty() const { return patterns_.empty(); }
 
   // `offered` is the order of the topic that carries the events of `named`.
-  [[nodiscard]] Match match(const TopicRecord& named, Order offered) const;
+  [[nodiscard]] Match match(Time now, const TopicRecord& named, Order offered) const;
   // Whether a pattern matches the topic or a topic of its domain.
   [[nodiscard]] bool wants(const TopicState& topic) const;
   // The orders that the patterns request explicitly from a topic.
@@ -43,6 +43,7 @@ class PatternSet {
     std::optional<Order> order;  // none: the order of each topic's contract
     std::uint32_t uses = 0;
     std::uint64_t since_us = 0;
+    Time since{};
   };
 
   [[nodiscard]] std::vector<Pattern>::iterator find(std::string_view text, std::optional<Order> order);

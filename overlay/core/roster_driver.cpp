@@ -32,7 +32,8 @@ void with_channel(TopicState& topic, F apply) {
 
 OwnEntry RosterDriver::own_entry(const TopicState& topic) const {
   const std::string_view shown = peer_.config.interest_routed ? topic.announced : interest_everything;
-  return {topic.delivers() ? shown : interest_nothing, peer_.self.attributes, topic.replica()};
+  return {topic.delivers() ? shown : interest_nothing, peer_.self.attributes, topic.replica(),
+          topic.resumption};
 }
 
 void RosterDriver::join(Time now, TopicState& topic) {
@@ -60,7 +61,12 @@ void RosterDriver::leave(Time now, TopicState& topic) {
 
 void RosterDriver::find_entry(Time now, TopicState& topic) {
   const TopicRecord* record = peer_.directory.find(topic.tag);
-  if (!record || topic.multicast.caster().entry()) return;
+  if (!record) return;
+  if (const auto entry = topic.multicast.caster().entry()) {
+    const LinkInfo* link = peer_.links.find(*entry);
+    if (!link || std::ranges::count(record->farewells, link->peer, &TopicContact::peer) == 0) return;
+    topic.multicast.set_entry(now, std::nullopt, peer_.fx);  // that member has left the topic
+  }
   for (const TopicContact& contact : record->contacts)
     if (const LinkInfo* link = peer_.links.find(contact.peer)) {
       topic.multicast.set_entry(now, link->id, peer_.fx);
@@ -151,6 +157,8 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
   const std::vector<RosterChange> changes{topic.roster.changes().begin(), topic.roster.changes().end()};
   topic.roster.clear_changes();
   for (const RosterChange& change : changes) {
+    if (const MemberRecord* member = topic.roster.roster().find(change.peer))
+      delivery_.start_resumed_stream(now, topic, *member);
     switch (change.kind) {
       case RosterChange::Kind::ready: on_roster_ready(now, topic, change.link); break;
       case RosterChange::Kind::joined:

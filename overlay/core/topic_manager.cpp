@@ -62,6 +62,7 @@ Result<TopicTag, Errc> TopicManager::open_carrier(Time now, std::string_view nam
   const TopicRecord* known = peer_.directory.find(name);
   const Order order = (known && !known->implicit ? known->contract : contract.value_or(Contract{})).order;
   if (taking.order && !gives(order, *taking.order)) return Errc::not_allowed;
+  if (topics_.full() && !(known && topics_.find(known->tag))) return Errc::too_large;
   const auto declared = peer_.directory.declare(
       now, name, contract, peer_.active_links(),
       [&](const TopicId& id) { return replicas_.choose_first(id, *contract); }, peer_.fx);
@@ -70,7 +71,6 @@ Result<TopicTag, Errc> TopicManager::open_carrier(Time now, std::string_view nam
   if (!is_supported(record.contract)) return Errc::not_allowed;
   TopicState* topic = topics_.find(record.tag);
   if (taking.from_beginning && !can_replay(record, topic)) return Errc::not_allowed;
-  if (!topic && topics_.full()) return Errc::too_large;
   if (!topic) topic = &instantiate(now, record);
   const TopicTag tag = topic->tag;
   if (use == Use::subscribe && !topic->delivers()) RosterDriver::reset_interest(*topic, *wanted);
@@ -264,14 +264,30 @@ void TopicManager::on_new_record(Time now, const TopicRecord& record) {
     if (const TopicRecord* other = peer_.directory.find(tag)) match_patterns(now, *other);
 }
 
+void TopicManager::retry_patterns(Time now) {
+  if (!patterns_lacked_room_ || topics_.full()) return;
+  std::vector<TopicTag> closed;
+  peer_.directory.each([&](const TopicRecord& record) {
+    const TopicRecord* carrier = peer_.domains.carrier(record);
+    const TopicState* topic = carrier ? topics_.find(carrier->tag) : nullptr;
+    if (!topic || topic->patterns == 0) closed.push_back(record.tag);
+  });
+  for (const TopicTag tag : closed) {
+    if (topics_.full()) return;
+    if (const TopicRecord* record = peer_.directory.find(tag)) match_patterns(now, *record);
+  }
+  patterns_lacked_room_ = false;
+}
+
 // Opens the carrier of a topic that a pattern matches. All patterns together count as one use.
 void TopicManager::match_patterns(Time now, const TopicRecord& named) {
   const TopicRecord* carrier = peer_.domains.carrier(named);
   if (!carrier || !is_supported(carrier->contract)) return;
-  const PatternSet::Match match = patterns_.match(named, carrier->contract.order);
+  const PatternSet::Match match = patterns_.match(now, named, carrier->contract.order);
   if (match.order_too_weak) peer_.fx.tell({TopicNotice::Kind::unordered, carrier->tag, {}, 0, named.name});
   if (!match.wanted) return;
   TopicState* topic = ensure_open(now, *carrier, carrier->creator);
+  patterns_lacked_room_ |= !topic;
   if (!topic) return peer_.fx.tell({TopicNotice::Kind::over_limit, carrier->tag, {}, 0, named.name});
   // The notice repeats for each topic of a domain, because each may match another subscription.
   if (topic->patterns == 0 || &named != carrier)

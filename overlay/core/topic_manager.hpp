@@ -58,6 +58,8 @@ class TopicManager {
   TopicState* ensure_open(Time now, const TopicRecord& record, const PeerId& cause);
   // Opens a newly learned topic if a pattern matches it, or matches a topic in its domain.
   void on_new_record(Time now, const TopicRecord& record);
+  // Opens the topics for which the patterns found no room earlier.
+  void retry_patterns(Time now);
   // Call this after the uses of a topic have changed. It destroys a topic that has no use left.
   void apply_uses(Time now, TopicState& topic);
   void destroy(Time now, TopicState& topic);
@@ -80,6 +82,7 @@ class TopicManager {
   DeliveryPipeline& delivery_;
   RosterDriver& rosters_;
   PatternSet patterns_;
+  bool patterns_lacked_room_ = false;
   // The causal context of recently closed topics. Events published after a reopen depend on it.
   std::vector<std::pair<TopicTag, Heads>> closed_contexts_;
 };

@@ -136,7 +136,9 @@ struct TopicState {
   std::string interest{interest_everything}, announced{interest_everything};
   Time narrow_at = never;
   Seq next_own{1};
+  wire::Resumption resumption;  // of the own stream
   Time opened_at{};
+  Time guest_cast_at{};  // a guest last published through this member
   // A total order in memory is read from its past: the last so many numbers (0: all), which ends with `upto`,
   // once that is known.
   struct Replay {

@@ -36,7 +36,7 @@ TopicState& TopicTable::insert(const TopicRecord& record, TopicState* ordered) {
 void TopicTable::erase(TopicState& topic) {
   peer_.cache.forget(topic.slot);
   free_slots_.push_back(topic.slot);
-  std::erase_if(topics_, [&](const auto& t) { return t.get() == &topic; });
+  topics_.erase(std::ranges::find(topics_, &topic, &std::unique_ptr<TopicState>::get));
 }
 
 bool TopicTable::ready(TopicTag tag) const {

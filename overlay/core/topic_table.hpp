@@ -19,6 +19,8 @@ class TopicTable {
   [[nodiscard]] TopicState* find(TopicTag tag) const;
   [[nodiscard]] const std::vector<std::unique_ptr<TopicState>>& all() const { return topics_; }
   [[nodiscard]] bool full() const { return topics_.size() >= peer_.config.topics_max; }
+  // Unused topics are released early from here on, so that new ones find room.
+  [[nodiscard]] bool crowded() const { return 4 * topics_.size() >= 3 * peer_.config.topics_max; }
   // `ordered` is the topic whose order channel the new entry is. It is null for an application topic.
   TopicState& insert(const TopicRecord& record, TopicState* ordered);
   void erase(TopicState& topic);

@@ -84,9 +84,10 @@ struct TopicNotice {
     moved,    // the topic has another contract and stays open: `text` says why; `number` is 1 if it was
               // implicit
     reconfigured,  // the topic has `number` replicas now
-    over_limit,    // a pattern matched the topic `text`, but too many topics are open
+    over_limit,    // no room for the topic `text`; `number` is 1 if the directory is full
     streams_full,  // events of `peer` were dropped, because the topic has too many streams
     resent,        // own events up to `number` that no quorum had acknowledged were sent again
+    ended,         // an implicit topic was released, because nobody uses it
     rerouted,  // the new record `text` is a prefix topic or lies under one: names may have another carrier
   };
   Kind kind{};

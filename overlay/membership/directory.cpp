@@ -97,6 +97,7 @@ Result<const TopicRecord*, Errc> Directory::declare(Time now, std::string_view n
   if (merge_genesis(statement, tag) != Merge::changed) return Errc::too_large;
   TopicRecord& record = *at(tag);
   changed(record);
+  if (record.implicit) leases_.grant(now, tag, config_.lease_min);
   spread(now, record, record.genesis, std::nullopt, active, fx);
   return &record;
 }
@@ -173,7 +174,30 @@ Result<void, Errc> Directory::remove(Time now, TopicTag topic, Active active, Ef
   return {};
 }
 
+void Directory::release(TopicTag topic) {
+  if (TopicRecord* record = at(topic)) drop(*record);
+}
+
+// A pattern subscriber is told about a well-formed topic that found no room.
+void Directory::report_full(const wire::StatementView& statement, TopicTag topic, Effects& fx) const {
+  const auto refused = at(topic) ? nullptr : decode_genesis(*self_.crypto, statement);
+  if (refused && refused->tag == topic)
+    fx.tell({TopicNotice::Kind::over_limit, topic, refused->creator, 1, refused->name});
+}
+
 void Directory::on(Time now, const LinkInfo& from, const wire::TopicPush& m, Active active, Effects& fx) {
+  merge_push(now, from, m, config_.lease_max, active, fx);
+}
+
+void Directory::on(Time now, const LinkInfo& from, const wire::LeasedTopicPush& m, Active active,
+                   Effects& fx) {
+  if (m.lease_ms == 0 && !at(m.topic)) return fetched(m.topic, from.id, fx);
+  merge_push(now, from, {m.topic, m.version, m.statements},
+             std::min<Duration>(std::chrono::milliseconds{m.lease_ms}, config_.lease_max), active, fx);
+}
+
+void Directory::merge_push(Time now, const LinkInfo& from, const wire::TopicPush& m, Duration lease,
+                           Active active, Effects& fx) {
   if (!at(m.topic) && long_dead(now, m.statements)) return;
   ByteReader in{m.statements};
   packed_.clear();  // what changed
@@ -193,6 +217,8 @@ void Directory::on(Time now, const LinkInfo& from, const wire::TopicPush& m, Act
     if (statement.type == wire::StatementType::topic_genesis) {
       whole = true;
       merged = merge_genesis(statement, m.topic);
+      if (merged == Merge::changed && !record && at(m.topic)->implicit) leases_.grant(now, m.topic, lease);
+      if (merged == Merge::refused) report_full(statement, m.topic, fx);
     } else if (!record) {
       continue;  // fetched below
     } else if (statement.type == wire::StatementType::roster_entry) {
@@ -248,14 +274,14 @@ void Directory::on(Time now, const LinkInfo& from, const wire::TopicNames& m, Ac
   if (!fetch.topics.empty()) fx.send(from.id, Flow::control, fetch);
 }
 
-void Directory::on(Time, const LinkInfo& from, const wire::TopicFetch& m, Active, Effects& fx) {
+void Directory::on(Time now, const LinkInfo& from, const wire::TopicFetch& m, Active, Effects& fx) {
   std::size_t sent = 0;
   for (const TopicTag tag : m.topics) {
     const TopicRecord* record = at(tag);
     if (!record) continue;
     sent += record->counted;
     if (sent > config_.answer_bytes_max) return;
-    send_whole(from.id, *record, fx);
+    send_whole(now, from.id, *record, fx);
   }
 }
 
@@ -279,7 +305,7 @@ void Directory::on(Time now, const LinkInfo& from, const wire::DirectoryRanges& 
     if (names.topics.size() > config_.push_unasked_max || named > names.topics.size()) {
       fx.send(from.id, Flow::repair, names);
     } else {
-      for (const wire::TopicVersion& n : names.topics) send_whole(from.id, *at(n.topic), fx);
+      for (const wire::TopicVersion& n : names.topics) send_whole(now, from.id, *at(n.topic), fx);
     }
     names.topics.clear();
   };

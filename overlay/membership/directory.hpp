@@ -17,6 +17,7 @@
 #include "overlay/effects/link_table.hpp"
 #include "overlay/effects/self.hpp"
 #include "overlay/membership/genesis.hpp"
+#include "overlay/membership/leases.hpp"
 #include "overlay/membership/topic_record.hpp"
 #include "overlay/wire/directory_messages.hpp"
 
@@ -49,6 +50,8 @@ struct DirectoryConfig {
   std::size_t names_per_answer = 1024;                    // of one comparison
   std::size_t push_unasked_max = 8;                       // so few records are pushed, more are named
   Duration tombstone_life = std::chrono::hours{24 * 7};
+  Duration lease_min = std::chrono::minutes{1};  // of an implicit topic
+  Duration lease_max = std::chrono::minutes{10};
 };
 
 struct DirectoryChange {
@@ -98,10 +101,14 @@ class Directory {
   void withdraw_contact(Time now, TopicTag topic, Bytes goodbye, Active active, Effects& fx);
   // Deletes a topic, whichever peer created it. Errors: no_such.
   Result<void, Errc> remove(Time now, TopicTag topic, Active active, Effects& fx);
+  // Forgets an implicit topic without a tombstone, because its lease is over.
+  void release(TopicTag topic);
+  [[nodiscard]] Leases& leases() { return leases_; }
 
   // Compares with neighbours that are new. Call whenever the active view has changed.
   void on_active(Time now, Active active, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::TopicPush& m, Active active, Effects& fx);
+  void on(Time now, const LinkInfo& from, const wire::LeasedTopicPush& m, Active active, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::TopicNames& m, Active active, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::TopicFetch& m, Active active, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::DirectoryRanges& m, Active active, Effects& fx);
@@ -150,6 +157,9 @@ class Directory {
   enum class Merge : std::uint8_t { same, changed, refused, forged };
 
   [[nodiscard]] TopicRecord* at(TopicTag topic) const;
+  void merge_push(Time now, const LinkInfo& from, const wire::TopicPush& m, Duration lease, Active active,
+                  Effects& fx);
+  void report_full(const wire::StatementView& statement, TopicTag topic, Effects& fx) const;
   // directory_merge.cpp
   Merge merge_genesis(const wire::StatementView& statement, TopicTag topic);
   Merge merge_contact(TopicRecord& record, const wire::StatementView& statement);
@@ -168,7 +178,8 @@ class Directory {
   // directory_spread.cpp
   void spread(Time now, const TopicRecord& record, Bytes what, std::optional<LinkId> from, Active active,
               Effects& fx);
-  void send_whole(LinkId to, const TopicRecord& record, Effects& fx);
+  void push(Time now, Active to, Flow flow, const TopicRecord& record, Bytes statements, Effects& fx) const;
+  void send_whole(Time now, LinkId to, const TopicRecord& record, Effects& fx);
   [[nodiscard]] bool wanted(Time now, TopicTag topic, std::uint64_t version, LinkId from);
   void fetched(TopicTag topic, LinkId from, Effects& fx);
   void send_names(Time now, Active active, Effects& fx);
@@ -182,6 +193,7 @@ class Directory {
   std::vector<RangeEntry> ranges_;                     // tag -> version, beside records_
   std::vector<Creator> creators_;                      // by place
   std::multimap<std::string, const TopicRecord*, std::less<>> by_name_;
+  Leases leases_;
   std::vector<Spread> spreads_;
   std::vector<Fetch> fetches_;
   std::vector<LinkId> known_active_;  // sorted

@@ -228,6 +228,7 @@ void Directory::drop(TopicRecord& record) {
   auto named = by_name_.lower_bound(record.name);
   while (named->second != &record) ++named;
   by_name_.erase(named);
+  leases_.forget(record.tag);
   bytes_ -= record.counted;
   const auto place = std::ranges::lower_bound(records_, record.tag, {}, [](const auto& r) { return r->tag; });
   ranges_.erase(ranges_.begin() + (place - records_.begin()));

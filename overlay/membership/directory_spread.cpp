@@ -2,6 +2,7 @@
 // How records travel: pushed and named at once, compared now and then.
 #include "overlay/base/mutant.hpp"
 #include "overlay/membership/directory.hpp"
+#include "overlay/wire/records.hpp"
 
 #include <algorithm>
 #include <array>
@@ -19,17 +20,27 @@ void Directory::spread(Time now, const TopicRecord& record, Bytes what, std::opt
     if (n < others.size() && std::ranges::find(s.have, link) == s.have.end()) others[n++] = link;
   rng_.shuffle(std::span{others}.first(n));
   const std::size_t at_once = std::min(n, config_.push_at_once);
-  fx.send(std::span{others}.first(at_once), Flow::control, wire::TopicPush{record.tag, record.version, what});
+  push(now, std::span{others}.first(at_once), Flow::control, record, what, fx);
   if (at_once == n) return;
   s.have.insert(s.have.end(), others.begin(), others.begin() + static_cast<std::ptrdiff_t>(at_once));
   if (spreads_.size() < config_.spreads_max) spreads_.push_back(std::move(s));
 }
 
-void Directory::send_whole(LinkId to, const TopicRecord& record, Effects& fx) {
+void Directory::push(Time now, Active to, Flow flow, const TopicRecord& record, Bytes statements,
+                     Effects& fx) const {
+  if (record.implicit && record.alive() && (self_.flags & wire::flag_lifecycle) != 0)
+    fx.send(
+        to, flow,
+        wire::LeasedTopicPush{record.tag, record.version, statements, leases_.remaining_ms(now, record.tag)});
+  else
+    fx.send(to, flow, wire::TopicPush{record.tag, record.version, statements});
+}
+
+void Directory::send_whole(Time now, LinkId to, const TopicRecord& record, Effects& fx) {
   std::vector<std::byte> whole;
   whole.reserve(record.counted);
   append_statements(record, whole);
-  fx.send(to, Flow::repair, wire::TopicPush{record.tag, record.version, whole});
+  push(now, {&to, 1}, Flow::repair, record, whole, fx);
 }
 
 // Whether to ask `from` for the topic now; remembers that it was asked.

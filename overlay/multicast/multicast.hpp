@@ -187,6 +187,10 @@ class Multicast {
     if (!tell.more) begin(now);
   }
 
+  // Starts a stream after `upto`, unless this member was already taking events `within` ago or has some of
+  // the stream. Null: nothing has changed.
+  std::optional<StreamIndex> start_late_stream(Time now, StreamTag tag, Seq upto, Duration within);
+
   // Whether what we have can be compared with what another member has that takes events, too.
   [[nodiscard]] bool comparable() const { return running_ && context_.reliable && taking_ && started_; }
   // Which streams are compared with it: replicas have all of each, others only of those that go to everybody.

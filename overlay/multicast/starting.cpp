@@ -352,6 +352,19 @@ void Multicast::expect(Time now, StreamTag tag, Seq upto) {
   if (index) puller_.wanted(now, *index, upto, LinkId{});
 }
 
+std::optional<StreamIndex> Multicast::start_late_stream(Time now, StreamTag tag, Seq upto, Duration within) {
+  if (!taking_ || !started_ || now - taking_since_ > within) return std::nullopt;
+  if (const auto known = context_.streams.find(tag); known && context_.streams[*known].frontier() > Seq{})
+    return std::nullopt;
+  const auto index = context_.streams.start_at(now, tag, upto);
+  if (!index) return index;
+  voucher_.on_start(*index, upto);
+  puller_.on_progress(now, *index);
+  if (const Seq heard = context_.streams.take_heard(tag); heard > upto)
+    puller_.wanted(now, *index, heard, LinkId{});
+  return index;
+}
+
 Seq Multicast::start_of(StreamTag tag, Seq told) const {
   const auto index = context_.streams.find(tag);
   if (!index || context_.streams.last_change(*index) < taking_since_) return told;

@@ -17,9 +17,12 @@ constexpr Duration pause = std::chrono::milliseconds{100};
 }  // namespace
 
 Bytes sign_entry(const Self& self, const wire::RosterEntry& entry, std::uint64_t version,
-                 std::span<std::byte> room) {
+                 std::span<std::byte> room, const wire::Resumption& resumption) {
   std::array<std::byte, wire::statement_body_bytes_max> body;
-  const auto size = wire::encode_record(entry, body);
+  wire::ResumedRosterEntry resumed{entry, resumption};
+  resumed.entry.flags |= wire::flag_resumed;
+  const auto size =
+      resumption.after > 0 ? wire::encode_record(resumed, body) : wire::encode_record(entry, body);
   BOATO_CHECK(size.has_value());
   return wire::sign_statement(
       *self.crypto, self.network, self.id, *self.secret,

@@ -95,6 +95,7 @@ void RosterMachine::adopt(Time now, const OwnEntry& own) {
   interest_ = own.interest;
   attributes_.assign(own.attributes.begin(), own.attributes.end());
   replica_ = own.replica;
+  resumption_ = own.resumption;
   sign_own(now, 0);
 }
 
@@ -104,7 +105,7 @@ void RosterMachine::sign_own(Time now, std::uint32_t flags) {
   std::array<std::byte, wire::statement_bytes_max> room;
   if (replica_) flags |= wire::flag_replica;
   const wire::RosterEntry entry{topic_, self_.addresses, self_.flags | flags, interest_, attributes_};
-  Interned own = records_.take_own(now, sign_entry(self_, entry, own_version_, room));
+  Interned own = records_.take_own(now, sign_entry(self_, entry, own_version_, room, resumption_));
   BOATO_CHECK(own.verdict == Verdict::good);
   own_ = std::move(own.record);
   if ((flags & wire::flag_leaving) == 0) roster_.merge(now, own_);

@@ -16,6 +16,7 @@
 #include "overlay/effects/self.hpp"
 #include "overlay/roster/roster.hpp"
 #include "overlay/roster/rush.hpp"
+#include "overlay/wire/records.hpp"
 #include "overlay/wire/roster_messages.hpp"
 
 #include <array>
@@ -32,6 +33,7 @@ struct OwnEntry {
   std::string_view interest;
   Bytes attributes;
   bool replica = false;  // is sent everything all the same
+  wire::Resumption resumption{};
 };
 
 // What peer_core passes on to other machines.
@@ -243,6 +245,7 @@ class RosterMachine {
 
   std::string interest_;
   std::vector<std::byte> attributes_;
+  wire::Resumption resumption_;
   bool replica_ = false;
   RecordRef own_;
   std::uint64_t own_version_ = 0;

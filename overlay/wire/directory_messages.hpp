@@ -125,6 +125,32 @@ struct TopicPush {
   static constexpr auto fields = Fields<&TopicPush::topic, &TopicPush::version, &TopicPush::statements>{};
 };
 
+// The push of an implicit topic. It appends the rest of the topic's lease, which release 0.1.0 skips.
+// Receiver: as for TopicPush, but ignore an unknown topic whose lease is over.
+struct LeasedTopicPush {
+  static constexpr Kind kind = Kind::topic_push;
+  TopicTag topic;
+  std::uint64_t version = 0;
+  Bytes statements;
+  std::uint32_t lease_ms = 0;
+  static constexpr auto fields = Fields<&LeasedTopicPush::topic, &LeasedTopicPush::version,
+                                        &LeasedTopicPush::statements, &LeasedTopicPush::lease_ms>{};
+};
+
+struct TopicLease {
+  TopicTag topic;
+  std::uint32_t lease_ms = 0;
+  static constexpr auto fields = Fields<&TopicLease::topic, &TopicLease::lease_ms>{};
+};
+
+// Sent only to peers with flag_lifecycle. Receiver: keep these implicit topics at least so long, pass on the
+// leases that were news, and fetch the topics that it lacks.
+struct TopicLeases {
+  static constexpr Kind kind = Kind::topic_leases;
+  List<TopicLease, topic_names_max> leases;
+  static constexpr auto fields = Fields<&TopicLeases::leases>{};
+};
+
 struct TopicVersion {
   TopicTag topic;
   std::uint64_t version = 0;

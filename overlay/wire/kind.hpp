@@ -31,6 +31,7 @@ enum class Kind : std::uint8_t {
   directory_ranges = 19,
   name_query = 20,
   name_answer = 21,
+  topic_leases = 26,
   // roster: who is in a topic
   roster_join = 32,
   roster_welcome = 33,

@@ -19,6 +19,7 @@ enum PeerFlags : std::uint32_t {
   flag_storage = 16,    // keeps a store, and is willing to be a replica
   flag_replica = 32,    // roster entry: is sent everything, whatever interest its application has
   flag_lifecycle = 64,  // answers NAME_QUERY, and continues its stream when a topic gets another contract
+  flag_resumed = 256,   // roster entry: it is a ResumedRosterEntry
 };
 
 // Statement type 1. Travels in the handshake's identity payload.
@@ -41,6 +42,20 @@ struct RosterEntry {
   Bytes attributes;
   static constexpr auto fields = Fields<&RosterEntry::topic, &RosterEntry::addresses, &RosterEntry::flags,
                                         &RosterEntry::interest, &RosterEntry::attributes>{};
+};
+
+// Where a publisher's stream continues after it had released the topic.
+struct Resumption {
+  std::uint64_t after = 0;    // the last number that may have been used; 0: the stream starts at 1
+  std::uint64_t idle_ms = 0;  // nothing was published for at least this long before
+  static constexpr auto fields = Fields<&Resumption::after, &Resumption::idle_ms>{};
+};
+
+// A RosterEntry with appended fields, which release 0.1.0 skips.
+struct ResumedRosterEntry {
+  RosterEntry entry;
+  Resumption resumption;
+  static constexpr auto fields = Fields<&ResumedRosterEntry::entry, &ResumedRosterEntry::resumption>{};
 };
 
 // A peer as others speak of it: a hint that may cause a dial, never more.

@@ -64,7 +64,7 @@ class Lab {
     peers_.clear();
   }
 
-  std::size_t add() {
+  std::size_t add(std::uint32_t flags = 0) {
     auto peer = std::make_unique<Peer>();
     Key32 seed{};
     seed[0] = static_cast<std::uint8_t>(peers_.size() * 37 + 11);
@@ -73,7 +73,7 @@ class Lab {
     peer->self.crypto = &toy_crypto();
     peer->self.secret = &peer->secret;
     peer->self.incarnation = Incarnation{1};
-    peer->self.flags = wire::flag_lifecycle;
+    peer->self.flags = wire::flag_lifecycle | flags;
     peer->self.addresses.push_back(address(peers_.size()));
     peer->core = std::make_unique<PeerCore>(config_, peer->self, slabs_, records_,
                                             Rng{1000 * seed_ + peers_.size() + 1});

@@ -129,6 +129,20 @@ class Rolling(lab.LabTest):
                 for host in self.replicas if name.endswith("disk") else []:
                     self.need_same(host.history(name), receipts)
 
+    def test_old_nodes_replicate_a_prefix_topic(self):
+        new, old, _ = self.replicas
+        self.upgrade(new)
+        new.await_peers(2)
+        new.run("topic", "create", "dev/#", "--durability", "disk")
+        exact, pattern = new.sub("dev/1"), new.sub("dev/+")
+        new.pub("dev/1", "new", "--receipt", "all")
+        self.assertEqual([(e["topic"], e["payload"]) for e in old.history("boato/prefix/dev")], [("dev/1", "new")])
+        old.pub("dev/1", "old")
+        for subscriber in (exact, pattern):
+            subscriber.need(lambda s=subscriber: sorted(payloads(s.objects("event"))) == ["new", "old"], "both events")
+        drops = [drop["reason"] for drop in old.run("status")[0]["drops"]]
+        self.assertFalse({"malformed", "forged", "unknown_kind", "directory_full"} & set(drops))
+
     def test_a_declaration_of_a_new_node_replaces_an_implicit_topic_of_old_nodes(self):
         new, old, other = self.replicas
         self.upgrade(new)

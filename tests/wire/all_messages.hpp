@@ -16,12 +16,12 @@
 namespace boato::wire {
 
 using AllMessages =
-    std::tuple<TopicPush, TopicNames, TopicFetch, DirectoryRanges, NameQuery, NameAnswer, Cast, Taken, Mesh,
-               Have, Pull, Repair, HaveNot, Coming, Reconcile, Frontiers, StartAsk, StartTell, Neighbor,
-               Accept, Refuse, Disconnect, Shuffle, ShuffleReply, Join, Samples, Walk, Splice, SpliceAnswer,
-               Ping, Pong, Probe, ProbeResult, RosterJoin, RosterWelcome, RosterFetch, RosterPage,
-               RosterRanges, RosterWant, RosterGather, RosterSpread, CastTo, News, Vouch, Vouched, Offer,
-               ViewAsk, ViewTell>;
+    std::tuple<TopicPush, TopicNames, TopicFetch, DirectoryRanges, NameQuery, NameAnswer, TopicLeases, Cast,
+               Taken, Mesh, Have, Pull, Repair, HaveNot, Coming, Reconcile, Frontiers, StartAsk, StartTell,
+               Neighbor, Accept, Refuse, Disconnect, Shuffle, ShuffleReply, Join, Samples, Walk, Splice,
+               SpliceAnswer, Ping, Pong, Probe, ProbeResult, RosterJoin, RosterWelcome, RosterFetch,
+               RosterPage, RosterRanges, RosterWant, RosterGather, RosterSpread, CastTo, News, Vouch, Vouched,
+               Offer, ViewAsk, ViewTell>;
 
 // f.operator()<M>() for each.
 template <class F>

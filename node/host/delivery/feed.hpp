@@ -75,7 +75,6 @@ class Feed {
   [[nodiscard]] bool lags() const { return !streams_.empty(); }
   // The first batch with numbers of the range, lent with one reference; null if none is held any more.
   using Find = std::function<SharedBatch*(TopicTag topic, const StreamKey& stream, SeqRange range)>;
-
   // Catches up as far as the queue takes it. True if anything was put in.
   bool refill(const Find& find);
 
@@ -138,8 +137,8 @@ class Feed {
   std::shared_ptr<SubscriptionState> subscription_;
   const bool wildcard_;
   DropTable& drops_;
-  std::optional<EventFilter> filter_;       // none: everything
-  const std::string* looked_at_ = nullptr;  // the topic of the last batch; with what came of it:
+  std::optional<EventFilter> filter_;             // none: everything
+  std::shared_ptr<const std::string> looked_at_;  // the topic of the last batch; with what came of it:
   bool whole_ = false, unnamed_ = false;
   std::optional<Foresight> foresight_;  // optimistic
   Newest newest_;

@@ -78,7 +78,8 @@ BatchHome::~BatchHome() {
   for (SharedBatch* batch : idle_) delete batch;
 }
 
-SharedBatch* BatchHome::lend(const EventRef& bytes, const std::string* topic, std::uint8_t hops) {
+SharedBatch* BatchHome::lend(const EventRef& bytes, const std::shared_ptr<const std::string>& topic,
+                             std::uint8_t hops) {
   SharedBatch* batch = nullptr;
   if (idle_.empty()) {
     batch = new SharedBatch;

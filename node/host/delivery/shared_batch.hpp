@@ -18,7 +18,6 @@
 #include <functional>
 #include <memory>
 #include <mutex>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -28,9 +27,9 @@ class BatchHome;
 
 struct SharedBatch {
   std::atomic<std::uint32_t> refs{0};
-  std::shared_ptr<BatchHome> home;     // while lent
-  EventRef bytes;                      // counted by the loop thread, or under home's lock once that has ended
-  const std::string* topic = nullptr;  // home keeps it
+  std::shared_ptr<BatchHome> home;  // while lent
+  EventRef bytes;                   // counted by the loop thread, or under home's lock once that has ended
+  std::shared_ptr<const std::string> topic;
   PeerId publisher;
   std::uint64_t incarnation = 0;
   std::uint64_t first = 0;   // seq of event 0
@@ -85,9 +84,9 @@ class BatchHome : public std::enable_shared_from_this<BatchHome> {
 
   // --- loop thread
   [[nodiscard]] SlabPool& slabs() { return slabs_; }
-  [[nodiscard]] const std::string* intern(const std::string& topic) { return &*topics_.insert(topic).first; }
   // A batch that parses, lent with one reference.
-  SharedBatch* lend(const EventRef& bytes, const std::string* topic, std::uint8_t hops);
+  SharedBatch* lend(const EventRef& bytes, const std::shared_ptr<const std::string>& topic,
+                    std::uint8_t hops);
   // Of the batch that was lent last.
   [[nodiscard]] BatchPayloads& payloads() { return payloads_; }
   // Takes back what the application has let go of.
@@ -119,7 +118,6 @@ class BatchHome : public std::enable_shared_from_this<BatchHome> {
   void clean(SharedBatch* batch);
 
   SlabPool slabs_;
-  std::set<std::string> topics_;
   BatchPayloads payloads_;
   std::vector<SharedBatch*> idle_;
   std::vector<SharedBatch*> taken_back_;

@@ -104,6 +104,8 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   };
   // --- loop thread
   [[nodiscard]] TopicTag topic() const { return topic_; }
+  // Continues an earlier stream. Call it before the outbox is shared.
+  void start_after(Seq last) { last_ = last.raw(); }
   // Events of a batch go to different members: whoever signs ahead makes it divisible.
   void set_divisible(bool divisible) { divisible_.store(divisible, std::memory_order_relaxed); }
   // The topic has become causal, so only the loop thread can sign its batches.

@@ -110,11 +110,11 @@ void Dispatcher::on_order_mismatch(const TopicNotice& notice) {
   }
 }
 
-void Dispatcher::on_topic_limit(const std::string& name) {
+void Dispatcher::on_topic_limit(const std::string& name, const Error& error) {
   Status status;
   status.kind = Status::Kind::topic_refused;
   status.topic = name;
-  status.detail = open_error(Errc::too_large, name).detail;
+  status.detail = error.detail;
   for (const auto& feed : subscriptions_.feeds())
     if (feed->wildcard() && pattern_reaches(feed->subscription().pattern(), name)) notify(*feed, status);
 }
@@ -176,6 +176,10 @@ void Dispatcher::wake() {
 void Dispatcher::forget(const Feed& feed) {
   std::erase_if(reported_mismatches_, [&](const auto& mismatch) { return mismatch.first == &feed; });
   std::erase(to_wake_, &feed);
+}
+
+void Dispatcher::forget(TopicTag topic) {
+  std::erase_if(reported_mismatches_, [&](const auto& mismatch) { return mismatch.second == topic; });
 }
 
 void Dispatcher::close() {

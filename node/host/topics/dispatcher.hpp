@@ -29,7 +29,7 @@ class Dispatcher {
   void on_order_mismatch(const TopicNotice& notice);
 
   // A pattern matched a topic that cannot be opened. Notifies the feeds of that pattern.
-  void on_topic_limit(const std::string& name);
+  void on_topic_limit(const std::string& name, const Error& error);
 
   // --- Statuses
   void notify(Feed& feed, Item item);
@@ -45,6 +45,7 @@ class Dispatcher {
   void wake();
   // Drops all references to a feed that is about to be destroyed.
   void forget(const Feed& feed);
+  void forget(TopicTag topic);
   // Sends `closed` to all subscriptions and closes them.
   void close();
 

@@ -5,6 +5,7 @@
 #include "overlay/peer_core.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <functional>
 #include <utility>
 
@@ -53,6 +54,7 @@ void HandleTable::add(TopicTag tag, const std::shared_ptr<PeerCommon>& peer) {
   const bool publisher_signs = view && view->contract.order != Order::causal;
   handle->outbox = std::make_shared<Outbox>(
       common_.outboxes, tag, publisher_signs ? Outbox::Signer{&core_.self(), view->id} : Outbox::Signer{});
+  handle->outbox->start_after(core_.last_published(tag));
   handle->receipts = std::make_shared<ReceiptBook>(
       common_.id, common_.incarnation,
       [delivery = common_.delivery](std::function<void()> task) { delivery->post(std::move(task)); });
@@ -145,6 +147,32 @@ void HandleTable::remove_from_domain(TopicTag own_tag) {
       topic.second.handle->gone = true;
       return true;
     });
+}
+
+// The hub and the pump hold an outbox while it has events.
+bool HandleTable::is_unused(const Entry& entry) {
+  return entry.handle.use_count() == 1 && entry.handle->outbox.use_count() == 1 &&
+         entry.handle->outbox->waiting() == 0;
+}
+
+bool HandleTable::has_unused() const {
+  return std::ranges::any_of(entries_, [&](const auto& entry) {
+    const TopicRecord* record = is_unused(entry.second) ? core_.directory().find(entry.first) : nullptr;
+    return record && record->implicit;
+  });
+}
+
+bool HandleTable::release_unused(Time now) {
+  constexpr Duration check_every = std::chrono::seconds{5},
+                     check_when_crowded = std::chrono::milliseconds{250};
+  if (now - checked_at_ < (core_.crowded() ? check_when_crowded : check_every)) return false;
+  checked_at_ = now;
+  std::vector<TopicTag> unused;
+  for (const auto& [tag, entry] : entries_)
+    if (is_unused(entry)) unused.push_back(tag);
+  const std::vector<TopicTag> released = core_.release_idle(now, unused);
+  for (const TopicTag tag : released) remove(tag, "the topic was released because it was idle");
+  return !released.empty();
 }
 
 std::uint64_t HandleTable::queued_events() const {

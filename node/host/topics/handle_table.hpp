@@ -48,6 +48,12 @@ class HandleTable {
   // Invalidates the handle of one topic in a domain. The other topics in the domain stay open.
   void remove_from_domain(TopicTag own_tag);
 
+  // Closes the implicit topics that the application no longer holds, as far as the core lets them go. Returns
+  // true if it has closed any.
+  bool release_unused(Time now);
+  // Whether release_unused() may make room for another topic soon.
+  [[nodiscard]] bool has_unused() const;
+
   // The number of events in outboxes.
   [[nodiscard]] std::uint64_t queued_events() const;
   // The number of events in reliable topics that no other member has acknowledged.
@@ -70,6 +76,7 @@ class HandleTable {
   };
 
   void add(TopicTag tag, const std::shared_ptr<PeerCommon>& peer);
+  [[nodiscard]] static bool is_unused(const Entry& entry);
   // Drops the handles of topics in the domain that the application no longer holds.
   static void prune(Entry& entry);
   [[nodiscard]] static std::shared_ptr<TopicHandle> share_stream(const TopicHandle& with,
@@ -79,6 +86,7 @@ class HandleTable {
   PeerCommon& common_;
   PeerCore& core_;
   std::map<TopicTag, Entry> entries_;
+  Time checked_at_{};  // by release_unused()
 };
 
 }  // namespace boato

@@ -13,7 +13,7 @@ LocalTopics::LocalTopics(PeerCommon& common, PeerCore& core, HostLog& log, DropT
       log_{log},
       drops_{drops},
       handles_{common, core},
-      subscriptions_{common, core, handles_},
+      subscriptions_{core, handles_},
       pump_{common, core, log, drops, handles_},
       dispatcher_{common, core, subscriptions_},
       history_{core, subscriptions_, dispatcher_},
@@ -28,7 +28,9 @@ Result<void> LocalTopics::subscribe(Time now, const std::shared_ptr<Subscription
   const bool wildcard = has_wildcard(pattern) && !subscription->reads_past();
   if (wildcard)
     if (const auto subscribed = core_.subscribe_pattern(now, pattern, subscription->order()); !subscribed)
-      return open_error(subscribed.error(), pattern);
+      return subscribed.error() == Errc::too_large
+                 ? Error{Errc::too_large, "a peer can subscribe to at most 256 different patterns"}
+                 : open_error(subscribed.error(), pattern);
   Feed& feed =
       subscriptions_.add_feed(std::make_unique<Feed>(subscription, wildcard, drops_, std::move(filter)));
   if (!wildcard) opener_.open_for_feed(now, feed);
@@ -67,7 +69,13 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
       subscriptions_.attach_patterns(notice.topic);
       break;
     case Kind::unordered: dispatcher_.on_order_mismatch(notice); break;
-    case Kind::over_limit: dispatcher_.on_topic_limit(notice.text); break;
+    case Kind::over_limit:
+      dispatcher_.on_topic_limit(notice.text, limit_error(notice.text, notice.number == 1));
+      break;
+    case Kind::ended:
+      dispatcher_.forget(notice.topic);
+      if (route) subscriptions_.remove_route(notice.topic);
+      break;
     case Kind::streams_full:
       if (!route) break;
       dispatcher_.notify_all(*route, Status::Kind::topic_refused,
@@ -144,12 +152,14 @@ void LocalTopics::on_quorum_change(Time now, const SubscriptionTable::Route& rou
 
 bool LocalTopics::process_pending(Time now) {
   const bool readers_ran = history_.process_pending(now);
+  const bool released = handles_.release_unused(now);
+  if (released) subscriptions_.remove_unused_routes();
   const bool opener_ran = opener_.process_pending(now);
   const bool interests_changed = subscriptions_.interests_changed();
   subscriptions_.flush_interests(now);
   dispatcher_.notify_ready();
   member_waiter_.process_pending(now);
-  return readers_ran || opener_ran || interests_changed;
+  return readers_ran || released || opener_ran || interests_changed;
 }
 
 void LocalTopics::close() {

@@ -46,7 +46,7 @@ const SubscriptionTable::Route& SubscriptionTable::ensure_route(TopicTag tag, co
   if (const Route* existing = find_route(tag)) return *existing;
   Route& route = routes_[tag];
   route.tag = tag;
-  route.name = common_.home->intern(name);
+  route.name = std::make_shared<const std::string>(name);
   attach_patterns(tag);
   return route;
 }

@@ -36,7 +36,7 @@ class SubscriptionTable {
   // The topics in a domain share the route of their carrier.
   struct Route {
     TopicTag tag;
-    const std::string* name = nullptr;  // interned by BatchHome
+    std::shared_ptr<const std::string> name;  // delivered events share it
     std::vector<Subscriber> subscribers;
     bool interest_changed = false;
   };
@@ -47,8 +47,7 @@ class SubscriptionTable {
     bool repeated = false;  // the feed has received `ready` before
   };
 
-  SubscriptionTable(PeerCommon& common, PeerCore& core, const HandleTable& handles)
-      : common_{common}, core_{core}, handles_{handles} {}
+  SubscriptionTable(PeerCore& core, const HandleTable& handles) : core_{core}, handles_{handles} {}
 
   // --- Feeds
   // Attaches a pattern feed to the existing routes. The caller attaches any other feed.
@@ -100,7 +99,6 @@ class SubscriptionTable {
  private:
   void mark_interest_changed(Route& route);
 
-  PeerCommon& common_;
   PeerCore& core_;
   const HandleTable& handles_;
   std::vector<std::unique_ptr<Feed>> feeds_;

@@ -37,6 +37,16 @@ Error under_prefix_error(const std::string& name, const std::string& prefix) {
                               "another name"};
 }
 
+Error limit_error(const std::string& name, bool directory_full) {
+  if (directory_full)
+    return {Errc::too_large,
+            name +
+                " cannot be opened: the overlay's topic directory is full (65,536 topics, at most half of "
+                "them created by one peer); a prefix topic holds any number of names"};
+  return {Errc::too_large,
+          name + " cannot be opened: this peer has reached its topic limit (limits.topics_max)"};
+}
+
 Error open_error(Errc code, const std::string& name) {
   switch (code) {
     case Errc::bad_name:
@@ -63,8 +73,7 @@ Error open_error(Errc code, const std::string& name) {
                         " needs replicas, but this peer does not know a suitable node yet: start nodes and "
                         "try again (a disk topic needs nodes with a data folder, see --data-dir; a uniform "
                         "topic or a topic with order total can use any node)"};
-    case Errc::too_large:
-      return {code, name + " cannot be opened: this peer has reached its topic limit (limits.topics_max)"};
+    case Errc::too_large: return limit_error(name, false);
     default: return {code, name + " cannot be opened"};
   }
 }

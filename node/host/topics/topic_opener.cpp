@@ -126,6 +126,7 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
     pending.declares = request.contract && (!known || known->implicit);
     const auto tag = handles_.open(now, pending.name, request.contract, pending.peer);
     if (!tag) {
+      if (awaits_room(now, pending, tag.error())) return false;
       const bool names_nothing =
           tag.error() == Errc::no_such && !request.contract && has_wildcard(pending.name);
       if (!names_nothing && is_transient_open_error(tag.error()) && now < pending.discovery_deadline)
@@ -134,6 +135,7 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
       return true;
     }
     pending.tag = *tag;
+    pending.handle = handles_.acquire(*tag, pending.name);
     ensure_route(*tag, pending.name);
   }
 
@@ -158,6 +160,9 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
 }
 
 Error TopicOpener::request_error(Errc code, const TopicRequest& request) const {
+  if (code == Errc::too_large && request.contract && !wire::is_contract(*request.contract))
+    return {code, "the contract of " + request.name + " has a field that is out of range"};
+  if (code == Errc::too_large) return limit_error(request.name, !core_.topics_full());
   const TopicRecord* other = code == Errc::conflict ? core_.domains().carrier(request.name) : nullptr;
   if (!other || !request.contract) return open_error(code, request.name);
   if (other->name != request.name && has_wildcard(other->name))
@@ -191,7 +196,7 @@ bool TopicOpener::advance_feed(Time now, PendingOpen& pending) {
   taking.from_first_event = pending.from_first_event;
 
   const auto tag = core_.open_topic(now, pending.name, std::nullopt, Use::subscribe, taking);
-  if (!tag && is_transient_open_error(tag.error())) return false;
+  if (!tag && (is_transient_open_error(tag.error()) || awaits_room(now, pending, tag.error()))) return false;
   if (tag)
     attach_feed(now, feed, *tag);
   else
@@ -221,6 +226,13 @@ bool TopicOpener::may_have_other_carrier(const PendingOpen& pending, const Topic
   // A live subscription to an implicit topic moves later without a loss.
   if (carrier.implicit) return pending.feed->subscription().reads_past();
   return !subscriptions_.find_route(carrier.tag);
+}
+
+// Idle topics are released within a few seconds when the peer is full.
+bool TopicOpener::awaits_room(Time now, const PendingOpen& pending, Errc code) const {
+  constexpr Duration room_within = std::chrono::seconds{6};
+  return code == Errc::too_large && core_.topics_full() &&
+         now < std::min(pending.deadline, pending.queued_at + room_within) && handles_.has_unused();
 }
 
 void TopicOpener::reroute(Time now) {
@@ -274,6 +286,7 @@ void TopicOpener::reject_feed(Feed& feed, Error error) {
 // The core returns `not_allowed` for several causes. This function finds the one that applies.
 Error TopicOpener::subscribe_error(Errc code, const SubscriptionState& subscription) const {
   const std::string& name = subscription.pattern();
+  if (code == Errc::too_large) return limit_error(name, !core_.topics_full());
   if (code != Errc::not_allowed) return open_error(code, name);
   const TopicRecord* carrier = core_.domains().carrier(name);
   const Order provided = carrier ? carrier->contract.order : Contract{}.order;

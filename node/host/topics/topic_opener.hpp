@@ -74,12 +74,13 @@ class TopicOpener {
     Feed* feed = nullptr;
     std::shared_ptr<PeerCommon> peer;  // for the handle of a request
     Time queued_at{};
-    Time discovery_deadline = never;  // ends the wait for bootstrap, for replicas and for a domain
-    Time deadline = never;            // ends the wait for the topic to become ready
-    std::optional<TopicTag> tag;      // set once the topic of a request is open
-    bool looked_up = false;           // the neighbours were asked about the name
-    bool declares = false;            // the request creates the topic, so it waits for the replicas
-    bool from_first_event = false;    // the feed waited in an implicit topic when its carrier was declared
+    Time discovery_deadline = never;      // ends the wait for bootstrap, for replicas and for a domain
+    Time deadline = never;                // ends the wait for the topic to become ready
+    std::optional<TopicTag> tag;          // set once the topic of a request is open
+    std::shared_ptr<TopicHandle> handle;  // keeps that topic from being released
+    bool looked_up = false;               // the neighbours were asked about the name
+    bool declares = false;                // the request creates the topic, so it waits for the replicas
+    bool from_first_event = false;  // the feed waited in an implicit topic when its carrier was declared
   };
 
   // The advance functions return true when the entry is finished.
@@ -88,6 +89,7 @@ class TopicOpener {
   [[nodiscard]] bool awaits_discovery(Time now, PendingOpen& pending, const TopicRecord* carrier);
   [[nodiscard]] bool may_have_other_carrier(const PendingOpen& pending, const TopicRecord& carrier) const;
   [[nodiscard]] Error request_error(Errc code, const TopicRequest& request) const;
+  [[nodiscard]] bool awaits_room(Time now, const PendingOpen& pending, Errc code) const;
   void reroute(Time now);
   const Route& ensure_route(TopicTag tag, const std::string& name);
   void attach_feed(Time now, Feed& feed, TopicTag tag);
