@@ -144,7 +144,7 @@ void LeaseKeeper::send(Time now, std::span<const TopicTag> tags, std::span<const
     wire::TopicLeases message;
     for (; !tags.empty() && !message.leases.full(); tags = tags.subspan(1))
       message.leases.push_back({tags.front(), peer_.directory.leases().remaining_ms(now, tags.front())});
-    peer_.fx.send(to, Flow::control, message);
+    peer_.fx.send(to, Flow::repair, message);  // a full control queue would close the link
   }
 }
 

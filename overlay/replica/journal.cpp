@@ -37,8 +37,8 @@ void Journal::append(LogSlot log, const TopicId& topic, TopicTag tag, StreamTag 
   bool for_ever = false;
   for (std::uint16_t i = 0; events.next(event); ++i) {
     wire::EventExt ext;
-    if (!event.ext.empty() && wire::decode_ext(event.ext, ext) && !ext.key.empty())
-      op.keys.push_back({i, wire::value_key(ext)});
+    if (!event.ext.empty() && wire::decode_ext(event.ext, ext))
+      if (std::string key = wire::value_key(ext); !key.empty()) op.keys.push_back({i, std::move(key)});
     op.time_us = std::max(op.time_us, event.time_us);
     for_ever |= event.expiry_us == 0;
     if (event.expiry_us > event.time_us) {

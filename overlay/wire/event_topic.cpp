@@ -14,7 +14,7 @@ EventTopic topic_of(const EventView& event) {
 
 std::string value_key(const EventExt& ext) {
   std::string key{text(ext.key)};
-  if (ext.topic.empty() || key.empty()) return key;
+  if (ext.topic.empty() || (key.empty() && ext.topic_life != life_under_prefix)) return key;
   return std::string{ext.topic} + '\n' + key;  // which no topic's name has
 }
 

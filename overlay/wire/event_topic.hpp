@@ -13,6 +13,9 @@
 
 namespace boato::wire {
 
+// The life of a name under a prefix topic, which has no record.
+inline constexpr std::uint64_t life_under_prefix = 0xffff'ffff;
+
 struct EventTopic {
   std::string_view name;   // empty: the one it travels in
   std::uint64_t life = 0;  // as of the directory's record: another topic may have had the name before
@@ -22,6 +25,7 @@ struct EventTopic {
 [[nodiscard]] EventTopic topic_of(const EventView& event);
 
 // The key under which replicas keep the last value of each: topics of one domain may use the same.
+// Empty if they keep none. A name under a prefix topic has a last value even without a key.
 [[nodiscard]] std::string value_key(const EventExt& ext);
 
 }  // namespace boato::wire

@@ -36,9 +36,11 @@ class ManyNames(lab.LabTest):
         for prefix in ("log", "ord"):
             self.assertCountEqual(c.history(f"{prefix}/1/temp"), ["one", "three"])
             self.assertEqual(b.history(f"{prefix}/+/fan"), ["two"])
-            whole = self.lab.run("sub", f"{prefix}/#", "--from", "beginning", "--exit-at-end", "-W", "20s", "--join", a.address)
+            once = ("--exit-at-end", "-W", "20s")
+            self.assertEqual(a.run("sub", f"{prefix}/2/fan", "--from", "last", *once).text, "two\n")
+            whole = self.lab.run("sub", f"{prefix}/#", "--from", "beginning", *once, "--join", a.address)
             self.assertCountEqual(self.done(whole).text.split(), ["one", "two", "three"])
-            rest = self.done(c.run("sub", f"{prefix}/1/temp", "--durable", "d", "--exit-at-end", "-W", "20s"))
+            rest = self.done(c.run("sub", f"{prefix}/1/temp", "--durable", "d", *once))
             self.assertEqual(len(rest.text.split()), 1)
         self.assertEqual(c.topics(), ["log/#", "ord/#"])
 

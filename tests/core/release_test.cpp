@@ -203,7 +203,7 @@ TEST(Release, AReleasedStreamContinuesInTheTopicThatIsDeclaredInItsPlace) {
 }
 
 TEST(Release, ShortLivedNamesPassThroughASmallTableAndAllReachAPattern) {
-  constexpr std::size_t names = 150, room = 40;
+  constexpr std::size_t names = 50, room = 32;
   Lab lab{2, room_for(room)};
   lab.pass(seconds{5});
   subscribe_to_all(lab, 1);

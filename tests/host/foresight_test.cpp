@@ -104,7 +104,7 @@ class Schedule {
   static constexpr std::size_t publishers = 3, each = 40;
 
   void deliver(Feed& feed, std::size_t publisher, std::uint64_t seq, std::uint64_t number) {
-    SharedBatch* batch = home_->lend(event(publisher, seq), &topic_, 0);
+    SharedBatch* batch = home_->lend(event(publisher, seq), topic_, 0);
     batch->number = number;
     feed.deliver(TopicTag{1}, Order::total, batch, 0, 1);
     BatchHome::drop(batch);
@@ -122,7 +122,7 @@ class Schedule {
   void end_turn(Feed& feed) {
     feed.refill([this](TopicTag, const StreamKey& stream, SeqRange range) {
       const auto p = static_cast<std::size_t>(std::ranges::find(ids_, stream.publisher) - ids_.begin());
-      return home_->lend(event(p, range.first.raw()), &topic_, 0);
+      return home_->lend(event(p, range.first.raw()), topic_, 0);
     });
     feed.end_turn();
     home_->collect();
@@ -136,7 +136,7 @@ class Schedule {
   Rng rng_;
   std::size_t queue_bytes_;
   std::shared_ptr<BatchHome> home_ = std::make_shared<BatchHome>();
-  const std::string topic_ = "t";
+  const std::shared_ptr<const std::string> topic_ = std::make_shared<const std::string>("t");
   const NetworkId network_{};
   const TopicId id_{};
   std::array<PeerId, publishers> ids_{};

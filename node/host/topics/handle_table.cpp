@@ -127,8 +127,9 @@ std::shared_ptr<TopicHandle> HandleTable::acquire(TopicTag tag, const std::strin
   Contract contract = carrier.contract();
   contract.domain = carrier.name;
   auto handle = share_stream(carrier, name, std::move(contract));
-  const TopicRecord* record = has_wildcard(carrier.name) ? nullptr : core_.directory().find(name);
-  handle->life = record ? record->life : 0;
+  const bool under_prefix = has_wildcard(carrier.name);
+  const TopicRecord* record = under_prefix ? nullptr : core_.directory().find(name);
+  handle->life = under_prefix ? wire::life_under_prefix : record ? record->life : 0;
   entry.domain_topics.emplace(handle->name, DomainTopic{record ? record->tag : carrier.tag, handle});
   return handle;
 }
