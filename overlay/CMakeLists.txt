@@ -83,6 +83,7 @@ target_sources(boato PRIVATE
   interest/values.cpp
   stream/event_cache.cpp
   stream/have_codec.cpp
+  stream/retired_streams.cpp
   stream/stream.cpp
   stream/stream_set.cpp
   replica/choice.cpp
@@ -127,6 +128,7 @@ target_sources(boato PRIVATE
   multicast/repair/mesh.cpp
   multicast/repair/puller.cpp
   multicast/repair/reconciler.cpp
+  multicast/repair/retirement.cpp
   multicast/repair/waiting_repairs.cpp
   multicast/selective.cpp
   multicast/selective/addressee.cpp
@@ -165,6 +167,8 @@ target_sources(boato PRIVATE
   core/replica_storage.cpp
   core/roster_driver.cpp
   core/sequencer_driver.cpp
+  core/stream_refusals.cpp
+  core/stream_retirer.cpp
   core/topic_manager.cpp
   core/topic_mover.cpp
   core/topic_table.cpp

@@ -181,6 +181,7 @@ if(BOATO_BUILD_TESTS)
     core/lifecycle_test.cpp
     core/prefix_test.cpp
     core/release_test.cpp
+    core/retirement_test.cpp
   )
 
   boato_test(host SHORT
@@ -283,3 +284,8 @@ boato_fuzz(interest_index fuzz/interest_index.cpp)
 boato_fuzz(payload fuzz/payload.cpp)
 boato_fuzz(predicate fuzz/predicate.cpp)
 boato_fuzz(wire fuzz/wire.cpp)
+
+# A benchmark, not a test. It is built here because it uses the tests' lab.
+add_executable(boato-bench-guests core/guests_bench.cpp)
+target_include_directories(boato-bench-guests PRIVATE ${PROJECT_SOURCE_DIR})
+target_link_libraries(boato-bench-guests PRIVATE boato boato_warnings boato_msgpack GTest::gmock)

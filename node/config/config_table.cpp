@@ -86,7 +86,7 @@ constexpr ConfigKey keys[] = {
     {"limits.subscriptions_max", Kind::count, "10000", false,
      "maximum number of subscriptions in this process"},
     {"limits.streams_max", Kind::count, "65536", false,
-     "maximum number of publisher streams tracked per topic; each uses 150 B"},
+     "maximum number of publisher streams in use per topic; each uses 150 B"},
 
     {"limits.cache_bytes_max", Kind::size, "", false,
      "size of the repair cache; empty: a quarter of node.memory_max"},

@@ -156,6 +156,8 @@ std::optional<Refusal> LogStore::apply(const RaiseFloor& op) {
   StreamRow* stream = book_.find_stream(topic->id, op.publisher, op.incarnation);
   if (stream == nullptr) stream = &book_.add_stream(topic->id, op.publisher, op.incarnation);
   raise_floor(*stream, op.floor);
+  // A floor of 0 asks for the stream's real floor.
+  if (op.floor == Seq{} && stream->floor > Seq{}) risen_[stream->id] = stream->floor;
   return std::nullopt;
 }
 

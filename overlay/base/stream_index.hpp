@@ -6,7 +6,7 @@
 namespace boato {
 
 // One stream inside its topic's StreamSet: dense, stable while the stream is open, reused after it was
-// closed. Never on the wire.
+// retired. Never on the wire.
 using StreamIndex = Strong<struct StreamIndexTag, std::uint32_t>;
 
 }  // namespace boato

@@ -31,8 +31,15 @@ void note_announced(Ordering& o, const NumberedRun& run) {
 
 }  // namespace
 
+// Delivery of a revived stream continues behind its tombstone. This must precede all other queue operations.
+void DeliveryPipeline::resume_revived(TopicState& topic) {
+  if (!topic.streams.has_revived()) return;
+  for (const auto& [stream, frontier] : topic.streams.take_revived())
+    topic.delivery.start_at(stream, frontier, peer_.fx);
+}
+
 void DeliveryPipeline::on_batch(Time now, TopicState& topic, const Arrived& arrived) {
-  if (arrived.closed) topic.delivery.forget(*arrived.closed);
+  resume_revived(topic);
   if (topic.numbers) return on_channel_batch(now, topic, arrived);
   const Stream& stream = topic.streams[arrived.stream];
   const Stream* filtered = stream.sparse() && !topic.replica() ? &stream : nullptr;
@@ -183,6 +190,7 @@ void DeliveryPipeline::report_gap(TopicState& topic, StreamIndex stream, const S
 }
 
 void DeliveryPipeline::report_lost(TopicState& topic) {
+  resume_revived(topic);
   for (const Puller::Lost& lost : topic.lost) {
     if (lost.why == Puller::Lost::Why::before_us)
       topic.delivery.start_at(lost.stream, lost.range.last, peer_.fx);
@@ -192,6 +200,7 @@ void DeliveryPipeline::report_lost(TopicState& topic) {
 }
 
 void DeliveryPipeline::apply_skips(TopicState& topic) {
+  resume_revived(topic);
   const auto skips = topic.wants_events() ? topic.multicast.moved() : std::span<const Voucher::Moved>{};
   // All gaps are reported before any event behind them is delivered.
   for (const Voucher::Moved& skip : skips)
@@ -292,6 +301,7 @@ Shelf DeliveryPipeline::payload_lookup(TopicState& topic) const {
 
 // Delivers every event that the topic's order allows now.
 void DeliveryPipeline::release(Time now, TopicState& topic) {
+  resume_revived(topic);
   if (TotalOrder* total = topic.delivery.total()) {
     Shelf lookup = payload_lookup(topic);
     lookup.elsewhere = topic.replication && !topic.replica();

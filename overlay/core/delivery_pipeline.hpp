@@ -45,6 +45,7 @@ class DeliveryPipeline {
   void on_position_known(Time now, TopicState& topic);
 
  private:
+  void resume_revived(TopicState& topic);
   void on_channel_batch(Time now, TopicState& channel, const Arrived& arrived);
   void apply_runs(TopicState& topic, const wire::BatchView& batch, std::span<const SeqRange> fresh);
   void begin_generation(TopicState& topic, std::uint64_t generation);

@@ -152,12 +152,12 @@ void FrameRouter::to_multicast(Incoming& f) {
       if (!own || !topic->replays()) topic->delivery.start_at(stream, frontier, peer_.fx);
     });
     delivery_.notify_ready(f.now, topic->application_topic());
+  } else if constexpr (std::is_same_v<M, wire::Retired>) {
+    retirer_.on(f.now, f.from, *topic, m);
   } else {
     topic->multicast.on(f.now, f.from, m, peer_.fx);
     if constexpr (std::is_same_v<M, wire::Mesh>) rosters_.apply_mesh_changes(f.now, *topic);
     if constexpr (std::is_same_v<M, wire::Pull>) storage_.serve_pull(f.from, *topic);
-    if constexpr (std::is_same_v<M, wire::News>)
-      if (const auto closed = topic->multicast.closed()) topic->delivery.forget(*closed);
     delivery_.apply_skips(*topic);
   }
   topics_.reschedule(f.now, *topic);
@@ -181,6 +181,7 @@ void FrameRouter::on_cast(Incoming& f) {
   if (!topic) return peer_.casts.received(f.now, f.from.id, m.number, peer_.fx);
   if ((f.from.flags & wire::flag_guest) != 0) topic->guest_cast_at = f.now;
   const EventRef batch = peer_.body_of(f.frame, f.in);
+  retirer_.make_room(f.now, *topic);
   if constexpr (std::is_same_v<M, wire::Cast>)
     on_batch(f.now, f.from, *topic,
              topic->multicast.on(f.now, f.from, m, batch, peer_.membership.mass_death(f.now), peer_.fx));
@@ -192,15 +193,17 @@ void FrameRouter::on_repair(Time now, const LinkInfo& from, const wire::Repair& 
                             const EventRef& batch) {
   TopicState* topic = find_started(from, message.topic);
   if (!topic || !delivery_.restore_evicted(now, from, *topic, batch)) return;
+  retirer_.make_room(now, *topic);
   on_batch(now, from, *topic, topic->multicast.on(now, from, message, batch, peer_.fx));
 }
 
 // `arrived` is null if the batch had no new events.
 void FrameRouter::on_batch(Time now, const LinkInfo& from, TopicState& topic, const Arrived* arrived) {
-  if (const auto closed = topic.multicast.closed()) topic.delivery.forget(*closed);
   if (arrived) delivery_.on_batch(now, topic, *arrived);
   storage_.store_received(now, topic, from);
   delivery_.apply_skips(topic);
+  if (arrived) retirer_.on_events(now, topic, arrived->batch.publisher);
+  retirer_.schedule(now, topic);
   topics_.reschedule(now, topic);
 }
 
@@ -258,6 +261,8 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::start_ask: return to_multicast<wire::StartAsk>(f);
     case Kind::start_tell: return to_multicast<wire::StartTell>(f);
     case Kind::expired: return to_multicast<wire::Expired>(f);
+    case Kind::retired: return to_multicast<wire::Retired>(f);
+    case Kind::no_room: return to<wire::NoRoom>(refusals_, f);
 
     case Kind::held: return to<wire::Held>(replicas_, f);
     case Kind::settled: return to<wire::Settled>(replicas_, f);

@@ -9,6 +9,8 @@
 #include "overlay/core/link_manager.hpp"
 #include "overlay/core/name_lookup.hpp"
 #include "overlay/core/reconfigurator.hpp"
+#include "overlay/core/stream_refusals.hpp"
+#include "overlay/core/stream_retirer.hpp"
 #include "overlay/core/view_exchange.hpp"
 #include "overlay/multicast/repair/waiting_repairs.hpp"
 #include "overlay/roster/farewell.hpp"
@@ -99,6 +101,8 @@ class FrameRouter {
   HistoryRouter history_;
   Farewell farewell_;
   WaitingRepairs repairs_;
+  StreamRetirer retirer_{peer_};
+  StreamRefusals refusals_{peer_, topics_};
 };
 
 }  // namespace boato

@@ -3,6 +3,7 @@
 
 #include "overlay/core/mutants.hpp"
 #include "overlay/core/topic_state.hpp"
+#include "overlay/multicast/repair/retirement.hpp"
 
 #include <algorithm>
 #include <array>
@@ -142,6 +143,14 @@ void OrderChannels::report_stored(Time now, TopicState& topic) {
   if (!topic.ordering->unread.empty()) return;
   topic.replication->holder->take_risen(
       [&](const StreamKey& stream, SeqRange held, std::span<const wire::Condition> conditions) {
+        // A retired stream has had its numbers. Only a running publisher continues it, behind the expired
+        // events.
+        if (topic.voter()->log().may_be_retired(stream)) {
+          if (!publisher_is_present(topic.roster.roster(), peer_.links, stream)) return;
+          const KeptStream* kept = topic.replication->holder->kept().find(peer_.stream_tag(topic.id, stream));
+          held.first = std::max(held.first, next(kept->floor));
+          if (held.first > held.last) return;
+        }
         topic.voter()->on_held(now, stream, held, peer_.fx, conditions);
       });
 }
@@ -154,7 +163,7 @@ void OrderChannels::start_scan(Time now, TopicState& topic) {
   o.unread.clear();
   for (const KeptStream& kept : stored.all()) {
     const Seq from = std::max(o.sequencer->log().numbered(kept.key), kept.floor);
-    if (from < kept.stored.highest())
+    if (from < kept.stored.highest() && !o.sequencer->log().is_over(kept.key))
       o.unread.push_back({kept.key.publisher, kept.key.incarnation, from, kept.stored.highest()});
   }
   if (o.unread.empty()) return;

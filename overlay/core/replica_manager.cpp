@@ -5,6 +5,7 @@
 #include "overlay/base/mix.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/core/mutants.hpp"
+#include "overlay/core/stream_retirer.hpp"
 #include "overlay/core/topic_state.hpp"
 #include "overlay/replica/choice.hpp"
 #include "overlay/stream/have_codec.hpp"
@@ -144,16 +145,7 @@ void ReplicaManager::apply_contract(Time now, TopicState& topic, const TopicReco
 
 void ReplicaManager::restore(Time now, TopicState& topic, const StoredTopic& stored) {
   for (const DurableCursor& cursor : stored.cursors) topic.telling->cursors.recover(now, cursor);
-  Fresh fresh;
-  for (const StoredStream& stream : stored.streams) {
-    topic.replication->holder->recover(stream);
-    const auto place = topic.streams.find_or_add(now, stream.key);
-    if (place.closed) topic.delivery.forget(*place.closed);
-    if (place.found != StreamSet::Found::known && place.found != StreamSet::Found::added) continue;
-    topic.streams.skip(now, place.index, std::max(stream.floor, stream.upto));
-    for (const SeqRange& run : stream.above) topic.streams.account(now, place.index, run, fresh);
-    topic.delivery.start_at(place.index, topic.streams[place.index].highest(), peer_.fx);
-  }
+  StreamRetirer{peer_}.restore(now, topic, stored.streams);
 }
 
 void ReplicaManager::save_record(TopicState& topic, const TopicRecord* record, std::uint64_t ticket) {

@@ -3,6 +3,7 @@
 
 #include "overlay/base/bytes.hpp"
 #include "overlay/core/topic_state.hpp"
+#include "overlay/multicast/repair/retirement.hpp"
 
 #include <algorithm>
 
@@ -38,6 +39,16 @@ void ReplicaStorage::store_received(Time now, TopicState& topic, const LinkInfo&
   const StreamTag tag = topic.streams[seen->stream].tag();
   if (log.lacks(tag, {seen->batch.first, seen->batch.last()}) && !topic.multicast.check_seen(from, peer_.fx))
     return;
+  // A voter must not acknowledge an event that its log has no room to number.
+  const OrderVoter* voter = topic.voter();
+  const bool log_full =
+      voter && !log.kept().find(tag) && !voter->log().has_room_for(topic.streams[seen->stream].key());
+  if (log_full || !log.has_room_for(tag)) {
+    send_no_room(peer_.links, topic.tag, seen->batch,
+                 log_full ? wire::StreamLimit::sequencer : wire::StreamLimit::replica,
+                 log_full ? voter->log().streams() : log.kept().size(), peer_.fx);
+    return peer_.fx.drop(DropReason::streams_full, topic.tag, seen->batch.publisher, seen->batch.count);
+  }
   log.keep(now, tag, seen->batch, seen->bytes, journal_of(topic), peer_.fx);
   log.tell(peer_.fx);
 }

@@ -78,8 +78,7 @@ void SequencerDriver::step(Time now, TopicState& topic) {
   if (o.sequencer->seated()) delivery_.on_position_known(now, topic);
   // A restarted voter gets the log at once, but repair would find the missing payloads only later. Their last
   // holder could fail in that time.
-  if (const auto lacks = o.sequencer->lacks())
-    topic.multicast.expect(now, peer_.stream_tag(topic.id, lacks->first), lacks->second);
+  if (const auto lacks = o.sequencer->lacks()) fetch_payload(now, topic, lacks->first, lacks->second);
   discard_announced(o);
   const std::vector<OrderedRun> runs = runs_to_announce(o);
   const TopicTag tag = topic.tag;
@@ -89,6 +88,19 @@ void SequencerDriver::step(Time now, TopicState& topic) {
   }
   if (TopicState* open = topics_.find(tag))
     topics_.reschedule(now, *open);  // publishing can destroy the topic
+}
+
+// The leader may also have numbered a stream that this voter has refused or has taken for retired.
+void SequencerDriver::fetch_payload(Time now, TopicState& topic, const StreamKey& stream, Seq upto) {
+  const StreamTag tag = peer_.stream_tag(topic.id, stream);
+  Holder& holder = *topic.replication->holder;
+  const KeptStream* kept = holder.kept().find(tag);
+  topic.multicast.expect(now, tag, upto);
+  if (kept && kept->begins <= upto && kept->stored.frontier() >= upto)
+    topic.voter()->on_held(now, stream, {kept->begins, upto}, peer_.fx);
+  else if (const auto index = topic.streams.find(tag);
+           !kept && index && topic.streams[*index].accounted(upto))
+    holder.passed(now, tag, stream, upto);
 }
 
 void SequencerDriver::flush_voter(Time now, TopicState& topic) {

@@ -33,6 +33,7 @@ class SequencerDriver {
 
  private:
   void step(Time now, TopicState& topic);
+  void fetch_payload(Time now, TopicState& topic, const StreamKey& stream, Seq upto);
   void flush_voter(Time now, TopicState& topic);
   void announce(Time now, TopicState& topic, std::span<const OrderedRun> runs);
 

@@ -82,7 +82,6 @@ void TopicMover::resume_delivery(Time now, TopicState& topic, const Snapshot& sn
     const bool own = key == StreamKey{peer_.self.id, peer_.self.incarnation};
     const auto place =
         topic.streams.find_or_add(now, key, own ? StreamSet::Room::reserved : StreamSet::Room::shared);
-    if (place.closed) topic.delivery.forget(*place.closed);
     if (place.found != StreamSet::Found::known && place.found != StreamSet::Found::added) continue;
     if (!own) topic.streams.skip(now, place.index, frontier);
     topic.delivery.start_at(place.index, frontier, peer_.fx);

@@ -71,7 +71,7 @@ struct TopicState {
                                                               world.records, world.slabs, world.links,
                                                               rng.fork("roster"))},
         roster{numbered ? numbered->roster : *own_roster},
-        streams{of_topic(world.config.streams, record), record.id, *world.self.crypto},
+        streams{world.config.streams, record.id, *world.self.crypto},
         delivery{world.config.fifo, record.tag, record.contract, streams, world.holds, world.config.total},
         replication{record.replicas.empty() ? nullptr
                                             : std::make_unique<Replication>(
@@ -109,10 +109,6 @@ struct TopicState {
   }
   [[nodiscard]] static bool centralised(const Contract& contract) {
     return contract.sequencer == Sequencer::centralised;
-  }
-  [[nodiscard]] static StreamSetConfig of_topic(StreamSetConfig config, const TopicRecord& record) {
-    if (!record.replicas.empty()) config.open_max = config.open_max_kept;
-    return config;
   }
 
   TopicTag tag;
@@ -161,6 +157,9 @@ struct TopicState {
   std::uint64_t reconciled_at = 0;  // ... and when a round began here
   std::vector<LinkId> mesh_told;
   std::vector<Puller::Lost> lost;
+  Time retire_at = never;    // the next search for finished streams
+  Time room_search_after{};  // a search for room has failed, and is not repeated before then
+  std::vector<std::pair<PeerId, Seq>> refusals;  // peers without room for the own stream, and up to where
 
   [[nodiscard]] bool delivers() const { return subscribers + patterns > 0; }
   [[nodiscard]] bool replica() const { return replication && replication->holder; }
@@ -189,7 +188,7 @@ struct TopicState {
   }
   [[nodiscard]] Time next_deadline() const {
     Time soonest = std::min({own_roster ? roster.next_deadline() : never, multicast.next_deadline(),
-                             delivery.next_deadline(), narrow_at, replicas_deadline(),
+                             delivery.next_deadline(), narrow_at, retire_at, replicas_deadline(),
                              ordering && ordering->sequencer ? ordering->sequencer->next_deadline() : never});
     for (const auto& reading : readings) soonest = std::min(soonest, reading->next_deadline());
     for (const auto& reader : number_readers) soonest = std::min(soonest, reader->next_deadline());

@@ -23,6 +23,7 @@ void TopicTimers::run(Time now, TopicState& topic, bool repairs_waiting) {
     topic.multicast.on_deadline(now, repairs_waiting, fx, topic.lost);
   delivery_.report_lost(topic);
   delivery_.apply_skips(topic);
+  retirer_.on_deadline(now, topic);
   if (topic.narrow_at <= now) rosters_.announce_interest(now, topic);
   delivery_.on_deadline(now, topic);
   if (topic.ordering) run_ordering(now, topic);

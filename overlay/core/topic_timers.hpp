@@ -3,6 +3,7 @@
 #pragma once
 
 #include "overlay/core/reconfigurator.hpp"
+#include "overlay/core/stream_retirer.hpp"
 #include "overlay/multicast/repair/waiting_repairs.hpp"
 
 namespace boato {
@@ -39,6 +40,7 @@ class TopicTimers {
   RosterDriver& rosters_;
   TopicManager& manager_;
   Reconfigurator& reconfigurator_;
+  StreamRetirer retirer_{peer_};
 };
 
 }  // namespace boato

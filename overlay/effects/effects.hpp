@@ -87,6 +87,8 @@ struct TopicNotice {
     over_limit,    // no room for the topic `text`; `number` is 1 if the directory is full
     streams_full,  // events of `peer` were dropped, because the topic has too many streams
     resent,        // own events up to `number` that no quorum had acknowledged were sent again
+    reader_limit,  // `reader` loses events or cannot start: `text` names the limit
+    no_room,       // own events up to `number` get no receipt: `text` names the stream limit
     ended,         // an implicit topic was released, because nobody uses it
     rerouted,  // the new record `text` is a prefix topic or lies under one: names may have another carrier
   };

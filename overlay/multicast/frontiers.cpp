@@ -113,7 +113,7 @@ void Multicast::on(Time now, const LinkInfo& from, const wire::Frontiers& m, Eff
     const bool compares = !streams[*index].sparse() || among == StreamSet::Among::all;
     if (compares && !covered(have_entry_, streams[*index])) they_lack.push_back(*index);
   }
-  note_frontiers(now, from, m.streams);
+  note_frontiers(now, from, m.streams, fx);
   std::ranges::sort(told);
 
   std::array<std::byte, frontiers_bytes_max> room;

@@ -3,6 +3,7 @@
 
 #include "overlay/base/bytes.hpp"
 #include "overlay/base/mutant.hpp"
+#include "overlay/multicast/repair/retirement.hpp"
 #include "overlay/wire/view_messages.hpp"
 
 #include <algorithm>
@@ -55,13 +56,25 @@ void Multicast::bad_batch(const LinkInfo& from, Effects& fx) {
   fx.refuse(DropReason::forged, from.id, from.peer, context_.tag);
 }
 
-void Multicast::forget(std::optional<StreamIndex> closed) {
-  arrived_.closed = closed;
-  if (!closed) return;
-  context_.cache.forget(context_.slot, *closed);
-  mesh_.forget(*closed);
-  puller_.forget(*closed);
-  voucher_.forget(*closed);
+void Multicast::retire(Time now, StreamIndex stream) {
+  context_.cache.forget(context_.slot, stream);
+  mesh_.forget(stream);
+  puller_.forget(stream);
+  voucher_.forget(stream);
+  std::erase_if(moved_, [&](const Voucher::Moved& moved) { return moved.stream == stream; });
+  context_.streams.retire(now, stream);
+  seen_ = false;
+}
+
+// A sender counts TAKEN as a stored copy, so a batch whose stream finds no room is reported as missing.
+void Multicast::acknowledge(Time now, const LinkInfo& from, std::uint64_t cast, const EventRef& bytes,
+                            Effects& fx) {
+  if (taking_ && context_.streams.full()) {
+    const auto batch = wire::parse_batch(bytes.bytes(), context_.config.payload_max);
+    if (batch && !context_.streams.has_room_for({batch->publisher, batch->incarnation}))
+      return ledger_.declined(from.id, cast, fx);
+  }
+  ledger_.received(now, from.id, cast, fx);
 }
 
 bool Multicast::has(const wire::BatchView& batch) const {
@@ -70,7 +83,6 @@ bool Multicast::has(const wire::BatchView& batch) const {
 }
 
 bool Multicast::check_in(const LinkInfo& from, const EventRef& bytes, std::uint8_t hops, Effects& fx) {
-  arrived_.closed.reset();
   seen_ = false;
   const auto parsed = wire::parse_batch(bytes.bytes(), context_.config.payload_max);
   if (!parsed) {
@@ -110,17 +122,18 @@ Multicast::Came Multicast::take_in(Time now, const LinkInfo& from, const EventRe
   };
   if (!taking_) return drop(DropReason::unwanted, Came::unwanted);
   const bool ours = batch.publisher == context_.self.id && batch.incarnation == context_.self.incarnation;
-  const StreamSet::Place place = context_.streams.find_or_add(now, {batch.publisher, batch.incarnation});
-  if (place.found == StreamSet::Found::stale) return drop(DropReason::stale, Came::duplicate);
+  const StreamKey key{batch.publisher, batch.incarnation};
+  const SeqRange run{batch.first, batch.last()};
+  if (hops == 0 && may_be_retired(key, run)) return drop(DropReason::stale, Came::duplicate);
+  const StreamSet::Place place = context_.streams.find_or_add(now, key);
   if (place.found == StreamSet::Found::full) {
     fx.count(Counter::streams_refused);
     if (std::exchange(refused_stream_, batch.publisher) != batch.publisher)
       fx.tell({TopicNotice::Kind::streams_full, context_.tag, batch.publisher, 0, {}});
+    send_no_room(context_.links, context_.tag, batch, wire::StreamLimit::member, context_.streams.size(), fx);
     return drop(DropReason::streams_full, Came::unwanted);
   }
   arrived_.stream = place.index;
-  forget(place.closed);
-  const SeqRange run{batch.first, batch.last()};
   mesh_.knows_run(from.id, place.index, run);
   if (ours) return Came::duplicate;  // nobody but us makes them
   announce_bulky(now, bytes.size(), fx);
@@ -200,9 +213,8 @@ bool Multicast::check_seen(const LinkInfo& from, Effects& fx) {
 
 const Arrived* Multicast::on(Time now, const LinkInfo& from, const wire::Cast& cast, const EventRef& bytes,
                              bool flood, Effects& fx) {
-  arrived_.closed.reset();
   fx.count(Counter::casts_received);
-  ledger_.received(now, from.id, cast.number, fx);
+  acknowledge(now, from, cast.number, bytes, fx);
   if (cast.except.size() % 8 != 0 || cast.except.size() > 8 * wire::except_max) {
     fx.refuse(DropReason::malformed, from.id, from.peer, context_.tag);
     return nullptr;
@@ -284,11 +296,15 @@ const Arrived* Multicast::on(Time now, const LinkInfo& from, const wire::Repair&
 
 const Arrived* Multicast::publish(Time now, const wire::BatchView& batch, const EventRef& bytes, bool flood,
                                   Effects& fx) {
+  constexpr std::ptrdiff_t later_starts_max = 4;
   const StreamSet::Place place =
       context_.streams.find_or_add(now, {batch.publisher, batch.incarnation}, StreamSet::Room::reserved);
-  if (place.found != StreamSet::Found::known && place.found != StreamSet::Found::added) return nullptr;
+  if (place.found == StreamSet::Found::full) return nullptr;
+  if (place.found == StreamSet::Found::added) {
+    const auto starts = context_.streams.streams_of(batch.publisher);
+    if (starts.end() - std::ranges::find(starts, place.index) > later_starts_max) return nullptr;
+  }
   arrived_.stream = place.index;
-  forget(place.closed);
   arrived_.batch = batch;
   arrived_.bytes = bytes;
   arrived_.hops = 0;

@@ -39,7 +39,6 @@ struct Arrived {
   EventRef bytes;
   Fresh fresh;
   std::uint8_t hops = 0;
-  std::optional<StreamIndex> closed;  // see Multicast::closed
 };
 
 struct MulticastCounts {
@@ -93,8 +92,8 @@ class Multicast {
   [[nodiscard]] bool taking() const { return taking_; }
   [[nodiscard]] bool started() const { return started_; }  // nothing published from here on is missed
 
-  // One of our own batches, verified by having been signed here. Null: others have seen so many later starts
-  // of this identity that its stream is over.
+  // One of our own batches, verified by having been signed here. Null: several later starts of this identity
+  // have published already, so another process uses it.
   const Arrived* publish(Time now, const wire::BatchView& batch, const EventRef& bytes, bool flood,
                          Effects& fx);
   // Own batches published before anybody was known are sent now.
@@ -102,8 +101,7 @@ class Multicast {
   // Centralised: these events have their numbers, and go to all members that are no voters.
   void hand_on(Time now, StreamTag stream, SeqRange numbered, Effects& fx);
 
-  // Null: nothing new in it. A bad batch closes the link. Either way closed() may name an older stream whose
-  // index will be reused.
+  // Null: nothing new in it. A bad batch closes the link.
   const Arrived* on(Time now, const LinkInfo& from, const wire::Cast& cast, const EventRef& batch, bool flood,
                     Effects& fx);
   const Arrived* on(Time now, const LinkInfo& from, const wire::Repair& repair, const EventRef& batch,
@@ -135,8 +133,10 @@ class Multicast {
   static constexpr ReaderId vouches{0xfffffffd};
   void on_read(Time now, const StreamSpan& span, const ReadAnswer& answer, Effects& fx);
 
-  // The stream that the last batch closed, whether anything of it was new or not: forget it before the next.
-  [[nodiscard]] std::optional<StreamIndex> closed() const { return arrived_.closed; }
+  // Retires a stream and drops its cached events. The caller's other users of the index must forget it.
+  void retire(Time now, StreamIndex stream);
+  // Whether this member waits for start positions from that link.
+  [[nodiscard]] bool awaits_start(LinkId from) const { return taking_ && !started_ && asked_start_ == from; }
   void on(Time now, const LinkInfo& from, const wire::Mesh& mesh, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::Have& have, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::Pull& pull, Effects& fx);
@@ -307,7 +307,8 @@ class Multicast {
   void bring_again(Time now, const wire::BatchView& batch, const EventRef& bytes,
                    std::span<const Audience> audiences, Effects& fx);
   bool pass_on(std::uint8_t& hops, const LinkInfo& from, Effects& fx);
-  void forget(std::optional<StreamIndex> closed);
+  void acknowledge(Time now, const LinkInfo& from, std::uint64_t cast, const EventRef& bytes, Effects& fx);
+  [[nodiscard]] bool may_be_retired(const StreamKey& key, SeqRange run);
   [[nodiscard]] bool counts_taken() const { return context_.replicas == nullptr; }  // else replicas do
   [[nodiscard]] bool far_behind(StreamIndex stream, const wire::BatchView& batch) const;
   [[nodiscard]] std::optional<LinkId> replica_link();
@@ -336,7 +337,7 @@ class Multicast {
   bool answer_range(const LinkInfo& from, StreamIndex stream, SeqRange range, Answer& answer, Effects& fx);
   [[nodiscard]] bool may_answer(const LinkInfo& to) const;
   void announce_bulky(Time now, std::size_t bytes, Effects& fx);
-  void note_frontiers(Time now, const LinkInfo& from, Bytes streams);
+  void note_frontiers(Time now, const LinkInfo& from, Bytes streams, Effects& fx);
   void send_frontier_ranges(LinkId with, StreamSet::Among among, Effects& fx);
   [[nodiscard]] Seq floor_of(StreamTag stream) const;
   void tell_expired(LinkId to, Bytes streams, Effects& fx);

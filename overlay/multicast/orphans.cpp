@@ -118,7 +118,10 @@ void Multicast::on(Time now, const LinkInfo& from, const wire::Offer& m, Effects
   if (!started_ || have_entry_.tag == own_tag_ || now - taking_since_ < std::chrono::milliseconds{m.age_ms})
     return;
   const auto index = context_.streams.find(have_entry_.tag);
-  if (!index) return voucher_.ask_holder(have_entry_.tag, Seq{}, m.holder, fx);
+  if (!index) {
+    const Tombstone* retired = context_.streams.retired().find(have_entry_.tag);
+    return voucher_.ask_holder(have_entry_.tag, retired ? retired->frontier : Seq{}, m.holder, fx);
+  }
   const Stream& s = context_.streams[*index];
   if (std::ranges::all_of(have_entry_.runs, [&](const SeqRange& run) { return s.accounted(run); })) return;
   if (s.sparse())

@@ -3,6 +3,7 @@
 // may have missed.
 #include "overlay/base/mutant.hpp"
 #include "overlay/multicast/multicast.hpp"
+#include "overlay/multicast/repair/retirement.hpp"
 
 #include <algorithm>
 #include <array>
@@ -13,13 +14,14 @@ void Multicast::on(Time now, const LinkInfo& from, const wire::Have& have, Effec
   if (!well_formed_have(have.streams)) {
     return fx.refuse(DropReason::malformed, from.id, from.peer, context_.tag);
   }
-  note_frontiers(now, from, have.streams);
+  note_frontiers(now, from, have.streams, fx);
 }
 
-void Multicast::note_frontiers(Time now, const LinkInfo& from, Bytes streams) {
+void Multicast::note_frontiers(Time now, const LinkInfo& from, Bytes streams, Effects& fx) {
   if (!taking_ || !context_.reliable) return;
   HaveReader reader{streams};
   bool heard = false;
+  std::vector<Tombstone> retired;
   while (reader.next(have_entry_)) {
     if (have_entry_.tag == own_tag_) {  // what others claim of it is nothing that we could miss
       if (const auto own = context_.streams.find(own_tag_)) mesh_.knows(from.id, *own, have_entry_.upto);
@@ -27,6 +29,14 @@ void Multicast::note_frontiers(Time now, const LinkInfo& from, Bytes streams) {
     }
     const Seq highest =
         have_entry_.runs.empty() ? have_entry_.upto : have_entry_.runs[have_entry_.runs.size() - 1].last;
+    if (const Tombstone* tombstone = context_.streams.retired().find(have_entry_.tag)) {
+      context_.streams.retired().mention(now, have_entry_.tag);
+      if (highest <= tombstone->frontier) {
+        retired.push_back(*tombstone);
+        continue;
+      }
+      if (!context_.streams.start_at(now, have_entry_.tag, Seq{})) continue;  // revives it if there is room
+    }
     if (const auto index = context_.streams.find(have_entry_.tag)) {
       mesh_.knows(from.id, *index, have_entry_.upto);
       if (context_.streams[*index].sparse()) voucher_.hear(now, *index, highest);
@@ -38,6 +48,22 @@ void Multicast::note_frontiers(Time now, const LinkInfo& from, Bytes streams) {
     }
   }
   if (heard) puller_.on_heard(now, from.id);
+  send_retired(from, context_.tag, retired, fx);
+}
+
+// True if this peer may have delivered a repaired batch before and has dropped the tombstone since. It cannot
+// tell, so it reports the stream as a gap instead of risking a duplicate.
+bool Multicast::may_be_retired(const StreamKey& key, SeqRange run) {
+  StreamSet& streams = context_.streams;
+  if (key.incarnation > streams.retired().horizon() || streams.find(key) ||
+      publisher_is_present(context_.roster, context_.links, key))
+    return false;
+  const StreamTag tag = wire::stream_tag(*context_.self.crypto, context_.id, key.publisher, key.incarnation);
+  const KeptStream* kept = context_.kept ? context_.kept->find(tag) : nullptr;
+  if (streams.find(tag) || streams.retired().find(tag) || (kept && !kept->stored.accounted(run)))
+    return false;
+  if (StreamSet::Heard* heard = streams.find_heard(tag)) heard->in_vain = context_.config.give_up_after;
+  return true;
 }
 
 // Before any frontier of ours can speak of it.

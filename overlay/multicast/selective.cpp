@@ -142,9 +142,8 @@ bool Multicast::divides() const {
 
 const Arrived* Multicast::on(Time now, const LinkInfo& from, const wire::CastTo& cast, const EventRef& bytes,
                              Effects& fx) {
-  arrived_.closed.reset();
   fx.count(Counter::casts_received);
-  ledger_.received(now, from.id, cast.number, fx);
+  acknowledge(now, from, cast.number, bytes, fx);
   if (!read_recipients(cast.recipients, listed_)) {
     fx.refuse(DropReason::malformed, from.id, from.peer, context_.tag);
     return nullptr;
@@ -194,7 +193,6 @@ void Multicast::claim(Time now, StreamIndex stream, const Recipient& mine, Seq f
 }
 
 void Multicast::on(Time now, const LinkInfo& from, const wire::News& news, Effects&) {
-  arrived_.closed.reset();
   for (const wire::StreamNews& n : news.streams) {
     if (n.publisher == context_.self.id || n.upto == Seq{}) continue;
     std::optional<StreamIndex> index = context_.streams.find(
@@ -206,14 +204,12 @@ void Multicast::on(Time now, const LinkInfo& from, const wire::News& news, Effec
       const StreamSet::Place place = context_.streams.find_or_add(now, {n.publisher, n.incarnation});
       if (place.found != StreamSet::Found::known && place.found != StreamSet::Found::added) continue;
       index = place.index;
-      forget(place.closed);
     }
     watch(*index);
     mesh_.knows(from.id, *index, n.upto);
     voucher_.hear(now, *index, n.upto);
     if (!vouched(*index) && started_ && n.upto > context_.streams[*index].highest())
       puller_.wanted(now, *index, n.upto, from.id);
-    if (arrived_.closed) return;  // one at a time; the rest is told again
   }
 }
 

@@ -5,6 +5,7 @@
 // begins with what is published now.
 #include "overlay/base/mutant.hpp"
 #include "overlay/multicast/multicast.hpp"
+#include "overlay/multicast/repair/retirement.hpp"
 #include "overlay/wire/causes.hpp"
 
 #include <algorithm>
@@ -282,6 +283,11 @@ void Multicast::on(Time now, const LinkInfo& from, const wire::StartAsk& ask, Ef
   } else {
     for (const auto& [tag, frontier] : starts_now(now)) add(tag, frontier);
   }
+  // A replica has named its retired streams above. A peer of release 0.1.0 gets them as start positions.
+  const auto retired =
+      ask.early && context_.kept ? std::span<const Tombstone>{} : context_.streams.retired().all();
+  if (!send_retired(from, context_.tag, retired, fx))
+    for (const Tombstone& tombstone : retired) add(tombstone.tag, tombstone.frontier);
   send(false);
 }
 

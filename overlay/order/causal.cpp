@@ -47,8 +47,6 @@ void CausalOrder::forget(StreamIndex stream) {
     free_.push_back(id);
   }
   way.batches.clear();
-  // Nothing more of it will come: whoever waits for it goes on with the next call.
-  if (way.met) remember({{way.tag, FifoOrder::unlimited}, false});
   again_.insert(again_.end(), way.awaited.begin(), way.awaited.end());
   way.awaited.clear();
   way.met = false;
@@ -105,6 +103,9 @@ void CausalOrder::remember(const Over& over) {
 bool CausalOrder::had_turn(const wire::Cause& cause) const {
   if (BOATO_MUTANT(453)) return true;  // waits for nothing
   if (const auto stream = streams_->find(cause.stream)) return fifo_.next_of(*stream) > cause.seq;
+  if (const Tombstone* retired = streams_->retired().find(cause.stream);
+      retired && retired->frontier >= cause.seq)
+    return true;
   return std::ranges::any_of(
       over_, [&](const Over& o) { return o.cause.stream == cause.stream && o.cause.seq >= cause.seq; });
 }

@@ -50,7 +50,7 @@ class DeliveryQueue {
   // not for us.
   void advance(StreamIndex stream, const StreamKey& key, Seq frontier, Effects& fx);
 
-  // The stream was closed, its index will be reused.
+  // The stream was retired, its index will be reused.
   void forget(StreamIndex stream);
 
   // Causal order: these had their turn while the topic was open here before.

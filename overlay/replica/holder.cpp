@@ -23,6 +23,7 @@ void Holder::recover(const StoredStream& stored) {
   kept.floor = stored.floor;
   kept.stored.skip(std::max(stored.floor, stored.upto));
   for (const SeqRange& run : stored.above) kept.stored.account(run, fresh_);
+  if (kept.expired()) ++recovered_expired_;
   rise(kept);
 }
 
@@ -32,7 +33,7 @@ Seq Holder::stored_upto(StreamTag tag) const {
 }
 
 void Holder::begin_behind(StreamTag tag, const StreamKey& key, Seq upto) {
-  if (!kept_.find(tag) && kept_.size() >= context_.config.streams_max) return;
+  if (!has_room_for(tag)) return;
   KeptStream& kept = kept_.make(tag, key);
   if (kept.stored.frontier() > Seq{}) return;
   kept.floor = upto;
@@ -60,9 +61,13 @@ void Holder::keep(Time now, StreamTag tag, const wire::BatchView& batch, const E
                   Journal& journal, Effects& fx) {
   const SeqRange range{batch.first, batch.last()};
   KeptStream* kept = kept_.find(tag);
-  if (!kept && kept_.size() >= context_.config.streams_max)
+  if (!kept && !has_room_for(tag))
     return fx.drop(DropReason::streams_full, context_.tag, batch.publisher, batch.count);
-  if (!kept) kept = &kept_.make(tag, {batch.publisher, batch.incarnation});
+  if (!kept) {
+    kept = &kept_.make(tag, {batch.publisher, batch.incarnation});
+    // The stream may be a forgotten one that continues. The store answers a floor of 0 with the real floor.
+    if (has_forgotten_ && !journal.failed()) journal.raise_floor(log_, context_.id, kept->key, Seq{});
+  }
   // It came again: whoever sent it has not heard that it is held.
   if (kept->stored.accounted(range)) return note(*kept);
   if (kept->in_hands(range)) return;
@@ -170,7 +175,7 @@ void Holder::on_expired(StreamTag tag, Seq floor, Journal& journal) {
 }
 
 void Holder::inherit(StreamTag tag, const StreamKey& key, Seq floor, Journal& journal) {
-  if (!kept_.find(tag) && kept_.size() >= context_.config.streams_max) return;
+  if (!has_room_for(tag)) return;
   kept_.make(tag, key);
   on_expired(tag, floor, journal);
 }
@@ -188,7 +193,7 @@ void Holder::owe(Time now, const Owed& owed) {
 }
 
 void Holder::passed(Time now, StreamTag tag, const StreamKey& key, Seq upto) {
-  if (upto == Seq{} || kept_.size() >= context_.config.streams_max) return;
+  if (upto == Seq{} || !has_room_for(tag)) return;
   const KeptStream& kept = kept_.make(tag, key);
   if (!kept.stored.accounted(SeqRange{Seq{1}, upto})) owe(now, {tag, {Seq{1}, upto}, kept.stored.frontier()});
 }

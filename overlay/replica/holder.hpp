@@ -97,6 +97,19 @@ class Holder {
   // The same of one that it knows in part: what is lacking up to `upto` will not come.
   void give_up(StreamTag tag, const StreamKey& key, Seq upto);
 
+  [[nodiscard]] bool has_room_for(StreamTag tag) const {
+    return kept_.size() < context_.config.streams_max + recovered_expired_ || kept_.find(tag);
+  }
+  // Forgets the expired streams for which `unused(const KeptStream&)` is true. The store keeps their floors.
+  template <class F>
+  void forget_expired(F&& unused) {
+    const std::size_t count =
+        kept_.erase_if([&](const KeptStream& kept) { return kept.expired() && unused(kept); });
+    recovered_expired_ -= std::min(count, recovered_expired_);
+    has_forgotten_ = has_forgotten_ || count > 0;
+    std::erase_if(news_, [&](StreamTag tag) { return !kept_.find(tag); });
+  }
+
   // A pull that only the store can answer. False: one of this link waits already, or too many do.
   bool read(LinkId link, StreamTag stream, SeqRange range, Effects& fx);
   void on_read(LinkId link) { std::erase(reading_, link); }
@@ -142,9 +155,11 @@ class Holder {
   std::vector<LinkId> reading_;
   Fresh fresh_;
   std::vector<SeqRange> missing_;
-  std::unique_ptr<Divider> divider_;  // made when it is needed
-  std::vector<StreamTag> news_;       // streams whose publishers have not heard how far they are stored
-  std::vector<StreamTag> risen_;      // see take_risen
+  std::unique_ptr<Divider> divider_;   // made when it is needed
+  std::vector<StreamTag> news_;        // streams whose publishers have not heard how far they are stored
+  std::vector<StreamTag> risen_;       // see take_risen
+  std::size_t recovered_expired_ = 0;  // expired streams of the store do not count towards the limit
+  bool has_forgotten_ = false;
   Time again_at_ = never;
   std::size_t turn_ = 0;  // whose replica is asked next
 };

@@ -47,7 +47,7 @@ struct SequencerConfig {
   // Of each publisher the log remembers so many of its last starts; events of older ones get no number any
   // more. The same at all voters, since it decides what the log may hold.
   std::size_t starts_max = 16;
-  std::size_t streams_max = 16384;  // x 150 B; events of further ones get no number
+  std::size_t streams_max = 16384;  // x 150 B; replicas refuse the events of further ones
 };
 
 }  // namespace boato

@@ -13,6 +13,14 @@ constexpr std::uint8_t with_epoch = 4, with_stream = 8, with_condition = 16;
 constexpr std::size_t seats_bytes_max = 10 + 10 + 1 + (1 + 32 + 10) * wire::voters_max;
 constexpr std::size_t entry_bytes_max = 1 + 21 + 42 + 30 + seats_bytes_max;
 
+// A state carries its horizon as the last stream, under a key that no peer can have. Release 0.1.0 reads it
+// as an ordinary stream.
+PeerId horizon_publisher() {
+  PeerId id;
+  id.raw.fill(0xff);
+  return id;
+}
+
 void put(ByteWriter& out, const OrderEpoch& epoch) {
   out.varint(epoch.round);
   out.be(epoch.voter);
@@ -137,17 +145,22 @@ bool EntryReader::read(Bytes packed) {
 }
 
 std::vector<std::byte> pack_state(const LogState& state) {
-  std::vector<std::byte> room(96 + seats_bytes_max + state.streams.size() * 52);
+  std::vector<std::byte> room(96 + seats_bytes_max + (state.streams.size() + 1) * 52);
   ByteWriter out{room};
   out.varint(state.lsn);
   out.be(state.chain);
   put(out, state.epoch);
   out.varint(state.number);
   put(out, state.seats);
-  out.varint(state.streams.size());
+  const bool has_horizon = state.horizon > Incarnation{};
+  out.varint(state.streams.size() + (has_horizon ? 1 : 0));
   for (const auto& [key, last] : state.streams) {
     put(out, key);
     out.varint(last.raw());
+  }
+  if (has_horizon) {
+    put(out, StreamKey{horizon_publisher(), state.horizon});
+    out.varint(1);
   }
   BOATO_CHECK(out.ok());
   room.resize(out.used());
@@ -174,6 +187,9 @@ std::optional<LogState> read_state(Bytes packed) {
   if (!in.done() || std::ranges::any_of(state.streams, wild) ||
       !std::ranges::is_sorted(state.streams, {}, &std::pair<StreamKey, Seq>::first))
     return std::nullopt;
+  for (; !state.streams.empty() && state.streams.back().first.publisher == horizon_publisher();
+       state.streams.pop_back())
+    state.horizon = std::max(state.horizon, state.streams.back().first.incarnation);
   return state;
 }
 

@@ -7,6 +7,7 @@
 #include "overlay/base/mutant.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace boato {
@@ -49,7 +50,8 @@ void OrderLog::change(Named& named, F&& f) {
 bool OrderLog::hold(const StreamKey& key, Seq first, Seq upto, std::span<const wire::Condition> conditions) {
   auto at = streams_.find(key);
   if (at == streams_.end()) {
-    if (streams_.size() >= streams_max_) return false;
+    if (crowded() && is_over(key)) return true;
+    if (streams_.size() >= 2 * streams_max_) return false;
     at = streams_.emplace(key, Stream{std::max(first, Seq{1}), {}, {}}).first;
   }
   if (upto <= at->second.held) return true;
@@ -63,12 +65,22 @@ bool OrderLog::hold(const StreamKey& key, Seq first, Seq upto, std::span<const w
   return true;
 }
 
+// The first entry of a stream can end an older stream of its publisher (is_over), so the older ones go first.
+OrderLog::Named& OrderLog::oldest_waiting(Named& named) {
+  if (named.second.known() || !waits(named.second)) return named;
+  auto at = streams_.lower_bound({named.first.publisher, {}});
+  while (!waits(at->second)) ++at;
+  return *at;
+}
+
 void OrderLog::number_pending(const OrderEpoch& epoch, std::uint64_t entries, std::uint32_t run_max) {
   while (pending_ > 0 && entries > 0) {
-    Named& named = *queue_.front();
-    queue_.pop_front();
+    Named& named = oldest_waiting(*queue_.front());
     Stream& s = named.second;
-    s.queued = false;
+    if (&named == queue_.front()) {
+      queue_.pop_front();
+      s.queued = false;
+    }
     if (!waits(s)) continue;
     Entry e;
     e.epoch = epoch;
@@ -144,6 +156,7 @@ void OrderLog::append(const Entry& e) {
     // A run of a stream that is not known here yet: its payload comes, or the entry never counts as held.
     const auto at = streams_.emplace(e.stream, Stream{e.first, {}, {}}).first;
     s.stream = &*at;
+    at->second.named_at = tail() + 1;
     s.before = at->second.numbered;
     change(*at, [&](Stream& stream) { stream.reach(Seq{e.first.raw() + e.count - 1}); });
     next_number_ += s.numbers();
@@ -252,11 +265,15 @@ bool OrderLog::install(const LogState& state) {
   for (Named& named : streams_)
     change(named, [](Stream& stream) {
       stream.numbered = {};
-      stream.forgotten = 0;
+      stream.forgotten = stream.named_at = 0;
     });
   for (const auto& [key, last] : state.streams)
     change(*streams_.emplace(key, Stream{next(last), {}, {}}).first,
            [&](Stream& stream) { stream.reach(last); });
+  // The state does not say whether a stream below its horizon has had numbers.
+  horizon_ = std::max(horizon_, state.horizon);
+  if (horizon_ > Incarnation{})
+    erase_streams([&](const Named& n) { return !n.second.known() && n.first.incarnation <= horizon_; });
   for (Named& named : streams_)
     change(named, [over = is_over(named.first)](Stream& stream) { stream.over = over; });
   seats_.assign(1, Seated{state.lsn, state.seats, true});
@@ -320,9 +337,43 @@ void OrderLog::trim(std::uint64_t entries) {
   while (seats_.size() > 1 && seats_[1].lsn <= base()) seats_.erase(seats_.begin());
 }
 
+void OrderLog::erase_streams(const std::function<bool(const Named&)>& unwanted) {
+  for (std::size_t left = queue_.size(); left > 0; --left) {
+    Named* named = queue_.front();
+    queue_.pop_front();
+    if (!unwanted(*named)) queue_.push_back(named);
+  }
+  std::erase_if(streams_, [&](const Named& named) {
+    if (!unwanted(named)) return false;
+    pending_ -= waits(named.second) ? 1U : 0U;
+    return true;
+  });
+}
+
+// A publisher goes as a whole, so that voters still agree on which of its streams are over.
+void OrderLog::retire(const std::function<bool(const StreamKey&)>& finished) {
+  const auto may_go = [&](const Named& named) {
+    const Stream& s = named.second;
+    return s.named_at <= base() && s.forgotten == 0 && !waits(s) && finished(named.first);
+  };
+  std::vector<PeerId> publishers;  // sorted
+  for (auto first = streams_.begin(); first != streams_.end();) {
+    const PeerId& publisher = first->first.publisher;
+    const auto end =
+        std::find_if(first, streams_.end(), [&](const Named& n) { return n.first.publisher != publisher; });
+    if (std::all_of(first, end, may_go)) {
+      publishers.push_back(publisher);
+      horizon_ = std::max(horizon_, std::prev(end)->first.incarnation);
+    }
+    first = end;
+  }
+  erase_streams(
+      [&](const Named& named) { return std::ranges::binary_search(publishers, named.first.publisher); });
+}
+
 LogState OrderLog::state(std::uint64_t lsn) const {
   BOATO_CHECK(lsn >= base() && lsn <= commit_);
-  LogState state{lsn, chain_at(lsn), epoch_at(lsn), number_at(lsn + 1), {}, {}};
+  LogState state{lsn, chain_at(lsn), epoch_at(lsn), number_at(lsn + 1), {}, {}, horizon_};
   for (const Seated& seated : seats_)
     if (seated.lsn <= lsn) state.seats = seated.seats;
   std::map<const Named*, Seq> later;  // what each stream had before its first entry behind `lsn`

@@ -14,6 +14,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <span>
 #include <utility>
@@ -29,6 +30,7 @@ struct LogState {
   std::uint64_t number = 1;  // the next one
   Seats seats;
   std::vector<std::pair<StreamKey, Seq>> streams;  // the last event that has a number; by key
+  Incarnation horizon{};                           // the highest incarnation of a retired stream
   bool operator==(const LogState&) const = default;
 };
 
@@ -67,6 +69,22 @@ class OrderLog {
   [[nodiscard]] bool gone(std::uint64_t lsn) const;  // this entry, or its payload
   // Lets go what is decided and further back than `entries`.
   void trim(std::uint64_t entries);
+
+  // Whether the payload of this stream may be admitted. hold() has spare room for what was admitted before.
+  [[nodiscard]] bool has_room_for(const StreamKey& stream) const {
+    return streams_.size() < streams_max_ || streams_.contains(stream) || is_over(stream);
+  }
+  // Half of the room for streams is used.
+  [[nodiscard]] bool crowded() const { return streams_.size() >= streams_max_ / 2; }
+  // Forgets each publisher whose streams are all `finished` and are named by no entry that the log still has.
+  // Voters do this independently: a voter that has forgotten a stream accepts any entry for it.
+  void retire(const std::function<bool(const StreamKey&)>& finished);
+  // True if the stream is unknown, but may have had numbers before this voter or another one retired it.
+  [[nodiscard]] bool may_be_retired(const StreamKey& stream) const {
+    return horizon_ > Incarnation{} && stream.incarnation <= horizon_ && !streams_.contains(stream);
+  }
+  // True if the stream gets no numbers, because its publisher has started too often since.
+  [[nodiscard]] bool is_over(const StreamKey& stream) const;
 
   [[nodiscard]] std::uint64_t base() const { return base_.lsn; }  // the last entry that was let go
   [[nodiscard]] std::uint64_t committed() const { return commit_; }
@@ -111,10 +129,11 @@ class OrderLog {
 
  private:
   struct Stream {
-    Seq begin{1};  // the first that there is here
-    Seq held;      // payload
-    Seq numbered;  // in the log; 0: none
-    Seq gone{};    // payload that has been let go again
+    Seq begin{1};                // the first that there is here
+    Seq held;                    // payload
+    Seq numbered;                // in the log; 0: none
+    Seq gone{};                  // payload that has been let go again
+    std::uint64_t named_at = 0;  // no later entry names it
     bool queued = false;
     bool over = false;  // its publisher has started too often since: it gets no number any more
     // The entry that was one start too many, if it had numbers. The log forgets it when it has let go that
@@ -143,7 +162,8 @@ class OrderLog {
   template <class F>
   void change(Named& stream, F&& f);  // keeps pending_ and queue_ true
   void advance();
-  [[nodiscard]] bool is_over(const StreamKey& stream) const;
+  [[nodiscard]] Named& oldest_waiting(Named& stream);
+  void erase_streams(const std::function<bool(const Named&)>& unwanted);
   void forget(const PeerId& publisher);
   void look_again(const PeerId& publisher);
 
@@ -153,6 +173,7 @@ class OrderLog {
   std::size_t pending_ = 0;        // streams with events that have no number
   Ring<Named*> queue_;             // at least those, each once
   Ring<Slot> slots_;
+  Incarnation horizon_;
   LogState base_;  // without its streams
   std::vector<Seated> seats_;
   std::uint64_t seatings_ = 0;

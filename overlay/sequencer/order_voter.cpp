@@ -113,7 +113,10 @@ void OrderVoter::flush(Time now, Effects& fx) {
     voters_[me_].end = end();
   } while (settle(now));
   if (BOATO_MUTANT(509)) expose(log_.tail());
-  log_.trim(config_.log_entries);
+  // A stream can only be forgotten when no entry names it, so a log that is short of room keeps fewer
+  // entries.
+  log_.trim(log_.crowded() ? std::min<std::uint64_t>(config_.log_entries, config_.streams_max / 4)
+                           : config_.log_entries);
   consider_passing(now, fx);
   share(fx);
   say(now, fx);

@@ -72,6 +72,8 @@ class OrderVoter {
   // Payload up to here is not kept any more: whoever lacks it gets the state of the log instead.
   void let_go(const StreamKey& stream, Seq upto) { log_.let_go(stream, upto); }
 
+  void retire_streams(const std::function<bool(const StreamKey&)>& finished) { log_.retire(finished); }
+
   // Whether its owner takes payload in. One that does not, since its disk is full or has failed, could number
   // nothing: it makes room for another holder, and goes on following.
   void set_able(Time now, bool able);

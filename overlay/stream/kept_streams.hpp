@@ -25,6 +25,8 @@ struct KeptStream {
   Seq begins{1};             // what was before had passed when this peer began to keep the topic in memory
   std::vector<wire::Condition> conditions{};  // of events that whoever numbers them has not heard of; by seq
 
+  // Retention has removed all of its events, and none is being written.
+  [[nodiscard]] bool expired() const { return floor >= stored.highest() && in_flight.empty(); }
   [[nodiscard]] bool in_hands(SeqRange range) const {
     if (range.first > asked_upto) return false;
     for (std::size_t i = 0; i < in_flight.size(); ++i)
@@ -47,6 +49,10 @@ class KeptStreams {
     const auto at = std::ranges::lower_bound(streams_, tag, {}, &KeptStream::tag);
     if (at != streams_.end() && at->tag == tag) return *at;
     return *streams_.insert(at, KeptStream{tag, key, {}, Stream{tag}, {}, {}});
+  }
+  template <class Predicate>
+  std::size_t erase_if(Predicate&& predicate) {
+    return std::erase_if(streams_, predicate);
   }
   // Whether some of the range is on disk.
   [[nodiscard]] bool any_stored(StreamTag tag, SeqRange range) const {

@@ -25,13 +25,25 @@ std::uint64_t StreamSet::digest(const Stream& stream, Among what) {
   return sum;
 }
 
+std::vector<StreamIndex>::const_iterator StreamSet::key_position(const StreamKey& key) const {
+  return std::ranges::lower_bound(
+      by_key_, key, {}, [&](StreamIndex i) -> auto& { return (*this)[i].key(); });
+}
+
 std::optional<StreamIndex> StreamSet::find(const StreamKey& key) const {
   if (last_used_ != none && slots_[last_used_].stream.key() == key) return StreamIndex{last_used_};
-  const auto at = std::ranges::lower_bound(publishers_, key.publisher, {}, &Publisher::id);
-  if (at == publishers_.end() || at->id != key.publisher) return std::nullopt;
-  for (const std::uint32_t slot : at->open)
-    if (slots_[slot].stream.key().incarnation == key.incarnation) return StreamIndex{slot};
-  return std::nullopt;
+  const auto at = key_position(key);
+  if (at == by_key_.end() || (*this)[*at].key() != key) return std::nullopt;
+  return *at;
+}
+
+std::span<const StreamIndex> StreamSet::streams_of(const PeerId& publisher) const {
+  return std::ranges::equal_range(
+      by_key_, publisher, {}, [&](StreamIndex i) -> auto& { return (*this)[i].key().publisher; });
+}
+
+bool StreamSet::has_room_for(const StreamKey& key) const {
+  return !full() || find(key) || find(wire::stream_tag(*crypto_, topic_, key.publisher, key.incarnation));
 }
 
 StreamSet::Place StreamSet::find_or_add(Time now, const StreamKey& key, Room room) {
@@ -39,46 +51,21 @@ StreamSet::Place StreamSet::find_or_add(Time now, const StreamKey& key, Room roo
     last_used_ = known->raw();
     return {Found::known, *known};
   }
-  const auto at = std::ranges::lower_bound(publishers_, key.publisher, {}, &Publisher::id);
-  const bool met = at != publishers_.end() && at->id == key.publisher;
-  std::uint32_t* oldest = nullptr;  // makes room
-  if (met && at->open.size() >= config_.open_max) {
-    oldest = &*std::ranges::min_element(
-        at->open, {}, [&](std::uint32_t slot) { return slots_[slot].stream.key().incarnation; });
-    // The newest open_max stay open, so whatever was closed is older than all of them.
-    if (key.incarnation < slots_[*oldest].stream.key().incarnation &&
-        !BOATO_MUTANT(165))  // 165: opens it again
-      return {Found::stale, {}};
-  }
-
   const StreamTag tag = wire::stream_tag(*crypto_, topic_, key.publisher, key.incarnation);
   std::optional<StreamIndex> index = find(tag);
   if (index && slots_[index->raw()].stream.named()) return {Found::full, {}};
   if (index) {
     --unnamed_;
   } else {
-    if (by_tag_.size() - (oldest ? 1 : 0) >= config_.streams_max && room == Room::shared)
-      return {Found::full, {}};
-    index = take_slot(tag);
+    if (full() && room == Room::shared) return {Found::full, {}};
+    index = take_slot(now, tag);
   }
+  by_key_.insert(key_position(key), *index);
   slots_[index->raw()].stream.name(key);
+  slots_[index->raw()].incarnation = key.incarnation;
   touch(now, index->raw());
-  Place result{Found::added, *index, {}, take_heard(tag)};
-  if (oldest) {
-    BOATO_CHECK(slots_[*oldest].stream.key().incarnation < key.incarnation);  // the newest stay open
-    result.closed = StreamIndex{*oldest};
-    close(*result.closed);
-    *oldest = index->raw();
-  } else if (met) {
-    at->open.push_back(index->raw());
-  } else {
-    Publisher publisher;
-    publisher.id = key.publisher;
-    publisher.open.push_back(index->raw());
-    publishers_.insert(at, std::move(publisher));
-  }
   last_used_ = index->raw();
-  return result;
+  return {Found::added, *index, take_heard(tag)};
 }
 
 std::optional<StreamIndex> StreamSet::find(StreamTag tag) const {
@@ -88,7 +75,7 @@ std::optional<StreamIndex> StreamSet::find(StreamTag tag) const {
   return at->second;
 }
 
-StreamIndex StreamSet::take_slot(StreamTag tag) {
+StreamIndex StreamSet::take_slot(Time now, StreamTag tag) {
   std::uint32_t slot = static_cast<std::uint32_t>(slots_.size());
   if (free_.empty()) {
     slots_.emplace_back();
@@ -98,11 +85,27 @@ StreamIndex StreamSet::take_slot(StreamTag tag) {
   }
   slots_[slot].stream = Stream{tag};
   by_tag_.insert(std::ranges::lower_bound(by_tag_, tag, {}, &TagOf::first), {tag, StreamIndex{slot}});
+  if (const auto tombstone = retired_.take(tag)) {
+    slots_[slot].incarnation = tombstone->incarnation;
+    skip(now, StreamIndex{slot}, tombstone->frontier);
+    revived_.emplace_back(StreamIndex{slot}, tombstone->frontier);
+  }
   return StreamIndex{slot};
 }
 
-void StreamSet::close(StreamIndex index) {
+void StreamSet::add_tombstone(const Tombstone& tombstone) {
+  BOATO_CHECK(!find(tombstone.tag));
+  if (tombstone.frontier > Seq{} && !retired_.find(tombstone.tag)) retired_.add(tombstone);
+}
+
+void StreamSet::retire(Time now, StreamIndex index) {
   Slot& slot = slots_[index.raw()];
+  const Tombstone tombstone{slot.stream.tag(), slot.stream.frontier(), slot.incarnation, now};
+  if (slot.stream.named())
+    by_key_.erase(key_position(slot.stream.key()));
+  else
+    --unnamed_;
+  std::erase_if(revived_, [&](const auto& revived) { return revived.first == index; });
   digest_ -= digest(slot.stream);
   digest_all_ -= digest(slot.stream, Among::all);
   unlink(index.raw());
@@ -110,6 +113,7 @@ void StreamSet::close(StreamIndex index) {
   if (last_used_ == index.raw()) last_used_ = none;
   slot = Slot{};
   free_.push_back(index.raw());
+  if (!BOATO_MUTANT(165)) add_tombstone(tombstone);
 }
 
 void StreamSet::unlink(std::uint32_t slot) {
@@ -185,7 +189,7 @@ std::optional<StreamIndex> StreamSet::start_at(Time now, StreamTag tag, Seq fron
   std::optional<StreamIndex> index = find(tag);
   if (!index) {
     if (unnamed_ >= config_.unnamed_max || by_tag_.size() >= config_.streams_max) return std::nullopt;
-    index = take_slot(tag);
+    index = take_slot(now, tag);
     ++unnamed_;
     touch(now, index->raw());
   }
@@ -221,18 +225,19 @@ Seq StreamSet::take_heard(StreamTag tag) {
 
 void StreamSet::check_invariants() const {
   std::uint64_t sum = 0, all = 0;
-  std::size_t unnamed = 0, linked = 0, open = 0;
+  std::size_t unnamed = 0, linked = 0;
   for (std::size_t i = 0; i < by_tag_.size(); ++i) {
     const Stream& stream = (*this)[by_tag_[i].second];
     BOATO_CHECK(stream.tag() == by_tag_[i].first);
     BOATO_CHECK(i == 0 || by_tag_[i - 1].first < by_tag_[i].first);
     stream.check_invariants();
+    BOATO_CHECK(!retired_.find(stream.tag()));
     sum += digest(stream);
     all += digest(stream, Among::all);
     unnamed += stream.named() ? 0 : 1;
   }
   BOATO_CHECK(sum == digest_ && all == digest_all_ && unnamed == unnamed_);
-  BOATO_CHECK(by_tag_.size() <= config_.streams_max + config_.open_max && unnamed_ <= config_.unnamed_max);
+  BOATO_CHECK(by_tag_.size() <= config_.streams_max + 1 && unnamed_ <= config_.unnamed_max);
   BOATO_CHECK(heard_.size() <= config_.heard_max);
   BOATO_CHECK(by_tag_.size() + free_.size() == slots_.size());
   std::uint64_t version = version_;
@@ -241,14 +246,9 @@ void StreamSet::check_invariants() const {
     version = slots_[i].version - 1;
   }
   BOATO_CHECK(linked == by_tag_.size());
-  for (const Publisher& publisher : publishers_)
-    for (std::uint32_t slot : publisher.open) {
-      if (slot == none) continue;
-      ++open;
-      const StreamKey& key = slots_[slot].stream.key();
-      BOATO_CHECK(key.publisher == publisher.id);
-    }
-  BOATO_CHECK(open + unnamed == by_tag_.size());
+  BOATO_CHECK(by_key_.size() + unnamed == by_tag_.size());
+  for (std::size_t i = 1; i < by_key_.size(); ++i)
+    BOATO_CHECK((*this)[by_key_[i - 1]].key() < (*this)[by_key_[i]].key());
 }
 
 }  // namespace boato

@@ -3,14 +3,15 @@
 // compare, repair and start from. A stream may be known by its tag alone (a start position from a welcome)
 // until its first batch names it. Tags that a neighbour only spoke of are hearsay: kept apart, bounded, and
 // without any effect on what counts as accounted.
-// Knows no bytes, links or order. Invariants: (1) one stream per tag; (2) at most open_max named streams per
-// publisher, its newest, so a closed one is never opened again; (3) digest() is a pure function of the
-// frontiers.
+// A retired stream leaves a tombstone. Adding the stream again revives it at its old frontier.
+// Knows no bytes, links or order. Invariants: (1) one stream or one tombstone per tag; (2) digest() is a pure
+// function of the frontiers.
 #pragma once
 
 #include <boato/result.hpp>
 
 #include "overlay/base/crypto.hpp"
+#include "overlay/stream/retired_streams.hpp"
 #include "overlay/stream/stream.hpp"
 
 #include <cstddef>
@@ -25,8 +26,11 @@ struct StreamSetConfig {
   std::size_t streams_max = 65'536;  // x 150 B = 10 MiB a topic
   std::size_t unnamed_max = 16'384;  // of them known by tag only: what false start positions can take up
   std::size_t heard_max = 4'096;     // x 32 B: tags a neighbour told of, no batch seen yet
-  std::size_t open_max = 4;          // incarnations of one publisher that are open at a time
-  std::size_t open_max_kept = 256;   // the same in a topic that replicas keep: its past is asked for
+  // So many finished streams stay in the set after their events have expired. A member that was away for
+  // longer than the retention learns from them that it has missed events.
+  std::size_t expired_kept = 256;
+  std::size_t tombstones_kept = 8'192;   // x 32 B; further ones are dropped once nobody mentions them
+  std::size_t tombstones_max = 262'144;  // x 32 B = 8 MiB a topic
 };
 
 class StreamSet {
@@ -40,19 +44,16 @@ class StreamSet {
   enum class Found : std::uint8_t {
     known,
     added,
-    stale,  // an incarnation that was closed, or is older than open_max others: its batches are duplicates
-    full,   // streams_max, or its tag is taken by another stream
+    full,  // streams_max, or its tag is taken by another stream
   };
   // Others may fill the set; our own stream finds room all the same.
   enum class Room : std::uint8_t { shared, reserved };
   struct Place {
     Found found{};
-    StreamIndex index;                    // if known or added
-    std::optional<StreamIndex> closed{};  // this older stream was closed for it: forget it elsewhere before
-                                          // the next find_or_add, which may reuse its index
-    Seq heard{};                          // added: the highest number that neighbours told of it
+    StreamIndex index;  // if known or added
+    Seq heard{};        // added: the highest number that neighbours told of it
   };
-  // The stream of a batch. One that was used last costs one comparison; a known one two binary searches and
+  // The stream of a batch. One that was used last costs one comparison; a known one a binary search and
   // no hash.
   Place find_or_add(Time now, const StreamKey& key, Room room = Room::shared);
 
@@ -61,6 +62,23 @@ class StreamSet {
   [[nodiscard]] const Stream& operator[](StreamIndex index) const { return slots_[index.raw()].stream; }
   [[nodiscard]] std::size_t size() const { return by_tag_.size(); }
   [[nodiscard]] std::size_t slots() const { return slots_.size(); }  // all indexes are below
+
+  [[nodiscard]] bool full() const { return by_tag_.size() >= config_.streams_max; }
+  [[nodiscard]] bool has_room_for(const StreamKey& key) const;
+  // The named streams of one publisher, oldest incarnation first. Valid until the set changes.
+  [[nodiscard]] std::span<const StreamIndex> streams_of(const PeerId& publisher) const;
+
+  // Replaces a stream by its tombstone. The index will be reused, so its other users must forget it first.
+  void retire(Time now, StreamIndex index);
+  // Adds the tombstone of a stream that is not in the set. An existing tombstone stays as it is.
+  void add_tombstone(const Tombstone& tombstone);
+  [[nodiscard]] RetiredStreams& retired() { return retired_; }
+  [[nodiscard]] const RetiredStreams& retired() const { return retired_; }
+  // The streams that were revived since the last call, each with the frontier of its tombstone.
+  [[nodiscard]] std::vector<std::pair<StreamIndex, Seq>> take_revived() {
+    return std::exchange(revived_, {});
+  }
+  [[nodiscard]] bool has_revived() const { return !revived_.empty(); }
 
   // The only ways in which a frontier moves.
   void account(Time now, StreamIndex index, SeqRange range, Fresh& fresh);
@@ -117,16 +135,13 @@ class StreamSet {
   static constexpr std::uint32_t none = ~std::uint32_t{0};
   struct Slot {
     Stream stream;
+    Incarnation incarnation;  // of its key, or of its tombstone while it has no name
     Time last_change{};
     std::uint64_t version = 0;                 // 0: not in use
     std::uint32_t newer = none, older = none;  // streams by last change
   };
-  struct Publisher {
-    PeerId id;
-    std::vector<std::uint32_t> open;
-  };
-  StreamIndex take_slot(StreamTag tag);  // there is room
-  void close(StreamIndex index);
+  StreamIndex take_slot(Time now, StreamTag tag);  // there is room
+  [[nodiscard]] std::vector<StreamIndex>::const_iterator key_position(const StreamKey& key) const;
   void touch(Time now, std::uint32_t slot);
   void redigest(const Stream& stream, std::uint64_t before);
   void unlink(std::uint32_t slot);
@@ -137,8 +152,10 @@ class StreamSet {
   std::vector<Slot> slots_;
   std::vector<std::uint32_t> free_;
   std::vector<std::pair<StreamTag, StreamIndex>> by_tag_;  // sorted
-  std::vector<Publisher> publishers_;                      // sorted by id
-  std::vector<Heard> heard_;                               // sorted by tag
+  std::vector<StreamIndex> by_key_;                        // the named streams, sorted by key
+  RetiredStreams retired_;
+  std::vector<std::pair<StreamIndex, Seq>> revived_;
+  std::vector<Heard> heard_;  // sorted by tag
   std::size_t unnamed_ = 0;
   std::uint32_t last_used_ = none;
   std::uint32_t newest_ = none;

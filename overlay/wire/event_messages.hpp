@@ -158,4 +158,27 @@ struct StartTell {
                                         &StartTell::mark, &StartTell::generation>{};
 };
 
+// `streams`: the frontiers of streams that the sender has retired, packed as in HAVE. Sent only to peers with
+// flag_lifecycle. Receiver that waits for the sender's START_TELL: these are start positions. Other
+// receivers: retire those of the streams that are finished and expired here too.
+struct Retired {
+  static constexpr Kind kind = Kind::retired;
+  TopicTag topic;
+  Bytes streams;
+  static constexpr auto fields = Fields<&Retired::topic, &Retired::streams>{};
+};
+
+enum class StreamLimit : std::uint8_t { member = 0, replica = 1, sequencer = 2 };
+
+// The sender has dropped a batch of the receiver that ends with `last`, because it tracks `streams` streams
+// already. Sent only to peers with flag_lifecycle. Receiver: if no receipt is possible, tell the application.
+struct NoRoom {
+  static constexpr Kind kind = Kind::no_room;
+  TopicTag topic;
+  Seq last;
+  StreamLimit limit{};
+  std::uint64_t streams = 0;
+  static constexpr auto fields = Fields<&NoRoom::topic, &NoRoom::last, &NoRoom::limit, &NoRoom::streams>{};
+};
+
 }  // namespace boato::wire

@@ -85,6 +85,8 @@ enum class Kind : std::uint8_t {
   coming = 85,   // multicast: a large batch is on its way
   transfer_query = 86,
   transfer_done = 87,
+  retired = 91,  // multicast: streams that the sender has retired
+  no_room = 92,  // multicast: a stream limit made the sender drop a batch
   // 88 to 95: replicas, order and receipts; 96 to 111: queues; 112 to 127: tools
   view_ask = 112,
   view_tell = 113,

@@ -78,8 +78,8 @@ class Lifecycle(lab.LabTest):
     def test_a_subscriber_is_told_of_a_stream_beyond_the_limit(self):
         a = Host(self, "a", "--set", "limits.streams_max=1", disk=False)
         subscriber = a.sub("t")
-        for payload in "xy":
-            self.lab.run("pub", "t", payload, "--join", a.address)
+        a.run("pub", "t", "x")
+        self.lab.start("guest", "pub", "t", "y", "--join", a.address)
         subscriber.need(lambda: any("limits.streams_max" in s.get("detail", "") for s in subscriber.objects("status")),
                         "a status that names the limit")
 

@@ -86,6 +86,25 @@ class Lab {
     return index;
   }
 
+  // Replaces a stopped peer by a new process of a guest. Equal `key` numbers give the same identity.
+  void start_guest(std::size_t i, std::uint32_t key, std::uint32_t flags = wire::flag_lifecycle) {
+    BOATO_CHECK(!at(i).up);
+    std::erase_if(ends_, [&](const auto& end) { return end.first.first == i || end.second.first == i; });
+    peers_[i] = std::make_unique<Peer>();
+    Peer& peer = at(i);
+    Key32 seed{};
+    put_be(std::as_writable_bytes(std::span{seed}).data() + 2, key + 1);
+    toy_crypto().sign_keypair(seed, peer.self.id, peer.secret);
+    peer.self.crypto = &toy_crypto();
+    peer.self.secret = &peer.secret;
+    peer.self.incarnation = Incarnation{peer.self.wall_us(now_)};
+    peer.self.flags = flags | wire::flag_guest | wire::flag_no_inbound;
+    peer.core =
+        std::make_unique<PeerCore>(config_, peer.self, slabs_, records_, Rng{peer.self.incarnation.raw()});
+    peer.core->start(now_, std::vector{address(0)});
+    settle(i);
+  }
+
   Peer& at(std::size_t i) { return *peers_[i]; }
   [[nodiscard]] std::size_t size() const { return peers_.size(); }
   [[nodiscard]] Time now() const { return now_; }
@@ -166,6 +185,7 @@ class Lab {
   // Asked for each frame; true drops it.
   std::function<bool(const Packet&, wire::Kind)> drop;
   std::function<void(Packet&, wire::Kind)> change;
+  bool checks_invariants = true;
   std::map<wire::Kind, std::uint64_t> sent;
   std::map<std::pair<std::size_t, LinkId>, std::uint64_t> casts;  // by sender and its link
 
@@ -188,7 +208,7 @@ class Lab {
       for (const DialWish& wish : host.dials) dial(i, wish);
       for (Packet& packet : host.packets) queue_.push_back(std::move(packet));
     }
-    at(i).core->check_invariants();  // a turn of voters ends when it is drained
+    if (checks_invariants) at(i).core->check_invariants();  // a turn of voters ends when it is drained
   }
 
  private:
@@ -231,7 +251,7 @@ class Lab {
     void on_dial(const DialWish& wish) { dials.push_back(wish); }
     void on_close(LinkId link, CloseReason why) { closes.emplace_back(link, why); }
     void on_note(const Note& note) { lab.at(self).counts[note.counter] += note.n; }
-    void on_drop(const Drop& drop) { lab.at(self).drops[{drop.reason, drop.peer}] += drop.n; }
+    void on_drop(const Drop& d) { lab.at(self).drops[{d.reason, d.peer}] += d.n; }
   };
 
   static Address address(std::size_t i) {

@@ -201,20 +201,19 @@ TEST(Causal, WhatLiesBeforeTheStartHasHadItsTurn) {
   EXPECT_THAT(lab.take(), ElementsAre("b1"));
 }
 
-TEST(Causal, WhoeverWaitsForAClosedStreamGoesOn) {
+TEST(Causal, ATombstoneSatisfiesCausesUpToItsFrontier) {
   CausalLab lab;
+  const StreamKey retired{CausalLab::who('a').id, Incarnation{1}};
   lab.arrive("a1");
-  lab.arrive("b1", {"a5"});
   lab.take();
+  const StreamIndex index = *lab.streams.find(retired);
+  lab.outlets.forget(index);
+  lab.streams.retire(lab.now, index);
 
-  // As if newer starts of the same publisher had closed it.
-  for (std::uint64_t incarnation = 2; incarnation <= 5; ++incarnation) {
-    const auto place = lab.streams.find_or_add(lab.now, {CausalLab::who('a').id, Incarnation{incarnation}});
-    if (place.closed) lab.outlets.forget(*place.closed);
-  }
-  lab.arrive("c1");
+  lab.arrive("b1", {"a1"});
+  lab.arrive("c1", {"a2"});
 
-  EXPECT_THAT(lab.take(), testing::UnorderedElementsAre("b1", "c1"));
+  EXPECT_THAT(lab.take(), ElementsAre("b1"));
 }
 
 TEST(Causal, AnUnreliableTopicWaitsAWhileThenStatesWhatIsMissing) {

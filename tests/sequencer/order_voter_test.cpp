@@ -50,6 +50,42 @@ TEST(OrderVoter, WhatIsTakenDoesNotComeAgain) {
   EXPECT_EQ(voter.committed()[0].number, 4u);
 }
 
+TEST(OrderLog, NumbersTheOlderStreamsOfAPublisherFirst) {
+  OrderLog log{100, 2};
+  const OrderEpoch epoch{1, 0, Incarnation{1}};
+  log.append({EntryKind::start, epoch});
+  for (std::uint64_t start = 5; start > 0; --start) log.hold({{}, Incarnation{start}}, Seq{1}, Seq{1});
+
+  log.number_pending(epoch, 100, 100);
+
+  EXPECT_EQ(log.number_at(log.tail() + 1), 6U);
+  log.check_invariants();
+}
+
+TEST(OrderLog, AVoterThatInstallsAStateDoesNotNumberARetiredStreamAgain) {
+  OrderLog leader{100, 16}, behind{100, 16};
+  const OrderEpoch epoch{1, 0, Incarnation{1}};
+  const StreamKey stream{PeerId{{1}}, Incarnation{7}};
+  leader.append({.kind = EntryKind::found, .epoch = epoch, .seats = {1, 1, {Seat{}}}});
+  leader.hold(stream, Seq{1}, Seq{3});
+  behind.hold(stream, Seq{1}, Seq{3});
+  leader.number_pending(epoch, 100, 100);
+  leader.commit(leader.tail());
+  leader.retire([](const StreamKey&) { return true; });
+  EXPECT_EQ(leader.streams(), 1U);  // an entry still names it
+  leader.trim(0);
+  leader.retire([](const StreamKey&) { return true; });
+  EXPECT_EQ(leader.streams(), 0U);
+
+  const auto state = read_state(pack_state(leader.state(leader.committed())));
+  ASSERT_TRUE(state && behind.install(*state));
+
+  EXPECT_FALSE(behind.pending());
+  EXPECT_TRUE(behind.may_be_retired(stream));
+  EXPECT_FALSE(behind.may_be_retired({PeerId{{2}}, Incarnation{8}}));
+  behind.check_invariants();
+}
+
 TEST(OrderVoter, APublisherMayStartForEver) {
   Self self;
   const LinkTable links;

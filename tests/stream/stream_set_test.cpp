@@ -64,44 +64,57 @@ TEST(StreamSet, FindsAStreamByItsKeyAndByItsTag) {
   EXPECT_EQ(lab.set.find(tag(key(3))), std::nullopt);
 }
 
-TEST(StreamSet, ClosesTheOldestOfFiveIncarnations) {
+TEST(StreamSet, TracksEveryIncarnationOfAPublisher) {
   Lab lab;
-  const auto first = lab.open(key(1, 1));
-  for (std::uint64_t i = 2; i <= StreamSetConfig{}.open_max; ++i) lab.open(key(1, i));
+  lab.open(key(2));
+  for (std::uint64_t i = 20; i > 0; --i) EXPECT_EQ(lab.open(key(1, i)).found, Found::added);
 
-  const auto fifth = lab.open(key(1, 5));
+  const auto streams = lab.set.streams_of(key(1).publisher);
 
-  EXPECT_EQ(fifth.closed, first.index);
-  EXPECT_NE(fifth.index, first.index);
-  EXPECT_EQ(lab.set.size(), StreamSetConfig{}.open_max);
+  ASSERT_EQ(streams.size(), 20U);
+  EXPECT_EQ(lab.set[streams.front()].key(), key(1, 1));
 }
 
-TEST(StreamSet, NeverOpensAClosedIncarnationAgain) {
+TEST(StreamSet, ReusesTheIndexOfARetiredStream) {
   Lab lab;
-  for (std::uint64_t i = 1; i <= StreamSetConfig{}.open_max + 1; ++i) lab.open(key(1, 10 * i));
-
-  EXPECT_EQ(lab.open(key(1, 10)).found, Found::stale);
-  EXPECT_EQ(lab.open(key(1, 7)).found, Found::stale);
-}
-
-TEST(StreamSet, NeverOpensAnIncarnationOlderThanAllOpenOnesWhenFull) {
-  Lab lab;
-  for (std::uint64_t i = 1; i <= StreamSetConfig{}.open_max; ++i) lab.open(key(1, 10 * i));
-
-  EXPECT_EQ(lab.open(key(1, 9)).found, Found::stale);
-  EXPECT_EQ(lab.open(key(1, 10)).found, Found::known);
-}
-
-TEST(StreamSet, ReusesTheIndexOfAClosedStream) {
-  Lab lab;
-  for (std::uint64_t i = 1; i <= StreamSetConfig{}.open_max; ++i) lab.open(key(1, i));
-  const auto closed = lab.open(key(1, 5)).closed;
+  const auto retired = lab.open(key(1)).index;
+  lab.take(retired, 1, 3);
+  lab.set.retire(lab.now, retired);
+  EXPECT_EQ(lab.set.digest(), 0U);
 
   const auto other = lab.open(key(2));
 
-  EXPECT_EQ(other.index, closed);
+  EXPECT_EQ(other.index, retired);
   EXPECT_EQ(lab.set[other.index].frontier(), Seq{0});
   EXPECT_EQ(lab.set[other.index].key(), key(2));
+}
+
+TEST(StreamSet, RevivesARetiredStreamAtItsFrontier) {
+  Lab lab;
+  const auto retired = lab.open(key(1)).index;
+  lab.take(retired, 1, 3);
+  lab.set.retire(lab.now, retired);
+
+  const auto revived = lab.open(key(1)).index;
+  lab.take(revived, 2, 4);
+
+  EXPECT_THAT(lab.fresh.ranges(), ElementsAre(SeqRange{Seq{4}, Seq{4}}));
+  EXPECT_THAT(lab.set.take_revived(), ElementsAre(std::pair{revived, Seq{3}}));
+  EXPECT_EQ(lab.set.retired().size(), 0U);
+}
+
+TEST(RetiredStreams, DropsTheLeastRecentlyMentionedAndRaisesTheHorizon) {
+  RetiredStreams retired;
+  for (std::uint64_t i = 1; i <= 4; ++i) retired.add({StreamTag{i}, Seq{1}, Incarnation{10 * i}, Time{}});
+  retired.add({StreamTag{5}, Seq{1}, Incarnation{1000}, Time{}});
+  retired.mention(Time{Duration{9}}, StreamTag{1});
+
+  retired.prune(0, Time{Duration{5}}, Incarnation{100});
+
+  ASSERT_EQ(retired.size(), 2U);
+  EXPECT_NE(retired.find(StreamTag{1}), nullptr);
+  EXPECT_NE(retired.find(StreamTag{5}), nullptr);  // its publisher's clock is ahead
+  EXPECT_EQ(retired.horizon(), Incarnation{40});
 }
 
 TEST(StreamSet, RefusesAStreamAboveItsBound) {
@@ -121,13 +134,6 @@ TEST(StreamSet, HasRoomForOurOwnStreamWhenOthersFilledIt) {
   lab.set.check_invariants();
 
   EXPECT_EQ(lab.open(key(4)).found, Found::full);
-}
-
-TEST(StreamSet, RestartsOfAPublisherNeedNoMoreRoomThanItHas) {
-  Lab lab{.config = {.streams_max = StreamSetConfig{}.open_max}};
-  for (std::uint64_t i = 1; i <= StreamSetConfig{}.open_max; ++i) lab.open(key(1, i));
-
-  EXPECT_EQ(lab.open(key(1, 5)).found, Found::added);
 }
 
 TEST(StreamSet, KeepsTheStartOfAStreamUntilABatchNamesIt) {
@@ -241,9 +247,12 @@ TEST(StreamSet, StaysConsistentUnderAnyUse) {
   Lab lab{.config = {.streams_max = 24, .unnamed_max = 6, .heard_max = 4}};
   for (int step = 0; step < 4000; ++step) {
     const StreamKey k = key(static_cast<std::uint8_t>(1 + rng.below(8)), 1 + rng.below(12));
-    switch (rng.below(4)) {
+    switch (rng.below(5)) {
       case 0: lab.set.start_at(lab.now, tag(k), Seq{rng.below(40)}); break;
       case 1: lab.set.hear(tag(k), Seq{rng.below(40)}); break;
+      case 2:
+        if (const auto index = lab.set.find(tag(k))) lab.set.retire(lab.now, *index);
+        break;
       default:
         const auto place = lab.open(k);
         if (place.found != Found::known && place.found != Found::added) break;

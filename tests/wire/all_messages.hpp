@@ -21,7 +21,7 @@ using AllMessages =
                Neighbor, Accept, Refuse, Disconnect, Shuffle, ShuffleReply, Join, Samples, Walk, Splice,
                SpliceAnswer, Ping, Pong, Probe, ProbeResult, RosterJoin, RosterWelcome, RosterFetch,
                RosterPage, RosterRanges, RosterWant, RosterGather, RosterSpread, CastTo, News, Vouch, Vouched,
-               Offer, ViewAsk, ViewTell>;
+               Offer, Retired, NoRoom, ViewAsk, ViewTell>;
 
 // f.operator()<M>() for each.
 template <class F>

@@ -73,7 +73,11 @@ std::optional<Result<Receipt>> ReceiptBook::answer(Seq seq, std::uint32_t copies
   receipt.id = {self_, incarnation_.raw(), seq.raw()};
   receipt.duplicate = resent_.holds(seq);
   const auto place = places_.find(seq);
-  if ((copies == ordered || copies == all_ordered) && !place) return std::nullopt;
+  const auto pending = [&]() -> std::optional<Result<Receipt>> {
+    if (stopped_ && seq <= stopped_->first) return Result<Receipt>{stopped_->second};
+    return std::nullopt;
+  };
+  if ((copies == ordered || copies == all_ordered) && !place) return pending();
   if (copies == all_ordered) copies = all;
   if (place && place->refused) {
     Error error{Errc::expect_failed, "the topic is at sequence number " + std::to_string(place->number - 1) +
@@ -100,7 +104,7 @@ std::optional<Result<Receipt>> ReceiptBook::answer(Seq seq, std::uint32_t copies
     receipt.reached = ReceiptLevel::ordered;
     return receipt;
   }
-  if (!alone_.holds(seq)) return std::nullopt;
+  if (!alone_.holds(seq)) return pending();
   receipt.reached = ReceiptLevel::accepted;
   return receipt;
 }
@@ -155,6 +159,12 @@ void ReceiptBook::answer_callbacks(Seq first, Seq last) {
     run_([callback = std::move(at->second.callback), result = *std::move(receipt)] { callback(result); });
     at = callbacks_.erase(at);
   }
+}
+
+void ReceiptBook::stop_waiting(Seq last, Error why) {
+  std::lock_guard lock{mutex_};
+  stopped_.emplace(last, std::move(why));
+  answer_callbacks(Seq{1}, last);
 }
 
 void ReceiptBook::set_minority(std::optional<Error> why) {

@@ -70,6 +70,8 @@ class ReceiptBook {
   // The event `again` is `seq` once more: its receipt counts for both.
   void follow(Seq seq, Seq again);
   void set_minority(std::optional<Error> why);
+  // Events up to `last` that have no receipt get this error. They may still be delivered.
+  void stop_waiting(Seq last, Error why);
   void close(const std::string& reason = "the peer was closed");
 
   // Any thread. Why events would get no place at this moment; nothing: they would.
@@ -103,6 +105,7 @@ class ReceiptBook {
   std::map<Seq, Seq> again_;                         // the event that each repeats
   std::optional<Error> minority_;
   std::optional<Error> closed_;
+  std::optional<std::pair<Seq, Error>> stopped_;  // see stop_waiting
 };
 
 }  // namespace boato

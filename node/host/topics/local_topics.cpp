@@ -86,6 +86,7 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
       if (const TopicHandle* handle = handles_.find(notice.topic))
         handle->receipts->on_resent(Seq{notice.number});
       break;
+    case Kind::no_room: pump_.on_no_room(notice); break;
     case Kind::untaken: pump_.schedule_retry(notice.topic, Seq{notice.number}); break;
     case Kind::ready:
       // process_pending() polls for readiness instead, because a later subscription needs `ready` too.
@@ -129,6 +130,7 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
       break;
     case Kind::live:
     case Kind::fenced:
+    case Kind::reader_limit:
       if (route) history_.on_reader_change(*route, notice);
       break;
     case Kind::saved:

@@ -123,6 +123,11 @@ void PublishPump::on_ordered(const OrderedNotice& notice) {
   if (const TopicHandle* handle = handles_.find(notice.topic)) handle->receipts->on_ordered(notice);
 }
 
+void PublishPump::on_no_room(const TopicNotice& notice) {
+  if (const TopicHandle* handle = handles_.find(notice.topic))
+    handle->receipts->stop_waiting(Seq{notice.number}, Error{Errc::too_large, notice.text});
+}
+
 void PublishPump::on_quorum_change(const TopicNotice& notice) {
   const TopicHandle* handle = handles_.find(notice.topic);
   if (!handle) return;

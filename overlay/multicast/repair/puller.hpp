@@ -13,6 +13,7 @@
 #include "overlay/multicast/tree/warm_links.hpp"
 #include "overlay/wire/event_messages.hpp"
 
+#include <algorithm>
 #include <span>
 #include <vector>
 
@@ -63,6 +64,9 @@ class Puller {
   // Asks what is due; what nobody could give in give_up_after goes to `lost`.
   void on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effects& fx, std::vector<Lost>& lost);
   [[nodiscard]] std::size_t missing() const { return holes_.size(); }
+  [[nodiscard]] bool misses(StreamIndex stream) const {
+    return std::ranges::find(holes_, stream, &Hole::stream) != holes_.end();
+  }
   void check_invariants() const;
 
  private:

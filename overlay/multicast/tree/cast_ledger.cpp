@@ -117,6 +117,17 @@ void CastLedger::received(Time now, LinkId link, std::uint64_t number, Effects& 
   plan(*line);
 }
 
+void CastLedger::declined(LinkId link, std::uint64_t number, Effects& fx) {
+  Line* line = find(link);
+  if (!line || number <= line->told) return;
+  if (number > line->heard) {  // otherwise it is listed as missing already
+    line->missing.push_back({line->heard + 1, number});
+    line->heard = number;
+  }
+  tell(*line, fx);
+  plan(*line);
+}
+
 void CastLedger::tell(Line& line, Effects& fx) {
   line.flows = line.untold > 1;
   line.told = line.heard;

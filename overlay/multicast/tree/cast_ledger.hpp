@@ -79,6 +79,8 @@ class CastLedger {
   // A frame without a part: the other end counts it all the same.
   void sent_without_duty(LinkId link);
   void received(Time now, LinkId link, std::uint64_t number, Effects& fx);
+  // Instead of received(): the CAST was dropped here. The sender is told at once that it is missing.
+  void declined(LinkId link, std::uint64_t number, Effects& fx);
   // emit(Duty&&) for each duty that the link has taken; those that did not arrive, and were not given to
   // others yet, go to `lost`. False: it claims more than was sent.
   template <class Emit>

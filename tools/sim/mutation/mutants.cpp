@@ -93,7 +93,7 @@ const std::vector<PlantedFault>& planted_faults() {
       {161, "stream", "the frontier jumps over holes", {}, 1},
       {162, "stream", "runs join over a hole of one", {}, 1},
       {164, "cache", "the cache grows without limit", "heavy", 1},
-      {165, "stream", "a closed incarnation opens again", "many-lives", 0},
+      {165, "stream", "a retired stream leaves no tombstone", "many-lives", 0},
       {166, "stream", "HAVE claims the holes too", {}, 1},
       {167, "cache", "retains nothing for disconnected members", "long-apart", 1},
       {180, "fifo", "does not wait for a hole", {}, 1},
