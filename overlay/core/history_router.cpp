@@ -92,6 +92,11 @@ void HistoryRouter::on(Time now, const LinkInfo& from, const wire::CursorTell& m
     if (!reading->cursor || reading->cursor->name() != message.name) continue;
     if (message.reader != 0 && message.reader != reading->reader.id().raw()) continue;
     if (!reading->cursor->on(now, from, message)) return peer_.reject_malformed(from);
+    if (reading->cursor->take_refusal())
+      peer_.fx.tell({TopicNotice::Kind::reader_limit, topic->tag, from.peer, 0,
+                     topic->name + " has reached its limit of " + std::to_string(message.version) +
+                         " durable subscriptions: delete one with 'boato topic forget'",
+                     reading->reader.id()});
     readers_.advance(now, *topic, *reading);
   }
   topics_.reschedule(now, *topic);

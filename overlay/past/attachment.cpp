@@ -99,6 +99,10 @@ bool Attachment::on(Time now, const LinkInfo& from, const wire::CursorTell& tell
     hear(now, voter, owner);
     return true;
   }
+  if (tell.verb == wire::CursorVerb::full && !std::exchange(voter.full, true)) {
+    const auto full = static_cast<std::size_t>(std::ranges::count_if(voters_, &Voter::full));
+    refused_ = full == context_.set.size() - context_.set.quorum() + 1;
+  }
   if (tell.verb == wire::CursorVerb::drop) {
     voter.forgot |= dropping() && tell.attach == owner_.attach;
     return true;

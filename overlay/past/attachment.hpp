@@ -70,6 +70,9 @@ class Attachment {
   [[nodiscard]] Time next_deadline() const { return due_; }
   void on_deadline(Time now, Effects& fx);
 
+  // True once, when so many replicas have no room for the cursor that no quorum can save it.
+  [[nodiscard]] bool take_refusal() { return std::exchange(refused_, false); }
+
  private:
   // Doubting: as looking, but who had it before gives way to whoever has a quorum by now.
   enum class State : std::uint8_t { looking, taking, attached, doubting, fenced };
@@ -78,6 +81,7 @@ class Attachment {
     std::uint64_t version = 0;  // of the save that brought it
   };
   struct Voter {
+    bool full = false;        // it has no room for this cursor
     bool told = false;        // looked at
     bool rival = false;       // has it as somebody else's
     std::uint64_t saved = 0;  // has on disk
@@ -109,6 +113,7 @@ class Attachment {
   Time doubts_since_ = never;        // some replica has it as another one's
   std::vector<Position> positions_;  // by stream
   bool begun_ = false, known_ = false, forgets_ = false;
+  bool refused_ = false;
   std::uint64_t version_ = 0;
   std::uint64_t events_ = 0;  // taken since the last save
   Time save_at_ = never;

@@ -35,7 +35,7 @@ struct PastConfig {
   Duration save_every = std::chrono::seconds{1};
   std::uint64_t save_events = 1000;  // ... or after so many
   std::size_t cursors_max = 1024;    // of one topic
-  // A cursor that nobody has used for so long while its replica ran is forgotten; who has it says so each
+  // A cursor that nobody has used for so long while its replica ran is dormant; who has it says so each
   // day.
   Duration cursor_life = std::chrono::hours{24 * 7};
   Duration refresh_every = std::chrono::hours{24};

@@ -39,6 +39,7 @@ bool CursorKeeper::on(Time now, const LinkInfo& from, const wire::CursorAsk& ask
     case wire::CursorVerb::look: tell_all(from, ask, known ? &*at : nullptr, fx); break;
     case wire::CursorVerb::save: save(now, from, ask, journal, fx); break;
     case wire::CursorVerb::drop: drop(now, from, ask, journal, fx); break;
+    case wire::CursorVerb::full: return false;
   }
   return true;
 }
@@ -101,19 +102,44 @@ void CursorKeeper::drop(Time now, const LinkInfo& from, const wire::CursorAsk& a
       {context_.tag, from.id, ask.reader, std::string{ask.name}, ask.verb, ask.attach, ask.version});
 }
 
+// Deletes the dormant cursor that was unused for the longest time, if the limit is reached.
+bool CursorKeeper::make_room(Journal& journal, Effects& fx) {
+  if (cursors_.size() < context_.config.cursors_max) return true;
+  const auto oldest = std::ranges::min_element(cursors_, {}, &Cursor::used);
+  if (oldest == cursors_.end() || !oldest->dormant) return false;
+  fx.drop(DropReason::evicted, context_.tag, oldest->owner.peer);
+  journal.drop_cursor(log_, oldest->name, {context_.tag, {}, wire::heir_reader, oldest->name});
+  cursors_.erase(oldest);
+  return true;
+}
+
 void CursorKeeper::save(Time now, const LinkInfo& from, const wire::CursorAsk& ask, Journal& journal,
                         Effects& fx) {
   auto at = find(ask.name);
   const CursorOwner owner{ask.attach, from.peer};
   if (at == cursors_.end() || at->name != ask.name) {
-    if (cursors_.size() >= context_.config.cursors_max || ask.name.empty())
+    if (ask.name.empty()) return fx.drop(DropReason::put_off, context_.tag, from.peer);
+    if (!make_room(journal, fx)) {
+      fx.send(from.id, Flow::repair,
+              wire::CursorTell{context_.tag,
+                               ask.reader,
+                               ask.name,
+                               wire::CursorVerb::full,
+                               0,
+                               {},
+                               context_.config.cursors_max,
+                               false,
+                               false,
+                               {}});
       return fx.drop(DropReason::put_off, context_.tag, from.peer);
-    at = cursors_.insert(at, {std::string{ask.name}, owner, false, {}, now});
+    }
+    at = cursors_.insert(find(ask.name), {std::string{ask.name}, owner, false, {}, now});
     if (context_.holds) hold_at_ = now;  // what it needs may go any moment
   }
   if (owner < at->owner) return fence(from.id, ask.reader, *at, fx);
   if (at->owner < owner) take_over(*at, owner, fx);
   at->used = now;
+  if (std::exchange(at->dormant, false) && context_.holds) hold_at_ = now;
   join(*at, ask.begun);
   changed(now);
   if (ask.version == 0) return;  // more of it follows
@@ -178,20 +204,22 @@ void CursorKeeper::on_saved(const Journal::Saved& saved, bool kept, Effects& fx)
 void CursorKeeper::on_deadline(Time now, Journal& journal) {
   if (forget_at_ <= now) {
     forget_at_ = never;
-    std::erase_if(cursors_, [&](const Cursor& cursor) {
+    for (Cursor& cursor : cursors_) {
       const Time over = cursor.used + context_.config.cursor_life;
-      if (over > now) return forget_at_ = std::min(forget_at_, over), false;
-      journal.drop_cursor(log_, cursor.name, {context_.tag, {}, wire::heir_reader, cursor.name});
-      if (context_.holds) hold_at_ = now;
-      return true;
-    });
+      if (over > now)
+        forget_at_ = std::min(forget_at_, over);
+      else if (!std::exchange(cursor.dormant, true) && context_.holds)
+        hold_at_ = now;
+    }
   }
   if (hold_at_ > now) return;
   hold_at_ = never;
-  HoldFrom hold{log_, context_.topic, !cursors_.empty()};
-  if (!cursors_.empty()) hold.passed = cursors_.front().taken;
+  const auto first = std::ranges::find(cursors_, false, &Cursor::dormant);
+  HoldFrom hold{log_, context_.topic, first != cursors_.end()};
+  if (first != cursors_.end()) hold.passed = first->taken;
   for (const Cursor& cursor : cursors_)
     std::erase_if(hold.passed, [&](StreamSpan& span) {
+      if (cursor.dormant) return false;
       const auto taken = std::ranges::lower_bound(cursor.taken, stream_key(span), {}, stream_key);
       if (taken == cursor.taken.end() || stream_key(*taken) != stream_key(span)) return true;
       span.upto = std::min(span.upto, taken->upto);

@@ -65,7 +65,7 @@ class CursorKeeper {
   // `number`: the highest that was given, in a total order.
   [[nodiscard]] std::vector<CursorView> cursors(const KeptStreams& kept,
                                                 std::optional<std::uint64_t> number = {}) const;
-  // Forgets what nobody has used for long, and tells the store what the others need.
+  // Marks cursors that nobody has used for long as dormant, and tells the store what the others need.
   [[nodiscard]] Time next_deadline() const { return std::min(forget_at_, hold_at_); }
   void on_deadline(Time now, Journal& journal);
 
@@ -76,10 +76,12 @@ class CursorKeeper {
     bool begun = false;             // it has positions; an empty topic has none either
     std::vector<StreamSpan> taken;  // by stream; `upto` counts
     Time used{};                    // its owner was heard of
+    bool dormant = false;           // it holds no events back, and gives way when a new cursor needs room
   };
   [[nodiscard]] std::vector<Cursor>::iterator find(std::string_view name);
   void save(Time now, const LinkInfo& from, const wire::CursorAsk& ask, Journal& journal, Effects& fx);
   void drop(Time now, const LinkInfo& from, const wire::CursorAsk& ask, Journal& journal, Effects& fx);
+  bool make_room(Journal& journal, Effects& fx);
   void take_over(Cursor& cursor, const CursorOwner& owner, Effects& fx) const;
   void changed(Time now);                       // some cursor has come, gone or moved on
   void join(Cursor& cursor, bool begun) const;  // with spans_

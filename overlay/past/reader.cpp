@@ -133,7 +133,14 @@ void PastReader::on_live(Time now, const wire::BatchView& batch, const EventRef&
     return;
   }
   if (!t) t = make(now, key, Seq{});
-  if (!t) return fx.drop(DropReason::streams_full, context_.tag, key.publisher, batch.count);
+  if (!t) {
+    if (!context_.inside)
+      fx.tell({TopicNotice::Kind::reader_limit, context_.tag, key.publisher, 0,
+               "events are dropped: a history or durable subscription can read at most " +
+                   std::to_string(context_.config.streams_max) + " streams",
+               id_});
+    return fx.drop(DropReason::streams_full, context_.tag, key.publisher, batch.count);
+  }
   if (batch.last() <= t->done) return;
   // All that has come was taken, so nothing between is ours. Below the first it may be that the topic began
   // later than the reader does.

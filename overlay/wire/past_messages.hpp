@@ -86,6 +86,7 @@ enum class CursorVerb : std::uint8_t {
   look = 0,  // answer with all of it
   save = 1,  // keep the positions (`upto` of each span), and answer once that is on disk
   drop = 2,  // forget it, and answer
+  full = 3,  // only in an answer to a save: there is no room for another cursor; `version` is the limit
 };
 // `version`: of the last part of a save, which is answered; 0 in the parts before it. `begun`: the cursor has
 // positions; else it is only taken over.

@@ -157,7 +157,10 @@ TEST_F(Cursors, WhatIsForgottenIsGoneAndItsOwnerIsTold) {
   EXPECT_TRUE(keeper->cursors({}).empty());
 }
 
-TEST_F(Cursors, OneThatNobodyUsesIsForgotten) {
+TEST_F(Cursors, OneThatNobodyUsesStaysUntilANewOneNeedsItsRoom) {
+  config.cursors_max = 1;
+  second.cursor = std::make_unique<Attachment>(Attachment::Context{config, second.self, links, set, tag},
+                                               ReaderId{9}, "audit", Rng{1});
   first.cursor->start(now);
   talk(first);
   first.cursor->begin(now, {});
@@ -166,12 +169,35 @@ TEST_F(Cursors, OneThatNobodyUsesIsForgotten) {
   talk(first);  // it says each day that it is there
   now += config.refresh_every;
   keeper->on_deadline(now, journal);
-  EXPECT_EQ(keeper->cursors({}).size(), 1U);
+  second.cursor->start(now);
+  talk(second);
+  EXPECT_TRUE(second.cursor->take_refusal());
+  EXPECT_EQ(second.cursor->saved(), 0U);
 
   now += config.cursor_life;
   keeper->on_deadline(now, journal);
-  EXPECT_TRUE(keeper->cursors({}).empty());
+  EXPECT_EQ(keeper->cursors({}).at(0).name, "billing");
   EXPECT_EQ(keeper->next_deadline(), never);
+
+  talk(second);
+  EXPECT_GT(second.cursor->saved(), 0U);
+  ASSERT_EQ(keeper->cursors({}).size(), 1U);
+  EXPECT_EQ(keeper->cursors({}).at(0).name, "audit");
+}
+
+TEST_F(Cursors, OneThatNobodyUsesHoldsNoEventsBack) {
+  keeper = std::make_unique<CursorKeeper>(CursorKeeper::Context{config, self, links, tag, topic, true}, log);
+  first.cursor->start(now);
+  talk(first);
+  first.cursor->begin(now, std::array{upto(3)});
+  talk(first);
+
+  now += config.cursor_life;
+  keeper->on_deadline(now, journal);
+
+  const auto writes = journal.take(now);
+  ASSERT_TRUE(writes.has_value());
+  EXPECT_FALSE(std::get<HoldFrom>(writes->ops.back()).needed);
 }
 
 TEST_F(Cursors, TheStoreIsToldWhatTheSlowestNeeds) {

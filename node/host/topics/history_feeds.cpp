@@ -100,6 +100,9 @@ void HistoryFeeds::on_reader_change(const Route& route, const TopicNotice& notic
   if (notice.kind == TopicNotice::Kind::live) {
     subscriber->feed->end_past(route.tag, subscriber->order);
     status.kind = Status::Kind::live;
+  } else if (notice.kind == TopicNotice::Kind::reader_limit) {
+    status.kind = Status::Kind::topic_refused;
+    status.detail = notice.text;
   } else {
     status.kind = Status::Kind::fenced;
     status.peer = notice.peer;
