@@ -87,6 +87,7 @@ set(program_sources
   cli/client.cpp
   cli/command_list.cpp
   cli/data_check.cpp
+  cli/guest_state.cpp
   cli/payload_source.cpp
   cli/status_summary.cpp
   cli/store_rescue.cpp

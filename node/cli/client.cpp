@@ -55,9 +55,15 @@ Result<void> Client::become_guest(const Config& config, const std::vector<std::s
   options.name.clear();
   options.listen.clear();
   options.join = join;
-  options.data_dir.clear();  // the node's identity is not ours
   options.role = Role::guest;
-  auto peer = Peer::start(std::move(options));
+  state_ = GuestState::claim();
+  options.data_dir = state_ ? state_->data_dir() : "";  // the node's identity is not ours
+  auto peer = Peer::start(options);
+  if (!peer && state_) {  // the folder may be damaged or full
+    state_.reset();
+    options.data_dir.clear();
+    peer = Peer::start(std::move(options));
+  }
   if (!peer) return peer.error();
   peer_.emplace(std::move(*peer));
   const auto until = std::chrono::steady_clock::now() + join_within;
@@ -83,9 +89,19 @@ Result<void> Client::become_guest(const Config& config, const std::vector<std::s
 }
 
 Client::~Client() {
+  if (is_guest()) static_cast<void>(close_guest(std::chrono::seconds{2}));
+}
+
+Result<CloseReport> Client::close_guest(Duration within) {
   socket_.close();
   if (serving_.joinable()) serving_.join();
   hub_.reset();
+  const auto deadline = std::chrono::steady_clock::now() + within;
+  auto closed = peer_->close(within);
+  // A peer that closes before its deadline has nothing left to wait for.
+  if (state_ && closed && closed->unsent == 0 && std::chrono::steady_clock::now() < deadline)
+    state_->mark_clean();
+  return closed;
 }
 
 std::int64_t Client::request(Json request) {
@@ -170,10 +186,7 @@ Result<std::vector<Json>> Client::ask(const Json& what, Duration within) {
 
 Exit Client::leave(const Report& report, Duration within) {
   if (!is_guest()) return Exit::done;
-  socket_.close();
-  if (serving_.joinable()) serving_.join();
-  hub_.reset();
-  const auto closed = peer_->close(within);
+  const auto closed = close_guest(within);
   if (!closed) return report.error(closed.error());
   if (closed->unsent == 0) return Exit::done;
   return report.error(Exit::lost, Errc::timeout,

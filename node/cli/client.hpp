@@ -5,6 +5,7 @@
 
 #include <boato/peer.hpp>
 
+#include "node/cli/guest_state.hpp"
 #include "node/config/config.hpp"
 #include "node/format/report.hpp"
 #include "node/server/hub.hpp"
@@ -64,6 +65,8 @@ class Client {
   explicit Client(Signals& signals) : signals_{signals} {}
   Result<void> become_guest(const Config& config, const std::vector<std::string>& join);
 
+  Result<CloseReport> close_guest(Duration within);
+
   Signals& signals_;
   FileHandle socket_;
   std::string output_, input_;
@@ -71,6 +74,7 @@ class Client {
   std::int64_t last_id_ = 0;
   bool ended_ = false;
   // A guest's:
+  std::optional<GuestState> state_;
   std::optional<Peer> peer_;
   std::unique_ptr<Hub> hub_;
   FileHandle stop_;

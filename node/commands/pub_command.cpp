@@ -165,8 +165,9 @@ void Publisher::give_up() {
 }
 
 Exit wait_for_subscribers(const PubArguments& pub, Client& client, const Report& report) {
+  const auto wanted = pub.wait_subs + (client.is_guest() ? 1U : 0U);  // a guest's own subscription counts too
   const auto ready =
-      client.ask(Json{{"do", "topic"}, {"topic", pub.topic}, {"wait_subs", pub.wait_subs}}, pub.within);
+      client.ask(Json{{"do", "topic"}, {"topic", pub.topic}, {"wait_subs", wanted}}, pub.within);
   if (ready) return Exit::done;
   if (ready.error().code != Errc::timeout) return report.error(ready.error());
   return report.error(Error{Errc::timeout, "fewer than " + std::to_string(pub.wait_subs) +
@@ -174,7 +175,7 @@ Exit wait_for_subscribers(const PubArguments& pub, Client& client, const Report&
                                                to_text(pub.within) + "; nothing was published"});
 }
 
-// A guest publishes through a member. To know whom an event may be for it becomes one, which wants nothing.
+// A guest publishes through a member. To see the subscribers it becomes a member that wants no event.
 Exit become_member(const PubArguments& pub, Client& client, const Report& report) {
   const auto until = std::chrono::steady_clock::now() + pub.within;
   const std::int64_t id = client.request(Json{{"do", "sub"}, {"pattern", pub.topic}, {"where", "FALSE"}});
@@ -266,7 +267,8 @@ Exit run_pub(const Arguments& arguments, const Config& config, Report& report) {
   auto client = Client::open(config, arguments.join_given, signals);
   if (!client) return report.error(client.error());
   const PubArguments& pub = arguments.pub;
-  if ((*client)->is_guest() && !(pub.to.empty() && pub.any.empty() && pub.members.empty())) {
+  const bool needs_roster = pub.wait_subs > 0 || !(pub.to.empty() && pub.any.empty() && pub.members.empty());
+  if ((*client)->is_guest() && needs_roster) {
     if (const Exit member = become_member(pub, **client, report); member != Exit::done) {
       static_cast<void>((*client)->leave(report));
       return member;

@@ -97,8 +97,12 @@ std::uint64_t PublishPath::unacknowledged_events(TopicTag tag) const {
   return topic->replication ? topic->replication->settling.unsettled() : topic->multicast.untaken();
 }
 
+// A guest also waits for its events to be committed: its next runs could end this stream (OrderLog::is_over).
 bool PublishPath::should_stay(Time now) const {
+  const bool guest = (peer_.self.flags & wire::flag_guest) != 0;
   return peer_.links.size() > 0 && std::ranges::any_of(topics_.all(), [&](const auto& topic) {
+           if (guest && topic->ordering && next(topic->replication->settling.decided()) < topic->next_own)
+             return true;
            const TopicRecord* record = peer_.directory.find(topic->tag);
            return record && record->creator == peer_.self.id && topic->next_own > Seq{1} &&
                   now < topic->opened_at + peer_.config.stay_after_founding;

@@ -39,6 +39,7 @@ class Settling {
   // The replicas' log has places for our events up to here.
   void on_decided(Seq upto) { decided_ = std::max(decided_, upto); }
 
+  [[nodiscard]] Seq decided() const { return decided_; }
   // The word of this replica counts no more.
   void on_link_down(const PeerId& peer);
 

@@ -142,7 +142,7 @@ class Lab:
         # Nothing of the user's own configuration, and no other node of his.
         env = {k: v for k, v in os.environ.items() if not k.startswith(("BOATO_", "XDG_"))}
         env.update(XDG_RUNTIME_DIR=self.path("run"), XDG_CONFIG_HOME=self.path("config"), XDG_CONFIG_DIRS=self.path("etc"),
-                   HOME=self.folder)
+                   XDG_STATE_HOME=self.path("state"), HOME=self.folder)
         env.update(more or {})
         return env
 
