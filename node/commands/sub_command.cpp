@@ -220,6 +220,10 @@ Exit run_sub(const Arguments& arguments, const Config& config, Report& report) {
       case Client::Wake::reader_gone: end = Exit::done; break;
       case Client::Wake::closed: end = report.error(Error{Errc::closed, "the node has stopped"}); break;
       case Client::Wake::time_over:
+        if (arguments.sub.exit_at_end) {
+          end = report.error(Exit::time_over, Errc::timeout, "timed out before the end of the stored events");
+          break;
+        }
         end = arguments.sub.count == 0
                   ? Exit::done
                   : report.error(Exit::time_over, Errc::timeout,

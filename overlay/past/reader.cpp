@@ -179,7 +179,9 @@ void PastReader::take_value(const wire::BatchView& batch, const EventRef& bytes,
 
 void PastReader::look(Time now, Effects& fx) {
   if (!moved_.empty()) follow_causes(now, fx);
-  if (live_ || behind_ > 0 || !unnamed_.empty() || !early_.empty() || !knows_starts()) return;
+  // A stream that no quorum names has no acknowledged event. It delays `live` only briefly.
+  const bool awaits_names = !unnamed_.empty() && now - began_ < 2 * context_.config.again_after;
+  if (live_ || behind_ > 0 || awaits_names || !early_.empty() || !knows_starts()) return;
   if (start_.kind == PastKind::last && !resumed_ && !values_) return;
   end_place(now);
   live_ = true;

@@ -67,6 +67,15 @@ class Update(Cluster):
 
 
 class LostMajority(Cluster):
+    def test_a_read_that_cannot_reach_the_end_fails(self):
+        a, b = self.cluster(names="ab")
+        self.done(a, "topic", "create", "t", "--durability", "disk", "--replicas", "1")
+        self.done(a, "pub", "t", "x")
+        replica, other = (a, b) if a.info("t")["replicas"] == [a.id] else (b, a)
+        replica.node.stop()
+
+        self.need_exit(other.run("sub", "t", "--from", "beginning", "--exit-at-end", "-W", "1s"), 6, "timed out")
+
     def test_a_survivor_exports_and_recovers(self):
         a, b, c = self.cluster()
         self.fill(a)

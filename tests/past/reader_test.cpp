@@ -170,6 +170,16 @@ TEST_F(Reading, WhatNobodyHasIsLostAfterAWhile) {
   EXPECT_EQ(said, "lost 9:1-2 9:3-3 live");
 }
 
+TEST_F(Reading, AStreamThatNoReplicaHasDelaysTheEndOnlyBriefly) {
+  ASSERT_TRUE(streams.start_at(now, tag_of_stream(9), Seq{3}));
+  begin();
+  tell({});
+  EXPECT_EQ(out(), "");
+  now += 2 * config.again_after;
+  turn();
+  EXPECT_EQ(out(), "live");
+}
+
 TEST_F(Reading, FromNowOnThereIsNoPast) {
   Fresh fresh;
   const auto place = streams.find_or_add(now, {peer(9), Incarnation{1}});
