@@ -250,6 +250,7 @@ class OrderVoter {
   [[nodiscard]] bool suspects(Time now) const;
   [[nodiscard]] Elected elected(const Votes& votes) const;
   [[nodiscard]] bool electable() const;
+  [[nodiscard]] bool may_follow(const LogPosition& candidate) const;
   void canvass(Time now, Effects& fx);
   [[nodiscard]] Time bid(Time now);
   void stand(Time now, Effects& fx);

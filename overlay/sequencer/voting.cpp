@@ -46,6 +46,13 @@ OrderVoter::Elected OrderVoter::elected(const Votes& votes) const {
 // Not if it lacks payload that others hold.
 bool OrderVoter::electable() const { return counts_ && able_ && log_.whole() >= log_.committed(); }
 
+// The candidate's log must also reach the committed entries whose payload this voter lacks. After restarts,
+// this voter may be the only one that knows them.
+bool OrderVoter::may_follow(const LogPosition& candidate) const {
+  const LogPosition committed{log_.epoch_at(log_.committed()), log_.committed()};
+  return candidate >= log_.position() && (config_.disk || candidate >= committed);
+}
+
 void OrderVoter::canvass(Time now, Effects& fx) {
   if (!electable()) return;
   Canvassing asks{++attempts_, {}, now + patience()};
@@ -70,7 +77,7 @@ void OrderVoter::on(Time now, const LinkInfo& from, const wire::Canvass& m, Effe
       fx.send(holder->id, Flow::control, wire::Ordered{topic_, state(), 0, wire::OrderWish::state});
   }
   fx.send(from.id, Flow::control,
-          wire::Canvassed{topic_, m.attempt, doubts && m.position >= own, life_, promised_, own});
+          wire::Canvassed{topic_, m.attempt, doubts && may_follow(m.position), life_, promised_, own});
 }
 
 void OrderVoter::on(Time now, const LinkInfo& from, const wire::Canvassed& m, Effects& fx) {
@@ -118,7 +125,7 @@ void OrderVoter::on(Time now, const LinkInfo& from, const wire::Prepare& m, Effe
     return fx.send(from.id, Flow::control, given_->promise);
   const OrderEpoch before = promised_;
   const LogPosition own = log_.position();
-  const bool yes = m.epoch > promised_ && (m.position >= own || BOATO_MUTANT(508));
+  const bool yes = m.epoch > promised_ && (may_follow(m.position) || BOATO_MUTANT(508));
   if (yes && !BOATO_MUTANT(507)) {
     adopt(now, m.epoch);
     bid_until_ = bid(now);  // until then no other candidate is any better

@@ -67,6 +67,33 @@ std::string all_restart_and_only_the_log_outlives_them() {
   return v;
 }
 
+std::string a_stale_leader_meets_two_restarted_voters() {
+  VoterWorld world{fixed()};
+  const std::size_t stream = world.new_stream(), stale = begin(world);
+  const std::size_t a = (stale + 1) % 3, b = (stale + 2) % 3;
+  world.publish(stream, 10);
+  world.run(seconds{1});
+  world.spread = false;
+  world.cut(stale, a);
+  world.cut(stale, b);
+  world.publish(stream, 10, {a, b});
+  world.run(seconds{5});
+  world.end_stream(stream);
+  for (const std::size_t i : {a, b}) {
+    world.crash(i);
+    world.restart(i);
+    world.cut(stale, i);
+    world.run(milliseconds{200});
+  }
+  Verdict v;
+  v.holds(world.voter(a).log().whole() < world.voter(a).log().committed(), "no committed payload is lost");
+  world.heal();
+  world.run(seconds{20});
+  for (const std::size_t i : world.all())
+    v.holds(!world.voter(i).view().forked && world.voter(i).seated(), "a voter has stopped");
+  return v;
+}
+
 std::string the_power_goes_for_all() {
   VoterWorld world{on_disk()};
   const std::size_t stream = world.new_stream();
@@ -177,6 +204,7 @@ std::vector<Schedule> loss_schedules() {
       BOATO_SCHEDULE(a_wiped_voter_comes_back_under_its_name),
       BOATO_SCHEDULE(all_of_a_memory_topic_start_anew),
       BOATO_SCHEDULE(all_restart_and_only_the_log_outlives_them),
+      BOATO_SCHEDULE(a_stale_leader_meets_two_restarted_voters),
       BOATO_SCHEDULE(the_power_goes_for_all),
       BOATO_SCHEDULE(a_promise_goes_with_the_power),
       BOATO_SCHEDULE(a_disk_has_lied_about_its_sync),
