@@ -34,12 +34,15 @@ std::uint64_t seed() {
 // may name the topic they are for.
 struct Host::Effects {
   Host& host;
+  mutable std::size_t dispatched = 0;
   void on_send(LinkId link, Flow flow, Bytes envelope, EventRef body) const {
     host.network_->send(host.now_, link, flow, envelope, std::move(body));
   }
   void on_deliver(Delivery&& delivery) const { host.deliveries_.emplace_back(std::move(delivery)); }
   void on_gap(const GapNotice& gap) const { host.deliveries_.emplace_back(gap); }
   void on_notice(TopicNotice&& notice) const {
+    // Subscribers get the events of the former contract before they are told of the new one.
+    if (notice.kind == TopicNotice::Kind::moved) dispatch_until(notice.deliveries_before);
     if (notice.reader != ReaderId{} || notice.kind == TopicNotice::Kind::live)
       host.deliveries_.emplace_back(std::move(notice));  // behind the events it speaks of
     else
@@ -57,7 +60,12 @@ struct Host::Effects {
   void on_note(const Note& note) const { host.counts_[static_cast<std::size_t>(note.counter)] += note.n; }
   void on_drop(const Drop& drop) const { host.note_drop(drop); }
   void flush() const {
-    for (auto& item : host.deliveries_) {
+    dispatch_until(host.deliveries_.size());
+    host.deliveries_.clear();
+  }
+  void dispatch_until(std::size_t end) const {
+    while (dispatched < end) {
+      auto& item = host.deliveries_[dispatched++];
       if (auto* delivery = std::get_if<Delivery>(&item))
         host.topics_->on_delivery(*delivery);
       else if (auto* notice = std::get_if<TopicNotice>(&item))
@@ -65,7 +73,6 @@ struct Host::Effects {
       else
         tell(*std::get_if<GapNotice>(&item));
     }
-    host.deliveries_.clear();
   }
   void tell(const GapNotice& gap) const {
     const std::uint64_t events = gap.last.raw() - gap.first.raw() + 1;

@@ -36,6 +36,9 @@ std::optional<TopicInfo> lookup_topic(const Peer& peer, const std::string& name)
 }
 
 bool all_topics_ready(const Peer& peer, std::string_view pattern) {
+  // An entry without a topic means that the peer is still learning which topics exist.
+  const auto unnamed = [](const Recovering& entry) { return entry.topic.empty(); };
+  if (std::ranges::any_of(peer.recovering(), unnamed) && !peer.topology().links.empty()) return false;
   return std::ranges::all_of(
       peer.topics(), [&](const TopicInfo& info) { return info.ready || !may_match(pattern, info.name); });
 }

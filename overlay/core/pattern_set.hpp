@@ -30,8 +30,9 @@ class PatternSet {
   bool remove(std::string_view text, std::optional<Order> order);
   [[nodiscard]] bool empty() const { return patterns_.empty(); }
 
-  // `offered` is the order of the topic that carries the events of `named`.
-  [[nodiscard]] Match match(Time now, const TopicRecord& named, Order offered) const;
+  // `offered` is the order of the topic that carries the events of `named`. `is_news`: the record has just
+  // arrived at a peer that knew the overlay's topics, so it is younger than all patterns whatever clocks say.
+  [[nodiscard]] Match match(Time now, const TopicRecord& named, Order offered, bool is_news) const;
   // Whether a pattern matches the topic or a topic of its domain.
   [[nodiscard]] bool wants(const TopicState& topic) const;
   // The orders that the patterns request explicitly from a topic.

@@ -33,7 +33,7 @@ void with_channel(TopicState& topic, F apply) {
 OwnEntry RosterDriver::own_entry(const TopicState& topic) const {
   const std::string_view shown = peer_.config.interest_routed ? topic.announced : interest_everything;
   return {topic.delivers() ? shown : interest_nothing, peer_.self.attributes, topic.replica(),
-          topic.resumption};
+          topic.resumption, left_version_};
 }
 
 void RosterDriver::join(Time now, TopicState& topic) {
@@ -53,6 +53,7 @@ void RosterDriver::join(Time now, TopicState& topic) {
 void RosterDriver::leave(Time now, TopicState& topic) {
   if (topic.own_roster) {
     const Bytes goodbye = topic.roster.leave(now, peer_.fx);
+    left_version_ = std::max(left_version_, topic.roster.own_version());
     if (!goodbye.empty())
       peer_.directory.withdraw_contact(now, topic.tag, goodbye, peer_.active_links(), peer_.fx);
   }

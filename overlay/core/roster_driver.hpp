@@ -6,6 +6,7 @@
 
 #include "overlay/core/delivery_pipeline.hpp"
 
+#include <cstdint>
 #include <string_view>
 
 namespace boato {
@@ -47,6 +48,8 @@ class RosterDriver {
   DeliveryPipeline& delivery_;
   bool attributes_pending_ = false;
   Time attributes_announced_{};
+  // The highest version of a goodbye. A topic that is reopened in the same instant must exceed it.
+  std::uint64_t left_version_ = 0;
 };
 
 }  // namespace boato

@@ -114,6 +114,7 @@ TopicState* TopicManager::ensure_open(Time now, const TopicRecord& record, const
 TopicState& TopicManager::instantiate(Time now, const TopicRecord& record) {
   TopicState& topic = topics_.insert(record, nullptr);
   topic.opened_at = now;
+  topic.opened_with_neighbours = !peer_.membership.active().empty();
   if (topic.replication) replicas_.open_log(now, topic, record);
   const auto context = std::ranges::find(closed_contexts_, record.tag, &std::pair<TopicTag, Heads>::first);
   if (context != closed_contexts_.end()) {
@@ -257,11 +258,12 @@ void TopicManager::on_new_record(Time now, const TopicRecord& record) {
   if (peer_.domains.enclosing(record.name))
     peer_.fx.tell({TopicNotice::Kind::rerouted, record.tag, record.creator, 0, record.name});
   if (patterns_.empty()) return;
-  match_patterns(now, record);
+  const bool is_news = peer_.directory.was_exchanged();
+  match_patterns(now, record, is_news);
   std::vector<TopicTag> carried;
   peer_.domains.each_in(record.name, [&](const TopicRecord& other) { carried.push_back(other.tag); });
   for (const TopicTag tag : carried)
-    if (const TopicRecord* other = peer_.directory.find(tag)) match_patterns(now, *other);
+    if (const TopicRecord* other = peer_.directory.find(tag)) match_patterns(now, *other, is_news);
 }
 
 void TopicManager::retry_patterns(Time now) {
@@ -280,10 +282,10 @@ void TopicManager::retry_patterns(Time now) {
 }
 
 // Opens the carrier of a topic that a pattern matches. All patterns together count as one use.
-void TopicManager::match_patterns(Time now, const TopicRecord& named) {
+void TopicManager::match_patterns(Time now, const TopicRecord& named, bool is_news) {
   const TopicRecord* carrier = peer_.domains.carrier(named);
   if (!carrier || !is_supported(carrier->contract)) return;
-  const PatternSet::Match match = patterns_.match(now, named, carrier->contract.order);
+  const PatternSet::Match match = patterns_.match(now, named, carrier->contract.order, is_news);
   if (match.order_too_weak) peer_.fx.tell({TopicNotice::Kind::unordered, carrier->tag, {}, 0, named.name});
   if (!match.wanted) return;
   TopicState* topic = ensure_open(now, *carrier, carrier->creator);

@@ -69,7 +69,7 @@ class TopicManager {
  private:
   TopicState& instantiate(Time now, const TopicRecord& record);
   void start_replay(Time now, TopicState& topic, const TopicRecord& record, std::uint64_t last);
-  void match_patterns(Time now, const TopicRecord& named);
+  void match_patterns(Time now, const TopicRecord& named, bool is_news = false);
   void update_orders(TopicState& topic);
   void update_delivery(TopicState& topic);
   void update_role(Time now, TopicState& topic);

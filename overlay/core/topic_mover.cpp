@@ -52,8 +52,9 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
   const Snapshot snapshot = take_snapshot(old);
   const bool implicit = old.implicit;
   // Subscribers are owed all events of a topic that was declared while they waited. They are not owed the
-  // history of an older topic.
-  const bool from_first_event = implicit && winner.created_us >= old.created_us;
+  // history of an older topic, which only a peer without neighbours can have missed.
+  const bool from_first_event =
+      implicit && (old.opened_with_neighbours || winner.created_us >= old.created_us);
   if (old.replica()) replicas_.save_record(old, nullptr);
   manager_.destroy(now, old);
   peer_.fx.tell(

@@ -135,6 +135,7 @@ struct TopicState {
   wire::Resumption resumption;  // of the own stream
   Time opened_at{};
   Time guest_cast_at{};  // a guest last published through this member
+  bool opened_with_neighbours = false;
   // A total order in memory is read from its past: the last so many numbers (0: all), which ends with `upto`,
   // once that is known.
   struct Replay {

@@ -98,6 +98,7 @@ struct TopicNotice {
   std::uint64_t number = 0;
   std::string text;  // rare notices only
   ReaderId reader{};
+  std::size_t deliveries_before = 0;  // deliveries and gaps of the same drain; Effects::tell sets it
 };
 
 // One of our own batches has been taken by `holders` distinct other peers. Zero: there is no other member to
@@ -157,7 +158,10 @@ class Effects {
   }
   void deliver(Delivery d) { deliveries_.push_back(std::move(d)); }
   void deliver(const GapNotice& gap) { gaps_.push_back({deliveries_.size(), gap}); }
-  void tell(TopicNotice notice) { notices_.push_back(std::move(notice)); }
+  void tell(TopicNotice notice) {
+    notice.deliveries_before = deliveries_.size() + gaps_.size();
+    notices_.push_back(std::move(notice));
+  }
   void taken(const TakenNotice& taken) { taken_.push_back(taken); }
   void ordered(const OrderedNotice& ordered) { ordered_.push_back(ordered); }
   void persist(Persist batch) { persists_.push_back(std::move(batch)); }

@@ -135,6 +135,7 @@ class Directory {
   [[nodiscard]] bool compared() const { return compared_ && fetches_.empty(); }
   // The same, even if the neighbour has just started too.
   [[nodiscard]] bool exchanged() const { return exchanged_ && fetches_.empty(); }
+  [[nodiscard]] bool was_exchanged() const { return exchanged_; }  // later records may be on their way
   [[nodiscard]] std::span<const DirectoryChange> changes() const { return changes_; }
   void clear_changes() { changes_.clear(); }
   void check_invariants() const;

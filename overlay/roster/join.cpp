@@ -81,6 +81,14 @@ Bytes RosterMachine::leave(Time now, Effects& fx) {
   sign_own(now, wire::flag_leaving);
   spread_later(now, own_, fx);
   spread_outbox(now, fx);
+  // A contact that was asked has admitted this peer, but is not in the local roster yet.
+  wire::RosterSpread goodbye{tag_, 0, 0, {}, 0};
+  goodbye.except.push_back(ring_place(self_.id));
+  const Bytes own = own_->statement();
+  for (const Contact& contact : contacts_)
+    if (const LinkInfo* link = links_.find(contact.record->id);
+        link && contact.state != Contact::State::fresh && !roster_.find(link->peer))
+      fx.send(link->id, Flow::control, goodbye, pack(std::span{&own, 1}));
   phase_ = Phase::left;
   contacts_.clear();
   fetches_.clear();
@@ -96,6 +104,7 @@ void RosterMachine::adopt(Time now, const OwnEntry& own) {
   attributes_.assign(own.attributes.begin(), own.attributes.end());
   replica_ = own.replica;
   resumption_ = own.resumption;
+  own_version_ = std::max(own_version_, own.after_version);
   sign_own(now, 0);
 }
 

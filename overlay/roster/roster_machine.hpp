@@ -34,6 +34,7 @@ struct OwnEntry {
   Bytes attributes;
   bool replica = false;  // is sent everything all the same
   wire::Resumption resumption{};
+  std::uint64_t after_version = 0;  // the entry gets a higher version than this
 };
 
 // What peer_core passes on to other machines.
@@ -111,6 +112,7 @@ class RosterMachine {
   [[nodiscard]] bool ready() const { return phase_ == Phase::ready; }
   [[nodiscard]] TopicTag topic() const { return tag_; }
   [[nodiscard]] Bytes own_statement() const { return own_ ? own_->statement() : Bytes{}; }
+  [[nodiscard]] std::uint64_t own_version() const { return own_version_; }
   [[nodiscard]] const MemberRecord* own_record() const { return own_.get(); }
 
   [[nodiscard]] std::span<const RosterChange> changes() const { return changes_; }

@@ -172,6 +172,80 @@ TEST(Lifecycle, APublisherThatSubscribesWhileItJoinsGetsItsOwnLaterEvents) {
   EXPECT_EQ(times(lab.at(1), "late"), 1U);
 }
 
+TEST(Lifecycle, ASubscriberThatMissedTheDeclarationGetsItsFirstEvents) {
+  Lab lab{overlay_size};
+  lab.pass(seconds{5});
+  lab.drop = [](const Lab::Packet& packet, wire::Kind) { return packet.from == 3 || packet.to == 3; };
+  const TopicTag tag = lab.open(0, Use::publish, Contract{.retain_for = minutes{20}});
+  lab.pass(milliseconds{100});
+  lab.open(3, Use::subscribe);
+  lab.open(1, Use::subscribe);
+  lab.pass(milliseconds{500});
+  lab.publish(0, tag, "x");
+  lab.pass(milliseconds{100});
+
+  lab.drop = nullptr;
+  lab.pass(seconds{30});
+
+  EXPECT_EQ(times(lab.at(3), "x"), 1U);
+}
+
+TEST(Lifecycle, MembersThatReopenATopicInTheSameInstantFindEachOther) {
+  Lab lab{overlay_size};
+  lab.pass(seconds{5});
+  const Contract contract{.retain_for = minutes{20}};
+  const TopicTag tag = lab.open(1, Use::subscribe, contract);
+  lab.pass(seconds{1});
+  lab.open(2, Use::subscribe, contract);
+  lab.pass(seconds{1});
+
+  for (const std::size_t i : {1U, 2U}) {
+    lab.at(i).core->close_topic(lab.now(), tag, Use::subscribe);
+    lab.open(i, Use::subscribe);
+  }
+  lab.pass(seconds{1});
+
+  EXPECT_EQ(lab.at(1).core->topic(tag)->members, 2U);
+  EXPECT_EQ(lab.at(2).core->topic(tag)->members, 2U);
+}
+
+TEST(Lifecycle, AMemberThatLeavesWhileItJoinsIsRemoved) {
+  Lab lab{overlay_size};
+  const TopicTag tag = use_implicit_topic(lab);
+  const auto members = lab.at(1).core->topic(tag)->members;
+  lab.drop = [](const Lab::Packet& packet, wire::Kind kind) {
+    return packet.to == 3 && kind >= wire::Kind::roster_join && kind <= wire::Kind::roster_spread;
+  };
+  lab.open(3, Use::subscribe);
+  lab.pass(milliseconds{200});
+  ASSERT_EQ(lab.at(1).core->topic(tag)->members, members + 1);
+
+  lab.at(3).core->close_topic(lab.now(), tag, Use::subscribe);
+  lab.settle(3);
+  lab.pass(milliseconds{500});
+
+  EXPECT_EQ(lab.at(1).core->topic(tag)->members, members);
+}
+
+TEST(Lifecycle, APatternWithAFastClockGetsTheFirstEventOfANewTopic) {
+  Lab lab{overlay_size};
+  lab.pass(seconds{5});
+  lab.at(1).self.started_us += std::chrono::microseconds{minutes{60}}.count();
+  ASSERT_TRUE(lab.at(1).core->subscribe_pattern(lab.now(), "#"));
+
+  lab.drop = [](const Lab::Packet& packet, wire::Kind) { return packet.to == 1; };
+  const TopicTag tag = lab.open(2, Use::publish);
+  lab.pass(milliseconds{100});
+  lab.open(3, Use::subscribe);
+  lab.pass(milliseconds{500});
+  lab.publish(2, tag, "first");
+  lab.pass(milliseconds{100});
+  lab.drop = nullptr;
+  lab.pass(seconds{30});
+
+  EXPECT_EQ(times(lab.at(1), "first"), 1U);
+}
+
 TEST(Lifecycle, TwoDeclarationsStillConflict) {
   Lab lab{2};
   lab.pass(seconds{5});

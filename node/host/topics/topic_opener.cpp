@@ -146,6 +146,9 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
     return false;
   }
   if (!handles_.find(*pending.tag)) {
+    // The topic was removed meanwhile. A plain use opens whatever has the name now.
+    pending.tag.reset();
+    if (!request.contract && now < pending.deadline) return false;
     request.answer.give(open_error(Errc::conflict, pending.name));
   } else if (core_.topic_ready(*pending.tag) && (!pending.declares || core_.topic_accepted(*pending.tag))) {
     request.answer.give(handles_.acquire(*pending.tag, pending.name));
