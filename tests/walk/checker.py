@@ -131,10 +131,14 @@ class Topic:
         return not self.is_contested(mark) and (contract.disk or not contract.uniform or self.keeps_memory(mark))
 
     def mark_of(self, event):
-        """The declaration that the event's receipt refers to, or None if that is uncertain.
+        """The declaration that the event's receipt refers to, or None if that is uncertain."""
+        mark = self.mark_in_force(event)
+        later = [removal for removal in self.removals if removal.ended > event.began]
+        again = [change for change in self.declarations if change.mark == mark]
+        return None if any(change.ended > removal.began for removal in later for change in again) else mark
 
-        In a whole overlay a declaration binds every node as soon as `topic create` has returned.
-        """
+    def mark_in_force(self, event):
+        """In a whole overlay a declaration binds every node as soon as `topic create` has returned."""
         done = [change for change in self.declarations if change.answer == "done" and change.ended < event.began]
         if done and event.view.whole:
             newest = max(done, key=lambda change: change.began)
@@ -145,6 +149,9 @@ class Topic:
     def same_life(self, one, other):
         if not any(removal.began < max(one.ended, other.ended) for removal in self.removals):
             return True
+        span = (min(one.began, other.began), max(one.ended, other.ended))
+        if any(overlap(span, (removal.began, removal.ended)) for removal in self.removals):
+            return False  # the same contract may have been declared again
         return self.mark_of(one) is not None and self.mark_of(one) == self.mark_of(other)
 
     # What the answer to a publisher promises.
@@ -188,6 +195,9 @@ class Topic:
             return False
         if self.contract.reliability == "unreliable" or not self.is_continuous(self.ending.mark):
             return False
+        # docs/limitations.md: nobody may be able to pass a guest's event to a guest that had lost its node.
+        if event.run.entry and reader.run.entry and reader.run.entry.ended < event.ended:
+            return False
         survivors = [items for other, items in self.readers if other.kind == "live" and other.ended == NEVER]
         if any(item.get("payload") == event.payload for items in survivors for _, item in items):
             return True
@@ -224,11 +234,11 @@ class Topic:
             yield from ((rule, f"{describe(reader)} got {payloads}") for rule, payloads in wrong.items() if payloads)
 
     def repeated(self, items):
-        """The events that came twice. Those of an implicit topic come again when a uniform topic replaces it."""
+        """The events that came twice. Events may come again when their topic gives way to a uniform one."""
         uniform = any(contract.uniform for contract in self.contracts.values())
         seen, twice = set(), []
         for _, item in items:
-            if uniform and is_state(item, "topic_refused") and "was declared" in item.get("detail", ""):
+            if uniform and is_state(item, "topic_refused") and "declar" in item.get("detail", ""):
                 seen.clear()
             if item["t"] == "event":
                 twice += [item["payload"]] if item["payload"] in seen else []
@@ -260,7 +270,8 @@ class Topic:
             elif event.receipt.get("number"):
                 owners[f"generation {event.receipt['generation']}", event.receipt["number"]].add(payload)
         for (scope, number), payloads in owners.items():
-            if len(payloads) > 1:
+            events = [self.events[payload] for payload in payloads]
+            if any(self.same_life(a, b) for a, b in combinations(events, 2)):
                 yield "number", f"{sorted(payloads)} have the number {number} in {scope}"
 
     def sequences(self):
@@ -290,6 +301,9 @@ class Topic:
         for key, seen in positions.items():
             if (in_order or key == "numbers") and seen != sorted(set(seen)):
                 yield "order", f"{describe(reader)} got {key} in the order {seen}"
+            if key == "numbers":  # an event that was delivered under a void number is not delivered again
+                if max(seen) - min(seen) + 1 - len(set(seen)) <= self.voided(reader):
+                    continue
             if key != "numbers" and (not finished or "numbers" in gaps):
                 continue
             excused = gaps[key] + (gaps[("a" * 52, 0)] if key != "numbers" else [])  # a gap may name no publisher
@@ -297,6 +311,15 @@ class Topic:
                        and not any(first <= at <= last for first, last in excused)]
             if missing:
                 yield "hole", f"{describe(reader)} skipped {missing} of {key} without a gap"
+
+    def voided(self, reader):
+        """How many events the reader got under numbers that were later declared void."""
+        numbered = void = 0
+        for _, item in self.items_of(reader):
+            numbered += item["t"] == "event" and bool(item["number"])
+            if is_state(item, "topic_refused") and "void" in item.get("detail", ""):
+                void = numbered
+        return void
 
     def receipts(self):
         for event in self.events.values():
@@ -350,7 +373,8 @@ class Topic:
             since = ready[0]
             if refused and (self.removals or not self.is_continuous(mark)):
                 since = max(since, min(again, default=max(refused)))
-            if wildcard and skewed:  # docs/limitations.md: a pattern may then miss the first events of a topic
+            if wildcard and skewed and not reader.view.met:  # an isolated peer has only clocks to judge a topic's age
+
                 since = max(since, min((at for at, item in items if item["t"] == "event"), default=NEVER))
             owed = [event for event in self.events.values() if event.began > since and (
                 self.is_safe(event, mark) or self.is_held(event) or self.is_spread(event, reader))]

@@ -41,6 +41,7 @@ class Run:
     signalled: bool = False
     pauses: list = field(default_factory=list)  # (from, until)
     clock: int = 0
+    entry: "Run" = None  # the node through which a guest joined
 
 
 @dataclass

@@ -113,7 +113,7 @@ class Walk:
         """Starts a command at a node, or as a guest that joins through the node. Returns it and its peer's run."""
         if not guest:
             return Child(self.cluster, f"{args[0]}-{run.name}", args, node=run.name, **more), run
-        own = Run(f"guest{next(self.serial)}-via-{run.name}", clock=more.get("clock", 0))
+        own = Run(f"guest{next(self.serial)}-via-{run.name}", clock=more.get("clock", 0), entry=run)
         return Child(self.cluster, own.name, [*args, "--join", self.nodes[name].address], **more), own
 
     def change(self, node, topic, args, **declared):
