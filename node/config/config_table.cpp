@@ -101,7 +101,7 @@ constexpr ConfigKey keys[] = {
     {"limits.read_bytes_max", Kind::size, "256KiB", false,
      "bytes read from one link before the next link is served"},
     {"limits.control_queue_bytes_max", Kind::size, "256KiB", false,
-     "control queue size per link; on overflow the link is closed"},
+     "control queue size per link, plus 1 KiB per known topic; on overflow the link is closed"},
     {"limits.reliable_queue_bytes_max", Kind::size, "3MiB", false,
      "reliable event queue size per link; on overflow the link is marked as lagging"},
     {"limits.unreliable_queue_bytes_max", Kind::size, "1MiB", false,

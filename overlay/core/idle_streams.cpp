@@ -31,10 +31,13 @@ std::vector<TopicTag> IdleStreams::release(Time now, std::span<const TopicTag> u
       idle.emplace_back(last_use(*topic), tag);
   }
   std::ranges::sort(idle);
+  // A crowded peer frees a sixteenth of its table at once, so that it does not search again for each topic.
+  const std::size_t keep = topics_.crowded() ? peer_.config.topics_max * 11 / 16 : topics_.all().size();
   std::vector<TopicTag> tags;
   for (const auto& [since, tag] : idle) {
     const TopicState& topic = *topics_.find(tag);
-    if (now - since < (topics_.crowded() ? peer_.config.idle_when_crowded : topic.contract.retain_for)) break;
+    const bool early = topics_.all().size() > keep;
+    if (now - since < (early ? peer_.config.idle_when_crowded : topic.contract.retain_for)) break;
     if (topic.next_own > Seq{1}) released_[tag] = {Seq{topic.next_own.raw() - 1}, now};
     manager_.close(now, tag, Use::publish, std::nullopt);
     tags.push_back(tag);

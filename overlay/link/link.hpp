@@ -57,6 +57,11 @@ class Link {
   // Queues one frame, made of `envelope` (copied) and `body` (kept by reference), until fill() takes it. Only
   // while up(). `now` stamps the frame for queued_age_max; Time{} = never too old.
   Queued queue(Flow flow, Bytes envelope, EventRef body, Time now = Time{});
+  // Raises the limit of the control queue. A smaller value changes nothing.
+  void allow_control_bytes(std::size_t bytes) {
+    std::size_t& most = limits_.queued_bytes_max[static_cast<std::size_t>(Flow::control)];
+    if (bytes > most) most = bytes;
+  }
   // Drops the frames of a class that have not begun to be sent; returns how many.
   std::size_t drop(Flow flow);
 

@@ -191,7 +191,11 @@ void Directory::on(Time now, const LinkInfo& from, const wire::TopicPush& m, Act
 
 void Directory::on(Time now, const LinkInfo& from, const wire::LeasedTopicPush& m, Active active,
                    Effects& fx) {
-  if (m.lease_ms == 0 && !at(m.topic)) return fetched(m.topic, from.id, fx);
+  if (m.lease_ms == 0 &&
+      !at(m.topic)) {  // the sender is about to release it too, so nothing is compared again
+    std::erase_if(fetches_, [&](const Fetch& f) { return f.topic == m.topic; });
+    return;
+  }
   merge_push(now, from, {m.topic, m.version, m.statements},
              std::min<Duration>(std::chrono::milliseconds{m.lease_ms}, config_.lease_max), active, fx);
 }

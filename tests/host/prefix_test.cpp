@@ -84,6 +84,23 @@ TEST(PrefixTopic, ASubscriberStillHearsAPublisherThatDoesNotKnowIt) {
   EXPECT_EQ(*receivers, 1U);
 }
 
+TEST(ImplicitTopics, ALatePatternJoinsMoreThanTheControlQueueHolds) {
+  constexpr std::size_t names = 200;
+  const Options small{.set = {{"limits.control_queue_bytes_max", "16KiB"}}};
+  Peer a = started(small);
+  Peer b = joined(a, small);
+  std::vector<Topic> topics;
+  topics.reserve(names);
+  for (std::size_t i = 0; i < names; ++i) topics.push_back(opened(a, "dev/" + std::to_string(i)));
+  Heard heard;
+  auto pattern = b.subscribe("dev/#", {}, heard.handler());
+  for (Topic& topic : topics) ASSERT_TRUE(topic.wait_members(1, patience));
+  for (Topic& topic : topics) ASSERT_TRUE(topic.publish(bytes("x")));
+
+  EXPECT_EQ(heard.events(names).size(), names);
+  for (const Dropped& drop : b.drops()) EXPECT_NE(drop.reason, "queue_full");
+}
+
 TEST(IdleTopics, MakeRoomAndContinueTheirIdsWhenOpenedAgain) {
   Peer a = started({.set = {{"limits.topics_max", "4"}}});
   std::set<std::uint64_t> ids;

@@ -3,6 +3,8 @@
 // process, on the loopback and with the default configuration. Each name gets one event.
 #include <boato/boato.hpp>
 
+#include <malloc.h>
+
 #include <unistd.h>
 
 #include <algorithm>
@@ -28,6 +30,7 @@ constexpr const char* usage = R"(usage: boato-bench-names MODE NAMES [NAMES_PER_
   prefix       names in one prefix topic; the second peer subscribes to dev/#
   one          as prefix, but all events go to one name
   implicit     implicit topics that stay open; the second peer subscribes to dev/#
+  late         as implicit, but the second peer subscribes when all topics exist
   short        implicit topics that are used once; the two peers publish in turn
   short-heard  implicit topics that are used once; the second peer subscribes to dev/#
 )";
@@ -62,6 +65,7 @@ class Run {
  private:
   [[nodiscard]] bool in_prefix() const { return mode_ == "prefix" || mode_ == "one"; }
   void subscribe();
+  void open_all_first();
   void publish(std::size_t from, std::size_t to);
   void report(std::size_t done);
 
@@ -85,6 +89,20 @@ void Run::subscribe() {
   if (in_prefix()) static_cast<void>(held_.front().wait_members(1, patience));
 }
 
+void Run::open_all_first() {
+  for (std::size_t i = 0; i < names_; ++i)
+    held_.push_back(must(first_.topic("dev/" + std::to_string(i), {}, patience)));
+  const auto count_ready = [&] {
+    return static_cast<std::size_t>(std::ranges::count(second_.topics(), true, &TopicInfo::ready));
+  };
+  const auto began = Clock::now();
+  subscribe();
+  while (count_ready() < names_ && Clock::now() < began + patience)
+    std::this_thread::sleep_for(std::chrono::milliseconds{500});
+  std::printf("%zu topics ready after %.1f s\n", count_ready(),
+              std::chrono::duration<double>{Clock::now() - began}.count());
+}
+
 // Opening all names of a group first lets their events share batches.
 void Run::publish(std::size_t from, std::size_t to) {
   std::vector<Topic> topics;
@@ -101,18 +119,22 @@ void Run::publish(std::size_t from, std::size_t to) {
 
 void Run::report(std::size_t done) {
   const double seconds = std::chrono::duration<double>{Clock::now() - start_}.count();
-  std::printf("%9zu %8.1f %10zu %8zu %13.1f\n", done, seconds, delivered_.load(), second_.topics().size(),
-              resident_bytes() / mebibyte);
+  std::printf("%9zu %8.1f %10zu %8zu %13.1f %9.1f\n", done, seconds, delivered_.load(),
+              second_.topics().size(), resident_bytes() / mebibyte,
+              static_cast<double>(::mallinfo2().uordblks) / mebibyte);
   std::fflush(stdout);
 }
 
 bool Run::measure() {
   if (!second_.ready(patience)) return false;
-  subscribe();
   const double before = resident_bytes();
+  if (mode_ == "late")
+    open_all_first();
+  else
+    subscribe();
   const std::size_t step = std::max<std::size_t>(names_ / 10, 1), group = in_prefix() ? 250 : 10;
   start_ = Clock::now();
-  std::puts("    names  seconds  delivered  records  resident MiB");
+  std::puts("    names  seconds  delivered  records  resident MiB  heap MiB");
   for (std::size_t done = 0; done < names_;) {
     const std::size_t to = std::min({done + group, (done / step + 1) * step, names_});
     publish(std::exchange(done, to), to);
@@ -124,13 +146,17 @@ bool Run::measure() {
   report(names_);
   std::printf("%zu of %zu delivered, %zu gaps, %.0f B per name for both peers together\n", delivered_.load(),
               expected, gaps_.load(), (resident_bytes() - before) / static_cast<double>(names_));
+  for (const Peer* peer : {&first_, &second_})
+    for (const Dropped& drop : peer->drops())
+      if (drop.topic.empty())
+        std::printf("dropped: %s, %zu\n", drop.reason.c_str(), static_cast<std::size_t>(drop.count));
   return delivered_ == expected && gaps_ == 0;
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
-  const std::vector<std::string_view> modes{"prefix", "one", "implicit", "short", "short-heard"};
+  const std::vector<std::string_view> modes{"prefix", "one", "implicit", "late", "short", "short-heard"};
   const std::size_t names = argc > 2 ? std::strtoull(argv[2], nullptr, 10) : 0;
   if (names == 0 || argc > 4 || std::ranges::count(modes, std::string_view{argv[1]}) == 0) {
     std::fputs(usage, stderr);

@@ -155,6 +155,11 @@ void Network::send(Time now, LinkId link, Flow flow, Bytes envelope, EventRef bo
   const auto drop = [&](DropReason why, std::uint64_t frames = 1) {
     parts_.dropped({why, topic_of(flow, envelope), c->peer, frames});
   };
+  // A new pattern, a new link or a shutdown sends a few frames for every topic at once.
+  constexpr std::size_t control_bytes_per_topic = 1024;
+  if (flow == Flow::control)
+    c->link->allow_control_bytes(parts_.settings->link.queued_bytes_max[0] +
+                                 control_bytes_per_topic * parts_.core->directory().size());
   switch (c->link->queue(flow, envelope, std::move(body), now)) {
     case Link::Queued::ok: break;
     case Link::Queued::dropped_oldest:

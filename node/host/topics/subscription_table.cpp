@@ -153,14 +153,15 @@ std::shared_ptr<const Predicate> SubscriptionTable::domain_filter(const Route& r
 }
 
 void SubscriptionTable::mark_interest_changed(Route& route) {
-  route.interest_changed = true;
-  interests_changed_ = true;
+  if (!std::exchange(route.interest_changed, true)) changed_interests_.push_back(route.tag);
 }
 
 void SubscriptionTable::flush_interests(Time now) {
-  if (!std::exchange(interests_changed_, false)) return;
   std::vector<const Predicate*> filters;
-  for (auto& [tag, route] : routes_) {
+  for (const TopicTag tag : std::exchange(changed_interests_, {})) {
+    const auto found = routes_.find(tag);
+    if (found == routes_.end()) continue;
+    Route& route = found->second;
     if (!std::exchange(route.interest_changed, false) || route.subscribers.empty()) continue;
     filters.clear();
     for (const Subscriber& subscriber : route.subscribers) filters.push_back(subscriber.filter());

@@ -85,7 +85,7 @@ class SubscriptionTable {
   // Returns the feed's predicate, restricted to the domain's topics that the feed subscribed to. Returns null
   // if the route is not a domain or the feed subscribed to the whole domain.
   [[nodiscard]] std::shared_ptr<const Predicate> domain_filter(const Route& route, const Feed& feed) const;
-  [[nodiscard]] bool interests_changed() const { return interests_changed_; }
+  [[nodiscard]] bool interests_changed() const { return !changed_interests_.empty(); }
   // Sends the changed interests to the core. Do not call this while the core drains its effects: the effects
   // of the call would be lost.
   void flush_interests(Time now);
@@ -105,7 +105,7 @@ class SubscriptionTable {
   std::map<TopicTag, Route> routes_;
   mutable const Route* last_found_ = nullptr;  // caches the result of find_route()
   std::vector<ReadyWait> ready_waits_;
-  bool interests_changed_ = false;  // true if any route has interest_changed set
+  std::vector<TopicTag> changed_interests_;  // the routes that have interest_changed set
 };
 
 }  // namespace boato

@@ -213,7 +213,10 @@ bool TopicOpener::awaits_discovery(Time now, PendingOpen& pending, const TopicRe
   const bool usable = carrier && (!carrier->contacts.empty() || !carrier->replicas.empty());
   const bool certain = carrier && !may_have_other_carrier(pending, *carrier);
   if (usable && certain) return false;
-  if (!core_.settled() && now < pending.queued_at + core_.settle_within()) return true;
+  // In a busy overlay some record is always on its way. After the first comparison, the lookup is enough.
+  compared_once_ = compared_once_ || core_.directory().compared();
+  const bool settled = core_.settled() || (compared_once_ && core_.joined());
+  if (!settled && now < pending.queued_at + core_.settle_within()) return true;
   if (certain) return false;
   // A known topic without a carrier is in a domain whose record has not arrived yet.
   if (!carrier && core_.directory().find(pending.name)) return true;

@@ -105,6 +105,7 @@ class TopicOpener {
   HistoryFeeds& history_;
   PrefixMover& prefixes_;
   bool rerouted_ = false;
+  bool compared_once_ = false;
   std::vector<PendingOpen> pending_;
   std::vector<std::pair<TopicTag, std::string>> closed_domain_topics_;  // each with the reason
   std::vector<std::pair<Feed*, std::string>> reopening_;                // each with the reason
