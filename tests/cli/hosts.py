@@ -7,11 +7,15 @@ import loopback
 ADDRESSES = itertools.count()
 
 
+def free_address():
+    return loopback.address(next(ADDRESSES))
+
+
 class Host:
     """A node that keeps its address and its arguments across restarts."""
 
     def __init__(self, test, name, *args, join=None, disk=True):
-        self.lab, self.name, self.address = test.lab, name, loopback.address(next(ADDRESSES))
+        self.lab, self.name, self.address = test.lab, name, free_address()
         self.args = list(args) + (["--data-dir", self.lab.path(name)] if disk else [])
         self.join = join.address if join else None
         self.env = {"BOATO_NODE_NAME": name}

@@ -6,7 +6,7 @@ import shutil
 import signal
 
 import lab
-from hosts import Host, payloads
+from hosts import Host, free_address, payloads
 from lab import until
 
 
