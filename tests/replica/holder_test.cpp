@@ -217,6 +217,26 @@ TEST_F(Holding, OfABatchThatItHasInPartItAsksForTheRestToBeKept) {
   EXPECT_EQ(appends, 5U);
 }
 
+TEST_F(Holding, AForgottenStreamContinuesAtTheFloorThatTheStoreReports) {
+  keep(batch(9, 1));
+  answer();
+  const auto any = [](const KeptStream&) { return true; };
+  holder->forget_expired(any);
+  EXPECT_EQ(holder->kept().size(), 1U);
+  holder->on_floor(tag_of_stream(9), Seq{1});
+  holder->forget_expired(any);
+  EXPECT_EQ(holder->kept().size(), 0U);
+
+  keep(batch(9, 2));
+
+  const auto writes = journal.take(now);
+  ASSERT_TRUE(writes.has_value());
+  EXPECT_TRUE(std::ranges::any_of(writes->ops,
+                                  [](const auto& op) { return std::holds_alternative<RaiseFloor>(op); }));
+  holder->on_floor(tag_of_stream(9), Seq{1});
+  EXPECT_EQ(holder->stored_upto(tag_of_stream(9)), Seq{1});
+}
+
 TEST_F(Holding, TakesNoMoreStreamsThanItMay) {
   config.streams_max = 1;
   keep(batch(9, 1));

@@ -141,6 +141,18 @@ TEST(Retention, AReplicaBeginsAtAFloor) {
   EXPECT_THAT(held(lab), ElementsAre(Piece{1, 11, 2}));
 }
 
+TEST(Retention, AFloorOfZeroIsAnsweredWithTheRealFloor) {
+  Lab lab;
+  lab.start();
+  ASSERT_TRUE(lab.keep(RaiseFloor{slot, test_topic, publisher(1), Incarnation{5}, Seq{10}}));
+  lab.answers.clear();
+
+  ASSERT_TRUE(lab.keep(RaiseFloor{slot, test_topic, publisher(1), Incarnation{5}, Seq{0}}));
+
+  ASSERT_EQ(lab.answers.at(0).floors.size(), 1U);
+  EXPECT_EQ(lab.answers.at(0).floors.at(0).floor, Seq{10});
+}
+
 TEST(Retention, WhatACursorNeedsOutlivesAgeAndNumberNotTheBytes) {
   Lab lab;
   const std::uint64_t each = content(1, 2, 1).size();
