@@ -360,6 +360,8 @@ void TotalOrder::let_go_refused() {
 
 // --- time
 
+constexpr unsigned old_log_waits = 2;  // further waits of hole_at_first
+
 void TotalOrder::plan(Time now) {
   if (next_ == 0 || runs_.empty()) {
     ask_at_ = hole_at_ = never;
@@ -379,6 +381,12 @@ void TotalOrder::on_deadline(Time now, Effects& fx) {
   // A process that has slept has asked nobody meanwhile.
   if (hole_at_ < now - std::chrono::seconds{1}) hole_at_ = now + config_.hole_at_first;
   if (hole_at_ > now) return;
+  // Records of the old log may come from voters that are gone. Only anti-entropy finds those, which is slow.
+  if (old_ && old_->due < runs_.front().number && old_->runs.empty() && old_->waits < old_log_waits) {
+    ++old_->waits;
+    hole_at_ = now + config_.hole_at_first;
+    return;
+  }
   hole_at_ = never;
   const GapReason reason = first_ && next_ == 1 && !old_ ? GapReason::expired : GapReason::lost;
   if (old_) go_on_from_old_log();

@@ -147,6 +147,7 @@ class TotalOrder {
     std::uint64_t generation = 0;
     std::uint64_t due = 0;   // the number that was
     Ring<NumberedRun> runs;  // by number
+    unsigned waits = 0;
   };
   static std::size_t cost(const Held& item) {
     return item.bytes.empty() ? 0 : item.bytes.size() + sizeof(Held);
