@@ -119,6 +119,7 @@ void Reconfigurator::apply_configuration(Time now, TopicState& topic, const Topi
   if (r.succession) r.succession->on_change(now);
   if (r.succession && wire::is_recovery(r.number)) r.succession->hurry(now);
   r.wake(now);
+  replicas_.report_quorum(topic);
   if (!r.holder && named && !topic.numbers) become_replica(now, topic, record);
   if (!topic.on_disk()) r.whole = r.number;
   if (topic.replica()) {

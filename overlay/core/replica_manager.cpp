@@ -255,7 +255,7 @@ void ReplicaManager::on_deadline(Time now, TopicState& topic) {
 void ReplicaManager::report_quorum(TopicState& topic) {
   Replication& r = *topic.replication;
   const bool needed = topic.publishers > 0 || !topic.readings.empty();
-  const bool minority = needed && r.links.minority();
+  const bool minority = needed && r.links.minority() && r.links.reachable() < r.set.quorum();
   if (std::exchange(r.told_minority, minority) == minority || !needed) return;
   const auto reachable = r.links.reachable();
   if (!minority) return peer_.fx.tell({TopicNotice::Kind::quorum_back, topic.tag, {}, reachable, {}});

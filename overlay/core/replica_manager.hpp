@@ -49,11 +49,11 @@ class ReplicaManager {
   void on(const LinkInfo& from, const wire::Settled& message);
   void on(const LinkInfo& from, const wire::Expired& message);
   void on_deadline(Time now, TopicState& topic);
+  void report_quorum(TopicState& topic);
 
  private:
   void start_reconfiguration_machine(Time now, TopicState& topic, const TopicRecord& record);
   void restore(Time now, TopicState& topic, const StoredTopic& stored);
-  void report_quorum(TopicState& topic);
 
   PeerContext& peer_;
   TopicTable& topics_;
