@@ -313,11 +313,11 @@ class Topic:
                 yield "hole", f"{describe(reader)} skipped {missing} of {key} without a gap"
 
     def voided(self, reader):
-        """How many events the reader got under numbers that were later declared void."""
+        """How many events the reader got before the sequence numbers last restarted."""
         numbered = void = 0
         for _, item in self.items_of(reader):
             numbered += item["t"] == "event" and bool(item["number"])
-            if is_state(item, "topic_refused") and "void" in item.get("detail", ""):
+            if is_state(item, "topic_refused") and "sequence numbers" in item.get("detail", ""):
                 void = numbered
         return void
 
