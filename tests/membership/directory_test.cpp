@@ -120,7 +120,7 @@ TEST(Directory, RefusesBadNamesAndContractsBeyondTheirLimits) {
   many.replicas = 10;
 
   EXPECT_EQ(declare(world, 0, "a//b").error(), Errc::bad_name);
-  EXPECT_EQ(declare(world, 0, "a/#").error(), Errc::bad_name);
+  EXPECT_EQ(declare(world, 0, "a/+").error(), Errc::bad_name);
   EXPECT_EQ(declare(world, 0, "a", many).error(), Errc::too_large);
 }
 
