@@ -153,6 +153,8 @@ class Rolling(lab.LabTest):
                 old.pub(name, "before", "--wait-subs", "2")
                 for subscriber in subscribers:
                     subscriber.need(lambda: subscriber.objects("event"), "the first event")
+                # docs/upgrading.md: old replicas may need longer than one attempt waits.
+                until(lambda: new.attempt("topic", "create", name, *options).code != 6, "the replicas accept the topic")
                 contract = new.run("topic", "create", name, *options)[0]["contract"]
                 for host in self.replicas:
                     self.await_contract(host, name, contract)
