@@ -289,6 +289,8 @@ TEST(Total, GoesOnWhereANewLogGoesOnFromTheOldOne) {
   lab.take();
 
   lab.number(lab.a, 6, 6, 1, 2);  // its founder knew numbers up to 5, and we those up to 3
+  for (int wait = 0; wait < 2; ++wait) lab.pass(TotalConfig{}.hole_at_first);
+  EXPECT_THAT(lab.take(), ElementsAre());  // the records 4 and 5 may still come
   lab.pass(TotalConfig{}.hole_at_first);
   EXPECT_THAT(lab.take(), ElementsAre("gap 4-5", "6:a6"));
 
