@@ -53,6 +53,8 @@ class TopicManager {
   // Like open(), but it opens the topic of this very name, without regard to domains.
   Result<TopicTag, Errc> open_carrier(Time now, std::string_view name,
                                       const std::optional<Contract>& contract, Use use, const Taking& taking);
+  // Creates the state of a topic that is not open, even if the table is full.
+  TopicState& instantiate(Time now, const TopicRecord& record);
   // Finds or instantiates the topic of a record without counting a use. Null: too many topics are open, and
   // the drop is counted against `cause`.
   TopicState* ensure_open(Time now, const TopicRecord& record, const PeerId& cause);
@@ -67,7 +69,6 @@ class TopicManager {
   void leave_all(Time now);
 
  private:
-  TopicState& instantiate(Time now, const TopicRecord& record);
   void start_replay(Time now, TopicState& topic, const TopicRecord& record, std::uint64_t last);
   void match_patterns(Time now, const TopicRecord& named, bool is_news = false);
   void update_orders(TopicState& topic);

@@ -62,8 +62,8 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
        implicit ? winner.name + " was declared: its new contract applies from here on"
                 : "another declaration of " + winner.name + " is older: open it again with its contract"});
 
-  TopicState* topic = manager_.ensure_open(now, winner, winner.creator);
-  BOATO_CHECK(topic != nullptr);  // the old topic has freed its place
+  // The topic takes the place of the old one. Order channels can keep the table full all the same.
+  TopicState* topic = &manager_.instantiate(now, winner);
   topic->subscribers = snapshot.subscribers;
   topic->publishers = snapshot.publishers;
   topic->patterns = snapshot.patterns;

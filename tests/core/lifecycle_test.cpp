@@ -246,6 +246,20 @@ TEST(Lifecycle, APatternWithAFastClockGetsTheFirstEventOfANewTopic) {
   EXPECT_EQ(times(lab.at(1), "first"), 1U);
 }
 
+TEST(Lifecycle, ATopicMovesWhileAnOrderChannelKeepsTheTableFull) {
+  CoreConfig config;
+  config.topics_max = 2;
+  Lab lab{2, config};
+  const TopicTag tag = lab.open(0, Use::subscribe);
+  lab.open(0, Use::subscribe, Contract{.order = Order::total, .replicas = 1}, "ordered");
+  lab.pass(seconds{5});
+  const Contract declared{.retain_for = minutes{20}};
+
+  lab.open(0, Use::publish, declared);
+
+  EXPECT_EQ(lab.at(0).core->topic(tag)->contract, declared);
+}
+
 TEST(Lifecycle, TwoDeclarationsStillConflict) {
   Lab lab{2};
   lab.pass(seconds{5});
