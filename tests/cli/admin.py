@@ -4,24 +4,15 @@
 import json
 
 import lab
-from hosts import Host, payloads
+from hosts import ClusterTest, payloads
 from lab import until
 
 ORDERS = ("fifo", "total")
 
 
-class Cluster(lab.LabTest):
-    def cluster(self, *args, names="abc", **how):
-        first = Host(self, names[0], *args, **how)
-        hosts = [first] + [Host(self, name, *args, join=first, **how) for name in names[1:]]
-        for host in hosts:
-            until(lambda: len(host.run("peers", "--json").objects()) == len(hosts) - 1, "all nodes are linked")
-        return hosts
-
+class Cluster(ClusterTest):
     def done(self, host, *args):
-        result = host.run(*args, "--json")
-        self.assertEqual(result.code, 0, result.error)
-        return (result.objects() or [None])[0]
+        return (super().done(host.run(*args, "--json")).objects() or [None])[0]
 
     def fill(self, host, *args):
         """Creates one disk topic for each order, named after the order, with the events 1 to 3."""

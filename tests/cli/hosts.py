@@ -2,6 +2,7 @@
 """Nodes that a test stops and starts again."""
 import itertools
 
+import lab
 import loopback
 
 ADDRESSES = itertools.count()
@@ -50,3 +51,16 @@ class Host:
 
 def payloads(subscriber):
     return [event["payload"] for event in subscriber.objects("event")]
+
+
+class ClusterTest(lab.LabTest):
+    def cluster(self, *args, names="abc", **how):
+        first = Host(self, names[0], *args, **how)
+        hosts = [first] + [Host(self, name, *args, join=first, **how) for name in names[1:]]
+        for host in hosts:
+            lab.until(lambda: len(host.run("peers", "--json").objects()) >= len(hosts) - 1, "all nodes are linked")
+        return hosts
+
+    def done(self, result):
+        self.assertEqual(result.code, 0, result.error)
+        return result

@@ -6,22 +6,11 @@ import shutil
 import signal
 
 import lab
-from hosts import Host, free_address, payloads
+from hosts import ClusterTest, Host, free_address, payloads
 from lab import until
 
 
-class Lifecycle(lab.LabTest):
-    def cluster(self, *args, **how):
-        first = Host(self, "a", *args, **how)
-        hosts = [first] + [Host(self, name, *args, join=first, **how) for name in "bc"]
-        for host in hosts:
-            until(lambda h=host: len(h.run("peers", "--json").objects()) >= 2, f"{host.name} knows the others")
-        return hosts
-
-    def done(self, result):
-        self.assertEqual(result.code, 0, result.error)
-        return result
-
+class Lifecycle(ClusterTest):
     def test_an_event_published_right_after_the_creation_is_stored(self):
         a, b, c = self.cluster()
         for number in range(5):

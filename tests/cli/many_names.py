@@ -3,22 +3,10 @@
 """Prefix topics and many implicit topics, on real processes."""
 import lab
 from causal import Client
-from lab import until
-from lifecycle import Host, payloads
+from hosts import ClusterTest, Host, payloads
 
 
-class ManyNames(lab.LabTest):
-    def cluster(self, *args, **how):
-        first = Host(self, "a", *args, **how)
-        hosts = [first] + [Host(self, name, *args, join=first, **how) for name in "bc"]
-        for host in hosts:
-            until(lambda h=host: len(h.run("peers", "--json").objects()) >= 2, f"{host.name} knows the others")
-        return hosts
-
-    def done(self, result):
-        self.assertEqual(result.code, 0, result.error)
-        return result
-
+class ManyNames(ClusterTest):
     def test_names_are_stored_right_after_the_creation_and_survive_a_restart(self):
         a, b, c = self.cluster()
         for prefix, order in (("log", "fifo"), ("ord", "total")):
