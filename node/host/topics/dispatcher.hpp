@@ -22,8 +22,8 @@ class Dispatcher {
   // --- Output of the core
   void on_delivery(const Delivery& delivery);
   void on_gap(const GapNotice& notice);
-  // Handles the notices `lagging`, `member_joined`, `member_left`, `renumbered` and `moved`. A feed receives
-  // none of them before its first `ready`.
+  // Handles the notices `lagging`, `member_joined`, `member_left`, `renumbered` and `moved`. Before its first
+  // `ready`, a feed receives only the last two, and only if it already has events.
   void on_topic_change(const Route& route, const TopicNotice& notice);
   // A pattern matched a topic that does not provide the requested order. Notifies each such feed once.
   void on_order_mismatch(const TopicNotice& notice);

@@ -24,8 +24,8 @@ class PublishPump {
 
   void on_acknowledged(const TakenNotice& notice);
   void on_ordered(const OrderedNotice& notice);
-  // The notice `no_quorum` fails the waiting receipts. Any other notice ends that state.
   void on_no_room(const TopicNotice& notice);
+  // The notice `no_quorum` fails the waiting receipts. Any other notice ends that state.
   void on_quorum_change(const TopicNotice& notice);
   // An event addressed to one of several members was not accepted by the first of them. The next pump()
   // publishes the event again for the remaining members.

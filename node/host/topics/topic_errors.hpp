@@ -9,10 +9,10 @@
 
 namespace boato {
 
-// Explains an error code of PeerCore::open_topic or PeerCore::subscribe_pattern.
 [[nodiscard]] Error under_prefix_error(const std::string& name, const std::string& prefix);
 // Names the limit that was reached: the directory's, or else the number of open topics.
 [[nodiscard]] Error limit_error(const std::string& name, bool directory_full);
+// Explains an error code of PeerCore::open_topic or PeerCore::subscribe_pattern.
 [[nodiscard]] Error open_error(Errc code, const std::string& name);
 // Names the fields in which a declaration differs from the existing topic.
 [[nodiscard]] Error conflict_error(const std::string& name, const Contract& existing,
