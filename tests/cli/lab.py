@@ -97,8 +97,8 @@ class Process:
 
 
 class Node(Process):
-    def __init__(self, lab, name, *args, join=None, env=None, listen="127.0.0.1:0", wait=True):
-        words = [BOATO, "node", "--name", name, "--listen", listen]
+    def __init__(self, lab, name, *args, join=None, env=None, listen="127.0.0.1:0", wait=True, enter=()):
+        words = [*enter, BOATO, "node", "--name", name, "--listen", listen]
         if join:
             words += ["--join", join.address if isinstance(join, Node) else join]
         self.address = self.id = None
@@ -146,9 +146,9 @@ class Lab:
         env.update(more or {})
         return env
 
-    def run(self, *args, stdin=b"", stdout=subprocess.PIPE, env=None, within=PATIENCE):
-        return Result(subprocess.run([BOATO, *args], input=stdin, stdout=stdout, stderr=subprocess.PIPE, env=self.env(env),
-                                     cwd=self.folder, timeout=within))
+    def run(self, *args, stdin=b"", stdout=subprocess.PIPE, env=None, within=PATIENCE, enter=()):
+        return Result(subprocess.run([*enter, BOATO, *args], input=stdin, stdout=stdout, stderr=subprocess.PIPE,
+                                     env=self.env(env), cwd=self.folder, timeout=within))
 
     def run_full(self, *args):
         """With an output that takes nothing, as of a full disk."""
@@ -158,10 +158,11 @@ class Lab:
     def node(self, name, *args, **more):
         return Node(self, name, *args, **more)
 
-    def sub(self, name, *args, env=None, **more):
+    def sub(self, name, *args, env=None, enter=(), **more):
         """A subscriber that is ready: nothing published from here on is missed."""
         read, write = os.pipe()
-        process = Process(self, f"sub-{name}", [BOATO, "sub", *args, "--ready-fd", str(write)], env=env, pass_fds=(write,), **more)
+        process = Process(self, f"sub-{name}", [*enter, BOATO, "sub", *args, "--ready-fd", str(write)], env=env,
+                          pass_fds=(write,), **more)
         os.close(write)
         try:
             if not select.select([read], [], [], PATIENCE)[0] or not os.read(read, 100).startswith(b"ready"):

@@ -71,6 +71,12 @@ function(boato_script_test name label script)
   endif()
 endfunction()
 
+# boato_network_test(<name>): runs networks/<name>.py. It is skipped where network namespaces are not available.
+function(boato_network_test name)
+  boato_script_test(${name} networks networks/${name}.py)
+  set_tests_properties(networks.${name} PROPERTIES SKIP_RETURN_CODE 77 RUN_SERIAL OFF)
+endfunction()
+
 # boato_fuzz(<name> <source>... [LINK <target>...]): bin/fuzz-<name>, only with BOATO_BUILD_FUZZ.
 function(boato_fuzz name)
   if(NOT BOATO_BUILD_FUZZ)

@@ -19,13 +19,15 @@ group() {
   local name="$1" log="$logs/${1// /-}.log" from=$SECONDS word=ok note=
   shift
   "$@" >"$log" 2>&1 </dev/null || { word=FAILED; failed+=("$name"); }
-  local total bad
+  local total bad skipped
   # ctest ends with "97% tests passed, 3 tests failed out of 120".
   read -r bad total < <(sed -n 's/^[0-9]*% tests passed, \([0-9]*\) tests\? failed out of \([0-9]*\)$/\1 \2/p' "$log" | tail -1) || true
   if [ -n "${total:-}" ]; then
-    tests_passed=$((tests_passed + total - bad))
+    skipped="$(grep -c '\*\*\*Skipped' "$log")"
+    tests_passed=$((tests_passed + total - bad - skipped))
     tests_failed=$((tests_failed + bad))
     note="$total tests"
+    [ "$skipped" -eq 0 ] || note+=", $skipped skipped"
   fi
   printf '%-7s%-24s%5d s  %s\n' "$word" "$name" $((SECONDS - from)) "$note"
   if [ "$word" = FAILED ]; then
