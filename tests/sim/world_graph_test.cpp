@@ -78,6 +78,30 @@ TEST(Trees, APeerThatLiesDoesNotCloseACircle) {
   EXPECT_THAT(tree.without, testing::ElementsAre("e"));
 }
 
+TEST(Formats, MarkRelayedLinks) {
+  using testing::HasSubstr;
+  boato::Graph graph;
+  graph.event = {"news", "a", 1, 1};
+  graph.peers["a"] = {.answered = true, .way = Way::own};
+  graph.peers["b"] = {.answered = true, .way = Way::tree, .from = "a", .hops = 1};
+  const auto marks = [](const boato::Graph& g) {
+    return show_text(g, false) + dot_text(g) + svg_text(g) + tree_text(g, false);
+  };
+  graph.tell("a", "b", {.active = true});
+  EXPECT_THAT(marks(graph), testing::Not(testing::AnyOf(HasSubstr("relayed"), HasSubstr("dashed"))));
+
+  graph.tell("b", "a", {.active = true, .relayed = true});
+  const auto read = boato::Graph::parse(json_text(graph));
+
+  ASSERT_TRUE(read);
+  EXPECT_EQ(boato::measure(*read).relayed, 1U);
+  EXPECT_THAT(show_text(*read, false), HasSubstr("b  active (relayed)"));
+  EXPECT_THAT(show_text(*read, true), HasSubstr(R"("relayed":true)"));
+  EXPECT_THAT(tree_text(*read, false), HasSubstr("b  b (relayed)"));
+  EXPECT_THAT(dot_text(*read), HasSubstr("style=dashed"));
+  EXPECT_THAT(svg_text(*read), HasSubstr("relayed dotted purple"));
+}
+
 TEST(Trees, NamesOfPeersAreTameInPictures) {
   boato::Graph graph;
   graph.event = {"a<b&c", "a", 1, 1};

@@ -108,6 +108,7 @@ std::optional<Graph> Graph::parse(std::string_view json) {
                  {.active = told.value("active", false),
                   .mesh = told.value("mesh", false),
                   .finger = told.value("finger", false),
+                  .relayed = told.value("relayed", false),
                   .rtt_us = told.value("rtt_us", std::int64_t{0})});
     }
   }
@@ -120,6 +121,7 @@ void Graph::tell(const std::string& from, const std::string& other, const GraphL
   link.active |= told.active;
   link.mesh |= told.mesh;
   link.finger |= told.finger;
+  link.relayed |= told.relayed;
   link.rtt_us = std::max(link.rtt_us, told.rtt_us);
 }
 
@@ -131,6 +133,7 @@ GraphStats measure(const Graph& graph) {
   std::vector<std::int64_t> rtts;
   for (const auto& [ends, link] : graph.links) {
     stats.active += link.active ? 1 : 0;
+    stats.relayed += link.relayed ? 1 : 0;
     const bool both_answered = graph.peers.at(ends.first).answered && graph.peers.at(ends.second).answered;
     stats.one_sided += both_answered && link.told_by < 2 ? 1 : 0;
     if (link.rtt_us > 0) rtts.push_back(link.rtt_us);

@@ -29,6 +29,7 @@ struct GraphPeer {
 
 struct GraphLink {
   bool active = false, mesh = false, finger = false;
+  bool relayed = false;  // its bytes travel through other peers
   unsigned told_by = 0;  // 1 or 2 of its ends
   std::int64_t rtt_us = 0;
 };
@@ -50,7 +51,7 @@ struct Graph {
 };
 
 struct GraphStats {
-  std::size_t peers = 0, answered = 0, links = 0, active = 0, one_sided = 0;
+  std::size_t peers = 0, answered = 0, links = 0, active = 0, relayed = 0, one_sided = 0;
   std::size_t components = 0, largest = 0;  // over active links
   std::size_t degree_min = 0, degree_max = 0;
   double degree_mean = 0;

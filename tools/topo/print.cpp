@@ -95,11 +95,19 @@ std::string tree_text(const Graph& graph, bool json) {
     const GraphPeer peer = found == graph.peers.end() ? GraphPeer{} : found->second;
     const auto at = roles.find(id);
     const Roles own = at == roles.end() ? Roles{} : at->second;
+    const auto parent = graph.links.find(std::minmax(id, peer.from));
+    const bool relayed = parent != graph.links.end() && parent->second.relayed;
     if (json) {
-      Json line{
-          {"t", "peer"},           {"id", id},          {"name", peer.name}, {"way", to_string(peer.way)},
-          {"from", peer.from},     {"hops", peer.hops}, {"view", own.view},  {"mesh", own.mesh},
-          {"fingers", own.fingers}};
+      Json line{{"t", "peer"},
+                {"id", id},
+                {"name", peer.name},
+                {"way", to_string(peer.way)},
+                {"from", peer.from},
+                {"hops", peer.hops},
+                {"view", own.view},
+                {"mesh", own.mesh},
+                {"fingers", own.fingers},
+                {"relayed", relayed}};
       if (depth) line["depth"] = *depth;
       text += line_of(line);
       return;
@@ -110,7 +118,7 @@ std::string tree_text(const Graph& graph, bool json) {
                   peer.way == Way::tree ? std::to_string(peer.hops).c_str() : "-", own.view, own.mesh,
                   own.fingers);
     text += columns + std::string(2 * depth.value_or(0), ' ') + name_of(id, peer) + "  " +
-            tame(id.substr(0, 12)) + '\n';
+            tame(id.substr(0, 12)) + (relayed ? " (relayed)\n" : "\n");
   };
   for (const Tree::Row& each : tree.rows) row(each.id, each.depth);
   const auto others = [&](const char* title, const std::vector<std::string>& ids) {
@@ -127,9 +135,13 @@ std::string json_text(const Graph& graph) {
   std::map<std::string, Json> links;
   for (const auto& [ends, link] : graph.links) {
     const auto told = [&](const std::string& other) {
-      return Json{{"peer", other},         {"active", link.active},
-                  {"mesh", link.mesh},     {"finger", link.finger},
-                  {"rtt_us", link.rtt_us}, {"addresses", graph.peers.at(other).addresses}};
+      return Json{{"peer", other},
+                  {"active", link.active},
+                  {"mesh", link.mesh},
+                  {"finger", link.finger},
+                  {"relayed", link.relayed},
+                  {"rtt_us", link.rtt_us},
+                  {"addresses", graph.peers.at(other).addresses}};
     };
     links[ends.first].push_back(told(ends.second));
     links[ends.second].push_back(told(ends.first));
@@ -167,8 +179,10 @@ std::string show_text(const Graph& graph, bool json) {
     for (const auto& [ends, link] : graph.links) {
       if (ends.first != id && ends.second != id) continue;
       const std::string& other = ends.first == id ? ends.second : ends.first;
-      around.push_back(Json{{"peer", other}, {"roles", roles(link)}, {"rtt_us", link.rtt_us}});
-      words += "    " + name_of(other, graph.peers.at(other)) + "  " + roles(link) + '\n';
+      around.push_back(
+          Json{{"peer", other}, {"roles", roles(link)}, {"relayed", link.relayed}, {"rtt_us", link.rtt_us}});
+      words += "    " + name_of(other, graph.peers.at(other)) + "  " + roles(link) +
+               (link.relayed ? " (relayed)\n" : "\n");
     }
     if (json) {
       text += line_of(Json{{"t", "peer"},
@@ -204,7 +218,7 @@ std::string dot_text(const Graph& graph) {
             (link.active ? "black"
              : link.mesh ? "steelblue"
                          : "lightsteelblue") +
-            (link.active ? "" : ", len=2") + "];\n";
+            (link.active ? "" : ", len=2") + (link.relayed ? ", style=dashed" : "") + "];\n";
   }
   return text + "}\n";
 }
@@ -216,6 +230,7 @@ std::string stats_text(const GraphStats& stats, bool json) {
                         {"answered", stats.answered},
                         {"links", stats.links},
                         {"active_links", stats.active},
+                        {"relayed_links", stats.relayed},
                         {"one_sided_links", stats.one_sided},
                         {"components", stats.components},
                         {"largest_component", stats.largest},
@@ -234,6 +249,7 @@ std::string stats_text(const GraphStats& stats, bool json) {
   return row("peers", std::to_string(stats.peers) + " (" + std::to_string(stats.answered) + " answered)") +
          row("links", std::to_string(stats.links) + " (" + std::to_string(stats.active) + " active, " +
                           std::to_string(stats.one_sided) + " reported by one end only)") +
+         row("relayed links", std::to_string(stats.relayed)) +
          row("components", std::to_string(stats.components) + " (the largest has " +
                                std::to_string(stats.largest) + " peers)") +
          row("active neighbours", std::to_string(stats.degree_min) + " to " +

@@ -4,6 +4,7 @@
 #include "tools/topo/print.hpp"
 #include "tools/topo/tree.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cmath>
 #include <cstdio>
@@ -56,6 +57,7 @@ std::string arc(const std::string& a, const std::string& b, const char* style) {
 constexpr const char* finger_style = "stroke=\"#4477cc\" stroke-opacity=\"0.25\" stroke-dasharray=\"4 3\"";
 constexpr const char* active_style = "stroke=\"#555577\" stroke-opacity=\"0.35\"";
 constexpr const char* mesh_style = "stroke=\"#2a9d55\" stroke-opacity=\"0.5\"";
+constexpr const char* relayed_style = "stroke=\"#9b4dca\" stroke-width=\"2.5\" stroke-dasharray=\"1 5\"";
 constexpr const char* tree_style = "stroke=\"#d62828\" stroke-width=\"1.8\"";
 constexpr const char* repair_style = "stroke=\"#e08a00\" stroke-width=\"1.8\" stroke-dasharray=\"6 3\"";
 
@@ -81,9 +83,10 @@ std::string legend(const Graph& graph) {
            "</text>\n";
     y += 18;
   };
+  const bool relayed = std::ranges::any_of(graph.links, [](const auto& link) { return link.second.relayed; });
   if (graph.event) line(summary(graph, grow(graph)));
   line(std::to_string(graph.peers.size()) + " peers: view grey, mesh green, fingers blue" +
-       (graph.event ? "; forwarded red, repaired orange" : ""));
+       (relayed ? ", relayed dotted purple" : "") + (graph.event ? "; forwarded red, repaired orange" : ""));
   return out;
 }
 
@@ -101,6 +104,7 @@ std::string svg_text(const Graph& graph) {
   draw(&GraphLink::finger, finger_style);
   draw(&GraphLink::active, active_style);
   draw(&GraphLink::mesh, mesh_style);
+  draw(&GraphLink::relayed, relayed_style);
   for (const auto& [id, peer] : graph.peers)
     if (graph.event && !peer.from.empty() && graph.peers.contains(peer.from))
       out += arc(peer.from, id, peer.way == Way::repair ? repair_style : tree_style);
