@@ -138,6 +138,7 @@ if(BOATO_BUILD_TESTS)
     sim/ghost_test.cpp
     sim/heap_test.cpp
     sim/measures_test.cpp
+    sim/reachability_test.cpp
     sim/scenario_test.cpp
     sim/world_graph_test.cpp
     sim/world_test.cpp

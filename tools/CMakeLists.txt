@@ -20,6 +20,7 @@ set(sim_sources
   sim/engine/disk.cpp
   sim/engine/full_transport.cpp
   sim/engine/light_transport.cpp
+  sim/engine/reachability.cpp
   sim/engine/transport.cpp
   sim/engine/way_out.cpp
   sim/metrics/collector.cpp

@@ -94,7 +94,7 @@ TEST(Scenarios, InACalmWorldTheTreeAloneReachesAll) {
   s.topics[0].rate = 0.2;
   s.check_every = 0;
 
-  const Report report = play(s, 1);
+  const Report report = play(s, 2);
 
   EXPECT_LT(report.figures.get("latency_worst"), 400) << to_text(report);
   EXPECT_EQ(

@@ -86,6 +86,7 @@ struct Options {
   std::uint64_t seed = 1, from = 1, seeds = 100;
   std::uint32_t peers = 0;
   unsigned jobs = 1;
+  std::optional<unsigned> outbound;
   std::string range = "8-24";
   bool json = false, trace = false, quiet = false, show = false, baselines = false, disks = false,
        causal = false, total = false, uniform = false, targets = false, domains = false, introduced = false,
@@ -138,6 +139,8 @@ int list(const Options& o) {
 int play(const Options& o) {
   auto scenario = chosen(o, o.scenario);
   if (!scenario) return exit_usage;
+  if (o.baselines && scenario->reach.restricted())
+    return fail_usage("--baselines needs a network in which every peer can dial every other");
   if (o.show) {
     std::cout << to_text(*scenario);
     return 0;
@@ -175,6 +178,7 @@ int swarm(const Options& o) {
   s.uniform = o.uniform;
   s.domains = o.domains;
   s.targets = o.targets;
+  s.outbound = o.outbound;
   s.seeds = o.seeds;
   s.jobs = o.jobs;
   s.json = o.json;
@@ -365,6 +369,9 @@ int main(int argc, char** argv) {
   swarm_command->add_flag("--domains", o.domains, "Each topic becomes a domain of two or three topics");
   swarm_command->add_flag("--uniform", o.uniform,
                           "Reliable topics are uniform, and members crash right after a delivery");
+  swarm_command
+      ->add_option("--outbound", o.outbound, "Percentage of peers that cannot be dialled, as behind a NAT")
+      ->check(CLI::Range(0, 100));
   swarm_command->add_option("--jobs", o.jobs, "Number of parallel runs")->capture_default_str();
   swarm_command->add_flag("--json", o.json, "One JSON object per seed");
   swarm_command->add_flag("--trace", o.trace, "Print every effect of every peer");

@@ -177,6 +177,16 @@ Scenario draw_scenario(std::uint64_t seed, std::uint32_t peers_min, std::uint32_
   return s;
 }
 
+Scenario with_nats(Scenario s, std::uint64_t seed, double outbound_only) {
+  Rng rng = Rng{seed}.fork("nats");
+  s.reach = {};
+  s.reach.outbound_only = outbound_only;
+  if (rng.chance(0.25)) s.reach.no_listener = 0.5;
+  if (rng.chance(0.2)) s.reach.segments = 2 + static_cast<std::uint32_t>(rng.below(4));
+  if (rng.chance(0.2)) s.reach.blocked_pairs = one_of(rng, std::array{0.05, 0.5});
+  return s;
+}
+
 Scenario with_causes(Scenario s, std::uint64_t seed) {
   Rng rng = Rng{seed}.fork("causes");
   for (TopicPlan& topic : s.topics) {

@@ -21,6 +21,7 @@ std::string play_one(std::uint64_t seed, const SwarmOptions& options) {
   run_options.seed = seed;
   if (options.trace) run_options.trace = [](const std::string& line) { std::cout << line << "\n"; };
   Scenario scenario = draw_scenario(seed, options.peers_min, options.peers_max);
+  if (options.outbound) scenario = with_nats(std::move(scenario), seed, *options.outbound / 100.0);
   if (options.causal) scenario = with_causes(std::move(scenario), seed);
   if (options.targets) scenario = with_targets(std::move(scenario), seed);
   if (options.disks) scenario = with_disks(std::move(scenario), seed);
@@ -51,8 +52,9 @@ std::string play_one(std::uint64_t seed, const SwarmOptions& options) {
 std::string replay_of(const SwarmOptions& o, std::uint64_t seed) {
   return std::string{"boato-sim swarm"} + (o.disks ? " --disks" : "") + (o.causal ? " --causal" : "") +
          (o.total ? " --total" : "") + (o.uniform ? " --uniform" : "") + (o.targets ? " --targets" : "") +
-         (o.domains ? " --domains" : "") + " --seeds 1 --from " + std::to_string(seed) + " --peers " +
-         std::to_string(o.peers_min) + "-" + std::to_string(o.peers_max);
+         (o.domains ? " --domains" : "") + (o.outbound ? " --outbound " + std::to_string(*o.outbound) : "") +
+         " --seeds 1 --from " + std::to_string(seed) + " --peers " + std::to_string(o.peers_min) + "-" +
+         std::to_string(o.peers_max);
 }
 
 bool play_swarm(const SwarmOptions& o) {

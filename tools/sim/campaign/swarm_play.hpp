@@ -4,18 +4,20 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 namespace boato::sim {
 
 struct SwarmOptions {
   std::uint64_t from = 1, seeds = 100;
-  bool disks = false;    // see with_disks
-  bool causal = false;   // see with_causes
-  bool targets = false;  // see with_targets
-  bool total = false;    // see with_total
-  bool uniform = false;  // see with_uniform
-  bool domains = false;  // see with_domains
+  bool disks = false;                // see with_disks
+  bool causal = false;               // see with_causes
+  bool targets = false;              // see with_targets
+  bool total = false;                // see with_total
+  bool uniform = false;              // see with_uniform
+  bool domains = false;              // see with_domains
+  std::optional<unsigned> outbound;  // percent of the peers; see with_nats
   std::uint32_t peers_min = 8, peers_max = 24;
   unsigned jobs = 1;
   bool json = false;                                 // a line for each seed

@@ -94,7 +94,8 @@ void Transport::dial(Time now, std::uint32_t from, const DialWish& wish) {
   c.peer = {from, target};
 
   s.what = Slot::What::failed;
-  if (!host_.answers(target) || !conditions_.passes(from, target) || !conditions_.passes(target, from)) {
+  if (!host_.answers(target) || !host_.can_dial(from, target) || !conditions_.passes(from, target) ||
+      !conditions_.passes(target, from)) {
     ++counters_.timed_out;
     heap_.plan(now + dial_timeout, Happening::stage, slot);
     return;

@@ -44,6 +44,7 @@ class TransportHost {
   [[nodiscard]] virtual bool paused(std::uint32_t peer) const = 0;
   [[nodiscard]] virtual bool answers(
       std::uint32_t peer) const = 0;  // its machine is there to refuse and reset
+  [[nodiscard]] virtual bool can_dial(std::uint32_t from, std::uint32_t to) const = 0;
   [[nodiscard]] virtual const Self& self(std::uint32_t peer) const = 0;
 
   virtual void carried(const Carried& carried) = 0;

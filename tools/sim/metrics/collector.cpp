@@ -42,6 +42,7 @@ Traffic operator-(const Traffic& now, const Traffic& before) {
     d.flow_frames[i] -= before.flow_frames[i];
     d.flow_bytes[i] -= before.flow_bytes[i];
   }
+  for (std::size_t i = 0; i < before.peer_bytes.size(); ++i) d.peer_bytes[i] -= before.peer_bytes[i];
   d.body_bytes -= before.body_bytes;
   return d;
 }
@@ -51,7 +52,7 @@ wire::Kind Collector::carried(const Carried& carried) {
   wire::Kind kind{};
   std::uint32_t fields = 0;
   const bool known = wire::open_frame(in, kind, fields);
-  const std::size_t k = known && static_cast<std::size_t>(kind) < 128 ? static_cast<std::size_t>(kind) : 0;
+  const std::size_t k = known ? static_cast<std::size_t>(kind) : 0;
   const std::uint64_t events = of_roster(kind) || kind == wire::Kind::vouch ? 0 : carried.body_bytes;
   const std::uint64_t head =
       std::uint64_t{carried.envelope_bytes} + carried.overhead_bytes + carried.body_bytes - events;
@@ -61,6 +62,8 @@ wire::Kind Collector::carried(const Carried& carried) {
   ++traffic_.flow_frames[flow];
   traffic_.flow_bytes[flow] += head + events;
   traffic_.body_bytes += events;
+  if (traffic_.peer_bytes.size() <= carried.from) traffic_.peer_bytes.resize(carried.from + std::size_t{1});
+  traffic_.peer_bytes[carried.from] += head + events;
   if (kind != wire::Kind::cast && kind != wire::Kind::cast_to && kind != wire::Kind::repair) return kind;
   if (payload_sends_.size() <= carried.from) payload_sends_.resize(carried.from + std::size_t{1});
   ++payload_sends_[carried.from];

@@ -45,9 +45,10 @@ class Histogram {
 }
 
 struct Traffic {
-  std::array<std::uint64_t, 128> frames{}, bytes{};  // by kind; bytes without the events that frames carry
+  std::array<std::uint64_t, 256> frames{}, bytes{};  // by kind; bytes without the events that frames carry
   std::array<std::uint64_t, flows> flow_frames{}, flow_bytes{};
   std::uint64_t body_bytes = 0;
+  std::vector<std::uint64_t> peer_bytes;  // by sender; bodies included
   [[nodiscard]] std::uint64_t total_frames() const;
   [[nodiscard]] std::uint64_t total_bytes() const;  // bodies included
 };
@@ -57,6 +58,7 @@ class Collector {
  public:
   wire::Kind carried(const Carried& carried);  // says what it was
   void note(const Note& note) { notes_[static_cast<std::size_t>(note.counter)] += note.n; }
+  void published(std::uint64_t payload_bytes) { published_bytes_ += payload_bytes; }
   void delivered(Duration after, std::uint32_t events, std::uint8_t hops) {
     latency_.add(static_cast<std::uint64_t>(after.count()), events);
     hops_.add(hops, events);
@@ -67,6 +69,7 @@ class Collector {
   [[nodiscard]] const Histogram& latency() const {
     return latency_;
   }  // us, subscribers other than the publisher
+  [[nodiscard]] std::uint64_t published_bytes() const { return published_bytes_; }
   [[nodiscard]] const Histogram& hops() const { return hops_; }
   [[nodiscard]] std::uint64_t noted(Counter counter) const {
     return notes_[static_cast<std::size_t>(counter)];
@@ -75,6 +78,7 @@ class Collector {
  private:
   Traffic traffic_;
   std::vector<std::uint64_t> payload_sends_;
+  std::uint64_t published_bytes_ = 0;
   Histogram latency_, hops_;
   std::array<std::uint64_t, counters> notes_{};
 };

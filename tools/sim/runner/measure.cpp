@@ -72,6 +72,22 @@ void Run::measure_spread(Figures& f) {
                                 static_cast<double>(at_share(flood, 0.99).count())));
 }
 
+// What delivery costs the network, with the bytes that relays forward.
+void Run::measure_load(Figures& f) {
+  const Collector& collector = world_->collector();
+  const auto deliveries = static_cast<double>(world_->ghost().deliveries());
+  const auto published = static_cast<double>(collector.published_bytes());
+  const double payload = over(published, static_cast<double>(world_->ghost().events()));
+  const auto sent = static_cast<double>(publishing_.total_bytes());
+  const auto busiest = static_cast<double>(at_share(publishing_.peer_bytes, 1));
+  const std::uint64_t received =
+      collector.noted(Counter::events_received) + collector.noted(Counter::events_duplicate);
+  f.set("received_copies", over(static_cast<double>(received), deliveries));
+  f.set("wire_copies", over(sent, deliveries * payload));
+  f.set("busiest_copies", over(busiest, published));
+  f.set("busiest_share", over(busiest, sent));
+}
+
 // What faults did: to latencies, to those who were believed dead, to those who came back.
 void Run::measure_trouble(Figures& f) {
   World& w = *world_;
@@ -238,6 +254,7 @@ void Run::measure(Report& report) {
   f.set("happenings_rate", static_cast<double>(w.happenings()) / std::max(core_seconds_, 1e-9));
   f.set("memory_peak", static_cast<double>(usage.ru_maxrss) * 1024);
   measure_spread(f);
+  measure_load(f);
   measure_trouble(f);
   measure_graph(f);
   measure_idle(f);

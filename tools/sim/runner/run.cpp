@@ -14,6 +14,7 @@ namespace {
 constexpr Duration tick = std::chrono::seconds{1};
 constexpr Duration calm_after = std::chrono::seconds{90};
 constexpr Duration rest = std::chrono::seconds{20};  // in which it is counted what is said
+constexpr Duration split_max = std::chrono::seconds{10};
 Time at_time(Duration d) { return Time{} + d; }
 
 // What this process has used of a core.
@@ -30,7 +31,9 @@ bool Report::good() const {
 
 Run::Run(Scenario scenario, RunOptions options)
     : scenario_{std::move(scenario)}, options_{std::move(options)}, rng_{Rng{options_.seed}.fork("run")} {
+  scenario_.seeds = std::max(scenario_.seeds, scenario_.reach.seeds_needed());
   WorldOptions w;
+  w.reach = scenario_.reach;
   w.seed = options_.seed;
   w.network = scenario_.network;
   w.seeds = scenario_.seeds;
@@ -126,6 +129,7 @@ void Run::set_up() {
   if (!opening_) begin_timeline();
   world_->at(all_started_, [this] { watch_joining(); });
   watch_whole();
+  if (s.reach.restricted()) world_->at(at_time(tick), [this] { watch_relays(Duration{0}); });
 }
 
 void Run::add_publishers(const TopicOf& t) {
@@ -186,6 +190,25 @@ void Run::watch_whole() {
     world_->at(world_->now() + std::chrono::seconds{1}, [this] { watch_whole(); });
 }
 
+// Crashes can leave running peers without any possible path. Like a partition, that fault ends: the operator
+// restarts the seeds. Seeds stay down as long as other peers can take their place.
+void Run::watch_relays(Duration split_for) {
+  split_for = split() ? split_for + tick : Duration{0};
+  if (split_for >= split_max) restart_seeds();
+  if (world_->now() < at_time(scenario_.duration))
+    world_->at(world_->now() + tick, [this, split_for] { watch_relays(split_for); });
+}
+
+// Peers that joined late do not count as relays, because a peer that is cut off cannot learn of them.
+bool Run::split() const {
+  const auto running = [this](std::uint32_t peer) { return world_->up(peer) && !world_->departed(peer); };
+  return scenario_.reach.restricted() && !world_->reach().connects(running, scenario_.peers);
+}
+
+void Run::restart_seeds() {
+  for (std::uint32_t seed = 0; seed < std::min(scenario_.seeds, world_->peers()); ++seed) world_->start(seed);
+}
+
 void Run::watch_joining() {
   bool all = true;
   for (std::uint32_t i = 0; i < world_->peers() && all; ++i) {
@@ -223,7 +246,9 @@ void Run::until(Duration at) {
 Report Run::finish() {
   until(scenario_.duration);
   const bool stop = world_->stormy() || (options_.stop_at_violation && !world_->verdicts().good());
+  publishing_ = world_->collector().traffic() - at_first_publish_;
   if (!stop) {
+    if (split()) restart_seeds();
     world_->heal();
     until(scenario_.duration + scenario_.quiet - std::min(scenario_.quiet / 2, rest));
     const Traffic before = world_->collector().traffic();

@@ -71,6 +71,9 @@ class Run {
   std::uint32_t join_peer(Time when);
   void watch_joining();
   void watch_whole();
+  void watch_relays(Duration split_for);
+  [[nodiscard]] bool split() const;
+  void restart_seeds();
   // timeline.cpp
   void plan(const Action& action);
   [[nodiscard]] Duration random_wait(Duration each);
@@ -82,6 +85,7 @@ class Run {
   // measure.cpp
   void measure(Report& report);
   void measure_spread(Figures& figures);
+  void measure_load(Figures& figures);
   void measure_trouble(Figures& figures);
   void measure_graph(Figures& figures);
   void measure_idle(Figures& figures);
@@ -92,6 +96,7 @@ class Run {
   std::unique_ptr<World> world_;
   std::vector<TopicOf> topics_;
   Traffic at_first_publish_;
+  Traffic publishing_;                                // from the first publish to the end of `duration`
   Traffic idle_;                                      // within the window `idle`, once that is over
   std::uint64_t idle_changes_ = 0, idle_rounds_ = 0;  // likewise
   std::uint64_t changes_ = 0;                         // of membership: joins, departures, crashes, restarts

@@ -125,6 +125,10 @@ class Parser {
     if (out_.peers == 0) return fail("peers must be at least 1"), std::nullopt;
     if (out_.network.delay_min > out_.network.delay_max)
       return fail("delay: the minimum exceeds the maximum"), std::nullopt;
+    if (out_.reach.restricted() && out_.seeds == 0)
+      return fail("seeds must be at least 1 if not every peer can dial every other"), std::nullopt;
+    if (out_.reach.restricted() && out_.baselines)
+      return fail("baselines need a network in which every peer can dial every other"), std::nullopt;
     for (std::size_t i = 0; i < out_.actions.size(); ++i)
       if (const Action& a = out_.actions[i]; !a.topic.empty() && !has_topic(a.topic))
         return line_ = lines_of_actions_[i], fail("no section [topic " + a.topic + "]"), std::nullopt;
@@ -239,6 +243,12 @@ class Parser {
     if (key == "duplicate") return chance(value, n.duplicate);
     if (key == "forge") return chance(value, n.forge);
     if (key == "reset") return chance(value, n.reset);
+    ReachPlan& r = out_.reach;
+    if (key == "outbound_only") return chance(value, r.outbound_only);
+    if (key == "no_listener") return chance(value, r.no_listener);
+    if (key == "blocked_pairs") return chance(value, r.blocked_pairs);
+    if (key == "segments")
+      return whole(value, r.segments) && r.segments >= 1 && r.segments <= ReachPlan::segments_max;
     if (key == "bandwidth") return bytes_of(value, n.bandwidth);
     if (key == "queue_max") {
       std::uint64_t bytes = 0;

@@ -7,6 +7,7 @@
 
 #include "overlay/base/rng.hpp"
 #include "tools/sim/engine/conditions.hpp"
+#include "tools/sim/engine/reachability.hpp"
 #include "tools/sim/engine/window.hpp"
 
 #include <cstdint>
@@ -131,6 +132,7 @@ struct Scenario {
   Share stores{0, 0};                                 // peers with a store: the first of them
   Duration replace_after = std::chrono::minutes{10};  // a replica that is away so long is replaced
   NetworkDials network;
+  ReachPlan reach;
   std::vector<TopicPlan> topics;
   std::vector<Action> actions;
   std::vector<Gate> gates;
@@ -154,6 +156,9 @@ struct ScenarioError {
 
 // A world and its faults drawn from a seed: each seed has a mix of its own, most kinds of fault off, some on.
 [[nodiscard]] Scenario draw_scenario(std::uint64_t seed, std::uint32_t peers_min, std::uint32_t peers_max);
+// The same world, where this share of the peers is outbound-only. Some of these worlds also have segments,
+// blocked pairs or peers without a listener.
+[[nodiscard]] Scenario with_nats(Scenario scenario, std::uint64_t seed, double outbound_only);
 // The same world with disks in it: its reliable topics are kept by replicas, whose disks are full, slow and,
 // one at a time, wiped; somebody reads from the beginning.
 [[nodiscard]] Scenario with_disks(Scenario scenario, std::uint64_t seed);

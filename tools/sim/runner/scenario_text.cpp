@@ -52,6 +52,10 @@ std::string to_text(const Scenario& s) {
       << "%\nvanish = " << text_of(n.vanish * 100) << "%\nduplicate = " << text_of(n.duplicate * 100)
       << "%\nforge = " << text_of(n.forge * 100) << "%\nreset = " << text_of(n.reset * 100)
       << "%\nbandwidth = " << n.bandwidth << " B/s\nqueue_max = " << n.queue_max << " B\n";
+  if (const ReachPlan& r = s.reach; r.restricted())
+    out << "outbound_only = " << text_of(r.outbound_only * 100)
+        << "%\nno_listener = " << text_of(r.no_listener * 100) << "%\nsegments = " << r.segments
+        << "\nblocked_pairs = " << text_of(r.blocked_pairs * 100) << "%\n";
   for (const TopicPlan& t : s.topics) {
     out << "\n[topic " << t.name << "]\ncopies = " << t.copies << "\nmembers = " << text_of(t.members)
         << "\npublishers = " << text_of(t.publishers) << "\nwildcard = " << (t.wildcard ? "true" : "false")

@@ -204,6 +204,7 @@ World::World(WorldOptions options)
       network_{sim_network(crypto_)},
       records_{crypto_, network_},
       conditions_{options_.network, rng_.fork("conditions")},
+      reach_{options_.reach, options_.seeds, Rng{options_.seed}.fork("reachability")},
       ghost_{verdicts_, options_.grace} {
   const Rng rng = rng_.fork("transport");
   if (options_.full_links)
@@ -331,10 +332,8 @@ void World::heal() {
 void World::neighbours(std::uint32_t peer, std::vector<Neighbour>& out) const {
   out.clear();
   if (!peers_[peer].core) return;
-  for (const ActivePeer& active : peers_[peer].core->membership().active()) {
-    const auto ends = transport_->ends(active.link);
-    out.push_back({ends[0] == peer ? ends[1] : ends[0], active.link});
-  }
+  for (const ActivePeer& active : peers_[peer].core->membership().active())
+    out.push_back({peer_of(active.peer), active.link});
 }
 
 // --- turns

@@ -13,6 +13,7 @@
 #include "tools/sim/engine/conditions.hpp"
 #include "tools/sim/engine/disk.hpp"
 #include "tools/sim/engine/event_heap.hpp"
+#include "tools/sim/engine/reachability.hpp"
 #include "tools/sim/engine/transport.hpp"
 #include "tools/sim/metrics/collector.hpp"
 #include "tools/sim/metrics/deaths.hpp"
@@ -38,6 +39,7 @@ namespace boato::sim {
 struct WorldOptions {
   std::uint64_t seed = 1;
   NetworkDials network{};
+  ReachPlan reach{};
   CoreConfig core{};
   std::uint32_t seeds = 3;   // the first peers: the others join through them
   bool full_links = false;   // real handshakes, records and byte streams
@@ -159,6 +161,7 @@ class World final : public TransportHost, public BaselineHost {
   [[nodiscard]] std::size_t topic_at(TopicTag tag) const {
     return static_cast<std::size_t>(std::ranges::find(topics_, tag, &SimTopic::tag) - topics_.begin());
   }
+  [[nodiscard]] const Reachability& reach() const { return reach_; }
   [[nodiscard]] bool stormy() const { return stormy_; }  // it was stopped, and time stands still
   [[nodiscard]] Verdicts& verdicts() { return verdicts_; }
   [[nodiscard]] Ghost& ghost() { return ghost_; }
@@ -261,6 +264,9 @@ class World final : public TransportHost, public BaselineHost {
   [[nodiscard]] bool running(std::uint32_t peer) const override;
   [[nodiscard]] bool paused(std::uint32_t peer) const override { return peers_[peer].paused; }
   [[nodiscard]] bool answers(std::uint32_t peer) const override;
+  [[nodiscard]] bool can_dial(std::uint32_t from, std::uint32_t to) const override {
+    return reach_.can_dial(from, to);
+  }
   [[nodiscard]] const Self& self(std::uint32_t peer) const override { return peers_[peer].self; }
   void carried(const Carried& carried) override {
     reunion_.carried(now_, carried, collector_.carried(carried));
@@ -395,6 +401,7 @@ class World final : public TransportHost, public BaselineHost {
   RecordPool records_;
   EventHeap heap_;
   Conditions conditions_;
+  Reachability reach_;
   Verdicts verdicts_;
   Ghost ghost_;
   Collector collector_;

@@ -15,7 +15,12 @@ std::uint32_t World::add_peer() {
   const auto index = static_cast<std::uint32_t>(peers_.size());
   SimPeer& p = peers_.emplace_back();
   p.name = "sim-" + std::to_string(index);
-  p.self.addresses.push_back(address_of(index));
+  reach_.add_peer();
+  p.self.flags = wire::flag_lifecycle;  // as Host sets them
+  if (reach_.listens(index))
+    p.self.addresses.push_back(address_of(index));
+  else
+    p.self.flags |= wire::flag_no_inbound;
   p.self.name = p.name;
   p.self.network = network_;
   p.self.crypto = &crypto_;
@@ -71,7 +76,8 @@ void World::start(std::uint32_t peer) {
   seeds.clear();
   const std::uint32_t known = peer == 0 && p.starts == 1 ? 0 : std::min(options_.seeds, peers());
   for (std::uint32_t i = 0; i < known; ++i)
-    if (i != peer && !(p.starts == 1 && peer < options_.seeds && i > peer)) seeds.push_back(address_of(i));
+    if (i != peer && can_dial(peer, i) && !(p.starts == 1 && peer < options_.seeds && i > peer))
+      seeds.push_back(address_of(i));
   name_more_seeds(peer);
   p.core->start(local(p), seeds);
   for (const std::string& pattern : p.patterns) BOATO_CHECK(p.core->subscribe_pattern(local(p), pattern));
@@ -87,7 +93,7 @@ bool World::name_more_seeds(std::uint32_t peer) {
   if (std::ranges::any_of(seeds, [&](const Address& a) { return serves(peer_at(a)); })) return false;
   const std::size_t most = seeds.size() + 2;
   for (std::uint32_t i = 0; i < peers() && seeds.size() < most; ++i)
-    if (i != peer && serves(i)) seeds.push_back(address_of(i));
+    if (i != peer && serves(i) && can_dial(peer, i)) seeds.push_back(address_of(i));
   return true;
 }
 

@@ -17,8 +17,7 @@ Graph World::overlay() const {
   for (std::uint32_t i = 0; i < peers(); ++i) {
     if (!up(i)) continue;
     for (const ActivePeer& active : peers_[i].core->membership().active()) {
-      const auto ends = transport_->ends(active.link);
-      const std::uint32_t other = ends[0] == i ? ends[1] : ends[0];
+      const std::uint32_t other = peer_of(active.peer);
       if (!up(other)) continue;
       for (const auto& [a, b] : {std::pair{place[i], place[other]}, std::pair{place[other], place[i]}})
         if (std::ranges::find(graph[a], b) == graph[a].end()) graph[a].push_back(b);

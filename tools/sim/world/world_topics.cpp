@@ -324,6 +324,7 @@ void World::publish(std::uint32_t index, std::uint16_t events) {
   if (baselines_ && promised)
     baselines_->publish(now_, {topic.ghost, s.what.peer, s.next, static_cast<std::uint32_t>(content_.size()),
                                static_cast<std::uint32_t>(room), now_, xs_.empty() ? 0 : xs_.front()});
+  collector_.published(content_.size() * payload_.size());
   s.next += content_.size();
   publishing_ = s.what.peer;
   settle(s.what.peer);
