@@ -44,6 +44,7 @@ target_sources(boato PRIVATE
   membership/liveness.cpp
   membership/membership.cpp
   membership/neighbors.cpp
+  membership/redialer.cpp
   membership/splicing.cpp
   membership/topic_record.cpp
   membership/views.cpp
@@ -144,6 +145,7 @@ target_sources(boato PRIVATE
   multicast/tree/caster.cpp
   multicast/tree/fingers.cpp
   multicast/vouching.cpp
+  core/address_checks.cpp
   core/anti_entropy.cpp
   core/delivery_pipeline.cpp
   core/directory_follower.cpp
@@ -151,7 +153,9 @@ target_sources(boato PRIVATE
   core/handover.cpp
   core/history_readers.cpp
   core/history_router.cpp
+  core/identity_watch.cpp
   core/inspector.cpp
+  core/introductions.cpp
   core/idle_streams.cpp
   core/lease_keeper.cpp
   core/link_manager.cpp

@@ -56,9 +56,22 @@ void PeerCore::add_seeds(Time now, std::span<const Address> seeds) {
   finish_step(now);
 }
 
+void PeerCore::on_addresses(Time now) {
+  introductions_.on_addresses_changed();
+  rosters_.on_addresses_changed(now);
+  finish_step(now);
+}
+
+void PeerCore::on_discovered(Time now, const wire::PeerSample& sample) {
+  peer_.membership.on_discovered(now, sample, peer_.fx);
+  finish_step(now);
+}
+
 void PeerCore::on_link_up(Time now, const LinkUp& up) {
+  identities_.before_link_up(now, up);
   const auto link = links_.on_link_up(now, up);
   if (!link) return;
+  introductions_.on_link_up(*link);
   anti_entropy_.on_link_up(*link);
   views_.on_link_up(*link);
   finish_step(now);

@@ -71,6 +71,20 @@ class PeerCore {
     return !peer_.fx.empty() || links_.has_granted_dials() || storage_.pending() || topics_.sequencers_due();
   }
 
+  // --- Addresses and diagnostics
+
+  void remove_seed(const Address& seed) { peer_.membership.remove_seed(seed); }  // its name has moved
+  // Call it after Self's addresses have changed.
+  void on_addresses(Time now);
+  // A peer of this network has announced itself on the local segment.
+  void on_discovered(Time now, const wire::PeerSample& sample);
+  [[nodiscard]] const Introductions& introductions() const { return introductions_; }
+  [[nodiscard]] IdentityWatch& identities() { return identities_; }
+  [[nodiscard]] AddressChecks& address_checks() { return checks_; }
+  [[nodiscard]] std::vector<UnreachableMember> unreachable(Time now) const {
+    return unreachable_members(now, peer_, topics_);
+  }
+
   // --- Topics and subscriptions
 
   // Asks the neighbours about a name that would be created. Call it until it returns true, then open the
@@ -257,13 +271,17 @@ class PeerCore {
   Handover handover_{peer_, topics_, replicas_};
   Inspector inspector_{peer_, topics_, rosters_};
   ViewExchange views_{peer_, topics_, inspector_};
+  Introductions introductions_{peer_};
+  IdentityWatch identities_{peer_};
+  AddressChecks checks_{peer_};
   AntiEntropy anti_entropy_{peer_, topics_};
   NameLookup names_{peer_};
   LeaseKeeper leases_{peer_, topics_, manager_};
   IdleStreams idle_streams_{peer_, topics_, replicas_, rosters_, manager_};
   LinkManager links_{peer_, topics_, rosters_};
-  FrameRouter router_{peer_,           topics_,   storage_, replicas_,     readers_, delivery_, rosters_,
-                      reconfigurator_, handover_, views_,   anti_entropy_, names_,   leases_,   links_};
+  FrameRouter router_{peer_,    topics_,         storage_,  replicas_, readers_,       delivery_,
+                      rosters_, reconfigurator_, handover_, views_,    introductions_, identities_,
+                      checks_,  anti_entropy_,   names_,    leases_,   links_};
   Addressee addressee_;
   Time last_step_{};
   Time expected_deadline_ = never;  // a much later on_deadline means that the process was suspended

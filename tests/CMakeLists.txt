@@ -48,6 +48,7 @@ if(BOATO_BUILD_TESTS)
     membership/messages_test.cpp
     membership/neighbors_test.cpp
     membership/overlay_test.cpp
+    membership/rejoin_test.cpp
     membership/views_test.cpp
     membership/watching_test.cpp
     membership/world.cpp

@@ -91,6 +91,7 @@ struct Topology {
     bool active = false, mesh = false, finger = false;
     Duration rtt{0};
     std::vector<std::string> addresses;
+    bool relayed = false;  // its bytes travel through other peers
   };
   // How the peer came by an event that a survey asked for.
   enum class Way : std::uint8_t {

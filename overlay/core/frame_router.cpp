@@ -307,6 +307,11 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::name_query: return to<wire::NameQuery>(names_, f);
     case Kind::name_answer: return to<wire::NameAnswer>(names_, f);
 
+    case Kind::introduction: return to<wire::Introduction>(introductions_, f);
+    case Kind::shared_identity: return to<wire::SharedIdentity>(identities_, f);
+    case Kind::address_check: return to<wire::AddressCheck>(checks_, f);
+    case Kind::address_verdict: return to<wire::AddressVerdict>(checks_, f);
+
     case Kind::neighbor: return to_membership<wire::Neighbor>(f);
     case Kind::accept: return to_membership<wire::Accept>(f);
     case Kind::refuse: return to_membership<wire::Refuse>(f);

@@ -2,9 +2,11 @@
 // Decodes frames and passes each message to the machine or class that handles it.
 #pragma once
 
+#include "overlay/core/address_checks.hpp"
 #include "overlay/core/anti_entropy.hpp"
 #include "overlay/core/handover.hpp"
 #include "overlay/core/history_router.hpp"
+#include "overlay/core/identity_watch.hpp"
 #include "overlay/core/lease_keeper.hpp"
 #include "overlay/core/link_manager.hpp"
 #include "overlay/core/name_lookup.hpp"
@@ -22,6 +24,7 @@ class FrameRouter {
   FrameRouter(PeerContext& peer, TopicTable& topics, ReplicaStorage& storage, ReplicaManager& replicas,
               HistoryReaders& readers, DeliveryPipeline& delivery, RosterDriver& rosters,
               Reconfigurator& reconfigurator, Handover& handover, ViewExchange& views,
+              Introductions& introductions, IdentityWatch& identities, AddressChecks& checks,
               AntiEntropy& anti_entropy, NameLookup& names, LeaseKeeper& leases, LinkManager& links)
       : peer_{peer},
         topics_{topics},
@@ -32,6 +35,9 @@ class FrameRouter {
         reconfigurator_{reconfigurator},
         handover_{handover},
         views_{views},
+        introductions_{introductions},
+        identities_{identities},
+        checks_{checks},
         anti_entropy_{anti_entropy},
         names_{names},
         leases_{leases},
@@ -94,6 +100,9 @@ class FrameRouter {
   Reconfigurator& reconfigurator_;
   Handover& handover_;
   ViewExchange& views_;
+  Introductions& introductions_;
+  IdentityWatch& identities_;
+  AddressChecks& checks_;
   AntiEntropy& anti_entropy_;
   NameLookup& names_;
   LeaseKeeper& leases_;

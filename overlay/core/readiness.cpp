@@ -65,4 +65,17 @@ std::vector<Recovery> pending_recoveries(const PeerContext& peer, const TopicTab
   return pending;
 }
 
+std::vector<UnreachableMember> unreachable_members(Time now, const PeerContext& peer,
+                                                   const TopicTable& topics) {
+  std::vector<UnreachableMember> members;
+  for (const PeerId& id : peer.membership.dial_failures().lasting(now))
+    for (const auto& topic : topics.all()) {
+      const MemberRecord* member = topic->own_roster ? topic->roster.roster().find(id) : nullptr;
+      if (!member) continue;
+      members.push_back({id, topic->name, member->addresses()});
+      break;
+    }
+  return members;
+}
+
 }  // namespace boato

@@ -133,6 +133,17 @@ void RosterDriver::announce_pending_attributes(Time now) {
   }
 }
 
+void RosterDriver::on_addresses_changed(Time now) {
+  attributes_pending_ = true;
+  announce_pending_attributes(now);
+  for (const auto& topic : topics_.all()) {
+    const TopicRecord* record =
+        topic->started && topic->own_roster ? peer_.directory.find(topic->tag) : nullptr;
+    if (record && std::ranges::count(record->contacts, peer_.self.id, &TopicContact::peer) > 0)
+      announce_contact(now, *topic);
+  }
+}
+
 void RosterDriver::announce_contact(Time now, const TopicState& topic) {
   peer_.directory.announce_contact(now, topic.tag, topic.roster.own_statement(), peer_.active_links(),
                                    peer_.fx);

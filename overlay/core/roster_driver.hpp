@@ -34,6 +34,8 @@ class RosterDriver {
   // Attributes are announced at most once in CoreConfig::attributes_every.
   void on_attributes_changed(Time now);
   void announce_pending_attributes(Time now);
+  // Signs this peer's entries again, also those that the directory holds as contacts.
+  void on_addresses_changed(Time now);
 
   // Call these after anything that may have changed the roster or the mesh.
   void apply_roster_changes(Time now, TopicState& topic);

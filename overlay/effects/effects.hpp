@@ -131,6 +131,7 @@ struct DialWish {
   wire::AddressList addresses;
   bool awaited = false;  // an event waits for this link: it comes before links that are good to have
   bool vacant = false;   // set by the host in a failed dial: each address refused, or another peer answered
+  bool paced = false;    // the caller spaces its retries itself, so the dialer adds no backoff
 };
 
 class Effects {

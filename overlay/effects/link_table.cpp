@@ -43,6 +43,8 @@ LinkInfo& LinkTable::add(const LinkUp& up, Time now) {
   const auto at = static_cast<std::ptrdiff_t>(index_of(up.link));
   ids_.insert(ids_.begin() + at, up.link);
   LinkInfo info{up.link, up.peer, up.incarnation, up.dialed, up.tag, up.flags, up.addresses, now, now};
+  info.other_host = up.other_host;
+  info.remote = up.remote;
   return *links_.insert(links_.begin() + at, info);
 }
 

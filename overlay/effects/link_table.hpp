@@ -23,6 +23,8 @@ struct LinkUp {
   std::array<std::uint8_t, 16> tag{};  // the same at both ends, unlike any other link's
   std::uint32_t flags = 0;             // wire::PeerFlags of the peer's record
   wire::AddressList addresses;         // as the peer's record says; empty if it says none
+  Address remote{};                    // the other end of the connection; zero if it is unknown
+  bool other_host = false;             // loopback addresses mean nothing on this link
 };
 
 // What waits at this end of a link, as its host tells it.
@@ -49,6 +51,9 @@ struct LinkInfo {
   std::size_t repair_backlog = 0;  // of them, of repair class
   bool crowded = false;            // the other end has more links than it likes
   bool lagging = false;            // over its data budget: no CAST goes here until it is below half
+  bool other_host = false;         // as in LinkUp
+  bool seedless = false;           // the peer has no seeds
+  Address remote{};                // as in LinkUp
 };
 
 class LinkTable {

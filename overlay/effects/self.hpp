@@ -16,7 +16,7 @@ namespace boato {
 struct Self {
   PeerId id;
   Incarnation incarnation;      // boot epoch: rises from start to start
-  wire::AddressList addresses;  // where we can be dialled; may be filled in until start()
+  wire::AddressList addresses;  // where we can be dialled; PeerCore::on_addresses reports a change
   std::uint32_t flags = 0;      // wire::PeerFlags
   std::string_view name;        // for people
   Bytes attributes;             // encoded, as in wire::PeerRecord

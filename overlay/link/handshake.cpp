@@ -189,7 +189,8 @@ CloseReason Handshake::on_identity(Bytes message) {
 
   const SignedBytes claim = signed_bytes(!initiator_, network_, noise_->remote_static(), h);
   if (!crypto_->verify(peer_.id, claim, signature)) return CloseReason::handshake_failed;
-  if (peer_.id == identity_->id) return CloseReason::self;
+  if (peer_.id == identity_->id)  // another incarnation is another process with this identity
+    return peer_.incarnation == identity_->incarnation ? CloseReason::self : CloseReason::duplicate;
   if (expected_ && peer_.id != *expected_) return CloseReason::wrong_peer;
   peer_record_.assign(record.begin(), record.end());
   in_ = out_ = sent_ = 0;

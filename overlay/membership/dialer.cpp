@@ -76,6 +76,7 @@ void Dialer::on_wish(Time now, const DialWish& wish) {
   if (const auto at = std::ranges::find(wishes_, key, &Wish::key); at != wishes_.end()) {
     at->until = now + config_.wish_life;
     at->dial.awaited |= wish.awaited;
+    if (wish.paced) at->not_before = Time{};
     return changed();
   }
   if (wishes_.size() >= config_.wishes_max) {
@@ -83,7 +84,7 @@ void Dialer::on_wish(Time now, const DialWish& wish) {
     wishes_.erase(idle != wishes_.end() ? idle : wishes_.begin());
   }
   const Backoff* b = backoff(key);
-  wishes_.push_back({wish, key, known(key), b ? b->until : Time{}, now + config_.wish_life});
+  wishes_.push_back({wish, key, known(key), b && !wish.paced ? b->until : Time{}, now + config_.wish_life});
   changed();
 }
 

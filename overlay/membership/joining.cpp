@@ -19,6 +19,24 @@ void Membership::on_start(Time now, std::span<const Address> seeds, Effects& fx)
 void Membership::add_seeds(Time now, std::span<const Address> seeds, Effects&) {
   must_join_ = must_join_ || std::ranges::any_of(seeds, [&](const Address& a) { return !is_own(a); });
   add_remembered(now, seeds);
+  for (Seed& seed : seeds_) seed.configured = seed.configured || std::ranges::count(seeds, seed.address) > 0;
+}
+
+void Membership::remove_seed(const Address& address) {
+  std::erase_if(seeds_, [&](const Seed& seed) { return seed.address == address; });
+  redialer_.forget(address);
+}
+
+void Membership::on_discovered(Time now, const wire::PeerSample& sample, Effects& fx) {
+  if (leaving_ || sample.id == self_.id || is_active(sample.id)) return;
+  const bool known = passive_.find(sample.id) || links_.find(sample.id);
+  learn(now, sample);
+  if (active_.size() + asks_.size() < minimum()) {
+    if (!resting(now, sample.id)) ask(now, sample.id, sample.addresses, Why::fill, fx);
+  } else if (!known && now >= next_discovery_heal_) {  // it may belong to another component
+    next_discovery_heal_ = now + config_.heal_every;
+    ask(now, sample.id, sample.addresses, Why::heal, fx);
+  }
 }
 
 void Membership::add_remembered(Time now, std::span<const Address> peers) {
@@ -45,32 +63,46 @@ void Membership::dial_seed(Time now, Effects& fx) {
     if (active_.size() < minimum()) send_join(now, *link, fx);
     return;
   }
+  if (redialer_.watches(seed.address)) return;
   DialWish wish;
   wish.peer = seed.peer;
   wish.addresses.push_back(seed.address);
-  if (seed.dialed == never) seed.dialed = now;
   fx.dial(wish);
 }
 
-// The seed that this link leads to. A link that we dialled, to a peer we did not ask for by name, is the
-// answer to the eldest dial of a bare address.
-Membership::Seed* Membership::seed_of(Time, const LinkInfo& link) {
-  for (Seed& seed : seeds_)
-    if (seed.peer == link.peer ||
-        std::ranges::find(link.addresses.span(), seed.address) != link.addresses.span().end()) {
-      seed.peer = link.peer;
-      seed.dialed = never;
-      return &seed;
-    }
-  if (!link.dialed || ask_of(link.peer)) return nullptr;
-  Seed* eldest = nullptr;
-  for (Seed& seed : seeds_)
-    if (seed.peer == PeerId{} && seed.dialed != never && (!eldest || seed.dialed < eldest->dialed))
-      eldest = &seed;
-  if (!eldest) return nullptr;
-  eldest->peer = link.peer;
-  eldest->dialed = never;
-  return eldest;
+// A peer with several addresses can be several seeds. One that was down is preferred.
+Membership::Seed* Membership::seed_of(const LinkInfo& link) {
+  Seed* found = nullptr;
+  for (Seed& seed : seeds_) {
+    if (seed.peer != link.peer && !leads_to(link, seed.address)) continue;
+    seed.peer = link.peer;
+    if (!found || seed.failed) found = &seed;
+  }
+  return found;
+}
+
+void Membership::redial_seed(Time now, Seed& seed) {
+  seed.failed = true;
+  const auto linked = [&](const LinkInfo& link) { return leads_to(link, seed.address); };
+  if (!seed.configured || std::ranges::any_of(links_.all(), linked)) return;
+  wire::AddressList addresses;
+  addresses.push_back(seed.address);
+  redialer_.watch(now, Redialer::Target::seed, seed.peer, addresses);
+}
+
+// The peer of this link may have stopped. If it starts again, it may not know anybody.
+void Membership::redial_departed(Time now, const LinkInfo& link, bool was_active) {
+  bool is_seed = false;
+  for (Seed& seed : seeds_) {
+    if (!seed.configured || (seed.peer != link.peer && !leads_to(link, seed.address))) continue;
+    is_seed = true;
+    redial_seed(now, seed);
+  }
+  if (is_seed || !was_active || (link.flags & (wire::flag_guest | wire::flag_no_inbound)) != 0) return;
+  if (link.seedless)
+    redialer_.watch(now, Redialer::Target::seedless, link.peer, link.addresses);
+  else if (!mass_death(now))
+    redialer_.watch(now, Redialer::Target::neighbour, link.peer, link.addresses);
 }
 
 void Membership::send_join(Time now, const LinkInfo& link, Effects& fx) {
@@ -82,6 +114,7 @@ void Membership::send_join(Time now, const LinkInfo& link, Effects& fx) {
   if (self_.flags & wire::flag_guest) return send_neighbor(link.id, Why::join, fx);
   wire::Join m;
   m.self.push_back(own_sample());
+  if (link.other_host) m.self[0].addresses = without_loopback(self_.addresses);
   fx.send(link.id, Flow::control, m);
 }
 

@@ -142,7 +142,9 @@ void Membership::on_link_up(Time now, const LinkInfo& link, Effects& fx) {
   liveness_.on_link_up(now, link);
   if (leaving_) return;
   found_alive(link.peer, fx);
-  Seed* seed = seed_of(now, link);
+  Seed* seed = seed_of(link);
+  const bool returned = redialer_.on_link_up(link);
+  dial_failures_.on_link_up(link.peer);
   const bool was_ghost = ghosts_.find(link.peer) != nullptr;
   const bool was_failing = seed && std::exchange(seed->failed, false);
   saw(now, link);
@@ -156,6 +158,9 @@ void Membership::on_link_up(Time now, const LinkInfo& link, Effects& fx) {
     send_join(now, link, fx);
   } else if (was_failing) {
     ask(now, link.peer, link.addresses, Why::heal, fx);
+    shuffle(now, link.id, fx);
+  } else if (returned && link.dialed) {
+    ask(now, link.peer, link.addresses, Why::fill, fx);
     shuffle(now, link.id, fx);
   }
 }
@@ -171,6 +176,8 @@ void Membership::on_link_down(Time now, const LinkInfo& link, CloseReason why, E
   active_changed_ |= was_active;
   if (leaving_) return;
   if (was_active) hurry_fill(now);
+  if (why == CloseReason::leaving || why == CloseReason::dead || why == CloseReason::cut)
+    redial_departed(now, link, was_active);
   switch (why) {
     case CloseReason::leaving: passive_.remove(link.peer); break;
     case CloseReason::protocol:
@@ -208,8 +215,9 @@ void Membership::on_link_down(Time now, const LinkInfo& link, CloseReason why, E
 void Membership::on(Time now, const LinkInfo& from, const wire::Disconnect& m, Effects&) {
   learn(now, m.samples);
   end_ask(from.peer);
-  deactivate(now, from.id);
   const auto why = static_cast<CloseReason>(m.reason);
+  if (why == CloseReason::leaving) redial_departed(now, from, is_active(from.peer));
+  deactivate(now, from.id);
   rest(now, from.peer,
        why == CloseReason::protocol ? Duration{std::chrono::seconds{60}} : config_.relink_after);
   if (why == CloseReason::leaving) passive_.remove(from.peer);
@@ -246,6 +254,7 @@ void Membership::on_deadline(Time now, Effects& fx) {
                       : std::clamp<Duration>(2 * join_pause_, config_.join_retry, config_.fill_every_max);
     next_join_ = now + rng_.jitter(join_pause_);
   }
+  redialer_.on_deadline(now, fx);
   if (now >= next_fill_) fill(now, fx);
   if (now >= next_shuffle_) {
     if (ActivePeer* neighbour = random_active([](const ActivePeer&) { return true; }))
@@ -269,8 +278,8 @@ void Membership::on_deadline(Time now, Effects& fx) {
 
 Time Membership::next_deadline() const {
   if (leaving_ || !started_) return never;
-  Time at =
-      std::min({next_join_, next_fill_, next_shuffle_, next_heal_, next_trim_, liveness_.next_deadline()});
+  Time at = std::min({next_join_, next_fill_, next_shuffle_, next_heal_, next_trim_,
+                      liveness_.next_deadline(), redialer_.next_deadline()});
   for (const Ask& a : asks_) at = std::min(at, a.until);
   for (const Splicing& s : splices_) at = std::min(at, s.until);
   for (const Doubt& d : doubts_) at = std::min(at, d.until);

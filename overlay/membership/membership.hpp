@@ -15,7 +15,9 @@
 #include "overlay/effects/link_table.hpp"
 #include "overlay/effects/self.hpp"
 #include "overlay/membership/config.hpp"
+#include "overlay/membership/dial_failures.hpp"
 #include "overlay/membership/liveness.hpp"
+#include "overlay/membership/redialer.hpp"
 #include "overlay/membership/views.hpp"
 #include "overlay/wire/membership_messages.hpp"
 
@@ -46,6 +48,9 @@ class Membership {
   // joined.
   void add_remembered(Time now, std::span<const Address> peers);
   void add_seeds(Time now, std::span<const Address> seeds, Effects& fx);
+  void remove_seed(const Address& address);
+  // The peer has announced itself on the local segment.
+  void on_discovered(Time now, const wire::PeerSample& sample, Effects& fx);
   // After the link is in the LinkTable.
   void on_link_up(Time now, const LinkInfo& link, Effects& fx);
   // `link` is a copy or still in the table: both are fine.
@@ -90,6 +95,8 @@ class Membership {
 
   // Has a neighbour, or never had a seed to ask.
   [[nodiscard]] bool joined() const { return !active_.empty() || (started_ && !must_join_); }
+  [[nodiscard]] bool has_seeds() const { return must_join_; }
+  [[nodiscard]] const DialFailures& dial_failures() const { return dial_failures_; }
   [[nodiscard]] std::span<const ActivePeer> active() const { return active_; }
   // Whether it is another than at the last call.
   [[nodiscard]] bool take_active_changed() { return std::exchange(active_changed_, false); }
@@ -140,9 +147,9 @@ class Membership {
   };
   struct Seed {
     Address address;
-    PeerId peer;          // once known
-    bool failed = false;  // the last dial did
-    Time dialed = never;  // last, without an answer yet
+    PeerId peer;              // once known
+    bool failed = false;      // the last dial did
+    bool configured = false;  // not just remembered
   };
   struct Rest {
     PeerId peer;
@@ -197,7 +204,9 @@ class Membership {
   void heal(Time now, Effects& fx);
   void healed(Time now, const LinkInfo& link, Effects& fx);
   void shuffle(Time now, LinkId link, Effects& fx);
-  Seed* seed_of(Time now, const LinkInfo& link);
+  Seed* seed_of(const LinkInfo& link);
+  void redial_seed(Time now, Seed& seed);
+  void redial_departed(Time now, const LinkInfo& link, bool was_active);
   [[nodiscard]] bool is_own(const Address& address) const;
   // splicing (splicing.cpp)
   bool begin_splice(Time now, const wire::PeerSample& newcomer, bool asked, Effects& fx);
@@ -228,6 +237,8 @@ class Membership {
   PeerSet passive_, ghosts_;  // of a ghost, `heard` is when it was given up
   std::vector<Seed> seeds_;
   bool must_join_ = false;  // a seed was configured, not just remembered
+  Redialer redialer_;
+  DialFailures dial_failures_;
   std::vector<Ask> asks_;
   std::vector<Splicing> splices_;
   std::vector<Doubt> doubts_;
@@ -248,6 +259,7 @@ class Membership {
   Time last_death_ = Time::min();
   Time last_loss_ = Time::min();  // a known peer did not answer
   Time last_heal_ = Time::min();
+  Time next_discovery_heal_{};
   Time mass_until_ = Time::min();
   Duration join_pause_{};
   Duration fill_pause_{};

@@ -2,6 +2,7 @@
 // Random choices of the membership machine. Included by its .cpp files only.
 #pragma once
 
+#include "overlay/base/address_kinds.hpp"
 #include "overlay/membership/membership.hpp"
 
 #include <algorithm>
@@ -28,7 +29,12 @@ void Membership::pick_samples(Time now, const PeerId& reader, std::size_t active
   const auto held = [&](const PeerId& id) {
     return id == reader || std::ranges::any_of(out, [&](const wire::PeerSample& s) { return s.id == id; });
   };
-  if (!self_.addresses.empty() && !(self_.flags & unfit) && !leaving_) out.push_back(own_sample());
+  const LinkInfo* to = links_.find(reader);
+  const auto offer = [&](wire::PeerSample sample) {
+    if (to && to->other_host) sample.addresses = without_loopback(sample.addresses);
+    out.push_back(sample);
+  };
+  if (!self_.addresses.empty() && !(self_.flags & unfit) && !leaving_) offer(own_sample());
   if (!active_.empty()) {
     const std::size_t first = rng_.below(active_.size());
     for (std::size_t i = 0; i < std::min(actives, active_.size()) && !out.full(); ++i) {
@@ -37,18 +43,18 @@ void Membership::pick_samples(Time now, const PeerId& reader, std::size_t active
       wire::PeerSample sample = sample_of(*link);
       sample.age_s = static_cast<std::uint32_t>(std::clamp<std::int64_t>(
           std::chrono::duration_cast<std::chrono::seconds>(now - link->last_heard).count(), 0, 0xffffffffLL));
-      out.push_back(sample);
+      offer(sample);
     }
   }
   const auto known = passive_.all();
   if (known.size() <= Max) {
     for (const KnownPeer& peer : known)
-      if (!out.full() && !held(peer.id)) out.push_back(to_sample(now, peer));
+      if (!out.full() && !held(peer.id)) offer(to_sample(now, peer));
     return;
   }
   for (std::size_t tries = 0; tries < 3 * Max && !out.full(); ++tries) {
     const KnownPeer& peer = known[rng_.below(known.size())];
-    if (!held(peer.id)) out.push_back(to_sample(now, peer));
+    if (!held(peer.id)) offer(to_sample(now, peer));
   }
 }
 

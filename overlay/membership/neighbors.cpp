@@ -228,11 +228,12 @@ void Membership::on_dial_failed(Time now, const DialWish& dial, Effects& fx) {
     if (named ? seed.peer != dial.peer
               : std::ranges::find(dial.addresses.span(), seed.address) == dial.addresses.span().end())
       continue;
-    seed.failed = true;
-    seed.dialed = never;
+    redial_seed(now, seed);
     if (named) seed.peer = PeerId{};  // perhaps another peer lives there now
   }
+  redialer_.on_dial_failed(dial);
   if (dial.peer == PeerId{}) return;
+  if (!links_.find(dial.peer)) dial_failures_.on_dial_failed(now, dial.peer);
   end_ask(dial.peer);
   bury(now, dial.peer);
   for (const Doubt& d : doubts_)

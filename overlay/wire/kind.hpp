@@ -90,6 +90,11 @@ enum class Kind : std::uint8_t {
   // 88 to 95: replicas, order and receipts; 96 to 111: queues; 112 to 127: tools
   view_ask = 112,
   view_tell = 113,
+  // addresses and diagnostics
+  introduction = 144,
+  shared_identity = 145,
+  address_check = 146,
+  address_verdict = 147,
 };
 
 }  // namespace boato::wire

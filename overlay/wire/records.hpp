@@ -15,11 +15,12 @@ enum PeerFlags : std::uint32_t {
   flag_guest =
       2,          // stays briefly: forwards for nobody, is never a replica, is no neighbour of others' choice
   flag_weak = 4,  // asks for small parts of the work
-  flag_leaving = 8,     // roster entry: membership ends with this version
-  flag_storage = 16,    // keeps a store, and is willing to be a replica
-  flag_replica = 32,    // roster entry: is sent everything, whatever interest its application has
-  flag_lifecycle = 64,  // answers NAME_QUERY, and continues its stream when a topic gets another contract
-  flag_resumed = 256,   // roster entry: it is a ResumedRosterEntry
+  flag_leaving = 8,        // roster entry: membership ends with this version
+  flag_storage = 16,       // keeps a store, and is willing to be a replica
+  flag_replica = 32,       // roster entry: is sent everything, whatever interest its application has
+  flag_lifecycle = 64,     // answers NAME_QUERY, and continues its stream when a topic gets another contract
+  flag_resumed = 256,      // roster entry: it is a ResumedRosterEntry
+  flag_introduces = 2048,  // understands the messages of address_messages.hpp
 };
 
 // Statement type 1. Travels in the handshake's identity payload.

@@ -109,6 +109,7 @@ TEST(Overlay, ViewsHealWhenPeersLeaveAndNobodyIsCalledDead) {
 
   EXPECT_EQ(world.components(), 1u);
   EXPECT_GE(world.degrees().first, 5u);
+  if (!world.symmetric()) world.run(100ms);  // an ACCEPT or DISCONNECT may be on its way
   EXPECT_TRUE(world.symmetric());
   for (const auto& node : world.nodes) EXPECT_TRUE(!node->up || node->deaths.empty()) << node->index;
 }

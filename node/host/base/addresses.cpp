@@ -87,22 +87,6 @@ Address from_socket(const sockaddr* address) {
   return out;
 }
 
-bool is_v4(const Address& address) {
-  return std::equal(v4_mapped.begin(), v4_mapped.end(), address.ip.begin());
-}
-
-bool is_loopback(const Address& address) {
-  if (is_v4(address)) return address.ip[12] == 127;
-  return address.ip[15] == 1 &&
-         std::all_of(address.ip.begin(), address.ip.end() - 1, [](auto b) { return b == 0; });
-}
-
-bool is_any(const Address& address) {
-  const std::size_t from = is_v4(address) ? 12 : 0;
-  return std::all_of(address.ip.begin() + static_cast<std::ptrdiff_t>(from), address.ip.end(),
-                     [](auto b) { return b == 0; });
-}
-
 void reachable_addresses(const Address& listening, std::vector<Address>& out) {
   if (!is_any(listening)) {
     out.push_back(listening);

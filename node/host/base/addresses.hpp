@@ -4,7 +4,7 @@
 
 #include <boato/result.hpp>
 
-#include "overlay/base/strong.hpp"
+#include "overlay/base/address_kinds.hpp"
 
 #include <sys/socket.h>
 
@@ -35,10 +35,6 @@ struct SocketAddress {
 };
 [[nodiscard]] SocketAddress to_socket(const Address& address);
 [[nodiscard]] Address from_socket(const sockaddr* address);
-
-[[nodiscard]] bool is_loopback(const Address& address);
-[[nodiscard]] bool is_any(const Address& address);  // 0.0.0.0 or ::
-[[nodiscard]] bool is_v4(const Address& address);
 
 // The addresses under which a peer that listens on `listening` can be dialled: those of the interfaces in
 // place of 0.0.0.0 and ::. At most as many as a record carries.

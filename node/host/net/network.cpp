@@ -237,6 +237,7 @@ void Network::on_up(Time now, Connection& c, const PeerHello& hello) {
   up.incarnation = hello.incarnation;
   up.dialed = hello.we_dialed;
   up.tag = hello.link_tag;
+  up.remote = c.remote;
   if (!hello.record.empty()) {
     wire::StatementView statement;
     wire::PeerRecord record;
