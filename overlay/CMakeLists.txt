@@ -20,6 +20,7 @@ target_sources(boato PRIVATE
   wire/condition.cpp
   wire/event_topic.cpp
   wire/target.cpp
+  effects/home_relays.cpp
   effects/link_table.cpp
   link/blake2b.cpp
   link/frame_buffer.cpp
@@ -49,10 +50,16 @@ target_sources(boato PRIVATE
   membership/topic_record.cpp
   membership/views.cpp
   membership/watching.cpp
+  relay/circuit_switch.cpp
+  relay/link_mover.cpp
+  relay/path_dialer.cpp
+  relay/path_search.cpp
+  relay/relayed_links.cpp
   roster/farewell.cpp
   roster/gather.cpp
   roster/join.cpp
   roster/member.cpp
+  roster/member_dial.cpp
   roster/reasons.cpp
   roster/record_pool.cpp
   roster/roster.cpp
@@ -167,6 +174,7 @@ target_sources(boato PRIVATE
   core/publish_path.cpp
   core/readiness.cpp
   core/reconfigurator.cpp
+  core/relay_driver.cpp
   core/replica_manager.cpp
   core/replica_storage.cpp
   core/roster_driver.cpp

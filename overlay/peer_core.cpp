@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/peer_core.hpp"
 
+#include "overlay/core/relay_driver.hpp"
 #include "overlay/core/topic_state.hpp"
 #include "overlay/membership/amendments.hpp"
 
@@ -9,7 +10,9 @@
 namespace boato {
 
 PeerCore::PeerCore(const CoreConfig& config, const Self& self, SlabPool& slabs, RecordPool& records, Rng rng)
-    : peer_{config, self, slabs, records, rng}, addressee_{self.id} {
+    : peer_{config, self, slabs, records, rng},
+      relays_{std::make_unique<RelayDriver>(peer_)},
+      addressee_{self.id} {
   addressee_.set_attributes(self.attributes);
 }
 
@@ -33,9 +36,40 @@ void PeerCore::prepare_effects() {
     sequencers_.run(last_step_);
     finish_step(last_step_);
   }
+  while (relays_->carry_out(last_step_)) apply_link_events(last_step_);
   links_.emit_granted_dials();
   storage_.flush_disk(last_step_);
 }
+
+bool PeerCore::has_effects() const {
+  return !peer_.fx.empty() || links_.has_granted_dials() || storage_.pending() || topics_.sequencers_due() ||
+         relays_->has_work();
+}
+
+void PeerCore::apply_link_events(Time now) {
+  while (const auto event = relays_->next_event(now)) {
+    if (const auto* arrived = std::get_if<FrameArrived>(&*event))
+      router_.on_frame(now, arrived->link, as_frame(*arrived));
+    else if (const auto* up = std::get_if<LinkUp>(&*event))
+      add_link(now, *up);
+    else if (const auto* down = std::get_if<LinkDown>(&*event))
+      links_.on_link_down(now, down->link, down->why);
+    else if (const auto* backlog = std::get_if<BacklogChanged>(&*event))
+      links_.on_backlog(now, backlog->link, backlog->backlog);
+    else
+      links_.on_dial_failed(now, *std::get<DialFailed>(*event).dial);
+    finish_step(now);
+  }
+  finish_step(now);
+}
+
+void PeerCore::secure_relayed_links(const LinkSetup& setup, const Key32& entropy) {
+  relays_->secure(setup, entropy);
+}
+
+bool PeerCore::relayed_links_flushed() const { return relays_->flushed(); }
+std::vector<PeerId> PeerCore::relays_of(LinkId link) const { return relays_->relays_of(link); }
+RelayLoad PeerCore::relay_load() const { return relays_->load(); }
 
 void PeerCore::remember(Time now, std::span<const std::vector<std::byte>> declarations,
                         std::span<const Address> peers) {
@@ -68,6 +102,10 @@ void PeerCore::on_discovered(Time now, const wire::PeerSample& sample) {
 }
 
 void PeerCore::on_link_up(Time now, const LinkUp& up) {
+  if (!relays_->begin_move(now, up)) add_link(now, up);
+}
+
+void PeerCore::add_link(Time now, const LinkUp& up) {
   identities_.before_link_up(now, up);
   const auto link = links_.on_link_up(now, up);
   if (!link) return;
@@ -78,22 +116,29 @@ void PeerCore::on_link_up(Time now, const LinkUp& up) {
 }
 
 void PeerCore::on_link_down(Time now, LinkId link, CloseReason why) {
-  if (links_.on_link_down(now, link, why)) finish_step(now);
+  if (links_.on_link_down(now, relays_->on_connection_down(link), why)) finish_step(now);
 }
 
 void PeerCore::on_dial_failed(Time now, const DialWish& dial) {
-  links_.on_dial_failed(now, dial);
+  if (relays_->on_dial_failed(now, dial)) links_.on_dial_failed(now, dial);
   finish_step(now);
 }
 
-void PeerCore::on_frame(Time now, LinkId link, Flow, const Frame& frame) {
-  if (router_.on_frame(now, link, frame)) finish_step(now);
+void PeerCore::on_frame(Time now, LinkId link, Flow flow, const Frame& frame) {
+  if (relays_->hold(now, link, flow, frame) || router_.on_frame(now, relays_->link_of(link), frame))
+    finish_step(now);
+  if (relays_->has_events()) apply_link_events(now);
+}
+
+void PeerCore::on_backlog(Time now, LinkId link, const LinkBacklog& backlog) {
+  links_.on_backlog(now, relays_->link_of(link), backlog);
 }
 
 Time PeerCore::next_deadline() const {
   return std::min({topics_.next_deadline(), links_.next_deadline(), peer_.membership.next_deadline(),
                    peer_.directory.next_deadline(), peer_.reconciler.next_deadline(),
-                   router_.repairs().next_deadline(), peer_.cache.next_deadline(), storage_.next_deadline()});
+                   router_.repairs().next_deadline(), peer_.cache.next_deadline(), storage_.next_deadline(),
+                   relays_->next_deadline()});
 }
 
 void PeerCore::on_deadline(Time now) {
@@ -105,6 +150,7 @@ void PeerCore::on_deadline(Time now) {
     peer_.directory.on_deadline(now, peer_.active_links(), peer_.fx);
   if (peer_.cache.next_deadline() <= now) peer_.cache.on_deadline(now, peer_.fx);
   storage_.on_deadline(now);
+  relays_->on_deadline(now);
   links_.reassign_overdue(now);
   router_.process_waiting_repairs(now);
   timers_.run_due(now, router_.repairs());
@@ -298,6 +344,7 @@ void PeerCore::check_invariants() const {
   peer_.membership.check_invariants();
   peer_.directory.check_invariants();
   peer_.dialer.check_invariants();
+  relays_->check_invariants();
   peer_.cache.check_invariants();
   peer_.casts.check_invariants();
   BOATO_CHECK(peer_.holds.used <= peer_.holds.bytes_max);

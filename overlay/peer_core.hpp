@@ -14,7 +14,9 @@
 #include "overlay/core/readiness.hpp"
 #include "overlay/core/topic_timers.hpp"
 #include "overlay/multicast/selective/addressee.hpp"
+#include "overlay/relay/status.hpp"
 
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -23,6 +25,9 @@
 #include <vector>
 
 namespace boato {
+
+struct LinkSetup;
+class RelayDriver;
 
 class PeerCore {
  public:
@@ -36,6 +41,9 @@ class PeerCore {
 
   // Passes the contents of the peer's store. Call it before start(). Self must have wire::flag_storage.
   void recover(Time now, std::vector<StoredTopic> stored) { storage_.recover(now, std::move(stored)); }
+  // Gives relayed links the network keys and limits of the host's links, and a secret random seed for their
+  // handshakes. Without this call they have no network key, and their secrets derive from the identity.
+  void secure_relayed_links(const LinkSetup& setup, const Key32& entropy);
   void start(Time now, std::span<const Address> seeds);
   void add_seeds(Time now, std::span<const Address> seeds);  // for names that were resolved after start()
   // Passes what an earlier run stored of directory().declarations() and of its neighbours' addresses. Call it
@@ -47,9 +55,7 @@ class PeerCore {
   void on_dial_failed(Time now, const DialWish& dial);  // none of the addresses answered
   void on_frame(Time now, LinkId link, Flow flow, const Frame& frame);
   // Call it when a link's send queue has changed much. Once per drain is fine.
-  void on_backlog(Time now, LinkId link, const LinkBacklog& backlog) {
-    links_.on_backlog(now, link, backlog);
-  }
+  void on_backlog(Time now, LinkId link, const LinkBacklog& backlog);
   void on_deadline(Time now);
   [[nodiscard]] Time next_deadline() const;
   // The store must answer writes in the order of the requests.
@@ -67,9 +73,9 @@ class PeerCore {
     peer_.fx.drain(host);
     router_.end_iteration();
   }
-  [[nodiscard]] bool has_effects() const {
-    return !peer_.fx.empty() || links_.has_granted_dials() || storage_.pending() || topics_.sequencers_due();
-  }
+  [[nodiscard]] bool has_effects() const;
+  // False while relayed links hold frames that the host has not been given yet.
+  [[nodiscard]] bool relayed_links_flushed() const;
 
   // --- Addresses and diagnostics
 
@@ -205,6 +211,9 @@ class PeerCore {
 
   [[nodiscard]] const Self& self() const { return peer_.self; }
   [[nodiscard]] const LinkTable& links() const { return peer_.links; }
+  // The relays of a link, nearest first. Empty if the link is direct.
+  [[nodiscard]] std::vector<PeerId> relays_of(LinkId link) const;
+  [[nodiscard]] RelayLoad relay_load() const;
   [[nodiscard]] const Membership& membership() const { return peer_.membership; }
   [[nodiscard]] const Directory& directory() const { return peer_.directory; }
   [[nodiscard]] const EventCache& cache() const { return peer_.cache; }
@@ -249,9 +258,13 @@ class PeerCore {
   // Ends a handler: passes the changes that it caused from one machine to the next.
   void finish_step(Time now);
   void prepare_effects();
+  void add_link(Time now, const LinkUp& up);
+  // Handles what has happened on relayed links, as if the host had reported it.
+  void apply_link_events(Time now);
 
   // Each object calls only objects that are declared before it.
   PeerContext peer_;
+  std::unique_ptr<RelayDriver> relays_;
   TopicTable topics_{peer_};
   ReplicaStorage storage_{peer_, topics_};
   ReplicaManager replicas_{peer_, topics_, storage_};
@@ -278,10 +291,10 @@ class PeerCore {
   NameLookup names_{peer_};
   LeaseKeeper leases_{peer_, topics_, manager_};
   IdleStreams idle_streams_{peer_, topics_, replicas_, rosters_, manager_};
-  LinkManager links_{peer_, topics_, rosters_};
+  LinkManager links_{peer_, *relays_, topics_, rosters_};
   FrameRouter router_{peer_,    topics_,         storage_,  replicas_, readers_,       delivery_,
                       rosters_, reconfigurator_, handover_, views_,    introductions_, identities_,
-                      checks_,  anti_entropy_,   names_,    leases_,   links_};
+                      checks_,  anti_entropy_,   names_,    leases_,   links_,         *relays_};
   Addressee addressee_;
   Time last_step_{};
   Time expected_deadline_ = never;  // a much later on_deadline means that the process was suspended

@@ -31,6 +31,7 @@ constexpr ConfigKey keys[] = {
      "network key file; empty: no key, and the node listens on loopback only"},
     {"network.open", Kind::flag, "false", false,
      "allow non-loopback addresses without a network key; anyone can then join"},
+    {"network.relay", Kind::flag, "true", false, "carry the links of peers that cannot dial each other"},
 
     {"http.listen", Kind::text, "", false,
      "address for /metrics, /healthz and /readyz; a port alone means loopback; empty: disabled"},
@@ -61,6 +62,12 @@ constexpr ConfigKey keys[] = {
     {"limits.connect_within", Kind::duration, "2s", false, "timeout for establishing a TCP connection"},
     {"limits.link_idle", Kind::duration, "60s", false,
      "a link without a role is closed this long after its last event"},
+    {"limits.relay_circuits_max", Kind::count, "1024", false,
+     "maximum number of circuits relayed for one linked peer"},
+    {"limits.relay_buffer_bytes_max", Kind::size, "32MiB", false,
+     "maximum data from one linked peer that waits to be relayed"},
+    {"limits.relay_bytes_per_s", Kind::size, "1GiB", false,
+     "maximum data relayed per second for one linked peer"},
 
     {"limits.strangers_max", Kind::count, "256", false,
      "maximum unauthenticated connections; above it the oldest is closed"},

@@ -97,6 +97,9 @@ Host::Host(HostParts parts) : parts_{std::move(parts)}, common_{parts_.common} {
   self_.started_us = wall_now_us() - static_cast<std::uint64_t>(monotonic_now().time_since_epoch().count());
   if (parts_.options.role == Role::guest) self_.flags |= wire::flag_guest;
   if (parts_.options.listen.empty()) self_.flags |= wire::flag_no_inbound;
+  self_.flags |= wire::flag_circuits;
+  if (parts_.settings.core.relay.enabled && parts_.options.role != Role::guest)
+    self_.flags |= wire::flag_relay;
 
   records_ = std::make_unique<RecordPool>(crypto, self_.network);
   knocks_ = std::make_unique<KnockFilter>(crypto, entropy());
@@ -161,6 +164,7 @@ Result<void> Host::start() {
   setup.limits = parts_.settings.link;
   setup.slabs = &common_->home->slabs();
   setup.knocks = knocks_.get();
+  core_->secure_relayed_links(setup, entropy());
   network_ = std::make_unique<Network>(Network::Parts{&loop_, &parts_.settings, core_.get(), log_.get(),
                                                       [this] { now_ = monotonic_now(), carry_out(); },
                                                       entropy, [this](const Drop& drop) { note_drop(drop); }},

@@ -51,8 +51,8 @@ void Host::step_close() {
       return enter(Phase::leaving);
     }
     case Phase::leaving:
-      if (!network_->flushed() && now_ < phase_by_) return;
-      report_.left_cleanly = network_->flushed();
+      if ((!network_->flushed() || !core_->relayed_links_flushed()) && now_ < phase_by_) return;
+      report_.left_cleanly = network_->flushed() && core_->relayed_links_flushed();
       network_->close_all(now_, CloseReason::leaving);
       network_->flush(now_);
       phase_by_ = std::min(close_by_, now_ + parts_.settings.flush_within);

@@ -10,6 +10,7 @@
 #include "overlay/order/hold_budget.hpp"
 #include "overlay/order/total.hpp"
 #include "overlay/past/config.hpp"
+#include "overlay/relay/config.hpp"
 #include "overlay/replica/config.hpp"
 #include "overlay/roster/roster_config.hpp"
 #include "overlay/sequencer/config.hpp"
@@ -48,6 +49,7 @@ struct CoreConfig {
   Duration name_lookup_within = std::chrono::seconds{1};
   Duration slept_least = std::chrono::seconds{1};  // so late comes no deadline in a process that runs
   LinkBudgetConfig links;
+  RelayConfig relay;
 };
 
 }  // namespace boato

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/frame_router.hpp"
 
+#include "overlay/core/relay_driver.hpp"
 #include "overlay/core/topic_state.hpp"
 #include "overlay/wire/directory_messages.hpp"
 #include "overlay/wire/membership_messages.hpp"
@@ -330,6 +331,17 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
 
     case Kind::view_ask: return to<wire::ViewAsk>(views_, f);
     case Kind::view_tell: return to<wire::ViewTell>(views_, f);
+
+    case Kind::circuit_open:
+    case Kind::circuit_data:
+    case Kind::circuit_close:
+    case Kind::circuit_credit:
+    case Kind::carrier_ack:
+    case Kind::path_query:
+    case Kind::path_answer:
+    case Kind::dial_back:
+    case Kind::link_move:
+    case Kind::link_moved: return relays_.on_message(f.now, f.from, kind, f.frame, f.in, f.fields);
   }
   peer_.fx.count(Counter::frames_unknown);  // a message of a later version is skipped
   peer_.fx.drop(DropReason::unknown_kind, {}, f.from.peer);

@@ -25,7 +25,8 @@ class FrameRouter {
               HistoryReaders& readers, DeliveryPipeline& delivery, RosterDriver& rosters,
               Reconfigurator& reconfigurator, Handover& handover, ViewExchange& views,
               Introductions& introductions, IdentityWatch& identities, AddressChecks& checks,
-              AntiEntropy& anti_entropy, NameLookup& names, LeaseKeeper& leases, LinkManager& links)
+              AntiEntropy& anti_entropy, NameLookup& names, LeaseKeeper& leases, LinkManager& links,
+              RelayDriver& relays)
       : peer_{peer},
         topics_{topics},
         storage_{storage},
@@ -42,6 +43,7 @@ class FrameRouter {
         names_{names},
         leases_{leases},
         links_{links},
+        relays_{relays},
         history_{peer, topics, storage, readers},
         farewell_{peer.self, peer.slabs} {}
 
@@ -107,6 +109,7 @@ class FrameRouter {
   NameLookup& names_;
   LeaseKeeper& leases_;
   LinkManager& links_;
+  RelayDriver& relays_;
   HistoryRouter history_;
   Farewell farewell_;
   WaitingRepairs repairs_;

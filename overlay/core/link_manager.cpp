@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/link_manager.hpp"
 
+#include "overlay/core/relay_driver.hpp"
 #include "overlay/core/topic_state.hpp"
 
 #include <algorithm>
@@ -10,11 +11,14 @@ namespace boato {
 namespace {
 
 constexpr Duration simultaneous_dial_window = std::chrono::seconds{5};
+constexpr Duration proven_alive_for = std::chrono::seconds{1};
 
-// Both ends of two parallel links must keep the same one. The newer incarnation wins. Of two simultaneous
+// Both ends of two parallel links must keep the same one. The newer incarnation wins. A direct link
+// wins over a relayed one, unless it is silent. Of two simultaneous
 // dials, the one from the smaller key wins. Otherwise the older link is presumed half-open.
 bool new_link_wins(const LinkInfo& old, const LinkUp& up, const PeerId& self, Time now) {
   if (old.incarnation != up.incarnation) return old.incarnation < up.incarnation;
+  if ((old.relays == 0) != (up.relays == 0)) return up.relays == 0 || now - old.last_heard > proven_alive_for;
   const bool simultaneous = old.dialed != up.dialed && now - old.since < simultaneous_dial_window;
   return !simultaneous || up.dialed == (self < up.peer);
 }
@@ -42,6 +46,7 @@ std::optional<LinkInfo> LinkManager::on_link_up(Time now, const LinkUp& up) {
   const LinkInfo link = peer_.links.add(up, now);
   peer_.casts.on_link_up(link.id);
   peer_.dialer.on_link_up(now, link);
+  relays_.on_link_up(now, link);
   peer_.membership.on_link_up(now, link, fx);
   for (const auto& topic : topics_.all()) report_link_up(now, *topic, link);
   return link;
@@ -80,6 +85,7 @@ void LinkManager::remove_link(Time now, const LinkInfo& link, CloseReason why) {
   std::vector<Duty> duties;
   peer_.casts.on_link_down(link.id, duties);
   peer_.dialer.on_link_down(now, link, why);
+  relays_.on_link_down(now, link, why);
   peer_.note_link_down(now, link, why);
   peer_.membership.on_link_down(now, link, why, peer_.fx);
   for (const auto& topic : topics_.all()) report_link_down(now, *topic, link, why);
@@ -115,6 +121,11 @@ void LinkManager::on_dial_failed(Time now, const DialWish& dial) {
   if (dial.peer == PeerId{}) return;
   for (const auto& topic : topics_.all()) {
     if (topic->replication) topic->replication->links.on_dial_failed(now, dial);
+    if (topic->outside && !topic->multicast.caster().entry()) {
+      const TopicRecord* record = peer_.directory.find(topic->tag);
+      if (record && std::ranges::count(record->contacts, dial.peer, &TopicContact::peer) > 0)
+        rosters_.give_up_entry(now, *topic);
+    }
     if (!topic->started) continue;
     if (topic->own_roster) topic->roster.on_dial_failed(now, dial.peer, peer_.fx);
     topic->multicast.on_dial_failed(now, dial.peer, peer_.fx);
@@ -155,6 +166,7 @@ void LinkManager::reassign(Time now, Duty& duty) {
   TopicState* topic = topics_.find(duty.topic);
   if (!topic) return;
   topic->multicast.take_over(now, std::move(duty), peer_.fx);
+  if (topic->outside) rosters_.give_up_entry(now, *topic);
   topics_.reschedule(now, *topic);
 }
 
@@ -167,6 +179,7 @@ void LinkManager::reassign_overdue(Time now) {
   peer_.casts.on_deadline(now, peer_.links, peer_.fx, overdue_);
   for (Overdue& overdue : overdue_) {
     peer_.membership.doubt_link(overdue.link);  // the next keep-alive may be seconds away
+    relays_.doubt_carrier(overdue.link);
     reassign(now, overdue.duty);
   }
   overdue_.clear();
@@ -176,14 +189,16 @@ void LinkManager::pace_dials(Time now) {
   peer_.dialer.set_mass_death(peer_.membership.mass_death(now));
   if (!peer_.fx.dials().empty()) {
     requested_.swap(peer_.fx.dials());
-    for (const DialWish& dial : requested_) peer_.dialer.on_wish(now, dial);
+    for (const DialWish& dial : requested_)
+      if (!dial.addresses.empty() || relays_.may_reach(dial)) peer_.dialer.on_wish(now, dial);
     requested_.clear();
   }
   if (peer_.leaving) return;
   while (auto dial = peer_.dialer.take(now)) {
     peer_.fx.count(Counter::dials);
-    granted_.push_back(*dial);
+    relays_.dial(now, *dial);
   }
+  relays_.take_direct_dials(granted_);
 }
 
 void LinkManager::emit_granted_dials() {
@@ -200,9 +215,10 @@ Time LinkManager::next_deadline() const {
 void LinkManager::sweep(Time now) {
   next_sweep_ = now + peer_.rng.jitter(peer_.config.sweep_every);
   rosters_.announce_pending_attributes(now);
+  relays_.sweep(now);
   uses_.clear();
   for (const LinkInfo& link : peer_.links.all()) {
-    bool used = false, watched = false;
+    bool used = relays_.uses(link), watched = used;
     for (const auto& topic : topics_.all()) {
       const bool to_replica = topic->replication && topic->replication->links.uses(link.peer);
       used |= topic->multicast.uses(link.id) || to_replica;

@@ -9,10 +9,12 @@
 
 namespace boato {
 
+class RelayDriver;
+
 class LinkManager {
  public:
-  LinkManager(PeerContext& peer, TopicTable& topics, RosterDriver& rosters)
-      : peer_{peer}, topics_{topics}, rosters_{rosters} {}
+  LinkManager(PeerContext& peer, RelayDriver& relays, TopicTable& topics, RosterDriver& rosters)
+      : peer_{peer}, relays_{relays}, topics_{topics}, rosters_{rosters} {}
 
   void start(Time now) { next_sweep_ = now + peer_.config.sweep_every; }
   // Empty: the link was closed because it is a duplicate or leads to this peer itself.
@@ -45,6 +47,7 @@ class LinkManager {
   void reassign(Time now, Duty& duty);
 
   PeerContext& peer_;
+  RelayDriver& relays_;
   TopicTable& topics_;
   RosterDriver& rosters_;
   Time next_sweep_ = never;

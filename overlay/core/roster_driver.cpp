@@ -5,6 +5,7 @@
 #include "overlay/core/topic_state.hpp"
 #include "overlay/interest/covers.hpp"
 #include "overlay/interest/predicate.hpp"
+#include "overlay/roster/member_dial.hpp"
 
 #include <algorithm>
 #include <string>
@@ -19,6 +20,19 @@ constexpr std::size_t entry_dials_max = 3;
 std::string entry_text(const Predicate& wanted) {
   if (wanted.takes_all()) return std::string{interest_everything};
   return wanted.takes_none() ? std::string{interest_nothing} : wanted.text();
+}
+
+// Without replicas the entry's acknowledgement is the receipt, so the entry must receive every event. With
+// relayed links, a guest that finds no such entry can reach the receivers itself.
+bool needs_receiving_entry(const Self& self, const TopicState& topic) {
+  return !topic.replication && (self.flags & wire::flag_circuits) != 0;
+}
+
+bool receives_everything(const TopicContact& contact) {
+  wire::StatementView statement;
+  wire::RosterEntry entry;
+  return wire::parse_statement(contact.statement, statement) && wire::decode_record(statement.body, entry) &&
+         entry.interest == interest_everything;
 }
 
 // An order channel has the same members as its topic.
@@ -68,15 +82,32 @@ void RosterDriver::find_entry(Time now, TopicState& topic) {
     if (!link || std::ranges::count(record->farewells, link->peer, &TopicContact::peer) == 0) return;
     topic.multicast.set_entry(now, std::nullopt, peer_.fx);  // that member has left the topic
   }
+  std::vector<const TopicContact*> fit;
   for (const TopicContact& contact : record->contacts)
-    if (const LinkInfo* link = peer_.links.find(contact.peer)) {
+    if (contact.peer != peer_.self.id &&
+        (!needs_receiving_entry(peer_.self, topic) || receives_everything(contact)))
+      fit.push_back(&contact);
+  if (fit.empty()) return give_up_entry(now, topic);
+  for (const TopicContact* contact : fit)
+    if (const LinkInfo* link = peer_.links.find(contact->peer)) {
       topic.multicast.set_entry(now, link->id, peer_.fx);
       return delivery_.notify_ready(now, topic);
     }
   std::size_t dials = 0;
-  for (const TopicContact& contact : record->contacts)
-    if (contact.peer != peer_.self.id && !contact.addresses.empty() && dials++ < entry_dials_max)
-      peer_.fx.dial({contact.peer, contact.addresses});
+  for (const TopicContact* contact : fit)
+    if (const DialWish wish = dial_member(contact->statement);
+        (wish.relayable || !wish.addresses.empty()) && dials++ < entry_dials_max)
+      peer_.fx.dial(wish);
+}
+
+void RosterDriver::give_up_entry(Time now, TopicState& topic) {
+  const TopicRecord* record = peer_.directory.find(topic.tag);
+  if (!needs_receiving_entry(peer_.self, topic) || peer_.leaving || !record || record->contacts.empty())
+    return;
+  topic.outside = false;
+  topic.multicast.set_entry(now, std::nullopt, peer_.fx);
+  join(now, topic);
+  topics_.reschedule(now, topic);
 }
 
 void RosterDriver::reset_interest(TopicState& topic, const Predicate& wanted) {
@@ -149,6 +180,16 @@ void RosterDriver::announce_contact(Time now, const TopicState& topic) {
                                    peer_.fx);
 }
 
+// Guests are not offered as contacts, so a topic can lose all of its contacts and still have members. The
+// member with the smallest key then names itself.
+void RosterDriver::replace_lost_contacts(Time now, const TopicState& topic) {
+  const TopicRecord* record = peer_.directory.find(topic.tag);
+  const Roster& roster = topic.roster.roster();
+  if (!record || roster.all().empty() || roster.all().front().record->id != peer_.self.id) return;
+  if (std::ranges::none_of(record->contacts, [&](const TopicContact& c) { return roster.find(c.peer); }))
+    announce_contact(now, topic);
+}
+
 void RosterDriver::on_roster_ready(Time now, TopicState& topic, LinkId welcomed_by) {
   with_channel(topic, [&](TopicState& t) {
     for (const LinkInfo& link : peer_.links.all()) t.multicast.on_member_changed(now, link.peer, peer_.fx);
@@ -187,6 +228,7 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
           t.multicast.on_member_left(now, fx);
         });
         fx.tell({TopicNotice::Kind::member_left, topic.tag, change.peer, 0, {}});
+        replace_lost_contacts(now, topic);
         break;
       case RosterChange::Kind::joins_here:
         with_channel(topic, [&](TopicState& t) { t.multicast.note_joiner(now, change.peer); });

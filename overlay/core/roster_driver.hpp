@@ -23,8 +23,11 @@ class RosterDriver {
   void join(Time now, TopicState& topic);
   // Leaves the roster and the multicast mesh of a started topic.
   void leave(Time now, TopicState& topic);
-  // A guest that only publishes stays outside the roster. This finds a member that forwards its events.
+  // A guest that only publishes stays outside the roster. This finds a member that holds and forwards its
+  // events. If no contact can, the guest joins.
   void find_entry(Time now, TopicState& topic);
+  // The guest's entry has failed it, or cannot be reached.
+  void give_up_entry(Time now, TopicState& topic);
 
   // Sets the interest of the first subscriber. The roster learns it when the topic is joined or updated.
   static void reset_interest(TopicState& topic, const Predicate& wanted);
@@ -44,6 +47,7 @@ class RosterDriver {
  private:
   void on_roster_ready(Time now, TopicState& topic, LinkId welcomed_by);
   void announce_contact(Time now, const TopicState& topic);
+  void replace_lost_contacts(Time now, const TopicState& topic);
 
   PeerContext& peer_;
   TopicTable& topics_;

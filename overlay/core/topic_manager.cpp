@@ -155,7 +155,7 @@ void TopicManager::apply_uses(Time now, TopicState& topic) {
   update_orders(topic);
   // A guest must be a member to receive events or sequence numbers.
   const bool guest = (peer_.self.flags & wire::flag_guest) != 0;
-  topic.outside = guest && !topic.wants_events() && !topic.ordering;
+  topic.outside = guest && !topic.started && !topic.wants_events() && !topic.ordering;
   if (topic.replication) {
     if (topic.publishers > 0 || topic.replica() || topic.multicast.wants_early() || !topic.readings.empty() ||
         !topic.number_readers.empty())

@@ -15,6 +15,7 @@
 #include "overlay/effects/persist.hpp"
 #include "overlay/wire/codec.hpp"
 #include "overlay/wire/fields.hpp"
+#include "overlay/wire/records.hpp"
 
 #include <cstdint>
 #include <span>
@@ -129,9 +130,12 @@ struct OrderedNotice {
 struct DialWish {
   PeerId peer;  // all zero: whoever answers there
   wire::AddressList addresses;
-  bool awaited = false;  // an event waits for this link: it comes before links that are good to have
-  bool vacant = false;   // set by the host in a failed dial: each address refused, or another peer answered
-  bool paced = false;    // the caller spaces its retries itself, so the dialer adds no backoff
+  bool awaited = false;    // an event waits for this link: it comes before links that are good to have
+  bool vacant = false;     // set by the host in a failed dial: each address refused, or another peer answered
+  bool paced = false;      // the caller spaces its retries itself, so the dialer adds no backoff
+  bool relayable = false;  // the peer accepts relayed links, so it can be reached without addresses
+  std::uint32_t attempt = 0;  // set by the core; the host returns it in a failed dial
+  wire::RelayHints relays{};  // as the peer's record names them
 };
 
 class Effects {
@@ -209,6 +213,9 @@ class Effects {
   }
   [[nodiscard]] Bytes envelope(const Send& s) const { return Bytes{arena_}.subspan(s.offset, s.size); }
   [[nodiscard]] std::vector<DialWish>& dials() { return dials_; }
+  // For the core, which carries out the sends and closes of relayed links itself.
+  [[nodiscard]] std::vector<Send>& pending_sends() { return sends_; }
+  [[nodiscard]] std::vector<std::pair<LinkId, CloseReason>>& pending_closes() { return closes_; }
 
   // Hands every effect over in order, then clears; a warm turn allocates nothing. The host offers
   //   on_send(LinkId, Flow, Bytes envelope, EventRef body), on_deliver(Delivery&&), on_gap(GapNotice),

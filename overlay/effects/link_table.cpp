@@ -45,6 +45,7 @@ LinkInfo& LinkTable::add(const LinkUp& up, Time now) {
   LinkInfo info{up.link, up.peer, up.incarnation, up.dialed, up.tag, up.flags, up.addresses, now, now};
   info.other_host = up.other_host;
   info.remote = up.remote;
+  info.relays = up.relays;
   return *links_.insert(links_.begin() + at, info);
 }
 

@@ -25,6 +25,7 @@ struct LinkUp {
   wire::AddressList addresses;         // as the peer's record says; empty if it says none
   Address remote{};                    // the other end of the connection; zero if it is unknown
   bool other_host = false;             // loopback addresses mean nothing on this link
+  std::uint8_t relays = 0;             // between the two ends; 0: the link is direct
 };
 
 // What waits at this end of a link, as its host tells it.
@@ -54,6 +55,7 @@ struct LinkInfo {
   bool other_host = false;         // as in LinkUp
   bool seedless = false;           // the peer has no seeds
   Address remote{};                // as in LinkUp
+  std::uint8_t relays = 0;         // between the two ends; 0: the link is direct
 };
 
 class LinkTable {

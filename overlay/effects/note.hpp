@@ -22,7 +22,8 @@ namespace boato {
   X(dials) X(dials_failed) X(links_duplicate) X(suspicions) X(members_gone) X(refutations) \
   X(roster_refused) X(directory_refused) X(directory_conflicts) X(probes) X(splices) X(shuffles) \
   X(lagging) X(events_late) X(casts_selective) X(events_carried) X(vouches_asked) X(vouches_answered) \
-  X(cause_bytes) X(causes_forgone)
+  X(cause_bytes) X(causes_forgone) X(circuits_relayed) X(circuits_refused) X(bytes_relayed) \
+  X(path_searches) X(path_searches_failed) X(links_moved)
 // clang-format on
 
 enum class Counter : std::uint8_t {

@@ -3,6 +3,7 @@
 
 #include "overlay/base/bytes.hpp"
 #include "overlay/base/check.hpp"
+#include "overlay/wire/kind.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -182,6 +183,7 @@ Link::Queued Link::queue(Flow flow, Bytes envelope, EventRef body, Time now) {
       if (too_much()) return Queued::full;
       break;
     case Flow::reliable: {
+      if (wire::is_circuit_frame(envelope)) break;
       const std::uint32_t oldest = queue.oldest_stamp();
       const bool aged =
           stamp > 0 && oldest > 0 && std::chrono::milliseconds{stamp - oldest} > limits_.queued_age_max;

@@ -9,6 +9,9 @@ namespace {
 constexpr std::int64_t token = 1'000'000;  // one dial; a rate per second fills `rate` of them in 1 s
 
 bool has_peer(const DialWish& wish) { return wish.peer != PeerId{}; }
+bool is_dialable(const DialWish& wish) {
+  return !wish.addresses.empty() || (wish.relayable && has_peer(wish));
+}
 
 }  // namespace
 
@@ -69,7 +72,7 @@ void Dialer::back_off(Time now, std::uint64_t key, Duration least, bool grow) {
 }
 
 void Dialer::on_wish(Time now, const DialWish& wish) {
-  if (wish.addresses.empty()) return;
+  if (!is_dialable(wish)) return;
   if (has_peer(wish) && (wish.peer == self_.id || links_.find(wish.peer))) return;
   const std::uint64_t key = key_of(wish);
   if (std::ranges::find(flights_, key, &Wish::key) != flights_.end()) return;
@@ -155,7 +158,7 @@ std::optional<DialWish> Dialer::take(Time now) {
 }
 
 void Dialer::on_result(Time now, const DialWish& dial, bool ok) {
-  if (dial.addresses.empty()) return;
+  if (!is_dialable(dial)) return;
   const std::uint64_t key = key_of(dial);
   std::erase_if(flights_, [&](const Wish& w) { return w.key == key; });
   if (!ok) {

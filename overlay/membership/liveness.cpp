@@ -116,6 +116,7 @@ void Liveness::on_probe_result(std::uint32_t token, bool alive) {
   const auto at = std::ranges::find(states_, token, &State::probe_token);
   if (at == states_.end() || at->alive_told) return;
   at->alive_told = true;
+  if (const LinkInfo* link = links_.find(at->link); link && link->relays > 0) return;  // or a relay's
   health_ = std::min(config_.health_max, health_ + 1);
 }
 
@@ -188,9 +189,10 @@ Time Liveness::step(Time now, State& state, const LinkInfo& link, std::vector<Li
     case Stage::probed: {
       const Time at = state.since + config_.probe_within * health_;
       if (now < at && !BOATO_MUTANT(105)) return at;
-      if (state.alive_told) return ping(Stage::excused);
+      if (state.alive_told && link.relays == 0) return ping(Stage::excused);
       enter(Stage::ended);
-      steps.push_back({LivenessStep::Kind::dead, state.link, 0});
+      steps.push_back(
+          {state.alive_told ? LivenessStep::Kind::stuck : LivenessStep::Kind::dead, state.link, 0});
       return never;
     }
     case Stage::excused: {

@@ -27,6 +27,8 @@ Multicast::Multicast(const MulticastContext& context, CastLedger& ledger, Rng rn
 
 void Multicast::start(Time now) {
   running_ = true;
+  outside_ = false;
+  caster_.set_entry(std::nullopt);
   mesh_.start(now);
   fingers_.start(now);
 }
@@ -66,9 +68,15 @@ void Multicast::retire(Time now, StreamIndex stream) {
   seen_ = false;
 }
 
-// A sender counts TAKEN as a stored copy, so a batch whose stream finds no room is reported as missing.
+// A sender counts TAKEN as a stored copy, so a batch whose stream finds no room is reported as missing. So
+// is a guest's batch that this member would only forward: the guest then joins, and sends it to receivers.
 void Multicast::acknowledge(Time now, const LinkInfo& from, std::uint64_t cast, const EventRef& bytes,
                             Effects& fx) {
+  constexpr std::uint32_t new_guest = wire::flag_guest | wire::flag_circuits;
+  if ((from.flags & new_guest) == new_guest && counts_taken() && !context_.roster.find(from.peer)) {
+    const MemberRecord* own = context_.roster.find(context_.self.id);
+    if (!taking_ || !own || own->interest == Interest::nothing) return ledger_.declined(from.id, cast, fx);
+  }
   if (taking_ && context_.streams.full()) {
     const auto batch = wire::parse_batch(bytes.bytes(), context_.config.payload_max);
     if (batch && !context_.streams.has_room_for({batch->publisher, batch->incarnation}))

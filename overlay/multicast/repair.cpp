@@ -4,6 +4,7 @@
 #include "overlay/base/mutant.hpp"
 #include "overlay/multicast/multicast.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
+#include "overlay/roster/member_dial.hpp"
 
 #include <algorithm>
 #include <array>
@@ -246,7 +247,7 @@ std::optional<LinkId> Multicast::partner(std::uint64_t round, Effects& fx) {
     const MemberRecord* member = context_.roster.random(rng_, context_.self.id);
     if (member && !context_.links.find(member->id) && member->dialable &&
         !context_.roster.suspected(member->id))
-      fx.dial({member->id, member->addresses()});  // compared when the link is up
+      fx.dial(dial_member(*member));  // compared when the link is up
   }
   return whom;
 }

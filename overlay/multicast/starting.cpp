@@ -6,6 +6,7 @@
 #include "overlay/base/mutant.hpp"
 #include "overlay/multicast/multicast.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
+#include "overlay/roster/member_dial.hpp"
 #include "overlay/wire/causes.hpp"
 
 #include <algorithm>
@@ -108,7 +109,7 @@ bool Multicast::reach_out(Effects& fx) {
     if (!member || !context_.receives(*member) || !member->dialable || context_.links.find(member->id) ||
         context_.roster.suspected(member->id) || asked_in_vain(member->id))
       continue;
-    fx.dial({member->id, member->addresses()});
+    fx.dial(dial_member(*member));
     return true;
   }
   return false;
@@ -126,7 +127,7 @@ bool Multicast::ask_publishers(Effects& fx) {
       fx.send(link->id, Flow::control, wire::StartAsk{context_.tag, want_early_});
       ++publishers_awaited_;
     } else if (m.record->dialable && dials < publishers_dialled) {  // asked when the link is up
-      fx.dial({m.record->id, m.record->addresses()});
+      fx.dial(dial_member(*m.record));
       ++dials;
       ++publishers_awaited_;
     }

@@ -17,12 +17,14 @@ constexpr Duration pause = std::chrono::milliseconds{100};
 }  // namespace
 
 Bytes sign_entry(const Self& self, const wire::RosterEntry& entry, std::uint64_t version,
-                 std::span<std::byte> room, const wire::Resumption& resumption) {
+                 std::span<std::byte> room, const wire::Resumption& resumption,
+                 const wire::RelayHints& relays) {
   std::array<std::byte, wire::statement_body_bytes_max> body;
   wire::ResumedRosterEntry resumed{entry, resumption};
-  resumed.entry.flags |= wire::flag_resumed;
-  const auto size =
-      resumption.after > 0 ? wire::encode_record(resumed, body) : wire::encode_record(entry, body);
+  if (resumption.after > 0) resumed.entry.flags |= wire::flag_resumed;
+  const auto size = !relays.empty() ? wire::encode_record(wire::RelayedRosterEntry{resumed, relays}, body)
+                    : resumption.after > 0 ? wire::encode_record(resumed, body)
+                                           : wire::encode_record(entry, body);
   BOATO_CHECK(size.has_value());
   return wire::sign_statement(
       *self.crypto, self.network, self.id, *self.secret,

@@ -16,7 +16,8 @@ namespace boato {
 
 // Returns the statement, in `room` (at least wire::statement_bytes_max). Entry within the limits (checked).
 [[nodiscard]] Bytes sign_entry(const Self& self, const wire::RosterEntry& entry, std::uint64_t version,
-                               std::span<std::byte> room, const wire::Resumption& resumption = {});
+                               std::span<std::byte> room, const wire::Resumption& resumption = {},
+                               const wire::RelayHints& relays = {});
 
 class Farewell {
  public:

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Joining: ask one contact after the other, take what it has, be ready when all of it is here.
 #include "overlay/base/mutant.hpp"
+#include "overlay/effects/home_relays.hpp"
 #include "overlay/roster/farewell.hpp"
+#include "overlay/roster/member_dial.hpp"
 #include "overlay/roster/roster_machine.hpp"
 #include "overlay/wire/records.hpp"
 
@@ -114,7 +116,8 @@ void RosterMachine::sign_own(Time now, std::uint32_t flags) {
   std::array<std::byte, wire::statement_bytes_max> room;
   if (replica_) flags |= wire::flag_replica;
   const wire::RosterEntry entry{topic_, self_.addresses, self_.flags | flags, interest_, attributes_};
-  Interned own = records_.take_own(now, sign_entry(self_, entry, own_version_, room, resumption_));
+  Interned own = records_.take_own(
+      now, sign_entry(self_, entry, own_version_, room, resumption_, home_relays(self_, links_)));
   BOATO_CHECK(own.verdict == Verdict::good);
   own_ = std::move(own.record);
   if ((flags & wire::flag_leaving) == 0) roster_.merge(now, own_);
@@ -139,7 +142,7 @@ void RosterMachine::try_contacts(Time now, Effects& fx) {
     } else if (dialling < 2) {
       c.state = Contact::State::dialling;
       c.until = now + config_.answer_after;
-      fx.dial({c.record->id, c.record->addresses()});
+      fx.dial(dial_member(*c.record));
       ++dialling;
     }
   }

@@ -41,7 +41,7 @@ struct MemberRecord {
   mutable std::uint32_t refs = 0;  // RecordPool's
   std::uint16_t statement_bytes = 0;
   Interest interest = Interest::everything;  // what it is sent: a replica everything
-  bool dialable = false;                     // it has addresses
+  bool dialable = false;                     // it has addresses, or accepts relayed links
 
   [[nodiscard]] EntryVersion entry_version() const { return {incarnation, version}; }
   [[nodiscard]] Bytes statement() const {  // as it travels

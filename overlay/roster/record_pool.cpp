@@ -174,7 +174,7 @@ Verdict RecordPool::make_record(Time now, const wire::StatementView& statement, 
   record->flags = entry.flags;
   record->interest =
       (entry.flags & wire::flag_replica) != 0 ? Interest::everything : interest_of(entry.interest);
-  record->dialable = !entry.addresses.empty();
+  record->dialable = !entry.addresses.empty() || (entry.flags & wire::flag_circuits) != 0;
   const Bytes whole = record->statement();
   record->hash =
       get_be<std::uint64_t>(view(crypto_.hash(personal("boato/1 roster"), std::span{&whole, 1})).data());

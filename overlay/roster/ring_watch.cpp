@@ -4,6 +4,7 @@
 // members are tested at once. The design's joint record for a run of dead members is not needed: each of
 // them is accused, 64 statements to a frame.
 #include "overlay/base/mutant.hpp"
+#include "overlay/roster/member_dial.hpp"
 #include "overlay/roster/roster_machine.hpp"
 
 #include <algorithm>
@@ -32,7 +33,7 @@ void RosterMachine::on_neighbour_failed(Time now, const PeerId& peer, Effects& f
     if (mass) {
       on_unreachable(now, peer, fx);
       for (const MemberRecord* m : tested)
-        if (m->id != peer && !linked(m->id)) fx.dial({m->id, m->addresses()});
+        if (m->id != peer && !linked(m->id)) fx.dial(dial_member(*m));
     } else if (std::ranges::find(failed_once_, peer) != failed_once_.end()) {
       on_unreachable(now, peer, fx);
     } else {  // one failure may be a restart

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/roster/roster_machine.hpp"
 
+#include "overlay/roster/member_dial.hpp"
 #include "overlay/wire/records.hpp"
 
 #include <algorithm>
@@ -145,7 +146,7 @@ void RosterMachine::reach_out(Time now, Effects& fx) {
     if (const LinkInfo* link = links_.find(r.record->id))
       send_digest(link->id, fx);
     else
-      fx.dial({r.record->id, r.record->addresses()});
+      fx.dial(dial_member(*r.record));
   }
 }
 

@@ -4,6 +4,7 @@
 // Motivala, DSN 2002) for suspicion and refutation, Lifeguard (Dadgar et al. 2017) for more than one accuser.
 // Departs: only the accused itself answers, and accusations are signed, so one liar is one voice.
 #include "overlay/base/mutant.hpp"
+#include "overlay/roster/member_dial.hpp"
 #include "overlay/roster/roster_machine.hpp"
 #include "overlay/wire/records.hpp"
 
@@ -281,7 +282,7 @@ void RosterMachine::test_ghost(Effects& fx) {
   if (roster_.size() > config_.ghost_share && rng_.below(roster_.size()) >= config_.ghost_share) return;
   const Gone& gone = roster_.gone()[rng_.below(roster_.gone().size())];
   if (gone.accusers.size() == 0 || linked(gone.last->id)) return;
-  fx.dial({gone.last->id, gone.last->addresses()});
+  fx.dial(dial_member(*gone.last));
 }
 
 }  // namespace boato

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <span>
 
 namespace boato::wire {
 
@@ -90,11 +92,31 @@ enum class Kind : std::uint8_t {
   // 88 to 95: replicas, order and receipts; 96 to 111: queues; 112 to 127: tools
   view_ask = 112,
   view_tell = 113,
+  // relay: circuits, and the search for their paths
+  circuit_open = 128,
+  circuit_data = 129,
+  circuit_close = 130,
+  circuit_credit = 131,
+  carrier_ack = 132,
+  path_query = 133,
+  path_answer = 134,
+  dial_back = 135,
+  link_move = 136,
+  link_moved = 137,
   // addresses and diagnostics
   introduction = 144,
   shared_identity = 145,
   address_check = 146,
   address_verdict = 147,
 };
+
+// CIRCUIT_OPEN, CIRCUIT_DATA or CIRCUIT_CLOSE. Circuits have their own flow control and cannot repair a lost
+// frame, so a send queue never refuses these.
+[[nodiscard]] constexpr bool is_circuit_frame(std::span<const std::byte> envelope) {
+  constexpr std::byte msgpack_uint8{0xcc};
+  if (envelope.size() < 3 || envelope[1] != msgpack_uint8) return false;
+  const auto kind = static_cast<Kind>(envelope[2]);
+  return kind >= Kind::circuit_open && kind <= Kind::circuit_close;
+}
 
 }  // namespace boato::wire

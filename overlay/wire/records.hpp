@@ -20,6 +20,8 @@ enum PeerFlags : std::uint32_t {
   flag_replica = 32,       // roster entry: is sent everything, whatever interest its application has
   flag_lifecycle = 64,     // answers NAME_QUERY, and continues its stream when a topic gets another contract
   flag_resumed = 256,      // roster entry: it is a ResumedRosterEntry
+  flag_circuits = 512,     // accepts relayed links
+  flag_relay = 1024,       // carries circuits for other peers
   flag_introduces = 2048,  // understands the messages of address_messages.hpp
 };
 
@@ -57,6 +59,21 @@ struct ResumedRosterEntry {
   RosterEntry entry;
   Resumption resumption;
   static constexpr auto fields = Fields<&ResumedRosterEntry::entry, &ResumedRosterEntry::resumption>{};
+};
+
+// A relay that a peer keeps a direct link to.
+struct RelayHint {
+  PeerId id;
+  AddressList addresses;
+  static constexpr auto fields = Fields<&RelayHint::id, &RelayHint::addresses>{};
+};
+using RelayHints = List<RelayHint, 2>;
+
+// The roster entry of a peer that accepts no connections. Release 0.1.0 skips the appended fields.
+struct RelayedRosterEntry {
+  ResumedRosterEntry resumed;
+  RelayHints relays;
+  static constexpr auto fields = Fields<&RelayedRosterEntry::resumed, &RelayedRosterEntry::relays>{};
 };
 
 // A peer as others speak of it: a hint that may cause a dial, never more.

@@ -64,7 +64,8 @@ class Lab {
     peers_.clear();
   }
 
-  std::size_t add(std::uint32_t flags = 0) {
+  // The new peer joins through peer `seed_peer`.
+  std::size_t add(std::uint32_t flags = 0, std::size_t seed_peer = 0) {
     auto peer = std::make_unique<Peer>();
     Key32 seed{};
     seed[0] = static_cast<std::uint8_t>(peers_.size() * 37 + 11);
@@ -80,7 +81,7 @@ class Lab {
     peers_.push_back(std::move(peer));
     const std::size_t index = peers_.size() - 1;
     std::vector<Address> seeds;
-    if (index > 0) seeds.push_back(address(0));
+    if (index > 0) seeds.push_back(address(seed_peer));
     at(index).core->start(now_, seeds);
     settle(index);
     return index;
@@ -182,6 +183,7 @@ class Lab {
   }
 
   bool dials_refused = false;  // by the hosts of dead peers; else those hosts are silent
+  std::function<bool(std::size_t from, std::size_t to)> can_dial;  // none: every peer can dial every other
   // Asked for each frame; true drops it.
   std::function<bool(const Packet&, wire::Kind)> drop;
   std::function<void(Packet&, wire::Kind)> change;
@@ -263,6 +265,7 @@ class Lab {
     for (const Address& a : wish.addresses) {
       const std::size_t other = a.port - 1000U;
       if (other >= peers_.size() || other == i || !at(other).up) continue;
+      if (can_dial && !can_dial(i, other)) continue;
       const LinkId here{++next_link_}, there{++next_link_};
       ends_[{i, here}] = {other, there};
       ends_[{other, there}] = {i, here};

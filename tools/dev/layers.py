@@ -19,7 +19,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 GRAPH = os.path.join(ROOT, "tools/dev/layers.txt")
 SUFFIXES = (".hpp", ".cpp")
 
-OVERLAY = ["base", "wire", "effects", "link", "membership", "interest", "roster", "stream", "multicast", "replica", "past", "sequencer", "order", "queue", "core"]
+OVERLAY = ["base", "wire", "effects", "link", "relay", "membership", "interest", "roster", "stream", "multicast", "replica", "past", "sequencer", "order", "queue", "core"]
 CORE = ["overlay/" + room for room in OVERLAY] + ["overlay/peer_core"]
 ROOMS = {
     "include": [],
@@ -27,6 +27,7 @@ ROOMS = {
     "overlay/wire": ["overlay/base"],
     "overlay/effects": ["overlay/wire"],
     "overlay/link": ["overlay/effects"],
+    "overlay/relay": ["overlay/link"],
     "overlay/membership": ["overlay/effects"],
     "overlay/interest": ["overlay/wire"],
     "overlay/roster": ["overlay/effects", "overlay/interest"],

@@ -156,6 +156,14 @@ constexpr Key keys[]{
     key(
         "interest.routed", [](Settings& s) -> auto& { return s.core.interest_routed; }),
     key(
+        "limits.relay_circuits_max", [](Settings& s) -> auto& { return s.core.relay.circuits_max; }),
+    key(
+        "limits.relay_buffer_bytes_max", [](Settings& s) -> auto& { return s.core.relay.buffer_bytes_max; }),
+    key(
+        "limits.relay_bytes_per_s", [](Settings& s) -> auto& { return s.core.relay.bytes_per_s; }),
+    key(
+        "network.relay", [](Settings& s) -> auto& { return s.core.relay.enabled; }),
+    key(
         "network.open", [](Settings& s) -> auto& { return s.open; }),
 };
 
@@ -242,6 +250,7 @@ Result<Settings> read_settings(Options& options) {
   settings.core.cache.bytes_max = part;
   settings.core.hold_bytes_max = part;
   settings.partial_bytes_max = part;
+  settings.core.relay.all_buffer_bytes_max = part;
   settings.outbox_bytes_max = options.memory_max / 32;
   for (const auto& [name, value] : options.set)
     if (auto applied = apply(settings, options, name, value); !applied) return applied.error();
@@ -254,6 +263,7 @@ Result<Settings> read_settings(Options& options) {
   succession.look_every = std::min(
       succession.look_every, std::max<Duration>(std::min(succession.replace_after, succession.grow_after) / 4,
                                                 std::chrono::milliseconds{100}));
+  settings.core.relay.relayed_links_max = settings.links_max;
   settings.link.data_frame_bytes_max = settings.core.multicast.payload_max + (std::size_t{64} << 10);
   if (options.name.size() > 64 || !is_utf8(options.name))
     return Error{Errc::bad_config, "the peer name must be UTF-8 of at most 64 bytes"};

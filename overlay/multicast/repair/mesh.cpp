@@ -2,6 +2,8 @@
 #include "overlay/multicast/repair/mesh.hpp"
 
 #include "overlay/base/mutant.hpp"
+#include "overlay/effects/home_relays.hpp"
+#include "overlay/roster/member_dial.hpp"
 #include "overlay/stream/have_codec.hpp"
 #include "overlay/wire/records.hpp"
 
@@ -243,7 +245,7 @@ void Mesh::ask(Time now, const MemberRecord& member, Effects& fx) {
   const LinkInfo* link = context_.links.find(member.id);
   if (!link) {
     if (!member.dialable) return;
-    fx.dial({member.id, member.addresses()});
+    fx.dial(dial_member(member));
     if (std::ranges::find(wished_, member.id, &Wished::peer) == wished_.end())
       wished_.push_back({member.id, now + context_.config.mesh_ask_timeout});
     return;
@@ -258,15 +260,18 @@ void Mesh::on_link_up(Time now, const LinkInfo& link, Effects& fx) {
   if (const MemberRecord* member = context_.roster.find(link.peer)) ask(now, *member, fx);
 }
 
-// A member that a link leads to already; null if a few tries find none.
+// A member that a link leads to already, a direct one if possible; null if a few tries find none.
 const MemberRecord* Mesh::random_linked() {
   const auto links = context_.links.all();
-  for (int attempt = 0; attempt < 4 && !links.empty(); ++attempt) {
+  const MemberRecord* relayed = nullptr;
+  for (int attempt = 0; attempt < (relayed ? 16 : 4) && !links.empty(); ++attempt) {
     const LinkInfo& link = links[rng_.below(links.size())];
     const MemberRecord* member = context_.roster.find(link.peer);
-    if (member && !link.crowded && !find(link.id)) return member;
+    if (!member || link.crowded || find(link.id)) continue;
+    if (link.relays == 0) return member;
+    relayed = member;
   }
-  return nullptr;
+  return relayed;
 }
 
 // Roles change slowly and one step at a time: ring neighbours at once, then random ones up to the aim; what
@@ -293,7 +298,9 @@ void Mesh::care(Time now, Effects& fx) {
   for (int attempt = 0; attempt < 4 && neighbours_.size() + wished_.size() < aim; ++attempt) {
     // Half of them over links that exist, the others uniformly: a mesh of fingers alone would fall apart with
     // the tree.
-    const MemberRecord* member = attempt % 2 == 0 ? random_linked() : nullptr;
+    // A peer that accepts no connections would need a circuit for most others, so it takes existing links.
+    const MemberRecord* member =
+        attempt % 2 == 0 || accepts_no_connections(context_.self, context_.links) ? random_linked() : nullptr;
     if (!member) member = roster.random(rng_, context_.self.id);
     if (!member || roster.suspected(member->id) || backs_off(now, member->id)) continue;
     if ((member->flags & wire::flag_guest) != 0) continue;

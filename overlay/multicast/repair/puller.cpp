@@ -2,6 +2,7 @@
 #include "overlay/multicast/repair/puller.hpp"
 
 #include "overlay/base/mutant.hpp"
+#include "overlay/roster/member_dial.hpp"
 #include "overlay/stream/have_codec.hpp"
 
 #include <algorithm>
@@ -199,7 +200,7 @@ void Puller::ask(Time now, Hole& hole, const Mesh& mesh, const WarmLinks& warm, 
 void Puller::look_further(const PeerId& publisher, std::uint32_t attempts, Effects& fx) {
   const auto dial = [&](const MemberRecord* member) {
     if (!member || !member->dialable || context_.links.find(member->id)) return false;
-    fx.dial({member->id, member->addresses()});
+    fx.dial(dial_member(*member));
     return true;
   };
   if (attempts % 4 == 0 && publisher != context_.self.id && dial(context_.roster.find(publisher))) return;

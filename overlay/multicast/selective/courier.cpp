@@ -3,6 +3,7 @@
 
 #include "overlay/base/mix.hpp"
 #include "overlay/base/mutant.hpp"
+#include "overlay/roster/member_dial.hpp"
 #include "overlay/wire/event_messages.hpp"
 #include "overlay/wire/records.hpp"
 #include "overlay/wire/selective_messages.hpp"
@@ -120,7 +121,7 @@ void Courier::head_many(std::span<const Recipient> list) {
       const LinkInfo* link = link_to(list[i].name);
       if (!link) continue;
       const bool good = (link->flags & (wire::flag_weak | wire::flag_guest | wire::flag_no_inbound)) == 0 &&
-                        !context_.roster.suspected(link->peer);
+                        link->relays == 0 && !context_.roster.suspected(link->peer);
       if (const std::pair rank{good, mix(me ^ list[i].name)}; rank >= best) {
         best = rank;
         head = {i, head.slice, link};
@@ -167,7 +168,7 @@ void Courier::carry(Time now, std::span<const Recipient> list, const Duty& duty,
     }
     parts_.push_back({carrier->id, static_cast<std::uint32_t>(i)});
     if (!link_to(name) && cold_again(now, name) && keeps_links(context_, cold_.size()) && may_dial(name))
-      fx.dial({member(name)->id, member(name)->addresses()});
+      fx.dial(dial_member(*member(name)));
   }
 }
 
@@ -179,7 +180,7 @@ void Courier::hand(Time now, const Recipient& to, const Duty& duty, const PeerId
     return send_parts(now, std::span{&to, 1}, duty, fx);
   }
   if (link || !m || !m->dialable || pending_.size() >= pending_max) return refuse(to, duty);
-  fx.dial({m->id, m->addresses(), true});
+  fx.dial(dial_member(*m, true));
   pending_.push_back({m->id, now + hand_patience, now + hand_patience, publisher, {to}, duty});
 }
 
@@ -213,7 +214,7 @@ void Courier::await(Time now, std::span<const Recipient> list, std::uint64_t hea
   const MemberRecord* m = member(head);
   if (!m || !m->dialable || context_.links.find(m->id) || pending_.size() >= pending_max)
     return undeliverable(publisher, fx);
-  fx.dial({m->id, m->addresses(), true});
+  fx.dial(dial_member(*m, true));
   pending_.push_back(
       {m->id, now + dial_patience, now + dial_within, publisher, {list.begin(), list.end()}, duty});
 }
@@ -241,7 +242,7 @@ void Courier::arrive(Time now, Pending pending, const LinkInfo* link, Effects& f
   if (left.empty()) return;
   if (now >= pending.last) return undeliverable(pending.publisher, fx);
   if (const MemberRecord* m = context_.roster.find(pending.child); m && !context_.links.find(m->id))
-    fx.dial({m->id, m->addresses(), true});
+    fx.dial(dial_member(*m, true));
   pending.list = std::move(left);
   pending.until = pending.last;
   pending_.push_back(std::move(pending));
@@ -319,7 +320,7 @@ std::optional<LinkId> Courier::toward(std::uint64_t place, Effects& fx) const {
   if (link) return link;
   const auto members = members_in(context_.roster.all(), {place, place + 1});
   if (!members.empty() && members.front().record->dialable && members.front().record->id != context_.self.id)
-    fx.dial({members.front().record->id, members.front().record->addresses()});
+    fx.dial(dial_member(*members.front().record));
   return std::nullopt;
 }
 

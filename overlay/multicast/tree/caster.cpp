@@ -3,6 +3,7 @@
 
 #include "overlay/base/bytes.hpp"
 #include "overlay/base/mutant.hpp"
+#include "overlay/roster/member_dial.hpp"
 #include "overlay/wire/event_messages.hpp"
 #include "overlay/wire/records.hpp"
 
@@ -92,7 +93,7 @@ bool Caster::take_over(Time now, Duty duty, const PeerId& publisher, Effects& fx
 }
 
 // A warm link inside the part, of those within 1.5 times the best round trip a random one, so that load
-// spreads; else a member to dial. Suspects and those that ask for little work come last.
+// spreads; else a member to dial. Suspects, relayed links and those that ask for little work come last.
 Caster::Choice Caster::choose(const Part& part, const Duty& duty, std::uint64_t publisher, std::size_t todo) {
   const auto fits = [&](std::uint64_t place) {
     return place != context_.own_place() && place != publisher && !duty.except.holds(place) &&
@@ -109,7 +110,7 @@ Caster::Choice Caster::choose(const Part& part, const Duty& duty, std::uint64_t 
         if (!link || !usable(*link)) continue;
         if (picky && todo > 1 &&
             ((link->flags & (wire::flag_weak | wire::flag_guest | wire::flag_no_inbound)) != 0 ||
-             context_.roster.suspected(link->peer)))
+             link->relays > 0 || context_.roster.suspected(link->peer)))
           continue;
         if (measure)
           best = std::min(best, link->rtt);
@@ -122,21 +123,26 @@ Caster::Choice Caster::choose(const Part& part, const Duty& duty, std::uint64_t 
   }
   // No warm one: dial a member, trying a few from a random one on for one that is not suspected.
   const MemberRecord* fallback = nullptr;
+  const MemberRecord* hidden = nullptr;  // accepts no connections
   const std::size_t first = part.members.empty() ? 0 : rng_.below(part.members.size());
   for (std::size_t i = 0; i < std::min(parts_max, part.members.size()); ++i) {
     const RingMember& m = part.members[(first + i) % part.members.size()];
     if (!fits(m.place) || !m.record->dialable || context_.links.find(m.record->id)) continue;
-    if (!context_.roster.suspected(m.record->id)) return {nullptr, m.record};
-    fallback = m.record;
+    if (context_.roster.suspected(m.record->id))
+      fallback = m.record;
+    else if ((m.record->flags & wire::flag_no_inbound) != 0)
+      hidden = m.record;
+    else
+      return {nullptr, m.record};
   }
-  return {nullptr, todo > 1 ? fallback : nullptr};
+  return {nullptr, hidden || todo <= 1 ? hidden : fallback};
 }
 
 void Caster::give(Time now, const Choice& choice, Duty part, const PeerId& publisher, Effects& fx) {
   if (choice.link) {
     send(now, *choice.link, std::move(part), fx);
   } else if (choice.member && pending_.size() < context_.config.pending_max) {
-    fx.dial({choice.member->id, choice.member->addresses(), true});
+    fx.dial(dial_member(*choice.member, true));
     pending_.push_back({choice.member->id, now + dial_timeout, publisher, std::move(part)});
   } else {
     fx.count(Counter::casts_undeliverable);  // the mesh will find them

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/multicast/tree/fingers.hpp"
 
+#include "overlay/roster/member_dial.hpp"
+
 #include <algorithm>
 
 namespace boato {
@@ -33,6 +35,7 @@ void Fingers::on_deadline(Time now, const WarmLinks& warm, Effects& fx) {
   // to 3 random members are looked at for one to dial.
   const auto want = [&](const Part& part) {
     const auto better = [](const LinkInfo& a, const LinkInfo* b) {
+      if (b && a.relays != b->relays) return a.relays < b->relays;
       return !b || (a.crowded != b->crowded ? b->crowded : a.rtt < b->rtt);
     };
     const LinkInfo* best = nullptr;
@@ -48,7 +51,8 @@ void Fingers::on_deadline(Time now, const WarmLinks& warm, Effects& fx) {
         slowest = part;
         slowest_rtt = best->rtt;
       }
-      const bool keep = kept && kept->crowded == best->crowded && kept->rtt * 2 <= best->rtt * 3;
+      const bool keep = kept && kept->relays == best->relays && kept->crowded == best->crowded &&
+                        kept->rtt * 2 <= best->rtt * 3;
       links_.push_back(keep ? kept->id : best->id);
       return;
     }
@@ -92,7 +96,7 @@ bool Fingers::dial_one_of(const Part& part, Effects& fx) {
     const RingMember& m = part.members[rng_.below(part.members.size())];
     if (m.place == context_.own_place() || !m.record->dialable) continue;
     if (context_.roster.suspected(m.record->id) || context_.links.find(m.record->id)) continue;
-    fx.dial({m.record->id, m.record->addresses()});
+    fx.dial(dial_member(*m.record));
     return true;
   }
   return false;

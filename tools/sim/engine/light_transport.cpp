@@ -73,7 +73,7 @@ void LightTransport::send(Time now, std::uint32_t from, LinkId link, Flow flow, 
   if (!c.open[end]) return;
 
   const std::size_t bytes = envelope.size() + body.size() + frame_overhead;
-  if (!has_room(now, connection, end, flow, bytes)) {
+  if (!wire::is_circuit_frame(envelope) && !has_room(now, connection, end, flow, bytes)) {
     ++counters_.not_queued;
     if (flow == Flow::reliable || flow == Flow::repair) c.refused[end] = true;
     return plan_look(now, connection, end);

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/effects/home_relays.hpp"
+
+#include <algorithm>
+
+namespace boato {
+
+bool accepts_no_connections(const Self& self, const LinkTable& links) {
+  if ((self.flags & wire::flag_circuits) == 0) return false;
+  if ((self.flags & wire::flag_no_inbound) != 0) return true;
+  const auto relayed = [](const LinkInfo& link) { return link.relays > 0; };
+  const auto accepted = [](const LinkInfo& link) { return link.relays == 0 && !link.dialed; };
+  return std::ranges::any_of(links.all(), relayed) && std::ranges::none_of(links.all(), accepted);
+}
+
+wire::RelayHints home_relays(const Self& self, const LinkTable& links) {
+  wire::RelayHints homes;
+  if (!accepts_no_connections(self, links)) return homes;
+  for (const bool crowded : {false, true})
+    for (const LinkInfo& link : links.all())
+      if (leads_to_relay(link) && link.crowded == crowded && !homes.full())
+        homes.push_back({link.peer, link.addresses});
+  return homes;
+}
+
+}  // namespace boato

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+// What the relay module reports to the core. A host reports the same for its connections.
+#pragma once
+
+#include "overlay/effects/effects.hpp"
+#include "overlay/effects/link_table.hpp"
+#include "overlay/effects/self.hpp"
+#include "overlay/relay/config.hpp"
+
+#include <deque>
+#include <memory>
+#include <variant>
+
+namespace boato {
+
+// Hosts number their links from 1. Relayed links are numbered from here.
+inline constexpr std::uint32_t first_relayed_link = 0x80000000U;
+[[nodiscard]] constexpr bool began_relayed(LinkId link) { return link.raw() >= first_relayed_link; }
+
+struct FrameArrived {
+  LinkId link;
+  EventRef envelope;  // with the body behind it, unless `body` holds that
+  EventRef body;
+};
+
+struct LinkDown {
+  LinkId link;
+  CloseReason why{};
+};
+
+struct BacklogChanged {
+  LinkId link;
+  LinkBacklog backlog;
+};
+
+struct DialFailed {
+  std::unique_ptr<DialWish> dial;
+};
+
+using LinkEvent = std::variant<FrameArrived, LinkUp, LinkDown, BacklogChanged, DialFailed>;
+
+// What the classes of the relay module share. The core owns it.
+struct RelayContext {
+  const RelayConfig& config;
+  const Self& self;
+  const LinkTable& links;
+  SlabPool& slabs;
+  Effects& fx;
+  std::deque<LinkEvent> events{};
+};
+
+}  // namespace boato

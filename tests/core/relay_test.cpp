@@ -1,0 +1,325 @@
+// SPDX-License-Identifier: Apache-2.0
+// Relayed links between whole cores in virtual time.
+#include "overlay/roster/member_dial.hpp"
+#include "overlay/wire/relay_messages.hpp"
+#include "tests/multicast/lab.hpp"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+
+namespace boato::lab {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+constexpr std::uint32_t relaying_node = wire::flag_circuits | wire::flag_relay;
+
+// The first `open` peers accept connections. The others advertise addresses that nobody can dial.
+class NatLab : public Lab {
+ public:
+  NatLab(std::size_t open, std::size_t hidden, const CoreConfig& config = {}, std::uint64_t seed = 0)
+      : Lab{0, config, seed} {
+    can_dial = [open](std::size_t, std::size_t to) { return to < open; };
+    for (std::size_t i = 0; i < open + hidden; ++i) {
+      add(relaying_node);
+      pass(milliseconds{100});
+    }
+    if (size() > 0) pass(seconds{5});
+  }
+
+  const LinkInfo* link(std::size_t from, std::size_t to) {
+    return at(from).core->links().find(at(to).self.id);
+  }
+  std::vector<std::size_t> relays(std::size_t from, std::size_t to) {
+    std::vector<std::size_t> found;
+    if (!link(from, to)) return found;
+    for (const PeerId& relay : at(from).core->relays_of(link(from, to)->id))
+      for (std::size_t i = 0; i < size(); ++i)
+        if (at(i).self.id == relay) found.push_back(i);
+    return found;
+  }
+  TopicTag connect(std::size_t publisher, std::size_t subscriber,
+                   const std::optional<Contract>& contract = {}, std::string_view name = "t") {
+    const TopicTag tag = open(subscriber, Use::subscribe, contract, name);
+    pass(seconds{1});
+    open(publisher, Use::publish, {}, name);
+    EXPECT_TRUE(gather(tag));
+    pass(seconds{2});
+    return tag;
+  }
+  // Publishes the numbers from `first` on as payloads, one in each `pause`.
+  void stream(std::size_t publisher, TopicTag tag, std::size_t count, Duration pause) {
+    for (std::size_t i = 0; i < count; ++i) {
+      publish(publisher, tag, std::to_string(at(publisher).published + 1));
+      pass(pause);
+    }
+  }
+  void expect_all_in_order(std::size_t subscriber, std::size_t publisher) {
+    const std::vector<Got>& got = at(subscriber).got;
+    ASSERT_EQ(got.size(), at(publisher).published) << "subscriber " << subscriber;
+    for (std::size_t i = 0; i < got.size(); ++i) ASSERT_EQ(got[i].seq, i + 1);
+    EXPECT_THAT(at(subscriber).gaps, testing::IsEmpty());
+  }
+  bool stored(std::size_t publisher) {
+    return std::ranges::any_of(at(publisher).taken, [&](const TakenNotice& t) {
+      return t.stored() && t.last.raw() == at(publisher).published;
+    });
+  }
+};
+
+TEST(Relay, PeersBehindNatsExchangeEventsThatTheRelayDoesNotHandle) {
+  NatLab lab{1, 2};
+  const TopicTag tag = lab.connect(1, 2);
+  lab.stream(1, tag, 20, milliseconds{10});
+  lab.pass(milliseconds{200});
+
+  lab.expect_all_in_order(2, 1);
+  EXPECT_TRUE(lab.stored(1));
+  EXPECT_THAT(lab.relays(1, 2), testing::ElementsAre(0));
+  EXPECT_EQ(lab.link(1, 2)->relays, 1);
+  EXPECT_EQ(lab.at(0).core->relay_load().circuits, 1U);
+  EXPECT_EQ(lab.at(0).counts[Counter::casts_received], 0U);
+  EXPECT_GT(lab.at(0).counts[Counter::bytes_relayed], 0U);
+}
+
+class RelayedContract : public testing::TestWithParam<Contract> {};
+
+TEST_P(RelayedContract, ReachesEverySubscriber) {
+  NatLab lab{1, 4};
+  const TopicTag tag = lab.connect(1, 2, GetParam());
+  lab.open(3, Use::subscribe);
+  lab.open(4, Use::subscribe);
+  ASSERT_TRUE(lab.gather(tag));
+  lab.pass(seconds{2});
+  lab.stream(1, tag, 20, milliseconds{10});
+  lab.pass(seconds{1});
+
+  for (const std::size_t subscriber : {2U, 3U, 4U}) lab.expect_all_in_order(subscriber, 1);
+}
+
+INSTANTIATE_TEST_SUITE_P(Contracts, RelayedContract,
+                         testing::Values(Contract{.reliability = Reliability::unreliable},
+                                         Contract{.order = Order::causal}, Contract{.order = Order::total}),
+                         [](const auto& test) { return std::to_string(test.index); });
+
+// Each peer can dial only its two neighbours.
+void form_line(NatLab& lab, std::size_t peers) {
+  lab.can_dial = [](std::size_t from, std::size_t to) { return from + 1 == to || to + 1 == from; };
+  for (std::size_t i = 0; i < peers; ++i) {
+    lab.add(relaying_node, i == 0 ? 0 : i - 1);
+    lab.pass(milliseconds{100});
+  }
+  lab.pass(seconds{5});
+}
+
+TEST(Relay, APathHasUpToEightHops) {
+  NatLab lab{0, 0};
+  form_line(lab, 10);
+  const TopicTag tag = lab.connect(0, 8);
+  lab.stream(0, tag, 5, milliseconds{50});
+  lab.pass(seconds{30});
+
+  lab.expect_all_in_order(8, 0);
+  EXPECT_THAT(lab.relays(0, 8), testing::ElementsAre(1, 2, 3, 4, 5, 6, 7));
+  EXPECT_THAT(lab.relays(8, 0), testing::ElementsAre(7, 6, 5, 4, 3, 2, 1));
+  lab.at(0).core->ask_view(lab.now(), lab.at(9).self.id, lab.at(9).self.addresses, 1);
+  lab.settle(0);
+  lab.pass(seconds{15});
+  EXPECT_EQ(lab.link(0, 9), nullptr);
+}
+
+TEST(Relay, APeerThatCanDialBackNeedsNoCircuit) {
+  CoreConfig few;  // the two are not neighbours
+  few.membership.guest_target = 1;
+  NatLab lab{1, 0, few};
+  lab.can_dial = [](std::size_t, std::size_t to) { return to != 2; };
+  lab.add(relaying_node | wire::flag_guest);
+  lab.add(relaying_node | wire::flag_guest);
+  lab.pass(seconds{5});
+  ASSERT_EQ(lab.link(1, 2), nullptr);
+
+  lab.at(1).core->ask_view(lab.now(), lab.at(2).self.id, lab.at(2).self.addresses, 1);
+  lab.settle(1);
+  lab.pass(milliseconds{100});
+
+  ASSERT_NE(lab.link(1, 2), nullptr);
+  EXPECT_EQ(lab.link(1, 2)->relays, 0);
+  EXPECT_EQ(lab.sent[wire::Kind::circuit_open], 0U);
+}
+
+// An unreliable topic has no repair, so a lost or late frame would show.
+TEST(Relay, ALinkMovesToADirectConnectionWithoutLossOrReordering) {
+  NatLab lab{1, 2};
+  const TopicTag tag = lab.connect(1, 2, Contract{.reliability = Reliability::unreliable});
+  const LinkId id = lab.link(1, 2)->id;
+  const std::uint64_t downs = lab.at(1).counts[Counter::links_down];
+  lab.can_dial = nullptr;
+  for (int i = 0; i < 40 && lab.link(1, 2)->relays > 0; ++i) lab.stream(1, tag, 500, milliseconds{1});
+  lab.stream(1, tag, 10, milliseconds{1});
+  lab.pass(seconds{1});
+
+  lab.expect_all_in_order(2, 1);
+  EXPECT_EQ(lab.link(1, 2)->id, id);
+  EXPECT_EQ(lab.link(1, 2)->relays + lab.link(2, 1)->relays, 0);
+  EXPECT_EQ(lab.at(1).counts[Counter::links_down], downs);
+  EXPECT_EQ(lab.at(0).core->relay_load().circuits, 0U);
+}
+
+class DeadRelay : public testing::TestWithParam<std::tuple<bool, std::uint64_t>> {};
+
+TEST_P(DeadRelay, DeliveryResumesWithinThreeSecondsAndNothingIsLost) {
+  const auto [noticed, seed] = GetParam();
+  NatLab lab{2, 2, {}, seed};
+  const TopicTag tag = lab.connect(2, 3);
+  lab.stream(2, tag, 40, milliseconds{50});
+  const std::size_t relay = lab.relays(2, 3).at(0);
+
+  lab.kill(relay, noticed);
+  lab.stream(2, tag, 60, milliseconds{50});
+
+  lab.expect_all_in_order(3, 2);
+  EXPECT_THAT(lab.relays(2, 3), testing::ElementsAre(1 - relay));
+}
+
+INSTANTIATE_TEST_SUITE_P(ClosedOrSilent, DeadRelay,
+                         testing::Combine(testing::Bool(), testing::Values(0U, 1U, 2U)));
+
+TEST(Relay, ASilentDirectLinkIsReplacedByARelayedOne) {
+  NatLab lab{3, 0};
+  const TopicTag tag = lab.connect(1, 2);
+  lab.stream(1, tag, 5, milliseconds{50});
+  lab.can_dial = [](std::size_t from, std::size_t to) { return from == 0 || to == 0; };
+  lab.drop = [](const Lab::Packet& packet, wire::Kind) { return packet.from != 0 && packet.to != 0; };
+  lab.stream(1, tag, 5, milliseconds{50});
+  lab.pass(seconds{7});
+
+  lab.expect_all_in_order(2, 1);
+  EXPECT_THAT(lab.relays(1, 2), testing::ElementsAre(0));
+}
+
+TEST(Relay, AStalledCircuitKeepsItsLimitAndDelaysNoOther) {
+  CoreConfig config;
+  config.relay.buffer_bytes_max = std::size_t{256} << 10;
+  NatLab lab{1, 3, config};
+  const TopicTag stalled = lab.connect(1, 2, {}, "stalled"), other = lab.connect(1, 3, {}, "other");
+  lab.drop = [](const Lab::Packet& packet, wire::Kind kind) {
+    return packet.from == 2 && kind == wire::Kind::circuit_credit;
+  };
+  std::size_t most = 0;
+  for (std::uint64_t i = 0; i < 50; ++i) {
+    lab.at(1).published = i;
+    lab.publish(1, stalled, std::string(30'000, 'x'));
+    lab.at(1).published = i;
+    lab.publish(1, other, "small");
+    lab.pass(milliseconds{2});  // two hops
+    ASSERT_EQ(lab.at(3).got.size(), i + 1);
+    lab.pass(milliseconds{8});
+    most = std::max(most, lab.at(0).core->relay_load().buffered_bytes);
+  }
+
+  EXPECT_LT(lab.at(2).got.size(), 5U);
+  EXPECT_GT(most, 0U);
+  EXPECT_LE(most, config.relay.buffer_bytes_max);
+  EXPECT_GT(lab.link(1, 2)->backlog, 1'000'000U);  // the sender holds the rest
+}
+
+TEST(Relay, TheRateLimitSlowsACircuitAndLosesNothing) {
+  CoreConfig config;
+  config.relay.bytes_per_s = 100'000;
+  NatLab lab{1, 2, config};
+  const TopicTag tag = lab.connect(1, 2);
+  for (int i = 0; i < 15; ++i) lab.publish(1, tag, std::string(10'000, 'x'));
+  lab.pass(milliseconds{500});
+  EXPECT_THAT(lab.at(2).got.size(), testing::AllOf(testing::Ge(4U), testing::Le(9U)));
+
+  lab.pass(seconds{3});
+  lab.expect_all_in_order(2, 1);
+}
+
+TEST(Relay, CircuitsBeyondTheLimitAreRefused) {
+  CoreConfig config;
+  config.relay.circuits_max = 2;
+  NatLab lab{1, 5, config};
+  lab.pass(seconds{20});
+
+  EXPECT_GT(lab.at(0).counts[Counter::circuits_refused], 0U);
+  EXPECT_THAT(lab.at(0).core->relay_load().circuits, testing::AllOf(testing::Ge(4U), testing::Le(5U)));
+}
+
+TEST(Relay, APeerThatDoesNotRelayCarriesNoCircuit) {
+  NatLab lab{0, 0};
+  lab.can_dial = [](std::size_t, std::size_t to) { return to == 0; };
+  lab.add(wire::flag_circuits);
+  lab.add(relaying_node);
+  lab.add(relaying_node);
+  lab.pass(seconds{20});
+
+  EXPECT_EQ(lab.link(1, 2), nullptr);
+  EXPECT_EQ(lab.sent[wire::Kind::circuit_open], 0U);
+}
+
+TEST(Relay, APeerWithoutTheFeatureGetsNoNewFrame) {
+  NatLab lab{1, 2};
+  lab.can_dial = [](std::size_t, std::size_t to) { return to == 0 || to == 3; };
+  lab.drop = [](const Lab::Packet& packet, wire::Kind kind) {
+    EXPECT_FALSE(packet.to >= 3 && kind >= wire::Kind::circuit_open && kind <= wire::Kind::link_moved);
+    return false;
+  };
+  lab.add();
+  lab.add();
+  lab.pass(seconds{5});
+  const TopicTag tag = lab.all_subscribe(1);
+  lab.stream(1, tag, 5, milliseconds{50});
+  lab.pass(seconds{10});
+
+  for (const std::size_t subscriber : {2U, 3U, 4U}) lab.expect_all_in_order(subscriber, 1);
+}
+
+TEST(Relay, BytesThatARelayChangesEndTheLinkAndAreRepaired) {
+  NatLab lab{1, 2};
+  const TopicTag tag = lab.connect(1, 2);
+  bool changed = false;
+  lab.change = [&](Lab::Packet& packet, wire::Kind kind) {
+    if (kind != wire::Kind::circuit_data || packet.to != 2 || std::exchange(changed, true)) return;
+    std::vector<std::byte> bytes{packet.body.bytes().begin(), packet.body.bytes().end()};
+    bytes.back() ^= std::byte{1};
+    packet.body = lab.slabs().copy(bytes);
+  };
+  const LinkId before = lab.link(1, 2)->id;
+  lab.stream(1, tag, 5, milliseconds{50});
+  lab.pass(seconds{2});
+
+  lab.expect_all_in_order(2, 1);
+  EXPECT_NE(lab.link(1, 2)->id, before);
+}
+
+TEST(Relay, DataBeyondTheCreditClosesTheCarrier) {
+  NatLab lab{1, 2};
+  const TopicTag tag = lab.connect(1, 2);
+  lab.change = [&](Lab::Packet& packet, wire::Kind kind) {
+    if (kind == wire::Kind::circuit_data && packet.from == 1)
+      packet.body = lab.slabs().copy(std::vector<std::byte>(2 * wire::circuit_first_window));
+  };
+  lab.stream(1, tag, 1, milliseconds{5});
+
+  EXPECT_THAT(lab.at(0).closed, testing::Contains(testing::Pair(testing::_, CloseReason::protocol)));
+  EXPECT_EQ(lab.at(0).core->relay_load().circuits, 0U);
+}
+
+TEST(Relay, TheRosterEntryOfAPeerBehindANatNamesItsRelays) {
+  NatLab lab{2, 2};
+  const TopicTag tag = lab.connect(0, 2);
+  const Roster& roster = *lab.at(0).core->roster(tag);
+
+  EXPECT_THAT(dial_member(*roster.find(lab.at(2).self.id)).relays.span(),
+              testing::UnorderedElementsAre(testing::Field(&wire::RelayHint::id, lab.at(0).self.id),
+                                            testing::Field(&wire::RelayHint::id, lab.at(1).self.id)));
+  EXPECT_TRUE(dial_member(*roster.find(lab.at(0).self.id)).relays.empty());
+}
+
+}  // namespace
+}  // namespace boato::lab
