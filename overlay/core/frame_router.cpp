@@ -166,10 +166,12 @@ void FrameRouter::to_multicast(Incoming& f) {
 
 template <class M>
 void FrameRouter::to_sequencer(Incoming& f) {
-  M m;
-  if (!peer_.decode(f.from, f.in, f.fields, m)) return;
+  wire::WithGenesis<M> m;
+  const bool named = f.fields > wire::width<M>;
+  if (named ? !peer_.decode(f.from, f.in, f.fields, m) : !peer_.decode<M>(f.from, f.in, f.fields, m)) return;
   TopicState* topic = topics_.find(m.topic);
-  if (!topic || !topic->voter()) return peer_.drop_unknown_topic(f.from, m.topic);
+  if (!topic || !topic->voter() || (named && m.genesis != topic->voter()->genesis()))
+    return peer_.drop_unknown_topic(f.from, m.topic);
   topic->voter()->on(f.now, f.from, m, peer_.fx);
   topics_.schedule_sequencer(*topic);
 }

@@ -111,6 +111,7 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
   const auto create = [&] {
     o.sequencer.emplace(config, topic.replication->set, peer_.self, peer_.links, topic.tag,
                         peer_.rng.fork("order"), topic.replication->number);
+    o.sequencer->set_genesis(record.genesis_hash);
   };
   create();
   // The journal must belong to this creation record. It is used only once: a voter that is reopened in the

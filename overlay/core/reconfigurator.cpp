@@ -163,10 +163,12 @@ void Reconfigurator::adopt_record(Time now, TopicState& topic, const TopicRecord
   if (r.set == record.replicas && r.number == record.configuration() && !lost &&
       same_channel(topic, record)) {
     r.founding = record.genesis_hash;
+    if (OrderVoter* voter = topic.voter()) voter->set_genesis(record.genesis_hash);
     if (r.succession) r.succession->on_change(now);
     if (topic.replica()) replicas_.save_record(topic, &record);
     return;
   }
+  replicas_.discard_voter_journal(topic);
   r.set = record.replicas;
   const bool named = r.set.has(peer_.self.id);
   r.number = record.configuration();

@@ -98,6 +98,8 @@ void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& re
                                    topic.tag, topic.id, peer_.slabs, wire::is_total(contract.order)},
                    log);
   start_reconfiguration_machine(now, topic, record);
+  if (stored && !stored->order.empty() && !stored->genesis.starts_with(text(record.genesis)))
+    discard_voter_journal(topic);
   save_record(topic, &record);
   topic.multicast.set_kept(&r.holder->kept());
   if (topic.on_disk())
@@ -161,6 +163,11 @@ void ReplicaManager::save_record(TopicState& topic, const TopicRecord* record, s
     meta.config = text(encoded);
   }
   storage_.journal_of(topic).save(r.holder->log(), std::move(meta), topic.tag, ticket);
+}
+
+void ReplicaManager::discard_voter_journal(TopicState& topic) {
+  if (topic.replica() && topic.on_disk() && wire::is_decided(topic.contract))
+    storage_.disk_journal().discard_order(topic.replication->holder->log());
 }
 
 void ReplicaManager::fetch_passed_events(Time now, TopicState& topic) {

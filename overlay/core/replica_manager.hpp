@@ -31,6 +31,9 @@ class ReplicaManager {
   // Stores what the replica must know after a restart. A null record marks the topic as removed.
   // A nonzero `ticket` is reported to the reconfiguration machine when the write is on disk.
   void save_record(TopicState& topic, const TopicRecord* record, std::uint64_t ticket = 0);
+  // Call this before another creation record is saved. A restart would otherwise continue the old log under
+  // the new record.
+  void discard_voter_journal(TopicState& topic);
   // Applies an updated retention and number of replicas.
   void apply_contract(Time now, TopicState& topic, const TopicRecord& record);
 

@@ -63,6 +63,10 @@ void Journal::keep_order(LogSlot log, TopicTag tag, std::uint64_t mark, bool ane
   ops_.emplace_back(KeepOrder{log, anew, std::move(record)});
 }
 
+void Journal::discard_order(LogSlot log) {
+  if (!failed_) ops_.emplace_back(KeepOrder{log, true, {std::byte{0}}});
+}
+
 void Journal::raise_floor(LogSlot log, const TopicId& topic, const StreamKey& stream, Seq floor) {
   if (!failed_) ops_.emplace_back(RaiseFloor{log, topic, stream.publisher, stream.incarnation, floor});
 }

@@ -56,6 +56,8 @@ class Journal {
               const EventRef& bytes);
   // One record of the voters' log of a total order.
   void keep_order(LogSlot log, TopicTag tag, std::uint64_t mark, bool anew, std::vector<std::byte> record);
+  // Replaces the voter's records by one that is incomplete, from which no voter resumes.
+  void discard_order(LogSlot log);
   // Nothing up to `floor` will come any more: others have let go of it.
   void raise_floor(LogSlot log, const TopicId& topic, const StreamKey& stream, Seq floor);
   void save_cursor(LogSlot log, DurableCursor cursor, Saved what);

@@ -156,7 +156,7 @@ void OrderVoter::want(Time now, std::size_t from, Effects& fx) {
   asked_from_ = after;
   asked_at_ = now;
   if (const LinkInfo* to = link(from))
-    fx.send(to->id, Flow::control, wire::Ordered{topic_, state(), after, wire::OrderWish::entries});
+    send(to->id, Flow::control, wire::Ordered{topic_, state(), after, wire::OrderWish::entries}, fx);
 }
 
 // A2, acknowledge: only what is held with payload and without a hole, and only of the epoch that was promised
@@ -246,7 +246,7 @@ void OrderVoter::say(Time now, Effects& fx) {
     if (i == me_ || std::exchange(voters_[i].told, false) || !due) continue;
     if (const LinkInfo* l = link(i)) to[count++] = l->id;
   }
-  fx.send(std::span{to}.first(count), Flow::control, m);
+  send(std::span{to}.first(count), Flow::control, m, fx);
   said_epoch_ = m.state.epoch;
   said_end_ = m.state.end;
   said_holder_ = m.state.holder;

@@ -41,7 +41,7 @@ void OrderVoter::share(Effects& fx) {
     const bool begins = v.sent == 0 && !sits(i);
     if (!(begins || stands) || !link(i)) continue;
     const std::vector<std::byte> packed = pack_state(log_.state(told));
-    fx.send(link(i)->id, Flow::repair, wire::OrderSnapshot{topic_, state(), packed});
+    send(link(i)->id, Flow::repair, wire::OrderSnapshot{topic_, state(), packed}, fx);
     v.sent = std::max(v.sent, told);
     v.renewed = told;
   }
@@ -87,7 +87,7 @@ void OrderVoter::send_entries(std::uint64_t after, std::span<const LinkId> to, s
                               Effects& fx) {
   if (after < log_.base()) {
     const std::vector<std::byte> packed = pack_state(log_.state(log_.committed()));
-    fx.send(to, Flow::repair, wire::OrderSnapshot{topic_, state(), packed});
+    send(to, Flow::repair, wire::OrderSnapshot{topic_, state(), packed}, fx);
     upto = log_.committed();
     return;
   }
@@ -95,8 +95,8 @@ void OrderVoter::send_entries(std::uint64_t after, std::span<const LinkId> to, s
   writer_.clear();
   for (upto = after; upto < log_.tail() && writer_.bytes().size() < config_.page_bytes;)
     writer_.add(log_.entry(++upto));
-  fx.send(to, Flow::control,
-          wire::Order{topic_, state(), log_.epoch(), after, log_.chain_at(after), writer_.bytes()});
+  send(to, Flow::control,
+       wire::Order{topic_, state(), log_.epoch(), after, log_.chain_at(after), writer_.bytes()}, fx);
 }
 
 void OrderVoter::consider_passing(Time now, Effects& fx) {
@@ -132,7 +132,7 @@ void OrderVoter::consider_passing(Time now, Effects& fx) {
 void OrderVoter::pass(Time now, std::size_t to, Effects& fx) {
   const wire::GrantTurn grant{topic_,           promised_,   turn_ + 1,
                               voters_[to].life, log_.tail(), log_.chain_at(log_.tail())};
-  fx.send(link(to)->id, Flow::control, grant);
+  send(link(to)->id, Flow::control, grant, fx);
   if (BOATO_MUTANT(505)) return;
   role_ = Passing{grant, to, now + config_.again_after, now + 2 * patience()};
 }

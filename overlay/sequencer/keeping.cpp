@@ -90,7 +90,7 @@ void OrderVoter::on_kept(Time now, std::uint64_t mark, Effects& fx) {
   }
   if (!promise_kept()) return;
   if (!before && given_ && given_->promise.epoch == promised_)
-    if (const LinkInfo* to = link(given_->to)) fx.send(to->id, Flow::control, given_->promise);
+    if (const LinkInfo* to = link(given_->to)) send(to->id, Flow::control, given_->promise, fx);
   if (auto* stands = std::get_if<Standing>(&role_)) {
     stands->votes[me_] = life_;
     if (const Elected how = elected(stands->votes); how != Elected::no) win(now, how);

@@ -52,7 +52,7 @@ void OrderVoter::send_all(const M& m, Effects& fx) {
   std::size_t count = 0;
   for (std::size_t i = 0; i < places_max; ++i)
     if (const LinkInfo* l = link(i)) to[count++] = l->id;
-  fx.send(std::span{to}.first(count), Flow::control, m);
+  send(std::span{to}.first(count), Flow::control, m, fx);
 }
 template void OrderVoter::send_all(const wire::Canvass&, Effects&);
 template void OrderVoter::send_all(const wire::Prepare&, Effects&);
@@ -214,7 +214,7 @@ void OrderVoter::on_deadline(Time now, Effects& fx) {
       resign(now);
     } else {
       passing->again = now + config_.again_after;
-      if (const LinkInfo* to = link(passing->to)) fx.send(to->id, Flow::control, passing->grant);
+      if (const LinkInfo* to = link(passing->to)) send(to->id, Flow::control, passing->grant, fx);
     }
   }
   const auto over = [&](const auto* bid) { return bid && bid->until <= now; };
@@ -274,7 +274,7 @@ void OrderVoter::try_again(Time now, Effects& fx) {
 void OrderVoter::ask_again(Effects& fx) {
   const auto ask = [&](const Votes& votes, const auto& question) {
     for (std::size_t i = 0; i < places_max; ++i)
-      if (const LinkInfo* to = link(i); to && !votes[i]) fx.send(to->id, Flow::control, question);
+      if (const LinkInfo* to = link(i); to && !votes[i]) send(to->id, Flow::control, question, fx);
   };
   if (const auto* asks = std::get_if<Canvassing>(&role_))
     ask(asks->votes, wire::Canvass{topic_, asks->attempt, log_.position()});

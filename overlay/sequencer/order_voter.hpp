@@ -94,6 +94,10 @@ class OrderVoter {
   // had its turn. Memory: nobody may have it any more.
   [[nodiscard]] std::vector<std::pair<StreamKey, Seq>> take_begun() { return std::exchange(begun_, {}); }
 
+  // Identifies the topic's creation record in this voter's messages (wire::WithGenesis).
+  void set_genesis(const Digest& hash) { genesis_ = get_be<std::uint32_t>(boato::view(hash).data()); }
+  [[nodiscard]] std::uint32_t genesis() const { return genesis_; }
+
   void on_link_up(Time now, const LinkInfo& link);  // of any peer
   void on_link_down(Time now, const PeerId& peer);
 
@@ -209,6 +213,10 @@ class OrderVoter {
   [[nodiscard]] wire::VoterState state() const;
   template <class M>
   void send_all(const M& m, Effects& fx);
+  template <class To, class M>
+  void send(const To& to, Flow flow, const M& m, Effects& fx) const {
+    fx.send(to, flow, wire::WithGenesis<M>{m, genesis_});
+  }
 
   // following.cpp: what comes from others' logs, and what is decided (A1, A2, A4, A9)
   void note(Time now, std::size_t voter, const wire::VoterState& s);
@@ -284,6 +292,7 @@ class OrderVoter {
   const Self& self_;
   const LinkTable& links_;
   const TopicTag topic_;
+  std::uint32_t genesis_ = 0;
   Rng rng_;
   std::size_t me_ = no_place;
   Incarnation life_;

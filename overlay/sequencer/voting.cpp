@@ -74,10 +74,10 @@ void OrderVoter::on(Time now, const LinkInfo& from, const wire::Canvass& m, Effe
   if (!doubts && doubts_since_ == never) {
     doubts_since_ = now;
     if (const LinkInfo* holder = link(holder_))
-      fx.send(holder->id, Flow::control, wire::Ordered{topic_, state(), 0, wire::OrderWish::state});
+      send(holder->id, Flow::control, wire::Ordered{topic_, state(), 0, wire::OrderWish::state}, fx);
   }
-  fx.send(from.id, Flow::control,
-          wire::Canvassed{topic_, m.attempt, doubts && may_follow(m.position), life_, promised_, own});
+  send(from.id, Flow::control,
+       wire::Canvassed{topic_, m.attempt, doubts && may_follow(m.position), life_, promised_, own}, fx);
 }
 
 void OrderVoter::on(Time now, const LinkInfo& from, const wire::Canvassed& m, Effects& fx) {
@@ -122,7 +122,7 @@ void OrderVoter::on(Time now, const LinkInfo& from, const wire::Prepare& m, Effe
   stirred_ = true;
   // Its question or our answer was lost.
   if (given_ && given_->promise.epoch == m.epoch && m.epoch == promised_ && promise_kept())
-    return fx.send(from.id, Flow::control, given_->promise);
+    return send(from.id, Flow::control, given_->promise, fx);
   const OrderEpoch before = promised_;
   const LogPosition own = log_.position();
   const bool yes = m.epoch > promised_ && (may_follow(m.position) || BOATO_MUTANT(508));
@@ -132,7 +132,7 @@ void OrderVoter::on(Time now, const LinkInfo& from, const wire::Prepare& m, Effe
   }
   const wire::Promise answer{topic_, m.epoch, yes, life_, before, own};
   if (yes) given_ = {*voter, answer};
-  if (!yes || promise_kept() || BOATO_MUTANT(515)) fx.send(from.id, Flow::control, answer);
+  if (!yes || promise_kept() || BOATO_MUTANT(515)) send(from.id, Flow::control, answer, fx);
 }
 
 void OrderVoter::on(Time now, const LinkInfo& from, const wire::Promise& m, Effects& fx) {

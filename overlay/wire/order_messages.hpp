@@ -9,6 +9,7 @@
 #include <compare>
 #include <cstdint>
 #include <tuple>
+#include <type_traits>
 
 namespace boato::wire {
 
@@ -135,6 +136,17 @@ struct OrderSnapshot {
   Bytes snapshot;  // overlay/sequencer/entry_codec.hpp
   static constexpr auto fields =
       Fields<&OrderSnapshot::topic, &OrderSnapshot::state, &OrderSnapshot::snapshot>{};
+};
+
+// A message between voters, with the first bytes of the hash of the sender's creation record appended.
+// Release 0.1.0 skips that field and does not send it. Receiver: ignore a voter of another creation record,
+// because both have the topic's tag but separate logs.
+template <class M, class Base = std::remove_const_t<decltype(M::fields)>>
+struct WithGenesis;
+template <class M, auto... Members>
+struct WithGenesis<M, Fields<Members...>> : M {
+  std::uint32_t genesis = 0;
+  static constexpr auto fields = Fields<Members..., &WithGenesis::genesis>{};
 };
 
 // How far streams of a uniform topic are decided; `streams` as HAVE, without runs. A member `asks` when it

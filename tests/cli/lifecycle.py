@@ -123,6 +123,33 @@ class Lifecycle(ClusterTest):
         self.assertEqual(result.code, 2, result.error)
         self.assertIn("catalog is damaged", result.error)
 
+    def test_a_change_that_the_catalog_cannot_hold_is_not_reported_as_done(self):
+        a = Host(self, "a")
+        self.done(a.run("topic", "create", "kept"))
+        os.remove(self.lab.path("a/catalog"))
+        os.makedirs(self.lab.path("a/catalog/in-the-way"))
+        for args in (("create", "new"), ("rm", "kept")):
+            result = a.run("topic", *args)
+            self.assertEqual(result.code, 6, result.error)
+            self.assertIn("a restart of this node may undo it", result.error)
+
+    def test_a_voter_does_not_continue_the_log_of_a_declaration_that_lost(self):
+        create = ("topic", "create", "t", "--order", "total", "--durability", "disk")
+        a, b, c = self.cluster()
+        self.done(a.run(*create))
+        for host in (a, b, c):
+            host.node.stop()
+        shutil.move(self.lab.path("a/catalog"), self.lab.path("older"))
+        shutil.rmtree(self.lab.path("a/store"))
+        a.start()
+        self.done(a.run(*create))
+        self.done(a.run("pub", "t", "numbered alone"))
+        a.node.stop()
+        shutil.move(self.lab.path("older"), self.lab.path("a/catalog"))
+        a.start()
+        a.restart()
+        self.assertEqual(a.info("t")["order"]["needed"], 2)
+
     def test_any_node_removes_a_topic_and_an_absent_replica_does_not_bring_it_back(self):
         a, b, c = self.cluster()
         self.done(a.run("topic", "create", "old", "--durability", "disk"))
