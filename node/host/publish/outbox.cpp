@@ -103,8 +103,9 @@ void Outbox::begin(std::size_t bytes, bool aimed) {
   // Even one that has taken nothing, only a rest of a slab: that may be freed by the loop thread alone.
   if (open.builder) full_.push(std::exchange(open_, Entry{}));
   const std::size_t alone = wire::batch_header_bytes + bytes;
-  if (alone > slab_bytes || aimed) {
-    open_.fresh = SlabPool::make(std::max(alone, aimed ? aimed_slab_bytes : 0));
+  const bool tiny = std::exchange(starts_small_, false) || aimed;
+  if (alone > slab_bytes || tiny) {
+    open_.fresh = SlabPool::make(std::max(alone, tiny ? tiny_slab_bytes : 0));
     open.builder = wire::BatchBuilder{SlabRef{open_.fresh}};
     return;
   }

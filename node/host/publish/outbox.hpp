@@ -78,7 +78,7 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
  public:
   // A batch of 256 events that fits into the small slab would leave most of the large one empty.
   static constexpr std::size_t small_slab_bytes = 65536, slab_bytes = 131072;
-  static constexpr std::size_t aimed_slab_bytes = 4096;  // targets change, and each begins a batch
+  static constexpr std::size_t tiny_slab_bytes = 4096;  // for start_small(), and for targeted batches
 
   // What a publishing thread signs with. `self` lives until the outbox is closed and dropped; without it only
   // the loop thread signs.
@@ -106,6 +106,8 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   [[nodiscard]] TopicTag topic() const { return topic_; }
   // Continues an earlier stream. Call it before the outbox is shared.
   void start_after(Seq last) { last_ = last.raw(); }
+  // The first slab is tiny, because many topics get only a few events. Call this before the first event.
+  void start_small() { starts_small_ = true; }
   // Events of a batch go to different members: whoever signs ahead makes it divisible.
   void set_divisible(bool divisible) { divisible_.store(divisible, std::memory_order_relaxed); }
   // The topic has become causal, so only the loop thread can sign its batches.
@@ -148,6 +150,7 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   std::vector<std::byte> target_;  // of the events in it; a batch for some is for the same members as a whole
   SlabRef rest_;  // a slab with room from rest_from_ on; publishers move it, only the loop thread lets it go
   std::uint32_t rest_from_ = 0;
+  bool starts_small_ = false;
   bool signing_ = false;    // some thread has batches that belong between signed_ and full_
   bool ahead_ = false;      // it is a lone event, there in a moment
   bool awaited_ = false;    // by the loop

@@ -55,6 +55,7 @@ void HandleTable::add(TopicTag tag, const std::shared_ptr<PeerCommon>& peer) {
   handle->outbox = std::make_shared<Outbox>(
       common_.outboxes, tag, publisher_signs ? Outbox::Signer{&core_.self(), view->id} : Outbox::Signer{});
   handle->outbox->start_after(core_.last_published(tag));
+  handle->outbox->start_small();
   handle->receipts = std::make_shared<ReceiptBook>(
       common_.id, common_.incarnation,
       [delivery = common_.delivery](std::function<void()> task) { delivery->post(std::move(task)); });
