@@ -235,8 +235,8 @@ def payloads(subscriber):
     return [event["payload"] for event in subscriber.objects("event")]
 
 
-def require_namespaces():
-    """Returns if this process can build networks. Otherwise it prints one line and exits with SKIPPED."""
+def lacks_namespaces():
+    """Returns why this process cannot build networks, or None. It may restart the script in a user namespace."""
     as_root = [] if os.geteuid() == 0 else ["unshare", "--map-root-user"]
     probe = ("ip link add br0 type bridge; ip link add p0 type veth peer name p1; nft 'add table ip t; "
              "add chain ip t c { type nat hook postrouting priority 100; }; add rule ip t c masquerade'")
@@ -249,10 +249,16 @@ def require_namespaces():
         if done.returncode == 0:
             if as_root:
                 os.execvp(as_root[0], [*as_root, sys.executable, *sys.argv])
-            return
+            return None
         why = "no network namespaces with NAT: " + done.stderr.strip().partition("\n")[0]
-    print(f"{os.path.basename(sys.argv[0])}: skipped: {why}")
-    sys.exit(SKIPPED)
+    return why
+
+
+def require_namespaces():
+    """Returns if this process can build networks. Otherwise it prints one line and exits with SKIPPED."""
+    if why := lacks_namespaces():
+        print(f"{os.path.basename(sys.argv[0])}: skipped: {why}")
+        sys.exit(SKIPPED)
 
 
 def main():

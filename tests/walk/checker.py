@@ -204,7 +204,9 @@ class Topic:
         if event.answer != "receipt":
             return False
         if event.receipt["level"] == "accepted":  # unless it was asked for, this level claims that nobody subscribes
-            return not event.asked and event.view.met and reader.view.met
+            # docs/limitations.md: a node without a data folder does not expect the guests of its earlier run.
+            forgotten = reader.run.entry and reader.run.entry.ended < event.ended and not event.run.folder
+            return not event.asked and event.view.met and reader.view.met and not forgotten
         holders = self.record.nodes + [other for other, _ in self.readers if other.kind != "history"]
         return not any(event.began < holder.ended < NEVER or holder.ended < event.ended < getattr(holder, "back", 0)
                        for holder in holders)

@@ -32,7 +32,7 @@ def mark_in(topic):
 class Child:
     """A boato process. `items` holds its JSON lines, each with a time at or after its printing."""
 
-    def __init__(self, cluster, label, args, node="", clock=0, stdin=subprocess.DEVNULL):
+    def __init__(self, cluster, label, args, node="", clock=0, stdin=subprocess.DEVNULL, enter=()):
         self.cluster, self.clock, self.items, self.finished = cluster, clock, [], False
         env = cluster.lab.env({"BOATO_NETWORK_KEY_FILE": "network.key", **loopback.clock(clock)})
         env.update({"BOATO_NODE_NAME": node} if node else {})
@@ -41,8 +41,8 @@ class Child:
                 raise SystemExit
             self.err_path = cluster.lab.path(f"{len(cluster.children)}-{label}.err")
             with open(self.err_path, "wb") as err:
-                self.process = subprocess.Popen([lab.BOATO, *args, "--json"], stdin=stdin, stdout=subprocess.PIPE,
-                                                stderr=err, env=env, cwd=cluster.lab.folder, bufsize=0)
+                self.process = subprocess.Popen([*enter, lab.BOATO, *args, "--json"], stdin=stdin, stderr=err,
+                                                stdout=subprocess.PIPE, env=env, cwd=cluster.lab.folder, bufsize=0)
             cluster.children.append(self)
         self.changed = threading.Condition()
         threading.Thread(target=self.collect, daemon=True).start()
@@ -85,7 +85,8 @@ class Node:
     """One machine. Each start has a new node name, so a command cannot reach a later start by mistake."""
 
     def __init__(self, cluster, machine):
-        self.cluster, self.machine, self.address = cluster, machine, loopback.address(machine.index)
+        self.cluster, self.machine, self.address = cluster, machine, cluster.site.address(machine.name)
+        self.enter = cluster.site.enter(machine.name)
         self.runs, self.child, self.busy = [], None, threading.RLock()
         self.member = self.ready = self.met = self.paused = False
 
@@ -105,10 +106,10 @@ class Node:
         args += [word for name in machine.join for word in ("--join", cluster.nodes[name].address)]
         args += ["--data-dir", machine.name] if machine.folder else []
         args += ["--config", "declaring.toml"] if machine.declares else []
-        run = Run(f"{machine.name}{len(self.runs) + 1}", clock=clock)
+        run = Run(f"{machine.name}{len(self.runs) + 1}", clock=clock, folder=machine.folder)
         self.member, self.met = True, False
         change = self.declaration(run)
-        child = self.child = Child(cluster, run.name, args, node=run.name, clock=clock)
+        child = self.child = Child(cluster, run.name, args, node=run.name, clock=clock, enter=self.enter)
         self.runs.append(run)
         cluster.record.nodes.append(run)
         cluster.log(f"start {run.name} {machine} clock={clock}")
@@ -218,18 +219,18 @@ class Node:
         topic = next((item for item in answers[0] if item["topic"] == name), None)
         linked = {item["id"] for item in answers[1]}
         whole = all(node.ready and not node.paused and (node is self or node.run.peer in linked)
-                    for node in self.cluster.members())
+                    for node in self.cluster.members()) and not self.cluster.record.is_cut(self.cluster.now())
         self.met |= whole and run is self.run
         return View(mark_in(topic), tuple(topic["replicas"]) if topic else (), whole, self.met and run is self.run)
 
 
 class Cluster:
-    def __init__(self, plan, patience):
+    def __init__(self, plan, patience, site):
         self.plan, self.patience, self.lab, self.record = plan, patience, lab.Lab(), Record()
+        self.site = site(self.lab, plan.machines)
         self.children, self.lines, self.gone, self.closed = [], [], set(), False
         self.spawning, self.healing, self.origin = threading.Lock(), threading.Event(), time.monotonic()
         self.nodes = {name: Node(self, machine) for name, machine in plan.machines.items()}
-        self.lab.run("key", "new", "network.key")
         with open(self.lab.path("declaring.toml"), "w") as file:
             file.write(f'[topics."{CONFIGURED}"]\nretain_for = "{retention(CONFIGURED_MARK)}"\n')
             file.writelines(f'{field} = "{value}"\n' for field, value in vars(plan.configured).items())
@@ -244,9 +245,20 @@ class Cluster:
         return [node for node in self.nodes.values() if node.member]
 
     def undisturbed(self, since):
-        """True if no node has stopped or paused since that time."""
-        return not any(since < run.ended < NEVER or any(until > since for _, until in run.pauses)
-                       for run in self.record.nodes)
+        """True if no node has stopped, paused or been cut off since that time."""
+        return not self.record.is_cut(since, self.now()) and not any(
+            since < run.ended < NEVER or any(until > since for _, until in run.pauses) for run in self.record.nodes)
+
+    def partition(self, side, seconds, resets):
+        began = self.now()
+        self.record.cuts.append((began, NEVER))
+        self.site.cut(side, resets)
+        self.log(f"CUT {side} {'with resets' if resets else 'silently'}")
+        self.healing.wait(seconds)
+        self.site.mend(side)
+        self.log(f"MEND {side}")
+        # TCP doubles its timeouts, so a connection can stay silent for as long again.
+        self.record.cuts[-1] = (began, self.now() + (0 if resets else self.now() - began))
 
     def close(self):
         with self.spawning:
@@ -258,3 +270,4 @@ class Cluster:
             child.process.kill()
         for child in self.children:
             child.wait(None)
+        self.site.close()

@@ -6,7 +6,7 @@ from collections import namedtuple
 from record import Contract
 
 Action = namedtuple("Action", "at verb args")
-Machine = namedtuple("Machine", "name index folder declares join")
+Machine = namedtuple("Machine", "name folder declares join")
 
 CONTRACTS = [
     Contract(), Contract(order="none"), Contract(order="causal"),
@@ -47,6 +47,20 @@ class Plan:
         while self.now < seconds:
             rng.choices(list(weights), list(weights.values()))[0]()
             self.now += rng.expovariate(1 / 0.07)
+        self.partitions(seconds)
+        self.actions.sort(key=lambda action: action.at)
+
+    def partitions(self, seconds):
+        """Half of the walks have partitions. They do not overlap, and each cuts one or two machines off."""
+        rng, self.now = self.rng, 0.0
+        for _ in range(rng.choice((0, 0, 1, 2)) if len(self.machines) > 1 else 0):
+            self.now += rng.uniform(0.3, seconds / 2)
+            started = sorted({a.args["node"] for a in self.actions if a.verb == "start" and a.at < self.now} | {"a"})
+            side = rng.sample(started, max(1, min(rng.choice((1, 1, 2)), len(started) - 1)))
+            lasts = rng.choice((0.5, 1, 2, 4))
+            if self.now < seconds:
+                self.add("partition", side=side, seconds=lasts, resets=rng.random() < 0.5)
+            self.now += lasts
 
     def add(self, verb, **args):
         self.actions.append(Action(self.now, verb, args))
@@ -56,8 +70,7 @@ class Plan:
         rng, earlier = self.rng, list(self.machines)
         name = "abcdefghijklmnopqrstuvwxyz"[len(self.machines)]
         join = tuple(sorted({"a", rng.choice(earlier)})) if earlier else ()
-        self.machines[name] = Machine(name, len(self.machines), rng.random() < self.folder_share,
-                                      rng.random() < self.declaring_share, join)
+        self.machines[name] = Machine(name, rng.random() < self.folder_share, rng.random() < self.declaring_share, join)
         return name
 
     def clock(self):

@@ -41,6 +41,7 @@ class Run:
     signalled: bool = False
     pauses: list = field(default_factory=list)  # (from, until)
     clock: int = 0
+    folder: bool = False  # it has a data folder
     entry: "Run" = None  # the node through which a guest joined
 
 
@@ -114,3 +115,8 @@ class Record:
     resizes: list = field(default_factory=list)  # (time, topic) of updates; the topic is None if a node left
     endings: dict = field(default_factory=dict)
     troubles: list = field(default_factory=list)  # nodes that did not start or stop
+    cuts: list = field(default_factory=list)  # (from, until) of partitions
+
+    def is_cut(self, since, until=None):
+        """True if the network was partitioned at that time, or at some time in between."""
+        return any(began <= (until or since) and since < ended for began, ended in self.cuts)

@@ -21,6 +21,7 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
 import checker
+import sites
 from cluster import Child, Cluster, lab, retention
 from plan import TOPICS, Plan
 from record import NEVER, Change, Ending, Event, Reader, Run
@@ -30,12 +31,13 @@ COMMAND_WITHIN = "3s"  # a command that gives up has an unknown outcome, which i
 
 
 class Walk:
-    def __init__(self, plan, patience):
+    def __init__(self, plan, patience, site):
         self.plan, self.patience = plan, patience
-        self.cluster = Cluster(plan, patience)
+        self.cluster = Cluster(plan, patience, site)
         self.record, self.nodes = self.cluster.record, self.cluster.nodes
         self.log, self.now = self.cluster.log, self.cluster.now
         self.serial, self.errors, self.threads, self.following = itertools.count(1), [], [], []
+        self.partitioning = threading.Lock()
         self.topic_locks = {topic: threading.Lock() for topic in TOPICS}
 
     def guarded(self, function, *args, **named):
@@ -84,6 +86,11 @@ class Walk:
             if verb in ("shrink", "leave"):
                 self.shrink(name)
 
+    def partition(self, **how):
+        with self.partitioning:
+            if self.cluster.site.can_partition:
+                self.cluster.partition(**how)
+
     def shrink(self, name):
         self.log(f"{name} is gone for good")
         self.nodes[name].member = False
@@ -114,7 +121,8 @@ class Walk:
         if not guest:
             return Child(self.cluster, f"{args[0]}-{run.name}", args, node=run.name, **more), run
         own = Run(f"guest{next(self.serial)}-via-{run.name}", clock=more.get("clock", 0), entry=run)
-        return Child(self.cluster, own.name, [*args, "--join", self.nodes[name].address], **more), own
+        node = self.nodes[name]
+        return Child(self.cluster, own.name, [*args, "--join", node.address], enter=node.enter, **more), own
 
     def change(self, node, topic, args, **declared):
         with self.topic_locks[topic]:
@@ -265,6 +273,7 @@ class Walk:
             ending.recovered = self.administer(survivor.run, survivor.machine.name, "recover", topic, "--force")
         names = [node.machine.name for node in nodes]
         reader = self.subscribe(names[-1], topic)
+        self.subscribe(names[0], topic)  # after the loss of a subscriber, only another peer can acknowledge an event
 
         def delivered(name):
             acknowledged = [event.payload for event in self.publish(name, topic) if event.answer == "receipt"]
@@ -346,8 +355,8 @@ def word(item):
     return item.get("state", item["t"]) + (f"({item['detail']})" if item.get("detail") else "")
 
 
-def walk(seed, options):
-    one = Walk(Plan(seed, options.seconds), options.patience)
+def walk(seed, options, site):
+    one = Walk(Plan(seed, options.seconds), options.patience, site)
     try:
         faults = one.perform()
         transcript, seconds = one.transcript(), one.now()
@@ -381,7 +390,9 @@ def main():
     parser.add_argument("--verbose", action="store_true", help="print the action log of passed walks too")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    failed = [seed for seed in range(options.seed, options.seed + options.seeds) if not walk(seed, options)]
+    site = sites.choose()
+    seeds = range(options.seed, options.seed + options.seeds)
+    failed = [seed for seed in seeds if not walk(seed, options, site)]
     print(f"{len(failed)} of {options.seeds} seeds failed {failed or ''}")
     return bool(failed)
 
