@@ -180,6 +180,7 @@ target_sources(boato PRIVATE
   core/roster_driver.cpp
   core/sequencer_driver.cpp
   core/stream_refusals.cpp
+  core/stream_ends.cpp
   core/stream_retirer.cpp
   core/topic_manager.cpp
   core/topic_mover.cpp

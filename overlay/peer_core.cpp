@@ -74,6 +74,7 @@ RelayLoad PeerCore::relay_load() const { return relays_->load(); }
 void PeerCore::remember(Time now, std::span<const std::vector<std::byte>> declarations,
                         std::span<const Address> peers) {
   for (const auto& statements : declarations) peer_.directory.recover(now, statements);
+  peer_.expect_guests(now);
   if (peers.empty()) return;
   peer_.membership.add_remembered(now, peers);
   peer_.expect_neighbours(now);
@@ -160,7 +161,7 @@ void PeerCore::on_deadline(Time now) {
     views_.expire_requests(now);
     names_.expire(now);
     leases_.sweep(now);
-    idle_streams_.fold_ended();
+    manager_.stream_ends().fold_ended(peer_.directory);
   }
   finish_step(now);
   expected_deadline_ = std::max(now, next_deadline());
@@ -240,8 +241,8 @@ Result<void, Errc> PeerCore::remove_topic(Time now, std::string_view name) {
 Result<void, Errc> PeerCore::update_topic(Time now, std::string_view name, const Contract& contract) {
   const TopicRecord* record = peer_.directory.find(name);
   if (!record) return Errc::no_such;
-  if (record->implicit || !record->contract.domain.empty() || !wire::is_contract(contract) ||
-      !TopicManager::is_supported(contract))
+  if (record->implicit || !record->understood() || !record->contract.domain.empty() ||
+      !wire::is_contract(contract) || !TopicManager::is_supported(contract))
     return Errc::not_allowed;
   peer_.directory.configure(now, record->tag, sign_update(peer_.self, *record, contract),
                             peer_.active_links(), peer_.fx);

@@ -290,7 +290,7 @@ class PeerCore {
   AntiEntropy anti_entropy_{peer_, topics_};
   NameLookup names_{peer_};
   LeaseKeeper leases_{peer_, topics_, manager_};
-  IdleStreams idle_streams_{peer_, topics_, replicas_, rosters_, manager_};
+  IdleStreams idle_streams_{peer_, topics_, rosters_, manager_};
   LinkManager links_{peer_, *relays_, topics_, rosters_};
   FrameRouter router_{peer_,    topics_,         storage_,  replicas_, readers_,       delivery_,
                       rosters_, reconfigurator_, handover_, views_,    introductions_, identities_,

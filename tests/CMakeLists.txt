@@ -180,6 +180,7 @@ if(BOATO_BUILD_TESTS)
   boato_test(core
     core/amendments_test.cpp
     core/genesis_test.cpp
+    core/later_release_test.cpp
     core/lifecycle_test.cpp
     core/prefix_test.cpp
     core/relay_test.cpp

@@ -66,6 +66,9 @@ class Host {
   Result<void> set_attribute(const Attribute& attribute);
   // Whether the data folder has every declaration and removal that this peer knows.
   [[nodiscard]] bool catalog_current() const { return !catalog_ || catalog_->current(*core_); }
+  [[nodiscard]] std::optional<Error> catalog_failure() const {
+    return catalog_ ? catalog_->failure() : std::nullopt;
+  }
   [[nodiscard]] bool restarted() const { return parts_.restarted; }
   Result<void, Errc> remove_topic(std::string_view name);  // its handles are closed when this returns
 

@@ -46,6 +46,7 @@ struct CoreConfig {
   Duration sweep_every = std::chrono::seconds{1};
   Duration expect_neighbours_for =
       std::chrono::minutes{10};  // after a restart, before a peer counts as alone
+  Duration expect_guests_for{};  // after start-up; peers that cannot be dialled return within this time
   Duration name_lookup_within = std::chrono::seconds{1};
   Duration slept_least = std::chrono::seconds{1};  // so late comes no deadline in a process that runs
   LinkBudgetConfig links;

@@ -60,6 +60,12 @@ void DirectoryFollower::on_contacts(Time now, TopicState& topic, const TopicReco
 void DirectoryFollower::on_conflict_lost(Time now, TopicTag tag, const TopicRecord* winner) {
   peer_.fx.count(Counter::directory_conflicts);
   TopicState* topic = topics_.find(tag);
+  if (winner && !winner->understood()) {
+    peer_.fx.tell({TopicNotice::Kind::refused, tag, winner->creator, 0,
+                   winner->name + " needs a later release of boato"});
+    if (topic) manager_.destroy(now, *topic);
+    return;
+  }
   if (winner && topic && winner->accepts(topic->contract)) {
     if (topic->replication) reconfigurator_.adopt_record(now, *topic, *winner);
     return topics_.reschedule(now, *topic);
@@ -86,6 +92,7 @@ void DirectoryFollower::close_successor(Time now, const TopicRecord& record) {
   if (!successor) return;
   peer_.fx.tell({TopicNotice::Kind::refused, successor->tag, record.creator, 0,
                  "another declaration of " + record.name + " is older: open it again with its contract"});
+  manager_.stream_ends().note(now, record.tag, Seq{successor->next_own.raw() - 1});
   manager_.destroy(now, *successor);
 }
 

@@ -6,12 +6,23 @@
 #include <algorithm>
 
 namespace boato {
+namespace {
+
+constexpr std::size_t nodes_asked = 8;  // more only if there are more neighbours
+
+}  // namespace
 
 NameLookup::Lookup NameLookup::start(Time now, std::string_view name) {
   Lookup lookup{now + peer_.config.name_lookup_within, ++last_token_};
-  for (const LinkId id : peer_.active_links())
-    if (const LinkInfo* link = peer_.links.find(id); link && (link->flags & wire::flag_lifecycle) != 0)
-      lookup.unanswered.push_back(id);
+  const auto ask = [&](const LinkInfo* link) {
+    if (link && (link->flags & wire::flag_lifecycle) != 0 &&
+        std::ranges::count(lookup.unanswered, link->id) == 0)
+      lookup.unanswered.push_back(link->id);
+  };
+  for (const LinkId id : peer_.active_links()) ask(peer_.links.find(id));
+  // After restarts, a small overlay can be linked before its nodes are neighbours again.
+  for (const LinkInfo& link : peer_.links.all())
+    if (lookup.unanswered.size() < nodes_asked && (link.flags & wire::flag_guest) == 0) ask(&link);
   peer_.fx.send(lookup.unanswered, Flow::control, wire::NameQuery{lookup.token, name});
   return lookup;
 }
@@ -30,22 +41,27 @@ bool NameLookup::poll(Time now, std::string_view name) {
 }
 
 void NameLookup::on(const LinkInfo& from, const wire::NameQuery& message) {
-  wire::NameAnswer answer{message.token, {}, 0};
-  const TopicRecord* record = peer_.domains.prefix_of(message.name);
-  if (!record) record = peer_.directory.find(message.name);
-  if (!record) record = peer_.directory.newest(message.name);
-  if (record) answer = {message.token, record->tag, record->version};
+  wire::NameAnswer answer{message.token};
+  const auto add = [&](const TopicRecord* record) {
+    if (record && !answer.records.full()) answer.records.push_back({record->tag, record->version});
+  };
+  const TopicRecord* current = peer_.directory.find(message.name);
+  add(peer_.domains.prefix_of(message.name));
+  add(current);
+  for (const TopicRecord* life : peer_.directory.lives(message.name))
+    if (life != current) add(life);
   peer_.fx.send(from.id, Flow::control, answer);
 }
 
 void NameLookup::on(Time now, const LinkInfo& from, const wire::NameAnswer& message) {
   const auto at =
       std::ranges::find(lookups_, message.token, [](const auto& entry) { return entry.second.token; });
-  if (at == lookups_.end() || std::erase(at->second.unanswered, from.id) == 0 || message.topic == TopicTag{})
-    return;
-  at->second.records.push_back(message.topic);
+  if (at == lookups_.end() || std::erase(at->second.unanswered, from.id) == 0) return;
   wire::TopicNames names;
-  names.topics.push_back({message.topic, message.version});
+  for (const wire::TopicVersion& record : message.records) {
+    at->second.records.push_back(record.topic);
+    names.topics.push_back(record);
+  }
   peer_.directory.on(now, from, names, peer_.active_links(), peer_.fx);
 }
 

@@ -71,7 +71,8 @@ void PeerContext::expect_neighbours(Time now) {
 
 void PeerContext::update_isolation() {
   if (!membership.active().empty()) neighbours_expected_until_ = Time{};
-  isolated_until_ = membership.joined() ? neighbours_expected_until_ : never;
+  isolated_until_ =
+      membership.joined() ? std::max(neighbours_expected_until_, guests_expected_until_) : never;
 }
 
 Duration PeerContext::bootstrap_timeout() const {

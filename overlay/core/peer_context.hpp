@@ -58,6 +58,9 @@ class PeerContext {
   void update_isolation();
   // The peer had neighbours before its restart. It counts as cut off for a while, unless it finds one.
   void expect_neighbours(Time now);
+  // Members that it cannot dial may return after its restart. It counts as cut off until they can have done
+  // so.
+  void expect_guests(Time now) { guests_expected_until_ = now + config.expect_guests_for; }
   void note_link_up() { met_a_peer_ = true; }
   void note_link_down(Time now, const LinkInfo& link, CloseReason why);
 
@@ -84,6 +87,7 @@ class PeerContext {
   std::vector<LinkId> active_;
   bool met_a_peer_ = false;
   Time neighbours_expected_until_{};
+  Time guests_expected_until_{};
   Time isolated_until_{};
   bool turned_away_ = false;  // a busy seed refused this peer during bootstrap
 };

@@ -68,7 +68,7 @@ Result<TopicTag, Errc> TopicManager::open_carrier(Time now, std::string_view nam
       [&](const TopicId& id) { return replicas_.choose_first(id, *contract); }, peer_.fx);
   if (!declared) return declared.error();
   const TopicRecord& record = **declared;
-  if (!is_supported(record.contract)) return Errc::not_allowed;
+  if (!record.understood() || !is_supported(record.contract)) return Errc::not_allowed;
   TopicState* topic = topics_.find(record.tag);
   if (taking.from_beginning && !can_replay(record, topic)) return Errc::not_allowed;
   if (!topic) topic = &instantiate(now, record);
@@ -105,6 +105,7 @@ bool TopicManager::close(Time now, TopicTag tag, Use use, std::optional<Order> o
 
 TopicState* TopicManager::ensure_open(Time now, const TopicRecord& record, const PeerId& cause) {
   if (TopicState* topic = topics_.find(record.tag)) return topic;
+  if (!record.understood()) return nullptr;
   if (!topics_.full()) return &instantiate(now, record);
   peer_.fx.count(Counter::directory_refused);
   peer_.fx.drop(DropReason::directory_full, record.tag, cause);
@@ -125,7 +126,20 @@ TopicState& TopicManager::instantiate(Time now, const TopicRecord& record) {
   return topic;
 }
 
+void TopicManager::start_own_stream_after(Time now, TopicState& topic, Seq last) {
+  const StreamKey own{peer_.self.id, peer_.self.incarnation};
+  const auto place = topic.streams.find_or_add(now, own, StreamSet::Room::reserved);
+  if (place.found == StreamSet::Found::known || place.found == StreamSet::Found::added) {
+    topic.streams.skip(now, place.index, last);
+    topic.delivery.start_at(place.index, last, peer_.fx);
+  }
+  topic.next_own = next(last);
+  if (topic.replication) topic.replication->settling.start_after(last);
+  if (topic.replica()) replicas_.start_stream_after(topic, own, last);
+}
+
 void TopicManager::destroy(Time now, TopicState& topic) {
+  stream_ends_.note(now, topic.tag, Seq{topic.next_own.raw() - 1});
   if (topic.ordering) channels_.close(topic);
   if (topic.started) rosters_.leave(now, topic);
   if (auto heads = topic.delivery.take_heads(); heads && !heads->empty()) {
@@ -284,10 +298,12 @@ void TopicManager::retry_patterns(Time now) {
 // Opens the carrier of a topic that a pattern matches. All patterns together count as one use.
 void TopicManager::match_patterns(Time now, const TopicRecord& named, bool is_news) {
   const TopicRecord* carrier = peer_.domains.carrier(named);
-  if (!carrier || !is_supported(carrier->contract)) return;
+  if (!carrier) return;
   const PatternSet::Match match = patterns_.match(now, named, carrier->contract.order, is_news);
   if (match.order_too_weak) peer_.fx.tell({TopicNotice::Kind::unordered, carrier->tag, {}, 0, named.name});
   if (!match.wanted) return;
+  if (!carrier->understood() || !is_supported(carrier->contract))
+    return peer_.fx.tell({TopicNotice::Kind::unsupported, carrier->tag, {}, 0, named.name});
   TopicState* topic = ensure_open(now, *carrier, carrier->creator);
   patterns_lacked_room_ |= !topic;
   if (!topic) return peer_.fx.tell({TopicNotice::Kind::over_limit, carrier->tag, {}, 0, named.name});

@@ -7,6 +7,7 @@
 #include "overlay/core/order_channels.hpp"
 #include "overlay/core/pattern_set.hpp"
 #include "overlay/core/roster_driver.hpp"
+#include "overlay/core/stream_ends.hpp"
 #include "overlay/order/heads.hpp"
 
 #include <optional>
@@ -55,8 +56,8 @@ class TopicManager {
                                       const std::optional<Contract>& contract, Use use, const Taking& taking);
   // Creates the state of a topic that is not open, even if the table is full.
   TopicState& instantiate(Time now, const TopicRecord& record);
-  // Finds or instantiates the topic of a record without counting a use. Null: too many topics are open, and
-  // the drop is counted against `cause`.
+  // Finds or instantiates the topic of a record without counting a use. Null: the topic needs a later
+  // release, or too many topics are open and the drop is counted against `cause`.
   TopicState* ensure_open(Time now, const TopicRecord& record, const PeerId& cause);
   // Opens a newly learned topic if a pattern matches it, or matches a topic in its domain.
   void on_new_record(Time now, const TopicRecord& record);
@@ -65,6 +66,9 @@ class TopicManager {
   // Call this after the uses of a topic have changed. It destroys a topic that has no use left.
   void apply_uses(Time now, TopicState& topic);
   void destroy(Time now, TopicState& topic);
+  // This peer's next event in the topic gets the number after `last`.
+  void start_own_stream_after(Time now, TopicState& topic, Seq last);
+  [[nodiscard]] StreamEnds& stream_ends() { return stream_ends_; }
   // Leaves every topic because the peer is shutting down. The application gets no further notices.
   void leave_all(Time now);
 
@@ -83,6 +87,7 @@ class TopicManager {
   DeliveryPipeline& delivery_;
   RosterDriver& rosters_;
   PatternSet patterns_;
+  StreamEnds stream_ends_;
   bool patterns_lacked_room_ = false;
   // The causal context of recently closed topics. Events published after a reopen depend on it.
   std::vector<std::pair<TopicTag, Heads>> closed_contexts_;

@@ -55,6 +55,7 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
   // history of an older topic, which only a peer without neighbours can have missed.
   const bool from_first_event =
       implicit && (old.opened_with_neighbours || winner.created_us >= old.created_us);
+  replicas_.discard_voter_journal(old);
   if (old.replica()) replicas_.save_record(old, nullptr);
   manager_.destroy(now, old);
   peer_.fx.tell(
@@ -90,17 +91,7 @@ void TopicMover::resume_delivery(Time now, TopicState& topic, const Snapshot& sn
 }
 
 void TopicMover::resume_stream(Time now, TopicState& topic, const Snapshot& snapshot) {
-  if (snapshot.evicted > Seq{}) {
-    const StreamKey own{peer_.self.id, peer_.self.incarnation};
-    const auto place = topic.streams.find_or_add(now, own, StreamSet::Room::reserved);
-    if (place.found == StreamSet::Found::known || place.found == StreamSet::Found::added) {
-      topic.streams.skip(now, place.index, snapshot.evicted);
-      topic.delivery.start_at(place.index, snapshot.evicted, peer_.fx);
-    }
-    topic.next_own = next(snapshot.evicted);
-    if (topic.replication) topic.replication->settling.start_after(snapshot.evicted);
-    if (topic.replica()) replicas_.start_stream_after(topic, own, snapshot.evicted);
-  }
+  if (snapshot.evicted > Seq{}) manager_.start_own_stream_after(now, topic, snapshot.evicted);
   for (const EventRef& batch : snapshot.own_batches)
     if (!publisher_.send(now, topic, batch, topic.ordering != nullptr)) return;
 }

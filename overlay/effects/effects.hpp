@@ -86,6 +86,7 @@ struct TopicNotice {
               // implicit
     reconfigured,  // the topic has `number` replicas now
     over_limit,    // no room for the topic `text`; `number` is 1 if the directory is full
+    unsupported,   // the topic `text` needs a later release
     streams_full,  // events of `peer` were dropped, because the topic has too many streams
     resent,        // own events up to `number` that no quorum had acknowledged were sent again
     reader_limit,  // `reader` loses events or cannot start: `text` names the limit

@@ -17,7 +17,7 @@ namespace {
 constexpr std::uint64_t created_step = 1000;  // us
 constexpr std::uint64_t as_young_us = 10'000'000;
 constexpr Duration meet_others = std::chrono::seconds{1};
-constexpr std::size_t statements_max = 3 + 2 * contacts_max + changes_max;
+constexpr std::size_t statements_max = 3 + 2 * contacts_max + changes_max + extensions_max;
 
 }  // namespace
 
@@ -43,10 +43,10 @@ const TopicRecord* Directory::find(std::string_view name) const {
   return best;
 }
 
-const TopicRecord* Directory::newest(std::string_view name) const {
-  const TopicRecord* found = nullptr;
-  for (auto [entry, end] = by_name_.equal_range(name); entry != end; ++entry)
-    if (!found || entry->second->life > found->life) found = entry->second;
+std::vector<const TopicRecord*> Directory::lives(std::string_view name) const {
+  std::vector<const TopicRecord*> found;
+  for (auto [entry, end] = by_name_.equal_range(name); entry != end; ++entry) found.push_back(entry->second);
+  std::ranges::sort(found, std::greater{}, &TopicRecord::life);
   return found;
 }
 
@@ -71,12 +71,13 @@ Result<const TopicRecord*, Errc> Directory::declare(Time now, std::string_view n
   if (contract && !wire::is_contract(*contract)) return Errc::too_large;
   const TopicRecord* known = find(name);
   if (known && !(contract && known->implicit)) {
+    if (!known->understood()) return Errc::not_allowed;
     if (contract && !known->accepts(*contract)) return Errc::conflict;
     return known;
   }
   GenesisDraft draft{wire_name, contract};
   draft.replaces = known;
-  if (const TopicRecord* removed = known ? nullptr : newest(name)) draft.life = removed->life + 1;
+  if (const auto earlier = lives(name); !earlier.empty()) draft.life = earlier.front()->life + 1;
   if (known) draft.life = known->life;
   draft.created_us =
       std::min(creation_time_max, std::max(self_.wall_us(now), greatest_created_ + created_step));
@@ -154,8 +155,15 @@ void Directory::withdraw_contact(Time now, TopicTag topic, Bytes goodbye, Active
 }
 
 Result<void, Errc> Directory::remove(Time now, TopicTag topic, Active active, Effects& fx) {
-  TopicRecord* record = at(topic);
-  if (!record || !record->alive()) return Errc::no_such;
+  const TopicRecord* record = find(topic);
+  if (!record) return Errc::no_such;
+  // Another life of the name would otherwise take the removed topic's place.
+  for (const TopicRecord* life : lives(record->name))
+    if (life->alive() && !add_tombstone(now, at(life->tag), active, fx)) return Errc::internal;
+  return {};
+}
+
+bool Directory::add_tombstone(Time now, TopicRecord* record, Active active, Effects& fx) {
   const std::uint64_t removed_us = self_.wall_us(now);
   std::array<std::byte, 64> body;
   const auto size = record->implicit
@@ -168,10 +176,10 @@ Result<void, Errc> Directory::remove(Time now, TopicTag topic, Active active, Ef
       {wire::StatementType::topic_tombstone, self_.incarnation, 1, Bytes{body}.first(*size)}, room);
   wire::StatementView statement;
   BOATO_CHECK(wire::parse_statement(signed_bytes, statement));
-  if (merge_tombstone(*record, statement) != Merge::changed) return Errc::internal;
+  if (merge_tombstone(*record, statement) != Merge::changed) return false;
   changed(*record);
   spread(now, *record, record->tombstone, std::nullopt, active, fx);
-  return {};
+  return true;
 }
 
 void Directory::release(TopicTag topic) {

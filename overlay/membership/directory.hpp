@@ -99,7 +99,7 @@ class Directory {
   // Takes us out of the topic's contacts, if we are one: `goodbye` is our entry with flag_leaving. Who is no
   // contact leaves without a word here, or every departure would be a change of a record that all peers hold.
   void withdraw_contact(Time now, TopicTag topic, Bytes goodbye, Active active, Effects& fx);
-  // Deletes a topic, whichever peer created it. Errors: no_such.
+  // Deletes a topic and all other lives of its name, whichever peer created them. Errors: no_such.
   Result<void, Errc> remove(Time now, TopicTag topic, Active active, Effects& fx);
   // Forgets an implicit topic without a tombstone, because its lease is over.
   void release(TopicTag topic);
@@ -117,8 +117,9 @@ class Directory {
 
   [[nodiscard]] const TopicRecord* find(TopicTag topic) const;  // null: unknown, or removed
   [[nodiscard]] const TopicRecord* find(std::string_view name) const;
-  // The record with the highest life of this name, even if it is removed. Null: there is none.
-  [[nodiscard]] const TopicRecord* newest(std::string_view name) const;
+  // All records of this name, removed or not. The highest life comes first.
+  [[nodiscard]] std::vector<const TopicRecord*> lives(std::string_view name) const;
+  [[nodiscard]] bool knows(TopicTag topic) const { return at(topic) != nullptr; }  // even if it is removed
   [[nodiscard]] bool fetching(TopicTag topic) const;
   // What a peer stores across restarts: declared topics and removals, each in the form that recover() takes.
   [[nodiscard]] std::vector<std::vector<std::byte>> declarations() const;
@@ -161,6 +162,7 @@ class Directory {
   void merge_push(Time now, const LinkInfo& from, const wire::TopicPush& m, Duration lease, Active active,
                   Effects& fx);
   void report_full(const wire::StatementView& statement, TopicTag topic, Effects& fx) const;
+  [[nodiscard]] bool add_tombstone(Time now, TopicRecord* record, Active active, Effects& fx);
   // directory_merge.cpp
   Merge merge_genesis(const wire::StatementView& statement, TopicTag topic);
   Merge merge_contact(TopicRecord& record, const wire::StatementView& statement);
@@ -168,6 +170,7 @@ class Directory {
   Merge merge_change(TopicRecord& record, Bytes words);
   Merge merge_update(TopicRecord& record, const wire::StatementView& statement);
   Merge merge_recovery(TopicRecord& record, const wire::StatementView& statement);
+  Merge merge_extension(TopicRecord& record, const wire::StatementView& statement);
   Merge append_change(TopicRecord& record, ReplicaChange change);
   [[nodiscard]] bool long_dead(Time now, Bytes statements) const;
   [[nodiscard]] bool expired(Time now, std::uint64_t removed_us) const;

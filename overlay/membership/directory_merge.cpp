@@ -43,7 +43,8 @@ Directory::Merge Directory::merge_genesis(const wire::StatementView& statement, 
     return Merge::changed;
   }
   // Replicas sign their configurations for one genesis, so they must hear of another one in any case.
-  const bool affects_users = known->contract != fresh->contract || !fresh->replicas.empty();
+  const bool affects_users = known->contract != fresh->contract || !fresh->replicas.empty() ||
+                             known->later_contract || fresh->later_contract;
   const bool was_alive = known->alive();
   --count_of(known->creator);
   ++count_of(fresh->creator);
@@ -54,6 +55,7 @@ Directory::Merge Directory::merge_genesis(const wire::StatementView& statement, 
   }
   fresh->contacts = std::move(known->contacts);
   fresh->farewells = std::move(known->farewells);
+  fresh->extensions = std::move(known->extensions);
   fresh->version = known->version;
   fresh->counted = known->counted;
   *known = std::move(*fresh);
@@ -137,7 +139,8 @@ Directory::Merge Directory::merge_change(TopicRecord& record, Bytes words) {
   if (word.type == wire::StatementType::roster_entry) return merge_contact(record, word);
   if (word.type == wire::StatementType::topic_update) return merge_update(record, word);
   if (word.type == wire::StatementType::topic_recovery) return merge_recovery(record, word);
-  if (word.type != wire::StatementType::configuration) return Merge::same;  // of a later version
+  if (word.type > wire::StatementType::topic_recovery) return merge_extension(record, word);
+  if (word.type != wire::StatementType::configuration) return Merge::same;
   if (!wire::decode_record(word.body, decided) || decided.founding != record.genesis_hash)
     return Merge::refused;
   if (decided.number != record.configuration() + 1) return Merge::same;
@@ -181,6 +184,28 @@ Directory::Merge Directory::merge_update(TopicRecord& record, const wire::Statem
   record.contract = std::move(decoded.contract);
   ++declarations_revision_;
   tell(record.tag, DirectoryChange::Kind::updated);
+  return Merge::changed;
+}
+
+// The highest types stay if there are too many, so that a binding extension is never displaced by another
+// kind.
+Directory::Merge Directory::merge_extension(TopicRecord& record, const wire::StatementView& statement) {
+  wire::TopicExtension head;
+  if (!wire::decode_record(statement.body, head) || head.topic != record.id) return Merge::same;
+  Extension fresh{static_cast<std::uint8_t>(statement.type), statement.version, copy(statement.whole)};
+  std::vector<Extension>& kept = record.extensions;
+  const auto at = std::ranges::lower_bound(kept, fresh.type, std::greater{}, &Extension::type);
+  const bool replaces = at != kept.end() && at->type == fresh.type;
+  if (replaces ? std::tie(fresh.version, fresh.statement) <= std::tie(at->version, at->statement)
+               : at == kept.end() && kept.size() == extensions_max)
+    return Merge::same;
+  if (!holds(self_, statement)) return Merge::forged;
+  const bool understood = record.understood();
+  kept.insert(replaces ? kept.erase(at) : at, std::move(fresh));
+  if (kept.size() > extensions_max) kept.pop_back();
+  ++declarations_revision_;
+  if (understood && !record.understood() && record.alive())
+    tell(record.tag, DirectoryChange::Kind::conflict_lost);
   return Merge::changed;
 }
 

@@ -62,9 +62,15 @@ std::unique_ptr<TopicRecord> decode_genesis(const Crypto& crypto, const wire::St
   wire::TopicGenesis genesis;
   auto record = std::make_unique<TopicRecord>();
   if (statement.type != wire::StatementType::topic_genesis || !wire::decode_record(statement.body, genesis) ||
-      !is_topic_name(genesis.name) || !wire::decode_contract(genesis.contract, record->contract))
+      !is_topic_name(genesis.name))
     return nullptr;
-  if (wire::has_replicas(record->contract) && !decode_first_replicas(statement.body, *record)) return nullptr;
+  record->later_contract = !wire::decode_contract(genesis.contract, record->contract);
+  if (record->later_contract) {
+    if (!wire::decode_later_contract(genesis.contract, record->contract)) return nullptr;
+    decode_first_replicas(statement.body, *record);  // if it has some, they sign its configurations
+  } else if (wire::has_replicas(record->contract) && !decode_first_replicas(statement.body, *record)) {
+    return nullptr;
+  }
   record->created_us = genesis.created_us;
   if (wire::DeclaredGenesis declared; wire::decode_record(statement.body, declared)) {
     if (!decode_declaration(declared, *record)) return nullptr;
@@ -72,7 +78,8 @@ std::unique_ptr<TopicRecord> decode_genesis(const Crypto& crypto, const wire::St
         wire::decode_record(statement.body, located) && located.addresses.size() == record->founders.size())
       record->founder_addresses.assign(located.addresses.begin(), located.addresses.end());
   } else {
-    record->implicit = record->contract == Contract{};  // release 0.1.0 wrote declarations in the short form
+    // Release 0.1.0 wrote declarations in the short form.
+    record->implicit = record->contract == Contract{} && !record->later_contract;
   }
   if (record->created_us > creation_time_max) return nullptr;
   record->name = from_wire_name(genesis.name);

@@ -20,6 +20,7 @@ std::size_t TopicRecord::bytes() const {
   for (const ReplicaChange& c : changes) sum += c.statements.size();
   for (const TopicContact& c : contacts) sum += c.statement.size();
   for (const TopicContact& c : farewells) sum += c.statement.size();
+  for (const Extension& e : extensions) sum += e.statement.size();
   return sum;
 }
 
@@ -56,6 +57,7 @@ void append_founding(const TopicRecord& record, std::vector<std::byte>& out) {
 void append_stored(const TopicRecord& record, std::vector<std::byte>& out) {
   append_founding(record, out);
   out.insert(out.end(), record.tombstone.begin(), record.tombstone.end());
+  for (const Extension& e : record.extensions) out.insert(out.end(), e.statement.begin(), e.statement.end());
   for (const auto* list : {&record.contacts, &record.farewells})
     for (const TopicContact& c : *list)
       if (record.stores_contact(c.peer)) out.insert(out.end(), c.statement.begin(), c.statement.end());
@@ -67,6 +69,7 @@ void append_statements(const TopicRecord& record, std::vector<std::byte>& out) {
   append(record.tombstone);
   for (const TopicContact& c : record.contacts) append(c.statement);
   for (const TopicContact& c : record.farewells) append(c.statement);
+  for (const Extension& e : record.extensions) append(e.statement);
 }
 
 Bytes same_words(Bytes statements) {
@@ -80,7 +83,7 @@ Bytes same_words(Bytes statements) {
 }
 
 std::uint64_t version_of(const Crypto& crypto, const TopicRecord& record) {
-  std::array<Bytes, 4 + 2 * contacts_max> parts;
+  std::array<Bytes, 4 + 2 * contacts_max + extensions_max> parts;
   std::size_t n = 0;
   parts[n++] = record.genesis;
   // Of a decision each peer may have the words of another quorum: what was decided counts.
@@ -95,6 +98,7 @@ std::uint64_t version_of(const Crypto& crypto, const TopicRecord& record) {
   parts[n++] = record.tombstone;
   for (const TopicContact& c : record.contacts) parts[n++] = c.statement;
   for (const TopicContact& c : record.farewells) parts[n++] = c.statement;
+  for (const Extension& e : record.extensions) parts[n++] = e.statement;
   const Digest digest = crypto.hash(record_personal, std::span{parts}.first(n));
   return get_be<std::uint64_t>(view(digest).data());
 }

@@ -46,6 +46,15 @@ struct ContractUpdate {
   std::vector<std::byte> statement;
 };
 
+// A statement of a later release. The record carries the newest one of each type.
+struct Extension {
+  std::uint8_t type = 0;
+  std::uint64_t version = 0;
+  std::vector<std::byte> statement;
+};
+inline constexpr std::size_t extensions_max = 8;
+inline constexpr std::uint8_t first_binding_extension = 128;  // a peer must understand these to use the topic
+
 struct TopicRecord {
   TopicId id;
   TopicTag tag;
@@ -68,10 +77,16 @@ struct TopicRecord {
   std::vector<std::byte> tombstone;
   std::uint64_t removed_us = 0;
   bool removed_as_implicit = false;
-  std::uint64_t version = 0;  // hash of all statements: differs whenever the record does
-  std::size_t counted = 0;    // bytes() as the directory's total has it
+  bool later_contract = false;        // `contract` is only the part that this release can represent
+  std::vector<Extension> extensions;  // by falling type
+  std::uint64_t version = 0;          // hash of all statements: differs whenever the record does
+  std::size_t counted = 0;            // bytes() as the directory's total has it
 
   [[nodiscard]] bool alive() const { return tombstone.empty(); }
+  // False if only a later release can keep the topic's promises.
+  [[nodiscard]] bool understood() const {
+    return !later_contract && (extensions.empty() || extensions.front().type < first_binding_extension);
+  }
   [[nodiscard]] std::uint64_t configuration() const { return changes.empty() ? 1 : changes.back().number; }
   // Whether a declaration succeeds. Configuration files may still hold the contract from before an update.
   [[nodiscard]] bool accepts(const Contract& declared) const {
@@ -104,9 +119,10 @@ struct TopicRecord {
 
 // What a replica keeps of the record: the founding, and who the replicas have been.
 void append_founding(const TopicRecord& record, std::vector<std::byte>& out);
-// What a peer's catalog keeps: the same, the tombstone, and the contacts of stores_contact().
+// What a peer's catalog keeps: the same, the tombstone, the extensions, and the contacts of stores_contact().
 void append_stored(const TopicRecord& record, std::vector<std::byte>& out);
-// All statements of the record behind each other: genesis, changes, tombstone, contacts, farewells.
+// All statements of the record behind each other: genesis, changes, tombstone, contacts, farewells,
+// extensions.
 void append_statements(const TopicRecord& record, std::vector<std::byte>& out);
 // The statements at the front that say the same, as those of a decision do; empty if there is none.
 [[nodiscard]] Bytes same_words(Bytes statements);

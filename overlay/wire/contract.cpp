@@ -59,4 +59,26 @@ bool decode_contract(Bytes bytes, Contract& c) {
   return is_contract(c);
 }
 
+bool decode_later_contract(Bytes bytes, Contract& c) {
+  Cursor in{bytes};
+  std::uint32_t fields = 0;
+  if (!in.array(fields) || fields < contract_fields) return false;
+  const auto read = [&]<class T>(T& field) {
+    Contract before = c;
+    if constexpr (std::is_same_v<T, Duration>) {
+      std::uint64_t us = 0;
+      if (!get(in, us)) return false;
+      field = Duration{static_cast<Duration::rep>(us)};
+    } else if (!get(in, field)) {
+      return false;
+    }
+    if (!is_contract(c)) c = std::move(before);
+    return true;
+  };
+  c = {};
+  return read(c.reliability) && read(c.order) && read(c.durability) && read(c.replicas) &&
+         read(c.retain_for) && read(c.retain_bytes) && read(c.retain_count) && read(c.hold) &&
+         read(c.sequencer);
+}
+
 }  // namespace boato::wire

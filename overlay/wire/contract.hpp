@@ -49,4 +49,8 @@ inline constexpr std::size_t contract_bytes_max = 320;  // with a domain of 255 
 // not understood cannot be kept.
 [[nodiscard]] bool decode_contract(Bytes bytes, Contract& contract);
 
+// Reads a contract that decode_contract() refuses because it has more fields or other values. `contract` gets
+// the fields that this release can represent. False: it is no contract of any release.
+[[nodiscard]] bool decode_later_contract(Bytes bytes, Contract& contract);
+
 }  // namespace boato::wire

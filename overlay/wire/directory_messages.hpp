@@ -80,6 +80,12 @@ struct ImplicitTombstone {
       Fields<&ImplicitTombstone::topic, &ImplicitTombstone::removed_us, &ImplicitTombstone::implicit>{};
 };
 
+// The start of the body of every statement about a topic whose type is above topic_recovery.
+struct TopicExtension {
+  TopicId topic;
+  static constexpr auto fields = Fields<&TopicExtension::topic>{};
+};
+
 // Body of a statement of type configuration: its issuer, a replica by the one before, has accepted in ballot
 // (round, proposer, start) that these are the topic's replicas by configuration `number`. The founding is
 // number 1. The same words of a quorum are a decision.
@@ -179,14 +185,13 @@ struct NameQuery {
   static constexpr auto fields = Fields<&NameQuery::token, &NameQuery::name>{};
 };
 
-// The prefix topic that carries the name, or else the sender's newest record of the name, removed or not; a
-// zero tag if it has none. Receiver: fetch it.
+// The prefix topic that carries the name, the sender's topic of the name, and its newest other records of
+// the name, removed or not. Receiver: fetch them.
 struct NameAnswer {
   static constexpr Kind kind = Kind::name_answer;
   std::uint32_t token = 0;
-  TopicTag topic;
-  std::uint64_t version = 0;
-  static constexpr auto fields = Fields<&NameAnswer::token, &NameAnswer::topic, &NameAnswer::version>{};
+  List<TopicVersion, 8> records{};
+  static constexpr auto fields = Fields<&NameAnswer::token, &NameAnswer::records>{};
 };
 
 // Claims and lists of base/ranges.hpp over the sorted map topic tag -> version. Receiver: answer with what

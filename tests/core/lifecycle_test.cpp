@@ -288,6 +288,25 @@ TEST(Lifecycle, ALookupFindsATopicThatGossipHasNotBrought) {
   EXPECT_LT(lab.now() - start, milliseconds{10});
 }
 
+TEST(Lifecycle, ALookupBringsTheRemovalOfAnEarlierLife) {
+  Lab lab{2};
+  lab.pass(seconds{5});
+  lab.open(0, Use::publish, Contract{});
+  lab.pass(seconds{1});
+  hold_back_gossip(lab);
+  ASSERT_TRUE(lab.at(0).core->remove_topic(lab.now(), "t"));
+  const TopicTag second = lab.open(0, Use::publish, Contract{});
+  lab.pass(seconds{1});
+  lab.drop = nullptr;
+
+  while (!lab.at(1).core->look_up(lab.now(), "t")) {
+    lab.settle(1);
+    lab.pass(milliseconds{1});
+  }
+
+  EXPECT_EQ(lab.at(1).core->directory().find("t")->tag, second);
+}
+
 TEST(Lifecycle, ALookupEndsWhenANeighbourIsSilent) {
   Lab lab{2};
   lab.pass(seconds{5});
@@ -332,6 +351,77 @@ TEST(Lifecycle, RemovingAnImplicitTopicDoesNotRemoveItsDeclaredNamesake) {
   EXPECT_EQ(lab.at(1).core->directory().find("t")->tag, tag);
   EXPECT_FALSE(lab.at(1).core->topic(successor).has_value());
   EXPECT_FALSE(was_told(lab.at(0), TopicNotice::Kind::refused));
+}
+
+// Peer 1 removes an implicit topic and publishes to its next life. Then peer 0's declaration of the first
+// life arrives.
+void cross_removal_and_declaration(Lab& lab) {
+  lab.pass(seconds{5});
+  hold_back_gossip(lab);
+  lab.open(0, Use::subscribe, Contract{});
+  lab.open(1, Use::publish);
+  ASSERT_TRUE(lab.at(1).core->remove_topic(lab.now(), "t"));
+  lab.publish(1, lab.open(1, Use::publish, Contract{}), "second life");
+  lab.drop = nullptr;
+  lab.pass(seconds{60});
+}
+
+TEST(Lifecycle, ARemovalEndsAllLivesOfAName) {
+  Lab lab{2};
+  cross_removal_and_declaration(lab);
+
+  ASSERT_TRUE(lab.at(0).core->remove_topic(lab.now(), "t"));
+  lab.settle(0);
+  lab.pass(seconds{1});
+
+  EXPECT_EQ(lab.at(0).core->directory().find("t"), nullptr);
+  EXPECT_EQ(lab.at(1).core->directory().find("t"), nullptr);
+}
+
+TEST(Lifecycle, EventIdsContinueWhenALateDeclarationTakesTheNameBack) {
+  Lab lab{2};
+  cross_removal_and_declaration(lab);
+
+  const TopicTag tag = lab.open(1, Use::publish);
+  ASSERT_EQ(lab.at(1).core->last_published(tag), Seq{1});
+  ASSERT_TRUE(lab.gather(tag));
+  lab.publish(1, tag, "first life");
+  lab.pass(seconds{10});
+
+  EXPECT_EQ(lab.at(0).gaps.size(), 1U);  // the event of the second life
+  EXPECT_EQ(ids_of(lab.at(0)), std::vector<std::uint64_t>{2});
+}
+
+TEST(Lifecycle, AVoterTakesNoLogFromAnotherDeclarationOfItsTopic) {
+  Lab lab{1};
+  const Contract ordered{.order = Order::total};
+  const TopicTag tag = lab.open(0, Use::publish, ordered);
+  lab.publish(0, tag, "numbered alone");
+  hold_back_gossip(lab);
+  lab.add();
+  lab.add();
+  lab.pass(seconds{5});
+
+  lab.open(1, Use::publish, ordered);
+  lab.pass(seconds{5});
+
+  ASSERT_EQ(lab.at(1).core->topic(tag)->replicas.size(), 3U);
+  EXPECT_EQ(lab.at(1).core->topic(tag)->order->log->generation, 0U);
+}
+
+TEST(Lifecycle, ARestartedPeerWaitsForItsGuestsBeforeItSaysThatNobodySubscribes) {
+  CoreConfig config;
+  config.expect_guests_for = seconds{3};
+  Lab lab{1, config};
+  lab.at(0).core->remember(lab.now(), {}, {});
+  const TopicTag tag = lab.open(0, Use::publish);
+
+  lab.publish(0, tag, "early");
+  lab.pass(seconds{2});
+  EXPECT_FALSE(has_receipt(lab.at(0), 1));
+
+  lab.pass(seconds{3});
+  EXPECT_TRUE(has_receipt(lab.at(0), 1));
 }
 
 TEST(Lifecycle, APublisherThatLostItsOnlySubscriberGetsNoReceiptWithinTheRetention) {

@@ -92,11 +92,18 @@ Error handover_error(const HandoverStep& step) {
 
 }  // namespace
 
-void await_catalog(const PeerImpl& peer) {
-  const auto deadline = AdminClock::now() + std::chrono::seconds{5};
-  while (!peer.common->inbox.call([&] { return peer.host->catalog_current(); }).value_or(true) &&
-         AdminClock::now() < deadline)
+Result<void> await_catalog(const PeerImpl& peer) {
+  const auto deadline = AdminClock::now() + std::chrono::seconds{10};
+  const auto unstored = [](const std::string& cause) {
+    return Error{Errc::timeout, "the change is in force, but a restart of this node may undo it: " + cause};
+  };
+  while (!peer.common->inbox.call([&] { return peer.host->catalog_current(); }).value_or(true)) {
+    if (AdminClock::now() >= deadline) return unstored("the data folder is too slow");
     std::this_thread::sleep_for(std::chrono::milliseconds{1});
+  }
+  const auto failure = peer.common->inbox.call([&] { return peer.host->catalog_failure(); });
+  if (failure && *failure) return unstored((*failure)->detail);
+  return {};
 }
 
 bool has_quorum(const std::vector<ReplicaInfo>& replicas) {
@@ -133,7 +140,7 @@ Result<Contract> update_topic(Peer& peer, std::string_view topic, const Contract
   if (!*updated) {  // the topic is implicit
     if (const auto declared = peer.topic(topic, contract); !declared) return declared.error();
   }
-  await_catalog(impl);
+  if (const auto stored = await_catalog(impl); !stored) return stored.error();
   return contract;
 }
 
@@ -186,7 +193,7 @@ Result<void> recover_topic(Peer& peer, const RecoveryPlan& plan, Duration within
   });
   if (!configuration) return peer_closed();
   if (!*configuration) return configuration->error();
-  await_catalog(impl);
+  if (const auto stored = await_catalog(impl); !stored) return stored.error();
   const auto follows = [&](const ReplicaInfo& replica) {
     return replica.keeps.configuration >= **configuration;
   };
@@ -211,7 +218,7 @@ Result<std::vector<HandedOver>> hand_over(Peer& peer, Duration within) {
       std::vector<HandedOver> topics;
       for (const HandoverStep& step : *steps)
         topics.push_back({step.topic, step.replicas_before, step.replicas});
-      await_catalog(impl);
+      static_cast<void>(await_catalog(impl));  // the remaining nodes have the new replica sets
       return topics;
     }
     const auto now = AdminClock::now();

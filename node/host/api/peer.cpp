@@ -115,6 +115,7 @@ Result<Peer> Peer::start(Options options) {
   common->payload_max = settings->core.multicast.payload_max;
   common->outboxes = std::make_shared<OutboxHub>(common->inbox, settings->outbox_bytes_max);
   common->delivery = std::make_shared<DeliveryThread>(options.deliver_on);
+  if (parts.restarted) settings->core.expect_guests_for = std::chrono::milliseconds{2500};
   parts.options = std::move(options);
   parts.settings = std::move(*settings);
   parts.common = common;
@@ -157,17 +158,20 @@ Result<Topic> Peer::topic(std::string_view name, std::optional<Contract> contrac
   request->within = within;
   auto handle = request_topic(*impl_, request);
   if (!handle) return handle.error();
-  if (request->contract) await_catalog(*impl_);
+  if (request->contract)
+    if (const auto stored = await_catalog(*impl_); !stored && request->declared) return stored.error();
   return TopicAccess::make(std::move(*handle));
 }
 
 Result<void> Peer::remove_topic(std::string_view name) {
+  auto lookup = std::make_shared<TopicRequest>();
+  lookup->name = std::string{name};
+  lookup->within = std::chrono::seconds{5};
+  lookup->find_only = lookup->removes = true;
+  static_cast<void>(request_topic(*impl_, lookup));  // it only brings the neighbours' records here
   const auto removed = impl_->common->inbox.call([&] { return impl_->host->remove_topic(name); });
   if (!removed) return closed_error;
-  if (*removed) {
-    await_catalog(*impl_);
-    return {};
-  }
+  if (*removed) return await_catalog(*impl_);
   const auto prefix = impl_->common->inbox.call([&] {
     const TopicRecord* record = impl_->host->core().domains().prefix_of(name);
     return record ? record->name : std::string{};

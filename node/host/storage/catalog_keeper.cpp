@@ -34,12 +34,13 @@ bool CatalogKeeper::note_neighbours(const PeerCore& core) {
 
 void CatalogKeeper::update(Time now, const PeerCore& core) {
   const std::uint64_t revision = core.directory().declarations_revision();
-  if (writing_ || (now < next_check_ && (error_ || revision == revision_))) return;
+  if (writing_ || (now < next_check_ && revision == revision_)) return;
   next_check_ = now + neighbour_check_interval;
   bool changed = note_neighbours(core) || error_;
   if (std::exchange(revision_, revision) != revision) {
     auto declarations = core.directory().declarations();
-    changed = changed || declarations != catalog_.declarations;
+    unwritten_ = unwritten_ || declarations != catalog_.declarations;
+    changed = changed || unwritten_;
     catalog_.declarations = std::move(declarations);
   }
   if (!changed) return;
@@ -57,6 +58,7 @@ void CatalogKeeper::update(Time now, const PeerCore& core) {
 
 void CatalogKeeper::on_written() {
   writing_ = false;
+  unwritten_ = unwritten_ && error_;
   if (!error_) return;
   const Time now = monotonic_now();
   next_check_ = now + catalog_retry_interval;
@@ -64,7 +66,7 @@ void CatalogKeeper::on_written() {
 }
 
 bool CatalogKeeper::current(const PeerCore& core) const {
-  return !writing_ && (error_ || revision_ == core.directory().declarations_revision());
+  return !writing_ && revision_ == core.directory().declarations_revision();
 }
 
 }  // namespace boato

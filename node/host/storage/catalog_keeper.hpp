@@ -27,6 +27,10 @@ class CatalogKeeper {
   void update(Time now, const PeerCore& core);
   // The file has all declarations that the core knows, or it cannot be written.
   [[nodiscard]] bool current(const PeerCore& core) const;
+  // Why the file lacks a declaration or removal, if current() holds only because a write has failed.
+  [[nodiscard]] std::optional<Error> failure() const {
+    return !writing_ && unwritten_ ? error_ : std::nullopt;
+  }
 
  private:
   // Puts the current neighbours first. True: one of them is new.
@@ -41,7 +45,8 @@ class CatalogKeeper {
   uv_work_t work_{};
   std::optional<Error> error_;  // of the last write
   bool writing_ = false;
-  Time next_check_{};  // for new neighbours, and for a retry
+  bool unwritten_ = false;  // catalog_.declarations differ from the file
+  Time next_check_{};       // for new neighbours, and for a retry
 };
 
 }  // namespace boato

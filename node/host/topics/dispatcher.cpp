@@ -110,7 +110,7 @@ void Dispatcher::on_order_mismatch(const TopicNotice& notice) {
   }
 }
 
-void Dispatcher::on_topic_limit(const std::string& name, const Error& error) {
+void Dispatcher::refuse_for_patterns(const std::string& name, const Error& error) {
   Status status;
   status.kind = Status::Kind::topic_refused;
   status.topic = name;

@@ -29,7 +29,7 @@ class Dispatcher {
   void on_order_mismatch(const TopicNotice& notice);
 
   // A pattern matched a topic that cannot be opened. Notifies the feeds of that pattern.
-  void on_topic_limit(const std::string& name, const Error& error);
+  void refuse_for_patterns(const std::string& name, const Error& error);
 
   // --- Statuses
   void notify(Feed& feed, Item item);

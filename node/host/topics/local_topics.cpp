@@ -70,7 +70,10 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
       break;
     case Kind::unordered: dispatcher_.on_order_mismatch(notice); break;
     case Kind::over_limit:
-      dispatcher_.on_topic_limit(notice.text, limit_error(notice.text, notice.number == 1));
+      dispatcher_.refuse_for_patterns(notice.text, limit_error(notice.text, notice.number == 1));
+      break;
+    case Kind::unsupported:
+      dispatcher_.refuse_for_patterns(notice.text, later_release_error(notice.text));
       break;
     case Kind::ended:
       dispatcher_.forget(notice.topic);

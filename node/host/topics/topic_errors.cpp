@@ -37,6 +37,10 @@ Error under_prefix_error(const std::string& name, const std::string& prefix) {
                               "another name"};
 }
 
+Error later_release_error(const std::string& name) {
+  return {Errc::not_allowed, name + " uses a feature of a later release of boato: upgrade this peer"};
+}
+
 Error limit_error(const std::string& name, bool directory_full) {
   if (directory_full)
     return {Errc::too_large,

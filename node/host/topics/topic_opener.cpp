@@ -123,7 +123,7 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
       return true;
     }
     const TopicRecord* known = core_.directory().find(pending.name);
-    pending.declares = request.contract && (!known || known->implicit);
+    request.declared = pending.declares = request.contract && (!known || known->implicit);
     const auto tag = handles_.open(now, pending.name, request.contract, pending.peer);
     if (!tag) {
       if (awaits_room(now, pending, tag.error())) return false;
@@ -163,6 +163,8 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
 }
 
 Error TopicOpener::request_error(Errc code, const TopicRequest& request) const {
+  if (const TopicRecord* carrier = core_.domains().carrier(request.name); carrier && !carrier->understood())
+    return later_release_error(request.name);
   if (code == Errc::too_large && request.contract && !wire::is_contract(*request.contract))
     return {code, "the contract of " + request.name + " has a field that is out of range"};
   if (code == Errc::too_large) return limit_error(request.name, !core_.topics_full());
@@ -212,23 +214,31 @@ bool TopicOpener::awaits_discovery(Time now, PendingOpen& pending, const TopicRe
   // A record from the data folder names no members until the peer has met a neighbour.
   const bool usable = carrier && (!carrier->contacts.empty() || !carrier->replicas.empty());
   const bool certain = carrier && !may_have_other_carrier(pending, *carrier);
-  if (usable && certain) return false;
+  const auto awaits_lookup = [&] {
+    pending.looked_up = pending.looked_up || core_.look_up(now, pending.name);
+    return !pending.looked_up;
+  };
+  // A declaration or a removal must not rest on a record that a neighbour has already removed.
+  const bool changes =
+      certain && pending.request &&
+      (pending.request->removes || (pending.request->contract && !handles_.find(carrier->tag)));
+  if (usable && certain) return changes && awaits_lookup();
   // In a busy overlay some record is always on its way. After the first comparison, the lookup is enough.
   compared_once_ = compared_once_ || core_.directory().compared();
   const bool settled = core_.settled() || (compared_once_ && core_.joined());
   if (!settled && now < pending.queued_at + core_.settle_within()) return true;
-  if (certain) return false;
+  if (certain) return changes && awaits_lookup();
   // A known topic without a carrier is in a domain whose record has not arrived yet.
   if (!carrier && core_.directory().find(pending.name)) return true;
-  pending.looked_up = pending.looked_up || core_.look_up(now, pending.name);
-  return !pending.looked_up;
+  return awaits_lookup();
 }
 
 // A name that is not declared itself gives way to a record that may still be on its way. The peer asks before
 // a declaration, and before its first use of the carrier. Later names under a prefix topic cost no question.
 bool TopicOpener::may_have_other_carrier(const PendingOpen& pending, const TopicRecord& carrier) const {
   if (!carrier.implicit && !core_.domains().prefix_of(pending.name)) return false;
-  if (pending.request) return pending.request->contract || !handles_.find(carrier.tag);
+  if (pending.request)
+    return pending.request->contract || pending.request->removes || !handles_.find(carrier.tag);
   // A live subscription to an implicit topic moves later without a loss.
   if (carrier.implicit) return pending.feed->subscription().reads_past();
   return !subscriptions_.find_route(carrier.tag);
@@ -295,6 +305,7 @@ Error TopicOpener::subscribe_error(Errc code, const SubscriptionState& subscript
   if (code == Errc::too_large) return limit_error(name, !core_.topics_full());
   if (code != Errc::not_allowed) return open_error(code, name);
   const TopicRecord* carrier = core_.domains().carrier(name);
+  if (carrier && !carrier->understood()) return later_release_error(name);
   const Order provided = carrier ? carrier->contract.order : Contract{}.order;
   const Order requested = subscription.order().value_or(provided);
   if (!gives(provided, requested)) return order_error(name, provided, requested);

@@ -27,6 +27,8 @@ struct TopicRequest {
   std::optional<Contract> contract;
   Duration within{};
   bool find_only = false;  // opens nothing: the answer is null if the name has a carrier, and else an error
+  bool removes = false;    // with find_only: a removal follows
+  bool declared = false;   // set before the answer: this request has created the declaration
   Answer<Result<std::shared_ptr<TopicHandle>>> answer;
 };
 
