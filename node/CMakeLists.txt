@@ -7,6 +7,7 @@ set(host_sources
   host/api/aiming.cpp
   host/api/event.cpp
   host/api/machine.cpp
+  host/api/network_state.cpp
   host/api/peer.cpp
   host/api/state_comparison.cpp
   host/api/subscription.cpp
@@ -32,12 +33,21 @@ set(host_sources
   host/host_close.cpp
   host/inspect/event_tree.cpp
   host/inspect/host_inspector.cpp
+  host/inspect/network_monitor.cpp
   host/inspect/replica_survey.cpp
   host/inspect/survey.cpp
   host/net/acceptor.cpp
+  host/net/address_choice.cpp
+  host/net/beacon.cpp
   host/net/connection.cpp
+  host/net/discovery.cpp
+  host/net/group_socket.cpp
+  host/net/host_name.cpp
+  host/net/interfaces.cpp
   host/net/network.cpp
   host/net/network_dial.cpp
+  host/net/own_addresses.cpp
+  host/net/seed_list.cpp
   host/publish/outbox.cpp
   host/publish/receipts.cpp
   host/storage/host_store.cpp
@@ -88,6 +98,7 @@ set(program_sources
   cli/command_list.cpp
   cli/data_check.cpp
   cli/guest_state.cpp
+  cli/network_check.cpp
   cli/payload_source.cpp
   cli/status_summary.cpp
   cli/store_rescue.cpp

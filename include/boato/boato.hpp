@@ -5,6 +5,7 @@
 #include <boato/admin.hpp>
 #include <boato/event.hpp>
 #include <boato/machine.hpp>
+#include <boato/network.hpp>
 #include <boato/peer.hpp>
 #include <boato/result.hpp>
 #include <boato/subscription.hpp>

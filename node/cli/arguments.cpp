@@ -295,7 +295,9 @@ void ArgumentParser::add_tools() {
         ->type_name("FILE");
   }
   CLI::App* doctor = command("doctor");
-  doctor->add_option("DATA_DIR", args_.doctor.folder, "the data folder of a peer (node.data_dir)");
+  doctor->add_option(
+      "DATA_DIR", args_.doctor.folder,
+      "the data folder of a peer (node.data_dir), or 'net' to check the running node's network");
   doctor->add_flag("--rescue", args_.doctor.rescue,
                    "copy the intact data of a damaged store into a new store; stop the node first");
   CLI::App* config = command("config");

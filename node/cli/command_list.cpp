@@ -99,8 +99,9 @@ constexpr CommandText texts[] = {
      "'filter check' prints the canonical form or, with --event, true, false or unknown for each event.\n"
      "Exit codes: 0 the predicate is valid and every event matches, 2 syntax error, 7 an event does not "
      "match."},
-    {"doctor", "check a data folder and suggest repairs", "boato doctor DATA_DIR",
+    {"doctor", "check a data folder or the network, and suggest repairs", "boato doctor DATA_DIR",
      "  boato doctor a                       the folder of 'boato node --data-dir a'\n"
+     "  boato doctor net                     the node's addresses, who can dial them, and its relayed links\n"
      "  boato --config boato.toml doctor     the folder named in the configuration\n"
      "  boato doctor a --rescue              copy intact data into a new store, and keep the old store\n"
      "  boato doctor a --json | jq 'select(.state == \"wrong\")'\n\n"

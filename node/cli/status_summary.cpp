@@ -26,7 +26,7 @@ struct Symptom {
 
 constexpr Symptom symptoms[] = {
     {"boato_gaps_total{reason=lost}", "events lost"},
-    {"boato_gaps_total{reason=refused}", "invalid events not delivered"},
+    {"boato_gaps_total{reason=refused}", "invalid or oversized events not delivered"},
     {"boato_events_dropped_total{reason=refused}", "events refused outside the receive window"},
     {"boato_publish_refused_total{code=would_block}", "publishes refused by backpressure"},
     {"boato_lagging_subscriptions", "subscriptions lagging now"},
@@ -79,9 +79,9 @@ std::string rounded_duration(std::uint64_t seconds) {
   return std::to_string(seconds) + "s";
 }
 
-std::string listen_addresses(const Json& status) {
+std::string addresses_in(const Json& status, const char* key) {
   std::string text;
-  for (const Json& address : status.value("listen", Json::array()))
+  for (const Json& address : status.value(key, Json::array()))
     if (address.is_string()) text += (text.empty() ? "" : " ") + printable(address.get<std::string>());
   return text.empty() ? "-" : text;
 }
@@ -91,6 +91,8 @@ Rows overview(const Json& status, const Json& counters) {
   const auto number = [&](const char* key) { return std::to_string(status.value(key, std::uint64_t{0})); };
   const auto count = [&](std::string_view name) { return std::to_string(total(counters, name)); };
   const auto size = [&](std::string_view name) { return rounded_size(total(counters, name)); };
+  const std::string listen = addresses_in(status, "listen");
+  const std::string advertised = status.contains("advertised") ? addresses_in(status, "advertised") : listen;
   return {
       {"name", text("name")},
       {"id", text("id")},
@@ -100,8 +102,9 @@ Rows overview(const Json& status, const Json& counters) {
       {"network",
        text("network") + (status.value("closed", false) ? ", with a network key" : ", no network key")},
       {"joined", status.value("joined", false) ? "yes" : "no"},
-      {"listen", listen_addresses(status)},
-      {"links", number("links") + " (" + count("boato_links{role=active}") + " to overlay neighbours)"},
+      {"listen", listen == advertised ? listen : listen + ", advertised as " + advertised},
+      {"links", number("links") + " (" + count("boato_links{role=active}") + " to overlay neighbours, " +
+                    number("relayed_links") + " relayed)"},
       {"peers", count("boato_members") + " known, " + count("boato_core_total{counter=members_gone}") +
                     " declared gone, " + count("boato_core_total{counter=dials_failed}") +
                     " failed connection attempts"},
@@ -112,7 +115,9 @@ Rows overview(const Json& status, const Json& counters) {
                      count("boato_events_delivered_total") + " delivered, " +
                      count("boato_events_forwarded_total") + " forwarded"},
       {"traffic", size("boato_wire_bytes_total{direction=in}") + " in, " +
-                      size("boato_wire_bytes_total{direction=out}") + " out"},
+                      size("boato_wire_bytes_total{direction=out}") + " out, " +
+                      size("boato_relay_bytes_total") + " relayed for others, " +
+                      count("boato_relay_circuits") + " circuits"},
       {"buffers", size("boato_queue_bytes") + " in queues and caches"},
   };
 }
@@ -120,6 +125,8 @@ Rows overview(const Json& status, const Json& counters) {
 Rows warnings(const Json& status, const Json& counters) {
   Rows rows;
   if (!status.value("joined", false)) rows.push_back({"warning", "this node has not joined an overlay"});
+  for (const Json& problem : status.value("problems", Json::array()))
+    rows.push_back({"warning", printable(problem.value("detail", ""))});
   for (const Symptom& symptom : symptoms) {
     if (const std::uint64_t count = total(counters, symptom.counter); count > 0)
       rows.push_back({"warning", std::string{symptom.meaning} + ": " + std::to_string(count)});

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "node/cli/ask.hpp"
 #include "node/cli/data_check.hpp"
+#include "node/cli/network_check.hpp"
 #include "node/cli/store_rescue.hpp"
 #include "node/commands/commands.hpp"
 #include "node/format/progress.hpp"
@@ -7,6 +9,7 @@
 #include "node/util/text.hpp"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <array>
 
@@ -78,10 +81,24 @@ bool is_folder(const std::string& path) {
   return ::stat(path.c_str(), &facts) == 0 && S_ISDIR(facts.st_mode);
 }
 
+Exit examine_network(const Arguments& arguments, const Config& config, Report& report) {
+  const Asked asked = ask_once(arguments, config, report, Json{{"do", "net"}}, std::chrono::seconds{15});
+  if (asked.failed) return *asked.failed;
+  Doctor doctor{report};
+  for (const Json& network : asked.items) {
+    if (report.json()) report.out.line(to_line(network));
+    for (const Finding& finding : check_network(network)) doctor.tell(finding);
+  }
+  return doctor.end(nullptr);
+}
+
 }  // namespace
 
 Exit run_doctor(const Arguments& arguments, const Config& config, Report& report) {
   std::string folder = arguments.doctor.folder;
+  // An existing data folder of that name keeps its meaning.
+  if (folder == "net" && !arguments.doctor.rescue && ::access("net/identity", F_OK) != 0)
+    return examine_network(arguments, config, report);
   if (folder.empty()) folder = config.value("node.data_dir").texts.front();
   if (folder.empty()) {
     return report.error(

@@ -38,7 +38,7 @@ void print_links(const std::vector<Json>& items, Report& report) {
   std::vector<std::vector<std::string>> rows{{"PEER", "ROLES", "ROUND TRIP", "ADDRESSES"}};
   for (const Json& item : items) {
     std::string roles;
-    for (const char* role : {"active", "mesh", "finger"}) {
+    for (const char* role : {"active", "mesh", "finger", "relayed"}) {
       if (item.value(role, false)) roles += (roles.empty() ? "" : ",") + std::string{role};
     }
     rows.push_back({item.value("id", ""), roles.empty() ? "-" : roles,
@@ -105,6 +105,8 @@ Exit run_status(const Arguments& arguments, const Config& config, Report& report
       if (key == "t" || key == "drops") continue;
       if (key == "counters") {
         for (const auto& [name, counter] : value.items()) rows.push_back({name, to_line(counter)});
+      } else if (key == "problems" && !value.empty()) {
+        for (const Json& problem : value) rows.push_back({key, printable(problem.value("detail", ""))});
       } else {
         rows.push_back({key, value.is_string()  ? printable(value.get<std::string>())
                              : value.is_array() ? list_words(value)

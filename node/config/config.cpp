@@ -233,7 +233,8 @@ Options Config::options(AttributeSet& memory) const {
   for (const ConfigKey& spec : config_keys()) {
     const bool passed = spec.key.substr(0, 7) == "limits." || spec.key.substr(0, 9) == "replicas." ||
                         spec.key == "interest.routed" || spec.key == "network.open" ||
-                        spec.key == "network.advertise" || spec.key == "network.relay";
+                        spec.key == "network.advertise" || spec.key == "network.relay" ||
+                        spec.key == "network.discover";
     if (!passed || is_default(spec.key)) continue;
     std::string joined;
     for (const std::string& part : list(spec.key)) joined += (joined.empty() ? "" : ",") + part;

@@ -193,6 +193,7 @@ Json to_json(const Topology& view) {
                          {"active", link.active},
                          {"mesh", link.mesh},
                          {"finger", link.finger},
+                         {"relayed", link.relayed},
                          {"rtt_us", link.rtt.count()},
                          {"addresses", link.addresses}});
   }

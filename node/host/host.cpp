@@ -55,7 +55,10 @@ struct Host::Effects {
   void on_ordered(const OrderedNotice& ordered) const { host.topics_->on_ordered(ordered); }
   void on_persist(Persist&& batch) const { host.store_->persist(std::move(batch)); }
   void on_read(const ReadWish& wish) const { host.store_->read(wish); }
-  void on_dial(const DialWish& wish) const { host.network_->dial(host.now_, wish); }
+  void on_dial(const DialWish& wish) const {
+    host.seeds_->on_dial(host.now_, wish);
+    host.network_->dial(host.now_, wish);
+  }
   void on_close(LinkId link, CloseReason why) const { host.network_->close(host.now_, link, why); }
   void on_note(const Note& note) const { host.counts_[static_cast<std::size_t>(note.counter)] += note.n; }
   void on_drop(const Drop& drop) const { host.note_drop(drop); }
@@ -93,7 +96,7 @@ Host::Host(HostParts parts) : parts_{std::move(parts)}, common_{parts_.common} {
   self_.attributes = parts_.attributes;
   self_.crypto = &crypto;
   self_.secret = &parts_.identity.secret;
-  self_.flags = wire::flag_lifecycle;
+  self_.flags = wire::flag_lifecycle | wire::flag_introduces;
   self_.started_us = wall_now_us() - static_cast<std::uint64_t>(monotonic_now().time_since_epoch().count());
   if (parts_.options.role == Role::guest) self_.flags |= wire::flag_guest;
   if (parts_.options.listen.empty()) self_.flags |= wire::flag_no_inbound;
@@ -148,9 +151,11 @@ Result<void> Host::start() {
                    }});
   }
 
+  bool remembers_peers = false;
   if (!parts_.catalog_path.empty()) {
     auto catalog = read_catalog(parts_.catalog_path);
     if (!catalog) return catalog.error();
+    remembers_peers = !catalog->peers.empty();
     core_->remember(now_, catalog->declarations, catalog->peers);
     catalog_ = std::make_unique<CatalogKeeper>(loop_, *log_, parts_.catalog_path, std::move(*catalog));
   }
@@ -173,29 +178,44 @@ Result<void> Host::start() {
   inspector_ = std::make_unique<HostInspector>(*common_, *core_, *network_, topics_->subscriptions(), drops_,
                                                counts_, addresses_);
 
-  for (const Address& address : parts_.settings.advertise) addresses_.push_back(address);
-  for (const Endpoint& endpoint : parts_.settings.listen) {
-    const auto real = network_->listen(*endpoint.address);
-    if (!real) return real.error();
-    common_->addresses.push_back(to_text(*real));
-    reachable_addresses(*real, addresses_);
-  }
-  for (const Address& address : addresses_)
-    if (!self_.addresses.full()) self_.addresses.push_back(address);
-
-  std::array<std::byte, 1024> body;
-  const wire::PeerRecord record{self_.addresses, self_.flags, self_.name, self_.attributes};
-  const auto size = wire::encode_record(record, body);
-  BOATO_CHECK(size.has_value());
-  peer_record_.resize(wire::statement_bytes_max);
-  const Bytes signed_record = wire::sign_statement(
-      *self_.crypto, self_.network, self_.id, *self_.secret,
-      {wire::StatementType::peer_record, self_.incarnation, 1, Bytes{body}.first(*size)}, peer_record_);
-  network_->set_peer_record(signed_record);
+  if (auto opened = open_network(remembers_peers); !opened) return opened;
   open_handles();
   common_->home->on_pressure([common = common_.get()] { common->inbox.wake(); });
   thread_ = std::thread{[this] { run(); }};
   return {};
+}
+
+Result<void> Host::open_network(bool remembers_peers) {
+  const Settings& settings = parts_.settings;
+  std::vector<Address> listeners;
+  for (const Endpoint& endpoint : settings.listen) {
+    const bool shares_port =
+        endpoint.port != 0 && std::ranges::any_of(settings.listen, [&](const Endpoint& other) {
+          return other.port == endpoint.port && is_v4(*other.address);
+        });
+    const auto real = network_->listen(*endpoint.address, shares_port);
+    if (!real) return real.error();
+    common_->addresses.push_back(to_text(*real));
+    listeners.push_back(*real);
+  }
+  seeds_ = std::make_unique<SeedList>(settings.join, *core_, *network_);
+  own_addresses_ = std::make_unique<OwnAddresses>(settings, std::move(listeners), *core_, *network_, *log_);
+  advertise(own_addresses_->update(now_, seeds_->addresses(), true));
+  monitor_ =
+      std::make_unique<NetworkMonitor>(now_, settings, remembers_peers, *core_, *network_, *seeds_, *log_);
+  if (!settings.discover) return {};
+
+  std::vector<Key32> keys{beacon_key(*self_.crypto, self_.network, parts_.network_key)};
+  if (parts_.previous_key) keys.push_back(beacon_key(*self_.crypto, self_.network, parts_.previous_key));
+  discovery_ = std::make_unique<Discovery>(*core_, own_addresses_->facts(), std::move(keys));
+  discovering_until_ = now_ + std::chrono::seconds{1};
+  return discovery_->check();
+}
+
+void Host::advertise(const wire::AddressList& addresses) {
+  self_.addresses = addresses;
+  addresses_.assign(addresses.begin(), addresses.end());
+  network_->sign_peer_record(self_);
 }
 
 // A topic nobody has told us of has no name here: whoever makes tags up fills no rows with them.
@@ -226,62 +246,11 @@ void Host::open_handles() {
 
 void Host::run() {
   now_ = monotonic_now();
-  std::vector<Address> seeds;
-  for (const Endpoint& endpoint : parts_.settings.join) {
-    if (!endpoint.address) {
-      unresolved_.push_back(endpoint);
-      continue;
-    }
-    seeds.push_back(*endpoint.address);
-    if (endpoint.id) network_->expect(*endpoint.address, *endpoint.id);
-  }
-  core_->start(now_, seeds);
+  core_->start(now_, seeds_->addresses());
   log_->line(now_, LinkId{}, "node.ready", {.peer = &self_.id});
   note_joined();
   uv_run(&loop_, UV_RUN_DEFAULT);
   end();
-}
-
-void Host::resolve(const Endpoint& endpoint) {
-  struct Lookup {
-    uv_getaddrinfo_t request;
-    Host* host;
-    Endpoint endpoint;
-  };
-  auto lookup = std::make_unique<Lookup>();
-  lookup->host = this;
-  lookup->endpoint = endpoint;
-  lookup->request.data = lookup.get();
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  const int error = uv_getaddrinfo(
-      &loop_, &lookup->request,
-      [](uv_getaddrinfo_t* request, int status, addrinfo* found) {
-        const std::unique_ptr<Lookup> done{static_cast<Lookup*>(request->data)};
-        Host& host = *done->host;
-        std::vector<Address> seeds;
-        if (host.phase_ != Phase::running) status = UV_ECANCELED;
-        for (const addrinfo* at = found; status == 0 && at && seeds.size() < wire::addresses_max;
-             at = at->ai_next) {
-          Address address = from_socket(at->ai_addr);
-          address.port = done->endpoint.port;
-          seeds.push_back(address);
-          if (done->endpoint.id) host.network_->expect(address, *done->endpoint.id);
-        }
-        if (found) uv_freeaddrinfo(found);
-        if (host.phase_ != Phase::running) return;
-        host.now_ = monotonic_now();
-        if (seeds.empty()) {
-          host.unresolved_.push_back(done->endpoint);
-          std::lock_guard lock{host.mutex_};
-          host.causes_ =
-              done->endpoint.text + ": the host name could not be resolved (" + uv_strerror(status) + ")";
-          return;
-        }
-        host.core_->add_seeds(host.now_, seeds);
-      },
-      lookup->endpoint.host.c_str(), nullptr, &hints);
-  if (error == 0) static_cast<void>(lookup.release());
 }
 
 void Host::turn() {
@@ -347,23 +316,32 @@ void Host::arm() {
 void Host::tick() {
   now_ = monotonic_now();
   network_->tick(now_);
-  if (phase_ == Phase::running && !unresolved_.empty() && now_ >= resolve_again_) {
-    resolve_again_ = now_ + std::chrono::seconds{5};
-    for (const Endpoint& endpoint : std::exchange(unresolved_, {})) resolve(endpoint);
-  }
   inspector_->on_tick(now_);
-  if (!network_->dial_errors().empty()) {
-    std::string causes;
-    for (const auto& [address, cause] : network_->dial_errors())
-      if (causes.size() < 400) causes += (causes.empty() ? "" : "; ") + to_text(address) + ": " + cause;
-    std::lock_guard lock{mutex_};
-    causes_ = std::move(causes);
+  if (phase_ != Phase::running) return;
+  const bool seeds_changed = seeds_->tick(now_);
+  const wire::AddressList addresses = own_addresses_->update(now_, seeds_->addresses(), seeds_changed);
+  if (addresses != self_.addresses) {
+    advertise(addresses);
+    core_->on_addresses(now_);
+    std::string text;
+    for (const Address& address : addresses) text += (text.empty() ? "" : ",") + to_text(address);
+    log_->line(now_, LinkId{}, "address.changed", {.address = text});
   }
+  if (discovery_) discovery_->tick(now_);
+  monitor_->tick(now_);
+  std::lock_guard lock{mutex_};
+  if (!joined_) causes_ = seeds_->failures();
+}
+
+void Host::start_address_check() {
+  network_->expect_checks(now_ + AddressChecks::check_within);
+  core_->address_checks().start(now_);
 }
 
 void Host::note_joined() {
   const bool alone = parts_.settings.join.empty();
-  const bool joined = alone ? core_->joined() : !core_->membership().active().empty();
+  const bool joined =
+      !core_->membership().active().empty() || (alone && core_->joined() && now_ >= discovering_until_);
   if (!joined) return;
   std::lock_guard lock{mutex_};
   if (joined_) return;

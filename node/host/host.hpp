@@ -10,7 +10,11 @@
 #include "node/host/base/drop_table.hpp"
 #include "node/host/config/settings.hpp"
 #include "node/host/inspect/host_inspector.hpp"
+#include "node/host/inspect/network_monitor.hpp"
+#include "node/host/net/discovery.hpp"
 #include "node/host/net/network.hpp"
+#include "node/host/net/own_addresses.hpp"
+#include "node/host/net/seed_list.hpp"
 #include "node/host/storage/catalog_keeper.hpp"
 #include "node/host/storage/host_store.hpp"
 #include "node/host/topics/local_topics.hpp"
@@ -63,6 +67,8 @@ class Host {
   [[nodiscard]] PeerCore& core() { return *core_; }
   [[nodiscard]] LocalTopics& topics() { return *topics_; }
   [[nodiscard]] HostInspector& inspector() { return *inspector_; }
+  [[nodiscard]] const NetworkMonitor& monitor() const { return *monitor_; }
+  void start_address_check();
   Result<void> set_attribute(const Attribute& attribute);
   // Whether the data folder has every declaration and removal that this peer knows.
   [[nodiscard]] bool catalog_current() const { return !catalog_ || catalog_->current(*core_); }
@@ -79,7 +85,8 @@ class Host {
   void run();
   void note_drop(const Drop& drop);
   void open_handles();
-  void resolve(const Endpoint& endpoint);
+  Result<void> open_network(bool remembers_peers);
+  void advertise(const wire::AddressList& addresses);
   void turn();       // the end of what a callback began
   void carry_out();  // effects, until there are none
   void arm();
@@ -100,7 +107,6 @@ class Host {
   bool loop_open_ = false;
 
   std::vector<Address> addresses_;  // where we can be dialled
-  std::vector<std::byte> peer_record_;
   Self self_;
   std::unique_ptr<HostStore> store_;        // null: this peer is no replica
   std::unique_ptr<CatalogKeeper> catalog_;  // null without a data folder
@@ -111,9 +117,13 @@ class Host {
   std::unique_ptr<Network> network_;
   std::unique_ptr<LocalTopics> topics_;
   std::unique_ptr<HostInspector> inspector_;
-  std::vector<Endpoint> unresolved_;
-  Time now_{}, armed_ = never, resolve_again_{};
-  bool again_ = false;  // more to do without waiting for a socket
+  std::unique_ptr<SeedList> seeds_;
+  std::unique_ptr<OwnAddresses> own_addresses_;
+  std::unique_ptr<Discovery> discovery_;  // null unless network.discover is set
+  std::unique_ptr<NetworkMonitor> monitor_;
+  Time now_{}, armed_ = never;
+  Time discovering_until_{};  // a peer without seeds waits so long for a neighbour before it is ready
+  bool again_ = false;        // more to do without waiting for a socket
   HostInspector::CoreCounters counts_{};
   DropTable drops_;
   std::vector<std::variant<Delivery, GapNotice, TopicNotice>> deliveries_;  // of this turn, in order

@@ -85,7 +85,7 @@ void Host::end() {
                        reinterpret_cast<uv_handle_t*>(&tick_timer_),
                        reinterpret_cast<uv_handle_t*>(&prepare_), reinterpret_cast<uv_handle_t*>(&check_)})
     uv_close(handle, nullptr);
-  uv_run(&loop_, UV_RUN_DEFAULT);  // until the last handle and name lookup is gone
+  uv_run(&loop_, UV_RUN_DEFAULT);  // until the last handle is gone
   uv_loop_close(&loop_);
   loop_open_ = false;
   std::lock_guard lock{mutex_};

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/server/metrics_server.hpp"
 
+#include <boato/network.hpp>
+
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
 
@@ -175,8 +177,13 @@ std::string MetricsServer::answer_to(const std::string& request) {
                   : response(503, "Service Unavailable", "the event loop took more than 1 s to respond\n");
   }
   if (path == "/readyz") {
-    return hub_.joined() ? response(200, "OK", "ready\n")
-                         : response(503, "Service Unavailable", "not joined to an overlay yet\n");
+    bool ready = hub_.joined();
+    std::string reasons = ready ? "" : "not joined to an overlay yet\n";
+    for (const NetworkProblem& problem : network_state(hub_.peer()).problems) {
+      ready = ready && !problem.severe;
+      reasons += std::string{to_string(problem.kind)} + ": " + printable(problem.detail) + '\n';
+    }
+    return ready ? response(200, "OK", "ready\n" + reasons) : response(503, "Service Unavailable", reasons);
   }
   return response(404, "Not Found", "not found; the paths are /metrics, /healthz and /readyz\n");
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a monitoring system asks over HTTP/1: /metrics (Prometheus text), /healthz (the loop turns), /readyz
-// (joined; else 503 with the reason). One thread, one request per connection, GET only, nothing is kept: so
-// little that a server library would be more to trust than this.
+// (joined and not cut off; else 503 with the reason). One thread, one request per connection, GET only,
+// nothing is kept: so little that a server library would be more to trust than this.
 #pragma once
 
 #include <boato/result.hpp>

@@ -1,15 +1,56 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/server/node_status.hpp"
 
+#include <boato/network.hpp>
 #include <boato/version.hpp>
 
 #include <unistd.h>
 
+#include <algorithm>
+
 namespace boato {
+namespace {
+
+Json problems_json(const std::vector<NetworkProblem>& problems) {
+  Json list = Json::array();
+  for (const NetworkProblem& problem : problems) {
+    Json row{{"kind", to_string(problem.kind)}, {"severe", problem.severe}, {"detail", problem.detail}};
+    if (problem.peer) row["peer"] = to_text(*problem.peer);
+    list.push_back(std::move(row));
+  }
+  return list;
+}
+
+Json ids_json(const std::vector<PeerId>& peers) {
+  Json list = Json::array();
+  for (const PeerId& peer : peers) list.push_back(to_text(peer));
+  return list;
+}
+
+}  // namespace
+
+Json network_json(Hub& hub) {
+  Peer& peer = hub.peer();
+  Json addresses = Json::array();
+  for (const AddressReach& reach : check_addresses(peer))
+    addresses.push_back(Json{{"address", reach.address},
+                             {"reached_by", ids_json(reach.reached_by)},
+                             {"failed_for", ids_json(reach.failed_for)}});
+  std::vector<PeerId> direct, relayed;
+  for (const Topology::Link& link : peer.topology().links)
+    (link.relayed ? relayed : direct).push_back(link.peer);
+  return Json{{"t", "net"},
+              {"listen", peer.addresses()},
+              {"advertised", std::move(addresses)},
+              {"direct", ids_json(direct)},
+              {"relayed", ids_json(relayed)},
+              {"problems", problems_json(network_state(peer).problems)}};
+}
 
 Json status_json(Hub& hub) {
   Peer& peer = hub.peer();
   const Topology view = peer.topology();
+  const NetworkState network = network_state(peer);
   Json counters = Json::object();
   for (const Metric& metric : peer.metrics()) {
     if (metric.name == "boato_drops_total") continue;  // a table of their own
@@ -48,11 +89,14 @@ Json status_json(Hub& hub) {
               {"closed", hub.closed_network()},
               {"joined", hub.joined()},
               {"listen", peer.addresses()},
+              {"advertised", network.advertised},
               {"links", view.links.size()},
+              {"relayed_links", std::ranges::count_if(view.links, &Topology::Link::relayed)},
               {"passive", view.passive},
               {"topics", peer.topics().size()},
               {"subscriptions", hub.subscriptions()},
               {"interests", std::move(interests)},
+              {"problems", problems_json(network.problems)},
               {"drops", std::move(drops)},
               {"counters", std::move(counters)}};
 }

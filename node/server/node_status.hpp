@@ -8,5 +8,7 @@ namespace boato {
 
 // The object that `boato status` prints.
 [[nodiscard]] Json status_json(Hub& hub);
+// The peer's addresses and links. It waits up to 4 s while other peers test the addresses.
+[[nodiscard]] Json network_json(Hub& hub);
 
 }  // namespace boato

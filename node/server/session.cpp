@@ -104,6 +104,7 @@ void Session::on_request(Id id, const Json& request) {
   if (verb == "sub") return on_sub(id, request);
   if (verb == "topic") return on_topic(id, request);
   if (verb == "status") return answer(id, status_json(hub_), true);
+  if (verb == "net") return answer(id, network_json(hub_), true);
   if (verb == "unsub" || verb == "pause" || verb == "commit") {
     const auto found = subscriptions_.find(static_cast<Id>(number_in(request, "sub")));
     if (found == subscriptions_.end())
@@ -135,6 +136,7 @@ void Session::on_request(Id id, const Json& request) {
                   {"active", link.active},
                   {"mesh", link.mesh},
                   {"finger", link.finger},
+                  {"relayed", link.relayed},
                   {"rtt_us", link.rtt.count()},
                   {"addresses", link.addresses}},
              false);
@@ -168,9 +170,10 @@ void Session::on_request(Id id, const Json& request) {
   }
   if (verb == "set") return on_set(id, request);
   if (verb == "trace") return on_trace(id, request);
-  refuse(id, Error{Errc::bad_config,
-                   "'do' must be pub, sub, unsub, commit, pause, topics, topic, status, peers, topology, "
-                   "trace, metrics, set, leave or close"});
+  refuse(id,
+         Error{Errc::bad_config,
+               "'do' must be pub, sub, unsub, commit, pause, topics, topic, status, net, peers, topology, "
+               "trace, metrics, set, leave or close"});
 }
 
 void Session::on_set(Id id, const Json& request) {

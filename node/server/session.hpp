@@ -17,6 +17,7 @@
 //           wait_subs (answers once so many subscribe);            transfer
 //           file and within_us: exports into it; import: from it
 // status    -                                                     node
+// net       -                                                     net
 // peers     -                                                     peer ...
 // topology  within_us                                             topology
 // metrics   -                                                     metric ...

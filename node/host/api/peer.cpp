@@ -112,7 +112,8 @@ Result<Peer> Peer::start(Options options) {
   common->id = parts.identity.id;
   common->incarnation = incarnation;
   common->name = options.name.empty() ? to_text(common->id).substr(0, 8) : options.name;
-  common->payload_max = settings->core.multicast.payload_max;
+  common->payload_max = settings->core.payload_max;
+  common->home->set_payload_max(common->payload_max);
   common->outboxes = std::make_shared<OutboxHub>(common->inbox, settings->outbox_bytes_max);
   common->delivery = std::make_shared<DeliveryThread>(options.deliver_on);
   if (parts.restarted) settings->core.expect_guests_for = std::chrono::milliseconds{2500};

@@ -20,6 +20,7 @@ struct PeerImpl {
 
 struct PeerAccess {
   static PeerImpl& impl(Peer& peer) { return *peer.impl_; }
+  static const PeerImpl& impl(const Peer& peer) { return *peer.impl_; }
 };
 
 }  // namespace boato

@@ -3,8 +3,6 @@
 
 #include "overlay/base/text.hpp"
 
-#include <uv.h>
-
 #include <netinet/in.h>
 
 #include <algorithm>
@@ -85,33 +83,6 @@ Address from_socket(const sockaddr* address) {
     out.port = ntohs(v6.sin6_port);
   }
   return out;
-}
-
-void reachable_addresses(const Address& listening, std::vector<Address>& out) {
-  if (!is_any(listening)) {
-    out.push_back(listening);
-    return;
-  }
-  uv_interface_address_t* interfaces = nullptr;
-  int count = 0;
-  if (uv_interface_addresses(&interfaces, &count) != 0) return;
-  Address loopback;
-  bool has_loopback = false;
-  const std::size_t before = out.size();
-  for (int i = 0; i < count; ++i) {
-    Address address = from_socket(reinterpret_cast<const sockaddr*>(&interfaces[i].address));
-    const bool link_local = !is_v4(address) && address.ip[0] == 0xfe && (address.ip[1] & 0xc0) == 0x80;
-    if (is_v4(address) != is_v4(listening) || link_local) continue;
-    address.port = listening.port;
-    if (interfaces[i].is_internal) {
-      loopback = address;
-      has_loopback = true;
-    } else {
-      out.push_back(address);
-    }
-  }
-  uv_free_interface_addresses(interfaces, count);
-  if (out.size() == before && has_loopback) out.push_back(loopback);
 }
 
 }  // namespace boato

@@ -36,8 +36,4 @@ struct SocketAddress {
 [[nodiscard]] SocketAddress to_socket(const Address& address);
 [[nodiscard]] Address from_socket(const sockaddr* address);
 
-// The addresses under which a peer that listens on `listening` can be dialled: those of the interfaces in
-// place of 0.0.0.0 and ::. At most as many as a record carries.
-void reachable_addresses(const Address& listening, std::vector<Address>& out);
-
 }  // namespace boato

@@ -121,7 +121,7 @@ constexpr Key keys[]{
     key(
         "limits.partial_frame_within", [](Settings& s) -> auto& { return s.link.partial_frame_within; }),
     key(
-        "limits.payload_max", [](Settings& s) -> auto& { return s.core.multicast.payload_max; }),
+        "limits.payload_max", [](Settings& s) -> auto& { return s.core.payload_max; }),
     key(
         "limits.topics_max", [](Settings& s) -> auto& { return s.core.topics_max; }),
     key(
@@ -163,6 +163,8 @@ constexpr Key keys[]{
         "limits.relay_bytes_per_s", [](Settings& s) -> auto& { return s.core.relay.bytes_per_s; }),
     key(
         "network.relay", [](Settings& s) -> auto& { return s.core.relay.enabled; }),
+    key(
+        "network.discover", [](Settings& s) -> auto& { return s.discover; }),
     key(
         "network.open", [](Settings& s) -> auto& { return s.open; }),
 };
@@ -224,9 +226,7 @@ Result<void> apply(Settings& settings, Options& options, const std::string& name
     for (const std::string& text : split(value)) {
       const auto endpoint = parse_endpoint(text);
       if (!endpoint) return endpoint.error();
-      if (!endpoint->address)
-        return Error{Errc::bad_config, "network.advertise: '" + text + "' must be an IP address and a port"};
-      settings.advertise.push_back(*endpoint->address);
+      settings.advertise.push_back(*endpoint);
     }
   } else {
     return Error{Errc::bad_config,
@@ -257,14 +257,17 @@ Result<Settings> read_settings(Options& options) {
 
   if (options.memory_max < std::size_t{16} << 20)
     return Error{Errc::bad_config, "memory_max must be at least 16 MiB"};
-  if (settings.core.multicast.payload_max > wire::payload_bytes_limit)
+  if (settings.core.payload_max > wire::payload_bytes_limit)
     return Error{Errc::bad_config, "limits.payload_max must be at most 16MiB"};
   SuccessionConfig& succession = settings.core.replication.succession;
   succession.look_every = std::min(
       succession.look_every, std::max<Duration>(std::min(succession.replace_after, succession.grow_after) / 4,
                                                 std::chrono::milliseconds{100}));
   settings.core.relay.relayed_links_max = settings.links_max;
-  settings.link.data_frame_bytes_max = settings.core.multicast.payload_max + (std::size_t{64} << 10);
+  // Links and multicast carry every legal event, or one event would block its stream. The peer's own limit
+  // applies when it publishes and delivers.
+  settings.core.multicast.payload_max = wire::payload_bytes_limit;
+  settings.link.data_frame_bytes_max = wire::payload_bytes_limit + (std::size_t{64} << 10);
   if (options.name.size() > 64 || !is_utf8(options.name))
     return Error{Errc::bad_config, "the peer name must be UTF-8 of at most 64 bytes"};
   if (options.network.empty())

@@ -18,8 +18,8 @@ struct Settings {
   CoreConfig core;
   LinkLimits link;
   AdmissionLimits admission;
-  std::vector<Endpoint> listen, join;
-  std::vector<Address> advertise;
+  std::vector<Endpoint> listen, join, advertise;
+  bool discover = false;
   bool open = false;  // listen beyond the loopback without a network key
   std::size_t links_max = 512;
   std::size_t outbox_bytes_max = std::size_t{8} << 20;

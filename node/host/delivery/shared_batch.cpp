@@ -57,17 +57,22 @@ bool SharedBatch::look_through(std::uint32_t index) {
       ends.clear();
       refused.assign(events.size(), false);
       std::vector<Attribute> own;
+      std::uint64_t oversized = 0;
       for (std::uint32_t i = 0; i < events.size(); ++i) {
         const wire::EventView event = view(i);
         wire::EventExt ext;
-        const bool fine = wire::decode_attributes(event.attributes, own) && wire::decode_ext(event.ext, ext);
+        const bool fits = event.payload.size() <= home->payload_max();
+        oversized += fits ? 0 : 1;
+        const bool fine =
+            fits && wire::decode_attributes(event.attributes, own) && wire::decode_ext(event.ext, ext);
         if (fine)
           attributes.insert(attributes.end(), own.begin(), own.end());
         else
           refused[i] = true;
         ends.push_back(static_cast<std::uint32_t>(attributes.size()));
       }
-      home->count_refused(static_cast<std::uint64_t>(std::ranges::count(refused, true)));
+      home->count_refused(static_cast<std::uint64_t>(std::ranges::count(refused, true)) - oversized);
+      home->count_oversized(oversized);
       read.store(true, std::memory_order_release);
     }
   }
@@ -107,7 +112,8 @@ SharedBatch* BatchHome::lend(const EventRef& bytes, const std::shared_ptr<const 
     if (get_be<std::uint64_t>(at + 8) != 0) batch->mortal = true;
     if ((number_at(at, 16) & wire::event_for_some) != 0) batch->aimed = true;
     if ((number_at(at, 16) & wire::event_with_topic) != 0) batch->named = true;
-    if (number_at(at, 20) != 0 || number_at(at, 24) != 0) batch->plain = false;
+    if (number_at(at, 20) != 0 || number_at(at, 24) != 0 || number_at(at, 28) > payload_max_)
+      batch->plain = false;
     at += event_size(at);
   }
   if (batch->named) {

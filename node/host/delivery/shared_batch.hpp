@@ -52,7 +52,7 @@ struct SharedBatch {
   std::atomic<bool> read{false};
   std::vector<Attribute> attributes;  // of all events, one after another
   std::vector<std::uint32_t> ends;    // in `attributes`, per event
-  std::vector<bool> refused;          // attributes or extras are malformed
+  std::vector<bool> refused;          // attributes or extras are malformed, or the payload is too large
 
   // How many events from this one on, of at most `count`, are not worth handing out any more: their publisher
   // gave them a time, which is over.
@@ -82,6 +82,9 @@ class BatchHome : public std::enable_shared_from_this<BatchHome> {
   BatchHome(const BatchHome&) = delete;
   BatchHome& operator=(const BatchHome&) = delete;
 
+  // Before the threads start. A subscription gets a gap in place of a larger event.
+  void set_payload_max(std::size_t bytes) { payload_max_ = bytes; }
+
   // --- loop thread
   [[nodiscard]] SlabPool& slabs() { return slabs_; }
   // A batch that parses, lent with one reference.
@@ -106,6 +109,10 @@ class BatchHome : public std::enable_shared_from_this<BatchHome> {
   void count_refused(std::uint64_t events) { refused_.fetch_add(events, std::memory_order_relaxed); }
   // Events that are never handed out, because their attributes or extras are malformed.
   [[nodiscard]] std::uint64_t refused() const { return refused_.load(std::memory_order_relaxed); }
+  [[nodiscard]] std::size_t payload_max() const { return payload_max_; }
+  void count_oversized(std::uint64_t events) { oversized_.fetch_add(events, std::memory_order_relaxed); }
+  // Events that are not delivered, because they exceed limits.payload_max.
+  [[nodiscard]] std::uint64_t oversized() const { return oversized_.load(std::memory_order_relaxed); }
   void count_filtered(std::uint64_t events) { filtered_.fetch_add(events, std::memory_order_relaxed); }
   // Events that a subscription's predicate did not take, for each such subscription.
   [[nodiscard]] std::uint64_t filtered() const { return filtered_.load(std::memory_order_relaxed); }
@@ -122,7 +129,8 @@ class BatchHome : public std::enable_shared_from_this<BatchHome> {
   std::vector<SharedBatch*> idle_;
   std::vector<SharedBatch*> taken_back_;
   std::atomic<std::size_t> lent_bytes_{0};
-  std::atomic<std::uint64_t> refused_{0}, filtered_{0};
+  std::atomic<std::uint64_t> refused_{0}, oversized_{0}, filtered_{0};
+  std::size_t payload_max_ = wire::payload_bytes_limit;
   std::atomic<bool> any_returned_{false};
   std::mutex mutex_;
   std::vector<SharedBatch*> returned_;  // guarded by mutex_

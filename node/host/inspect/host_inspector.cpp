@@ -122,13 +122,15 @@ std::vector<TopicInfo> HostInspector::topics() const {
 
 std::vector<Dropped> HostInspector::drops() const {
   std::vector<Dropped> out = drops_.rows();
-  // Another thread detects malformed events during delivery. It records only their number.
-  if (const std::uint64_t refused = common_.home->refused(); refused > 0) {
-    Dropped& bad = out.emplace_back();
-    bad.reason = to_string(DropReason::bad_event);
-    bad.count = refused;
-    std::ranges::stable_sort(out, std::greater{}, &Dropped::count);
+  // Another thread detects malformed and oversized events during delivery. It records only their number.
+  for (const auto& [reason, count] : {std::pair{DropReason::bad_event, common_.home->refused()},
+                                      std::pair{DropReason::too_large, common_.home->oversized()}}) {
+    if (count == 0) continue;
+    Dropped& row = out.emplace_back();
+    row.reason = to_string(reason);
+    row.count = count;
   }
+  std::ranges::stable_sort(out, std::greater{}, &Dropped::count);
   return out;
 }
 
@@ -170,7 +172,8 @@ std::vector<Metric> HostInspector::metrics() const {
   add("boato_events_dropped_total", count(Counter::events_refused), {{"reason", "refused"}});
   add("boato_events_filtered_total", static_cast<double>(common_.home->filtered()));
   add("boato_gaps_total", count(Counter::events_lost), {{"reason", "lost"}});
-  add("boato_gaps_total", static_cast<double>(common_.home->refused()), {{"reason", "refused"}});
+  add("boato_gaps_total", static_cast<double>(common_.home->refused() + common_.home->oversized()),
+      {{"reason", "refused"}});
   add("boato_publish_refused_total", static_cast<double>(common_.refused_full.load()),
       {{"code", "would_block"}});
 
@@ -192,6 +195,13 @@ std::vector<Metric> HostInspector::metrics() const {
 
   add("boato_links", static_cast<double>(network_.links()), {{"role", "any"}});
   add("boato_links", static_cast<double>(core_.membership().active().size()), {{"role", "active"}});
+  const auto relayed =
+      std::ranges::count_if(core_.links().all(), [](const LinkInfo& link) { return link.relays > 0; });
+  add("boato_links", static_cast<double>(relayed), {{"role", "relayed"}});
+  const RelayLoad load = core_.relay_load();
+  add("boato_relay_circuits", static_cast<double>(load.circuits));
+  add("boato_relay_bytes_total", count(Counter::bytes_relayed));
+  add("boato_queue_bytes", static_cast<double>(load.buffered_bytes), {{"class", "relay"}});
   add("boato_members",
       static_cast<double>(core_.membership().active().size() + core_.membership().passive().size()));
   const auto& feeds = subscriptions_.feeds();

@@ -5,6 +5,7 @@
 #include "node/host/base/clock.hpp"
 #include "overlay/base/text.hpp"
 
+#include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -13,7 +14,7 @@
 
 namespace boato {
 
-Result<Address> Acceptor::listen(const Address& address) {
+Result<Address> Acceptor::listen(const Address& address, bool v6_only) {
   const auto failed = [&](int fd) {
     std::string detail = to_text(address) + ": cannot listen: " + std::strerror(errno);
     if (errno == EADDRINUSE) detail += "; choose another port, or port 0 to pick a free port";
@@ -27,6 +28,8 @@ Result<Address> Acceptor::listen(const Address& address) {
   if (fd < 0) return failed(fd);
   const int on = 1;
   ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  const int only = v6_only ? 1 : 0;
+  if (!is_v4(address)) ::setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &only, sizeof only);
   if (::bind(fd, target.get(), target.size) != 0 || ::listen(fd, 512) != 0) return failed(fd);
   SocketAddress real;
   real.size = sizeof real.storage;

@@ -20,7 +20,8 @@ class Acceptor {
   Acceptor(uv_loop_t* loop, OnAccept on_accept) : loop_{loop}, on_accept_{std::move(on_accept)} {}
 
   // Binds and listens; the address with its real port. Errors: unreachable (in use, not ours).
-  Result<Address> listen(const Address& address);
+  // `v6_only`: another listener takes IPv4 on this port.
+  Result<Address> listen(const Address& address, bool v6_only);
   void tick(Time now);  // a few times per second
   void close() { listeners_.clear(); }
   [[nodiscard]] std::uint64_t exhausted() const { return exhausted_; }  // times without descriptors

@@ -57,7 +57,8 @@ struct Connection {
   Stage stage = Stage::connecting;
   PolledSocket socket;
   std::unique_ptr<Link> link;
-  Address remote;
+  Address remote, local;    // `local` is known from the greeting on
+  bool other_host = false;  // the same
   PeerId peer{};
   AdmissionGate::Ticket ticket = 0;  // a stranger that came to us
   bool greeted = false;              // its first bytes have come

@@ -2,6 +2,7 @@
 #include "node/host/net/network.hpp"
 
 #include "node/host/base/clock.hpp"
+#include "node/host/net/interfaces.hpp"
 #include "overlay/base/text.hpp"
 
 #include <sys/socket.h>
@@ -70,6 +71,9 @@ Connection& Network::add(int fd, const Address& remote) {
 }
 
 void Network::make_link(Time now, Connection& c, Link::Role role, std::optional<PeerId> expected) {
+  c.local = local_address(c.socket.fd());
+  c.other_host = !is_loopback(c.remote) && c.local.ip != c.remote.ip;
+  setup_.peer_record = record_.get(c.other_host);
   c.link = std::make_unique<Link>(setup_, role, parts_.entropy(), now, expected);
   c.stage = Connection::Stage::greeting;
   c.socket.watch(UV_READABLE);
@@ -138,7 +142,11 @@ void Network::on_readable(Time now, Connection& c) {
     const CloseReason why = c.link->receive(Bytes{in_}.first(static_cast<std::size_t>(n)), now, sink);
     if (c.stage == Connection::Stage::gone) return;
     if (why != CloseReason::none && c.stage != Connection::Stage::ending) return gone(now, c, why);
-    if (c.link->wants_to_send()) mark(c);
+    if (c.link->wants_to_send()) {
+      if (const auto at = dials_.find(c.dial); at != dials_.end() && at->second.check != 0)
+        return finish_check(now, c);
+      mark(c);
+    }
     if (static_cast<std::size_t>(n) < in_.size()) return;  // dry, most likely: asking again costs a call
   }
 }
@@ -207,7 +215,8 @@ void Network::gone(Time now, Connection& c, CloseReason why, const std::string& 
     parts_.log->line(now, c.id, "link.down", {.peer = &c.peer, .reason = to_string(why)});
   }
   const bool refused = greeting && why == CloseReason::handshake_failed;
-  if (greeting && c.dial == 0 && c.greeted) {
+  const bool tested = why == CloseReason::cut && now < checked_until_;
+  if (greeting && c.dial == 0 && c.greeted && !tested) {
     ++counts_.handshakes_refused;
     parts_.log->line(now, LinkId{}, "handshake.refused",
                      {.level = "warn", .address = to_text(c.remote), .reason = to_string(why)});
@@ -216,16 +225,7 @@ void Network::gone(Time now, Connection& c, CloseReason why, const std::string& 
   c.stage = Connection::Stage::gone;
   c.socket.close();
   any_gone_ = true;
-  if (c.dial != 0) {
-    std::string text = cause.empty() ? std::string{to_string(why)} : cause;
-    if (greeting && (why == CloseReason::cut || refused))
-      text = "the peer refused the handshake: check that the network name and the network key match";
-    if (why == CloseReason::wrong_peer) text = "a peer with a different id answered at this address";
-    const bool other_peer = why == CloseReason::wrong_peer || why == CloseReason::self;
-    if (const auto at = dials_.find(c.dial); at != dials_.end() && other_peer) ++at->second.vacant;
-    remember(c.remote, std::move(text));
-    try_next(now, std::exchange(c.dial, 0));
-  }
+  if (c.dial != 0) on_attempt_failed(now, c, greeting, why, cause);
 }
 
 void Network::on_up(Time now, Connection& c, const PeerHello& hello) {
@@ -238,6 +238,7 @@ void Network::on_up(Time now, Connection& c, const PeerHello& hello) {
   up.dialed = hello.we_dialed;
   up.tag = hello.link_tag;
   up.remote = c.remote;
+  up.other_host = c.other_host;
   if (!hello.record.empty()) {
     wire::StatementView statement;
     wire::PeerRecord record;
@@ -246,12 +247,12 @@ void Network::on_up(Time now, Connection& c, const PeerHello& hello) {
                       wire::decode_record(statement.body, record);
     if (!fine) return gone(now, c, CloseReason::protocol, "the peer record is malformed");
     up.flags = record.flags;
-    up.addresses = record.addresses;
+    up.addresses = c.other_host ? without_loopback(record.addresses) : record.addresses;
   }
   c.stage = Connection::Stage::up;
   ++links_up_;
   if (c.dial != 0) {
-    dial_errors_.erase(c.remote);
+    dial_failures_.erase(c.remote);
     dials_.erase(std::exchange(c.dial, 0));
   }
   parts_.log->line(now, c.id, "link.up", {.peer = &c.peer, .address = to_text(c.remote)});

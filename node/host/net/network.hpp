@@ -8,6 +8,7 @@
 #include "node/host/delivery/log.hpp"
 #include "node/host/net/acceptor.hpp"
 #include "node/host/net/connection.hpp"
+#include "node/host/net/peer_record.hpp"
 #include "overlay/peer_core.hpp"
 
 #include <functional>
@@ -23,6 +24,14 @@ struct NetworkCounts {
   std::uint64_t wire_in = 0, wire_out = 0;
   std::uint64_t dropped_oldest = 0, refused_lagging = 0;
   std::uint64_t handshakes_refused = 0, strangers_refused = 0, links_refused = 0;
+};
+
+// Why the last dial of an address failed.
+struct DialFailure {
+  std::string cause;
+  Time at{};
+  unsigned refusals = 0;  // dials in a row that connected, and then failed in the handshake
+  bool own = false;       // this peer's own identity answered
 };
 
 class Network {
@@ -41,11 +50,16 @@ class Network {
   Network(const Network&) = delete;
   Network& operator=(const Network&) = delete;
 
-  Result<Address> listen(const Address& address) { return acceptor_.listen(address); }
+  Result<Address> listen(const Address& address, bool v6_only) { return acceptor_.listen(address, v6_only); }
   // Before the peer record is known nothing may be dialled or accepted (listening is fine).
-  void set_peer_record(Bytes record) { setup_.peer_record = record; }
-  // Whoever answers at this address must be that peer.
-  void expect(const Address& address, const PeerId& id) { expected_.emplace_back(address, id); }
+  void sign_peer_record(const Self& self) { record_.sign(self); }
+  // Whoever answers at one of these addresses must be that peer.
+  void expect(std::vector<std::pair<Address, PeerId>> peers) { expected_ = std::move(peers); }
+  void forget_failures(const Address& address) { dial_failures_.erase(address); }
+  // Ends the connections from an address that this host no longer has.
+  void cut_from(Time now, const Address& local);
+  // A test connection ends in the middle of its handshake. Until this time that is not reported.
+  void expect_checks(Time until) { checked_until_ = until; }
 
   // --- what the core answers
   void send(Time now, LinkId link, Flow flow, Bytes envelope, EventRef body);
@@ -69,14 +83,22 @@ class Network {
   [[nodiscard]] std::size_t links() const { return links_up_; }
   [[nodiscard]] NetworkCounts counts();
   [[nodiscard]] std::size_t queued_bytes(Flow flow) const;
-  [[nodiscard]] const std::map<Address, std::string>& dial_errors() const { return dial_errors_; }
+  [[nodiscard]] const std::map<Address, DialFailure>& dial_failures() const { return dial_failures_; }
   [[nodiscard]] const AdmissionGate& gate() const { return gate_; }
 
  private:
+  // Connects to the addresses in order, without waiting long for each. Only one of them greets at a time.
   struct Dial {
     DialWish wish;
-    std::size_t next = 0;    // address
-    std::size_t vacant = 0;  // addresses that refused, or at which another peer answered
+    std::vector<Address> untried;
+    Time next_at{};           // of the next address, if none has answered
+    std::size_t open = 0;     // connections
+    std::size_t vacant = 0;   // addresses that refused, or at which another peer answered
+    std::uint64_t check = 0;  // it only tests one address for this check
+  };
+  struct Check {
+    AddressChecks::Request request;
+    wire::AddressList reached{};
   };
   struct Sink;
   static void on_poll(void* owner, int status, int events);
@@ -88,6 +110,12 @@ class Network {
   void on_readable(Time now, Connection& c);
   void on_up(Time now, Connection& c, const PeerHello& hello);
   void try_next(Time now, std::uint64_t dial);
+  bool connect(Time now, std::uint64_t dial, const Address& address);  // false: it failed at once
+  void on_attempt_failed(Time now, const Connection& c, bool greeting, CloseReason why,
+                         const std::string& cause);
+  void note_vacant(Dial& dial, const Address& address) const;
+  void finish_check(Time now, Connection& c);
+  void answer_checks(Time now);
   void make_link(Time now, Connection& c, Link::Role role, std::optional<PeerId> expected);
   void mark(Connection& c);
   void end(Time now, Connection& c, CloseReason why);  // its last bytes go out first
@@ -96,7 +124,7 @@ class Network {
   void count(Connection& c);
   void flush_one(Time now, Connection& c);
   void shed_partial_bytes(Time now);
-  void remember(const Address& address, std::string cause);
+  void remember(Time now, const Address& address, std::string cause, bool refused = false);
 
   Parts parts_;
   LinkSetup setup_;
@@ -110,9 +138,12 @@ class Network {
   };
   std::vector<Down> downs_;
   std::map<std::uint64_t, Dial> dials_;
+  std::map<std::uint64_t, Check> checks_;
   std::vector<DialWish> failed_dials_;
   std::vector<std::pair<Address, PeerId>> expected_;
-  std::map<Address, std::string> dial_errors_;  // why the last try failed; few, for people
+  std::map<Address, DialFailure> dial_failures_;
+  OwnPeerRecord record_;
+  Time checked_until_{};  // other peers are testing this peer's addresses
   std::vector<std::byte> in_, out_;
   std::size_t links_up_ = 0;
   std::uint32_t last_id_ = 0;

@@ -14,9 +14,26 @@
 
 namespace boato {
 
+namespace {
+
+constexpr Duration next_address_after = std::chrono::milliseconds{250};  // RFC 8305
+// A listener blocks an address after 20 failed handshakes in a minute, so a wrong key must not be retried
+// every second for long.
+constexpr unsigned quick_refusals_max = 12;
+constexpr Duration after_refusals = std::chrono::seconds{9};
+
+}  // namespace
+
 void Network::dial(Time now, const DialWish& wish) {
   const std::uint64_t dial = ++last_dial_;
-  dials_.emplace(dial, Dial{wish, 0, 0});
+  Dial& added = dials_.emplace(dial, Dial{wish, {}}).first->second;
+  for (const Address& address : wish.addresses) {
+    const auto failure = dial_failures_.find(address);
+    const bool paused = wish.peer == PeerId{} && failure != dial_failures_.end() &&
+                        (failure->second.own || failure->second.refusals >= quick_refusals_max) &&
+                        now - failure->second.at < after_refusals;
+    if (!paused) added.untried.push_back(address);
+  }
   try_next(now, dial);
 }
 
@@ -25,47 +42,72 @@ void Network::try_next(Time now, std::uint64_t dial) {
   const auto at = dials_.find(dial);
   if (at == dials_.end()) return;
   Dial& each = at->second;
-  while (each.next < each.wish.addresses.size()) {
-    const Address address = each.wish.addresses[each.next++];
-    const SocketAddress target = to_socket(address);
-    const int fd = ::socket(target.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd < 0) {
-      remember(address, std::strerror(errno));
-      continue;
-    }
-    tune(fd);
-    if (::connect(fd, target.get(), target.size) != 0 && errno != EINPROGRESS) {
-      if (errno == ECONNREFUSED) ++each.vacant;
-      remember(address, std::strerror(errno));
-      ::close(fd);
-      continue;
-    }
-    Connection& c = add(fd, address);
-    if (c.stage == Connection::Stage::gone) continue;
-    c.dial = dial;
-    c.give_up = now + parts_.settings->connect_within;
-    c.socket.watch(UV_WRITABLE);
-    return;
+  each.next_at = now + next_address_after;
+  while (!each.untried.empty()) {
+    const Address address = each.untried.front();
+    each.untried.erase(each.untried.begin());
+    if (connect(now, dial, address)) return;
   }
+  if (each.open > 0) return;
   each.wish.vacant = each.vacant > 0 && each.vacant == each.wish.addresses.size();
-  failed_dials_.push_back(each.wish);
+  if (each.check == 0) failed_dials_.push_back(each.wish);
   dials_.erase(at);
 }
 
+bool Network::connect(Time now, std::uint64_t dial, const Address& address) {
+  Dial& each = dials_.at(dial);
+  const SocketAddress target = to_socket(address);
+  const int fd = ::socket(target.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  if (fd >= 0) tune(fd);
+  if (fd < 0 || (::connect(fd, target.get(), target.size) != 0 && errno != EINPROGRESS)) {
+    const int error = errno;
+    if (fd >= 0) ::close(fd);
+    if (error == ECONNREFUSED) note_vacant(each, address);
+    if (each.check == 0) remember(now, address, std::strerror(error));
+    return false;
+  }
+  Connection& c = add(fd, address);
+  if (c.stage == Connection::Stage::gone) return false;
+  ++each.open;
+  c.dial = dial;
+  c.give_up = now + parts_.settings->connect_within;
+  c.socket.watch(UV_WRITABLE);
+  return true;
+}
+
+// In an overlay of several hosts, a loopback address may be that of another host.
+void Network::note_vacant(Dial& dial, const Address& address) const {
+  if (!is_loopback(address) || std::ranges::none_of(parts_.core->links().all(), &LinkInfo::other_host))
+    ++dial.vacant;
+}
+
 void Network::on_connected(Time now, Connection& c) {
+  const auto at = dials_.find(c.dial);
+  BOATO_CHECK(at != dials_.end());
+  Dial& each = at->second;
   int error = 0;
   socklen_t size = sizeof error;
   ::getsockopt(c.socket.fd(), SOL_SOCKET, SO_ERROR, &error, &size);
   if (error != 0) {
     std::string cause = std::strerror(error);
-    if (error == ECONNREFUSED) cause += ": no peer is listening at this address";
-    if (const auto at = dials_.find(c.dial); at != dials_.end() && error == ECONNREFUSED) ++at->second.vacant;
+    if (error == ECONNREFUSED) {
+      cause += ": no peer is listening at this address";
+      note_vacant(each, c.remote);
+    }
     return gone(now, c, CloseReason::cut, cause);
   }
-  c.give_up = never;
+  // The slower addresses get another turn if this handshake fails.
+  for (const auto& other : connections_) {
+    if (other.get() == &c || other->dial != c.dial || other->stage == Connection::Stage::gone) continue;
+    each.untried.push_back(other->remote);
+    --each.open;
+    other->dial = 0;
+    gone(now, *other, CloseReason::duplicate);
+  }
+  each.next_at = c.give_up = never;
   std::optional<PeerId> expected;
-  if (const auto at = dials_.find(c.dial); at != dials_.end() && at->second.wish.peer != PeerId{}) {
-    expected = at->second.wish.peer;
+  if (each.wish.peer != PeerId{}) {
+    expected = each.wish.peer;
   } else {
     const auto known = std::ranges::find(expected_, c.remote, &std::pair<Address, PeerId>::first);
     if (known != expected_.end()) expected = known->second;
@@ -73,10 +115,74 @@ void Network::on_connected(Time now, Connection& c) {
   make_link(now, c, Link::Role::initiator, expected);
 }
 
-void Network::remember(const Address& address, std::string cause) {
+void Network::on_attempt_failed(Time now, const Connection& c, bool greeting, CloseReason why,
+                                const std::string& cause) {
+  const auto at = dials_.find(c.dial);
+  if (at == dials_.end()) return;
+  Dial& each = at->second;
+  --each.open;
+  std::string text = cause.empty() ? std::string{to_string(why)} : cause;
+  const bool refused = greeting && (why == CloseReason::cut || why == CloseReason::handshake_failed);
+  const bool own_id = why == CloseReason::self || why == CloseReason::duplicate;
+  if (refused) text = "the peer refused the handshake: check that the network name and the network key match";
+  if (why == CloseReason::wrong_peer) text = "a peer with a different id answered at this address";
+  if (why == CloseReason::self) text = "this is the address of this peer";
+  if (why == CloseReason::self && !c.other_host) parts_.core->remove_seed(c.remote);
+  if (why == CloseReason::duplicate) {
+    text = "another peer with this peer's identity answered at this address";
+    wire::AddressList twin;
+    twin.push_back(c.remote);
+    parts_.core->identities().on_twin(now, twin);
+  }
+  if (own_id || why == CloseReason::wrong_peer) note_vacant(each, c.remote);
+  if (each.check == 0) remember(now, c.remote, std::move(text), refused);
+  if (const auto failure = dial_failures_.find(c.remote); failure != dial_failures_.end() && own_id)
+    failure->second.own = true;
+  try_next(now, c.dial);
+}
+
+void Network::remember(Time now, const Address& address, std::string cause, bool refused) {
   constexpr std::size_t causes_max = 64;
-  if (dial_errors_.size() >= causes_max && !dial_errors_.contains(address)) return;
-  dial_errors_[address] = std::move(cause);
+  if (dial_failures_.size() >= causes_max && !dial_failures_.contains(address))
+    dial_failures_.erase(
+        std::ranges::min_element(dial_failures_, {}, [](const auto& f) { return f.second.at; }));
+  DialFailure& failure = dial_failures_[address];
+  failure = {std::move(cause), now, refused ? failure.refusals + 1 : 0};
+}
+
+// The expected peer has proven its identity. Completing the handshake would replace the existing link.
+void Network::finish_check(Time now, Connection& c) {
+  const auto dial = dials_.find(std::exchange(c.dial, 0));
+  wire::AddressList& reached = checks_.at(dial->second.check).reached;
+  reached.push_back(c.remote);
+  dials_.erase(dial);
+  gone(now, c, CloseReason::idle);
+}
+
+void Network::answer_checks(Time now) {
+  AddressChecks& core = parts_.core->address_checks();
+  for (const AddressChecks::Request& request : core.take_requests()) {
+    const std::uint64_t check = ++last_dial_;
+    checks_.emplace(check, Check{request});
+    for (const Address& address : request.addresses) {
+      Dial dial{{request.peer, {}}, {address}};
+      dial.check = check;
+      dials_.emplace(++last_dial_, std::move(dial));
+      try_next(now, last_dial_);
+    }
+  }
+  std::erase_if(checks_, [&](const auto& check) {
+    if (std::ranges::any_of(dials_, [&](const auto& dial) { return dial.second.check == check.first; }))
+      return false;
+    core.answer(check.second.request, check.second.reached);
+    return true;
+  });
+}
+
+void Network::cut_from(Time now, const Address& local) {
+  for (std::size_t i = 0; i < connections_.size(); ++i)  // grows when a dial goes on to its next address
+    if (connections_[i]->local.ip == local.ip)
+      gone(now, *connections_[i], CloseReason::timeout, "this host's address has changed");
 }
 
 void Network::tick(Time now) {
@@ -94,19 +200,27 @@ void Network::tick(Time now) {
       if (c.backlog_told != LinkBacklog{}) mark(c);  // tells the core when a lagging link has caught up
     }
   }
+  std::vector<std::uint64_t> slow;
+  for (const auto& [id, each] : dials_)
+    if (!each.untried.empty() && each.next_at <= now) slow.push_back(id);
+  for (const std::uint64_t id : slow) try_next(now, id);
+  answer_checks(now);
   shed_partial_bytes(now);
 }
 
-// Half frames of all links together have a bound: beyond it the oldest goes.
+// Half frames of all links together have a bound: beyond it the oldest goes. The largest one does not count
+// if it exceeds the bound alone, because its stream could never continue.
 void Network::shed_partial_bytes(Time now) {
-  std::size_t sum = 0;
+  std::size_t sum = 0, largest = 0;
   Connection* oldest = nullptr;
   for (const auto& c : connections_) {
     if (!c->link || c->stage == Connection::Stage::gone) continue;
     sum += c->link->partial_bytes();
+    largest = std::max(largest, c->link->partial_bytes());
     if (c->link->partial_bytes() > 0 && (!oldest || c->link->partial_since() < oldest->link->partial_since()))
       oldest = c.get();
   }
+  if (largest > parts_.settings->partial_bytes_max) sum -= largest;
   if (sum <= parts_.settings->partial_bytes_max || !oldest) return;
   parts_.log->line(now, oldest->id, "limit.hit",
                    {.level = "warn", .reason = "partly received frames exceed limits.partial_bytes_max"});

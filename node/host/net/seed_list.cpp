@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/net/seed_list.hpp"
+
+#include "overlay/base/text.hpp"
+
+#include <algorithm>
+
+namespace boato {
+
+SeedList::SeedList(const std::vector<Endpoint>& join, PeerCore& core, Network& network)
+    : core_{core}, network_{network}, names_(join.begin(), join.end()) {
+  collect();
+}
+
+void SeedList::collect() {
+  addresses_.clear();
+  std::vector<std::pair<Address, PeerId>> expected;
+  for (const HostName& name : names_)
+    for (const Address& address : name.addresses()) {
+      addresses_.push_back(address);
+      if (const auto& id = name.endpoint().id) expected.emplace_back(address, *id);
+    }
+  network_.expect(std::move(expected));
+}
+
+void SeedList::on_dial(Time now, const DialWish& dial) {
+  for (HostName& name : names_)
+    if (std::ranges::find_first_of(name.addresses(), dial.addresses) != name.addresses().end())
+      name.refresh(now);
+}
+
+bool SeedList::tick(Time now) {
+  bool changed = false;
+  for (HostName& name : names_) {
+    changed = name.poll() || changed;
+    if (name.addresses().empty() || core_.membership().active().empty()) name.refresh(now);
+  }
+  if (!changed) return false;
+  const std::vector<Address> before = addresses_;
+  collect();
+  for (const Address& address : before) {
+    if (std::ranges::count(addresses_, address) > 0) continue;
+    core_.remove_seed(address);
+    network_.forget_failures(address);
+  }
+  core_.add_seeds(now, addresses_);
+  return true;
+}
+
+std::string SeedList::failures() const {
+  std::string text;
+  const auto add = [&](const std::string& cause) {
+    constexpr std::size_t text_max = 400;
+    if (!cause.empty() && text.size() < text_max) text += (text.empty() ? "" : "; ") + cause;
+  };
+  for (const HostName& name : names_) add(name.error());
+  for (const bool seeds : {true, false})
+    for (const auto& [address, failure] : network_.dial_failures())
+      if ((std::ranges::count(addresses_, address) > 0) == seeds)
+        add(to_text(address) + ": " + failure.cause);
+  return text;
+}
+
+}  // namespace boato

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+// Keeps the core's seeds equal to the current addresses of `join`. Loop thread only.
+#pragma once
+
+#include "node/host/net/host_name.hpp"
+#include "node/host/net/network.hpp"
+
+#include <string>
+#include <vector>
+
+namespace boato {
+
+class SeedList {
+ public:
+  SeedList(const std::vector<Endpoint>& join, PeerCore& core, Network& network);
+
+  // A name is looked up again whenever one of its addresses is dialled.
+  void on_dial(Time now, const DialWish& dial);
+  // True: the addresses have changed.
+  bool tick(Time now);
+
+  [[nodiscard]] const std::vector<Address>& addresses() const { return addresses_; }
+  // Why names cannot be resolved and dials fail, in one line. Empty if nothing has failed.
+  [[nodiscard]] std::string failures() const;
+
+ private:
+  void collect();
+
+  PeerCore& core_;
+  Network& network_;
+  std::vector<HostName> names_;
+  std::vector<Address> addresses_;
+};
+
+}  // namespace boato

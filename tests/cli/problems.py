@@ -1,0 +1,95 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""A node reports network problems in its log, in `status` and in /readyz, and a restarted seed rejoins."""
+import http.client
+import re
+import shutil
+import signal
+
+import hosts
+import lab
+
+HTTP = ("--http", "127.0.0.1:0")
+
+
+def problems(host):
+    return {problem["kind"]: problem for problem in host.run("status", "--json").objects()[0]["problems"]}
+
+
+def readyz(host):
+    address = lab.until(lambda: re.search(r" http=(\S+)", host.node.err()), "the HTTP address")[1]
+    connection = http.client.HTTPConnection(address, timeout=lab.PATIENCE)
+    try:
+        connection.request("GET", "/readyz")
+        response = connection.getresponse()
+        return response.status, response.read().decode()
+    finally:
+        connection.close()
+
+
+class Problems(hosts.ClusterTest):
+    def need_problem(self, host, kind, code):
+        problem = lab.until(lambda: problems(host).get(kind), f"{host.name} reports {kind}")
+        status, body = readyz(host)
+        self.assertEqual(status, code, body)
+        self.assertIn(f"{kind}: ", body)
+        host.node.need(lambda: f"network.{kind}" in host.node.err(), "the log line")
+        return problem
+
+    def test_a_node_is_alone_until_its_seed_returns_without_a_data_folder(self):
+        a, b = self.cluster(*HTTP, names="ab", disk=False)
+        self.assertEqual(readyz(b), (200, "ready\n"))
+        a.node.stop()
+        self.assertIn(a.address, self.need_problem(b, "alone", 503)["detail"])
+        self.assertEqual(b.run("doctor", "net").code, 7)
+        a.start()
+        b.node.need(lambda: "network.resolved" in b.node.err(), "the end of the problem")
+        self.assertEqual(readyz(b), (200, "ready\n"))
+        b.node.stop()
+        self.need_problem(a, "alone", 200)  # the first node stays ready when the others have left
+
+    def test_a_first_node_is_dialled_by_a_neighbour_that_has_another_seed(self):
+        a = hosts.Host(self, "a", disk=False)
+        b = hosts.Host(self, "b", join=a, disk=False)
+        c = hosts.Host(self, "c", join=b, disk=False)
+        lab.until(lambda: sum(peer["active"] for peer in c.run("peers", "--json").objects()) == 2, "a full mesh")
+        b.node.stop()
+        a.node.stop(signal.SIGKILL)
+        a.start()
+        lab.until(lambda: c.id in a.run("peers").text, "c has found the new a")
+
+    def test_a_cloned_identity_is_reported_by_both_and_by_the_witness(self):
+        a, original = self.cluster(*HTTP, names="ab")
+        shutil.copytree(self.lab.path("b"), self.lab.path("clone"))
+        clone = hosts.Host(self, "clone", *HTTP, join=a)
+        self.assertIn(clone.address, self.need_problem(original, "shared_identity", 503)["detail"])
+        self.assertIn(original.address, self.need_problem(clone, "shared_identity", 503)["detail"])
+        self.assertEqual(self.need_problem(a, "shared_identity", 200)["peer"], original.id)
+
+    def test_a_clone_that_dials_its_original_says_so(self):
+        original = hosts.Host(self, "a")
+        shutil.copytree(self.lab.path("a"), self.lab.path("clone"))
+        clone = self.lab.node("clone", "--data-dir", "clone", join=original.address, wait=False)
+        clone.need(lambda: "network.shared_identity" in clone.err(), "the log line")
+
+    def test_another_network_name_is_reported(self):
+        seed = self.lab.node("a", "--set", "network.name=other")
+        node = self.lab.node("b", join=seed, wait=False)
+        node.need(lambda: "network.settings" in node.err(), "the log line")
+
+    def test_an_oversized_event_becomes_a_gap(self):
+        a = hosts.Host(self, "a", *HTTP, "--set", "limits.payload_max=8MiB", disk=False)
+        b = hosts.Host(self, "b", *HTTP, "--set", "node.memory_max=16MiB", join=a, disk=False)
+        self.assertEqual(self.need_problem(b, "settings", 200)["peer"], a.id)
+        self.assertIn("limits.payload_max", self.need_problem(a, "settings", 200)["detail"])
+        sub = b.sub("news")
+        lines = b"one\n" + b"x" * (6 << 20) + b"\nthree\n"
+        self.done(self.lab.run("pub", "news", "--lines", "--wait-subs", "1", "-W", "50s", stdin=lines, env=a.env))
+        sub.need(lambda: len(hosts.payloads(sub)) == 2, "the two small events")
+        self.assertEqual([item.get("payload", item.get("reason")) for item in sub.objects() if item["t"] != "status"],
+                         ["one", "refused", "three"])
+        self.assertIn({"reason": "too_large", "count": 1}, b.run("status", "--json").objects()[0]["drops"])
+
+
+if __name__ == "__main__":
+    lab.main()
