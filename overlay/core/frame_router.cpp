@@ -104,6 +104,7 @@ void FrameRouter::to_membership(Incoming& f) {
     if (!link) return;
     if (rtt.count() > 0) link->rtt = rtt;
     link->crowded = (m.roles & wire::role_crowded) != 0;
+    link->hidden = (m.roles & wire::role_hidden) != 0;
   }
 }
 
@@ -218,7 +219,7 @@ void FrameRouter::on_taken(Incoming& f) {
     if (TopicState* topic = topics_.find(duty.topic)) topic->multicast.taken(duty, peer_.fx);
   });
   if (!valid) peer_.reject_malformed(f.from);
-  links_.reassign(f.now, lost);
+  links_.reassign_declined(f.now, lost);
 }
 
 // The body of a VOUCH is the sender's roster entry. The addressee applies it before it answers.

@@ -121,11 +121,6 @@ void LinkManager::on_dial_failed(Time now, const DialWish& dial) {
   if (dial.peer == PeerId{}) return;
   for (const auto& topic : topics_.all()) {
     if (topic->replication) topic->replication->links.on_dial_failed(now, dial);
-    if (topic->outside && !topic->multicast.caster().entry()) {
-      const TopicRecord* record = peer_.directory.find(topic->tag);
-      if (record && std::ranges::count(record->contacts, dial.peer, &TopicContact::peer) > 0)
-        rosters_.give_up_entry(now, *topic);
-    }
     if (!topic->started) continue;
     if (topic->own_roster) topic->roster.on_dial_failed(now, dial.peer, peer_.fx);
     topic->multicast.on_dial_failed(now, dial.peer, peer_.fx);
@@ -166,12 +161,17 @@ void LinkManager::reassign(Time now, Duty& duty) {
   TopicState* topic = topics_.find(duty.topic);
   if (!topic) return;
   topic->multicast.take_over(now, std::move(duty), peer_.fx);
-  if (topic->outside) rosters_.give_up_entry(now, *topic);
   topics_.reschedule(now, *topic);
 }
 
 void LinkManager::reassign(Time now, std::vector<Duty>& duties) {
   for (Duty& duty : duties) reassign(now, duty);
+}
+
+void LinkManager::reassign_declined(Time now, std::vector<Duty>& duties) {
+  reassign(now, duties);
+  for (const Duty& duty : duties)
+    if (TopicState* topic = topics_.find(duty.topic)) rosters_.give_up_entry(now, *topic);
 }
 
 void LinkManager::reassign_overdue(Time now) {

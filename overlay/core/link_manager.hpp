@@ -27,7 +27,7 @@ class LinkManager {
   void report_deaths(Time now);
 
   // Forwards batches to other members after their first recipient has failed.
-  void reassign(Time now, std::vector<Duty>& duties);
+  void reassign_declined(Time now, std::vector<Duty>& duties);
   void reassign_overdue(Time now);
 
   // Queues the dials that the machines have requested, and grants as many as the dialer's pace allows.
@@ -45,6 +45,7 @@ class LinkManager {
   void report_link_up(Time now, TopicState& topic, const LinkInfo& link);
   void report_link_down(Time now, TopicState& topic, const LinkInfo& link, CloseReason why);
   void reassign(Time now, Duty& duty);
+  void reassign(Time now, std::vector<Duty>& duties);
 
   PeerContext& peer_;
   RelayDriver& relays_;

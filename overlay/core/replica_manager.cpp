@@ -7,6 +7,7 @@
 #include "overlay/core/mutants.hpp"
 #include "overlay/core/stream_retirer.hpp"
 #include "overlay/core/topic_state.hpp"
+#include "overlay/effects/home_relays.hpp"
 #include "overlay/replica/choice.hpp"
 #include "overlay/stream/have_codec.hpp"
 
@@ -44,9 +45,10 @@ wire::ReplicaSet ReplicaManager::choose(const TopicId& topic, const Contract& co
   const Self& self = peer_.self;
   std::vector<Candidate> candidates;
   if (eligible(self.flags) && !peer_.handing_over)
-    candidates.push_back({self.id, host_of(self.addresses), true});
+    candidates.push_back({self.id, host_of(self.addresses), true, accepts_no_connections(self, peer_.links)});
   for (const LinkInfo& link : peer_.links.all())
-    if (eligible(link.flags)) candidates.push_back({link.peer, host_of(link.addresses), true});
+    if (eligible(link.flags))
+      candidates.push_back({link.peer, host_of(link.addresses), true, needs_relays(link)});
   for (const KnownPeer& known : peer_.membership.passive())
     if (disk && !peer_.handing_over && eligible(known.flags))
       candidates.push_back({known.id, host_of(known.addresses), false});

@@ -22,19 +22,6 @@ std::string entry_text(const Predicate& wanted) {
   return wanted.takes_none() ? std::string{interest_nothing} : wanted.text();
 }
 
-// Without replicas the entry's acknowledgement is the receipt, so the entry must receive every event. With
-// relayed links, a guest that finds no such entry can reach the receivers itself.
-bool needs_receiving_entry(const Self& self, const TopicState& topic) {
-  return !topic.replication && (self.flags & wire::flag_circuits) != 0;
-}
-
-bool receives_everything(const TopicContact& contact) {
-  wire::StatementView statement;
-  wire::RosterEntry entry;
-  return wire::parse_statement(contact.statement, statement) && wire::decode_record(statement.body, entry) &&
-         entry.interest == interest_everything;
-}
-
 // An order channel has the same members as its topic.
 template <class F>
 void with_channel(TopicState& topic, F apply) {
@@ -82,27 +69,21 @@ void RosterDriver::find_entry(Time now, TopicState& topic) {
     if (!link || std::ranges::count(record->farewells, link->peer, &TopicContact::peer) == 0) return;
     topic.multicast.set_entry(now, std::nullopt, peer_.fx);  // that member has left the topic
   }
-  std::vector<const TopicContact*> fit;
   for (const TopicContact& contact : record->contacts)
-    if (contact.peer != peer_.self.id &&
-        (!needs_receiving_entry(peer_.self, topic) || receives_everything(contact)))
-      fit.push_back(&contact);
-  if (fit.empty()) return give_up_entry(now, topic);
-  for (const TopicContact* contact : fit)
-    if (const LinkInfo* link = peer_.links.find(contact->peer)) {
+    if (const LinkInfo* link = peer_.links.find(contact.peer)) {
       topic.multicast.set_entry(now, link->id, peer_.fx);
       return delivery_.notify_ready(now, topic);
     }
   std::size_t dials = 0;
-  for (const TopicContact* contact : fit)
-    if (const DialWish wish = dial_member(contact->statement);
-        (wish.relayable || !wish.addresses.empty()) && dials++ < entry_dials_max)
+  for (const TopicContact& contact : record->contacts)
+    if (const DialWish wish = dial_member(contact.statement); contact.peer != peer_.self.id &&
+                                                              (wish.relayable || !wish.addresses.empty()) &&
+                                                              dials++ < entry_dials_max)
       peer_.fx.dial(wish);
 }
 
 void RosterDriver::give_up_entry(Time now, TopicState& topic) {
-  const TopicRecord* record = peer_.directory.find(topic.tag);
-  if (!needs_receiving_entry(peer_.self, topic) || peer_.leaving || !record || record->contacts.empty())
+  if (!topic.outside || topic.replication || peer_.leaving || (peer_.self.flags & wire::flag_circuits) == 0)
     return;
   topic.outside = false;
   topic.multicast.set_entry(now, std::nullopt, peer_.fx);

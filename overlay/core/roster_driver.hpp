@@ -23,10 +23,9 @@ class RosterDriver {
   void join(Time now, TopicState& topic);
   // Leaves the roster and the multicast mesh of a started topic.
   void leave(Time now, TopicState& topic);
-  // A guest that only publishes stays outside the roster. This finds a member that holds and forwards its
-  // events. If no contact can, the guest joins.
+  // A guest that only publishes stays outside the roster. This finds a member that forwards its events.
   void find_entry(Time now, TopicState& topic);
-  // The guest's entry has failed it, or cannot be reached.
+  // The entry has declined a batch. The guest joins the roster, and sends to the receivers itself.
   void give_up_entry(Time now, TopicState& topic);
 
   // Sets the interest of the first subscriber. The roster learns it when the topic is joined or updated.

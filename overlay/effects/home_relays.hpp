@@ -13,6 +13,9 @@ namespace boato {
   return link.relays == 0 && (link.flags & wire::flag_relay) != 0;
 }
 
+// Work that this link's peer does for others is likely to cross relays.
+[[nodiscard]] inline bool needs_relays(const LinkInfo& link) { return link.relays > 0 || link.hidden; }
+
 // The peer has no listener, or it has relayed links and no connection that another peer dialled.
 [[nodiscard]] bool accepts_no_connections(const Self& self, const LinkTable& links);
 

@@ -14,6 +14,10 @@
 
 namespace boato {
 
+// Hosts number their links from 1. Relayed links are numbered from here.
+inline constexpr std::uint32_t first_relayed_link = 0x80000000U;
+[[nodiscard]] constexpr bool began_relayed(LinkId link) { return link.raw() >= first_relayed_link; }
+
 // A link that has just come up, as its handshake proved it.
 struct LinkUp {
   LinkId link;
@@ -56,6 +60,7 @@ struct LinkInfo {
   bool seedless = false;           // the peer has no seeds
   Address remote{};                // as in LinkUp
   std::uint8_t relays = 0;         // between the two ends; 0: the link is direct
+  bool hidden = false;             // the other end says that it accepts no connections
 };
 
 class LinkTable {

@@ -16,6 +16,7 @@ struct MembershipConfig {
   std::size_t active_max = 12;
   std::size_t active_seed_max = 16;  // of a peer that was started without seeds
   std::size_t guest_target = 2;      // what a guest asks for
+  std::size_t attached_max = 256;    // guests at one peer, on top of its neighbours
   std::size_t passive_max = 256;
   std::size_t ghosts_max = 256;
   Duration ghost_life = std::chrono::hours{24};

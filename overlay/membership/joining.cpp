@@ -31,7 +31,7 @@ void Membership::on_discovered(Time now, const wire::PeerSample& sample, Effects
   if (leaving_ || sample.id == self_.id || is_active(sample.id)) return;
   const bool known = passive_.find(sample.id) || links_.find(sample.id);
   learn(now, sample);
-  if (active_.size() + asks_.size() < minimum()) {
+  if (degree() + asks_.size() < minimum()) {
     if (!resting(now, sample.id)) ask(now, sample.id, sample.addresses, Why::fill, fx);
   } else if (!known && now >= next_discovery_heal_) {  // it may belong to another component
     next_discovery_heal_ = now + config_.heal_every;
@@ -48,7 +48,7 @@ void Membership::add_remembered(Time now, std::span<const Address> peers) {
   }
   if (seeds_.empty()) return;
   if (!had) next_seed_ = rng_.below(seeds_.size());
-  if (active_.size() < minimum()) next_join_ = now;
+  if (degree() < minimum()) next_join_ = now;
 }
 
 bool Membership::is_own(const Address& address) const {
@@ -60,7 +60,7 @@ void Membership::dial_seed(Time now, Effects& fx) {
   if (seeds_.empty()) return;
   Seed& seed = seeds_[next_seed_++ % seeds_.size()];
   if (const LinkInfo* link = seed.peer != PeerId{} ? links_.find(seed.peer) : nullptr) {
-    if (active_.size() < minimum()) send_join(now, *link, fx);
+    if (degree() < minimum()) send_join(now, *link, fx);
     return;
   }
   if (redialer_.watches(seed.address)) return;
@@ -131,7 +131,7 @@ void Membership::on(Time now, const LinkInfo& from, const wire::Join& m, Effects
   wire::Samples samples;
   pick_samples(now, from.peer, config_.active_target, samples.samples);
   fx.send(from.id, Flow::control, samples);
-  if (active_.size() < target()) ask(now, from.peer, from.addresses, Why::walk, fx);
+  if (degree() < target()) ask(now, from.peer, from.addresses, Why::walk, fx);
   const wire::PeerSample& origin = m.self[0];
   if (origin.addresses.empty() || (origin.flags & (wire::flag_no_inbound | wire::flag_guest))) return;
   for (std::uint32_t i = 0; i < config_.walks; ++i) {
@@ -175,7 +175,7 @@ void Membership::on(Time now, const LinkInfo& from, const wire::Walk& m, Effects
 
 void Membership::end_walk(Time now, const wire::PeerSample& origin, Effects& fx) {
   if (is_active(origin.id) || (self_.flags & wire::flag_guest)) return;
-  if (active_.size() + asks_.size() < target()) {
+  if (degree() + asks_.size() < target()) {
     ask(now, origin.id, origin.addresses, Why::walk, fx);
   } else {
     begin_splice(now, origin, false, fx);

@@ -28,6 +28,10 @@ std::size_t Membership::target() const {
 
 std::size_t Membership::minimum() const { return std::min(target(), config_.active_min); }
 
+std::uint32_t Membership::degree() const {
+  return static_cast<std::uint32_t>(std::ranges::count(active_, false, &ActivePeer::attached));
+}
+
 ActivePeer* Membership::active_at(LinkId link) {
   const auto at = std::ranges::find(active_, link, &ActivePeer::link);
   return at != active_.end() ? &*at : nullptr;
@@ -64,14 +68,18 @@ bool Membership::activate(Time now, const LinkInfo& link, std::uint32_t their_de
     known->degree = their_degree;
     return true;
   }
-  if (active_.size() >= cap() && !BOATO_MUTANT(100)) return false;  // membership: the view has no cap
-  active_.push_back({link.peer, link.id, their_degree});
+  // A peer that nobody can dial is nobody's sample, so it may have no other way into the overlay.
+  const bool stranded = (link.flags & wire::flag_no_inbound) != 0 && their_degree == 0 && degree() >= cap();
+  const bool attached = (link.flags & wire::flag_guest) != 0 || stranded;
+  const bool full = attached ? active_.size() - degree() >= config_.attached_max : degree() >= cap();
+  if (full && !BOATO_MUTANT(100)) return false;  // membership: the view has no cap
+  active_.push_back({.peer = link.peer, .link = link.id, .degree = their_degree, .attached = attached});
   active_changed_ = true;
   passive_.remove(link.peer);
   ghosts_.remove(link.peer);
   liveness_.set_active(link.id, true);
-  if (active_.size() >= target()) next_fill_ = never;
-  if (active_.size() >= minimum()) next_join_ = never;
+  if (degree() >= target()) next_fill_ = never;
+  if (degree() >= minimum()) next_join_ = never;
   static_cast<void>(now);
   return true;
 }
@@ -154,7 +162,7 @@ void Membership::on_link_up(Time now, const LinkInfo& link, Effects& fx) {
     asked->until = now + config_.ask_within;
     send_neighbor(link.id, asked->why, fx);
     if (was_ghost && asked->why == Why::heal) shuffle(now, link.id, fx);
-  } else if (seed && active_.size() < minimum()) {
+  } else if (seed && degree() < minimum()) {
     send_join(now, link, fx);
   } else if (was_failing) {
     ask(now, link.peer, link.addresses, Why::heal, fx);
@@ -288,7 +296,7 @@ Time Membership::next_deadline() const {
 }
 
 void Membership::check_invariants() const {
-  BOATO_CHECK(active_.size() <= std::max(cap(), config_.active_max));
+  BOATO_CHECK(degree() <= std::max(cap(), config_.active_max));
   BOATO_CHECK(asks_.size() <= config_.asks_max && splices_.size() <= config_.splices_max);
   BOATO_CHECK(doubts_.size() <= config_.helping_max && rests_.size() <= config_.rests_max);
   BOATO_CHECK(passive_.size() <= config_.passive_max && ghosts_.size() <= config_.ghosts_max);

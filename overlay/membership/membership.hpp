@@ -37,6 +37,7 @@ struct ActivePeer {
   std::uint32_t unequal = 0;   // keep-alives in a row that did not count us as neighbour
   Time crowded_since = never;  // both ends above the target since then
   Time spliced_until{};        // in a splice: in no other one
+  bool attached = false;  // a guest, or another peer that only dials: it does not count towards the degree
 };
 
 class Membership {
@@ -159,7 +160,7 @@ class Membership {
   [[nodiscard]] std::size_t cap() const;
   [[nodiscard]] std::size_t target() const;
   [[nodiscard]] std::size_t minimum() const;
-  [[nodiscard]] std::uint32_t degree() const { return static_cast<std::uint32_t>(active_.size()); }
+  [[nodiscard]] std::uint32_t degree() const;
   [[nodiscard]] ActivePeer* active_at(LinkId link);
   [[nodiscard]] bool is_active(const PeerId& peer) const;
   [[nodiscard]] Ask* ask_of(const PeerId& peer);

@@ -41,7 +41,7 @@ void Membership::send_neighbor(LinkId link, Why why, Effects& fx) {
   switch (why) {
     case Why::splice: m.want = wire::Want::splice; break;
     case Why::heal: m.want = wire::Want::heal; break;
-    default: m.want = active_.size() < minimum() ? wire::Want::urgent : wire::Want::normal; break;
+    default: m.want = degree() < minimum() ? wire::Want::urgent : wire::Want::normal; break;
   }
   fx.send(link, Flow::control, m);
 }
@@ -65,23 +65,22 @@ void Membership::release_served(Time now, Effects& fx) {
 
 void Membership::hurry_fill(Time now) {
   fill_pause_ = Duration{0};
-  if (active_.size() < target()) next_fill_ = std::min(next_fill_, now);
-  if (active_.size() < minimum() && !seeds_.empty())
-    next_join_ = std::min(next_join_, now + config_.join_retry);
+  if (degree() < target()) next_fill_ = std::min(next_fill_, now);
+  if (degree() < minimum() && !seeds_.empty()) next_join_ = std::min(next_join_, now + config_.join_retry);
 }
 
 // Looks for what is missing. A few at a time, so that no more come than are wanted; all at once when hardly
 // any are left.
 void Membership::fill(Time now, Effects& fx) {
   next_fill_ = never;
-  if (active_.size() >= target()) return;
-  const bool urgent = active_.size() < minimum();
+  if (degree() >= target()) return;
+  const bool urgent = degree() < minimum();
   fill_pause_ =
       fill_pause_ == Duration{0} ? config_.fill_every : std::min(2 * fill_pause_, config_.fill_every_max);
   if (urgent) fill_pause_ = config_.fill_every;
   next_fill_ = now + rng_.jitter(fill_pause_);
 
-  const std::size_t missing = target() - active_.size();
+  const std::size_t missing = target() - degree();
   std::size_t wanted = urgent ? missing : std::min<std::size_t>(missing, 2);
   if (mass_death(now)) wanted = 2 * missing;  // most of what we know is dead
   if (active_.empty()) wanted = config_.asks_lonely_max;
@@ -122,7 +121,7 @@ bool Membership::fill_one(Time now, const PeerSet& from, bool newest_first, Effe
 void Membership::trim(Time now, Effects& fx) {
   LinkId spare{};
   for (ActivePeer& a : active_) {
-    const bool crowded = active_.size() > target() && a.degree > config_.active_target;
+    const bool crowded = degree() > target() && a.degree > config_.active_target;
     if (!crowded) {
       a.crowded_since = never;
     } else if (a.crowded_since == never) {
@@ -150,7 +149,7 @@ void Membership::refuse(Time now, const LinkInfo& from, Effects& fx) {
 // At the cap and asked urgently: the neighbour that has most can spare us. Nobody near its minimum is given
 // up.
 void Membership::make_room(Time now, Effects& fx) {
-  if (active_.size() < cap()) return;  // so it is not empty
+  if (degree() < cap()) return;  // so it is not empty
   const auto most = std::ranges::max_element(active_, {}, &ActivePeer::degree);
   // membership: a neighbour at its minimum is evicted too
   if (most->degree <= config_.active_target && !BOATO_MUTANT(101)) return;
@@ -167,16 +166,17 @@ void Membership::on(Time now, const LinkInfo& from, const wire::Neighbor& m, Eff
     fx.send(from.id, Flow::control, wire::Accept{degree()});
     return;
   }
-  if (Ask* a = ask_of(from.peer); a && a->link == from.id && active_.size() < cap())
+  if (Ask* a = ask_of(from.peer); a && a->link == from.id && degree() < cap())
     return accept(now, from, m.degree, fx);  // both asked
   if (self_.flags & wire::flag_guest) {
-    if (active_.size() < target()) return accept(now, from, m.degree, fx);
+    if (degree() < target()) return accept(now, from, m.degree, fx);
     return refuse(now, from, fx);
   }
+  if (from.flags & wire::flag_guest) return accept(now, from, m.degree, fx);
   const bool healing = last_heal_ != Time::min() && now - last_heal_ < 2 * config_.splice_within;
   switch (m.want) {
     case wire::Want::splice:
-      if (active_.size() <= target() || healing) return accept(now, from, m.degree, fx);
+      if (degree() <= target() || healing) return accept(now, from, m.degree, fx);
       return refuse(now, from, fx);
     case wire::Want::heal:
       accept(now, from, m.degree, fx);
@@ -184,13 +184,13 @@ void Membership::on(Time now, const LinkInfo& from, const wire::Neighbor& m, Eff
       return;
     case wire::Want::urgent:
       if (m.degree == 0) make_room(now, fx);
-      if (active_.size() < target() || m.degree == 0) return accept(now, from, m.degree, fx);
+      if (degree() < target() || m.degree == 0) return accept(now, from, m.degree, fx);
       if (begin_splice(now, sample_of(from), true, fx)) return;
       make_room(now, fx);
       return accept(now, from, m.degree, fx);
     case wire::Want::normal:
     default:
-      if (active_.size() < target()) return accept(now, from, m.degree, fx);
+      if (degree() < target()) return accept(now, from, m.degree, fx);
       if (m.degree + 2 <= config_.active_target && begin_splice(now, sample_of(from), true, fx)) return;
       return refuse(now, from, fx);
   }
@@ -218,7 +218,7 @@ void Membership::on(Time now, const LinkInfo& from, const wire::Refuse& m, Effec
   rest(now, from.peer, config_.relink_after);
   for (std::size_t i = splices_.size(); i-- > 0;)
     if (splices_[i].newcomer == from.peer && !splices_[i].self_linked) end_splice(now, i, fx);
-  if (active_.size() < minimum()) next_fill_ = std::min(next_fill_, now + config_.fill_every / 4);
+  if (degree() < minimum()) next_fill_ = std::min(next_fill_, now + config_.fill_every / 4);
 }
 
 void Membership::on_dial_failed(Time now, const DialWish& dial, Effects& fx) {
@@ -242,7 +242,7 @@ void Membership::on_dial_failed(Time now, const DialWish& dial, Effects& fx) {
   std::erase_if(doubts_, [&](const Doubt& d) { return d.peer == dial.peer && d.asker != LinkId{}; });
   for (Doubt& d : doubts_)
     if (d.peer == dial.peer && std::exchange(d.dialing, false)) on_refused(now, d);
-  if (active_.size() < minimum()) next_fill_ = std::min(next_fill_, now);
+  if (degree() < minimum()) next_fill_ = std::min(next_fill_, now);
 }
 
 }  // namespace boato

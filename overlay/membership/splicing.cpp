@@ -51,7 +51,7 @@ void Membership::on(Time now, const LinkInfo& from, const wire::Splice& m, Effec
   const wire::PeerSample& newcomer = m.peer[0];
   ActivePeer* edge = active_at(from.id);
   const bool free = edge && edge->spliced_until < now && splices_.size() < config_.splices_max;
-  const bool fits = newcomer.id != self_.id && !is_active(newcomer.id) && active_.size() < cap() &&
+  const bool fits = newcomer.id != self_.id && !is_active(newcomer.id) && degree() < cap() &&
                     !(self_.flags & wire::flag_guest);
   const bool agrees = free && fits && ask(now, newcomer.id, newcomer.addresses, Why::splice, fx);
   fx.send(from.id, Flow::control,
@@ -131,13 +131,13 @@ void Membership::end_splice(Time now, std::size_t index, Effects& fx) {
   const auto linked = std::ranges::find(active_, s.newcomer, &ActivePeer::peer);
   if (linked != active_.end()) {
     // Half done: the new link is given up again, if neither end needs it.
-    if (s.ours && active_.size() > target() && linked->degree > config_.active_target)
+    if (s.ours && degree() > target() && linked->degree > config_.active_target)
       say_disconnect(now, *newcomer, CloseReason::full, fx);
     return;
   }
   if (!s.asked) return;
   // It asked, and inserting it failed: take it in while there is room, one link too many is trimmed later.
-  if (active_.size() < cap()) return accept(now, *newcomer, 0, fx);
+  if (degree() < cap()) return accept(now, *newcomer, 0, fx);
   refuse(now, *newcomer, fx);
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Liveness: pings, probes for others, and what follows from a death.
 #include "overlay/base/mutant.hpp"
+#include "overlay/effects/home_relays.hpp"
 #include "overlay/membership/membership_pick.hpp"
 
 #include <algorithm>
@@ -53,7 +54,8 @@ Duration Membership::on(Time now, const LinkInfo& from, const wire::Pong& m, Eff
 std::uint32_t Membership::roles_of(LinkId link) const {
   const bool active = std::ranges::find(active_, link, &ActivePeer::link) != active_.end();
   return (active ? wire::role_active : 0U) | (liveness_.busy(link) ? wire::role_used : 0U) |
-         (links_.size() > config_.links_aim ? wire::role_crowded : 0U);
+         (links_.size() > config_.links_aim ? wire::role_crowded : 0U) |
+         (accepts_no_connections(self_, links_) ? wire::role_hidden : 0U);
 }
 
 // Both ends must agree that they are neighbours. One frame may cross with a change; two in a row may not.

@@ -4,6 +4,7 @@
 #include "overlay/base/bytes.hpp"
 #include "overlay/base/mutant.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
+#include "overlay/multicast/tree/guest_entry.hpp"
 #include "overlay/wire/view_messages.hpp"
 
 #include <algorithm>
@@ -72,11 +73,8 @@ void Multicast::retire(Time now, StreamIndex stream) {
 // is a guest's batch that this member would only forward: the guest then joins, and sends it to receivers.
 void Multicast::acknowledge(Time now, const LinkInfo& from, std::uint64_t cast, const EventRef& bytes,
                             Effects& fx) {
-  constexpr std::uint32_t new_guest = wire::flag_guest | wire::flag_circuits;
-  if ((from.flags & new_guest) == new_guest && counts_taken() && !context_.roster.find(from.peer)) {
-    const MemberRecord* own = context_.roster.find(context_.self.id);
-    if (!taking_ || !own || own->interest == Interest::nothing) return ledger_.declined(from.id, cast, fx);
-  }
+  if (counts_taken() && sends_guest_to_receivers(context_, from, taking_))
+    return ledger_.declined(from.id, cast, fx);
   if (taking_ && context_.streams.full()) {
     const auto batch = wire::parse_batch(bytes.bytes(), context_.config.payload_max);
     if (batch && !context_.streams.has_room_for({batch->publisher, batch->incarnation}))

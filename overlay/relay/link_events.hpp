@@ -13,10 +13,6 @@
 
 namespace boato {
 
-// Hosts number their links from 1. Relayed links are numbered from here.
-inline constexpr std::uint32_t first_relayed_link = 0x80000000U;
-[[nodiscard]] constexpr bool began_relayed(LinkId link) { return link.raw() >= first_relayed_link; }
-
 struct FrameArrived {
   LinkId link;
   EventRef envelope;  // with the body behind it, unless `body` holds that

@@ -42,7 +42,7 @@ std::optional<PathSearch::Result> PathSearch::next_result() {
   return result;
 }
 
-// Relays that this peer has dialled come first: they are known to accept connections.
+// Relays that accept connections come first, because they have more direct links.
 void PathSearch::ask(Time now, Query query) {
   const bool own = query.asker == LinkId{};
   const auto depth = static_cast<std::uint8_t>(own ? query.depth : query.depth - 1);
@@ -50,7 +50,7 @@ void PathSearch::ask(Time now, Query query) {
   for (const LinkInfo& link : context_.links.all())
     if (leads_to_relay(link) && link.id != query.asker && link.peer != query.target) relays.push_back(&link);
   rng_.shuffle(std::span{relays});
-  std::ranges::stable_partition(relays, [](const LinkInfo* link) { return link->dialed; });
+  std::ranges::stable_partition(relays, [](const LinkInfo* link) { return !link->hidden; });
   relays.resize(std::min(relays.size(), own || depth > 1 ? search_fan_out : search_last_fan_out));
   if (relays.empty()) return on_round_failed(now, std::move(query));
   Duration slowest{0};
@@ -76,7 +76,10 @@ std::uint8_t PathSearch::note_seen(const wire::PathQuery& message) {
   return 0;
 }
 
-bool PathSearch::busy() const { return circuits_.circuits() >= busy_relay_circuits; }
+// A peer behind a NAT often has a narrow uplink.
+bool PathSearch::busy() const {
+  return circuits_.circuits() >= busy_relay_circuits || accepts_no_connections(context_.self, context_.links);
+}
 
 void PathSearch::on(Time now, const LinkInfo& from, const wire::PathQuery& message) {
   const std::uint8_t before = note_seen(message);

@@ -23,6 +23,7 @@ wire::ReplicaSet choose_replicas(const Crypto& crypto, const TopicId& topic,
   }
   std::ranges::sort(ranked, [](const Ranked& a, const Ranked& b) {
     if (a.candidate->linked != b.candidate->linked) return a.candidate->linked;
+    if (a.candidate->relayed != b.candidate->relayed) return b.candidate->relayed;
     return a.rank != b.rank ? a.rank < b.rank : a.candidate->id < b.candidate->id;
   });
   std::vector<PeerId> chosen{stay.begin(), stay.end()};

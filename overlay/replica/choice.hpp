@@ -19,6 +19,7 @@ struct Candidate {
   PeerId id;
   std::uint64_t place = 0;  // equal for peers that fail together
   bool linked = false;      // known to live; the others are hearsay, and come behind
+  bool relayed = false;     // most peers would reach it through a relay: it comes behind the others
 };
 
 // At most `wanted` of them, those who `stay` first; none if there is no candidate.

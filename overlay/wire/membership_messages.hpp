@@ -115,6 +115,7 @@ enum LinkRoles : std::uint32_t {
   role_active = 1,   // a neighbour in the overlay
   role_used = 2,     // in another room's use
   role_crowded = 4,  // the sender has many links: whoever can choose takes another one
+  role_hidden = 8,   // the sender seems to accept no connections
 };
 
 // Receiver: answer PONG at once.

@@ -32,6 +32,22 @@ class Guests(lab.LabTest):
         self.assertEqual(sub.wait(), 0)
         self.assertEqual(sub.out(), "one\ntwo\n")
 
+    def test_guests_of_one_node_meet(self):
+        subs = [self.lab.sub(name, "hello", "-C", "2", "--join", self.node.address, env=self.alone) for name in "st"]
+        for payload, args in (("one", ["--wait-subs", "2"]), ("two", [])):
+            pub = self.guest("pub", "hello", payload, "--json", *args)
+            self.assertEqual((pub.code, pub.objects()[0]["level"]), (0, "stored"), pub.error)
+        for sub in subs:
+            self.assertEqual(sub.wait(), 0)
+            self.assertEqual(sorted(sub.out().split()), ["one", "two"])
+
+    def test_a_node_that_does_not_relay_gives_its_guests_no_receipt(self):
+        node = self.lab.node("b", "--set", "network.relay=false")
+        sub = self.lab.sub("s", "hello", "--join", node.address, env=self.alone)
+        pub = self.lab.run("pub", "hello", "one", "--join", node.address, "-W", "2s", env=self.alone)
+        self.assertNotEqual(pub.code, 0, pub.error)
+        self.assertEqual(sub.out(), "")
+
     def test_join_is_stronger_than_a_local_node(self):
         (status,) = self.lab.run("status", "--json", "--join", self.node.address).objects()
         self.assertNotEqual(status["id"], self.node.id)

@@ -121,7 +121,7 @@ TEST(Relay, APathHasUpToEightHops) {
   form_line(lab, 10);
   const TopicTag tag = lab.connect(0, 8);
   lab.stream(0, tag, 5, milliseconds{50});
-  lab.pass(seconds{30});
+  lab.pass(seconds{5});
 
   lab.expect_all_in_order(8, 0);
   EXPECT_THAT(lab.relays(0, 8), testing::ElementsAre(1, 2, 3, 4, 5, 6, 7));
@@ -319,6 +319,119 @@ TEST(Relay, TheRosterEntryOfAPeerBehindANatNamesItsRelays) {
               testing::UnorderedElementsAre(testing::Field(&wire::RelayHint::id, lab.at(0).self.id),
                                             testing::Field(&wire::RelayHint::id, lab.at(1).self.id)));
   EXPECT_TRUE(dial_member(*roster.find(lab.at(0).self.id)).relays.empty());
+}
+
+TEST(Relay, ReplicasAreChosenAmongPeersThatAcceptConnections) {
+  NatLab lab{3, 5};
+  lab.pass(seconds{10});
+  for (const std::size_t creator : {0U, 5U}) {
+    const TopicTag tag =
+        lab.open(creator, Use::publish, Contract{.order = Order::total}, std::to_string(creator));
+    EXPECT_THAT(lab.at(creator).core->directory().find(tag)->replicas.voters(),
+                testing::UnorderedElementsAre(lab.at(0).self.id, lab.at(1).self.id, lab.at(2).self.id));
+  }
+}
+
+TEST(Relay, AHubForwardsAboutOneCopyForEachSubscriber) {
+  constexpr std::size_t hidden = 20, events = 10, payload_bytes = 4000;
+  NatLab lab{1, hidden};
+  lab.checks_invariants = false;
+  const TopicTag tag = lab.connect(1, 2);
+  for (std::size_t i = 3; i <= hidden; ++i) lab.open(i, Use::subscribe);
+  ASSERT_TRUE(lab.gather(tag));
+  lab.pass(seconds{5});
+  const std::uint64_t before = lab.at(0).counts[Counter::bytes_relayed];
+  for (std::size_t i = 0; i < events; ++i) {
+    lab.publish(1, tag, std::string(payload_bytes, 'x'));
+    lab.pass(milliseconds{50});
+  }
+
+  for (std::size_t i = 2; i <= hidden; ++i) lab.expect_all_in_order(i, 1);
+  EXPECT_LT(lab.at(0).counts[Counter::bytes_relayed] - before, hidden * events * payload_bytes * 5 / 4);
+}
+
+class RelayedGuests : public testing::Test {
+ protected:
+  static constexpr std::uint32_t current = wire::flag_lifecycle | wire::flag_circuits;
+
+  // A guest that has joined through peer 0.
+  std::size_t add_guest(std::uint32_t flags = current) {
+    const std::size_t guest = lab.add();
+    lab.kill(guest);
+    lab.start_guest(guest, static_cast<std::uint32_t>(guest), flags);
+    lab.pass(milliseconds{300});
+    return guest;
+  }
+  std::size_t add_subscriber(std::uint32_t flags = current) {
+    const std::size_t guest = add_guest(flags);
+    tag = lab.open(guest, Use::subscribe);
+    EXPECT_TRUE(lab.gather(tag));
+    return guest;
+  }
+  std::size_t add_publisher() {
+    const std::size_t guest = add_guest();
+    lab.open(guest, Use::publish);
+    EXPECT_TRUE(lab.gather(tag));
+    return guest;
+  }
+  bool is_member(std::size_t guest) { return lab.at(guest).core->roster(tag) != nullptr; }
+
+  NatLab lab{1, 0};
+  TopicTag tag;
+};
+
+TEST_F(RelayedGuests, MeetAtANodeThatIsNoMember) {
+  const std::size_t subscriber = add_subscriber(), publisher = add_publisher();
+  lab.stream(publisher, tag, 3, milliseconds{100});
+
+  lab.expect_all_in_order(subscriber, publisher);
+  EXPECT_TRUE(lab.stored(publisher));
+  EXPECT_FALSE(is_member(publisher));
+}
+
+TEST_F(RelayedGuests, AreFoundAfterTheFirstMemberHasLeft) {
+  const std::size_t first = add_subscriber(), second = add_subscriber();
+  lab.at(first).core->leave(lab.now());
+  lab.settle(first);
+  lab.pass(milliseconds{100});
+  lab.kill(first);
+  const std::size_t publisher = add_publisher();
+  lab.stream(publisher, tag, 3, milliseconds{100});
+
+  lab.expect_all_in_order(second, publisher);
+}
+
+TEST_F(RelayedGuests, OutnumberTheNeighboursOfTheirNode) {
+  lab.checks_invariants = false;
+  std::vector<std::size_t> subscribers(MembershipConfig{}.active_seed_max + 1);
+  for (std::size_t& subscriber : subscribers) subscriber = add_subscriber();
+  const std::size_t publisher = add_publisher();
+  lab.stream(publisher, tag, 3, milliseconds{500});
+
+  for (const std::size_t subscriber : subscribers) lab.expect_all_in_order(subscriber, publisher);
+}
+
+// The node publishes only, and is the topic's contact.
+TEST_F(RelayedGuests, GetNoReceiptFromANodeThatOnlyForwards) {
+  lab.open(0, Use::publish);
+  const std::size_t subscriber = add_subscriber(), publisher = add_publisher();
+  lab.drop = [&](const Lab::Packet& packet, wire::Kind kind) {
+    return packet.to == subscriber && (kind == wire::Kind::cast || kind == wire::Kind::repair);
+  };
+  lab.publish(publisher, tag, "event");
+  for (int i = 0; i < 1000 && !lab.stored(publisher); ++i) lab.pass(milliseconds{1});
+
+  EXPECT_TRUE(lab.stored(publisher));
+  EXPECT_EQ(times(lab.at(subscriber), "event"), 1U);
+}
+
+TEST_F(RelayedGuests, ReachAGuestOfTheOldReleaseThroughTheirNode) {
+  lab.open(0, Use::publish);
+  const std::size_t subscriber = add_subscriber(0), publisher = add_publisher();
+  lab.stream(publisher, tag, 3, milliseconds{500});
+
+  lab.expect_all_in_order(subscriber, publisher);
+  EXPECT_TRUE(lab.stored(publisher));
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 
 #include "overlay/base/mix.hpp"
 #include "overlay/base/mutant.hpp"
+#include "overlay/effects/home_relays.hpp"
 #include "overlay/roster/member_dial.hpp"
 #include "overlay/wire/event_messages.hpp"
 #include "overlay/wire/records.hpp"
@@ -121,7 +122,7 @@ void Courier::head_many(std::span<const Recipient> list) {
       const LinkInfo* link = link_to(list[i].name);
       if (!link) continue;
       const bool good = (link->flags & (wire::flag_weak | wire::flag_guest | wire::flag_no_inbound)) == 0 &&
-                        link->relays == 0 && !context_.roster.suspected(link->peer);
+                        !needs_relays(*link) && !context_.roster.suspected(link->peer);
       if (const std::pair rank{good, mix(me ^ list[i].name)}; rank >= best) {
         best = rank;
         head = {i, head.slice, link};

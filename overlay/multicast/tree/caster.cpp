@@ -3,6 +3,7 @@
 
 #include "overlay/base/bytes.hpp"
 #include "overlay/base/mutant.hpp"
+#include "overlay/effects/home_relays.hpp"
 #include "overlay/roster/member_dial.hpp"
 #include "overlay/wire/event_messages.hpp"
 #include "overlay/wire/records.hpp"
@@ -110,7 +111,7 @@ Caster::Choice Caster::choose(const Part& part, const Duty& duty, std::uint64_t 
         if (!link || !usable(*link)) continue;
         if (picky && todo > 1 &&
             ((link->flags & (wire::flag_weak | wire::flag_guest | wire::flag_no_inbound)) != 0 ||
-             link->relays > 0 || context_.roster.suspected(link->peer)))
+             needs_relays(*link) || context_.roster.suspected(link->peer)))
           continue;
         if (measure)
           best = std::min(best, link->rtt);

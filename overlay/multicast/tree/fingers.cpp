@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/multicast/tree/fingers.hpp"
 
+#include "overlay/effects/home_relays.hpp"
 #include "overlay/roster/member_dial.hpp"
 
 #include <algorithm>
@@ -35,7 +36,7 @@ void Fingers::on_deadline(Time now, const WarmLinks& warm, Effects& fx) {
   // to 3 random members are looked at for one to dial.
   const auto want = [&](const Part& part) {
     const auto better = [](const LinkInfo& a, const LinkInfo* b) {
-      if (b && a.relays != b->relays) return a.relays < b->relays;
+      if (b && needs_relays(a) != needs_relays(*b)) return needs_relays(*b);
       return !b || (a.crowded != b->crowded ? b->crowded : a.rtt < b->rtt);
     };
     const LinkInfo* best = nullptr;
@@ -51,8 +52,8 @@ void Fingers::on_deadline(Time now, const WarmLinks& warm, Effects& fx) {
         slowest = part;
         slowest_rtt = best->rtt;
       }
-      const bool keep = kept && kept->relays == best->relays && kept->crowded == best->crowded &&
-                        kept->rtt * 2 <= best->rtt * 3;
+      const bool keep = kept && needs_relays(*kept) == needs_relays(*best) &&
+                        kept->crowded == best->crowded && kept->rtt * 2 <= best->rtt * 3;
       links_.push_back(keep ? kept->id : best->id);
       return;
     }
