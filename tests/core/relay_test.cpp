@@ -2,6 +2,7 @@
 // Relayed links between whole cores in virtual time.
 #include "overlay/roster/member_dial.hpp"
 #include "overlay/wire/relay_messages.hpp"
+#include "overlay/wire/target.hpp"
 #include "tests/multicast/lab.hpp"
 
 #include <gtest/gtest.h>
@@ -57,6 +58,18 @@ class NatLab : public Lab {
       publish(publisher, tag, std::to_string(at(publisher).published + 1));
       pass(pause);
     }
+  }
+  void publish_to(std::size_t publisher, TopicTag tag, std::size_t recipient) {
+    std::array<std::byte, 256> target, ext;
+    wire::EventExt fields;
+    fields.target = wire::encode_target(std::span{&at(recipient).self.id, 1}, target);
+    wire::EventView event;
+    event.flags = wire::event_for_some;
+    event.ext = Bytes{ext}.first(*wire::encode_ext(fields, ext));
+    wire::BatchBuilder batch{slabs().take(1024)};
+    ASSERT_TRUE(batch.add(event) &&
+                at(publisher).core->publish(now(), tag, batch, Seq{++at(publisher).published}));
+    settle(publisher);
   }
   void expect_all_in_order(std::size_t subscriber, std::size_t publisher) {
     const std::vector<Got>& got = at(subscriber).got;
@@ -188,18 +201,28 @@ TEST_P(DeadRelay, DeliveryResumesWithinThreeSecondsAndNothingIsLost) {
 INSTANTIATE_TEST_SUITE_P(ClosedOrSilent, DeadRelay,
                          testing::Combine(testing::Bool(), testing::Values(0U, 1U, 2U)));
 
-TEST(Relay, ASilentDirectLinkIsReplacedByARelayedOne) {
-  NatLab lab{3, 0};
-  const TopicTag tag = lab.connect(1, 2);
-  lab.stream(1, tag, 5, milliseconds{50});
-  lab.can_dial = [](std::size_t from, std::size_t to) { return from == 0 || to == 0; };
-  lab.drop = [](const Lab::Packet& packet, wire::Kind) { return packet.from != 0 && packet.to != 0; };
-  lab.stream(1, tag, 5, milliseconds{50});
-  lab.pass(seconds{7});
+// Each parameter is a publisher and a subscriber. Their places on the ring decide who can forward for them.
+class SilentLink : public testing::TestWithParam<std::pair<std::size_t, std::size_t>> {};
 
-  lab.expect_all_in_order(2, 1);
-  EXPECT_THAT(lab.relays(1, 2), testing::ElementsAre(0));
+TEST_P(SilentLink, AnEventForOneMemberAndTheNextArriveThroughAThird) {
+  const std::size_t from = GetParam().first, to = GetParam().second, third = 3 - from - to;
+  NatLab lab{3, 0};
+  lab.open(third, Use::subscribe);
+  const TopicTag tag = lab.connect(from, to);
+  lab.can_dial = [=](std::size_t a, std::size_t b) { return a == third || b == third; };
+  lab.drop = [=](const Lab::Packet& packet, wire::Kind) {
+    return packet.from != third && packet.to != third;
+  };
+  lab.publish_to(from, tag, to);
+  lab.stream(from, tag, 1, seconds{7});
+
+  EXPECT_THAT(lab.at(to).got, testing::SizeIs(2));
+  EXPECT_THAT(lab.relays(from, to), testing::ElementsAre(third));
 }
+
+INSTANTIATE_TEST_SUITE_P(EveryPair, SilentLink,
+                         testing::Values(std::pair{0U, 1U}, std::pair{1U, 0U}, std::pair{0U, 2U},
+                                         std::pair{2U, 0U}, std::pair{1U, 2U}, std::pair{2U, 1U}));
 
 TEST(Relay, AStalledCircuitKeepsItsLimitAndDelaysNoOther) {
   CoreConfig config;
