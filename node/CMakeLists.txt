@@ -65,6 +65,7 @@ set(host_sources
   host/topics/subscription_table.cpp
   host/topics/topic_errors.cpp
   host/topics/topic_opener.cpp
+  util/units.cpp
 )
 
 # The durable store of a replica, on SQLite.
@@ -102,6 +103,7 @@ set(program_sources
   cli/payload_source.cpp
   cli/status_summary.cpp
   cli/store_rescue.cpp
+  commands/config_check.cpp
   commands/config_command.cpp
   commands/doctor_command.cpp
   commands/filter_command.cpp
@@ -134,14 +136,17 @@ set(program_sources
   server/hub.cpp
   server/metrics_server.cpp
   server/node_status.cpp
+  server/payload_parts.cpp
+  server/request_schema.cpp
   server/serve.cpp
   server/session.cpp
   server/topic_lookup.cpp
+  util/json.cpp
   util/log.cpp
   util/nearest.cpp
   util/signals.cpp
   util/text.cpp
-  util/units.cpp
+  util/unicode.cpp
 )
 
 if(store_sources)
@@ -168,7 +173,7 @@ if(host_sources)
     target_compile_definitions(boato_host PRIVATE BOATO_OPENSSL)
   endif()
   boato_unity(boato_host)
-  boato_unit(boato_host api host/api host/base)
+  boato_unit(boato_host api host/api host/base util)
   boato_unit(boato_host io host/config host/delivery host/net host/storage)
   boato_unit(boato_host node_host host/inspect host/publish)
   boato_precompile(boato_host)
@@ -180,11 +185,12 @@ if(program_sources AND TARGET boato_host)
   find_package(spdlog REQUIRED)
   find_package(nlohmann_json REQUIRED)
   find_package(tomlplusplus REQUIRED)
+  pkg_check_modules(utf8proc REQUIRED IMPORTED_TARGET libutf8proc)
   add_executable(boato_node ${program_sources})
   set_target_properties(boato_node PROPERTIES OUTPUT_NAME boato)
   target_include_directories(boato_node PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(boato_node PRIVATE boato_host boato_store boato_warnings CLI11::CLI11 spdlog::spdlog
-    nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
+    nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus PkgConfig::utf8proc)
   # The package has the parser as a shared library; its header compiles all of it unless told so.
   target_compile_definitions(boato_node PRIVATE TOML_HEADER_ONLY=0)
   boato_unity(boato_node)

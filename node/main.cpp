@@ -53,6 +53,7 @@ Exit run(int argc, char** argv) {
   if (const Exit* exit = std::get_if<Exit>(&parsed)) return *exit;
   const Arguments& arguments = std::get<Arguments>(parsed);
   Report report{"boato " + arguments.command, arguments.json, arguments.quiet, arguments.verbose};
+  for (const std::string& warning : arguments.warnings) report.say("warning: " + warning);
   return report.end(run_command(arguments, report));
 }
 

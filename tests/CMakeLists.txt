@@ -205,6 +205,7 @@ if(BOATO_BUILD_TESTS)
     host/strangers_test.cpp
     host/subscription_test.cpp
     host/topic_test.cpp
+    host/units_test.cpp
     LINK boato_host PkgConfig::uv
   )
   boato_test(store
@@ -245,6 +246,7 @@ if(BOATO_BUILD_TESTS)
       boato_script_test(doctor cli cli/doctor.py)
     endif()
     boato_script_test(nodes cli cli/nodes.py)
+    boato_script_test(inputs cli cli/inputs.py)
     boato_script_test(status cli cli/status.py)
     boato_script_test(problems cli cli/problems.py)
     boato_script_test(guests cli cli/guests.py)

@@ -18,6 +18,24 @@ bool ArgumentParser::given_empty(const char* option, const std::string& text) co
   return text.empty() && app_.get_subcommand(args_.command)->get_option(option)->count() > 0;
 }
 
+// These words travel as JSON strings, which cannot hold other bytes.
+Result<void> ArgumentParser::check_texts() const {
+  std::vector<std::pair<const char*, std::string>> texts{
+      {"the topic", args_.pub.topic},      {"the key", args_.pub.key},
+      {"the type", args_.pub.type},        {"--to", args_.pub.to},
+      {"--durable", args_.sub.durable},    {"the topic", args_.topic.name},
+      {"the file name", args_.topic.file}, {"the cursor", args_.topic.cursor},
+      {"--from", args_.topic.survivor},    {"the domain", domain_},
+      {"the topic", args_.look.topic},     {"the topic", args_.trace.topic}};
+  for (const std::string& pattern : args_.sub.patterns) texts.emplace_back("the pattern", pattern);
+  if (args_.topo.action == "tree")
+    for (const std::string& topic : args_.topo.files) texts.emplace_back("the topic", topic);
+  for (const auto& [what, text] : texts)
+    if (!is_text(text))
+      return Error{Errc::bad_config, std::string{what} + " '" + printable(text) + "' is not UTF-8"};
+  return {};
+}
+
 Result<void> ArgumentParser::finish_pub() {
   for (const auto& [option, text] : {std::pair{"--to", &args_.pub.to}, std::pair{"--any", &args_.pub.any},
                                      std::pair{"--where-members", &args_.pub.members}}) {
@@ -28,6 +46,15 @@ Result<void> ArgumentParser::finish_pub() {
   auto attributes = attributes_from(pub_attributes_);
   if (!attributes) return attributes.error();
   args_.pub.attributes = *attributes;
+  for (const std::string& text : pub_attributes_) {
+    const std::size_t equals = text.find('=');
+    const std::string name = text.substr(0, equals), value = text.substr(equals + 1);
+    if (name.find(':') != std::string::npos || !parse_number(value)) continue;
+    args_.warnings.push_back("attribute " + name +
+                             " is a string, which no comparison with a number matches: -a " + name +
+                             (parse_integer(value) ? ":i64=" : ":f64=") + value + " makes it a number, and " +
+                             name + ":str= a string");
+  }
   if (!ttl_.empty()) {
     args_.pub.ttl = parse_duration(ttl_);
     if (!args_.pub.ttl) return Error{Errc::bad_config, "--ttl needs a duration with a unit, such as 10m"};
@@ -35,7 +62,7 @@ Result<void> ArgumentParser::finish_pub() {
   if (!within_.empty()) {
     const auto within = parse_duration(within_);
     if (!within) return Error{Errc::bad_config, "-W needs a duration with a unit, such as 10s"};
-    args_.pub.within = *within;
+    args_.pub.within = bounded(*within);
   }
   const std::string& any = args_.pub.any;
   if (!any.empty() && any != "random" && any != "nearest" && any != "least-loaded")
@@ -50,8 +77,10 @@ Result<void> ArgumentParser::finish_pub() {
   }
   if (args_.pub.expect && args_.pub.lines)
     return Error{Errc::bad_config, "--expect applies to one event and cannot be combined with --lines"};
-  if (args_.pub.rate < 0)
-    return Error{Errc::bad_config, "--rate must be a number of events per second, 0 or more"};
+  args_.pub.rate = rate_.empty() ? 0 : parse_number(rate_).value_or(-1);
+  if (args_.pub.rate != 0 && args_.pub.rate < 1e-6)
+    return Error{Errc::bad_config,
+                 "--rate must be a number of events per second: 0 for no limit, or at least 0.000001"};
   if (args_.pub.lines && args_.pub.data_given && args_.pub.data != "-") {
     return Error{Errc::bad_config, "--lines reads stdin and cannot be combined with DATA"};
   }
@@ -69,9 +98,12 @@ Result<void> ArgumentParser::finish_sub() {
   if (given_empty("--where", args_.sub.where))
     return Error{Errc::bad_predicate, "-w is empty: omit it to receive all events"};
   if (!sub_within_.empty()) {
-    args_.sub.within = parse_duration(sub_within_);
-    if (!args_.sub.within) return Error{Errc::bad_config, "-W needs a duration with a unit, such as 10s"};
+    const auto within = parse_duration(sub_within_);
+    if (!within) return Error{Errc::bad_config, "-W needs a duration with a unit, such as 10s"};
+    args_.sub.within = bounded(*within);
   }
+  if (given_empty("--durable", args_.sub.durable))
+    return Error{Errc::bad_config, "--durable is empty: omit it for a subscription that does not resume"};
   const auto from = parse_start(args_.sub.from);
   if (!from) return Error{Errc::bad_config, "--from: " + from.error().detail};
   const bool past = from->kind() != Start::Kind::now || !args_.sub.durable.empty();
@@ -101,7 +133,7 @@ Result<void> ArgumentParser::finish_topic() {
   if (!topic_within_.empty()) {
     const auto within = parse_duration(topic_within_);
     if (!within) return Error{Errc::bad_config, "-W needs a duration with a unit, such as 10m"};
-    args_.topic.within = *within;
+    args_.topic.within = bounded(*within);
   }
   if (args_.topic.action == "update" && replicas_.empty() && retain_.empty())
     return Error{Errc::bad_config, "topic update needs --retain or --replicas"};
@@ -119,6 +151,7 @@ Result<void> ArgumentParser::finish_topic() {
     if (!text->empty()) contract[field] = *text;
   }
   for (const std::string& limit : retain_) {
+    const std::size_t fields_before = contract.size();
     if (parse_duration(limit)) {
       contract["retain_for"] = limit;
     } else if (parse_size(limit)) {
@@ -130,6 +163,8 @@ Result<void> ArgumentParser::finish_topic() {
                    "--retain needs a duration (10m), a size (64MiB) or a number of events (1000), not '" +
                        printable(limit) + "'"};
     }
+    if (contract.size() == fields_before)
+      args_.warnings.push_back("--retain " + limit + " replaces an earlier limit of its kind");
   }
   const auto checked = contract_from(contract);
   if (!checked) return checked.error();
@@ -158,6 +193,11 @@ std::optional<Exit> ArgumentParser::finish() {
     if (const auto predicate = Predicate::parse(args_.pub.members); !predicate)
       return refuse_predicate(predicate.error(), args_.pub.members, {"boato pub", args_.json, false, false});
   }
+  if (const auto texts = check_texts(); !texts)
+    return refuse(Exit::usage, Errc::bad_config, texts.error().detail);
+  for (const std::string* predicate : {&args_.sub.where, &args_.pub.members, &args_.filter.expression})
+    if (std::string warning = quoted_name_warning(*predicate); !warning.empty())
+      args_.warnings.push_back(std::move(warning));
   Result<void> checked;
   if (args_.command == "set") checked = finish_set();
   if (args_.command == "pub") checked = finish_pub();
@@ -187,7 +227,7 @@ std::optional<Exit> ArgumentParser::finish() {
     if (!topo_within_.empty()) {
       const auto within = parse_duration(topo_within_);
       if (!within) checked = Error{Errc::bad_config, "-W needs a duration with a unit, such as 2s"};
-      if (within) args_.topo.within = *within;
+      if (within) args_.topo.within = bounded(*within);
     }
   }
   if (!checked) return refuse(exit_for(checked.error().code), checked.error().code, checked.error().detail);

@@ -39,6 +39,7 @@ class ArgumentParser {
   Exit refuse(Exit exit, Errc errc, const std::string& sentence);
   std::optional<Exit> finish();  // reads texts into values; an exit if one is wrong
   [[nodiscard]] bool given_empty(const char* option, const std::string& text) const;
+  [[nodiscard]] Result<void> check_texts() const;
   Result<void> finish_pub();
   Result<void> finish_set();
   Result<void> finish_sub();
@@ -48,7 +49,7 @@ class ArgumentParser {
   Arguments args_{};
   std::vector<Later> later_{};
   std::string name_{}, data_dir_{}, http_{}, ttl_{}, within_{}, sub_within_{}, topo_within_{},
-      topic_within_{}, sink_{};
+      topic_within_{}, rate_{}, sink_{};
   std::vector<std::string> listen_{}, join_{}, node_attributes_{}, pub_attributes_{}, set_attributes_{},
       retain_{}, sinks_{};
   std::string reliability_{}, order_{}, durability_{}, replicas_{}, min_replicas_{}, hold_{}, sequencer_{},

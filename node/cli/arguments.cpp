@@ -3,6 +3,7 @@
 
 #include "node/cli/argument_parser.hpp"
 #include "node/cli/command_list.hpp"
+#include "node/cli/literal_words.hpp"
 #include "node/format/item_json.hpp"
 #include "node/format/predicate_report.hpp"
 #include "node/format/report.hpp"
@@ -17,6 +18,7 @@
 
 #include <array>
 #include <functional>
+#include <limits>
 
 namespace boato {
 namespace {
@@ -31,13 +33,22 @@ std::vector<std::string> option_names(const CLI::App* app) {
   return names;
 }
 
-// All numbers from 0 up are read here: CLI11 alone takes -1 for the largest there is.
+// CLI11 alone would read 010 as octal, and -1 as the largest number.
+template <class Number, class Into>
+CLI::Option* add_count(CLI::App* app, const std::string& names, Into& into, const std::string& what) {
+  const auto read = [&into, names](const std::string& text) {
+    constexpr auto highest = static_cast<std::uint64_t>(std::numeric_limits<Number>::max());
+    const auto count = parse_count(text);
+    if (!count) throw CLI::ValidationError{names, "needs a non-negative integer, not '" + text + "'"};
+    if (*count > highest) throw CLI::ValidationError{names, "must be at most " + std::to_string(highest)};
+    into = static_cast<Number>(*count);
+  };
+  return app->add_option_function<std::string>(names, read, what);
+}
+
 template <class Number>
 CLI::Option* add_number(CLI::App* app, const std::string& names, Number& into, const std::string& what) {
-  const std::function<std::string(const std::string&)> check = [](const std::string& text) {
-    return parse_count(text) ? std::string{} : "needs a non-negative integer, not '" + text + "'";
-  };
-  return app->add_option(names, into, what)->check(check);
+  return add_count<Number>(app, names, into, what);
 }
 
 }  // namespace
@@ -61,6 +72,7 @@ void ArgumentParser::later_option(CLI::App* app, const std::string& names, const
 
 ArgumentParser::ArgumentParser() {
   app_.fallthrough();
+  app_.require_subcommand(0, 1);  // a later word is never a second command
   app_.add_option("--config", args_.sources.file, "the configuration file")->type_name("FILE");
   app_.add_option("--set", args_.sources.set, "set a configuration key; overrides all other sources")
       ->type_name("key=value")
@@ -127,10 +139,10 @@ void ArgumentParser::add_pub() {
       ->type_name("K");
   app->add_option("-W,--within", within_, "timeout for subscribers and receipts (default 10s)")
       ->type_name("TIME");
-  app->add_option("--rate", args_.pub.rate, "maximum number of events per second")->type_name("R");
+  app->add_option("--rate", rate_, "maximum number of events per second")->type_name("R");
   join_option(app);
-  add_number(app, "--expect", args_.pub.expect,
-             "publish only if the topic's last sequence number is N; needs total order")
+  add_count<std::uint64_t>(app, "--expect", args_.pub.expect,
+                           "publish only if the topic's last sequence number is N; needs total order")
       ->type_name("N");
 }
 
@@ -326,7 +338,8 @@ Exit ArgumentParser::wrong(const CLI::ParseError& error) {
     args_.command = args_.command.empty() ? up->get_name() : up->get_name() + ' ' + args_.command;
   }
   const std::string help = args_.command.empty() ? "boato --help" : "boato " + args_.command + " --help";
-  const std::vector<std::string> extras = app_.remaining(true);
+  std::vector<std::string> extras = app_.remaining(true);
+  for (std::string& extra : extras) extra = unmarked(extra);
   if (at == &app_ && !extras.empty() && extras.front().substr(0, 1) != "-") {
     const std::string& word = extras.front();
     if (is_later_command(word))
@@ -366,7 +379,7 @@ std::variant<Arguments, Exit> ArgumentParser::parse(int argc, char** argv) {
     return Exit::usage;
   }
   try {
-    app_.parse(argc, argv);
+    parse_literally(app_, std::span{argv, static_cast<std::size_t>(argc)}.subspan(1));
   } catch (const CLI::CallForHelp&) {
     const CLI::App* at = &app_;
     std::string before;

@@ -100,7 +100,8 @@ struct Arguments {
   std::string command{};
   ConfigSources sources{};
   bool json = false, quiet = false, verbose = false;
-  bool join_given = false;  // --join: never a local node
+  bool join_given = false;              // --join: never a local node
+  std::vector<std::string> warnings{};  // about arguments that are valid, but probably not what was meant
   NodeArguments node{};
   PubArguments pub{};
   SubArguments sub{};

@@ -1,16 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/commands/commands.hpp"
+#include "node/commands/config_check.hpp"
 #include "node/format/item_json.hpp"
 #include "node/util/text.hpp"
+#include "node/util/units.hpp"
 
 #include <string>
 
 namespace boato {
 namespace {
 
+// A TOML string has JSON's escapes, and must also escape DEL.
 std::string quoted(const std::string& text) {
-  return to_line(Json(text));
-}  // TOML basic strings take JSON's escapes
+  std::string out;
+  for (const char c : to_line(Json(text))) out += c == '\x7f' ? std::string{"\\u007f"} : std::string{c};
+  return out;
+}
+
+std::string toml_value(const Json& value) {
+  if (value.is_null()) return "{}";
+  if (value.is_object()) return "{ hex = " + quoted(value.value("hex", "")) + " }";
+  return value.is_string() ? quoted(value.get<std::string>()) : to_line(value);
+}
 
 // As TOML.
 std::string written(const ConfigKey& key, const std::vector<std::string>& texts, const Json& attributes) {
@@ -22,14 +33,14 @@ std::string written(const ConfigKey& key, const std::vector<std::string>& texts,
   if (key.kind == ConfigKind::attributes) {
     std::string list;
     for (const auto& [name, value] : attributes.items()) {
-      list += (list.empty() ? "" : ", ") + quoted(name) + " = " +
-              (value.is_object() ? quoted(value.value("hex", "")) : to_line(value));
+      list += (list.empty() ? "" : ", ") + quoted(name) + " = " + toml_value(value);
     }
     return list.empty() ? "{}" : "{ " + list + " }";
   }
   const std::string& text = texts.front();
-  return key.kind == ConfigKind::flag || (key.kind == ConfigKind::count && !text.empty()) ? text
-                                                                                          : quoted(text);
+  // TOML has no leading zeros, and no integers above 2^63.
+  const auto integer = key.kind == ConfigKind::count ? parse_integer(text) : std::nullopt;
+  return integer ? std::to_string(*integer) : key.kind == ConfigKind::flag ? text : quoted(text);
 }
 
 // Calls `row(name in the table, key)` for each, and `head(table)` before the first of each table.
@@ -86,6 +97,8 @@ void print_values(const Config& config, Report& report) {
   for (const auto& [name, declared] : config.topics()) {
     report.out.line("\n[topics." + quoted(name) + "]  # " + printable(declared.origin) + ": " +
                     in_words(declared.contract));
+    for (const auto& [field, value] : declared.fields.items())
+      report.out.line(field + " = " + toml_value(value));
   }
 }
 
@@ -119,6 +132,9 @@ Exit run_config(const Arguments& arguments, Report& report) {
       return action == "check" ? Exit::check_failed : exit;
     }
     if (action == "check") {
+      const std::vector<Error> faults = find_config_faults(*config);
+      for (const Error& fault : faults) static_cast<void>(report.error(fault));
+      if (!faults.empty()) return Exit::check_failed;
       report.say(config->file().empty() ? "ok; no configuration file was found, so the defaults apply"
                                         : config->file() + ": ok");
     } else {

@@ -3,6 +3,7 @@
 #include <boato/version.hpp>
 
 #include "node/commands/commands.hpp"
+#include "node/commands/config_check.hpp"
 #include "node/format/item_json.hpp"
 #include "node/server/control_path.hpp"
 #include "node/server/control_server.hpp"
@@ -88,13 +89,7 @@ Exit NodeRun::cannot_start(const Error& error) const {
 }
 
 std::optional<Exit> NodeRun::start() {
-  const std::string& name = config_.text("node.name");
-  if (!name.empty() && !is_node_name(name)) {
-    return report_.error(Exit::usage, Errc::bad_config,
-                         "a node name must have at most 64 letters, digits, '.', '_' or '-' and must not "
-                         "start with '.': got '" +
-                             printable(name) + "'");
-  }
+  if (const auto faults = find_config_faults(config_); !faults.empty()) return cannot_start(faults.front());
   const int ready_fd = arguments_.node.ready_fd;
   if (ready_fd >= 0 && ::fcntl(ready_fd, F_GETFD) < 0) {
     return report_.error(Exit::usage, Errc::bad_config,

@@ -28,6 +28,7 @@ class Publisher {
       : pub_{pub}, client_{client}, report_{report}, progress_{report, "published"} {}
 
   void publish(std::string payload);
+  void refuse(const Error& error, Json item = {});
   void on_answer(const Reply& answer);
   void on_time(ClientTime now);  // gives up what waited too long
   [[nodiscard]] bool has_room() const {
@@ -98,6 +99,18 @@ void Publisher::send(std::int64_t id, std::string_view payload) {
   client_.send(request);
 }
 
+// `item` is the node's answer, if the event got so far.
+void Publisher::refuse(const Error& error, Json item) {
+  worsen(exit_for(error.code));
+  // Another event may be smaller; nothing else would be answered otherwise.
+  if (error.code != Errc::too_large) stopped_ = true;
+  if (!report_.json()) return static_cast<void>(report_.error(error));
+  if (item.is_null()) item = to_json(error, "refused");
+  item["t"] = "refused";
+  item["topic"] = pub_.topic;
+  report_.out.line(to_line(item));
+}
+
 void Publisher::on_answer(const Reply& answer) {
   const auto found = outstanding_.find(answer.id);
   const std::string t = answer.item.is_object() ? answer.item.value("t", "") : "";
@@ -112,18 +125,9 @@ void Publisher::on_answer(const Reply& answer) {
     stopped_ = true;
   }
   if (t == "refused" || t == "error") {
-    const Error error = error_of(answer.item);
-    worsen(exit_for(error.code));
-    // Another event may be smaller; nothing else would be answered otherwise.
-    if (error.code != Errc::too_large) stopped_ = true;
-    if (report_.json()) {
-      Json item = answer.item;
-      item["t"] = "refused";
-      if (!found->second.event.empty()) item["id"] = found->second.event;
-      report_.out.line(to_line(item));
-    } else {
-      static_cast<void>(report_.error(error));
-    }
+    Json item = answer.item;
+    if (!found->second.event.empty()) item["id"] = found->second.event;
+    refuse(error_of(answer.item), std::move(item));
   }
   if (t == "receipt" && report_.json()) report_.out.line(to_line(answer.item));
   const bool copied = pub_.receipt == "stored" || pub_.copies > 0;
@@ -224,7 +228,10 @@ Exit publish_all(const PubArguments& pub, Client& client, Signals& signals, Repo
     bool hungry = false;  // stdin has to give more
     while (publisher.has_room() && now >= next && !source.ended() && !hungry) {
       if (auto payload = source.next()) {
-        publisher.publish(std::move(*payload));
+        if (*payload)
+          publisher.publish(std::move(**payload));
+        else
+          publisher.refuse(payload->error());
         if (pub.rate > 0)
           next = std::max(next + std::chrono::duration_cast<ClientTime::duration>(pace),
                           now - std::chrono::seconds{1});

@@ -18,17 +18,22 @@ extern "C" char** environ;  // NOLINT(readability-identifier-naming): POSIX name
 namespace boato {
 namespace {
 
-std::vector<std::string> split_list(const std::string& text) {
-  std::vector<std::string> parts;
-  for (std::size_t from = 0; from <= text.size();) {
-    const std::size_t comma = std::min(text.find(',', from), text.size());
-    if (comma > from) parts.push_back(text.substr(from, comma - from));
-    from = comma + 1;
-  }
-  return parts;
+bool is_list(ConfigKind kind) { return kind == ConfigKind::list || kind == ConfigKind::attributes; }
+
+ConfigValue default_of(const ConfigKey& spec) {
+  return {is_list(spec.kind) ? parse_list(spec.standard) : std::vector{std::string{spec.standard}},
+          "default"};
 }
 
-bool is_list(ConfigKind kind) { return kind == ConfigKind::list || kind == ConfigKind::attributes; }
+// A shell expands ~ only at the start of a word, and never in a file.
+Result<void> expand_home(std::string& path) {
+  if (!path.starts_with('~')) return {};
+  const char* home = std::getenv("HOME");
+  if (home == nullptr || *home == 0 || (path.size() > 1 && path[1] != '/'))
+    return Error{Errc::bad_config, "cannot expand the ~ in '" + printable(path) + "': write the full path"};
+  path.replace(0, 1, home);
+  return {};
+}
 
 std::string environment_name(std::string_view key) {
   std::string name = "BOATO_";
@@ -81,11 +86,7 @@ std::vector<std::string> config_key_names() {
 
 Result<Config> Config::load(const ConfigSources& sources) {
   Config config;
-  for (const ConfigKey& spec : config_keys()) {
-    const std::string standard{spec.standard};
-    config.values_[std::string{spec.key}] =
-        ConfigValue{is_list(spec.kind) ? split_list(standard) : std::vector{standard}, "default"};
-  }
+  for (const ConfigKey& spec : config_keys()) config.values_[std::string{spec.key}] = default_of(spec);
   if (const std::string path = config_file_path(sources.file); !path.empty()) {
     const auto read = ConfigFile::read(path, config);
     if (!read) return read.error();
@@ -105,12 +106,17 @@ Result<void> Config::put(const ConfigKey& spec, ConfigValue value) {
     return Error{Errc::bad_config, value.origin + ": " + std::string{spec.key} + " takes one value"};
   }
   for (const std::string& text : value.texts) {
-    const std::string wrong = fault(spec.kind, text);
+    if (text.empty() && spec.standard.empty()) continue;
+    const std::string wrong =
+        text.find('\0') != std::string::npos ? "must not contain NUL" : fault(spec.kind, text);
     if (!wrong.empty()) {
       return Error{Errc::bad_config, value.origin + ": " + std::string{spec.key} + ' ' + wrong + ", not '" +
                                          printable(text) + "'"};
     }
   }
+  if (spec.kind == ConfigKind::file)
+    if (const auto expanded = expand_home(value.texts.front()); !expanded)
+      return Error{Errc::bad_config, value.origin + ": " + expanded.error().detail};
   if (spec.kind == ConfigKind::attributes) {
     const auto object = attributes_from(value.texts);
     if (!object) return Error{Errc::bad_config, value.origin + ": " + object.error().detail};
@@ -132,7 +138,7 @@ Result<void> Config::put_named(std::string_view key, ConfigValue value) {
 Result<void> Config::put_topic_field(const std::string& topic, const std::string& field, const Json& value,
                                      const std::string& origin) {
   Declared& declared = topics_[topic];
-  declared.origin = origin;
+  if (declared.origin.empty()) declared.origin = origin;
   if (field.empty()) return {};
   static const std::vector<std::string> fields{"reliability", "order",        "durability",   "replicas",
                                                "retain_for",  "retain_bytes", "retain_count", "hold",
@@ -179,7 +185,7 @@ Result<void> Config::read_environment() {
     const ConfigKey* spec = find_config_key(key);
     const std::string text{variable.substr(std::min(name.size() + 1, variable.size()))};
     const auto put_it =
-        put(*spec, ConfigValue{is_list(spec->kind) ? split_list(text) : std::vector{text}, name});
+        put(*spec, ConfigValue{is_list(spec->kind) ? parse_list(text) : std::vector{text}, name});
     if (!put_it) return put_it.error();
   }
   return {};
@@ -201,14 +207,14 @@ Result<void> Config::read_set(const std::string& text) {
   }
   const ConfigKey* spec = find_config_key(key);
   const bool list = spec != nullptr && is_list(spec->kind);
-  return put_named(key, ConfigValue{list ? split_list(value) : std::vector{value}, "--set"});
+  return put_named(key, ConfigValue{list ? parse_list(value) : std::vector{value}, "--set"});
 }
 
 const ConfigValue& Config::value(std::string_view key) const { return values_.find(key)->second; }
 const std::string& Config::text(std::string_view key) const { return value(key).texts.front(); }
 const std::vector<std::string>& Config::list(std::string_view key) const { return value(key).texts; }
 Duration Config::duration(std::string_view key) const {
-  return parse_duration(text(key)).value_or(Duration{});
+  return bounded(parse_duration(text(key)).value_or(Duration{}));
 }
 bool Config::flag(std::string_view key) const { return text(key) == "true"; }
 bool Config::is_default(std::string_view key) const { return value(key).origin == "default"; }
@@ -238,10 +244,17 @@ Options Config::options(AttributeSet& memory) const {
     if (!passed || is_default(spec.key)) continue;
     std::string joined;
     for (const std::string& part : list(spec.key)) joined += (joined.empty() ? "" : ",") + part;
-    if (spec.kind == ConfigKind::size) joined = std::to_string(number(spec.key));
+    if (spec.kind == ConfigKind::size && !joined.empty()) joined = std::to_string(number(spec.key));
     if (!joined.empty()) options.set.emplace_back(spec.key, joined);
   }
   return options;
+}
+
+Config Config::without(const ConfigKey& key) const {
+  Config copy = *this;
+  copy.values_[std::string{key.key}] = default_of(key);
+  if (key.kind == ConfigKind::attributes) copy.attributes_ = Json::object();
+  return copy;
 }
 
 std::vector<std::string> Config::differences(const Config& other) const {

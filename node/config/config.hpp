@@ -81,6 +81,9 @@ class Config {
   // What a peer needs of it. Its attributes view `memory`.
   [[nodiscard]] Options options(struct AttributeSet& memory) const;
 
+  // A copy in which this key has its default.
+  [[nodiscard]] Config without(const ConfigKey& key) const;
+
   // Keys that differ, for reload.
   [[nodiscard]] std::vector<std::string> differences(const Config& other) const;
   void take_reloadable(const Config& other);  // the values of keys that HUP changes

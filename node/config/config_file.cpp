@@ -7,12 +7,24 @@
 
 #include <toml++/toml.h>
 
-#include <cerrno>
-#include <cstring>
+#include <cmath>
 #include <optional>
 
 namespace boato {
 namespace {
+
+constexpr std::size_t config_bytes_max = std::size_t{4} << 20;
+constexpr std::size_t line_dots_max = 1024;
+
+// Each dot of a key nests a table, and the TOML library recurses over them without a limit. 0: there is none.
+std::size_t line_with_deep_key(std::string_view text) {
+  std::size_t line = 1, dots = 0;
+  for (const char c : text) {
+    if (c == '\n') ++line, dots = 0;
+    if (c == '.' && ++dots > line_dots_max) return line;
+  }
+  return 0;
+}
 
 std::string place(const std::string& path, const toml::source_position& at) {
   return path + ':' + std::to_string(at.line) + ':' + std::to_string(at.column);
@@ -31,16 +43,25 @@ std::optional<Json> typed(const toml::node& node) {
   if (const auto* text = node.as_string()) return Json(text->get());
   if (const auto* integer = node.as_integer()) return Json(integer->get());
   if (const auto* flag = node.as_boolean()) return Json(flag->get());
-  if (const auto* number = node.as_floating_point()) return Json(number->get());
+  if (const auto* number = node.as_floating_point(); number && std::isfinite(number->get()))
+    return Json(number->get());
+  // TOML has no bytes and no nil: they are written { hex = "00ff" } and {}.
+  const toml::table* table = node.as_table();
+  if (table && table->empty()) return Json(nullptr);
+  if (const auto* hex = table && table->size() == 1 ? table->get_as<std::string>("hex") : nullptr;
+      hex && from_hex(hex->get()))
+    return Json{{"hex", hex->get()}};
   return std::nullopt;
 }
 
 }  // namespace
 
 Result<void> ConfigFile::read(const std::string& path, Config& into) {
-  const auto content = text_of_file(path);
-  if (!content)
-    return Error{Errc::bad_config, "cannot read the configuration " + path + ": " + std::strerror(errno)};
+  const auto content = read_file(path, config_bytes_max);
+  if (!content) return Error{Errc::bad_config, "the configuration: " + content.error().detail};
+  if (const std::size_t line = line_with_deep_key(*content); line > 0)
+    return Error{Errc::bad_config, path + ':' + std::to_string(line) + ":1: a line must not have more than " +
+                                       std::to_string(line_dots_max) + " dots"};
   toml::table root;
   try {
     root = toml::parse(*content, path);
@@ -69,10 +90,8 @@ Result<void> ConfigFile::read(const std::string& path, Config& into) {
         if (contract == nullptr)
           return Error{Errc::bad_config,
                        at + ": a topic must be a table: [topics.\"" + printable(key.str()) + "\"]"};
-        if (contract->empty()) {
-          const auto put = into.put_topic_field(std::string{key.str()}, "", Json{}, at);
-          if (!put) return put.error();
-        }
+        if (const auto put = into.put_topic_field(std::string{key.str()}, "", Json{}, at); !put)
+          return put.error();
         for (const auto& [field, value] : *contract) {
           const auto json = typed(value);
           const std::string value_at = place(path, field.source().begin);
@@ -94,8 +113,10 @@ Result<void> ConfigFile::read(const std::string& path, Config& into) {
         for (const auto& [attribute, value] : *attributes) {
           const auto json = typed(value);
           if (!json)
-            return Error{Errc::bad_config, place(path, attribute.source().begin) +
-                                               ": an attribute must be a string, a number or a boolean"};
+            return Error{
+                Errc::bad_config,
+                place(path, attribute.source().begin) +
+                    ": an attribute must be a string, a finite number, a boolean, { hex = \"00ff\" } or {}"};
           object[std::string{attribute.str()}] = *json;
         }
         into.attributes_ = object;

@@ -48,7 +48,7 @@ Result<std::uint64_t> read_count(const Json& json, std::string_view field) {
 }
 
 Result<Duration> read_duration(const Json& json, std::string_view field) {
-  if (json.is_number_unsigned()) return Duration{json.get<std::int64_t>()};
+  if (json.is_number_unsigned() && json.get<std::int64_t>() >= 0) return Duration{json.get<std::int64_t>()};
   if (json.is_string()) {
     if (const auto duration = parse_duration(json.get_ref<const std::string&>())) return *duration;
   }

@@ -83,7 +83,10 @@ void EventFormat::print(const Json& event, std::string& out) const {
           out += from_base64(event.value("payload_b64", "")).value_or("");
         }
         break;
-      case 'k': out += event.value("key", ""); break;
+      case 'k':
+        out += event.contains("key_b64") ? from_base64(event.value("key_b64", "")).value_or("")
+                                         : event.value("key", "");
+        break;
       case 'n': out += std::to_string(event.value("number", std::uint64_t{0})); break;
       case 's': out += std::to_string(event.value("seq", std::uint64_t{0})); break;
       case 'P': out += event.value("publisher", ""); break;

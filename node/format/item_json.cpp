@@ -97,6 +97,7 @@ Json to_json(const Event& event) {
             {"hops", event.hops()},
             {"attrs", std::move(attrs)}};
   if (event.domain() != event.topic()) json["domain"] = event.domain();
+  if (!is_text(event.key())) json["key_b64"] = to_base64(event.key());
   put_payload(json, event.text());
   if (const auto before = causes(event); !before.empty()) {
     Json& after = json["after"] = Json::array();
@@ -363,6 +364,9 @@ Result<AttributeSet> attributes_from(const Json& object) {
     } else if (json.is_number_float()) {
       set.add(name, json.get<double>());
     } else if (json.is_number_integer()) {
+      if (json.is_number_unsigned() && json.get<std::int64_t>() < 0)
+        return Error{Errc::bad_config,
+                     "attribute " + printable(name) + " does not fit in a signed 64-bit integer"};
       set.add(name, json.get<std::int64_t>());
     } else if (json.is_string()) {
       set.add(name, std::string_view{json.get_ref<const std::string&>()});

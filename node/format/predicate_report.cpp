@@ -18,6 +18,25 @@ std::string_view line_of(std::string_view text, std::size_t line) {
 
 }  // namespace
 
+std::string quoted_name_warning(std::string_view predicate) {
+  Lexer lexer{predicate};
+  std::string quoted;  // the first operand of the present condition, if it is in double quotes
+  bool first = true;
+  for (auto token = lexer.next(); token; token = lexer.next()) {
+    const bool ends = token->kind == Token::Kind::end || token->is_word("AND") || token->is_word("OR");
+    if (ends && !quoted.empty())
+      return '"' + quoted + "\" is a string, so this condition reads no attribute: write a name as `" +
+             quoted + '`';
+    if (token->kind == Token::Kind::end) break;
+    if (first && token->kind == Token::Kind::string && predicate[token->at] == '"') quoted = token->text;
+    if (token->kind == Token::Kind::quoted_name ||
+        (token->kind == Token::Kind::name && !is_keyword(token->text)))
+      quoted.clear();
+    first = ends || (first && (token->is("(") || token->is_word("NOT")));
+  }
+  return {};
+}
+
 Exit refuse_predicate(const SyntaxError& error, std::string_view text, const Report& report) {
   const std::string detail = to_text(error, text);
   if (report.json()) {

@@ -4,48 +4,9 @@
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
 
-#include <array>
-#include <charconv>
 #include <string>
 
 namespace boato {
-namespace {
-
-// Reads digits and the signs between them by a pattern: 9 is a digit, everything else stands for itself.
-template <std::size_t n>
-bool read_pattern(std::string_view text, std::string_view pattern, std::array<unsigned, n>& numbers) {
-  if (text.size() != pattern.size()) return false;
-  std::size_t number = 0;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (pattern[i] != '9') {
-      if (text[i] != pattern[i]) return false;
-      if (i + 1 < text.size()) ++number;
-      continue;
-    }
-    if (text[i] < '0' || text[i] > '9') return false;
-    numbers[number] = numbers[number] * 10 + static_cast<unsigned>(text[i] - '0');
-  }
-  return true;
-}
-
-}  // namespace
-
-std::optional<WallTime> parse_wall_time(std::string_view text) {
-  if (!text.empty() && text.back() == 'Z') text.remove_suffix(1);
-  std::array<unsigned, 6> at{};
-  const bool read = [&] {
-    for (const std::string_view pattern : {"9999-99-99", "9999-99-99T99:99", "9999-99-99T99:99:99"}) {
-      at = {};
-      if (read_pattern(text, pattern, at)) return true;
-    }
-    return false;
-  }();
-  const std::chrono::year_month_day day{std::chrono::year{static_cast<int>(at[0])}, std::chrono::month{at[1]},
-                                        std::chrono::day{at[2]}};
-  if (!read || !day.ok() || at[3] > 23 || at[4] > 59 || at[5] > 59) return std::nullopt;
-  return WallTime{std::chrono::sys_days{day}} + std::chrono::hours{at[3]} + std::chrono::minutes{at[4]} +
-         std::chrono::seconds{at[5]};
-}
 
 Result<Start> parse_start(std::string_view text) {
   if (text.empty() || text == "now") return Start::now();
@@ -60,10 +21,11 @@ Result<Start> parse_start(std::string_view text) {
   } else if (const auto time = parse_wall_time(text)) {
     return Start::time(*time);
   }
-  return Error{Errc::bad_config,
-               "'" + printable(text) +
-                   "' is not a start position: use now, beginning, last, last:10 (the last ten events), 1200 "
-                   "(a sequence number), 5m-ago, or a time in UTC such as 2026-12-17T08:30"};
+  return Error{
+      Errc::bad_config,
+      "'" + printable(text) +
+          "' is not a start position: use now, beginning, last, last:10 (the last ten events), 1200 "
+          "(a sequence number), 5m-ago, or a time such as 2026-12-17T08:30 (UTC unless it has an offset)"};
 }
 
 std::optional<EventId> parse_event_id(std::string_view text) {

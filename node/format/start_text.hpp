@@ -13,8 +13,6 @@ namespace boato {
 
 // Errors: bad_config, with the forms there are.
 [[nodiscard]] Result<Start> parse_start(std::string_view text);
-// UTC: a date, and a time of day to the minute or second.
-[[nodiscard]] std::optional<WallTime> parse_wall_time(std::string_view text);
 
 // "PEER:INCARNATION:SEQ", as events are printed.
 [[nodiscard]] std::optional<EventId> parse_event_id(std::string_view text);

@@ -2,6 +2,7 @@
 #include "node/host/host.hpp"
 
 #include "node/host/base/clock.hpp"
+#include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/link/sodium.hpp"
 #include "overlay/wire/records.hpp"
@@ -352,7 +353,8 @@ void Host::note_joined() {
 
 Result<void> Host::ready(Duration within) {
   std::unique_lock lock{mutex_};
-  changed_.wait_until(lock, std::chrono::steady_clock::now() + within, [this] { return joined_ || ended_; });
+  changed_.wait_until(lock, std::chrono::steady_clock::now() + bounded(within),
+                      [this] { return joined_ || ended_; });
   if (joined_) return {};
   if (ended_) return Error{Errc::closed, "the peer is closed"};
   if (causes_.empty())

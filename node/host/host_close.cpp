@@ -2,6 +2,7 @@
 // How a peer ends: others take what was accepted, goodbye is said, links are flushed and closed.
 #include "node/host/base/clock.hpp"
 #include "node/host/host.hpp"
+#include "node/util/units.hpp"
 
 #include <algorithm>
 
@@ -10,7 +11,7 @@ namespace boato {
 CloseReport Host::close(Duration within) {
   std::lock_guard one{closing_};
   if (!thread_.joinable()) return report_;
-  const auto deadline = std::chrono::steady_clock::now() + within;
+  const auto deadline = std::chrono::steady_clock::now() + bounded(within);
   common_->outboxes->close();
   common_->inbox.post([this, within] { begin_close(within); });
   thread_.join();
@@ -21,7 +22,7 @@ CloseReport Host::close(Duration within) {
 void Host::begin_close(Duration within) {
   if (phase_ != Phase::running) return;
   now_ = monotonic_now();
-  close_by_ = now_ + within;
+  close_by_ = now_ + bounded(within);
   topics_->close_outboxes();
   network_->stop_accepting();
   log_->line(now_, LinkId{}, "node.drain", {.n = topics_->unsent_events()});

@@ -31,7 +31,7 @@ bool send_some(int fd, std::string& output) {
 // Hands complete lines to the session until it stalls. False: a line above the limit.
 bool take_lines(std::string& input, Session& session) {
   std::size_t from = 0;
-  while (!session.stalled() && !session.full()) {
+  while (!session.stalled() && !session.full() && !session.broken()) {
     const std::size_t end = input.find('\n', from);
     if (end == std::string::npos) break;
     if (end > from) session.on_line(std::string_view{input}.substr(from, end - from));
@@ -58,7 +58,7 @@ void serve(FileHandle client, Hub& hub, int stop_fd) {
       static_cast<void>(send_some(client.get(), session.output()));
       return;
     }
-    if (!send_some(client.get(), session.output())) return;
+    if (!send_some(client.get(), session.output()) || session.broken()) return;
 
     const bool reads = !session.stalled() && !session.full() && input.find('\n') == std::string::npos;
     polled.clear();

@@ -6,6 +6,7 @@
 #include "node/server/admin_requests.hpp"
 #include "node/server/node_status.hpp"
 #include "node/server/request_fields.hpp"
+#include "node/server/request_schema.hpp"
 #include "node/server/topic_lookup.hpp"
 #include "node/util/text.hpp"
 
@@ -34,6 +35,19 @@ std::optional<ReceiptLevel> level_from(const std::string& word) {
   if (word == "ordered") return ReceiptLevel::ordered;
   if (word == "all") return ReceiptLevel::all;
   return std::nullopt;
+}
+
+Error out_of_descriptors() {
+  return {Errc::too_large,
+          "the node has no file descriptor left for a subscription: raise its limit (ulimit -n)"};
+}
+
+// The field `name`, or else the decoded field `name`_b64.
+Result<std::string> bytes_in(const Json& request, const std::string& name) {
+  const std::string encoded = text_in(request, (name + "_b64").c_str());
+  if (encoded.empty()) return text_in(request, name.c_str());
+  if (auto decoded = from_base64(encoded)) return std::move(*decoded);
+  return Error{Errc::bad_config, name + "_b64 is not base64"};
 }
 
 // Whom an event is for. `to` is how the id of one member begins.
@@ -86,44 +100,28 @@ void Session::answer_done(Id id) { output_ += envelope(id, "", true); }
 void Session::refuse(Id id, const Error& error, std::string_view t) { answer(id, to_json(error, t), true); }
 
 void Session::on_line(std::string_view line) {
-  const Json request = Json::parse(line, nullptr, false);
-  const bool object = request.is_object();
-  const Id id =
-      object && request.contains("id") && request["id"].is_number_integer() ? request["id"].get<Id>() : 0;
-  if (!object || id <= 0) {
+  auto parsed = parse_json(line);
+  if (!parsed) return refuse(0, parsed.error());
+  Json& request = *parsed;
+  const Id id = request.is_object() ? static_cast<Id>(number_in(request, "id")) : 0;
+  if (id <= 0) {
     return refuse(0, Error{Errc::bad_config,
                            "a request must be one line of JSON with an id of 1 or more, such as "
                            "{\"id\":1,\"do\":\"status\"}"});
   }
+  const auto checked = check_request(request);
+  if (text_in(request, "do") == "pub") return on_pub(id, request, checked);
+  if (!checked) return refuse(id, checked.error());
   on_request(id, request);
 }
 
 void Session::on_request(Id id, const Json& request) {
   const std::string verb = text_in(request, "do");
-  if (verb == "pub") return on_pub(id, request);
   if (verb == "sub") return on_sub(id, request);
   if (verb == "topic") return on_topic(id, request);
   if (verb == "status") return answer(id, status_json(hub_), true);
   if (verb == "net") return answer(id, network_json(hub_), true);
-  if (verb == "unsub" || verb == "pause" || verb == "commit") {
-    const auto found = subscriptions_.find(static_cast<Id>(number_in(request, "sub")));
-    if (found == subscriptions_.end())
-      return refuse(id, Error{Errc::no_such, "this client has no subscription with that id"});
-    if (verb == "commit") return on_commit(id, request, found->second.subscription);
-    if (verb == "unsub") {
-      hub_.remove_subscription(found->second.token);
-      answer_done(found->first);
-      subscriptions_.erase(found);
-    } else {
-      found->second.paused = flag_in(request, "on");
-      if (found->second.paused) {
-        found->second.subscription.pause();
-      } else {
-        found->second.subscription.resume();
-      }
-    }
-    return answer_done(id);
-  }
+  if (verb == "unsub" || verb == "pause" || verb == "commit") return on_subscription_request(id, request);
   if (verb == "topics") {
     for (const TopicInfo& info : hub_.peer().topics()) answer(id, to_json(info), false);
     return answer_done(id);
@@ -170,10 +168,34 @@ void Session::on_request(Id id, const Json& request) {
   }
   if (verb == "set") return on_set(id, request);
   if (verb == "trace") return on_trace(id, request);
-  refuse(id,
-         Error{Errc::bad_config,
-               "'do' must be pub, sub, unsub, commit, pause, topics, topic, status, net, peers, topology, "
-               "trace, metrics, set, leave or close"});
+}
+
+void Session::on_subscription_request(Id id, const Json& request) {
+  const std::string verb = text_in(request, "do");
+  const auto found = subscriptions_.find(static_cast<Id>(number_in(request, "sub")));
+  if (found == subscriptions_.end())
+    return refuse(id, Error{Errc::no_such, "this client has no subscription with that id"});
+  Subscription& subscription = found->second.subscription;
+  if (verb == "commit") return on_commit(id, request, subscription);
+  if (verb == "unsub") {
+    answer_done(found->first);
+    end_subscription(found->first);
+  } else if (flag_in(request, "on")) {
+    subscription.pause();
+    readable_.remove(subscription.poll_fd());
+  } else {
+    if (!readable_.add(subscription.poll_fd(), found->first)) return refuse(id, out_of_descriptors());
+    subscription.resume();
+  }
+  answer_done(id);
+}
+
+void Session::end_subscription(Id id) {
+  const Subscribed& subscribed = subscriptions_.at(id);
+  hub_.remove_subscription(subscribed.token);
+  readable_.remove(subscribed.subscription.poll_fd());
+  unready_.erase(id);
+  subscriptions_.erase(id);
 }
 
 void Session::on_set(Id id, const Json& request) {
@@ -196,31 +218,20 @@ void Session::on_trace(Id id, const Json& request) {
   answer_done(id);
 }
 
-void Session::on_pub(Id id, const Json& request) {
-  std::string payload = text_in(request, "payload");
-  if (const std::string encoded = text_in(request, "payload_b64"); !encoded.empty()) {
-    auto decoded = from_base64(encoded);
-    if (!decoded) return refuse(id, Error{Errc::bad_config, "payload_b64 is not base64"}, "refused");
-    payload = std::move(*decoded);
-  }
-  if (const auto begun = parts_.find(id); begun != parts_.end()) {
-    parts_bytes_ -= begun->second.size();
-    payload.insert(0, begun->second);
-    parts_.erase(begun);
-  }
-  if (flag_in(request, "more")) {
-    if (parts_bytes_ + payload.size() > payload_bytes_max) {
-      return refuse(id, Error{Errc::too_large, "the payload exceeds the maximum size"}, "refused");
-    }
-    parts_bytes_ += payload.size();
-    parts_[id] = std::move(payload);
-    return;
-  }
+void Session::on_pub(Id id, const Json& request, const Result<void>& checked) {
+  const bool more = request.contains("more") && request["more"] != false && !request["more"].is_null();
+  auto payload = parts_.add(id, checked ? bytes_in(request, "payload") : checked.error(), more);
+  if (parts_.overrun())
+    return refuse(0, Error{Errc::too_large, "a client can have 1024 unfinished payloads"});
+  if (!payload) return;
+  if (!*payload) return refuse(id, payload->error(), "refused");
+  auto key = bytes_in(request, "key");
+  if (!key) return refuse(id, key.error(), "refused");
   Publish what;
   what.id = id;
   what.topic = text_in(request, "topic");
-  what.payload = std::move(payload);
-  what.key = text_in(request, "key");
+  what.payload = std::move(**payload);
+  what.key = std::move(*key);
   what.type = text_in(request, "type");
   what.attributes = request.value("attrs", Json::object());
   what.to = text_in(request, "to");
@@ -283,9 +294,6 @@ bool Session::publish(Publish& what) {
 }
 
 void Session::on_sub(Id id, const Json& request) {
-  if (subscriptions_.size() >= subscriptions_max) {
-    return refuse(id, Error{Errc::too_large, "a client can have at most 1000 subscriptions"});
-  }
   if (subscriptions_.find(id) != subscriptions_.end())
     return refuse(id, Error{Errc::conflict, "a subscription with this id already exists"});
   SubscribeOptions options;
@@ -304,12 +312,14 @@ void Session::on_sub(Id id, const Json& request) {
     options.order = contract->order;
   }
   const std::string pattern = text_in(request, "pattern");
+  if (const auto checked = check_composed(hub_.peer(), pattern); !checked) return refuse(id, checked.error());
   auto subscription = hub_.peer().subscribe(pattern, options);
   if (!subscription) return refuse(id, subscription.error());
+  if (!readable_.add(subscription->poll_fd(), id)) return refuse(id, out_of_descriptors());
   const bool wildcard = pattern.find_first_of("+#") != std::string::npos && options.durable.empty() &&
                         options.from.kind() == Start::Kind::now;
-  subscriptions_.emplace(
-      id, Subscribed{std::move(*subscription), pattern, hub_.add_subscription(pattern), false, !wildcard});
+  subscriptions_.emplace(id, Subscribed{std::move(*subscription), pattern, hub_.add_subscription(pattern)});
+  if (wildcard) unready_.insert(id);
 }
 
 void Session::on_commit(Id id, const Json& request, Subscription& subscription) {
@@ -413,44 +423,38 @@ void Session::turn() {
   }
   if (stalled_ && publish(*stalled_)) stalled_.reset();
   std::erase_if(waiting_, [this](Waiting& waiting) { return answered(waiting); });
-  for (auto entry = subscriptions_.begin(); entry != subscriptions_.end();) {
-    auto& [id, subscribed] = *entry;
-    bool closed = false;
-    if (!subscribed.told_ready && all_topics_ready(hub_.peer(), subscribed.pattern)) {
-      subscribed.told_ready = true;
-      Status ready;
-      ready.kind = Status::Kind::ready;
-      ready.topic = subscribed.pattern;
-      answer(id, to_json(ready), false);
+  std::erase_if(unready_, [this](Id id) {
+    Status ready;
+    ready.kind = Status::Kind::ready;
+    ready.topic = subscriptions_.at(id).pattern;
+    if (!all_topics_ready(hub_.peer(), ready.topic)) return false;
+    answer(id, to_json(ready), false);
+    return true;
+  });
+  if (full()) return;
+  for (const Id id : readable_.ready()) poll_subscription(id);
+}
+
+void Session::poll_subscription(Id id) {
+  while (!full()) {
+    const auto items = subscriptions_.at(id).subscription.poll(Duration{0}, items_per_poll);
+    if (!items) {
+      refuse(id, items.error());
+      return end_subscription(id);
     }
-    while (!full() && !closed) {
-      const auto items = subscribed.subscription.poll(Duration{0}, items_per_poll);
-      if (!items) {
-        refuse(id, items.error());
-        closed = true;
-      } else {
-        for (const Item& item : *items) hand_out(id, item);
-        if (items->size() < items_per_poll) break;
-      }
-    }
-    if (closed) hub_.remove_subscription(subscribed.token);
-    entry = closed ? subscriptions_.erase(entry) : std::next(entry);
+    for (const Item& item : *items) hand_out(id, item);
+    if (items->size() < items_per_poll) return;
   }
 }
 
 int Session::timeout_ms() const {
   if (stalled_) return 2;
-  const bool unready = std::any_of(subscriptions_.begin(), subscriptions_.end(),
-                                   [](const auto& entry) { return !entry.second.told_ready; });
-  return unready || !waiting_.empty() ? 20 : -1;
+  return unready_.empty() && waiting_.empty() ? -1 : 20;
 }
 
 void Session::wake_fds(std::vector<int>& fds) const {
   fds.push_back(mailbox_->wake.get());
-  if (full()) return;
-  for (const auto& [id, subscribed] : subscriptions_) {
-    if (!subscribed.paused) fds.push_back(subscribed.subscription.poll_fd());
-  }
+  if (!full()) fds.push_back(readable_.fd());
 }
 
 }  // namespace boato

@@ -2,33 +2,14 @@
 // One client of a peer: its requests in, answers out, as lines of JSON. A request is {"id":1,"do":"pub",...};
 // each answer is {"id":1,"item":{...}}, the last one to a request has "done":true. The items are those of
 // --json. Knows requests and the public API; does not know sockets (serve.hpp).
-//
-// do        asks                                                  answers
-// pub       topic, payload or payload_b64, key, type, attrs,      accepted, then receipt or refused
-//           ttl_us, receipt, copies; to: a member's id or its
-//           beginning, or any: random, nearest, least-loaded, or
-//           members: a predicate on them, or both of these; more:
-//           the payload goes on in the next request of the same id
-//           (a line has a limit)
-// sub       pattern, order, where, show_filtered, from, durable   event, gap, status, until unsub
-// commit    sub, upto: [ids of events], wait                      done; of a durable one: all up to these is
-// taken unsub     sub                                                   done pause     sub, on done topics
-// topic ... topic     topic; create with contract; remove; members;         topic | member ... | error
-//           wait_subs (answers once so many subscribe);            transfer
-//           file and within_us: exports into it; import: from it
-// status    -                                                     node
-// net       -                                                     net
-// peers     -                                                     peer ...
-// topology  within_us                                             topology
-// metrics   -                                                     metric ...
-// set       attrs, of this peer                                   done
-// close     -                                                     done; then the node ends as by TERM
-// admin_requests.hpp lists the requests that change topics, and `leave`.
+// docs/control.md lists the requests.
 #pragma once
 
 #include <boato/peer.hpp>
 
 #include "node/server/hub.hpp"
+#include "node/server/payload_parts.hpp"
+#include "node/server/ready_set.hpp"
 #include "node/util/file_handle.hpp"
 #include "node/util/json.hpp"
 
@@ -37,6 +18,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -54,11 +36,8 @@ struct Mailbox {
 
 class Session {
  public:
-  static constexpr std::size_t payload_bytes_max = std::size_t{17}
-                                                   << 20;  // above what any configuration allows
   static constexpr std::size_t output_bytes_max = std::size_t{1}
                                                   << 20;  // then nothing more is taken in or handed out
-  static constexpr std::size_t subscriptions_max = 1000;
 
   explicit Session(Hub& hub);
   ~Session();
@@ -71,6 +50,8 @@ class Session {
 
   [[nodiscard]] std::string& output() { return output_; }
   [[nodiscard]] bool full() const { return output_.size() >= output_bytes_max; }
+  // The connection must end, because the client has broken a limit.
+  [[nodiscard]] bool broken() const { return parts_.overrun(); }
   // An accepted request comes first: while a publish waits for room no further request is read.
   [[nodiscard]] bool stalled() const { return stalled_.has_value(); }
   // When turn() wants to be called though nothing is readable; -1: not at all.
@@ -93,8 +74,6 @@ class Session {
     Subscription subscription;
     std::string pattern{};
     std::uint64_t token = 0;
-    bool paused = false;
-    bool told_ready = false;  // of a wildcard as a whole; a name is told of by the peer
   };
   struct Waiting {
     Id id = 0;
@@ -109,22 +88,26 @@ class Session {
   void on_request(Id id, const Json& request);
   void on_set(Id id, const Json& request);
   void on_trace(Id id, const Json& request);
-  void on_pub(Id id, const Json& request);
+  void on_pub(Id id, const Json& request, const Result<void>& checked);
   void on_sub(Id id, const Json& request);
   void on_commit(Id id, const Json& request, Subscription& subscription);
   void on_topic(Id id, const Json& request);
   void on_members(Id id, const std::string& name);
   bool publish(Publish& what);  // false: no room yet
+  void on_subscription_request(Id id, const Json& request);
+  void end_subscription(Id id);
+  void poll_subscription(Id id);
   void hand_out(Id id, const Item& item);
   bool answered(Waiting& waiting);
 
   Hub& hub_;
   std::shared_ptr<Mailbox> mailbox_;
   std::string output_;
-  std::map<Id, std::string> parts_;  // payloads that come in several requests
-  std::size_t parts_bytes_ = 0;
+  PayloadParts parts_;
   std::optional<Publish> stalled_;
   std::map<Id, Subscribed> subscriptions_;
+  std::set<Id> unready_;  // wildcards that have not been told `ready` as a whole
+  ReadySet readable_;     // the subscriptions that are not paused
   std::vector<Waiting> waiting_;
 };
 

@@ -2,6 +2,7 @@
 #include "node/server/topic_lookup.hpp"
 
 #include "node/util/text.hpp"
+#include "node/util/unicode.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -33,6 +34,18 @@ std::optional<TopicInfo> lookup_topic(const Peer& peer, const std::string& name)
   }
   if (innermost) innermost->contract.domain = std::exchange(innermost->name, name);
   return innermost;
+}
+
+Result<void> check_composed(const Peer& peer, std::string_view pattern) {
+  const std::string normal = composed(pattern);
+  const auto is_meant = [&](const TopicInfo& info) {
+    return composed(info.name) != info.name && may_match(pattern, info.name);
+  };
+  if (normal == pattern || std::ranges::any_of(peer.topics(), is_meant)) return {};
+  return Error{Errc::bad_name,
+               "'" + printable(pattern) +
+                   "' is not in Unicode's composed form (NFC), and would be another topic than '" +
+                   printable(normal) + "': use the composed name"};
 }
 
 bool all_topics_ready(const Peer& peer, std::string_view pattern) {

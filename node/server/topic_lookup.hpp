@@ -16,4 +16,8 @@ namespace boato {
 // Whether every known topic that the pattern can match is ready.
 [[nodiscard]] bool all_topics_ready(const Peer& peer, std::string_view pattern);
 
+// Refuses a name or pattern that is not in Unicode's composed form (NFC), because it looks like another one.
+// A topic that exists under such a name stays usable. Errors: bad_name.
+[[nodiscard]] Result<void> check_composed(const Peer& peer, std::string_view pattern);
+
 }  // namespace boato

@@ -179,6 +179,7 @@ std::string merged(std::span<const Predicate* const> interests) {
     if (std::ranges::any_of(kept, [&](const Predicate* k) { return covers(*k, *interest); })) continue;
     std::erase_if(kept, [&](const Predicate* k) { return covers(*interest, *k); });
     kept.push_back(interest);
+    if (kept.size() > predicate_terms_max) return "TRUE";  // it also bounds the number of comparisons
   }
   std::string text;
   for (const Predicate* interest : kept) {

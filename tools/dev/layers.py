@@ -41,8 +41,9 @@ ROOMS = {
     "overlay/core": CORE[:-2],
     "overlay/peer_core": CORE[:-1],
     "node/store": ["overlay/link", "overlay/stream"],
-    "node/host": ["include", "node/store"] + CORE,
-    "node": ["node/host", "node/store", "include"],
+    "node/host": ["include", "node/store", "node/util"] + CORE,
+    "node/util": ["include"],
+    "node": ["node/util", "node/host", "node/store", "include"],
     "tools/topo": [],
     "tools/order": CORE,
     "tools/sim": ["tools/topo"] + CORE,
@@ -54,7 +55,7 @@ STRICT = {"node"}
 FOLDERS = {
     "overlay/multicast": ["base", "tree", "repair", "selective", "."],
     "node/host": ["base", "delivery", "publish", "config", "net", "storage", "topics", "inspect", ".", "api"],
-    "node": ["util", "format", "config", "server", "cli", "commands", "."],
+    "node": ["format", "config", "server", "cli", "commands", "."],
     "tools/sim": ["engine", "oracles", "metrics", "baselines", "world", "runner", "campaign", "mutation", "."],
 }
 
@@ -110,7 +111,7 @@ def room_of(path):
     if parts[0] in ("include", "tests"):
         return parts[0]
     if parts[0] == "node":
-        return "/".join(parts[:2]) if parts[1] in ("host", "store") else "node"
+        return "/".join(parts[:2]) if parts[1] in ("host", "store", "util") else "node"
     if parts[0] == "tools":
         return "/".join(parts[:2]) if parts[1] in ("sim", "topo") else "tools"
     return "/".join(parts[:2])

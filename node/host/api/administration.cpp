@@ -4,6 +4,7 @@
 #include <boato/admin.hpp>
 
 #include "node/host/api/peer_impl.hpp"
+#include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/wire/contract.hpp"
 
@@ -181,7 +182,7 @@ Result<RecoveryPlan> plan_recovery(Peer& peer, std::string_view topic, std::stri
 
 Result<void> recover_topic(Peer& peer, const RecoveryPlan& plan, Duration within) {
   const PeerImpl& impl = PeerAccess::impl(peer);
-  const auto deadline = AdminClock::now() + within;
+  const auto deadline = AdminClock::now() + bounded(within);
   const auto configuration = impl.common->inbox.call([&]() -> Result<std::uint64_t> {
     PeerCore& core = impl.host->core();
     if (const auto recovered = core.recover_topic(impl.host->now(), plan.topic, plan.survivor); !recovered)

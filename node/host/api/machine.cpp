@@ -3,6 +3,7 @@
 #include <boato/peer.hpp>
 
 #include "node/host/api/state_comparison.hpp"
+#include "node/util/units.hpp"
 
 #include <algorithm>
 #include <condition_variable>
@@ -157,7 +158,7 @@ Result<std::uint64_t> Machine::read_latest(const std::function<void()>& look, Du
 Result<Machine::Done> Machine::place(Bytes operation, std::string_view type, Duration within,
                                      std::optional<std::uint64_t> expect) {
   State& s = *state_;
-  const auto deadline = std::chrono::steady_clock::now() + within;
+  const auto deadline = std::chrono::steady_clock::now() + bounded(within);
   {
     std::lock_guard lock{s.mutex};
     if (s.fenced) return *s.fenced;
@@ -199,7 +200,7 @@ Result<std::uint64_t> Machine::read(std::uint64_t at_least, const std::function<
                                     Duration within) {
   State& s = *state_;
   std::unique_lock lock{s.mutex};
-  s.changed.wait_for(lock, within, [&] { return s.version >= at_least || s.fenced; });
+  s.changed.wait_for(lock, bounded(within), [&] { return s.version >= at_least || s.fenced; });
   if (s.fenced && s.comparison.astray()) return *s.fenced;  // its state is wrong, not only old
   if (s.version >= at_least) {
     look();

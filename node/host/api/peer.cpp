@@ -3,6 +3,7 @@
 
 #include "node/host/api/administration.hpp"
 #include "node/host/api/peer_impl.hpp"
+#include "node/host/api/validation.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/delivery/subscription_state.hpp"
 #include "node/host/topics/topic_errors.hpp"
@@ -58,7 +59,35 @@ Result<void> read_keys(const Options& options, HostParts& parts) {
   return {};
 }
 
+Result<void> read_options(Options& options, HostParts& parts) {
+  if (sodium_init() < 0) return Error{Errc::internal, "libsodium cannot be initialised on this machine"};
+  auto settings = read_settings(options);
+  if (!settings) return settings.error();
+  parts.settings = std::move(*settings);
+  if (auto read = read_keys(options, parts); !read) return read.error();
+  if (auto encoded = encode_own(options.attributes, parts.attributes); !encoded)
+    return Error{Errc::bad_config, encoded.error().detail};
+  return {};
+}
+
 }  // namespace
+
+Result<void> check_options(Options options) {
+  HostParts parts;
+  return read_options(options, parts);
+}
+
+Result<void> check_declaration(const std::string& name, const Contract& contract) {
+  if ((!is_topic_name(name) && !is_prefix_name(name)) || from_wire_name(to_wire_name(name)) != name)
+    return open_error(Errc::bad_name, name);
+  if (!wire::is_contract(contract))
+    return Error{Errc::too_large,
+                 "the contract of " + name +
+                     " is out of range: a topic has at most 9 replicas, and a domain is a topic name"};
+  if (contract.domain.empty() && !TopicManager::is_supported(contract))
+    return open_error(Errc::not_allowed, name);
+  return {};
+}
 
 Peer::Peer(std::unique_ptr<PeerImpl> impl) : impl_{std::move(impl)} {}
 Peer::Peer(Peer&&) noexcept = default;
@@ -75,14 +104,9 @@ Peer::~Peer() {
 }
 
 Result<Peer> Peer::start(Options options) {
-  if (sodium_init() < 0) return Error{Errc::internal, "libsodium cannot be initialised on this machine"};
-  auto settings = read_settings(options);
-  if (!settings) return settings.error();
   auto impl = std::make_unique<PeerImpl>();
   HostParts parts;
-  if (auto read = read_keys(options, parts); !read) return read.error();
-  if (auto encoded = encode_own(options.attributes, parts.attributes); !encoded)
-    return Error{Errc::bad_config, encoded.error().detail};
+  if (const auto read = read_options(options, parts); !read) return read.error();
 
   Key32 seed{}, link_entropy{};
   randombytes_buf(seed.data(), seed.size());
@@ -112,13 +136,13 @@ Result<Peer> Peer::start(Options options) {
   common->id = parts.identity.id;
   common->incarnation = incarnation;
   common->name = options.name.empty() ? to_text(common->id).substr(0, 8) : options.name;
-  common->payload_max = settings->core.payload_max;
+  common->payload_max = parts.settings.core.payload_max;
   common->home->set_payload_max(common->payload_max);
-  common->outboxes = std::make_shared<OutboxHub>(common->inbox, settings->outbox_bytes_max);
+  common->subscriptions_max = parts.settings.subscriptions_max;
+  common->outboxes = std::make_shared<OutboxHub>(common->inbox, parts.settings.outbox_bytes_max);
   common->delivery = std::make_shared<DeliveryThread>(options.deliver_on);
-  if (parts.restarted) settings->core.expect_guests_for = std::chrono::milliseconds{2500};
+  if (parts.restarted) parts.settings.core.expect_guests_for = std::chrono::milliseconds{2500};
   parts.options = std::move(options);
-  parts.settings = std::move(*settings);
   parts.common = common;
   impl->common = common;
   impl->host = std::make_unique<Host>(std::move(parts));

@@ -6,6 +6,7 @@
 #include "node/host/host.hpp"
 #include "node/host/publish/receivers.hpp"
 #include "node/host/topics/peer_common.hpp"
+#include "node/util/units.hpp"
 #include "overlay/roster/roster.hpp"
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/contract.hpp"
@@ -83,19 +84,20 @@ std::optional<Error> encode(const TopicHandle& topic, const PublishOptions& opti
   }
   const std::string_view own_name = topic.own_name();
   if (!own_name.empty()) event.flags |= wire::event_with_topic;
-  if (!own_name.empty() &&
-      options.to.kind() != Target::Kind::everyone) {  // it decides who wants the event, too
-    const auto named = wire::encode_ext({.content_type = {}, .key = {}, .topic = own_name}, room.ext);
-    event.ext = Bytes{room.ext}.first(*named);
+  if (options.key.size() > key_bytes_max) return too_large("the key", options.key.size(), key_bytes_max);
+  if (options.content_type.size() > wire::content_type_bytes_max)
+    return too_large("the content type", options.content_type.size(), wire::content_type_bytes_max);
+  if (options.to.kind() != Target::Kind::everyone) {  // predicates read these to decide who wants the event
+    const auto size = wire::encode_ext(
+        {.content_type = options.content_type, .key = bytes(options.key), .topic = own_name}, room.ext);
+    if (!size) return Error{size.error(), "the content type is not UTF-8"};
+    event.ext = Bytes{room.ext}.first(*size);
   }
   const auto target = given ? Result<Bytes>{*given} : aim(topic, options.to, event, room.target);
   if (!target) return target.error();
   if (options.key.empty() && options.content_type.empty() && target->empty() && !options.expect &&
       own_name.empty())
     return std::nullopt;
-  if (options.key.size() > key_bytes_max) return too_large("the key", options.key.size(), key_bytes_max);
-  if (options.content_type.size() > wire::content_type_bytes_max)
-    return too_large("the content type", options.content_type.size(), wire::content_type_bytes_max);
   const std::uint64_t only_as =
       options.expect ? std::min(*options.expect, ~std::uint64_t{1}) + 1 : std::uint64_t{0};
   const auto size = wire::encode_ext(
@@ -135,7 +137,7 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
   if (hub.closed()) return Error{Errc::closed, "the peer is closed"};
   bool reserved = hub.reserve(size);
   if (!reserved && wait)
-    reserved = hub.reserve_until(size, std::chrono::steady_clock::now() + options.room_within);
+    reserved = hub.reserve_until(size, std::chrono::steady_clock::now() + bounded(options.room_within));
   if (!reserved) {
     if (hub.closed()) return Error{Errc::closed, "the peer is closed"};
     peer.refused_full.fetch_add(1, std::memory_order_relaxed);

@@ -5,6 +5,7 @@
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/storage/topic_file.hpp"
+#include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/event_topic.hpp"
@@ -87,24 +88,25 @@ Result<Transfer> export_topic(Peer& peer, std::string_view topic, const std::str
   }
   TopicFileWriter writer{file, *head};
   std::map<std::pair<PeerId, std::uint64_t>, std::uint64_t> written;  // last number of each stream
-  const auto read = read_past(peer, topic, Clock::now() + within, done.minority, [&](const Item& item) {
-    if (const Gap* gap = std::get_if<Gap>(&item)) done.missing += gap->last - gap->first + 1;
-    const Event* event = std::get_if<Event>(&item);
-    if (!event) return;
-    ++done.events;
-    const SharedBatch& batch = *EventAccess::batch(*event);
-    std::uint64_t& upto = written[{batch.publisher, batch.incarnation}];
-    if (event->id().seq <= upto) return;
-    writer.add(batch.bytes.bytes());
-    upto = batch.first + batch.events.size() - 1;
-  });
+  const auto read =
+      read_past(peer, topic, Clock::now() + bounded(within), done.minority, [&](const Item& item) {
+        if (const Gap* gap = std::get_if<Gap>(&item)) done.missing += gap->last - gap->first + 1;
+        const Event* event = std::get_if<Event>(&item);
+        if (!event) return;
+        ++done.events;
+        const SharedBatch& batch = *EventAccess::batch(*event);
+        std::uint64_t& upto = written[{batch.publisher, batch.incarnation}];
+        if (event->id().seq <= upto) return;
+        writer.add(batch.bytes.bytes());
+        upto = batch.first + batch.events.size() - 1;
+      });
   if (!read) return read.error();
   if (const auto finished = writer.finish(); !finished) return finished.error();
   return done;
 }
 
 Result<Transfer> import_topic(Peer& peer, const std::string& file, std::string_view name, Duration within) {
-  const auto until = Clock::now() + within;
+  const auto until = Clock::now() + bounded(within);
   const auto from = read_topic_file(file);
   if (!from) return from.error();
   const std::string to{name.empty() ? std::string_view{from->head.name} : name};

@@ -25,6 +25,8 @@ Result<Endpoint> parse_endpoint(std::string_view text) {
                  "'" + out.text + "' is not an address (" + why + "): write host:port or ID@host:port"};
   };
   std::string_view rest = text;
+  if (rest.starts_with("tcp://")) rest.remove_prefix(6);
+  if (rest.find("://") != std::string_view::npos) return bad("the only scheme is tcp://");
   if (const auto at = rest.find('@'); at != std::string_view::npos) {
     PeerId id;
     if (!from_text(rest.substr(0, at), id)) return bad("the part before @ is not a 52-character peer id");

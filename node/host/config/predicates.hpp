@@ -4,6 +4,7 @@
 #pragma once
 
 #include "overlay/interest/explain.hpp"
+#include "overlay/interest/lexer.hpp"
 #include "overlay/interest/limits.hpp"
 #include "overlay/interest/payload_values.hpp"
 #include "overlay/interest/predicate.hpp"

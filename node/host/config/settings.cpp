@@ -1,40 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/config/settings.hpp"
 
+#include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/wire/attributes.hpp"
 
 #include <algorithm>
-#include <charconv>
+#include <limits>
 #include <numeric>
 
 namespace boato {
 namespace {
 
-template <class Number>
-bool read_number(std::string_view& text, Number& value) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc{}) return false;
-  text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-  return true;
-}
-
 template <std::unsigned_integral Number>
 bool read_value(std::string_view text, Number& value) {
-  static constexpr std::pair<std::string_view, unsigned> units[]{
-      {"", 0}, {"B", 0}, {"KiB", 10}, {"MiB", 20}, {"GiB", 30}};
-  std::uint64_t number = 0;
-  if (!read_number(text, number)) return false;
-  for (const auto& [name, shift] : units) {
-    if (text != name || number > (static_cast<Number>(~Number{0}) >> shift)) continue;
-    value = static_cast<Number>(number << shift);
-    return true;
-  }
-  return false;
+  const auto number = parse_count(text) ? parse_count(text) : parse_size(text);
+  // A limit this high is never reached, and arithmetic on it does not overflow.
+  value = static_cast<Number>(std::min(number.value_or(0), std::uint64_t{1} << 48));
+  return number && *number <= std::numeric_limits<Number>::max();
 }
 
 bool read_value(std::string_view text, double& value) {
-  return read_number(text, value) && text.empty() && value >= 0;
+  value = parse_number(text).value_or(-1);
+  return value >= 0;
 }
 
 bool read_value(std::string_view text, bool& value) {
@@ -43,17 +31,9 @@ bool read_value(std::string_view text, bool& value) {
 }
 
 bool read_value(std::string_view text, Duration& value) {
-  static constexpr std::pair<std::string_view, std::int64_t> units[]{
-      {"us", 1},       {"ms", 1000},      {"s", 1000000},    {"min", 60000000},
-      {"m", 60000000}, {"h", 3600000000}, {"d", 86400000000}};
-  std::int64_t number = 0;
-  if (!read_number(text, number) || number < 0) return false;
-  for (const auto& [name, factor] : units) {
-    if (text != name || number > std::numeric_limits<std::int64_t>::max() / factor) continue;
-    value = Duration{number * factor};
-    return true;
-  }
-  return false;
+  const auto duration = parse_duration(text);
+  value = bounded(duration.value_or(Duration{0}));
+  return duration.has_value();
 }
 
 bool read_value(std::string_view text, Rotation& value) {
@@ -193,17 +173,15 @@ std::string nearest(std::string_view name) {
                                    [&](const std::string& known) { return distance(name, known); });
 }
 
-std::vector<std::string> split(std::string_view list) {
-  std::vector<std::string> out;
-  while (!list.empty()) {
-    const auto comma = std::min(list.find(','), list.size());
-    std::string_view item = list.substr(0, comma);
-    while (item.starts_with(' ')) item.remove_prefix(1);
-    while (item.ends_with(' ')) item.remove_suffix(1);
-    if (!item.empty()) out.emplace_back(item);
-    list.remove_prefix(std::min(comma + 1, list.size()));
+// An item may be a list itself, as the ready line prints it.
+std::vector<std::string> split_all(const std::vector<std::string>& lists) {
+  std::vector<std::string> items;
+  for (const std::string& list : lists) {
+    const std::vector<std::string> parts =
+        list.find(',') == std::string::npos ? std::vector{list} : parse_list(list);
+    items.insert(items.end(), parts.begin(), parts.end());
   }
-  return out;
+  return items;
 }
 
 Result<void> apply(Settings& settings, Options& options, const std::string& name, const std::string& value) {
@@ -219,11 +197,11 @@ Result<void> apply(Settings& settings, Options& options, const std::string& name
   } else if (name == "network.key_file") {
     options.network_key_file = value;
   } else if (name == "network.listen") {
-    options.listen = split(value);
+    options.listen = parse_list(value);
   } else if (name == "network.join") {
-    options.join = split(value);
+    options.join = parse_list(value);
   } else if (name == "network.advertise") {
-    for (const std::string& text : split(value)) {
+    for (const std::string& text : parse_list(value)) {
       const auto endpoint = parse_endpoint(text);
       if (!endpoint) return endpoint.error();
       settings.advertise.push_back(*endpoint);
@@ -273,7 +251,7 @@ Result<Settings> read_settings(Options& options) {
   if (options.network.empty())
     return Error{Errc::bad_config, "the network name is empty: omit it to use 'default'"};
 
-  for (const std::string& text : options.listen) {
+  for (const std::string& text : split_all(options.listen)) {
     auto endpoint = parse_endpoint(text);
     if (!endpoint) return endpoint.error();
     if (!endpoint->address)
@@ -286,7 +264,7 @@ Result<Settings> read_settings(Options& options) {
                                           "(boato key new), or set network.open = true"};
     settings.listen.push_back(std::move(*endpoint));
   }
-  for (const std::string& text : options.join) {
+  for (const std::string& text : split_all(options.join)) {
     auto endpoint = parse_endpoint(text);
     if (!endpoint) return endpoint.error();
     if (endpoint->port == 0)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/delivery/subscription_state.hpp"
 
+#include "node/util/units.hpp"
+
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -354,7 +356,7 @@ Result<std::vector<Item>> SubscriptionState::poll(Duration within, std::size_t i
   if (handler_)
     return Error{Errc::not_allowed,
                  "this subscription has a handler: subscribe without a handler to use poll()"};
-  const auto deadline = std::chrono::steady_clock::now() + within;
+  const auto deadline = std::chrono::steady_clock::now() + bounded(within);
   std::vector<Item> items;
   bool drained = false;
   {

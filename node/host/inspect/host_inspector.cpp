@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/inspect/host_inspector.hpp"
 
+#include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/wire/records.hpp"
 
@@ -46,10 +47,10 @@ void HostInspector::start_survey(Time now, Duration within, std::size_t peers_ma
     question = {
         record->tag, {topic.event.publisher, Incarnation{topic.event.incarnation}}, Seq{topic.event.seq}};
   surveys_.push_back(record && topic.replicas
-                         ? std::make_unique<Survey>(now + within, record->replicas.voters(),
+                         ? std::make_unique<Survey>(now + bounded(within), record->replicas.voters(),
                                                     ++last_survey_token_, question, std::move(done))
-                         : std::make_unique<Survey>(now + within, peers_max, ++last_survey_token_, question,
-                                                    std::move(done)));
+                         : std::make_unique<Survey>(now + bounded(within), peers_max, ++last_survey_token_,
+                                                    question, std::move(done)));
   surveys_.back()->start(now, core_, addresses_);
 }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/publish/receipts.hpp"
 
+#include "node/util/units.hpp"
+
 #include <algorithm>
 #include <chrono>
 
@@ -198,7 +200,7 @@ void ReceiptBook::close(const std::string& reason) {
 }
 
 Result<Receipt> ReceiptBook::wait(Seq seq, std::uint32_t copies, Duration within) {
-  const auto deadline = std::chrono::steady_clock::now() + within;
+  const auto deadline = std::chrono::steady_clock::now() + bounded(within);
   std::unique_lock lock{mutex_};
   ++waiting_;
   std::optional<Result<Receipt>> receipt;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/topics/history_feeds.hpp"
 
+#include "node/util/units.hpp"
 #include "overlay/peer_core.hpp"
 #include "overlay/wire/contract.hpp"
 
@@ -73,7 +74,7 @@ void HistoryFeeds::save_cursor(Time now, const SubscriptionState* subscription, 
   if (!feed) return answer->give(Error{Errc::closed, "the subscription is cancelled"});
   report_progress(now, *feed);
   const std::uint64_t number = core_.save(now, feed->topic, feed->reader, forget);
-  saves_.push_back({feed->reader, number, now + within, forget, std::move(answer)});
+  saves_.push_back({feed->reader, number, now + bounded(within), forget, std::move(answer)});
 }
 
 void HistoryFeeds::on_cursor_saved(const Route& route, const TopicNotice& notice) {

@@ -24,13 +24,18 @@ LocalTopics::LocalTopics(PeerCommon& common, PeerCore& core, HostLog& log, DropT
 Result<void> LocalTopics::subscribe(Time now, const std::shared_ptr<SubscriptionState>& subscription,
                                     std::optional<EventFilter> filter) {
   const std::string& pattern = subscription->pattern();
+  if (subscriptions_.feeds().size() >= common_.subscriptions_max)
+    return Error{Errc::too_large, "this peer has reached its limit of " +
+                                      std::to_string(common_.subscriptions_max) +
+                                      " subscriptions (limits.subscriptions_max)"};
   // A pattern that reads history lies within one prefix topic, and is opened like a name.
   const bool wildcard = has_wildcard(pattern) && !subscription->reads_past();
   if (wildcard)
     if (const auto subscribed = core_.subscribe_pattern(now, pattern, subscription->order()); !subscribed)
-      return subscribed.error() == Errc::too_large
-                 ? Error{Errc::too_large, "a peer can subscribe to at most 256 different patterns"}
-                 : open_error(subscribed.error(), pattern);
+      return subscribed.error() == Errc::too_large ? Error{Errc::too_large,
+                                                           "this peer has reached its limit of different "
+                                                           "wildcard patterns (limits.patterns_max)"}
+                                                   : open_error(subscribed.error(), pattern);
   Feed& feed =
       subscriptions_.add_feed(std::make_unique<Feed>(subscription, wildcard, drops_, std::move(filter)));
   if (!wildcard) opener_.open_for_feed(now, feed);

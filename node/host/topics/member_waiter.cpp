@@ -2,6 +2,7 @@
 #include "node/host/topics/member_waiter.hpp"
 
 #include "node/host/publish/receivers.hpp"
+#include "node/util/units.hpp"
 #include "overlay/peer_core.hpp"
 
 #include <utility>
@@ -9,7 +10,7 @@
 namespace boato {
 
 void MemberWaiter::add(Time now, std::shared_ptr<MembersRequest> request) {
-  const Time deadline = now + request->within;
+  const Time deadline = now + bounded(request->within);
   waits_.push_back({std::move(request), deadline});
 }
 

@@ -80,7 +80,7 @@ void SubscriptionTable::attach(TopicTag tag, Feed& feed) {
   if (!gives(provided, requested)) return;  // Dispatcher::on_order_mismatch notifies the feed.
   route.subscribers.push_back(
       {&feed, served_as(provided, requested), domain_filter(route, feed), provisional});
-  mark_interest_changed(route);
+  if (!route.takes_all) mark_interest_changed(route);
   if (!provisional && tag != feed.shadowed) ready_waits_.push_back({&feed, tag});
 }
 
@@ -120,6 +120,7 @@ std::vector<Feed*> SubscriptionTable::update_orders(TopicTag tag) {
   }
   for (const Feed* feed : detached) {
     std::erase_if(subscribers, [&](const Subscriber& s) { return s.feed == feed; });
+    mark_interest_changed(routes_.at(tag));
     cancel_ready_wait(*feed, tag);
   }
   return detached;
@@ -153,6 +154,7 @@ std::shared_ptr<const Predicate> SubscriptionTable::domain_filter(const Route& r
 }
 
 void SubscriptionTable::mark_interest_changed(Route& route) {
+  route.takes_all = false;
   if (!std::exchange(route.interest_changed, true)) changed_interests_.push_back(route.tag);
 }
 
@@ -166,7 +168,8 @@ void SubscriptionTable::flush_interests(Time now) {
     filters.clear();
     for (const Subscriber& subscriber : route.subscribers) filters.push_back(subscriber.filter());
     const bool matches_all = std::ranges::find(filters, nullptr) != filters.end();
-    static_cast<void>(core_.set_interest(now, tag, matches_all ? "TRUE" : merged(filters)));
+    const std::string interest = matches_all ? "TRUE" : merged(filters);
+    route.takes_all = core_.set_interest(now, tag, interest) && interest == "TRUE";
   }
 }
 
@@ -175,16 +178,19 @@ std::vector<LocalInterest> SubscriptionTable::interests(TopicTag tag, std::strin
   const Route* route = find_route(tag);
   if (!route) return out;
   const auto text_of = [](const Predicate* filter) { return filter ? filter->text() : std::string{"TRUE"}; };
+  // Comparing all pairs is quadratic, so only the oldest subscribers are tried as the wider one.
+  const auto candidates =
+      std::span{route->subscribers}.first(std::min<std::size_t>(route->subscribers.size(), 16));
+  std::map<std::string, std::size_t> places;
   for (const Subscriber& subscriber : route->subscribers) {
     const Predicate* filter = subscriber.filter();
     if (filter && name != *route->name && !reaches(*filter, name)) continue;
-    const auto listed = std::ranges::find(out, text_of(filter), &LocalInterest::where);
-    if (listed != out.end()) {
-      ++listed->subscriptions;
+    if (const auto [listed, added] = places.try_emplace(text_of(filter), out.size()); !added) {
+      ++out[listed->second].subscriptions;
       continue;
     }
     LocalInterest interest{text_of(filter), 1, {}};
-    for (const Subscriber& other : route->subscribers) {
+    for (const Subscriber& other : candidates) {
       const Predicate* wider = other.filter();
       if (text_of(wider) == interest.where || (wider && (!filter || !covers(*wider, *filter)))) continue;
       interest.covered_by = text_of(wider);

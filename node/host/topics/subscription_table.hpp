@@ -39,6 +39,7 @@ class SubscriptionTable {
     std::shared_ptr<const std::string> name;  // delivered events share it
     std::vector<Subscriber> subscribers;
     bool interest_changed = false;
+    bool takes_all = false;  // the combined filter is TRUE, so another subscriber cannot widen it
   };
   // A feed that is due to receive the status `ready` for a topic.
   struct ReadyWait {

@@ -2,6 +2,7 @@
 #include "node/host/topics/topic_opener.hpp"
 
 #include "node/host/topics/topic_errors.hpp"
+#include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/interest/topic_interest.hpp"
 #include "overlay/order/strength.hpp"
@@ -38,8 +39,8 @@ void TopicOpener::open_for_publishing(Time now, std::shared_ptr<TopicRequest> re
   PendingOpen& pending = pending_.emplace_back();
   pending.name = request->name;
   pending.queued_at = now;
-  pending.discovery_deadline = now + request->within / 2;
-  pending.deadline = now + request->within;
+  pending.discovery_deadline = now + bounded(request->within) / 2;
+  pending.deadline = now + bounded(request->within);
   pending.request = std::move(request);
   pending.peer = std::move(peer);
 }

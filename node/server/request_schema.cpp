@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/server/request_schema.hpp"
+
+#include "node/server/request_fields.hpp"
+#include "node/util/text.hpp"
+
+#include <algorithm>
+#include <string_view>
+#include <vector>
+
+namespace boato {
+namespace {
+
+enum class FieldType : std::uint8_t { text, count, micros, flag, object, texts };
+
+struct RequestField {
+  std::string_view name;
+  FieldType type = FieldType::text;
+};
+
+struct Verb {
+  std::string_view name;
+  std::vector<RequestField> fields{};
+  std::vector<std::vector<const char*>> exclusive{};  // a request uses at most one field of each list
+};
+
+const std::vector<Verb>& verbs() {
+  using enum FieldType;
+  static const std::vector<Verb> all{
+      {"pub",
+       {{"topic"},
+        {"payload"},
+        {"payload_b64"},
+        {"more", flag},
+        {"key"},
+        {"key_b64"},
+        {"type"},
+        {"attrs", object},
+        {"ttl_us", micros},
+        {"receipt"},
+        {"copies", count},
+        {"expect", count},
+        {"to"},
+        {"any"},
+        {"members"}},
+       {{"payload", "payload_b64"}, {"key", "key_b64"}, {"to", "any"}, {"to", "members"}}},
+      {"sub",
+       {{"pattern"},
+        {"where"},
+        {"order"},
+        {"from"},
+        {"durable"},
+        {"show_filtered", flag},
+        {"optimistic", flag}}},
+      {"unsub", {{"sub", count}}},
+      {"commit", {{"sub", count}, {"upto", texts}, {"wait", flag}}},
+      {"pause", {{"sub", count}, {"on", flag}}},
+      {"topics"},
+      {"topic",
+       {{"topic"},
+        {"create", flag},
+        {"update", flag},
+        {"contract", object},
+        {"remove", flag},
+        {"recover", flag},
+        {"from"},
+        {"force", flag},
+        {"file"},
+        {"import", flag},
+        {"within_us", micros},
+        {"forget"},
+        {"members", flag},
+        {"stores", flag},
+        {"wait_subs", count}},
+       {{"create", "update", "remove", "recover", "file", "forget", "members", "wait_subs"}}},
+      {"status"},
+      {"net"},
+      {"peers"},
+      {"topology", {{"within_us", micros}, {"topic"}, {"publisher"}}},
+      {"trace", {{"within_us", micros}, {"topic"}, {"event"}}},
+      {"metrics"},
+      {"set", {{"attrs", object}}},
+      {"leave", {{"within_us", micros}}},
+      {"close"}};
+  return all;
+}
+
+// What the value would have to be, or nothing if it has the type.
+std::string_view unmet_type(FieldType type, const Json& value) {
+  const auto unless = [](bool holds, std::string_view needed) { return holds ? std::string_view{} : needed; };
+  switch (type) {
+    case FieldType::text: return unless(value.is_string(), "a string");
+    case FieldType::count: return unless(value.is_number_unsigned(), "a whole number from 0");
+    case FieldType::micros:
+      return unless(value.is_number_unsigned() && value.get<std::int64_t>() >= 0,
+                    "a whole number from 0 to 2^63 - 1");
+    case FieldType::flag: return unless(value.is_boolean(), "true or false");
+    case FieldType::object: return unless(value.is_object(), "an object");
+    case FieldType::texts:
+      return unless(value.is_array() &&
+                        std::all_of(value.begin(), value.end(), [](const Json& v) { return v.is_string(); }),
+                    "an array of strings");
+  }
+  return {};
+}
+
+template <class Named>
+std::string names_of(const std::vector<Named>& known) {
+  std::string list;
+  for (const Named& item : known) list.append(list.empty() ? "" : ", ").append(item.name);
+  return list;
+}
+
+Result<void> check_field(const Verb& verb, const std::string& name, const Json& value) {
+  const auto field = std::ranges::find(verb.fields, name, &RequestField::name);
+  if (field == verb.fields.end()) {
+    const std::string shown = printable(name.substr(0, 64));
+    return Error{Errc::bad_config, "'" + std::string{verb.name} + "' has no field '" + shown + "'" +
+                                       (verb.fields.empty() ? "" : "; it has " + names_of(verb.fields))};
+  }
+  const std::string_view needed = value.is_null() ? "" : unmet_type(field->type, value);
+  if (needed.empty()) return {};
+  return Error{Errc::bad_config, "'" + name + "' must be " + std::string{needed} + ", not the " +
+                                     value.type_name() + " " + printable(to_line(value).substr(0, 40))};
+}
+
+Result<void> check_exclusive(const Json& request, const std::vector<const char*>& names) {
+  std::string used;
+  for (const char* name : names) {
+    if (!flag_in(request, name) && number_in(request, name) == 0 && text_in(request, name).empty()) continue;
+    if (!used.empty())
+      return Error{Errc::bad_config, "'" + used + "' cannot be combined with '" + name + "'"};
+    used = name;
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<void> check_request(Json& request) {
+  const std::string name = text_in(request, "do");
+  const auto verb = std::ranges::find(verbs(), name, &Verb::name);
+  if (verb == verbs().end()) return Error{Errc::bad_config, "'do' must be one of " + names_of(verbs())};
+  for (auto field = request.begin(); field != request.end();) {
+    if (field.key() != "id" && field.key() != "do")
+      if (const auto checked = check_field(*verb, field.key(), *field); !checked) return checked;
+    field = field->is_null() ? request.erase(field) : std::next(field);
+  }
+  for (const auto& names : verb->exclusive)
+    if (const auto checked = check_exclusive(request, names); !checked) return checked;
+  return {};
+}
+
+}  // namespace boato
