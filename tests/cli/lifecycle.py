@@ -150,6 +150,15 @@ class Lifecycle(ClusterTest):
         a.restart()
         self.assertEqual(a.info("t")["order"]["needed"], 2)
 
+    def test_the_only_replica_serves_its_topic_after_a_rescue(self):
+        a = Host(self, "a")
+        self.done(a.run("topic", "create", "t", "--durability", "disk"))
+        self.done(a.run("pub", "t", "kept"))
+        a.node.stop()
+        self.done(a.run("doctor", self.lab.path("a"), "--rescue"))
+        a.start()
+        self.assertEqual(a.history("t"), ["kept"])
+
     def test_any_node_removes_a_topic_and_an_absent_replica_does_not_bring_it_back(self):
         a, b, c = self.cluster()
         self.done(a.run("topic", "create", "old", "--durability", "disk"))
