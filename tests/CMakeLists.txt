@@ -189,6 +189,7 @@ if(BOATO_BUILD_TESTS)
   )
 
   boato_test(host SHORT
+    host/addresses_test.cpp
     host/domain_test.cpp
     host/drops_test.cpp
     host/filter_test.cpp

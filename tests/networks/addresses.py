@@ -99,6 +99,16 @@ class Addresses(topology.NetworkTest):
         self.need_advertised(hidden, endpoint(hidden.machine.ip), endpoint(router.ip))
         self.assertIn("no tested peer can dial this node", self.done(hidden.run("doctor", "net")).text)
 
+    def test_a_member_without_any_path_is_reported(self):
+        other = self.net.segment()
+        middle = self.net.machine("middle", self.lan, other).node("--set", "network.relay=false")
+        a, b = (self.net.machine(name, lan).node(join=[middle]) for name, lan in zip("ab", (self.lan, other)))
+        for node in (middle, a, b):
+            node.sub("news")
+        problem = lab.until(lambda: status(a)["problems"], "a reports a problem")[0]
+        self.assertEqual((problem["kind"], problem["peer"]), ("unreachable", b.id))
+        self.assertEqual(a.run("doctor", "net").code, 7)
+
     def test_names_are_resolved_again(self):
         old, new, machine = (self.net.machine(name, self.lan) for name in ("old", "new", "member"))
         hosts = self.give_files(machine, hosts=f"{old.ip} seed.test\n10.1.0.77 me.test\n",
