@@ -44,7 +44,10 @@ class Check {
   }
   bool fine(const char* what) {
     if (db_.trouble() == Trouble::none) return true;
-    say(State::wrong, what, "the database cannot be read: " + db_.why(), refill);
+    say(State::wrong, what, "the database cannot be read: " + db_.why(),
+        db_.trouble() == Trouble::busy   ? "end the process that holds the lock"
+        : db_.trouble() == Trouble::full ? "free disk space"
+                                         : refill);
     return false;
   }
   bool format() {
@@ -188,6 +191,12 @@ void Check::rows() {
 std::vector<Finding> check_store(const std::string& folder, const char* vfs, StoreFacts& facts,
                                  const std::function<void(std::uint64_t)>& progress) {
   return Check{folder, vfs, facts, progress}.run();
+}
+
+Space usable_space(const std::string& folder) {
+  Space space = space_of(folder);
+  space.free += open_to_read(folder, nullptr).free_bytes();
+  return space;
 }
 
 Finding check_space(const Space& space, const SpaceLimits& limits) {

@@ -30,6 +30,8 @@ struct StoreFacts {
 // `progress` is told how many batches have been read since it was last told.
 [[nodiscard]] std::vector<Finding> check_store(const std::string& folder, const char* vfs, StoreFacts& facts,
                                                const std::function<void(std::uint64_t)>& progress = {});
+// The free space of the device, plus the free pages of the store in `folder`.
+[[nodiscard]] Space usable_space(const std::string& folder);
 [[nodiscard]] Finding check_space(const Space& space, const SpaceLimits& limits);
 
 }  // namespace boato

@@ -12,6 +12,8 @@ namespace {
 constexpr int checkpoint_pages =
     1024;  // x 4 KiB = 4 MiB of log: what a reader looks through, and a restart reads
 
+constexpr std::string_view no_space_at_all = "the disk is full, and the reserve is used up";
+
 // SQLite keeps the size of its log for its own hook only.
 int on_wal(void* pages, sqlite3*, const char*, int size) {
   *static_cast<int*>(pages) = size;
@@ -44,7 +46,8 @@ std::optional<Error> LogStore::prepare() {
   const auto lost = [this](const std::string& why) {
     return Error{Errc::conflict, "the store " + options_.folder + " has lost data: " + why};
   };
-  if (!mark_.is_open()) return unreadable("the mark file cannot be opened");
+  if (!mark_.is_open())
+    return unreadable(db_.trouble() == Trouble::none ? "the mark file cannot be opened" : db_.why());
   const auto mark = mark_.read();
   const bool has_tables = db_.number("SELECT count(*) FROM sqlite_master") > 0;
   const auto trouble = [&]() -> std::optional<Error> {
@@ -59,10 +62,8 @@ std::optional<Error> LogStore::prepare() {
     if (auto error = make()) return error;
   }
   sqlite3_wal_hook(db_.raw(), on_wal, &log_pages_);
-  const auto format = db_.number("SELECT format FROM store");
+  if (const auto newer = newer_format(db_)) return unreadable(*newer);
   if (auto error = trouble()) return error;
-  if (format > store_format)
-    return unreadable("it has format " + std::to_string(format) + ", written by a newer version of boato");
   tables_ = Tables{db_};
   // One transaction, so that all of it is of one commit.
   db_.run("BEGIN");
@@ -77,9 +78,11 @@ std::optional<Error> LogStore::prepare() {
   // The mark stands before anything is answered.
   if (!mark_.write({book_.store.incarnation, book_.store.commits, book_.store.arrivals}) || !mark_.sync())
     return unreadable("the mark file cannot be written");
-  reserve_.take();
+  if (fits_reserve(device_space())) reserve_.take();
   look_at_space();
-  return std::nullopt;
+  // From here on the caller retries a commit that finds a lock, and can stop in between.
+  db_.run("PRAGMA busy_timeout=500");
+  return trouble();
 }
 
 std::optional<Error> LogStore::make() {
@@ -101,34 +104,59 @@ void LogStore::fence(const std::string& why) {
   why_ = why;
 }
 
+Space LogStore::device_space() const { return options_.space ? options_.space() : space_of(options_.folder); }
+
+// The reserve must leave space for writes. Otherwise the next commit would release it again.
+bool LogStore::fits_reserve(const Space& device) const {
+  return device.total == 0 || device.free / 2 >= options_.limits.reserve;
+}
+
 void LogStore::look_at_space() {
-  if (no_room_) {
+  Space space = device_space();
+  if (!reserve_.held() && fits_reserve(space)) {
     reserve_.take();
-    no_room_ = !reserve_.held();
+    space = device_space();
   }
-  full_ =
-      no_room_ || options_.limits.too_little(options_.space ? options_.space() : space_of(options_.folder));
+  if (reserve_.held()) no_room_ = false;
+  full_ = no_room_ || options_.limits.too_little(space);
+  if (!full_) return;
+  // The database file never shrinks, so the device does not show what retention has freed.
+  const std::uint64_t reusable = db_.free_bytes();
+  space.free += reusable;
+  if (reusable >= options_.limits.reserve) no_room_ = false;
+  full_ = no_room_ || options_.limits.too_little(space);
+  if (db_.trouble() != Trouble::none) roll_back();
 }
 
 bool LogStore::commit(std::span<const Persist> batches, std::vector<Persisted>& answers) {
   answers.clear();
   if (!settle()) return false;
   look_at_space();
-  const bool had_room = !no_room_;
+  if (fenced_) return false;
+  const bool took_events = !full_, had_reserve = reserve_.held();
   if (attempt(batches, answers)) return true;
-  if (!give_way()) return false;
-  if (!had_room) return fence("the disk is full, even for essential writes"), false;
-  // What must be kept is written into the room of the reserve, events are refused.
+  const bool out_of_space = db_.trouble() == Trouble::full;
+  if (!roll_back() || !out_of_space || (!took_events && !had_reserve)) return false;
+  // The second attempt refuses events, and has the space of the reserve for the other writes.
   if (attempt(batches, answers)) return true;
-  return fence(db_.why()), false;
+  roll_back();
+  return false;
 }
 
-// After a transaction that did not go in. Where the device is full, whatever the probe says, SQLite has taken
-// all of it back, and so does the book; everything else is the end.
-bool LogStore::give_way() {
-  if (db_.trouble() != Trouble::full || !db_.roll_back()) return fence(db_.why()), false;
+void LogStore::release_reserve() {
   reserve_.let_go();
   no_room_ = full_ = true;
+}
+
+// Undoes a transaction that found a full device or a lock. Any other error fences the store.
+bool LogStore::roll_back() {
+  const Trouble trouble = db_.trouble();
+  if (!db_.roll_back()) return fence(db_.why()), false;
+  why_ = trouble == Trouble::full ? std::string{no_space_at_all}
+                                  : "another process holds a lock on " + database_path(options_.folder);
+  if (trouble == Trouble::full) release_reserve();
+  if (!std::exchange(in_transaction_, false)) return true;
+  risen_.clear();
   orders_.forget();
   if (const auto wrong = book_.load(tables_)) return fence(*wrong), false;
   // Logs that were made in it are not there.
@@ -136,11 +164,16 @@ bool LogStore::give_way() {
   return true;
 }
 
+bool LogStore::begin() {
+  in_transaction_ = db_.run("BEGIN IMMEDIATE");
+  return in_transaction_;
+}
+
 bool LogStore::attempt(std::span<const Persist> batches, std::vector<Persisted>& answers) {
   answers.clear();
   const StoreCounts before = counts_;
   const auto seen_before = seen_;
-  db_.run("BEGIN IMMEDIATE");
+  if (!begin()) return false;
   for (const Persist& batch : batches) {
     // Monotonic time of this process; what passed before it is told by AdvanceClock.
     if (seen_ && batch.now > *seen_)
@@ -160,7 +193,6 @@ bool LogStore::attempt(std::span<const Persist> batches, std::vector<Persisted>&
     }
     return true;
   }
-  risen_.clear();
   counts_ = before;
   seen_ = seen_before;
   answers.clear();
@@ -171,26 +203,35 @@ bool LogStore::end_commit() {
   book_.save_touched(tables_);
   db_.run("COMMIT");
   if (db_.trouble() != Trouble::none) return false;
+  in_transaction_ = false;
   ++counts_.commits;
   mark_due_ = true;
   return true;
 }
 
 bool LogStore::settle() {
-  if (fenced_ || !std::exchange(mark_due_, false)) return !fenced_;
+  if (fenced_ || !mark_due_) return !fenced_;
   // The mark of the commit before is synced now, that of this one with the next.
   const MarkSlot mark{book_.store.incarnation, book_.store.commits, book_.store.arrivals};
-  if ((mark_.unsynced() && !mark_.sync()) || !mark_.write(mark)) fence("the mark file cannot be written");
-  return !fenced_;
+  if (mark_.unsynced() && !mark_.sync()) return fence("the mark file cannot be written"), false;
+  mark_due_ = !mark_.write(mark);
+  if (!mark_due_) return true;
+  if (!mark_.out_of_space()) return fence("the mark file cannot be written"), false;
+  // A copy-on-write file system needs space even to overwrite a block.
+  release_reserve();
+  why_ = no_space_at_all;
+  return false;
 }
 
 bool LogStore::idle() {
-  if (!settle()) return false;
-  if (retaining_) {
-    db_.run("BEGIN IMMEDIATE");
-    retain();
-    if (!end_commit() && !give_way()) return false;
+  if (settle() && retaining_) {
+    if (begin()) retain();
+    if (!in_transaction_ || !end_commit()) {
+      roll_back();
+      retaining_ = false;  // the next commit continues
+    }
   }
+  if (full_ && !fenced_) look_at_space();
   if (settle() && mark_.unsynced() && !mark_.sync()) fence("the mark file cannot be synced");
   return !fenced_;
 }
@@ -203,9 +244,10 @@ bool LogStore::checkpoint() {
   const int code =
       sqlite3_wal_checkpoint_v2(db_.raw(), nullptr, SQLITE_CHECKPOINT_PASSIVE, &log_pages_, nullptr);
   // Without room the database does not grow, and the log keeps what it holds.
-  if (code != SQLITE_OK && code != SQLITE_BUSY && (code & 0xff) != SQLITE_FULL)
-    fence(std::string{"a checkpoint failed: "} + sqlite3_errmsg(db_.raw()));
-  if (code == SQLITE_OK) log_pages_ = 0;
+  if (db_.note(code))
+    log_pages_ = 0;
+  else if (!db_.roll_back())
+    fence("a checkpoint failed: " + db_.why());
   return !fenced_;
 }
 
@@ -218,9 +260,8 @@ void LogStore::quarantine(RowId id, const Fault& fault) {
   stream->faults.push_back(fault);
   ++counts_.quarantined;
   if (!settle()) return;
-  db_.run("BEGIN IMMEDIATE");
-  tables_.save(id, fault);
-  if (!end_commit()) give_way();  // without room it is found again by the next reader
+  if (begin()) tables_.save(id, fault);
+  if (!in_transaction_ || !end_commit()) roll_back();  // without room it is found again by the next reader
 }
 
 bool LogStore::holds(const StreamRow& stream, const IndexEntry& entry) {

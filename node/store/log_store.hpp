@@ -51,10 +51,11 @@ class LogStore {
   LogStore& operator=(const LogStore&) = delete;
   ~LogStore();
 
-  // Keeps all of these in one transaction, or none. False: the store is fenced now, nothing is answered.
+  // Keeps all of these in one transaction, or none. False: nothing is answered, and why() has the reason.
+  // Unless the store is fenced, it was locked or had no space at all, and the same call may succeed later.
   [[nodiscard]] bool commit(std::span<const Persist> batches, std::vector<Persisted>& answers);
   // After the answers of a commit have gone out: its mark. The next commit does it if nobody has. False:
-  // fenced.
+  // fenced, or no space for the mark.
   bool settle();
   // The writer falls idle: syncs the mark, and lets go what retention no longer keeps. False: fenced.
   bool idle();
@@ -75,7 +76,7 @@ class LogStore {
   void fence(const std::string& why);
 
   [[nodiscard]] bool fenced() const { return fenced_; }
-  [[nodiscard]] const std::string& why() const { return why_; }  // fenced, or what was wrong at opening
+  [[nodiscard]] const std::string& why() const { return why_; }  // fenced, or the last commit failed
   [[nodiscard]] bool full() const { return full_; }
   [[nodiscard]] std::uint64_t incarnation() const { return book_.store.incarnation; }
   [[nodiscard]] const StoreCounts& counts() const { return counts_; }
@@ -87,8 +88,12 @@ class LogStore {
   std::optional<Error> make();
 
   bool attempt(std::span<const Persist> batches, std::vector<Persisted>& answers);
+  bool begin();
   bool end_commit();
-  bool give_way();
+  bool roll_back();
+  void release_reserve();
+  [[nodiscard]] Space device_space() const;
+  [[nodiscard]] bool fits_reserve(const Space& device) const;
   void look_at_space();
 
   std::optional<Refusal> apply(const OpenLog& op);
@@ -139,6 +144,7 @@ class LogStore {
   bool full_ = false;
   bool no_room_ = false;   // a write found none: no events until the probe and the reserve say otherwise
   bool mark_due_ = false;  // of the last commit
+  bool in_transaction_ = false;  // the book may be ahead of the database
   bool fenced_ = false;
   bool retaining_ = false;  // more to let go than one transaction took
   int log_pages_ = 0;       // in the log of SQLite since the last checkpoint

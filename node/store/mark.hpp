@@ -35,6 +35,7 @@ class MarkFile {
   bool write(const MarkSlot& slot);
   bool sync();
   [[nodiscard]] bool unsynced() const { return unsynced_; }
+  [[nodiscard]] bool out_of_space() const { return file_.out_of_space(); }
   [[nodiscard]] bool is_open() const { return file_.is_open(); }
 
  private:

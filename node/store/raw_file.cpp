@@ -3,9 +3,16 @@
 
 #include <sqlite3.h>
 
+#include <algorithm>
 #include <vector>
 
 namespace boato {
+namespace {
+
+// SQLite's Unix layer takes the length of a write modulo 128 KiB.
+constexpr std::size_t raw_write_bytes_max = std::size_t{64} << 10;
+
+}  // namespace
 
 struct RawFile::Open {
   std::vector<std::max_align_t> room;
@@ -26,7 +33,8 @@ RawFile::RawFile(const std::string& path, const char* vfs, Mode mode) {
   open->room.resize(static_cast<std::size_t>(system->szOsFile) / sizeof(std::max_align_t) + 1);
   // The file systems of SQLite want a whole path that ends with two zeros.
   open->name.resize(static_cast<std::size_t>(system->mxPathname) + 2);
-  if (system->xFullPathname(system, path.c_str(), system->mxPathname, open->name.data()) != SQLITE_OK) return;
+  const int resolved = system->xFullPathname(system, path.c_str(), system->mxPathname, open->name.data());
+  if (resolved != SQLITE_OK && resolved != SQLITE_OK_SYMLINK) return;
   // A super-journal is the kind of file that SQLite opens without locks and names as it is told.
   const int kind = SQLITE_OPEN_SUPER_JOURNAL;
   const int flags =
@@ -41,8 +49,29 @@ bool RawFile::read(std::uint64_t offset, std::span<std::byte> out) {
 }
 
 bool RawFile::write(std::uint64_t offset, Bytes bytes) {
-  return file_ && file_->io().xWrite(file_->file(), bytes.data(), static_cast<int>(bytes.size()),
-                                     static_cast<sqlite3_int64>(offset)) == SQLITE_OK;
+  int code = file_ ? SQLITE_OK : SQLITE_CANTOPEN;
+  for (std::size_t done = 0; code == SQLITE_OK && done < bytes.size(); done += raw_write_bytes_max) {
+    const std::size_t size = std::min(raw_write_bytes_max, bytes.size() - done);
+    code = file_->io().xWrite(file_->file(), bytes.data() + done, static_cast<int>(size),
+                              static_cast<sqlite3_int64>(offset) + static_cast<sqlite3_int64>(done));
+  }
+  out_of_space_ = code == SQLITE_FULL;
+  return code == SQLITE_OK;
+}
+
+bool RawFile::allocate(std::uint64_t size) {
+  if (!file_) return false;
+  // The Unix layer answers a size hint with posix_fallocate, if the file has a chunk size. Written zeros are
+  // slower, and a compressing file system assigns no blocks to them.
+  int chunk = 1;
+  auto hint = static_cast<sqlite3_int64>(size);
+  if (file_->io().xFileControl(file_->file(), SQLITE_FCNTL_CHUNK_SIZE, &chunk) == SQLITE_OK &&
+      file_->io().xFileControl(file_->file(), SQLITE_FCNTL_SIZE_HINT, &hint) != SQLITE_OK)
+    return false;
+  const std::vector<std::byte> zeros(raw_write_bytes_max);
+  for (std::uint64_t at = this->size(); at < size; at += zeros.size())
+    if (!write(at, Bytes{zeros}.first(std::min<std::uint64_t>(zeros.size(), size - at)))) return false;
+  return true;
 }
 
 bool RawFile::truncate(std::uint64_t size) {

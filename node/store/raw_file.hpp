@@ -22,17 +22,21 @@ class RawFile {
   // False: less is there, or it cannot be read.
   bool read(std::uint64_t offset, std::span<std::byte> out);
   bool write(std::uint64_t offset, Bytes bytes);
+  // Grows the file to `size` with blocks that the device has really assigned.
+  bool allocate(std::uint64_t size);
   bool truncate(std::uint64_t size);
   bool sync();
   [[nodiscard]] std::uint64_t size();
+  // Whether the last write failed because the device is full.
+  [[nodiscard]] bool out_of_space() const { return out_of_space_; }
 
  private:
   struct Open;
   struct Close {
     void operator()(Open* open) const;
   };
-  std::string path_;  // SQLite keeps a pointer to it
   std::unique_ptr<Open, Close> file_;
+  bool out_of_space_ = false;
 };
 
 }  // namespace boato

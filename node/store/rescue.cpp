@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/rescue.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <cerrno>
+#include <cstring>
 #include <map>
 #include <optional>
 
@@ -164,6 +168,16 @@ bool Rescue::flush() {
 }
 
 }  // namespace
+
+std::optional<std::string> rescue_obstacle(const std::string& folder) {
+  const std::string path = database_path(folder);
+  for (const std::string& file : {path, path + "-wal", path + "-shm"})
+    if (::access(file.c_str(), R_OK) != 0 && errno != ENOENT) return file + ": " + std::strerror(errno);
+  Database db = open_to_read(folder, nullptr);
+  if (auto newer = newer_format(db)) return newer;
+  if (db.trouble() == Trouble::busy || db.trouble() == Trouble::full) return db.why();
+  return std::nullopt;
+}
 
 bool rescue(const std::string& from, const char* vfs, LogStore& into, RescueReport& report,
             const std::function<void(RowId, RowId)>& progress) {

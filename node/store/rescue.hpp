@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 namespace boato {
@@ -20,6 +21,10 @@ struct RescueReport {
   std::uint64_t refused = 0;              // batches that check, and leave more holes than a stream may have
   std::uint64_t unreadable = 0;           // places that SQLite cannot read
 };
+
+// The reason why the store must not be rescued: it has a newer format, or it cannot be read for a cause
+// other than damage.
+[[nodiscard]] std::optional<std::string> rescue_obstacle(const std::string& folder);
 
 // Reads `from`, which nobody has open, and writes into `into`. `progress` is told the place now and then.
 // False: `into` is fenced.

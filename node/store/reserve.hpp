@@ -4,10 +4,8 @@
 
 #include "node/store/raw_file.hpp"
 
-#include <algorithm>
 #include <cstdint>
 #include <string>
-#include <vector>
 
 namespace boato {
 
@@ -16,22 +14,22 @@ class Reserve {
   Reserve(const std::string& path, const char* vfs, std::uint64_t bytes)
       : file_{path, vfs, RawFile::Mode::read_write}, bytes_{bytes} {}
 
-  // Takes the room, if it is not held. Written in zeros: a sparse file would hold nothing back. Without room
-  // for it nothing is held.
+  // Allocates the file anew, because a copy of it may be sparse. It holds all of its size or nothing.
   void take() {
-    const std::uint64_t has = file_.size();
-    if (has >= bytes_) return;
-    const std::vector<std::byte> zeros(std::min<std::uint64_t>(bytes_, 1 << 20));
-    for (std::uint64_t at = has; at < bytes_; at += zeros.size())
-      if (!file_.write(at, Bytes{zeros}.first(std::min<std::uint64_t>(zeros.size(), bytes_ - at))))
-        return let_go();
+    let_go();
+    held_ = file_.allocate(bytes_);
+    if (!held_) let_go();
   }
-  void let_go() { file_.truncate(0); }
-  [[nodiscard]] bool held() { return file_.size() >= bytes_; }
+  void let_go() {
+    file_.truncate(0);
+    held_ = bytes_ == 0;
+  }
+  [[nodiscard]] bool held() const { return held_; }
 
  private:
   RawFile file_;
   std::uint64_t bytes_;
+  bool held_ = file_.size() >= bytes_;
 };
 
 }  // namespace boato

@@ -57,6 +57,9 @@ Database open_to_write(const std::string& folder, const char* vfs) {
   // FULL: NORMAL loses the last commits when the power goes. The writer makes checkpoints when it has time.
   // journal_mode answers a row, which run() leaves.
   db.run("PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=0");
+  // Some builds of SQLite zero deleted pages through the WAL, so retention would need space to free space.
+  // A WAL that has grown behind a slow reader returns its space when it restarts.
+  db.run("PRAGMA secure_delete=FAST; PRAGMA journal_size_limit=16777216");
   int keep = 1;  // the log file stays when the last connection closes: no file is made or removed in use
   if (db.trouble() == Trouble::none) sqlite3_file_control(db.raw(), "main", SQLITE_FCNTL_PERSIST_WAL, &keep);
   return db;
@@ -64,6 +67,12 @@ Database open_to_write(const std::string& folder, const char* vfs) {
 
 Database open_to_read(const std::string& folder, const char* vfs) {
   return prepared(folder, Database::Mode::read_only, vfs);
+}
+
+std::optional<std::string> newer_format(Database& db) {
+  const std::int64_t format = db.number("SELECT format FROM store");
+  if (format <= store_format) return std::nullopt;
+  return "it has format " + std::to_string(format) + ", written by a newer version of boato";
 }
 
 bool make_tables(Database& db) { return db.run(tables); }

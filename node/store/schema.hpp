@@ -5,6 +5,7 @@
 
 #include "node/store/sqlite.hpp"
 
+#include <optional>
 #include <string>
 
 namespace boato {
@@ -19,6 +20,9 @@ inline constexpr std::int64_t store_format = 1;  // a database of another format
 [[nodiscard]] Database open_to_write(const std::string& folder, const char* vfs);
 // A connection that only reads.
 [[nodiscard]] Database open_to_read(const std::string& folder, const char* vfs);
+
+// The reason why this version must leave the database alone, if its format is newer.
+[[nodiscard]] std::optional<std::string> newer_format(Database& db);
 
 // Makes the tables of a new database, inside a transaction of the caller.
 bool make_tables(Database& db);

@@ -1,13 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/sqlite.hpp"
 
-#include "overlay/base/check.hpp"
-
 #include <sqlite3.h>
 
+#include <cerrno>
 #include <cstring>
 
 namespace boato {
+namespace {
+
+// SQLite reports a full device as an I/O error when the WAL index grows, and an exceeded quota always.
+bool is_out_of_space(int code, int system_error) {
+  return code == SQLITE_IOERR_SHMSIZE || (code == SQLITE_IOERR_WRITE && system_error == EDQUOT);
+}
+
+// The errno of the last failed call on the WAL, else on any file. sqlite3_system_errno() is 0 after a
+// failed commit.
+int last_system_error(sqlite3* db) {
+  int error = 0;
+  sqlite3_file* wal = nullptr;
+  sqlite3_file_control(db, "main", SQLITE_FCNTL_JOURNAL_POINTER, static_cast<void*>(&wal));
+  if (wal != nullptr && wal->pMethods != nullptr)
+    wal->pMethods->xFileControl(wal, SQLITE_FCNTL_LAST_ERRNO, &error);
+  return error != 0 ? error : sqlite3_system_errno(db);
+}
+
+}  // namespace
 
 Database::Database(const std::string& path, Mode mode, const char* vfs) {
   const int flags =
@@ -29,8 +47,14 @@ Database::~Database() { sqlite3_close_v2(db_); }
 bool Database::note(int code) {
   if (code == SQLITE_OK || code == SQLITE_ROW || code == SQLITE_DONE) return true;
   if (trouble_ != Trouble::none) return false;
+  why_ = db_ != nullptr && sqlite3_errcode(db_) != SQLITE_OK ? sqlite3_errmsg(db_) : sqlite3_errstr(code);
+  const bool from_system = (code & 0xff) == SQLITE_IOERR || (code & 0xff) == SQLITE_CANTOPEN;
+  const int system_error = from_system && db_ != nullptr ? last_system_error(db_) : 0;
+  if (system_error != 0) why_ += std::string{" ("} + std::strerror(system_error) + ')';
   switch (code & 0xff) {
     case SQLITE_FULL: trouble_ = Trouble::full; break;
+    case SQLITE_BUSY:
+    case SQLITE_PROTOCOL: trouble_ = Trouble::busy; break;
     case SQLITE_CORRUPT:
     case SQLITE_NOTADB:
     case SQLITE_FORMAT:
@@ -38,9 +62,8 @@ bool Database::note(int code) {
     case SQLITE_CONSTRAINT:  // we look before we write, so what is there is not what was found
     case SQLITE_MISMATCH:
     case SQLITE_TOOBIG: trouble_ = Trouble::damaged; break;
-    default: trouble_ = Trouble::failed;
+    default: trouble_ = is_out_of_space(code, system_error) ? Trouble::full : Trouble::failed;
   }
-  why_ = db_ != nullptr && sqlite3_errcode(db_) != SQLITE_OK ? sqlite3_errmsg(db_) : sqlite3_errstr(code);
   return false;
 }
 
@@ -53,8 +76,12 @@ std::int64_t Database::number(const char* sql) {
   return statement.first() ? static_cast<std::int64_t>(statement.u64(0)) : 0;
 }
 
+std::uint64_t Database::free_bytes() {
+  return static_cast<std::uint64_t>(number("PRAGMA freelist_count") * number("PRAGMA page_size"));
+}
+
 bool Database::roll_back() {
-  BOATO_CHECK(trouble_ == Trouble::full);
+  if (trouble_ != Trouble::full && trouble_ != Trouble::busy) return false;
   if (sqlite3_get_autocommit(db_) == 0 &&
       sqlite3_exec(db_, "ROLLBACK", nullptr, nullptr, nullptr) != SQLITE_OK)
     return false;

@@ -21,6 +21,7 @@ namespace boato {
 enum class Trouble : std::uint8_t {
   none,
   full,     // no room on the device: the transaction can be rolled back, nothing is lost
+  busy,     // another process holds a lock: the transaction can be rolled back, nothing is lost
   damaged,  // what was read is not a database of ours
   failed,   // reading, writing or syncing failed: what the device holds is not known
 };
@@ -50,13 +51,17 @@ class Database {
   void read_on() {
     if (trouble_ == Trouble::damaged) trouble_ = Trouble::none;
   }
-  // After trouble `full`: takes the transaction back, and the connection may be used again. False: it cannot.
+  // After trouble `full` or `busy`: rolls the transaction back, and the connection may be used again.
+  // False: the trouble is of another kind, or the rollback failed.
   bool roll_back();
+  // The size of the free pages. SQLite reuses them before it grows the file.
+  [[nodiscard]] std::uint64_t free_bytes();
   [[nodiscard]] sqlite3* raw() { return db_; }
+  // Records the result of a call on raw(). True: it is no error.
+  bool note(int code);
 
  private:
   friend class Statement;
-  bool note(int code);  // true: it is none
 
   sqlite3* db_ = nullptr;
   Trouble trouble_ = Trouble::none;

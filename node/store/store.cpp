@@ -134,7 +134,9 @@ void Store::write_loop() {
   std::unique_lock lock{mutex_};
   for (;;) {
     const auto work = [this] { return !waiting_.empty() || !faults_.empty() || lost_ || ending_; };
-    if (idle) {
+    if (idle && view_.full && !view_.failed) {
+      write_work_.wait_for(lock, config_.retry_after, work);  // the operator may free space
+    } else if (idle) {
       write_work_.wait(lock, work);
     } else {
       idle = !write_work_.wait_for(lock, config_.idle_after, work);
@@ -149,7 +151,7 @@ void Store::write_loop() {
     for (const Persist& batch : group) note_slots(batch);
     if (!group.empty()) {
       idle = false;
-      if (log_->commit(group, answers))
+      if (commit(group, answers))
         for (Persisted& answer : answers) on_answer_(std::move(answer));
       log_->settle();
     }
@@ -163,6 +165,7 @@ void Store::write_loop() {
     lock.lock();
     view_.counts = log_->counts();
     view_.full = log_->full();
+    view_.blocked = false;
     if (log_->fenced() && !view_.failed) {
       view_.failed = true;
       view_.why = log_->why();
@@ -178,6 +181,21 @@ void Store::write_loop() {
     }
     if (ending_ && waiting_.empty() && faults_.empty()) return;
   }
+}
+
+// Retries while the store is locked or has no space at all. Answers keep their order, so nothing overtakes.
+bool Store::commit(const std::vector<Persist>& group, std::vector<Persisted>& answers) {
+  while (!log_->commit(group, answers)) {
+    if (!log_->checkpoint()) return false;  // a restarted WAL needs no new space
+    std::unique_lock lock{mutex_};
+    view_.blocked = true;
+    view_.why = log_->why();
+    if (write_work_.wait_for(lock, config_.retry_after, [this] { return ending_; })) {
+      log_->fence(view_.why);
+      return false;
+    }
+  }
+  return true;
 }
 
 void Store::note_slots(const Persist& batch) {

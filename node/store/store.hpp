@@ -30,6 +30,7 @@ struct StoreConfig {
   std::size_t waiting_bytes_max = std::size_t{64} << 20;  // not yet committed; beyond it submit() refuses
   std::size_t reads_max = 256;                            // that wait
   std::chrono::milliseconds idle_after{10};               // the mark is synced, and the log of SQLite emptied
+  std::chrono::milliseconds retry_after{500};  // a blocked commit, and the free space of a full store
 };
 
 class Store {
@@ -54,7 +55,8 @@ class Store {
     StoreCounts counts;
     std::uint64_t incarnation = 0;
     bool full = false, failed = false;
-    std::string why;  // it has failed
+    bool blocked = false;  // a commit waits for a lock or for space
+    std::string why;       // it has failed or is blocked
     std::size_t waiting_bytes = 0;
   };
   [[nodiscard]] View view() const;
@@ -65,6 +67,7 @@ class Store {
   void write_loop();
   void read_loop();
   std::vector<Persist> gather();
+  bool commit(const std::vector<Persist>& group, std::vector<Persisted>& answers);
   void note_slots(const Persist& batch);
   void tell_failed();
 

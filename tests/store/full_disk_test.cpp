@@ -58,6 +58,21 @@ TEST(FullDisk, AWriteThatFindsNoRoomIsTakenBackAndPromisesGoIntoTheReserve) {
   EXPECT_THAT(read_all(reader).pieces, ElementsAre(Piece{1, 1, 1}, Piece{1, 2, 1}));
 }
 
+TEST(FullDisk, ACommitWithoutAnyRoomSucceedsLater) {
+  Lab lab;
+  lab.start();
+  const LogMeta meta{1, std::string(200'000, 'c'), {2, {}, {}}, {}, 0, "", 0};  // larger than the reserve
+  lab.disk.set_capacity(lab.disk.used());
+  EXPECT_FALSE(lab.keep(SaveMeta{slot, meta}));
+  EXPECT_FALSE(lab.store->fenced());
+
+  lab.disk.set_capacity(lab.disk.used() + (std::uint64_t{8} << 20));
+  ASSERT_TRUE(lab.keep(SaveMeta{slot, meta}, lab.append({1, 1, 1}))) << lab.store->why();
+  EXPECT_THAT(lab.refusals(), IsEmpty());
+  LogReader reader = lab.reader();
+  EXPECT_EQ(reader.logs()->front().meta, meta);
+}
+
 TEST(FullDisk, RetentionThatFindsNoRoomIsPutOff) {
   Lab lab;
   lab.start();
@@ -85,7 +100,7 @@ TEST(FullDisk, AtAnyTimeLosesNothingThatWasAcknowledged) {
         kept = model.work(lab) && lab.store->idle();
         if (kept && model.rng.chance(0.3)) kept = lab.store->checkpoint();
       }
-      // Without room even for promises it is fenced, and what was asked is open.
+      // Without room even for promises the commit fails, and what was asked is open.
       if (!kept || model.rng.chance(0.3)) {
         lab.store.reset();
         lab.disk.heal();
