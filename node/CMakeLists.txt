@@ -10,11 +10,13 @@ set(host_sources
   host/api/network_state.cpp
   host/api/peer.cpp
   host/api/state_comparison.cpp
+  host/api/storage.cpp
   host/api/subscription.cpp
   host/api/topic.cpp
   host/api/transfer.cpp
   host/base/addresses.cpp
   host/base/drop_table.cpp
+  host/base/durable_files.cpp
   host/config/admission.cpp
   host/config/identity_file.cpp
   host/config/key_print.cpp
@@ -31,6 +33,7 @@ set(host_sources
   host/host.cpp
   host/host_attributes.cpp
   host/host_close.cpp
+  host/inspect/descriptor_watch.cpp
   host/inspect/event_tree.cpp
   host/inspect/host_inspector.cpp
   host/inspect/network_monitor.cpp
@@ -186,11 +189,12 @@ if(program_sources AND TARGET boato_host)
   find_package(nlohmann_json REQUIRED)
   find_package(tomlplusplus REQUIRED)
   pkg_check_modules(utf8proc REQUIRED IMPORTED_TARGET libutf8proc)
+  pkg_check_modules(microhttpd REQUIRED IMPORTED_TARGET libmicrohttpd>=0.9.75)
   add_executable(boato_node ${program_sources})
   set_target_properties(boato_node PROPERTIES OUTPUT_NAME boato)
   target_include_directories(boato_node PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(boato_node PRIVATE boato_host boato_store boato_warnings CLI11::CLI11 spdlog::spdlog
-    nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus PkgConfig::utf8proc)
+    nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus PkgConfig::utf8proc PkgConfig::microhttpd PkgConfig::sodium)
   # The package has the parser as a shared library; its header compiles all of it unless told so.
   target_compile_definitions(boato_node PRIVATE TOML_HEADER_ONLY=0)
   boato_unity(boato_node)

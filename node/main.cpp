@@ -4,6 +4,7 @@
 #include "node/cli/arguments.hpp"
 #include "node/cli/beside.hpp"
 #include "node/commands/commands.hpp"
+#include "node/host/base/process.hpp"
 
 #include <signal.h>
 
@@ -47,7 +48,9 @@ Exit run_command(const Arguments& arguments, Report& report) {
 }
 
 Exit run(int argc, char** argv) {
+  occupy_standard_descriptors();
   ::signal(SIGPIPE, SIG_IGN);  // a reader that goes is an ordinary end
+  ::signal(SIGXFSZ, SIG_IGN);  // a write beyond the file size limit fails, and is reported
   run_program_beside(argc, argv);
   const auto parsed = parse_arguments(argc, argv);
   if (const Exit* exit = std::get_if<Exit>(&parsed)) return *exit;

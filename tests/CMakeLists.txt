@@ -200,6 +200,7 @@ if(BOATO_BUILD_TESTS)
     host/outbox_signing_test.cpp
     host/parts_test.cpp
     host/prefix_test.cpp
+    host/process_test.cpp
     host/publish_test.cpp
     host/receipts_test.cpp
     host/state_comparison_test.cpp
@@ -250,6 +251,10 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(inputs cli cli/inputs.py)
     boato_script_test(status cli cli/status.py)
     boato_script_test(problems cli cli/problems.py)
+    boato_script_test(host cli cli/host.py)
+    boato_script_test(store cli cli/store.py)
+    boato_script_test(full_disk cli cli/full_disk.py)
+    set_tests_properties(cli.full_disk PROPERTIES SKIP_RETURN_CODE 77)
     boato_script_test(guests cli cli/guests.py)
     boato_script_test(durable cli cli/durable.py)
     boato_script_test(lifecycle cli cli/lifecycle.py)

@@ -8,6 +8,7 @@
 #include <boato/network.hpp>
 #include <boato/peer.hpp>
 #include <boato/result.hpp>
+#include <boato/storage.hpp>
 #include <boato/subscription.hpp>
 #include <boato/topic.hpp>
 #include <boato/transfer.hpp>

@@ -22,7 +22,7 @@ struct Transfer {
 // Writes everything that the replicas keep of the topic at this moment. The file is there whole or not at
 // all. Without a quorum it writes what the reachable replicas keep. Errors: no_such, not_allowed (not on
 // disk), no_quorum (no replica is reachable, or the quorum was lost during the export), bad_config (the file
-// cannot be written), timeout.
+// cannot be written, or exists and is neither empty nor an earlier export), timeout.
 [[nodiscard]] Result<Transfer> export_topic(Peer& peer, std::string_view topic, const std::string& file,
                                             Duration within);
 

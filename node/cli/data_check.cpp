@@ -92,6 +92,14 @@ void leftovers(const std::string& folder, std::vector<Finding>& findings) {
   }
 }
 
+void store_link(const std::string& folder, std::vector<Finding>& findings) {
+  const std::string path = folder + "/store";
+  struct stat facts {};
+  if (::lstat(path.c_str(), &facts) == 0 && !is_there(path))
+    findings.push_back({State::wrong, "store link", path + " is a symbolic link to a missing folder",
+                        "mount the volume that holds the store, or remove the link"});
+}
+
 }  // namespace
 
 std::vector<Finding> check_folder(const std::string& folder) {
@@ -101,6 +109,7 @@ std::vector<Finding> check_folder(const std::string& folder) {
   findings.push_back(incarnation(folder));
   network_keys(folder, findings);
   leftovers(folder, findings);
+  store_link(folder, findings);
   return findings;
 }
 

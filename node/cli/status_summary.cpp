@@ -127,6 +127,8 @@ Rows warnings(const Json& status, const Json& counters) {
   if (!status.value("joined", false)) rows.push_back({"warning", "this node has not joined an overlay"});
   for (const Json& problem : status.value("problems", Json::array()))
     rows.push_back({"warning", printable(problem.value("detail", ""))});
+  if (const std::string reason = status.value("store_reason", ""); !reason.empty())
+    rows.push_back({"warning", printable("store " + status.value("store", "") + ": " + reason)});
   for (const Symptom& symptom : symptoms) {
     if (const std::uint64_t count = total(counters, symptom.counter); count > 0)
       rows.push_back({"warning", std::string{symptom.meaning} + ": " + std::to_string(count)});

@@ -2,16 +2,20 @@
 #include "node/cli/store_rescue.hpp"
 
 #include "node/format/progress.hpp"
+#include "node/host/base/durable_files.hpp"
 #include "node/host/config/identity_file.hpp"
 #include "node/store/rescue.hpp"
 #include "node/util/text.hpp"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <utility>
 
 namespace boato {
@@ -48,34 +52,61 @@ Exit tell(const RescueReport& found, const std::string& old, Report& report) {
   return found.no_room > 0 ? Exit::refused : Exit::done;
 }
 
+Result<RescueReport> copy_store(const std::string& from, LogStoreOptions into, Report& report) {
+  const auto store = LogStore::open(std::move(into));
+  if (!store) return store.error();
+  RescueReport found;
+  Progress progress{report, "rows scanned"};
+  RowId seen = 1;
+  const bool whole = rescue(from, nullptr, **store, found,
+                            [&](RowId place, RowId) { progress.add(place - std::exchange(seen, place)); });
+  progress.end();
+  if (!whole) return Error{Errc::internal, "the new store cannot be written: " + (*store)->why()};
+  return found;
+}
+
+// Gives `store` the name `old`, and `fresh` the name `store`.
+Result<void> swap_stores(const std::string& store, const std::string& fresh, const std::string& old) {
+  const auto failure = [&] {
+    return Error{Errc::internal, store + " cannot be moved: " + std::strerror(errno)};
+  };
+  if (::rename(store.c_str(), old.c_str()) != 0) return failure();
+  if (::rename(fresh.c_str(), store.c_str()) != 0) {
+    const Error error = failure();
+    static_cast<void>(::rename(old.c_str(), store.c_str()));
+    return error;
+  }
+  if (!sync_parent(store)) return failure();
+  return {};
+}
+
 }  // namespace
 
+// The new store is built beside the old one, so a rescue that fails or is interrupted changes nothing.
 Exit rescue_store(const std::string& folder, Report& report) {
-  const std::string store = folder + "/store";
+  std::string store = folder + "/store";
   if (!is_there(store)) return report.error(Exit::no_such, Errc::no_such, "there is no store in " + folder);
   const auto data = DataFolder::open(folder);
   if (!data) return report.error(data.error());
-  std::string old = store + ".lost-1";
+  if (const auto obstacle = rescue_obstacle(store))
+    return report.error(Error{Errc::not_allowed, "the store " + store + " is left unchanged: " + *obstacle});
+  std::error_code ignored;
+  // The new store stays on the device that a symbolic link leads to.
+  if (std::filesystem::is_symlink(store, ignored)) store = std::filesystem::canonical(store, ignored);
+  std::string old = store + ".lost-1", fresh = store + ".rescue-XXXXXX";
   for (int n = 2; is_there(old); ++n) old = store + ".lost-" + std::to_string(n);
   const auto now = std::chrono::duration_cast<std::chrono::microseconds>(
       std::chrono::system_clock::now().time_since_epoch());
   const auto incarnation = data->next_incarnation(static_cast<std::uint64_t>(now.count()));
   if (!incarnation) return report.error(incarnation.error());
-  if (::rename(store.c_str(), old.c_str()) != 0 || ::mkdir(store.c_str(), 0700) != 0)
-    return report.error(Exit::fault, Errc::internal, store + " cannot be moved: " + std::strerror(errno));
-  LogStoreOptions options;
-  options.folder = store;
-  options.fresh_incarnation = incarnation->raw();
-  const auto into = LogStore::open(std::move(options));
-  if (!into) return report.error(into.error());
-  RescueReport found;
-  Progress progress{report, "rows scanned"};
-  RowId seen = 1;
-  const bool whole = rescue(old, nullptr, **into, found,
-                            [&](RowId place, RowId) { progress.add(place - std::exchange(seen, place)); });
-  progress.end();
-  if (!whole) return report.error(Exit::fault, Errc::internal, store + ": " + (*into)->why());
-  return tell(found, old, report);
+  if (::mkdtemp(fresh.data()) == nullptr)
+    return report.error(Exit::fault, Errc::internal, fresh + " cannot be created: " + std::strerror(errno));
+  static_cast<void>(!::truncate(reserve_path(store).c_str(), 0));  // the new store takes its own reserve
+  const auto found = copy_store(store, {.folder = fresh, .fresh_incarnation = incarnation->raw()}, report);
+  const auto swapped = found ? swap_stores(store, fresh, old) : found.error();
+  if (swapped) return tell(*found, old, report);
+  std::filesystem::remove_all(fresh, ignored);
+  return report.error(swapped.error());
 }
 
 }  // namespace boato

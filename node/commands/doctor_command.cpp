@@ -115,7 +115,7 @@ Exit run_doctor(const Arguments& arguments, const Config& config, Report& report
     doctor.tell({State::ok, "store", "none: this peer keeps events in memory"});
     return doctor.end(nullptr);
   }
-  doctor.tell(check_space(space_of(store), SpaceLimits{}));
+  doctor.tell(check_space(usable_space(store), SpaceLimits{}));
   StoreFacts facts;
   Progress progress{report, "batches checked"};
   const auto findings = check_store(store, nullptr, facts, [&](std::uint64_t more) { progress.add(more); });

@@ -20,6 +20,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/eventfd.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -184,10 +185,11 @@ std::optional<Exit> NodeRun::hear_all() {
   const auto declared = hub_->topic(topic_of_all, Contract{});
   if (!declared) return report_.error(declared.error());
   auto heard = peer_->subscribe(topic_of_all, {}, [log = log_](const Item& item) {
-    if (const auto* event = std::get_if<Event>(&item))
-      log->line("info", "node.broadcast",
-                Json{{"peer", to_text(event->id().publisher)},
-                     {"reason", printable(event->text().substr(0, broadcast_shown_max))}});
+    const auto* event = std::get_if<Event>(&item);
+    if (event == nullptr) return;
+    const std::string_view shown = event->text().substr(0, broadcast_shown_max);
+    log->line("info", "node.broadcast",
+              Json{{"peer", to_text(event->id().publisher)}, {"reason", printable(shown, Lines::keep)}});
   });
   if (!heard) return report_.error(heard.error());
   to_all_ = std::move(*heard);
@@ -262,15 +264,18 @@ Exit NodeRun::drain(Signals& signals) {
     if (polled[1].revents == 0) continue;
     const int signal = signals.take();
     if (signal != SIGINT && signal != SIGTERM) continue;
-    if (server_) ::unlink(server_->path().c_str());
-    report_.say("stopped immediately; unsent events are lost");
+    if (server_) server_->remove_socket();
+    if (takes_output(STDERR_FILENO, 100)) report_.say("stopped immediately; unsent events are lost");
     ::_exit(code(Exit::lost));
   }
   closing.join();
   metrics_.reset();
   server_.reset();
+  if (*closed && (*closed)->unsent == 0) return Exit::done;
+  // A blocked stderr must not keep the node from ending.
+  if (!log_->flush() || !takes_output(STDERR_FILENO, 100))
+    return *closed ? Exit::lost : exit_for(closed->error().code);
   if (!*closed) return report_.error(closed->error());
-  if ((*closed)->unsent == 0) return Exit::done;
   return report_.error(
       Exit::lost, Errc::timeout,
       std::to_string((*closed)->unsent) + " accepted events were not acknowledged by any other peer");
@@ -283,10 +288,14 @@ Exit NodeRun::run(Signals& signals) {
   if (const auto exit = declare_topics()) return *exit;
   if (const auto exit = hear_all()) return *exit;
   hub_->set_joined();
-  say_ready();
+  log_->flush();
+  // The ready line waits until stdout takes it, so that signals are handled meanwhile.
+  pollfd polled[2] = {{signals.fd(), POLLIN, 0}, {STDOUT_FILENO, POLLOUT, 0}};
   while (true) {
-    pollfd polled{signals.fd(), POLLIN, 0};
-    ::poll(&polled, 1, 10'000);
+    if (::poll(polled, 2, 10'000) > 0 && polled[1].revents != 0) {
+      polled[1].fd = -1;
+      say_ready();
+    }
     log_->unfold();
     hub_->drop_idle_topics();
     const int signal = signals.take();
@@ -299,6 +308,11 @@ Exit NodeRun::run(Signals& signals) {
 
 Exit run_node(const Arguments& arguments, const Config& config, Report& report) {
   Signals signals{SIGINT, SIGTERM, SIGHUP, SIGUSR1};
+  // Each link and each subscription needs a descriptor. The low default only protects users of select().
+  if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    files.rlim_cur = files.rlim_max;
+    ::setrlimit(RLIMIT_NOFILE, &files);
+  }
   return NodeRun{arguments, config, report}.run(signals);
 }
 

@@ -4,29 +4,12 @@
 #include "node/format/item_json.hpp"
 #include "node/util/text.hpp"
 
-#include <poll.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
 
 namespace boato {
-
-bool write_all(int fd, std::string_view text) {
-  while (!text.empty()) {
-    const ssize_t wrote = ::write(fd, text.data(), text.size());
-    if (wrote >= 0) {
-      text.remove_prefix(static_cast<std::size_t>(wrote));
-    } else if (errno == EAGAIN) {
-      // Somebody who shares the descriptor has made it non-blocking.
-      pollfd wait{fd, POLLOUT, 0};
-      ::poll(&wait, 1, -1);
-    } else if (errno != EINTR) {
-      return false;
-    }
-  }
-  return true;
-}
 
 void Output::flush() {
   if (!gone_ && !buffer_.empty() && !write_all(STDOUT_FILENO, buffer_)) {

@@ -5,6 +5,7 @@
 #include <boato/result.hpp>
 
 #include "node/util/exit_code.hpp"
+#include "node/util/file_handle.hpp"
 #include "node/util/json.hpp"
 
 #include <string>
@@ -55,8 +56,5 @@ class Report {
   std::string command_;
   bool json_, quiet_, verbose_;
 };
-
-// Writes all of it to a descriptor, also if it takes several turns. False: it cannot, and errno says why.
-bool write_all(int fd, std::string_view text);
 
 }  // namespace boato

@@ -140,8 +140,7 @@ Result<void> Host::start() {
     core_->recover(now_, std::move(store_->state()));
     store_->start({[this](const Persisted& answer) { core_->on_persisted(monotonic_now(), answer); },
                    [this] {
-                     log_->line(now_, LinkId{}, "store.sync_failed",
-                                {.level = "error", .reason = store_->why()});
+                     store_->tick(now_, *log_);
                      core_->on_store_failed(monotonic_now());
                    },
                    [this](const HostStore::Read& read) {
@@ -318,6 +317,8 @@ void Host::tick() {
   now_ = monotonic_now();
   network_->tick(now_);
   inspector_->on_tick(now_);
+  descriptors_.tick(now_, *log_);
+  if (store_) store_->tick(now_, *log_);
   if (phase_ != Phase::running) return;
   const bool seeds_changed = seeds_->tick(now_);
   const wire::AddressList addresses = own_addresses_->update(now_, seeds_->addresses(), seeds_changed);

@@ -9,6 +9,7 @@
 
 #include "node/host/base/drop_table.hpp"
 #include "node/host/config/settings.hpp"
+#include "node/host/inspect/descriptor_watch.hpp"
 #include "node/host/inspect/host_inspector.hpp"
 #include "node/host/inspect/network_monitor.hpp"
 #include "node/host/net/discovery.hpp"
@@ -75,6 +76,7 @@ class Host {
   [[nodiscard]] std::optional<Error> catalog_failure() const {
     return catalog_ ? catalog_->failure() : std::nullopt;
   }
+  [[nodiscard]] StoreStatus store_status() const { return store_ ? store_->status() : StoreStatus{}; }
   [[nodiscard]] bool restarted() const { return parts_.restarted; }
   Result<void, Errc> remove_topic(std::string_view name);  // its handles are closed when this returns
 
@@ -126,6 +128,7 @@ class Host {
   bool again_ = false;        // more to do without waiting for a socket
   HostInspector::CoreCounters counts_{};
   DropTable drops_;
+  DescriptorWatch descriptors_;
   std::vector<std::variant<Delivery, GapNotice, TopicNotice>> deliveries_;  // of this turn, in order
 
   Phase phase_ = Phase::running;

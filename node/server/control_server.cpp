@@ -3,6 +3,7 @@
 
 #include "node/server/control_path.hpp"
 #include "node/server/serve.hpp"
+#include "node/util/json.hpp"
 
 #include <poll.h>
 #include <sys/eventfd.h>
@@ -15,6 +16,36 @@
 #include <cstring>
 
 namespace boato {
+namespace {
+
+// Removes the socket that a killed node has left. Any other file, and a socket in use, is an error.
+Result<void> clear_socket_path(const std::string& path, const sockaddr_un& address, const std::string& name) {
+  struct stat facts {};
+  if (::lstat(path.c_str(), &facts) != 0) return {};
+  if (!S_ISSOCK(facts.st_mode))
+    return Error{Errc::bad_config, "cannot create the control socket " + path +
+                                       ": it exists and is not a socket; remove it, or choose another path"};
+  const FileHandle probe{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
+  if (probe && (::connect(probe.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 ||
+                errno == EAGAIN))
+    return Error{Errc::conflict, "a node named " + name + " is already running (" + path +
+                                     " answers); give this one another --name"};
+  if (errno != ENOENT && (errno != ECONNREFUSED || ::unlink(path.c_str()) != 0))
+    return Error{Errc::bad_config, "cannot replace the socket " + path + ": " + std::strerror(errno)};
+  return {};
+}
+
+constexpr const char* no_descriptors = "the node has run out of file descriptors (ulimit -n)";
+
+void turn_away(const FileHandle& client, const std::string& reason) {
+  pollfd request{client.get(), POLLIN, 0};
+  ::poll(&request, 1, 100);  // a client whose request cannot be sent would not read the reason
+  const Json error{{"t", "error"}, {"code", "would_block"}, {"detail", reason + "; try again later"}};
+  const std::string line = to_line(Json{{"id", 0}, {"done", true}, {"item", error}}) + '\n';
+  static_cast<void>(::send(client.get(), line.data(), line.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
+}
+
+}  // namespace
 
 Result<std::unique_ptr<ControlServer>> ControlServer::start(const std::string& name, Hub& hub) {
   std::unique_ptr<ControlServer> server{new ControlServer{hub}};
@@ -27,17 +58,16 @@ Result<std::unique_ptr<ControlServer>> ControlServer::start(const std::string& n
                                        "); set BOATO_SOCKET or XDG_RUNTIME_DIR to a shorter one"};
   }
   std::memcpy(address.sun_path, path->data(), path->size());
-  if (connect_socket(*path)) {
-    return Error{Errc::conflict, "a node named " + name + " is already running (" + *path +
-                                     " answers); give this one another --name"};
-  }
-  ::unlink(path->c_str());  // what a node that was killed has left
+  if (const auto cleared = clear_socket_path(*path, address, name); !cleared) return cleared.error();
   server->listener_ = FileHandle{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
   server->stop_ = FileHandle{::eventfd(0, EFD_CLOEXEC)};
-  if (::bind(server->listener_.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
+  server->spare_ = FileHandle{::eventfd(0, EFD_CLOEXEC)};
+  if (!server->listener_ || !server->stop_ ||
+      ::bind(server->listener_.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
     return Error{Errc::bad_config, "cannot create the control socket " + *path + ": " + std::strerror(errno)};
   }
   server->path_ = *path;
+  ::lstat(path->c_str(), &server->socket_file_);
   if (::chmod(path->c_str(), 0600) != 0 || ::listen(server->listener_.get(), 2 * clients_max) != 0) {
     return Error{Errc::bad_config, "cannot open the control socket " + *path + ": " + std::strerror(errno)};
   }
@@ -50,7 +80,27 @@ ControlServer::~ControlServer() {
   if (stop_) static_cast<void>(!::write(stop_.get(), &one, sizeof one));
   if (acceptor_.joinable()) acceptor_.join();
   for (Client& client : clients_) client.thread.join();
-  if (!path_.empty()) ::unlink(path_.c_str());
+  remove_socket();
+}
+
+void ControlServer::remove_socket() const {
+  struct stat facts {};
+  if (::lstat(path_.c_str(), &facts) == 0 && facts.st_dev == socket_file_.st_dev &&
+      facts.st_ino == socket_file_.st_ino)
+    ::unlink(path_.c_str());
+}
+
+// Frees a descriptor for long enough to tell one waiting client why it is not served.
+void ControlServer::refuse_for_descriptors() {
+  spare_.close();
+  FileHandle client{::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC)};
+  pollfd stop{stop_.get(), POLLIN, 0};
+  if (client)
+    turn_away(client, no_descriptors);
+  else
+    ::poll(&stop, 1, 100);  // the connection stays in the queue: rest instead of spinning
+  client.close();
+  spare_ = FileHandle{::eventfd(0, EFD_CLOEXEC)};
 }
 
 void ControlServer::accept_clients() {
@@ -61,17 +111,16 @@ void ControlServer::accept_clients() {
     reap();
     FileHandle client{::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC)};
     if (!client) {
-      // Out of descriptors: the connection stays in the queue, so look again a little later instead of
-      // spinning.
-      if (errno == EMFILE || errno == ENFILE) ::poll(polled + 1, 1, 100);
+      if (errno == EMFILE || errno == ENFILE) refuse_for_descriptors();
       continue;
     }
     if (!same_user(client.get())) continue;
+    if (!FileHandle{::eventfd(0, EFD_CLOEXEC)}) {  // the session needs a descriptor too
+      turn_away(client, no_descriptors);
+      continue;
+    }
     if (clients_.size() >= clients_max) {
-      constexpr std::string_view full =
-          "{\"id\":0,\"done\":true,\"item\":{\"t\":\"error\",\"code\":\"would_block\",\"detail\":\"the node "
-          "has reached its limit of 64 clients; try again later\"}}\n";
-      static_cast<void>(::send(client.get(), full.data(), full.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
+      turn_away(client, "the node has reached its limit of 64 clients");
       continue;
     }
     Client& added = clients_.emplace_back();

@@ -7,6 +7,8 @@
 #include "node/server/hub.hpp"
 #include "node/util/file_handle.hpp"
 
+#include <sys/stat.h>
+
 #include <atomic>
 #include <list>
 #include <memory>
@@ -26,6 +28,7 @@ class ControlServer {
   ControlServer& operator=(const ControlServer&) = delete;
 
   [[nodiscard]] const std::string& path() const { return path_; }
+  void remove_socket() const;  // unless another file has taken its place
 
  private:
   struct Client {
@@ -34,11 +37,13 @@ class ControlServer {
   };
   explicit ControlServer(Hub& hub) : hub_{hub} {}
   void accept_clients();
+  void refuse_for_descriptors();
   void reap();
 
   Hub& hub_;
   std::string path_;
-  FileHandle listener_, stop_;
+  struct stat socket_file_ {};
+  FileHandle listener_, stop_, spare_;
   std::list<Client> clients_;  // the acceptor's
   std::thread acceptor_;
 };

@@ -2,9 +2,12 @@
 #include "node/server/metrics_server.hpp"
 
 #include <boato/network.hpp>
+#include <boato/storage.hpp>
 
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
+
+#include <microhttpd.h>
 
 #include <arpa/inet.h>
 #include <netdb.h>
@@ -13,23 +16,27 @@
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
 #include <map>
-#include <vector>
+#include <utility>
 
 namespace boato {
 namespace {
 
 using Clock = std::chrono::steady_clock;
 
-std::string response(int status, std::string_view reason, const std::string& body,
-                     std::string_view type = "text/plain; charset=utf-8") {
-  return "HTTP/1.1 " + std::to_string(status) + ' ' + std::string{reason} +
-         "\r\nContent-Type: " + std::string{type} + "\r\nContent-Length: " + std::to_string(body.size()) +
-         "\r\nConnection: close\r\n\r\n" + body;
-}
+constexpr unsigned http_clients_max = 64;              // more wait in the kernel's queue
+constexpr std::chrono::seconds http_client_within{5};  // for its request and for taking the answer
+constexpr std::size_t http_client_bytes_max = 16384;   // for the headers of a request and its response
+
+struct HttpAnswer {
+  unsigned status = MHD_HTTP_OK;
+  std::string body;
+  const char* type = "text/plain; charset=utf-8";
+};
 
 std::string number_text(double value) {
   std::array<char, 40> text{};
@@ -49,6 +56,94 @@ std::string label_text(const std::string& value) {
     out += c;
   }
   return out;
+}
+
+std::string metrics_text(Hub& hub) {
+  // All lines of one name have to stand together.
+  std::map<std::string, std::string> by_name;
+  for (const Metric& metric : hub.peer().metrics()) {
+    std::string& text = by_name[metric.name];
+    if (text.empty()) {
+      const bool counter =
+          metric.name.size() > 6 && metric.name.compare(metric.name.size() - 6, 6, "_total") == 0;
+      text = "# TYPE " + metric.name + (counter ? " counter\n" : " gauge\n");
+    }
+    text += metric.name;
+    for (const auto& label : metric.labels) {
+      text += (&label == &metric.labels.front() ? '{' : ',') + label.first + "=\"" +
+              label_text(label.second) + '"';
+    }
+    if (!metric.labels.empty()) text += '}';
+    text += ' ' + number_text(metric.value) + '\n';
+  }
+  std::string text;
+  for (const auto& [name, lines] : by_name) text += lines;
+  return text;
+}
+
+HttpAnswer health(Hub& hub) {
+  // The answer comes from the loop; if that hangs there is none, which a health check takes for what it is.
+  const auto from = Clock::now();
+  const StoreStatus store = store_status(hub.peer());
+  if (Clock::now() - from >= std::chrono::seconds{1})
+    return {MHD_HTTP_SERVICE_UNAVAILABLE, "the event loop took more than 1 s to respond\n"};
+  if (store.state == StoreStatus::State::failed)
+    return {MHD_HTTP_SERVICE_UNAVAILABLE, "the store has failed: " + store.reason + '\n'};
+  return {MHD_HTTP_OK, "ok\n"};
+}
+
+HttpAnswer readiness(Hub& hub) {
+  bool ready = hub.joined();
+  std::string reasons = ready ? "" : "not joined to an overlay yet\n";
+  for (const NetworkProblem& problem : network_state(hub.peer()).problems) {
+    ready = ready && !problem.severe;
+    reasons += std::string{to_string(problem.kind)} + ": " + printable(problem.detail) + '\n';
+  }
+  if (const StoreStatus store = store_status(hub.peer()); !store.reason.empty()) {
+    ready = ready && store.state == StoreStatus::State::full;  // it still forwards events and serves history
+    reasons += "store " + std::string{to_string(store.state)} + ": " + printable(store.reason) + '\n';
+  }
+  return ready ? HttpAnswer{MHD_HTTP_OK, "ready\n" + reasons}
+               : HttpAnswer{MHD_HTTP_SERVICE_UNAVAILABLE, reasons};
+}
+
+HttpAnswer answer_to(Hub& hub, std::string_view method, std::string_view path) {
+  if (method != "GET" && method != "HEAD") return {MHD_HTTP_METHOD_NOT_ALLOWED, "only GET is supported\n"};
+  // A server must accept the absolute form of a target (RFC 9112, section 3.2.2).
+  if (constexpr std::string_view scheme = "http://"; path.starts_with(scheme))
+    path.remove_prefix(std::min(path.find('/', scheme.size()), path.size()));
+  if (path == "/metrics") return {MHD_HTTP_OK, metrics_text(hub), "text/plain; version=0.0.4; charset=utf-8"};
+  if (path == "/healthz") return health(hub);
+  if (path == "/readyz") return readiness(hub);
+  return {MHD_HTTP_NOT_FOUND, "not found; the paths are /metrics, /healthz and /readyz\n"};
+}
+
+// The library calls this after the headers, for each part of a body, and at the end of the request.
+MHD_Result on_http_request(void* hub, MHD_Connection* connection, const char* path, const char* method,
+                           const char*, const char*, std::size_t* body_bytes, void** request_state) {
+  if (std::exchange(*request_state, hub) == nullptr || std::exchange(*body_bytes, 0) > 0) return MHD_YES;
+  HttpAnswer answer = answer_to(*static_cast<Hub*>(hub), method, path);
+  MHD_Response* response =
+      MHD_create_response_from_buffer(answer.body.size(), answer.body.data(), MHD_RESPMEM_MUST_COPY);
+  if (response == nullptr) return MHD_NO;
+  MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, answer.type);
+  // One request for each connection: an idle client then holds no place.
+  MHD_add_response_header(response, MHD_HTTP_HEADER_CONNECTION, "close");
+  if (answer.status == MHD_HTTP_METHOD_NOT_ALLOWED)
+    MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, "GET, HEAD");
+  const MHD_Result queued = MHD_queue_response(connection, answer.status, response);
+  MHD_destroy_response(response);
+  return queued;
+}
+
+// The library's own timeout restarts with each byte, so a slow client could keep its place for ever.
+void on_http_connection(void* deadlines, MHD_Connection* connection, void**,
+                        MHD_ConnectionNotificationCode code) {
+  auto& by_connection = *static_cast<MetricsServer::Deadlines*>(deadlines);
+  if (code == MHD_CONNECTION_NOTIFY_STARTED)
+    by_connection[connection] = Clock::now() + http_client_within;
+  else
+    by_connection.erase(connection);
 }
 
 std::string real_address(int fd) {
@@ -82,17 +177,25 @@ Result<std::unique_ptr<MetricsServer>> MetricsServer::start(const std::string& a
   if (::getaddrinfo(host.c_str(), whole.substr(colon + 1).c_str(), &hints, &found) != 0) return wrong;
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{found, &::freeaddrinfo};
 
-  std::unique_ptr<MetricsServer> server{new MetricsServer{hub}};
+  std::unique_ptr<MetricsServer> server{new MetricsServer};
   server->listener_ =
       FileHandle{::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_TCP)};
   server->stop_ = FileHandle{::eventfd(0, EFD_CLOEXEC)};
   const int on = 1;
   ::setsockopt(server->listener_.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  if (::bind(server->listener_.get(), found->ai_addr, found->ai_addrlen) != 0 ||
-      ::listen(server->listener_.get(), 16) != 0) {
+  if (!server->listener_ || !server->stop_ ||
+      ::bind(server->listener_.get(), found->ai_addr, found->ai_addrlen) != 0 ||
+      ::listen(server->listener_.get(), http_clients_max) != 0) {
     return Error{Errc::bad_config, "cannot serve HTTP on " + whole + ": " + std::strerror(errno) +
                                        "; choose another address for http.listen"};
   }
+  // This class accepts the connections, because the library spins when descriptors run out.
+  server->daemon_ =
+      MHD_start_daemon(MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET, 0, nullptr, nullptr, on_http_request, &hub,
+                       MHD_OPTION_NOTIFY_CONNECTION, on_http_connection, &server->deadlines_,
+                       MHD_OPTION_CONNECTION_MEMORY_LIMIT, http_client_bytes_max, MHD_OPTION_END);
+  if (server->daemon_ == nullptr)
+    return Error{Errc::bad_config, "cannot serve HTTP on " + whole + ": " + std::strerror(errno)};
   server->address_ = real_address(server->listener_.get());
   server->thread_ = std::thread{[raw = server.get()] { raw->run(); }};
   return server;
@@ -102,113 +205,40 @@ MetricsServer::~MetricsServer() {
   const std::uint64_t one = 1;
   if (stop_) static_cast<void>(!::write(stop_.get(), &one, sizeof one));
   if (thread_.joinable()) thread_.join();
+  if (daemon_ != nullptr) MHD_stop_daemon(daemon_);
 }
 
 void MetricsServer::run() {
-  std::vector<pollfd> polled;
+  const int events = MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
   while (true) {
-    polled.clear();
-    polled.push_back({stop_.get(), POLLIN, 0});
-    polled.push_back({clients_.size() < clients_max ? listener_.get() : -1, POLLIN, 0});
-    for (const Client& client : clients_) {
-      polled.push_back(
-          {client.socket.get(), static_cast<short>(client.answer.empty() ? POLLIN : POLLOUT), 0});
-    }
-    if (::poll(polled.data(), polled.size(), clients_.empty() ? -1 : 1000) < 0 && errno != EINTR) return;
+    const int listener = deadlines_.size() < http_clients_max ? listener_.get() : -1;
+    pollfd polled[3] = {{stop_.get(), POLLIN, 0}, {listener, POLLIN, 0}, {events, POLLIN, 0}};
+    MHD_UNSIGNED_LONG_LONG wait_ms = 0;
+    const bool has_work = MHD_get_timeout(daemon_, &wait_ms) == MHD_YES && wait_ms == 0;
+    const int timeout = has_work ? 0 : deadlines_.empty() ? -1 : 1000;
+    if (::poll(polled, 3, timeout) < 0 && errno != EINTR) return;
     if (polled[0].revents != 0) return;
-    std::size_t at = 2;
-    const auto now = Clock::now();
-    for (auto client = clients_.begin(); client != clients_.end(); ++at) {
-      const bool keep =
-          now < client->until && (polled[at].revents == 0 || serve(*client, polled[at].revents));
-      client = keep ? std::next(client) : clients_.erase(client);
-    }
     if (polled[1].revents != 0) accept_one();
+    for (const auto& [connection, deadline] : deadlines_)
+      if (deadline < Clock::now())
+        ::shutdown(MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
+                   SHUT_RDWR);
+    MHD_run(daemon_);
   }
 }
 
 void MetricsServer::accept_one() {
-  FileHandle socket{::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK)};
-  if (socket) {
-    clients_.push_back({std::move(socket), Clock::now() + client_within, {}, {}, 0});
+  sockaddr_storage from{};
+  socklen_t size = sizeof from;
+  auto* const address = reinterpret_cast<sockaddr*>(&from);
+  const int socket = ::accept4(listener_.get(), address, &size, SOCK_CLOEXEC | SOCK_NONBLOCK);
+  if (socket >= 0) {
+    MHD_add_connection(daemon_, socket, address, size);  // owns the socket, also on failure
   } else if (errno == EMFILE || errno == ENFILE) {
     // It stays in the kernel's queue: look again a little later instead of spinning.
     pollfd stop{stop_.get(), POLLIN, 0};
     ::poll(&stop, 1, 100);
   }
-}
-
-bool MetricsServer::serve(Client& client, short events) {
-  if (client.answer.empty()) {
-    if ((events & POLLIN) == 0) return false;
-    std::array<char, 2048> buffer{};
-    const ssize_t got = ::recv(client.socket.get(), buffer.data(), buffer.size(), 0);
-    if (got <= 0) return got < 0 && (errno == EAGAIN || errno == EINTR);
-    client.request.append(buffer.data(), static_cast<std::size_t>(got));
-    if (client.request.find("\r\n\r\n") != std::string::npos) {
-      client.answer = answer_to(client.request);
-    } else if (client.request.size() > request_bytes_max) {
-      client.answer = response(431, "Request Header Fields Too Large", "");
-    } else {
-      return true;
-    }
-  }
-  const ssize_t took = ::send(client.socket.get(), client.answer.data() + client.sent,
-                              client.answer.size() - client.sent, MSG_NOSIGNAL);
-  if (took < 0) return errno == EAGAIN || errno == EINTR;
-  client.sent += static_cast<std::size_t>(took);
-  return client.sent < client.answer.size();
-}
-
-std::string MetricsServer::answer_to(const std::string& request) {
-  const std::string line = request.substr(0, request.find("\r\n"));
-  if (line.compare(0, 4, "GET ") != 0) return response(405, "Method Not Allowed", "only GET is supported\n");
-  const std::string target = line.substr(4, line.find(' ', 4) - 4);
-  const std::string path = target.substr(0, target.find('?'));
-  if (path == "/metrics") {
-    return response(200, "OK", metrics_text(), "text/plain; version=0.0.4; charset=utf-8");
-  }
-  if (path == "/healthz") {
-    // The answer comes from the loop; if that hangs there is none, which a health check takes for what it is.
-    const auto from = Clock::now();
-    static_cast<void>(hub_.peer().topology());
-    const bool turned = Clock::now() - from < std::chrono::seconds{1};
-    return turned ? response(200, "OK", "ok\n")
-                  : response(503, "Service Unavailable", "the event loop took more than 1 s to respond\n");
-  }
-  if (path == "/readyz") {
-    bool ready = hub_.joined();
-    std::string reasons = ready ? "" : "not joined to an overlay yet\n";
-    for (const NetworkProblem& problem : network_state(hub_.peer()).problems) {
-      ready = ready && !problem.severe;
-      reasons += std::string{to_string(problem.kind)} + ": " + printable(problem.detail) + '\n';
-    }
-    return ready ? response(200, "OK", "ready\n" + reasons) : response(503, "Service Unavailable", reasons);
-  }
-  return response(404, "Not Found", "not found; the paths are /metrics, /healthz and /readyz\n");
-}
-
-std::string MetricsServer::metrics_text() {
-  // All lines of one name have to stand together.
-  std::map<std::string, std::string> by_name;
-  for (const Metric& metric : hub_.peer().metrics()) {
-    std::string& text = by_name[metric.name];
-    if (text.empty()) {
-      const bool counter =
-          metric.name.size() > 6 && metric.name.compare(metric.name.size() - 6, 6, "_total") == 0;
-      text = "# TYPE " + metric.name + (counter ? " counter\n" : " gauge\n");
-    }
-    text += metric.name;
-    for (const auto& label : metric.labels) {
-      text += (&label == &metric.labels.front() ? '{' : ',') + label.first + "=\"" +
-              label_text(label.second) + '"';
-    }
-    if (!metric.labels.empty()) text += '}';
-    text += ' ' + number_text(metric.value) + '\n';
-  }
-  std::string text;
-  for (const auto& [name, lines] : by_name) text += lines;
-  return text;
 }
 
 }  // namespace boato

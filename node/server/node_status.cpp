@@ -2,6 +2,7 @@
 #include "node/server/node_status.hpp"
 
 #include <boato/network.hpp>
+#include <boato/storage.hpp>
 #include <boato/version.hpp>
 
 #include <unistd.h>
@@ -79,6 +80,7 @@ Json status_json(Hub& hub) {
       continue;
     interests.push_back(info.name + ": " + info.interest);
   }
+  const StoreStatus store = store_status(peer);
   return Json{{"t", "node"},
               {"name", peer.name()},
               {"id", to_text(peer.id())},
@@ -95,6 +97,8 @@ Json status_json(Hub& hub) {
               {"passive", view.passive},
               {"topics", peer.topics().size()},
               {"subscriptions", hub.subscriptions()},
+              {"store", to_string(store.state)},
+              {"store_reason", store.reason},
               {"interests", std::move(interests)},
               {"problems", problems_json(network.problems)},
               {"drops", std::move(drops)},

@@ -1,13 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/util/log.hpp"
 
+#include "node/util/file_handle.hpp"
 #include "node/util/text.hpp"
 
-#include <spdlog/sinks/stdout_sinks.h>
-#include <spdlog/spdlog.h>
+#include <spdlog/async_logger.h>
+#include <spdlog/details/null_mutex.h>
+#include <spdlog/details/thread_pool.h>
+#include <spdlog/sinks/base_sink.h>
+
+#include <condition_variable>
+#include <thread>
 
 namespace boato {
+
+// Writes to the descriptor. A thread that is blocked in stdio would hold a lock that exit() needs.
+class StderrSink final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
+ public:
+  bool wait_for_flush(spdlog::logger& logger) {
+    std::unique_lock lock{flush_mutex_};
+    flushed_ = false;
+    logger.flush();
+    return flush_done_.wait_for(lock, std::chrono::seconds{1}, [this] { return flushed_; });
+  }
+
+ private:
+  void sink_it_(const spdlog::details::log_msg& message) override {
+    write_all(STDERR_FILENO, std::string{message.payload.data(), message.payload.size()} + '\n');
+  }
+  void flush_() override {
+    const std::lock_guard lock{flush_mutex_};
+    flushed_ = true;
+    flush_done_.notify_all();
+  }
+
+  std::mutex flush_mutex_;
+  std::condition_variable flush_done_;
+  bool flushed_ = false;
+};
+
 namespace {
+
+constexpr std::size_t waiting_lines_max = 2048;
 
 spdlog::level::level_enum level_from(std::string_view name) {
   if (name == "trace") return spdlog::level::trace;
@@ -31,15 +65,31 @@ void put_field(std::string& text, const std::string& key, const Json& value) {
 }  // namespace
 
 Log::Log(const std::string& level, const std::string& format)
-    : logger_{std::make_shared<spdlog::logger>("boato", std::make_shared<spdlog::sinks::stderr_sink_mt>())} {
-  logger_->set_pattern("%v");  // the lines are whole already
-  logger_->flush_on(spdlog::level::trace);
+    : sink_{std::make_shared<StderrSink>()},
+      writer_{std::make_shared<spdlog::details::thread_pool>(waiting_lines_max, 1)},
+      logger_{std::make_shared<spdlog::async_logger>("boato", sink_, writer_,
+                                                     spdlog::async_overflow_policy::overrun_oldest)} {
   configure(level, format);
 }
 
 Log::~Log() {
-  const std::lock_guard lock{mutex_};
   unfold_due(Clock::time_point::max());
+  report_drops();
+  // Destroying the writer joins its thread, which may be blocked for ever.
+  if (!flush()) std::thread{[writer = std::move(writer_)] {}}.detach();
+}
+
+bool Log::flush() { return sink_->wait_for_flush(*logger_); }
+
+void Log::report_drops() {
+  const std::size_t dropped = writer_->overrun_counter();
+  if (dropped == drops_reported_ || writer_->queue_size() > waiting_lines_max / 2) return;
+  const std::size_t count = dropped - std::exchange(drops_reported_, dropped);
+  write(Json{{"ts", to_text(wall_now())},
+             {"level", "error"},
+             {"event", "log.dropped"},
+             {"reason", "log lines were dropped while stderr was blocked"},
+             {"n", count}});
 }
 
 void Log::configure(const std::string& level, const std::string& format) {
@@ -68,6 +118,7 @@ void Log::line(std::string_view level, std::string_view event, const Json& field
 void Log::unfold() {
   const std::lock_guard lock{mutex_};
   unfold_due(Clock::now());
+  report_drops();
 }
 
 void Log::take(Json line) {
@@ -76,6 +127,7 @@ void Log::take(Json line) {
   rest.erase("ts");
   const auto now = Clock::now();
   unfold_due(now);
+  report_drops();
   const auto [fold, first] = folds_.try_emplace(to_line(rest));
   if (first) {
     fold->second = {now, 0, line};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The node's log on stderr, as text or as JSON lines: ts level event peer topic id reason n. Event names are
-// a promise. Repeats of one line are folded to one per 10 s with a count.
+// a promise. Repeats of one line are folded to one per 10 s with a count. A thread of its own writes
+// the lines. While stderr is blocked, the oldest waiting lines are dropped and counted.
 #pragma once
 
 #include "node/util/json.hpp"
@@ -15,9 +16,14 @@
 
 namespace spdlog {
 class logger;
+namespace details {
+class thread_pool;
 }
+}  // namespace spdlog
 
 namespace boato {
+
+class StderrSink;
 
 // Any method from any thread.
 class Log {
@@ -29,6 +35,8 @@ class Log {
   void library_line(std::string_view json_line);  // as Options::log hands it over
   void line(std::string_view level, std::string_view event, const Json& fields = Json::object());
   void unfold();  // tells counts that are due; now and then
+  // Waits until the lines so far are written. False: stderr has not taken them within a second.
+  bool flush();
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -42,9 +50,13 @@ class Log {
   void take(Json line);  // mutex held, as for all below
   void write(const Json& line) const;
   void unfold_due(Clock::time_point now);
+  void report_drops();
 
   std::mutex mutex_;
+  std::shared_ptr<StderrSink> sink_;
+  std::shared_ptr<spdlog::details::thread_pool> writer_;
   std::shared_ptr<spdlog::logger> logger_;
+  std::size_t drops_reported_ = 0;
   bool json_ = false;
   std::map<std::string, Fold> folds_;
 };

@@ -4,6 +4,8 @@
 
 #include <boato/types.hpp>
 
+#include "node/util/printable.hpp"
+
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,13 +16,6 @@ namespace boato {
 [[nodiscard]] std::optional<std::string> from_base64(std::string_view text);  // with padding, nothing else
 [[nodiscard]] std::string to_hex(std::string_view bytes);
 [[nodiscard]] std::optional<std::string> from_hex(std::string_view text);
-
-// Well-formed UTF-8, so that it may stand in a JSON string.
-[[nodiscard]] bool is_text(std::string_view bytes);
-
-// Control characters, and bytes that are not UTF-8, as \xNN; '\n' and '\t' too unless they are to be kept.
-enum class Lines : std::uint8_t { escape, keep };
-[[nodiscard]] std::string printable(std::string_view bytes, Lines lines = Lines::escape);
 
 // Whether a pattern (`+` one level, `#` the rest) takes a topic name. Topics under "boato/" need a pattern
 // that begins so.

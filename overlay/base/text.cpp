@@ -6,6 +6,10 @@
 #include "overlay/base/bytes.hpp"
 #include "overlay/base/check.hpp"
 
+#include <sodium.h>
+
+#include <arpa/inet.h>
+
 #include <algorithm>
 #include <charconv>
 #include <cstring>
@@ -42,58 +46,9 @@ bool is_topic_text(std::string_view text, bool wildcards) {
   return true;
 }
 
-bool parse_ipv4(std::string_view text, std::uint8_t* out) {
-  for (int i = 0; i < 4; ++i) {
-    unsigned value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (error != std::errc{} || value > 255 || end - text.data() > 3) return false;
-    out[i] = static_cast<std::uint8_t>(value);
-    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-    if (i < 3) {
-      if (text.empty() || text.front() != '.') return false;
-      text.remove_prefix(1);
-    }
-  }
-  return text.empty();
-}
-
-bool parse_ipv6(std::string_view text, std::array<std::uint8_t, 16>& out) {
-  std::array<std::uint16_t, 8> groups{};
-  std::size_t count = 0, gap = 8;
-  bool after_gap = false;
-  if (text.starts_with("::")) {
-    gap = 0;
-    after_gap = true;
-    text.remove_prefix(2);
-  }
-  while (!text.empty()) {
-    if (count == 8) return false;
-    unsigned value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, 16);
-    const auto used = static_cast<std::size_t>(end - text.data());
-    if (error != std::errc{} || used > 4) return false;
-    groups[count++] = static_cast<std::uint16_t>(value);
-    text.remove_prefix(used);
-    if (text.empty()) break;
-    if (text.front() != ':') return false;
-    text.remove_prefix(1);
-    if (text.starts_with(":")) {
-      if (gap != 8 || after_gap) return false;
-      gap = count;
-      after_gap = true;
-      text.remove_prefix(1);
-    } else if (text.empty()) {
-      return false;
-    }
-  }
-  if (gap == 8 && !after_gap ? count != 8 : count > 7) return false;
-  const std::size_t tail = after_gap ? count - gap : 0;
-  for (std::size_t i = 0; i < count; ++i) {
-    const std::size_t place = after_gap && i >= gap ? 8 - tail + (i - gap) : i;
-    out[2 * place] = static_cast<std::uint8_t>(groups[i] >> 8);
-    out[2 * place + 1] = static_cast<std::uint8_t>(groups[i]);
-  }
-  return true;
+bool parse_ip(int family, std::string_view text, std::uint8_t* out) {
+  return text.find('\0') == std::string_view::npos &&
+         ::inet_pton(family, std::string{text}.c_str(), out) == 1;
 }
 
 constexpr std::array<std::uint8_t, 12> mapped_prefix{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
@@ -198,10 +153,10 @@ bool from_text(std::string_view text, Address& address) {
   Address result{};
   result.port = value;
   if (host.starts_with('[') && host.ends_with(']')) {
-    if (!parse_ipv6(host.substr(1, host.size() - 2), result.ip)) return false;
+    if (!parse_ip(AF_INET6, host.substr(1, host.size() - 2), result.ip.data())) return false;
   } else {
     std::ranges::copy(mapped_prefix, result.ip.begin());
-    if (!parse_ipv4(host, result.ip.data() + 12)) return false;
+    if (!parse_ip(AF_INET, host, result.ip.data() + 12)) return false;
   }
   address = result;
   return true;
@@ -225,13 +180,8 @@ std::string to_text(const Address& a) {
 }
 
 std::string to_hex(Bytes b) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string out;
-  out.reserve(2 * b.size());
-  for (std::byte byte : b) {
-    out += digits[static_cast<unsigned>(byte) >> 4];
-    out += digits[static_cast<unsigned>(byte) & 15];
-  }
+  std::string out(2 * b.size(), '\0');
+  sodium_bin2hex(out.data(), out.size() + 1, reinterpret_cast<const unsigned char*>(b.data()), b.size());
   return out;
 }
 

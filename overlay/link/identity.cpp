@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/link/identity.hpp"
 
+#include <sodium.h>
+
 #include <utility>
 
 namespace boato {
 
-void wipe(void* memory, std::size_t bytes) noexcept {
-  volatile unsigned char* at = static_cast<unsigned char*>(memory);
-  for (std::size_t i = 0; i < bytes; ++i) at[i] = 0;
-}
+void wipe(void* memory, std::size_t bytes) noexcept { sodium_memzero(memory, bytes); }
 
 Identity::Identity(Identity&& other) noexcept { *this = std::move(other); }
 

@@ -10,6 +10,7 @@
 
 #include "overlay/base/check.hpp"
 
+#include <openssl/err.h>
 #include <openssl/evp.h>
 
 #include <array>
@@ -75,8 +76,30 @@ bool open(const Key32& key, std::uint64_t counter, Bytes ad, Bytes cipher, std::
   return false;
 }
 
+// Whether libcrypto seals as libsodium does. A FIPS configuration, for example, has no ChaCha20-Poly1305.
+bool openssl_works() {
+  const Key32 key{1};
+  const std::array<unsigned char, 12> nonce{};
+  const std::array<std::byte, 300> plain{};
+  std::array<std::byte, plain.size() + seal_tag_bytes> expected{}, sealed{};
+  sodium_crypto().seal(key, 0, {}, plain, expected.data());
+  const Context ctx{EVP_CIPHER_CTX_new()};
+  unsigned char* const tag = out(sealed.data()) + plain.size();
+  int written = 0;
+  const bool done =
+      ctx &&
+      EVP_CipherInit_ex(ctx.get(), EVP_chacha20_poly1305(), nullptr, key.data(), nonce.data(), 1) == 1 &&
+      EVP_CipherUpdate(ctx.get(), out(sealed.data()), &written, in(plain.data()),
+                       static_cast<int>(plain.size())) == 1 &&
+      EVP_CipherFinal_ex(ctx.get(), tag, &written) == 1 &&
+      EVP_CIPHER_CTX_ctrl(ctx.get(), EVP_CTRL_AEAD_GET_TAG, seal_tag_bytes, tag) == 1;
+  if (!done) ERR_clear_error();  // the application may use OpenSSL too
+  return done && sealed == expected;
+}
+
 Crypto make() {
   Crypto table = sodium_crypto();
+  if (!openssl_works()) return table;
   table.seal = seal;
   table.open = open;
   return table;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// The one file that includes sodium.h.
 #include "overlay/link/sodium.hpp"
 
 #include "overlay/base/check.hpp"

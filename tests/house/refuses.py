@@ -71,7 +71,7 @@ class Layers(House):
         self.plant("node/cli/c.hpp", HEADER + '#include "node/util/u.hpp"\n')
         self.passes("tools/dev/layers.py")
         self.plant("node/util/v.hpp", HEADER + '#include "node/cli/c.hpp"\n')
-        self.refused("node/util may not include node/cli", "tools/dev/layers.py")
+        self.refused("node/util may not include node (node/cli/c.hpp)", "tools/dev/layers.py")
 
     def test_refuse_a_sub_folder_that_is_not_listed(self):
         self.plant("node/host/attic/a.hpp", HEADER)

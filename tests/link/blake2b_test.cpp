@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/link/blake2b.hpp"
 
+#include "overlay/base/rng.hpp"
 #include "overlay/base/text.hpp"
 #include "tests/link/lab.hpp"
 
 #include <gtest/gtest.h>
+#include <sodium.h>
 
+#include <cstring>
 #include <utility>
 
 namespace boato {
@@ -69,6 +72,43 @@ TEST(Blake2b, HashesManyAtOnceAsOneByOne) {
       for (std::size_t i = 0; i < count; ++i)
         EXPECT_EQ(digests[i], blake2b(flat, std::array{messages[i]}))
             << lanes << " lanes, " << i << " of " << count << ", " << messages[i].size() << " bytes";
+    }
+  }
+}
+
+Digest by_libsodium(const Personal& label, Bytes message) {
+  Digest digest;
+  crypto_generichash_blake2b_salt_personal(
+      digest.raw.data(), digest.raw.size(), reinterpret_cast<const unsigned char*>(message.data()),
+      message.size(), nullptr, 0, nullptr, reinterpret_cast<const unsigned char*>(label.data()));
+  return digest;
+}
+
+TEST(Blake2b, EqualsLibsodiumOnEveryCodePath) {
+  ASSERT_GE(sodium_init(), 0);
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    Rng rng{seed};
+    Buffer bytes(8192);
+    for (std::byte& byte : bytes) byte = static_cast<std::byte>(rng.next());
+    Personal label;
+    std::memcpy(label.data(), bytes.data(), label.size());
+    std::vector<Bytes> messages;
+    std::vector<Digest> expected;
+    for (std::uint64_t left = rng.below(24); left > 0; --left) {
+      // Half of the sizes lie around the end of a block. Offsets are not aligned.
+      const std::size_t size =
+          rng.chance(0.5) ? rng.below(4000) : 128 * rng.below(8) + 127 * rng.below(2) + rng.below(2);
+      const Bytes message = messages.emplace_back(Bytes{bytes}.subspan(rng.below(4000), size));
+      expected.push_back(by_libsodium(label, message));
+      const std::size_t cut = rng.below(size + 1);
+      EXPECT_EQ(blake2b(label, std::array{message.first(cut), message.subspan(cut)}), expected.back())
+          << "seed " << seed;
+    }
+    for (const std::size_t lanes : {std::size_t{1}, std::size_t{4}, std::size_t{8}}) {
+      if (lanes > blake2b_lanes()) continue;
+      std::vector<Digest> digests(messages.size());
+      blake2b_each(lanes, label, messages, digests);
+      EXPECT_EQ(digests, expected) << "seed " << seed << ", " << lanes << " lanes";
     }
   }
 }

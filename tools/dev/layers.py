@@ -44,7 +44,7 @@ ROOMS = {
     "node/host": ["include", "node/store", "node/util"] + CORE,
     "node/util": ["include"],
     "node": ["node/util", "node/host", "node/store", "include"],
-    "tools/topo": [],
+    "tools/topo": ["node/util"],
     "tools/order": CORE,
     "tools/sim": ["tools/topo"] + CORE,
     "tools": ["include", "node", "node/host", "node/store", "tools/order", "tools/sim", "tools/topo"] + CORE,
@@ -77,7 +77,8 @@ BANNED = [
 ]
 # Third-party headers and who may include them; everywhere else in include/ and overlay/ only std is allowed.
 ALLOWED_HEADERS = {
-    "sodium.h": re.compile(r"overlay/link/sodium\.cpp$"),
+    "sodium.h": re.compile(r"overlay/(link/(sodium|identity)|base/text)\.cpp$"),
+    "arpa/inet.h": re.compile(r"overlay/base/text\.cpp$"),
     "openssl/": re.compile(r"overlay/link/openssl\w*\.cpp$"),
     "msgpack.hpp": re.compile(r"overlay/wire/packer\.cpp$"),
 }

@@ -5,6 +5,7 @@
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/validation.hpp"
 #include "node/host/base/clock.hpp"
+#include "node/host/base/process.hpp"
 #include "node/host/delivery/subscription_state.hpp"
 #include "node/host/topics/topic_errors.hpp"
 #include "overlay/base/prefix.hpp"
@@ -104,6 +105,7 @@ Peer::~Peer() {
 }
 
 Result<Peer> Peer::start(Options options) {
+  occupy_standard_descriptors();
   auto impl = std::make_unique<PeerImpl>();
   HostParts parts;
   if (const auto read = read_options(options, parts); !read) return read.error();
@@ -146,6 +148,7 @@ Result<Peer> Peer::start(Options options) {
   parts.common = common;
   impl->common = common;
   impl->host = std::make_unique<Host>(std::move(parts));
+  const SignalBlock blocked;  // every thread of the peer descends from one that starts here
   if (auto started = impl->host->start(); !started) return started.error();
   common->delivery->start();
   return Peer{std::move(impl)};
@@ -242,8 +245,12 @@ Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions 
                  "WhenFull::lag, and cannot use history, a durable name or show_filtered"};
   if (options.durable.size() > 255)
     return Error{Errc::bad_name, "the name of a durable subscription must have at most 255 bytes"};
+  const bool polled = !handler;
   const auto state =
       std::make_shared<SubscriptionState>(std::string{pattern}, std::move(options), std::move(handler));
+  if (polled && state->poll_fd() < 0)
+    return Error{Errc::too_large,
+                 "the process has run out of file descriptors for subscriptions (ulimit -n)"};
   // Weak: the state is what its owner's callbacks speak of.
   const std::weak_ptr<SubscriptionState> weak{state};
   const auto on_loop = [common = impl_->common, weak](auto act) {

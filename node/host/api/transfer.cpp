@@ -69,6 +69,22 @@ std::optional<TopicFileHead> head_of(Peer& peer, std::string_view topic) {
   return head ? *head : std::nullopt;
 }
 
+// Reads all of a file before any of it is published.
+Result<TopicFileHead> check_export(const std::string& file) {
+  auto head = read_topic_file(file, [&](const wire::BatchView& batch) -> Result<void> {
+    wire::EventCursor events{batch.events};
+    for (wire::EventView event; events.next(event);) {
+      PublishOptions options;
+      wire::EventExt ext;
+      if (!wire::decode_attributes(event.attributes, options.attributes) || !wire::decode_ext(event.ext, ext))
+        return Error{Errc::bad_config, file + " contains an event with malformed attributes"};
+    }
+    return {};
+  });
+  if (!head) return Error{head.error().code, head.error().detail + "; nothing was published"};
+  return head;
+}
+
 }  // namespace
 
 Result<Transfer> export_topic(Peer& peer, std::string_view topic, const std::string& file, Duration within) {
@@ -78,6 +94,8 @@ Result<Transfer> export_topic(Peer& peer, std::string_view topic, const std::str
   if (const std::string& domain = head->contract.domain; !domain.empty())
     return Error{Errc::not_allowed, std::string{topic} + " belongs to the domain " + domain + ": export " +
                                         domain + ", which has the events of all its topics"};
+  const auto target = export_target(file);
+  if (!target) return target.error();
   Transfer done;
   if (head->contract.durability == Durability::disk) {
     const auto replicas = poll_replicas(peer, topic);
@@ -86,7 +104,7 @@ Result<Transfer> export_topic(Peer& peer, std::string_view topic, const std::str
       return Error{Errc::no_quorum, "no replica of " + std::string{topic} + " is reachable"};
     done.minority = !has_quorum(*replicas);
   }
-  TopicFileWriter writer{file, *head};
+  TopicFileWriter writer{*target, *head};
   std::map<std::pair<PeerId, std::uint64_t>, std::uint64_t> written;  // last number of each stream
   const auto read =
       read_past(peer, topic, Clock::now() + bounded(within), done.minority, [&](const Item& item) {
@@ -107,10 +125,10 @@ Result<Transfer> export_topic(Peer& peer, std::string_view topic, const std::str
 
 Result<Transfer> import_topic(Peer& peer, const std::string& file, std::string_view name, Duration within) {
   const auto until = Clock::now() + bounded(within);
-  const auto from = read_topic_file(file);
+  const auto from = check_export(file);
   if (!from) return from.error();
-  const std::string to{name.empty() ? std::string_view{from->head.name} : name};
-  auto topic = peer.topic(to, head_of(peer, to) ? std::nullopt : std::optional{from->head.contract});
+  const std::string to{name.empty() ? std::string_view{from->name} : name};
+  auto topic = peer.topic(to, head_of(peer, to) ? std::nullopt : std::optional{from->contract});
   if (!topic) return topic.error();
 
   // What an earlier try has brought here is not brought again.
@@ -147,7 +165,7 @@ Result<Transfer> import_topic(Peer& peer, const std::string& file, std::string_v
         return receipt.error();
     return {};
   };
-  for (const wire::BatchView& batch : from->batches) {
+  const auto published = read_topic_file(file, [&](const wire::BatchView& batch) -> Result<void> {
     wire::EventCursor events{batch.events};
     wire::EventView event;
     for (std::uint64_t seq = batch.first.raw(); events.next(event); ++seq) {
@@ -160,7 +178,7 @@ Result<Transfer> import_topic(Peer& peer, const std::string& file, std::string_v
       PublishOptions options;
       wire::EventExt ext;
       if (!wire::decode_attributes(event.attributes, options.attributes) || !wire::decode_ext(event.ext, ext))
-        continue;
+        return Error{Errc::bad_config, file + " was changed during the import"};
       std::erase_if(options.attributes,
                     [](const Attribute& a) { return a.name == origin_name || a.name == time_name; });
       options.attributes.push_back({origin_name, std::string_view{origin}});
@@ -177,7 +195,9 @@ Result<Transfer> import_topic(Peer& peer, const std::string& file, std::string_v
       if (unconfirmed.size() < unconfirmed_max) continue;
       if (const auto confirmed = confirm(); !confirmed) return confirmed.error();
     }
-  }
+    return {};
+  });
+  if (!published) return published.error();
   if (const auto confirmed = confirm(); !confirmed) return confirmed.error();
   return done;
 }

@@ -47,6 +47,10 @@ Result<Endpoint> parse_endpoint(std::string_view text) {
   if (host.empty()) return bad("it has no host");
   out.host = std::string{host};
   if (Address address; from_text(rest, address)) out.address = address;
+  // The resolver would read such a number as octal.
+  if (!out.address && host.find_first_not_of("0123456789.") == std::string_view::npos &&
+      std::ranges::count(host, '.') == 3)
+    return bad("an IPv4 address has four numbers up to 255, without leading zeros");
   return out;
 }
 

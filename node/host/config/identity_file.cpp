@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/config/identity_file.hpp"
 
+#include "node/host/base/durable_files.hpp"
 #include "overlay/base/bytes.hpp"
+
+#include <sodium.h>
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -10,11 +13,9 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <cerrno>
 #include <charconv>
 #include <cstring>
-#include <filesystem>
 #include <system_error>
 
 namespace boato {
@@ -34,7 +35,7 @@ struct File {
 };
 
 Result<std::string> read_secret(const std::string& path, const char* what) {
-  const File file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
+  const File file{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
   if (file.fd < 0) return Error{Errc::bad_config, why(std::string{what} + " " + path + " cannot be read")};
   struct stat info {};
   if (::fstat(file.fd, &info) != 0) return Error{Errc::bad_config, why(path)};
@@ -56,56 +57,41 @@ bool parse_key(std::string_view text, Key32& key) {
     std::memcpy(key.data(), text.data(), key.size());
     return true;
   }
-  while (!text.empty() && std::isspace(static_cast<unsigned char>(text.back()))) text.remove_suffix(1);
-  if (text.size() != 2 * key.size()) return false;
-  for (std::size_t i = 0; i < key.size(); ++i) {
-    const char* at = text.data() + 2 * i;
-    const auto [end, error] = std::from_chars(at, at + 2, key[i], 16);
-    if (error != std::errc{} || end != at + 2) return false;
-  }
-  return true;
+  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);  // a byte order mark
+  std::size_t size = 0;
+  return sodium_hex2bin(key.data(), key.size(), text.data(), text.size(), " \t\r\n\v\f", &size, nullptr) ==
+             0 &&
+         size == key.size();
 }
 
-// Writes a new file that appears under its name only when it is whole and on disk.
-Result<void> write_whole(const std::string& path, std::string_view text, bool replace) {
-  const std::string fresh = path + ".new";
-  ::unlink(fresh.c_str());
-  {
-    const File file{::open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
-    if (file.fd < 0) return Error{Errc::bad_config, why(fresh + " cannot be created")};
-    const auto written = ::write(file.fd, text.data(), text.size());
-    if (written != static_cast<ssize_t>(text.size()) || ::fsync(file.fd) != 0)
-      return Error{Errc::bad_config, why(fresh + " cannot be written")};
-  }
-  // link() does not replace what is there, rename() does.
-  const bool placed =
-      replace ? ::rename(fresh.c_str(), path.c_str()) == 0 : ::link(fresh.c_str(), path.c_str()) == 0;
-  if (!placed) {
-    const int error = errno;
-    ::unlink(fresh.c_str());
-    if (error == EEXIST)
-      return Error{Errc::bad_config, path + " already exists: remove it first, or choose another name"};
-    errno = error;
-    return Error{Errc::bad_config, why(path + " cannot be created")};
-  }
-  if (!replace) ::unlink(fresh.c_str());
-  const std::string folder = std::filesystem::path{path}.parent_path().string();
-  const File dir{::open(folder.empty() ? "." : folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-  if (dir.fd < 0 || ::fsync(dir.fd) != 0) return Error{Errc::bad_config, why(folder + " cannot be synced")};
-  return {};
+Result<void> create_file(const std::string& path, std::string_view text) {
+  NewFile file{path};
+  file.write(text);
+  if (file.create()) return {};
+  if (errno == EEXIST)
+    return Error{Errc::bad_config, path + " already exists: remove it first, or choose another name"};
+  return Error{Errc::bad_config, why(path + " cannot be created")};
 }
 
 }  // namespace
 
+// Only for files of the data folder. The temporary name is fixed, so that crashes leave at most one file.
 Result<void> replace_file(const std::string& path, std::string_view text) {
-  return write_whole(path, text, true);
+  const std::string fresh = path + ".new";
+  ::unlink(fresh.c_str());
+  const File file{::open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
+  if (file.fd < 0) return Error{Errc::bad_config, why(fresh + " cannot be created")};
+  errno = ENOSPC;  // the cause of a short write
+  if (::write(file.fd, text.data(), text.size()) != static_cast<ssize_t>(text.size()) ||
+      ::fsync(file.fd) != 0)
+    return Error{Errc::bad_config, why(fresh + " cannot be written")};
+  if (::rename(fresh.c_str(), path.c_str()) != 0 || !sync_parent(path))
+    return Error{Errc::bad_config, why(path + " cannot be replaced")};
+  return {};
 }
 
 Result<DataFolder> DataFolder::open(const std::string& path) {
-  std::error_code error;
-  const std::filesystem::path folder{path};
-  if (folder.has_parent_path()) std::filesystem::create_directories(folder.parent_path(), error);
-  if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST)
+  if (!make_folder(path))
     return Error{Errc::bad_config, why("the data folder " + path + " cannot be created")};
   DataFolder result;
   result.path_ = path;
@@ -127,7 +113,7 @@ Result<Key32> DataFolder::identity(const Key32& fresh) const {
   struct stat info {};
   if (::stat(path.c_str(), &info) != 0 && errno == ENOENT) {
     const std::string_view raw{reinterpret_cast<const char*>(fresh.data()), fresh.size()};
-    if (auto written = write_whole(path, raw, false); !written) return written.error();
+    if (auto written = create_file(path, raw); !written) return written.error();
     return fresh;
   }
   return read_key_file(path, "the identity file");
@@ -145,7 +131,7 @@ Result<Incarnation> DataFolder::next_incarnation(std::uint64_t wall_us) const {
       return Error{Errc::bad_config, path + " is damaged: remove " + path_ + " to start as a new peer"};
   }
   const std::uint64_t next = std::max(wall_us, last + 1);
-  if (auto written = write_whole(path, std::to_string(next) + "\n", true); !written) return written.error();
+  if (auto written = replace_file(path, std::to_string(next) + "\n"); !written) return written.error();
   return Incarnation{next};
 }
 
@@ -153,6 +139,9 @@ Result<Key32> read_key_file(const std::string& path, const char* what) {
   const auto text = read_secret(path, what);
   if (!text) return text.error();
   Key32 key{};
+  if (text->size() != key.size() && (text->starts_with("\xff\xfe") || text->starts_with("\xfe\xff")))
+    return Error{Errc::bad_config,
+                 std::string{what} + " " + path + " has a UTF-16 byte order mark: save it as UTF-8"};
   if (!parse_key(*text, key))
     return Error{Errc::bad_config, std::string{what} + " " + path +
                                        " is not a key: it must hold 32 bytes, or 64 hexadecimal digits"};
@@ -160,7 +149,7 @@ Result<Key32> read_key_file(const std::string& path, const char* what) {
 }
 
 Result<void> write_key_file(const std::string& path, const Key32& key) {
-  return write_whole(path, to_hex(std::as_bytes(std::span{key})) + "\n", false);
+  return create_file(path, to_hex(std::as_bytes(std::span{key})) + "\n");
 }
 
 }  // namespace boato

@@ -75,6 +75,7 @@ void HostLog::line(Time now, LinkId about, std::string_view event, const LogFiel
 }
 
 void HostLog::write(std::string_view event, const LogFields& fields) {
+  if (!*sink_) return;
   std::string out = "{\"ts\":\"" + timestamp() + "\"";
   add(out, "level", fields.level);
   add(out, "event", event);

@@ -32,6 +32,8 @@ class HostLog {
 
   // `about`: the link a line is about, for folding; LinkId{} are all strangers together.
   void line(Time now, LinkId about, std::string_view event, const LogFields& fields = {});
+  // A line about the peer itself, which the rate limit must not suppress.
+  void write(std::string_view event, const LogFields& fields);
 
  private:
   static constexpr unsigned lines_per_s_max = 10;
@@ -40,7 +42,6 @@ class HostLog {
     unsigned lines = 0;
     std::uint64_t left_out = 0;
   };
-  void write(std::string_view event, const LogFields& fields);
 
   std::shared_ptr<const Sink> sink_;
   std::shared_ptr<DeliveryThread> thread_;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/storage/host_store.hpp"
 
+#include "node/host/base/durable_files.hpp"
 #include "node/host/storage/store_reads.hpp"
 
 #include <sys/stat.h>
@@ -45,21 +46,21 @@ Result<std::unique_ptr<HostStore>> HostStore::open(const std::string& folder, st
                                                    Inbox& inbox) {
   std::unique_ptr<HostStore> made{new HostStore{folder, fresh_incarnation, inbox}};
   struct stat info {};
-  if (::stat(folder.c_str(), &info) != 0 && errno == ENOENT) return made;
+  if (::lstat(folder.c_str(), &info) != 0 && errno == ENOENT) return made;
+  if (::stat(folder.c_str(), &info) != 0)  // such as a symbolic link to a volume that is not mounted
+    return Error{Errc::bad_config, "the store " + folder + " cannot be reached: " + std::strerror(errno)};
   if (auto opened = made->make(); !opened) return opened.error();
   if (auto recovered = made->recover(); !recovered) return recovered.error();
   return made;
 }
 
 Result<void> HostStore::make() {
-  if (::mkdir(folder_.c_str(), 0700) != 0 && errno != EEXIST)
+  if (!make_folder(folder_))
     return Error{Errc::bad_config, "the store " + folder_ + " cannot be created: " + std::strerror(errno)};
   auto store = Store::open({folder_, nullptr, incarnation_, {}, {}}, {}, [this](StoreAnswer&& answer) {
     inbox_.post([this, answer = std::move(answer)] { on_answer(answer); });
   });
-  if (!store)
-    return Error{Errc::bad_config, "the store " + folder_ + " cannot be used: " + store.error().detail +
-                                       "; run 'boato doctor' for repair advice"};
+  if (!store) return Error{Errc::bad_config, store.error().detail + "; run 'boato doctor' for repair advice"};
   store_ = std::move(*store);
   return {};
 }
@@ -103,14 +104,46 @@ void HostStore::fail(std::string why) {
 
 void HostStore::persist(Persist batch) {
   if (failed_ || closed_) return;
+  const Time now = batch.now;
   waiting_.push_back(std::move(batch));
-  if (!store_)
-    if (const auto made = make(); !made) {
-      // Not from inside the core, which has just asked.
-      inbox_.post([this, why = made.error().detail] { fail(why); });
-      return;
-    }
+  create(now);
   submit();
+}
+
+// The first write creates the store. Writes wait while that fails, as on a full disk.
+void HostStore::create(Time now) {
+  if (store_ || closed_ || waiting_.empty() || now < create_at_) return;
+  create_at_ = now + std::chrono::seconds{1};
+  const auto made = make();
+  why_ = made ? "" : made.error().detail;
+  submit();
+}
+
+StoreStatus HostStore::status() const {
+  using State = StoreStatus::State;
+  if (failed_) return {State::failed, why_};
+  if (!store_) return {why_.empty() ? State::none : State::blocked, why_};
+  const Store::View view = store_->view();
+  if (view.failed || view.blocked) return {view.failed ? State::failed : State::blocked, view.why};
+  if (view.full)
+    return {State::full, "too little free disk space for " + folder_ + ": new events are refused"};
+  return {State::ok, {}};
+}
+
+void HostStore::tick(Time now, HostLog& log) {
+  using State = StoreStatus::State;
+  if (closed_) return;
+  create(now);
+  const StoreStatus current = status();
+  const State before = std::exchange(logged_, current.state);
+  if (before == current.state) return;
+  if (current.state == State::failed)
+    log.write("store.sync_failed", {.level = "error", .reason = current.reason});
+  if (current.state == State::blocked)
+    log.write("store.blocked", {.level = "error", .reason = current.reason});
+  if (current.state == State::full) log.write("store.full", {.level = "warn", .reason = current.reason});
+  if (current.state == State::ok && before != State::none)
+    log.write("store.recovered", {.reason = "the store accepts events again"});
 }
 
 void HostStore::submit() {

@@ -5,8 +5,10 @@
 #pragma once
 
 #include <boato/result.hpp>
+#include <boato/storage.hpp>
 
 #include "node/host/base/inbox.hpp"
+#include "node/host/delivery/log.hpp"
 #include "node/store/store.hpp"
 #include "overlay/effects/effects.hpp"
 #include "overlay/replica/stored.hpp"
@@ -46,14 +48,16 @@ class HostStore {
   // Commits what was accepted; answers nothing any more.
   void close();
 
-  // Why it has failed.
-  [[nodiscard]] const std::string& why() const { return why_; }
+  // Logs changes of the status, and retries a creation that has failed.
+  void tick(Time now, HostLog& log);
+  [[nodiscard]] StoreStatus status() const;
 
  private:
   HostStore(std::string folder, std::uint64_t incarnation, Inbox& inbox)
       : folder_{std::move(folder)}, incarnation_{incarnation}, inbox_{inbox} {}
   Result<void> make();
   Result<void> recover();
+  void create(Time now);
   void fail(std::string why);
   void submit();
   void on_answer(const StoreAnswer& answer);
@@ -66,7 +70,9 @@ class HostStore {
   std::vector<StoredTopic> state_;
   std::deque<Persist> waiting_;
   bool failed_ = false, closed_ = false;
-  std::string why_;  // it has failed
+  std::string why_;   // it has failed, or cannot be created
+  Time create_at_{};  // the next attempt
+  StoreStatus::State logged_ = StoreStatus::State::none;
   std::unique_ptr<Store> store_;
 };
 

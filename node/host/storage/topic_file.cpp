@@ -2,42 +2,100 @@
 #include "node/host/storage/topic_file.hpp"
 
 #include "overlay/base/bytes.hpp"
+#include "overlay/base/text.hpp"
 #include "overlay/link/sodium.hpp"
 #include "overlay/wire/contract.hpp"
-
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstdio>
 #include <cstring>
+#include <filesystem>
+#include <fstream>
 
 namespace boato {
 namespace {
 
-constexpr std::string_view magic = "boato-topic-1\n";
+constexpr std::string_view magic = "boato-topic-1\n", magic_of_any_version = "boato-topic-";
 constexpr std::size_t block_bytes = std::size_t{1} << 20;  // hashed and written at a time
+constexpr std::size_t file_batch_bytes_max = wire::payload_bytes_limit + block_bytes;
 enum Record : std::uint8_t { record_end = 0, record_head = 1, record_batch = 2 };
 
-// The digest of a file follows its blocks, so that neither side holds more than one for it.
-Digest chained(const Digest& before, Bytes block) {
-  const std::array parts{view(before), block};
-  return fast_crypto().hash(personal("boato/1 file"), parts);
-}
+Error wrong(const std::string& path, const std::string& why) { return {Errc::bad_config, path + " " + why}; }
 
-Error wrong(const std::string& path, const std::string& why) {
-  return {Errc::bad_config, path + " " + why + "; nothing was published"};
+// Reads the fields of a file and digests them. Beyond the end of the file, all fields are empty.
+class TopicFileInput {
+ public:
+  explicit TopicFileInput(const std::string& path) : file_{path, std::ios::binary} {}
+
+  // The view holds until the next call.
+  Bytes take(std::size_t size) {
+    field_.clear();
+    while (field_.size() < size && file_) {  // a length alone allocates no more than one block
+      const std::size_t have = field_.size(), more = std::min(block_bytes, size - have);
+      field_.resize(have + more);
+      file_.read(field_.data() + have, static_cast<std::streamsize>(more));
+    }
+    if (!file_) return {};
+    digest.add(bytes(field_));
+    return bytes(field_);
+  }
+  template <class Number>
+  Number number() {
+    return ByteReader{take(sizeof(Number))}.be<Number>();
+  }
+  [[nodiscard]] bool ok() const { return !file_.fail(); }
+  [[nodiscard]] bool read_failed() const { return file_.bad() || !file_.is_open(); }
+  [[nodiscard]] bool at_end() { return file_.peek() == std::ifstream::traits_type::eof(); }
+
+  TopicFileDigest digest;
+
+ private:
+  std::ifstream file_;
+  std::string field_;
+};
+
+bool read_file_head(TopicFileInput& in, TopicFileHead& head) {
+  if (in.number<std::uint8_t>() != record_head) return false;
+  ByteReader{in.take(head.network.raw.size())}.array(head.network.raw);
+  ByteReader{in.take(head.topic.raw.size())}.array(head.topic.raw);
+  head.name = text(in.take(in.number<std::uint16_t>()));
+  return wire::decode_contract(in.take(in.number<std::uint16_t>()), head.contract) &&
+         is_topic_pattern(head.name);
 }
 
 }  // namespace
 
+void TopicFileDigest::add(Bytes bytes) {
+  while (!bytes.empty()) {
+    const Bytes part = bytes.first(std::min(bytes.size(), block_bytes - block_.size()));
+    block_.insert(block_.end(), part.begin(), part.end());
+    bytes = bytes.subspan(part.size());
+    if (block_.size() == block_bytes) static_cast<void>(finish());
+  }
+}
+
+Digest TopicFileDigest::finish() {
+  const std::array parts{view(chain_), Bytes{block_}};
+  if (!block_.empty()) chain_ = fast_crypto().hash(personal("boato/1 file"), parts);
+  block_.clear();
+  return chain_;
+}
+
+Result<std::string> export_target(const std::string& path) {
+  std::error_code error;
+  if (!std::filesystem::exists(std::filesystem::symlink_status(path, error))) return path;
+  const std::string target = std::filesystem::canonical(path, error);
+  if (error || !std::filesystem::is_regular_file(target, error))
+    return wrong(path, "exists and is not a regular file: choose another name");
+  TopicFileInput in{target};
+  if (in.read_failed()) return wrong(path, std::string{"exists and cannot be read: "} + std::strerror(errno));
+  if (in.at_end() || text(in.take(magic.size())) == magic) return target;
+  return wrong(path, "exists and is not a topic export: remove it first, or choose another name");
+}
+
 TopicFileWriter::TopicFileWriter(std::string path, const TopicFileHead& head)
-    : path_{std::move(path)}, part_{path_ + ".part"} {
-  fd_ = ::open(part_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  if (fd_ < 0) error_ = errno;
+    : path_{std::move(path)}, file_{path_} {
   std::array<std::byte, 1024> room;
   std::array<std::byte, wire::contract_bytes_max> contract_room;
   const Bytes contract = wire::encode_contract(head.contract, contract_room);
@@ -53,31 +111,11 @@ TopicFileWriter::TopicFileWriter(std::string path, const TopicFileHead& head)
   write(out.written());
 }
 
-TopicFileWriter::~TopicFileWriter() {
-  if (fd_ < 0) return;
-  ::close(fd_);
-  ::unlink(part_.c_str());
-}
-
 void TopicFileWriter::write(Bytes some) {
-  while (!some.empty()) {
-    const std::size_t n = std::min(some.size(), block_bytes - waiting_.size());
-    waiting_.insert(waiting_.end(), some.begin(), some.begin() + static_cast<std::ptrdiff_t>(n));
-    some = some.subspan(n);
-    if (waiting_.size() == block_bytes) flush();
-  }
-}
-
-void TopicFileWriter::flush() {
-  if (waiting_.empty()) return;
-  chain_ = chained(chain_, waiting_);
-  for (std::size_t at = 0; at < waiting_.size() && error_ == 0;) {
-    const ssize_t n = ::write(fd_, waiting_.data() + at, waiting_.size() - at);
-    if (n >= 0)
-      at += static_cast<std::size_t>(n);
-    else if (errno != EINTR)
-      error_ = errno;
-  }
+  digest_.add(some);
+  waiting_ += text(some);
+  if (waiting_.size() < block_bytes) return;
+  file_.write(waiting_);
   waiting_.clear();
 }
 
@@ -93,62 +131,42 @@ void TopicFileWriter::add(Bytes batch) {
 Result<void> TopicFileWriter::finish() {
   const std::array end{std::byte{record_end}};
   write(end);
-  flush();
-  const Digest digest = chain_;
-  write(view(digest));
-  flush();
-  if (error_ == 0 && (::fsync(fd_) != 0 || std::rename(part_.c_str(), path_.c_str()) != 0)) error_ = errno;
-  if (error_ != 0) return Error{Errc::bad_config, path_ + " cannot be written: " + std::strerror(error_)};
-  ::close(std::exchange(fd_, -1));
+  const Digest digest = digest_.finish();
+  file_.write(waiting_ += text(view(digest)));
+  if (!file_.replace()) return wrong(path_, std::string{"cannot be written: "} + std::strerror(errno));
   return {};
 }
 
-Result<TopicFile> read_topic_file(const std::string& path) {
-  TopicFile file;
-  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  struct stat info {};
-  if (fd < 0 || ::fstat(fd, &info) != 0 || !S_ISREG(info.st_mode)) {
-    const std::string why = fd < 0 ? std::strerror(errno) : "it is not a regular file";
-    if (fd >= 0) ::close(fd);
-    return wrong(path, "cannot be read: " + why);
+Result<TopicFileHead> read_topic_file(const std::string& path, const OnFileBatch& on_batch) {
+  std::error_code error;
+  if (!std::filesystem::is_regular_file(path, error))
+    return wrong(path, "cannot be read: " + (error ? error.message() : "it is not a regular file"));
+  TopicFileInput in{path};
+  const auto refuse = [&](const std::string& why) {
+    if (in.read_failed()) return wrong(path, std::string{"cannot be read: "} + std::strerror(errno));
+    return wrong(path, why);
+  };
+  const auto damaged = [&](const char* why) {
+    return refuse(std::string{"is damaged or truncated: "} + (in.ok() ? why : "it ends too early"));
+  };
+  if (const std::string_view first = text(in.take(magic.size())); first != magic)
+    return refuse(first.starts_with(magic_of_any_version) && first.back() == '\n'
+                      ? "was written by a newer version of boato"
+                      : "is not a topic export");
+  TopicFileHead head;
+  if (!read_file_head(in, head)) return damaged("its header is malformed");
+  while (const auto kind = in.number<std::uint8_t>()) {
+    const auto size = in.number<std::uint32_t>();
+    if (kind != record_batch || size > file_batch_bytes_max) return damaged("a record is malformed");
+    const auto batch = wire::parse_batch(in.take(size), wire::payload_bytes_limit);
+    if (!batch || !wire::signature_holds(fast_crypto(), head.network, head.topic, *batch))
+      return damaged("a batch is malformed or has an invalid signature");
+    if (const auto taken = on_batch(*batch); !taken) return taken.error();
   }
-  file.bytes.resize(static_cast<std::size_t>(info.st_size));
-  std::size_t size = 0;
-  for (ssize_t n = 1; n > 0 && size < file.bytes.size();
-       size += static_cast<std::size_t>(std::max<ssize_t>(n, 0)))
-    n = ::read(fd, file.bytes.data() + size, file.bytes.size() - size);
-  ::close(fd);
-  if (size != file.bytes.size()) return wrong(path, "cannot be read to its end");
-
-  constexpr std::size_t digest_bytes = sizeof(Digest::raw);
-  const Bytes all = file.bytes;
-  if (all.size() < magic.size() + digest_bytes || text(all.first(magic.size())) != magic)
-    return wrong(path, "is not a topic export");
-  const Bytes content = all.first(all.size() - digest_bytes);
-  Digest chain;
-  for (std::size_t at = 0; at < content.size(); at += block_bytes)
-    chain = chained(chain, content.subspan(at, std::min(block_bytes, content.size() - at)));
-  if (!std::ranges::equal(view(chain), all.last(digest_bytes)))
-    return wrong(path, "is damaged or truncated: its digest does not match");
-
-  ByteReader in{content.subspan(magic.size())};
-  const auto string_of = [&] { return in.bytes(in.be<std::uint16_t>()); };
-  bool good = in.be<std::uint8_t>() == record_head;
-  in.array(file.head.network.raw);
-  in.array(file.head.topic.raw);
-  file.head.name = text(string_of());
-  good = wire::decode_contract(string_of(), file.head.contract) && good;
-  while (good && in.ok()) {
-    const auto kind = in.be<std::uint8_t>();
-    if (kind == record_end) break;
-    const Bytes bytes = kind == record_batch ? in.bytes(in.be<std::uint32_t>()) : Bytes{};
-    const auto batch = wire::parse_batch(bytes, wire::payload_bytes_limit);
-    good = batch && wire::signature_holds(fast_crypto(), file.head.network, file.head.topic, *batch);
-    if (good) file.batches.push_back(*batch);
-  }
-  if (!good || !in.done())
-    return wrong(path, "contains a batch that is malformed or has an invalid signature");
-  return file;
+  const Digest digest = in.digest.finish();
+  if (!std::ranges::equal(view(digest), in.take(digest.raw.size())) || !in.at_end())
+    return damaged("its digest does not match");
+  return head;
 }
 
 }  // namespace boato

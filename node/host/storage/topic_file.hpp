@@ -7,10 +7,12 @@
 
 #include <boato/result.hpp>
 
+#include "node/host/base/durable_files.hpp"
 #include "overlay/base/crypto.hpp"
 #include "overlay/wire/batch.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,33 +26,41 @@ struct TopicFileHead {
   Contract contract;
 };
 
+// The digest of a file is chained over its blocks, so it needs the memory of one block.
+class TopicFileDigest {
+ public:
+  void add(Bytes bytes);
+  [[nodiscard]] Digest finish();
+
+ private:
+  std::vector<std::byte> block_;
+  Digest chain_;  // hash(chain before, block)
+};
+
+// The file that an export to `path` writes, after symbolic links. Errors: bad_config, if that file exists and
+// is neither empty nor an earlier export.
+[[nodiscard]] Result<std::string> export_target(const std::string& path);
+
 // Writes beside the file, and gives it its name when all is on disk.
 class TopicFileWriter {
  public:
   TopicFileWriter(std::string path, const TopicFileHead& head);
-  ~TopicFileWriter();
-  TopicFileWriter(const TopicFileWriter&) = delete;
-  TopicFileWriter& operator=(const TopicFileWriter&) = delete;
   void add(Bytes batch);
   // Errors: bad_config, with what the system says.
   [[nodiscard]] Result<void> finish();
 
  private:
   void write(Bytes bytes);
-  void flush();
-  const std::string path_, part_;
-  std::vector<std::byte> waiting_;
-  Digest chain_;  // over what was written: hash(chain before, block)
-  int fd_ = -1;
-  int error_ = 0;
+
+  const std::string path_;
+  NewFile file_;
+  std::string waiting_;
+  TopicFileDigest digest_;
 };
 
-// All of a file, checked: its digest, and the signature of each batch.
-struct TopicFile {
-  TopicFileHead head;
-  std::vector<std::byte> bytes;
-  std::vector<wire::BatchView> batches;  // views into `bytes`
-};
-[[nodiscard]] Result<TopicFile> read_topic_file(const std::string& path);
+// Reads an untrusted file with the memory of one batch. `on_batch` gets each batch whose signature holds, and
+// may end the reading with an error. The digest is checked last. Errors: bad_config.
+using OnFileBatch = std::function<Result<void>(const wire::BatchView&)>;
+[[nodiscard]] Result<TopicFileHead> read_topic_file(const std::string& path, const OnFileBatch& on_batch);
 
 }  // namespace boato

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/base/durable_files.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <utility>
+
+namespace boato {
+namespace {
+
+std::string parent_folder(std::string path) {
+  while (path.size() > 1 && path.back() == '/') path.pop_back();
+  const std::string parent = std::filesystem::path{path}.parent_path();
+  return parent.empty() ? "." : parent;
+}
+
+bool make_folder_with_mode(const std::string& path, mode_t mode) {
+  if (::mkdir(path.c_str(), mode) == 0) return sync_parent(path);
+  if (errno != ENOENT) return errno == EEXIST;
+  const std::string parent = parent_folder(path);
+  if (parent == path || !make_folder_with_mode(parent, 0777)) return false;
+  return ::mkdir(path.c_str(), mode) == 0 ? sync_parent(path) : errno == EEXIST;
+}
+
+}  // namespace
+
+bool sync_parent(const std::string& path) {
+  const int folder = ::open(parent_folder(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (folder < 0) return errno == EACCES;  // a folder without read permission cannot be synced
+  const int error = ::fsync(folder) == 0 ? 0 : errno;
+  ::close(folder);
+  errno = error;
+  return error == 0 || error == EINVAL;  // some file systems do not sync folders
+}
+
+bool make_folder(const std::string& path) { return make_folder_with_mode(path, 0700); }
+
+NewFile::NewFile(std::string path)
+    : path_{std::move(path)},
+      temporary_{parent_folder(path_) + "/.boato-XXXXXX"},
+      fd_{::mkostemp(temporary_.data(), O_CLOEXEC)},
+      error_{fd_ < 0 ? errno : 0} {}
+
+NewFile::~NewFile() {
+  if (fd_ < 0) return;
+  ::close(fd_);
+  if (!temporary_.empty()) ::unlink(temporary_.c_str());
+}
+
+void NewFile::write(std::string_view bytes) {
+  while (error_ == 0 && !bytes.empty()) {
+    const ssize_t written = ::write(fd_, bytes.data(), bytes.size());
+    if (written >= 0)
+      bytes.remove_prefix(static_cast<std::size_t>(written));
+    else if (errno != EINTR)
+      error_ = errno;
+  }
+}
+
+bool NewFile::sync() {
+  errno = error_;
+  return error_ == 0 && ::fsync(fd_) == 0;
+}
+
+bool NewFile::create() {
+  if (!sync()) return false;
+  // NFS has no RENAME_NOREPLACE, and FAT has no hard links.
+  if (::renameat2(AT_FDCWD, temporary_.c_str(), AT_FDCWD, path_.c_str(), RENAME_NOREPLACE) != 0) {
+    if (errno == EEXIST || ::link(temporary_.c_str(), path_.c_str()) != 0) return false;
+    ::unlink(temporary_.c_str());
+  }
+  temporary_.clear();
+  return sync_parent(path_);
+}
+
+bool NewFile::replace() {
+  if (!sync() || std::rename(temporary_.c_str(), path_.c_str()) != 0) return false;
+  temporary_.clear();
+  return sync_parent(path_);
+}
+
+}  // namespace boato

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/inspect/descriptor_watch.hpp"
+
+#include <sys/eventfd.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <chrono>
+#include <string>
+
+namespace boato {
+
+void DescriptorWatch::tick(Time now, HostLog& log) {
+  if (now < log_at_) return;
+  const int probe = ::eventfd(0, EFD_CLOEXEC);
+  if (probe >= 0) {
+    ::close(probe);
+    return;
+  }
+  std::string reason = "the system has no file descriptors left: raise fs.file-max";
+  if (rlimit limit{}; errno == EMFILE && ::getrlimit(RLIMIT_NOFILE, &limit) == 0)
+    reason = "too many open files: all " + std::to_string(limit.rlim_cur) +
+             " file descriptors are in use, so new connections wait; raise the limit (ulimit -n)";
+  else if (errno != ENFILE)
+    return;
+  log_at_ = now + std::chrono::seconds{10};
+  log.write("descriptors.exhausted", {.level = "error", .reason = reason});
+}
+
+}  // namespace boato

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+// Logs when the process runs out of file descriptors. One probe covers all who need them: listeners, dials,
+// the store and the application.
+#pragma once
+
+#include "node/host/delivery/log.hpp"
+
+namespace boato {
+
+class DescriptorWatch {
+ public:
+  void tick(Time now, HostLog& log);
+
+ private:
+  Time log_at_{};  // the earliest time of the next line
+};
+
+}  // namespace boato

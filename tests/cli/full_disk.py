@@ -1,0 +1,93 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""A store on a small tmpfs that fills up. The test runs in a mount namespace of its own."""
+import contextlib
+import os
+import subprocess
+import sys
+
+import lab
+import store_lab
+
+MIB = 1 << 20
+FREE_MIN, RESERVE = 256 * MIB, 64 * MIB
+UNSHARE = ["unshare", "--mount"] if os.geteuid() == 0 else ["unshare", "--map-root-user", "--mount"]
+
+
+class FullDisk(store_lab.StoreTest):
+    def setUp(self):
+        super().setUp()
+        self.disk = self.lab.path("disk")
+        os.mkdir(self.disk)
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=344m,mode=700", "none", self.disk], check=True)
+        self.addCleanup(subprocess.run, ["umount", "-l", self.disk], check=True)
+        self.filler = os.path.join(self.disk, "filler")
+        self.start(os.path.join(self.disk, "a"))
+
+    def fill(self, leave=0):
+        space = os.statvfs(self.disk)
+        with open(self.filler, "ab") as filler, contextlib.suppress(OSError):
+            os.posix_fallocate(filler.fileno(), filler.tell(), space.f_bavail * space.f_frsize - leave)
+
+    def reserve(self):
+        return os.stat(os.path.join(self.store, "events.reserve")).st_blocks * 512
+
+    def test_retention_frees_the_space_that_the_store_filled(self):
+        self.create()
+        self.publish("first")
+        self.fill(leave=FREE_MIN + 4 * MIB)
+        while self.state() == "ok":
+            self.lab.run("pub", "t", "-", "-W", "1s", stdin=os.urandom(MIB // 2))
+        self.logged("store.full")
+        self.assertEqual(self.lab.run("topic", "update", "t", "--retain", "1s").code, 0)
+        self.publish("again")
+        self.logged("store.recovered")
+        self.assertNotIn("wrong", self.lab.run("doctor", self.folder).text)
+
+    def test_the_reserve_carries_a_store_over_a_full_device(self):
+        self.create("--order", "total")
+        self.publish("one")
+        self.assertEqual(self.reserve(), RESERVE)
+        self.fill()
+        pub = self.lab.start("pub", "pub", "t", "two", "-W", "50s")
+        self.logged("store.full")
+        self.create("--retain", "1h", topic="u" * 200)
+        os.remove(self.filler)
+        self.assertEqual(pub.wait(), 0, pub.err())
+        self.assertEqual((self.history(2), self.reserve()), (["one", "two"], RESERVE))
+
+    def test_a_store_without_any_space_waits_for_the_operator(self):
+        self.create()
+        self.publish("one")
+        os.truncate(os.path.join(self.store, "events.reserve"), 0)  # as if another program had taken its space
+        self.fill()
+        count = 0
+        while self.state() != "blocked":  # the write-ahead log has some space left
+            count += 1
+            self.lab.start(f"create-{count}", "topic", "create", f"u{count}", "--durability", "disk", "--replicas", "1")
+        self.assertEqual(self.http("/readyz")[0], 503)
+        os.remove(self.filler)
+        self.publish("two")
+        self.assertEqual((self.history(2), self.reserve()), (["one", "two"], RESERVE))
+
+    def test_a_store_is_created_once_there_is_space(self):
+        self.fill()
+        self.lab.start("create", "topic", "create", "t", "--durability", "disk", "--replicas", "1")
+        self.logged("store.blocked")
+        os.remove(self.filler)
+        self.publish("one")
+        self.assertEqual(self.history(1), ["one"])
+
+
+def main():
+    if os.environ.get("BOATO_TEST_OWN_MOUNTS"):
+        lab.main()
+    probe = subprocess.run(["env", *UNSHARE, "mount", "-t", "tmpfs", "none", "/tmp"], capture_output=True, text=True, check=False)
+    if probe.returncode != 0:
+        print("full_disk.py: skipped: no mount namespace with tmpfs: " + probe.stderr.strip().partition("\n")[0])
+        sys.exit(77)
+    os.execvpe(UNSHARE[0], [*UNSHARE, sys.executable, *sys.argv], {**os.environ, "BOATO_TEST_OWN_MOUNTS": "1"})
+
+
+if __name__ == "__main__":
+    main()

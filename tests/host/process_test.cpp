@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a peer does to the process that embeds it.
+#include "tests/host/lab.hpp"
+
+#include <unistd.h>
+
+#include <csignal>
+#include <fstream>
+#include <set>
+
+namespace boato {
+namespace {
+
+std::set<std::filesystem::path> threads_of_process() {
+  const std::filesystem::directory_iterator tasks{"/proc/self/task"};
+  return {begin(tasks), end(tasks)};
+}
+
+bool thread_blocks(const std::filesystem::path& thread, int signal) {
+  std::ifstream status{thread / "status"};
+  std::string word;
+  while (status >> word && word != "SigBlk:") {
+  }
+  std::uint64_t mask = 0;
+  status >> std::hex >> mask;
+  return (mask >> (signal - 1) & 1) != 0;
+}
+
+TEST(Process, ThreadsOfAPeerBlockSignalsAndTheCallerDoesNot) {
+  const auto before = threads_of_process();
+  const Peer peer = started();
+  std::size_t added = 0;
+  for (const auto& thread : threads_of_process()) {
+    if (before.contains(thread)) continue;
+    ++added;
+    for (const int signal : {SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGPIPE, SIGCHLD, SIGALRM})
+      EXPECT_TRUE(thread_blocks(thread, signal)) << thread << ", signal " << signal;
+  }
+  EXPECT_GE(added, 2U);
+  EXPECT_FALSE(thread_blocks("/proc/thread-self", SIGTERM));
+}
+
+TEST(Process, APeerTakesNoClosedStandardDescriptor) {
+  const int saved = ::dup(STDIN_FILENO);
+  ::close(STDIN_FILENO);
+  {
+    const Peer peer = started();
+    EXPECT_EQ(std::filesystem::read_symlink("/proc/self/fd/0"), "/dev/null");
+  }
+  ::dup2(saved, STDIN_FILENO);
+  ::close(saved);
+}
+
+}  // namespace
+}  // namespace boato
