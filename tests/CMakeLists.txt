@@ -253,6 +253,7 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(problems cli cli/problems.py)
     boato_script_test(host cli cli/host.py)
     boato_script_test(store cli cli/store.py)
+    boato_script_test(tool_files cli cli/tool_files.py)
     boato_script_test(full_disk cli cli/full_disk.py)
     set_tests_properties(cli.full_disk PROPERTIES SKIP_RETURN_CODE 77)
     boato_script_test(guests cli cli/guests.py)
@@ -300,6 +301,11 @@ boato_fuzz(interest_index fuzz/interest_index.cpp)
 boato_fuzz(payload fuzz/payload.cpp)
 boato_fuzz(predicate fuzz/predicate.cpp)
 boato_fuzz(wire fuzz/wire.cpp)
+# The preset builds neither the node nor the tools, so these targets list the sources that they test.
+boato_fuzz(export_file fuzz/export_file.cpp ../node/host/base/durable_files.cpp ../node/host/storage/topic_file.cpp)
+boato_fuzz(order_log fuzz/order_log.cpp ../tools/order/history.cpp ../tools/order/judges.cpp)
+boato_fuzz(topology_file fuzz/topology_file.cpp
+  ../tools/topo/graph.cpp ../tools/topo/print.cpp ../tools/topo/svg.cpp ../tools/topo/tree.cpp)
 
 # A benchmark, not a test. It is built here because it uses the tests' lab.
 add_executable(boato-bench-guests core/guests_bench.cpp)

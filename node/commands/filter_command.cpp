@@ -81,14 +81,39 @@ std::string reason_for(const ExplainedPart& part, const Subject& subject) {
          "' makes it a number";
 }
 
-void tell_why(const Predicate& predicate, const Subject& subject, std::size_t number, Report& report) {
-  const std::vector<ExplainedPart> parts = explain(predicate, subject);
+// A value of the payload may be absent only because the payload was not read that far. Says so in `part`, and
+// returns the cause.
+std::string mark_unread(ExplainedPart& part, const Subject& subject, const ReadEvent& event) {
+  const auto condition = Predicate::parse(part.text);
+  if (!condition || !is_json(event.type)) return "";
+  const std::string problem = payload_problem(event.payload);
+  bool marked = false;
+  for (const FieldName& name : condition->program().names()) {
+    if (problem.empty() || name.reserved != Reserved::payload ||
+        !std::holds_alternative<std::monostate>(find(subject, name)))
+      continue;
+    const std::string shown = name_text(std::string{name.text}), missing = shown + " is missing";
+    if (const std::size_t at = part.read.find(missing); at != std::string::npos)
+      part.read.replace(at, missing.size(), shown + " is not read");
+    marked = true;
+  }
+  return marked ? problem : "";
+}
+
+void tell_why(const Predicate& predicate, ReadEvent& event, std::size_t number, Report& report) {
+  const Subject subject = event.subject();
+  std::vector<ExplainedPart> parts = explain(predicate, subject);
+  const auto why_of = [&](ExplainedPart& part) {
+    const std::string unread = mark_unread(part, subject, event);
+    return unread.empty() ? reason_for(part, subject) : unread;
+  };
   if (report.json()) {
     Json list = Json::array();
-    for (const ExplainedPart& part : parts) {
+    for (ExplainedPart& part : parts) {
+      const std::string why = why_of(part);
       list.push_back(Json{
           {"depth", part.depth}, {"truth", to_string(part.truth)}, {"part", part.text}, {"read", part.read}});
-      if (const std::string why = reason_for(part, subject); !why.empty()) list.back()["why"] = why;
+      if (!why.empty()) list.back()["why"] = why;
     }
     return report.out.line(to_line(Json{{"t", "verdict"},
                                         {"event", number},
@@ -96,11 +121,12 @@ void tell_why(const Predicate& predicate, const Subject& subject, std::size_t nu
                                         {"parts", std::move(list)}}));
   }
   report.out.line("event " + std::to_string(number) + ": " + std::string{to_string(parts[0].truth)});
-  for (const ExplainedPart& part : parts) {
+  for (ExplainedPart& part : parts) {
+    const std::string why = why_of(part);
     std::string line =
         "  " + padded(std::string{to_string(part.truth)}, 9) + std::string(2 * part.depth, ' ') + part.text;
     if (!part.read.empty()) line = padded(line, 46) + "  " + part.read;
-    if (const std::string why = reason_for(part, subject); !why.empty()) line += ": " + why;
+    if (!why.empty()) line += ": " + why;
     report.out.line(printable(line));
   }
 }
@@ -111,30 +137,33 @@ Exit run_filter(const Arguments& arguments, Report& report) {
   const FilterArguments& what = arguments.filter;
   const auto predicate = Predicate::parse(what.expression);
   if (!predicate) return refuse_predicate(predicate.error(), what.expression, report);
-  auto events = what.events.empty() ? std::deque<ReadEvent>{} : read_events(what.events);
-  if (!events) return report.error(events.error());
   const bool explained = what.action == "explain";
-  if (explained) {
-    describe(*predicate, report);
-  } else if (what.events.empty()) {
-    report.out.line(report.json() ? to_line(Json{{"t", "filter"}, {"canonical", predicate->text()}})
-                                  : printable(predicate->text()));
+  if (what.events.empty()) {
+    if (explained)
+      describe(*predicate, report);
+    else
+      report.out.line(report.json() ? to_line(Json{{"t", "filter"}, {"canonical", predicate->text()}})
+                                    : printable(predicate->text()));
+    return Exit::done;
   }
   Exit exit = Exit::done;
-  for (std::size_t i = 0; i < events->size(); ++i) {
-    const Subject subject = (*events)[i].subject();
+  std::size_t number = 0;
+  const auto read = read_events(what.events, [&](ReadEvent& event) {
+    if (++number == 1 && explained) describe(*predicate, report);
+    const Subject subject = event.subject();
     const Truth truth = predicate->test(subject);
     if (truth != Truth::yes && !explained) exit = Exit::check_failed;
     if (explained) {
-      tell_why(*predicate, subject, i + 1, report);
+      tell_why(*predicate, event, number, report);
     } else {
       report.out.line(report.json()
-                          ? to_line(Json{{"t", "verdict"}, {"event", i + 1}, {"truth", to_string(truth)}})
+                          ? to_line(Json{{"t", "verdict"}, {"event", number}, {"truth", to_string(truth)}})
                           : std::string{to_string(truth)});
     }
-  }
+    if (report.out.waiting() > 65536) report.out.flush();
+  });
   report.out.flush();
-  return exit;
+  return read ? exit : report.error(read.error());
 }
 
 }  // namespace boato

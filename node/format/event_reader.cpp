@@ -1,45 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/format/event_reader.hpp"
 
-#include "node/util/file_text.hpp"
+#include "node/util/json_fields.hpp"
+#include "node/util/json_reader.hpp"
 #include "node/util/text.hpp"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
-#include <sstream>
 
 namespace boato {
 namespace {
 
-std::string text_in(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_string() ? found->get<std::string>() : std::string{};
-}
-
-std::int64_t number_in(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_number_integer() ? found->get<std::int64_t>() : 0;
+// An object of attributes may have a "t" of any type.
+bool is_item(const Json& object, const char* kind, const char* with_field) {
+  const auto t = object.find("t");
+  return t != object.end() && *t == kind && object.contains(with_field);
 }
 
 Result<ReadEvent> event_from(const Json& object) {
   ReadEvent out;
   const Json* attributes = &object;
-  if (text_in(object, "t") == "event" && object.contains("attrs")) {
-    attributes = &object["attrs"];
+  if (is_item(object, "event", "attrs")) {
+    std::string problem;
+    const JsonFields fields{object, problem};
+    attributes = &fields.object("attrs");
     out.whole = true;
-    out.topic = text_in(object, "topic");
-    out.publisher = text_in(object, "publisher");
-    out.key = text_in(object, "key");
-    out.type = text_in(object, "type");
-    out.facts.seq = number_in(object, "seq");
-    out.facts.time_us = number_in(object, "time_us");
-    out.payload = text_in(object, "payload");
-    if (const auto raw = from_base64(text_in(object, "payload_b64")); raw && out.payload.empty())
-      out.payload = *raw;
+    out.topic = fields.text("topic");
+    out.publisher = fields.text("publisher");
+    out.key = fields.text("key");
+    out.type = fields.text("type");
+    out.facts.seq = fields.number<std::int64_t>("seq");
+    out.facts.time_us = fields.number<std::int64_t>("time_us");
+    out.payload = fields.text("payload");
+    const auto raw = from_base64(fields.text("payload_b64"));
+    if (!raw) fields.refuse("payload_b64", "is not base64");
+    if (raw && out.payload.empty()) out.payload = *raw;
     out.facts.size = static_cast<std::int64_t>(out.payload.size());
+    if (!problem.empty()) return Error{Errc::bad_config, problem};
   }
   auto set = attributes_from(*attributes);
   if (!set) return set.error();
@@ -60,37 +56,22 @@ Subject ReadEvent::subject() {
   return {attributes.list, whole ? &facts : nullptr};
 }
 
-Result<std::deque<ReadEvent>> read_events(const std::string& file) {
-  const std::string name = file == "-" ? "stdin" : file;
-  const auto all = file == "-" ? text_from(STDIN_FILENO) : text_of_file(file);
-  if (!all) return Error{Errc::bad_config, name + " cannot be read: " + std::strerror(errno)};
-  std::deque<ReadEvent> out;
-  const auto add = [&](const Json& object, std::size_t line) -> Result<void> {
-    const std::string t = object.is_object() ? text_in(object, "t") : "";
-    if ((t == "gap" || t == "status") && object.contains("topic")) return {};
-    auto event = object.is_object()
-                     ? event_from(object)
-                     : Result<ReadEvent>{Error{Errc::bad_config,
-                                               "an event must be a JSON object, such as {\"price\":120}"}};
-    if (!event)
-      return Error{Errc::bad_config, file + ":" + std::to_string(line) + ": " + event.error().detail};
-    out.push_back(std::move(*event));
-    return {};
-  };
-  // One object may fill several lines; otherwise each line is one.
-  if (const Json whole = Json::parse(*all, nullptr, false); whole.is_object()) {
-    if (auto added = add(whole, 1); !added) return added.error();
-    return out;
+Result<void> read_events(const std::string& file, const std::function<void(ReadEvent&)>& each) {
+  auto reader = JsonReader::open(file);
+  if (!reader) return reader.error();
+  for (bool any = false;;) {
+    const auto next = reader->next("an event");
+    if (!next) return next.error();
+    if (!*next) return any ? Result<void>{} : Error{Errc::bad_config, reader->name() + " contains no events"};
+    const Json& object = **next;
+    if (is_item(object, "gap", "topic") || is_item(object, "status", "topic") ||
+        is_item(object, "rollback", "topic"))
+      continue;
+    auto event = event_from(object);
+    if (!event) return reader->error(event.error().detail);
+    any = true;
+    each(*event);
   }
-  std::istringstream lines{*all};
-  std::size_t number = 0;
-  for (std::string line; std::getline(lines, line);) {
-    ++number;
-    if (line.find_first_not_of(" \t\r") == std::string::npos) continue;
-    if (auto added = add(Json::parse(line, nullptr, false), number); !added) return added.error();
-  }
-  if (out.empty()) return Error{Errc::bad_config, name + " contains no events"};
-  return out;
 }
 
 }  // namespace boato

@@ -7,7 +7,7 @@
 #include "node/format/item_json.hpp"
 #include "node/host/config/predicates.hpp"
 
-#include <deque>
+#include <functional>
 #include <string>
 
 namespace boato {
@@ -23,8 +23,8 @@ struct ReadEvent {
   [[nodiscard]] Subject subject();
 };
 
-// A deque: their attributes are views that must not move. "-" is stdin. Gaps and states among the events are
-// passed over. Errors: bad_config, with file and line; also if there is no event at all.
-[[nodiscard]] Result<std::deque<ReadEvent>> read_events(const std::string& file);
+// Calls `each` for one event at a time. "-" is stdin. Gaps, states and rollbacks among the events are
+// skipped. Errors: bad_config, with file and line; also if there is no event at all.
+[[nodiscard]] Result<void> read_events(const std::string& file, const std::function<void(ReadEvent&)>& each);
 
 }  // namespace boato

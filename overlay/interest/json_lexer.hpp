@@ -34,6 +34,8 @@ class JsonLexer {
   JsonWord next();
   // Of the last string or scalar. Empty for null, and for a number that neither 64 bits nor a double hold.
   [[nodiscard]] const Value& value() const { return value_; }
+  // The bytes that next() has not passed yet.
+  [[nodiscard]] std::size_t left() const { return static_cast<std::size_t>(end_ - at_); }
 
  private:
   JsonWord string();

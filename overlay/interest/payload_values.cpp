@@ -3,6 +3,7 @@
 
 #include "overlay/interest/json_lexer.hpp"
 #include "overlay/interest/limits.hpp"
+#include "overlay/interest/payload_problem.hpp"
 
 #include <algorithm>
 #include <array>
@@ -20,11 +21,19 @@ class Reader {
     enter("$payload");
   }
   bool is_json() {
-    if (value(lexer_.next())) follows(JsonWord::end);
+    if (value(next())) follows(JsonWord::end);
     return !bad_;
   }
+  // After is_json(): where and why reading ended.
+  [[nodiscard]] std::size_t left_before_last_word() const { return left_; }
+  [[nodiscard]] bool too_many() const { return values_ > payload_values_max; }
+  [[nodiscard]] bool too_deep() const { return depth_ > payload_depth_max; }
 
  private:
+  JsonWord next() {
+    left_ = lexer_.left();
+    return lexer_.next();
+  }
   bool value(JsonWord word);
   template <class Part>
   bool parts(JsonWord close, Part&& part);
@@ -35,7 +44,7 @@ class Reader {
     if (word != wanted) bad_ = word != JsonWord::cut;
     return word == wanted;
   }
-  bool follows(JsonWord wanted) { return follows(wanted, lexer_.next()); }
+  bool follows(JsonWord wanted) { return follows(wanted, next()); }
   void enter(std::string_view part) {
     if (size_ + part.size() <= name_.size()) std::ranges::copy(part, name_.begin() + size_);
     size_ += part.size();  // above the limit: no predicate can name it
@@ -45,7 +54,7 @@ class Reader {
   char* names_;
   std::vector<Attribute>& out_;
   std::array<char, predicate_name_bytes_max> name_;
-  std::size_t size_ = 0, depth_ = 0, values_ = 0;
+  std::size_t size_ = 0, depth_ = 0, values_ = 0, left_ = 0;
   bool bad_ = false;
 };
 
@@ -71,12 +80,12 @@ template <class Part>
 bool Reader::parts(JsonWord close, Part&& part) {
   if (++depth_ > payload_depth_max) return false;
   const std::size_t before = size_;
-  JsonWord word = lexer_.next();
+  JsonWord word = next();
   if (word != close) {
-    for (;; word = lexer_.next()) {
+    for (;; word = next()) {
       if (!part(word)) return false;  // `close` behind a comma is none
       size_ = before;
-      word = lexer_.next();
+      word = next();
       if (word == close) break;
       if (!follows(JsonWord::comma, word)) return false;
     }
@@ -90,7 +99,7 @@ bool Reader::object() {
     if (!follows(JsonWord::string, word)) return false;
     enter(".");
     enter(std::get<std::string_view>(lexer_.value()));
-    return follows(JsonWord::colon) && value(lexer_.next());
+    return follows(JsonWord::colon) && value(next());
   });
 }
 
@@ -116,6 +125,27 @@ bool is_json(std::string_view type) {
   };
   constexpr std::string_view plain = "application/json";
   return ends_with("+json") || (type.size() == plain.size() && ends_with(plain));
+}
+
+std::string payload_problem(std::string_view payload) {
+  const std::string_view text = payload.substr(0, payload_bytes_read);
+  const std::size_t names = payload_values_max * predicate_name_bytes_max;
+  std::vector<char> room(names + text.size());
+  std::vector<Attribute> values;
+  Reader reader{JsonLexer{text, text.size() < payload.size(), room.data() + names}, room.data(), values};
+  if (!reader.is_json()) {
+    const std::size_t word = text.find_first_not_of(" \t\r\n", text.size() - reader.left_before_last_word());
+    if (word == std::string_view::npos)
+      return "the payload is not JSON: it ends too early, after byte " + std::to_string(text.size());
+    return "the payload is not JSON at byte " + std::to_string(word + 1) +
+           (text.starts_with("\xef\xbb\xbf") ? " (a byte order mark)" : "");
+  }
+  const auto limit = [](std::size_t most, const char* unit) {
+    return "reading the payload stops at the limit of " + std::to_string(most) + unit;
+  };
+  if (reader.too_many()) return limit(payload_values_max, " values");
+  if (reader.too_deep()) return limit(payload_depth_max, " levels");
+  return text.size() < payload.size() ? limit(payload_bytes_read, " bytes") : "";
 }
 
 void PayloadValues::read() {

@@ -111,7 +111,7 @@ TEST(Trees, NamesOfPeersAreTameInPictures) {
 
   EXPECT_EQ(svg.find("<script"), std::string::npos);
   EXPECT_EQ(svg.find("& "), std::string::npos);
-  EXPECT_NE(svg.find("?script?&amp;?"), std::string::npos);
+  EXPECT_NE(svg.find("&lt;script&gt;&amp;\""), std::string::npos);
 }
 
 }  // namespace

@@ -1,30 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/order/history.hpp"
 
+#include "node/util/json_fields.hpp"
+#include "node/util/json_reader.hpp"
 #include "overlay/link/sodium.hpp"
 #include "overlay/membership/topic_record.hpp"
 #include "overlay/wire/batch.hpp"
 
-#include <nlohmann/json.hpp>
-
+#include <algorithm>
 #include <charconv>
 
 namespace boato {
 namespace {
 
-using Json = nlohmann::json;
-
 // How often a topic's name may have been deleted and made again: its streams' tags depend on it.
 constexpr std::uint64_t lives_max = 16;
 
-std::string text_in(const Json& line, const char* key) {
-  const auto found = line.find(key);
-  return found != line.end() && found->is_string() ? found->get<std::string>() : std::string{};
-}
-
-std::uint64_t number_in(const Json& line, const char* key) {
-  const auto found = line.find(key);
-  return found != line.end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
+// Removes the last `count` events of an optimistic subscriber, which has only one topic.
+void undo_events(OrderLog& log, std::uint64_t count) {
+  auto from = log.entries.end();
+  while (count > 0 && from != log.entries.begin()) count -= (--from)->gap ? 0 : 1;
+  log.entries.erase(std::remove_if(from, log.entries.end(), [](const LogEntry& entry) { return !entry.gap; }),
+                    log.entries.end());
 }
 
 // "TAG:SEQ"
@@ -46,46 +43,61 @@ std::uint32_t History::stream_of(const std::string& topic, const std::string& pu
   return at->second;
 }
 
-Result<void> History::read(std::istream& in, const std::string& name) {
-  OrderLog log{name, {}};
-  std::size_t number = 0;
-  for (std::string text; std::getline(in, text);) {
-    ++number;
-    if (text.find_first_not_of(" \t\r") == std::string::npos) continue;
-    const Json line = Json::parse(text, nullptr, false);
-    const std::string t = line.is_object() ? text_in(line, "t") : "";
-    if (t.empty())
-      return Error{Errc::bad_config,
-                   name + ":" + std::to_string(number) +
-                       ": this line is not output of 'boato sub --json' (one JSON object per line)"};
-    if (t != "event" && t != "gap") continue;
-    const std::string publisher = text_in(line, "publisher");
-    if (publisher.empty()) continue;  // a gap in the numbers of an ordered topic
-    LogEntry entry;
-    const std::string topic = text_in(line, "topic"), domain = text_in(line, "domain");
-    entry.stream = stream_of(domain.empty() ? topic : domain, publisher, number_in(line, "incarnation"));
-    entry.topic = topics_.emplace(topic, static_cast<std::uint32_t>(topics_.size())).first->second;
-    entry.line = number;
-    entry.gap = t == "gap";
-    entry.first = number_in(line, entry.gap ? "first" : "seq");
-    entry.last = entry.gap ? number_in(line, "last") : entry.first;
-    entry.number = entry.gap ? 0 : number_in(line, "number");
-    has_numbers_ = has_numbers_ || entry.number > 0;
-    log.entries.push_back(entry);
-    const auto after = line.find("after");
-    if (after == line.end() || !after->is_array()) continue;
-    Named named{{entry.stream, entry.first}, {}};
-    for (const Json& cause : *after) {
-      named.after.emplace_back();
-      if (!cause.is_string() || !read_cause(cause.get<std::string>(), named.after.back()))
-        return Error{Errc::bad_config, name + ":" + std::to_string(number) +
-                                           ": 'after' must be a list of strings such as \"12345:6\""};
+void History::add_entry(const JsonFields& fields, bool gap, std::size_t line, OrderLog& log) {
+  for (const char* key : {"topic", "publisher", gap ? "first" : "seq", gap ? "last" : "seq"})
+    fields.require(key);
+  LogEntry entry;
+  const std::string topic = fields.text("topic"), domain = fields.text("domain");
+  entry.stream =
+      stream_of(domain.empty() ? topic : domain, fields.text("publisher"), fields.number("incarnation"));
+  entry.topic = topics_.emplace(topic, static_cast<std::uint32_t>(topics_.size())).first->second;
+  entry.line = line;
+  entry.gap = gap;
+  entry.first = fields.number(gap ? "first" : "seq");
+  entry.last = gap ? fields.number("last") : entry.first;
+  entry.number = gap ? 0 : fields.number("number");
+  if (!gap && entry.first == 0) fields.refuse("seq", "must be at least 1");
+  has_numbers_ = has_numbers_ || entry.number > 0;
+  log.entries.push_back(entry);
+  if (!fields.has("after")) return;
+  Named& named = named_.emplace_back(Named{{entry.stream, entry.first}, {}});
+  for (const Json& cause : fields.list("after", Json::value_t::string))
+    if (!read_cause(cause.get<std::string>(), named.after.emplace_back()))
+      fields.refuse("after", "must be a list of strings such as \"12345:6\"");
+}
+
+Result<void> History::read(JsonReader& in) {
+  OrderLog log{in.name(), {}};
+  bool optimistic = false, has_items = false;
+  std::uint64_t undecided = 0;  // the last events, if the subscriber is optimistic
+  while (true) {
+    const auto next = in.next("a line of 'boato sub --json'");
+    if (!next) return next.error();
+    if (!*next) break;
+    std::string problem;
+    const JsonFields fields{**next, problem};
+    const std::string t = fields.text("t");
+    if (t.empty()) return in.error("this line is not output of 'boato sub --json': it has no field 't'");
+    has_items = has_items || t == "event" || t == "gap";
+    if (t == "event") {
+      add_entry(fields, false, in.line(), log);
+      undecided = log.entries.back().number == 0 ? undecided + 1 : 0;
+    } else if (t == "gap" && fields.has("publisher")) {  // other gaps are in the numbers of an ordered topic
+      add_entry(fields, true, in.line(), log);
+    } else if (t == "rollback") {
+      undo_events(log, std::min(undecided, fields.number("events")));
+      optimistic = true;
+      undecided = 0;
+    } else if (t == "status" && fields.text("state") == "decided") {
+      optimistic = true;
+      undecided = fields.number("behind");
     }
-    named_.push_back(std::move(named));
+    if (!problem.empty()) return in.error(problem);
   }
-  if (in.bad()) return Error{Errc::bad_config, name + " cannot be read"};  // such as a folder
-  if (log.entries.empty())
-    return Error{Errc::bad_config, name + " has no events: was it written by 'boato sub --json'?"};
+  if (!has_items)
+    return Error{Errc::bad_config, in.name() + " has no events: was it written by 'boato sub --json'?"};
+  if (optimistic) undo_events(log, undecided);
+  has_numbers_ = has_numbers_ || optimistic;
   logs_.push_back(std::move(log));
   return {};
 }
@@ -107,9 +119,11 @@ void History::resolve() {
         causes_[named.event].emplace_back(stream->second, seq);
 }
 
-const std::vector<EventAt>* History::causes(const EventAt& event) const {
-  const auto at = causes_.find(event);
-  return at == causes_.end() ? nullptr : &at->second;
+void History::add_causes(std::uint32_t stream, std::uint64_t first, std::uint64_t last,
+                         std::vector<EventAt>& out) const {
+  for (auto at = causes_.lower_bound({stream, first});
+       at != causes_.end() && at->first <= EventAt{stream, last}; ++at)
+    out.insert(out.end(), at->second.begin(), at->second.end());
 }
 
 std::string History::name(const EventAt& event) const {

@@ -7,13 +7,15 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <istream>
 #include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
 namespace boato {
+
+class JsonFields;
+class JsonReader;
 
 // An event: a stream by its place in History::streams, and a number in it.
 using EventAt = std::pair<std::uint32_t, std::uint64_t>;
@@ -40,16 +42,18 @@ class History {
   };
 
   // One subscriber more. Errors: a line that is none of `boato sub --json`, with its number; nothing to
-  // judge.
-  Result<void> read(std::istream& in, const std::string& name);
+  // judge. Of an optimistic subscriber, only the events that were decided count.
+  Result<void> read(JsonReader& in);
   // After the last log: finds the streams that causes name by their tags.
   void resolve();
 
   [[nodiscard]] const std::vector<OrderLog>& logs() const { return logs_; }
   [[nodiscard]] const std::vector<Stream>& streams() const { return streams_; }
   [[nodiscard]] std::size_t topics() const { return topics_.size(); }
-  // The nearest events before this one, as far as any log has their streams.
-  [[nodiscard]] const std::vector<EventAt>* causes(const EventAt& event) const;
+  // Appends the direct causes of the events `first` to `last` of a stream, as far as any log has their
+  // streams.
+  void add_causes(std::uint32_t stream, std::uint64_t first, std::uint64_t last,
+                  std::vector<EventAt>& out) const;
   [[nodiscard]] bool has_causes() const { return !named_.empty(); }
   [[nodiscard]] bool has_numbers() const { return has_numbers_; }
   // "event 3 of q3f... in forum"
@@ -60,6 +64,7 @@ class History {
     EventAt event;
     std::vector<std::pair<std::uint64_t, std::uint64_t>> after;  // tag and number
   };
+  void add_entry(const JsonFields& fields, bool gap, std::size_t line, OrderLog& log);
   std::uint32_t stream_of(const std::string& topic, const std::string& publisher, std::uint64_t incarnation);
 
   std::vector<OrderLog> logs_;

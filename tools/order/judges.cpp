@@ -22,13 +22,13 @@ class Past {
   // Whatever happened before the event counts from here on.
   void saw(const EventAt& event, std::size_t line) {
     open_.push_back({event.first, event.second - 1});  // those before it in its stream
-    add_causes(event);
+    history_.add_causes(event.first, event.second, event.second, open_);
     while (!open_.empty()) {
       const EventAt before = open_.back();
       open_.pop_back();
       Upto& upto = upto_[before.first];
       if (before.second <= upto.seq) continue;
-      for (std::uint64_t seq = upto.seq + 1; seq <= before.second; ++seq) add_causes({before.first, seq});
+      history_.add_causes(before.first, upto.seq + 1, before.second, open_);
       upto = {before.second, line};
     }
   }
@@ -38,10 +38,6 @@ class Past {
     std::uint64_t seq = 0;
     std::size_t line = 0;
   };
-  void add_causes(const EventAt& event) {
-    if (const auto* causes = history_.causes(event))
-      open_.insert(open_.end(), causes->begin(), causes->end());
-  }
   const History& history_;
   std::vector<Upto> upto_;
   std::vector<EventAt> open_;

@@ -6,15 +6,14 @@
 // A LOG has the lines of `boato sub --json` of one subscriber ('-': stdin). Without --order it is the
 // strongest that the events themselves speak of. Exit codes: 0 all held, 2 wrong usage or a log without
 // events, 7 something is violated, 8 the verdict could not be written.
+#include "node/util/json_reader.hpp"
+#include "node/util/printable.hpp"
 #include "tools/order/judges.hpp"
-
-#include <nlohmann/json.hpp>
 
 #include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
-#include <fstream>
 #include <iostream>
 #include <string>
 #include <string_view>
@@ -29,7 +28,7 @@ constexpr int held = 0, usage = 2, violated = 7, unwritten = 8;
 constexpr std::array<std::string_view, 5> orders{"none", "fifo", "causal", "total", "total-causal"};
 
 int complain(const std::string& text) {
-  std::fprintf(stderr, "boato check-order: %s\n", text.c_str());
+  std::fprintf(stderr, "boato check-order: %s\n", boato::printable(text).c_str());
   return usage;
 }
 
@@ -54,11 +53,11 @@ bool print(const Rule& rule, const History& history, bool json) {
   const Violation violation = rule.judge(history);
   const bool counts = violation && rule.asked;
   if (json) {
-    nlohmann::json line{{"t", "verdict"}, {"rule", rule.name}, {"asked", rule.asked}, {"held", !violation}};
+    boato::Json line{{"t", "verdict"}, {"rule", rule.name}, {"asked", rule.asked}, {"held", !violation}};
     if (violation) line["detail"] = *violation;
-    std::cout << line.dump() << "\n";
+    std::cout << boato::to_line(line) << "\n";
   } else if (rule.asked || !violation) {
-    std::cout << rule.name << (violation ? " VIOLATED at " + *violation : " ok") << "\n";
+    std::cout << rule.name << (violation ? " VIOLATED at " + boato::printable(*violation) : " ok") << "\n";
   } else {
     std::cout << rule.name << " not required, and not satisfied\n";
   }
@@ -100,11 +99,9 @@ int main(int argc, char** argv) {
 
   History history;
   for (const std::string& name : logs) {
-    std::ifstream file;
-    if (name != "-") file.open(name, std::ios::binary);
-    if (name != "-" && !file) return complain(name + " cannot be read");
-    if (const auto read = history.read(name == "-" ? std::cin : file, name); !read)
-      return complain(read.error().detail);
+    auto file = boato::JsonReader::open(name);
+    if (!file) return complain(file.error().detail);
+    if (const auto read = history.read(*file); !read) return complain(read.error().detail);
   }
   history.resolve();
   if (order.empty()) order = strongest(history);

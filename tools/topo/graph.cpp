@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/topo/graph.hpp"
 
-#include <nlohmann/json.hpp>
+#include "node/util/json_fields.hpp"
+#include "node/util/json_reader.hpp"
 
 #include <algorithm>
 #include <array>
@@ -10,7 +11,7 @@
 namespace boato {
 namespace {
 
-using Json = nlohmann::json;
+constexpr std::size_t topology_values_max = 3'000'000;
 
 constexpr std::array<std::string_view, 6> way_names{"none", "member", "missing", "own", "tree", "repair"};
 
@@ -19,12 +20,55 @@ Way way_of(const std::string& name) {
   return at == way_names.end() ? Way::none : static_cast<Way>(at - way_names.begin());
 }
 
-std::vector<std::string> texts(const Json& list) {
-  std::vector<std::string> out;
-  for (const Json& text : list) {
-    if (text.is_string()) out.push_back(text.get<std::string>());
+std::vector<std::string> addresses_in(const JsonFields& fields) {
+  return fields.list("addresses", Json::value_t::string).get<std::vector<std::string>>();
+}
+
+void read_peer(const Json& entry, Graph& graph, std::string& problem) {
+  const JsonFields fields{entry, problem};
+  fields.require("id");
+  const std::string id = fields.text("id");
+  GraphPeer& peer = graph.peers[id];
+  peer.answered = true;
+  peer.name = fields.text("name");
+  peer.addresses = addresses_in(fields);
+  peer.topics = fields.number("topics");
+  peer.passive = fields.number("passive");
+  peer.way = way_of(fields.text("way"));
+  peer.from = fields.text("from");
+  peer.hops = fields.number("hops");
+  for (const Json& told : fields.list("links", Json::value_t::object)) {
+    const JsonFields link{told, problem};
+    link.require("peer");
+    const std::string other = link.text("peer");
+    GraphPeer& end = graph.peers[other];
+    if (end.addresses.empty()) end.addresses = addresses_in(link);
+    graph.tell(id, other,
+               {.active = link.flag("active"),
+                .mesh = link.flag("mesh"),
+                .finger = link.flag("finger"),
+                .relayed = link.flag("relayed"),
+                .rtt_us = link.number<std::int64_t>("rtt_us")});
   }
-  return out;
+}
+
+Result<Graph> read_graph(JsonReader& in) {
+  const auto document = in.next("a topology", topology_values_max);
+  if (!document) return document.error();
+  if (!*document) return Error{Errc::bad_config, in.name() + " is empty"};
+  std::string problem;
+  const JsonFields fields{**document, problem};
+  fields.require("peers");
+  Graph graph;
+  if (fields.has("event")) {
+    const JsonFields event{fields.object("event"), problem};
+    graph.event = {fields.text("topic"), event.text("publisher"), event.number("incarnation"),
+                   event.number("seq")};
+  }
+  for (const Json& entry : fields.list("peers", Json::value_t::object)) read_peer(entry, graph, problem);
+  if (!problem.empty()) return Error{Errc::bad_config, in.name() + " is not a topology: " + problem};
+  if (const auto more = in.next("a topology"); !more || *more) return in.error("text follows the topology");
+  return graph;
 }
 
 using Neighbours = std::map<std::string, std::vector<std::string>>;
@@ -79,40 +123,14 @@ double clustering(const Graph& graph, const Neighbours& neighbours) {
 
 std::string_view to_string(Way way) { return way_names[static_cast<std::size_t>(way)]; }
 
-std::optional<Graph> Graph::parse(std::string_view json) {
-  const Json document = Json::parse(json, nullptr, false);
-  if (!document.is_object() || !document.contains("peers") || !document["peers"].is_array())
-    return std::nullopt;
-  Graph graph;
-  if (const Json event = document.value("event", Json{}); event.is_object())
-    graph.event = {document.value("topic", ""), event.value("publisher", ""),
-                   event.value("incarnation", std::uint64_t{0}), event.value("seq", std::uint64_t{0})};
-  for (const Json& entry : document["peers"]) {
-    if (!entry.is_object() || !entry.contains("id") || !entry["id"].is_string()) return std::nullopt;
-    const std::string id = entry["id"];
-    GraphPeer& peer = graph.peers[id];
-    peer.answered = true;
-    peer.name = entry.value("name", "");
-    peer.addresses = texts(entry.value("addresses", Json::array()));
-    peer.topics = entry.value("topics", std::uint64_t{0});
-    peer.passive = entry.value("passive", std::uint64_t{0});
-    peer.way = way_of(entry.value("way", ""));
-    peer.from = entry.value("from", "");
-    peer.hops = entry.value("hops", std::uint64_t{0});
-    for (const Json& told : entry.value("links", Json::array())) {
-      if (!told.is_object() || !told.contains("peer") || !told["peer"].is_string()) return std::nullopt;
-      const std::string other = told["peer"];
-      GraphPeer& end = graph.peers[other];
-      if (end.addresses.empty()) end.addresses = texts(told.value("addresses", Json::array()));
-      graph.tell(id, other,
-                 {.active = told.value("active", false),
-                  .mesh = told.value("mesh", false),
-                  .finger = told.value("finger", false),
-                  .relayed = told.value("relayed", false),
-                  .rtt_us = told.value("rtt_us", std::int64_t{0})});
-    }
-  }
-  return graph;
+Result<Graph> Graph::parse(std::string_view json) {
+  JsonReader in{"the text", json};
+  return read_graph(in);
+}
+
+Result<Graph> Graph::load(const std::string& path) {
+  auto in = JsonReader::open(path);
+  return in ? read_graph(*in) : in.error();
 }
 
 void Graph::tell(const std::string& from, const std::string& other, const GraphLink& told) {

@@ -2,6 +2,8 @@
 // The overlay as a graph: peers, and the links they told of. A link counts once, whoever told of it.
 #pragma once
 
+#include <boato/result.hpp>
+
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -45,7 +47,9 @@ struct Graph {
 
   std::optional<GraphEvent> event;  // whose way the peers told; then links have their roles in its topic
 
-  static std::optional<Graph> parse(std::string_view json);
+  // Errors: bad_config, with the line and the field.
+  static Result<Graph> parse(std::string_view json);
+  static Result<Graph> load(const std::string& path);  // "-" is stdin
   // One end tells of a link.
   void tell(const std::string& from, const std::string& other, const GraphLink& told);
 };

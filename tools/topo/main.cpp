@@ -4,6 +4,7 @@
 //   boato-topo show|dot|svg|stats|tree [--json] FILE     FILE '-': stdin; svg needs nothing installed
 //   boato-topo tree --svg PICTURE FILE                   draws the way of the event, and prints it
 //   boato-topo diff [--json] BEFORE AFTER           exit 0: the same graph, 7: not
+#include "node/util/printable.hpp"
 #include "tools/topo/graph.hpp"
 #include "tools/topo/print.hpp"
 #include "tools/topo/svg.hpp"
@@ -11,35 +12,38 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
-#include <iostream>
-#include <iterator>
-#include <optional>
-#include <sstream>
 #include <string>
 #include <vector>
 
 namespace {
 
-constexpr int done = 0, fault = 1, usage = 2, differs = 7, full = 8;
+constexpr int done = 0, usage = 2, differs = 7, full = 8;
 
 int complain(const std::string& text) {
-  std::fprintf(stderr, "boato-topo: %s\n", text.c_str());
+  std::fprintf(stderr, "boato-topo: %s\n", boato::printable(text).c_str());
   return usage;
 }
 
-std::optional<std::string> read(const std::string& path) {
-  if (path == "-") return std::string{std::istreambuf_iterator<char>{std::cin}, {}};
-  std::ifstream file{path, std::ios::binary};
-  std::ostringstream text;
-  text << file.rdbuf();  // not by iterators: a folder can be opened, and they throw
-  if (!file.is_open() || !text) return std::nullopt;
-  return std::move(text).str();
+// Whether `path` is a file with other content than an earlier picture.
+bool is_foreign(const std::string& path, const std::string& picture) {
+  std::error_code error;
+  if (!std::filesystem::is_regular_file(path, error) || std::filesystem::file_size(path, error) == 0)
+    return false;
+  const std::string root_element = picture.substr(0, picture.find('\n'));
+  std::string beginning(root_element.size(), '\0');
+  std::ifstream{path, std::ios::binary}.read(beginning.data(),
+                                             static_cast<std::streamsize>(beginning.size()));
+  return beginning != root_element;
 }
 
 int draw(const boato::Graph& graph, const std::string& path) {
+  const std::string picture = boato::svg_text(graph);
+  if (is_foreign(path, picture))
+    return complain(path + " exists and is not a picture of boato: remove it first, or choose another name");
   std::ofstream file{path, std::ios::binary};
-  if (file << boato::svg_text(graph) << std::flush) return done;
+  if (file << picture << std::flush) return done;
   return complain("cannot write " + path + ": " + std::strerror(errno));
 }
 
@@ -67,10 +71,8 @@ int main(int argc, char** argv) {
   }
   std::vector<boato::Graph> graphs;
   for (std::size_t i = 1; i < words.size(); ++i) {
-    const auto text = read(words[i]);
-    if (!text) return complain("cannot read " + words[i] + ": " + std::strerror(errno));
-    auto graph = boato::Graph::parse(*text);
-    if (!graph) return complain(words[i] + " is not a topology; 'boato topo json > FILE' writes one");
+    auto graph = boato::Graph::load(words[i]);
+    if (!graph) return complain(graph.error().detail + "; 'boato topo json > FILE' writes a topology");
     graphs.push_back(std::move(*graph));
   }
   if (action == "tree" && !graphs[0].event)

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/topo/print.hpp"
 
-#include <nlohmann/json.hpp>
+#include "node/util/json.hpp"
+#include "node/util/printable.hpp"
 
 #include <cstdio>
 #include <map>
@@ -10,17 +11,18 @@
 namespace boato {
 namespace {
 
-using Json = nlohmann::ordered_json;
+std::string line_of(const Json& json) { return to_line(json) + '\n'; }
 
-std::string line_of(const Json& json) {
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace) + '\n';
-}
+std::string short_id(const std::string& id) { return printable(id.substr(0, 12)); }
 
-// Names come from other peers: only letters that neither a terminal nor Graphviz obeys.
-std::string tame(const std::string& text) {
+// The inside of a quoted string of Graphviz, which also expands HTML entities.
+std::string dot_escaped(const std::string& text) {
   std::string out;
-  for (const char c : text)
-    out += c >= ' ' && c < 0x7f && c != '"' && c != '\\' && c != '<' && c != '>' ? c : '?';
+  for (const char c : text) {
+    if (c == '"' || c == '\\') out += '\\';
+    out += c;
+    if (c == '&') out += "amp;";
+  }
   return out;
 }
 
@@ -59,13 +61,13 @@ std::map<std::string, Roles> roles_of(const Graph& graph) {
 }  // namespace
 
 std::string name_of(const std::string& id, const GraphPeer& peer) {
-  return peer.name.empty() ? id.substr(0, 8) : tame(peer.name);
+  return printable(peer.name.empty() ? id.substr(0, 8) : peer.name);
 }
 
 std::string summary(const Graph& graph, const Tree& tree) {
   const std::size_t have = tree.own + tree.tree + tree.repair;
-  return "topic " + tame(graph.event->topic) + ", event " + std::to_string(graph.event->seq) + " of " +
-         tame(graph.event->publisher.substr(0, 12)) + ": " + std::to_string(have) + " of " +
+  return "topic " + printable(graph.event->topic) + ", event " + std::to_string(graph.event->seq) + " of " +
+         short_id(graph.event->publisher) + ": " + std::to_string(have) + " of " +
          std::to_string(have + tree.without.size()) + " peers have it (" + std::to_string(tree.own) +
          " own, " + std::to_string(tree.tree) + " tree, " + std::to_string(tree.repair) + " repair), depth " +
          std::to_string(tree.depth) + ", mean " + number(tree.depth_mean);
@@ -117,8 +119,8 @@ std::string tree_text(const Graph& graph, bool json) {
                   !peer.answered ? "silent" : to_string(peer.way).data(),
                   peer.way == Way::tree ? std::to_string(peer.hops).c_str() : "-", own.view, own.mesh,
                   own.fingers);
-    text += columns + std::string(2 * depth.value_or(0), ' ') + name_of(id, peer) + "  " +
-            tame(id.substr(0, 12)) + (relayed ? " (relayed)\n" : "\n");
+    text += columns + std::string(2 * std::min<std::size_t>(depth.value_or(0), 100), ' ') +
+            name_of(id, peer) + "  " + short_id(id) + (relayed ? " (relayed)\n" : "\n");
   };
   for (const Tree::Row& each : tree.rows) row(each.id, each.depth);
   const auto others = [&](const char* title, const std::vector<std::string>& ids) {
@@ -172,13 +174,14 @@ std::string json_text(const Graph& graph) {
 }
 
 std::string show_text(const Graph& graph, bool json) {
+  std::map<std::string, std::map<std::string, GraphLink>> links_of;
+  for (const auto& [ends, link] : graph.links)
+    links_of[ends.first][ends.second] = links_of[ends.second][ends.first] = link;
   std::string text;
   for (const auto& [id, peer] : graph.peers) {
     Json around = Json::array();
     std::string words;
-    for (const auto& [ends, link] : graph.links) {
-      if (ends.first != id && ends.second != id) continue;
-      const std::string& other = ends.first == id ? ends.second : ends.first;
+    for (const auto& [other, link] : links_of[id]) {
       around.push_back(
           Json{{"peer", other}, {"roles", roles(link)}, {"relayed", link.relayed}, {"rtt_us", link.rtt_us}});
       words += "    " + name_of(other, graph.peers.at(other)) + "  " + roles(link) +
@@ -194,8 +197,8 @@ std::string show_text(const Graph& graph, bool json) {
                            {"links", around}});
       continue;
     }
-    text += name_of(id, peer) + "  " + id.substr(0, 12) + "  ";
-    text += peer.addresses.empty() ? "-" : tame(peer.addresses.front());
+    text += name_of(id, peer) + "  " + short_id(id) + "  ";
+    text += peer.addresses.empty() ? "-" : printable(peer.addresses.front());
     text += peer.answered ? "  " + std::to_string(peer.topics) + " topics\n" : "  (did not answer)\n";
     text += words;
   }
@@ -207,13 +210,14 @@ std::string dot_text(const Graph& graph) {
       "graph boato {\n  layout=neato; overlap=false; splines=true;\n  node [shape=box, style=rounded, "
       "fontname=\"sans-serif\", fontsize=10];\n";
   for (const auto& [id, peer] : graph.peers) {
-    const std::string address = peer.addresses.empty() ? "" : "\\n" + tame(peer.addresses.front());
-    text += "  \"" + tame(id.substr(0, 12)) + "\" [label=\"" + name_of(id, peer) + address + '"' +
-            (peer.answered ? "" : ", color=gray, fontcolor=gray") + "];\n";
+    const std::string address =
+        peer.addresses.empty() ? "" : "\\n" + dot_escaped(printable(peer.addresses.front()));
+    text += "  \"" + dot_escaped(short_id(id)) + "\" [label=\"" + dot_escaped(name_of(id, peer)) + address +
+            '"' + (peer.answered ? "" : ", color=gray, fontcolor=gray") + "];\n";
   }
   for (const auto& [ends, link] : graph.links) {
     // Neighbours of the overlay graph in black; links that only topics use in blue.
-    text += "  \"" + tame(ends.first.substr(0, 12)) + "\" -- \"" + tame(ends.second.substr(0, 12)) +
+    text += "  \"" + dot_escaped(short_id(ends.first)) + "\" -- \"" + dot_escaped(short_id(ends.second)) +
             "\" [color=" +
             (link.active ? "black"
              : link.mesh ? "steelblue"
@@ -267,13 +271,13 @@ std::string diff_text(const Difference& difference, bool json) {
   const auto peers = [&](const char* sign, const char* change, const std::vector<std::string>& ids) {
     for (const std::string& id : ids)
       text += json ? line_of(Json{{"t", "peer"}, {"change", change}, {"id", id}})
-                   : sign + std::string{" peer "} + id + '\n';
+                   : sign + std::string{" peer "} + printable(id) + '\n';
   };
   const auto links = [&](const char* sign, const char* change,
                          const std::vector<std::pair<std::string, std::string>>& ends) {
     for (const auto& [a, b] : ends) {
       text += json ? line_of(Json{{"t", "link"}, {"change", change}, {"ends", {a, b}}})
-                   : sign + std::string{" link "} + a.substr(0, 12) + " -- " + b.substr(0, 12) + '\n';
+                   : sign + std::string{" link "} + short_id(a) + " -- " + short_id(b) + '\n';
     }
   };
   peers("-", "gone", difference.peers_gone);

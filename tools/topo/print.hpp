@@ -8,8 +8,7 @@
 
 namespace boato {
 
-// A peer's name if it has one, else how its id begins; only letters that neither a terminal nor a picture
-// obeys.
+// A peer's name if it has one, else how its id begins. Control characters are escaped.
 [[nodiscard]] std::string name_of(const std::string& id, const GraphPeer& peer);
 // The document that Graph::parse reads.
 [[nodiscard]] std::string json_text(const Graph& graph);

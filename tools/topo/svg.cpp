@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/topo/svg.hpp"
 
+#include "node/util/printable.hpp"
 #include "tools/topo/print.hpp"
 #include "tools/topo/tree.hpp"
 
@@ -42,9 +43,19 @@ std::string format(const char* how, Args... args) {
   return room.data();
 }
 
-std::string escaped(const std::string& text) {
+// Character data of XML, which cannot hold U+FFFE and U+FFFF.
+std::string escaped(const std::string& raw) {
+  const std::string text = printable(raw);
   std::string out;
-  for (const char c : text) out += c == '&' ? std::string{"&amp;"} : std::string(1, c);
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
+    if (text.compare(i, 3, "\xef\xbf\xbe") == 0 || text.compare(i, 3, "\xef\xbf\xbf") == 0) {
+      i += 2;
+      out += text[i] == '\xbe' ? "\\ufffe" : "\\uffff";
+    } else {
+      out += c == '&' ? "&amp;" : c == '<' ? "&lt;" : c == '>' ? "&gt;" : std::string(1, c);
+    }
+  }
   return out;
 }
 
@@ -113,7 +124,7 @@ std::string svg_text(const Graph& graph) {
     const bool source = graph.event && id == graph.event->publisher;
     out += format("<circle cx=\"%.1f\" cy=\"%.1f\" r=\"%d\" fill=\"%s\" stroke=\"#222244\"><title>", p.x, p.y,
                   source ? 7 : 4, fill(graph, peer));
-    out += escaped(name_of(id, peer)) + ' ' + id.substr(0, 12);
+    out += escaped(name_of(id, peer) + ' ' + id.substr(0, 12));
     if (graph.event) out += ": " + std::string{to_string(peer.way)};
     out += "</title></circle>\n";
     if (graph.peers.size() > named_max) continue;

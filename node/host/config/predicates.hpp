@@ -6,5 +6,6 @@
 #include "overlay/interest/explain.hpp"
 #include "overlay/interest/lexer.hpp"
 #include "overlay/interest/limits.hpp"
+#include "overlay/interest/payload_problem.hpp"
 #include "overlay/interest/payload_values.hpp"
 #include "overlay/interest/predicate.hpp"

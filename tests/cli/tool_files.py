@@ -1,0 +1,110 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The files of check-order, topo and filter are untrusted: read with their exact meaning, or refused with a cause."""
+import json
+import os
+import pathlib
+import subprocess
+from xml.etree import ElementTree
+
+import lab
+
+DEEP = "[" * 100_000 + "]" * 100_000
+PUBLISHER = "a" * 52
+
+
+def event(seq, **more):
+    return {"t": "event", "topic": "t", "publisher": PUBLISHER, "incarnation": 1, "seq": seq, "attrs": {}, **more}
+
+
+class ToolFiles(lab.LabTest):
+    def file(self, *objects, text=None, encoding="utf-8", name="f"):
+        content = "".join(json.dumps(o) + "\n" for o in objects) if text is None else text
+        pathlib.Path(self.lab.path(name)).write_bytes(content.encode(encoding))
+        return name
+
+    def all_refuse(self, name, *words):
+        for command in (["check-order", name], ["topo", "diff", name, name], ["filter", "check", "b = 1", "--event", name]):
+            self.need_exit(self.lab.run(*command), 2, *words)
+
+    def topo(self, *args):
+        result = lab.Result(subprocess.run([os.path.join(lab.BIN, "boato-topo"), *args], cwd=self.lab.folder, capture_output=True))
+        self.assertEqual(result.code, 0, result.error)
+        return result.text
+
+    def test_limits(self):
+        self.all_refuse(self.file(text=f'{{"peers":[],"event":{DEEP},"b":1}}'), "f:1", "limit of 16 levels")
+        self.all_refuse(self.file({f"k{n}": n for n in range(1000)}), "limit of 256 members")
+        self.all_refuse(self.file(text='{"a":[' + "0," * 3_100_000 + "0]}"), "JSON values")
+        os.truncate(self.lab.path(self.file(text="")), 1 << 30)
+        self.all_refuse("f", "limit of 100 MiB")
+
+    def test_broken_files(self):
+        self.all_refuse(self.file(text='\n{"t":"event",'), "f:2", "ends inside")
+        self.all_refuse(self.file(text='{"t":NaN}'), "not valid JSON")
+        self.all_refuse(self.file(event(1), encoding="utf-16"), "byte order mark")
+        self.all_refuse(self.lab.folder, "Is a directory")
+        self.need_exit(self.lab.run("topo", "diff", self.file(text=""), "f"), 2, "f is empty")
+
+    def test_fields_of_the_wrong_type_are_named(self):
+        without = {key: value for key, value in event(1).items() if key != "seq"}
+        for line in (without, event("1"), event(0), event(-1), event(1.5), event(1e30)):
+            self.need_exit(self.lab.run("check-order", self.file(event(1), line)), 2, "f:2", "'seq'")
+        self.need_exit(self.lab.run("filter", "check", "a", "--event", self.file(event(1, payload={}))), 2, "f:1", "'payload'")
+        self.file({"peers": [{"id": PUBLISHER, "name": None, "topics": "3"}]})
+        self.need_exit(self.lab.run("topo", "diff", "f", "f"), 2, "'topics'")
+
+    def test_a_log_that_another_program_rewrote(self):
+        text = "".join(json.dumps(event(float(n)), indent=2) + "\n" for n in (1, 2)).replace("\n", "\r\n")
+        self.file(text=text, encoding="utf-8-sig")
+        self.assertEqual(self.lab.run("check-order", "f").code, 0)
+        self.assertEqual(self.lab.run("filter", "check", "$seq = 2", "--event", "f").text.split(), ["false", "true"])
+
+    def test_a_log_that_starts_late(self):
+        self.assertEqual(self.lab.run("check-order", self.file(event(1 << 62), event((1 << 62) + 1))).code, 0)
+
+    def test_the_log_of_an_optimistic_subscriber(self):
+        other = event(1, publisher="b" * 52)
+        plain = self.file({**other, "number": 1}, event(1, number=2), name="plain")
+        rollback = {"t": "rollback", "topic": "t", "from": f"{PUBLISHER}:1:1", "events": 2}
+        decided = {"t": "status", "topic": "t", "state": "decided", "behind": 0, "number": 2}
+        self.file(event(1), other, rollback, other, event(1), decided, event(3))
+        self.assertEqual(self.lab.run("check-order", "f", plain).code, 0)
+        self.assertEqual(self.lab.run("filter", "check", "$seq > 0", "--event", "f").text.split(), ["true"] * 5)
+        self.assertIn("total VIOLATED", self.lab.run("check-order", self.file(event(1), other, decided), plain).text)
+
+    def test_text_is_escaped_for_each_format(self):
+        name, hostile = 'café/温度 <&"\\', "\x1b[2J<\uffff"
+        self.file({"topic": name, "event": {"publisher": hostile, "seq": 1}, "peers": [{"id": hostile, "name": name, "way": "own"}]})
+        texts = [self.topo("tree", "--svg", "tree.svg", "f"), self.topo("show", "f"), self.topo("dot", "f"),
+                 self.lab.run("topo", "diff", self.file({"peers": []}, name="none"), "f").text,
+                 self.lab.run("check-order", self.file(event(1, topic=hostile), event(1, topic=hostile), name="log")).text]
+        for text in texts:
+            self.assertIn("x1b[2J", text)
+        self.assertIn(f"topic {name},", texts[0])
+        self.assertIn('label="café/温度 <&amp;\\"\\\\"', texts[2])
+        self.assertIn(f"topic {name},", "".join(ElementTree.parse(self.lab.path("tree.svg")).getroot().itertext()))
+
+    def test_a_picture_replaces_only_a_picture(self):
+        self.file({"event": {"publisher": "a"}, "peers": []})
+        for _ in range(2):
+            self.topo("tree", "--svg", "tree.svg", "f")
+        with self.assertRaisesRegex(AssertionError, "is not a picture of boato"):
+            self.topo("tree", "--svg", "f", "f")
+        self.topo("tree", "f")
+
+    def test_explain_says_why_a_payload_was_not_read(self):
+        payloads = {'\ufeff{"p":12}': "not JSON at byte 1 (a byte order mark)", '{"p":12,"x":NaN}': "not JSON at byte 13",
+                    '{"p":': "ends too early", json.dumps({"a": [0] * 130, "p": 12}): "limit of 128 values",
+                    json.dumps({"a": "x" * 5000, "p": 12}): "limit of 4096 bytes",
+                    '{"a":' + "[" * 20 + "]" * 20 + ',"p":12}': "limit of 16 levels", '{"q":12}': "is missing"}
+        self.file(*(event(1, type="application/json", payload=payload) for payload in payloads))
+        verdicts = self.lab.run("filter", "explain", "$payload.p > 10", "--event", "f").text.split("\nevent ")[1:]
+        self.assertEqual(len(verdicts), len(payloads))
+        for verdict, words in zip(verdicts, payloads.values()):
+            self.assertIn(words, verdict)
+        self.assertEqual(sum("is missing" in verdict for verdict in verdicts), 1)
+
+
+if __name__ == "__main__":
+    lab.main()
