@@ -82,11 +82,17 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
 void TopicMover::resume_delivery(Time now, TopicState& topic, const Snapshot& snapshot) {
   for (const auto& [key, frontier] : snapshot.delivered) {
     const bool own = key == StreamKey{peer_.self.id, peer_.self.incarnation};
-    const auto place =
-        topic.streams.find_or_add(now, key, own ? StreamSet::Room::reserved : StreamSet::Room::shared);
-    if (place.found != StreamSet::Found::known && place.found != StreamSet::Found::added) continue;
-    if (!own) topic.streams.skip(now, place.index, frontier);
-    topic.delivery.start_at(place.index, frontier, peer_.fx);
+    // Another peer's stream stays unnamed until it sends again. A history reader would otherwise wait for
+    // events that no replica will get.
+    auto index = own ? std::nullopt : topic.streams.start_at(now, peer_.stream_tag(topic.id, key), frontier);
+    if (!index) {
+      const auto place =
+          topic.streams.find_or_add(now, key, own ? StreamSet::Room::reserved : StreamSet::Room::shared);
+      if (place.found != StreamSet::Found::known && place.found != StreamSet::Found::added) continue;
+      if (!own) topic.streams.skip(now, place.index, frontier);
+      index = place.index;
+    }
+    topic.delivery.start_at(*index, frontier, peer_.fx);
   }
 }
 

@@ -30,6 +30,16 @@ class Lifecycle(ClusterTest):
         self.assertEqual(payloads(early), ["one", "two"])
         self.assertIn("topic_refused", [status["state"] for status in early.objects("status")])
 
+    def test_history_does_not_wait_for_events_of_the_implicit_topic_whose_publisher_is_gone(self):
+        a = Host(self, "a")
+        early = a.sub("t")
+        self.done(self.lab.run("pub", "t", "implicit", "--join", a.address))
+        until(lambda: payloads(early), "the event")
+        self.done(a.run("topic", "create", "t", "--durability", "disk"))
+        self.done(a.run("pub", "t", "declared"))
+        read = self.done(a.run("sub", "t", "--from", "beginning", "--exit-at-end", "-W", "20s"))
+        self.assertEqual(read.text, "declared\n")
+
     def test_create_prints_the_contract_and_warns_of_options_without_effect(self):
         a = Host(self, "a")
         created = self.done(a.run("topic", "create", "log", "--durability", "disk"))
