@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A store on a small tmpfs that fills up. The test runs in a mount namespace of its own."""
 import contextlib
+import itertools
 import os
 import subprocess
 import sys
@@ -32,12 +33,23 @@ class FullDisk(store_lab.StoreTest):
     def reserve(self):
         return os.stat(os.path.join(self.store, "events.reserve")).st_blocks * 512
 
+    def write_until(self, condition, what):
+        """Declares topics, which are essential writes. The write-ahead log has space for a few of them."""
+        names = (f"u{n}" for n in itertools.count())
+
+        def write():
+            name = next(names)
+            self.lab.start(name, "topic", "create", name, "--durability", "disk", "--replicas", "1")
+            self.state()  # paces the loop by the speed of the node
+            return condition()
+        lab.until(write, what)
+
     def test_retention_frees_the_space_that_the_store_filled(self):
         self.create()
         self.publish("first")
         self.fill(leave=FREE_MIN + 4 * MIB)
-        while self.state() == "ok":
-            self.lab.run("pub", "t", "-", "-W", "1s", stdin=os.urandom(MIB // 2))
+        lab.until(lambda: self.lab.run("pub", "t", "-", "-W", "1s", stdin=bytes(MIB // 2)) and self.state() == "full",
+                  "a full store")
         self.logged("store.full")
         self.assertEqual(self.lab.run("topic", "update", "t", "--retain", "1s").code, 0)
         self.publish("again")
@@ -51,7 +63,8 @@ class FullDisk(store_lab.StoreTest):
         self.fill()
         pub = self.lab.start("pub", "pub", "t", "two", "-W", "50s")
         self.logged("store.full")
-        self.create("--retain", "1h", topic="u" * 200)
+        self.write_until(lambda: self.reserve() == 0, "the release of the reserve")
+        self.assertEqual(self.state(), "full")
         os.remove(self.filler)
         self.assertEqual(pub.wait(), 0, pub.err())
         self.assertEqual((self.history(2), self.reserve()), (["one", "two"], RESERVE))
@@ -61,10 +74,7 @@ class FullDisk(store_lab.StoreTest):
         self.publish("one")
         os.truncate(os.path.join(self.store, "events.reserve"), 0)  # as if another program had taken its space
         self.fill()
-        count = 0
-        while self.state() != "blocked":  # the write-ahead log has some space left
-            count += 1
-            self.lab.start(f"create-{count}", "topic", "create", f"u{count}", "--durability", "disk", "--replicas", "1")
+        self.write_until(lambda: self.state() == "blocked", "a blocked store")
         self.assertEqual(self.http("/readyz")[0], 503)
         os.remove(self.filler)
         self.publish("two")
@@ -82,7 +92,8 @@ class FullDisk(store_lab.StoreTest):
 def main():
     if os.environ.get("BOATO_TEST_OWN_MOUNTS"):
         lab.main()
-    probe = subprocess.run(["env", *UNSHARE, "mount", "-t", "tmpfs", "none", "/tmp"], capture_output=True, text=True, check=False)
+    probe = subprocess.run(["env", *UNSHARE, "mount", "-t", "tmpfs", "none", "/tmp"],
+                           capture_output=True, text=True, check=False)
     if probe.returncode != 0:
         print("full_disk.py: skipped: no mount namespace with tmpfs: " + probe.stderr.strip().partition("\n")[0])
         sys.exit(77)

@@ -69,7 +69,8 @@ class Descriptors(lab.LabTest):
         lab.until(reported, "a count of the dropped lines")
 
     def test_closed_standard_descriptors(self):
-        node = self.spawn("sh", "-c", 'exec "$@" <&- >&- 2>&-', "sh", lab.BOATO, *NODE, "--data-dir", self.lab.path("a"))
+        closing = ["sh", "-c", 'exec "$@" <&- >&- 2>&-', "sh"]
+        node = self.spawn(*closing, lab.BOATO, *NODE, "--data-dir", self.lab.path("a"))
         self.assertEqual({os.readlink(f"/proc/{node.pid}/fd/{fd}") for fd in range(3)}, {"/dev/null"})
         self.assertEqual(self.lab.run("pub", "t", "x").code, 0)
         self.need_exit(self.lab.run("status", enter=["sh", "-c", 'exec "$@" >&-', "sh"]), 8, "stdout")
@@ -128,7 +129,8 @@ class FilesOfOthers(lab.LabTest):
 class Libraries(lab.LabTest):
     def test_openssl_without_the_cipher(self):
         config = pathlib.Path(self.lab.path("openssl.cnf"))
-        config.write_text("openssl_conf = init\n[init]\nalg_section = algorithms\n[algorithms]\ndefault_properties = fips=yes\n")
+        config.write_text("openssl_conf = init\n[init]\nalg_section = algorithms\n"
+                          "[algorithms]\ndefault_properties = fips=yes\n")
         a = self.lab.node("a", env={"OPENSSL_CONF": str(config)})
         self.lab.node("b", join=a)
         sub = self.lab.sub("s", "t", "-C", "1", env={"BOATO_NODE_NAME": "b"})
@@ -142,7 +144,7 @@ class Libraries(lab.LabTest):
 class Http(lab.LabTest):
     def setUp(self):
         super().setUp()
-        self.node = self.lab.node("a", "--http", "127.0.0.1:0", "--set", "log.format=json", "--set", "node.broadcast=true")
+        self.node = self.lab.node("a", "--http", "0", "--set", "log.format=json", "--set", "node.broadcast=true")
         host, port = self.logged("node.ready")["http"].split(":")
         self.address = host, int(port)
 
@@ -162,7 +164,8 @@ class Http(lab.LabTest):
 
     def test_requests(self):
         host = " HTTP/1.1\r\nHost: a\r\n"
-        for request in ("GET /healthz" + host + "\r\n", "GET /healthz?x=1 HTTP/1.0\r\n\r\n", "GET /healthz HTTP/1.1\n\n",
+        for request in ("GET /healthz" + host + "\r\n", "GET /healthz?x=1 HTTP/1.0\r\n\r\n",
+                        "GET /healthz HTTP/1.1\n\n",
                         "GET http://a/healthz" + host + "\r\n", "GET /health%7a" + host + "\r\n",
                         "GET /healthz" + host + "Transfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n"):
             status, head, body = self.ask(request)

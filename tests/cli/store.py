@@ -33,7 +33,8 @@ class Store(store_lab.StoreTest):
         self.assertEqual(os.readlink(self.store), self.lab.path("moved"))
 
         os.rename(self.lab.path("moved"), self.lab.path("unmounted"))
-        self.need_exit(self.lab.run("node", "--listen", "127.0.0.1:0", "--data-dir", self.folder), 2, "cannot be reached")
+        refused = self.lab.run("node", "--listen", "127.0.0.1:0", "--data-dir", self.folder)
+        self.need_exit(refused, 2, "cannot be reached")
         self.assertIn("missing folder", self.lab.run("doctor", self.folder).text)
 
     def test_a_rescue_leaves_a_newer_store_alone(self):

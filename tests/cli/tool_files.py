@@ -24,11 +24,13 @@ class ToolFiles(lab.LabTest):
         return name
 
     def all_refuse(self, name, *words):
-        for command in (["check-order", name], ["topo", "diff", name, name], ["filter", "check", "b = 1", "--event", name]):
+        for command in (["check-order", name], ["topo", "diff", name, name],
+                        ["filter", "check", "b = 1", "--event", name]):
             self.need_exit(self.lab.run(*command), 2, *words)
 
     def topo(self, *args):
-        result = lab.Result(subprocess.run([os.path.join(lab.BIN, "boato-topo"), *args], cwd=self.lab.folder, capture_output=True))
+        words = [os.path.join(lab.BIN, "boato-topo"), *args]
+        result = lab.Result(subprocess.run(words, cwd=self.lab.folder, capture_output=True))
         self.assertEqual(result.code, 0, result.error)
         return result.text
 
@@ -50,7 +52,8 @@ class ToolFiles(lab.LabTest):
         without = {key: value for key, value in event(1).items() if key != "seq"}
         for line in (without, event("1"), event(0), event(-1), event(1.5), event(1e30)):
             self.need_exit(self.lab.run("check-order", self.file(event(1), line)), 2, "f:2", "'seq'")
-        self.need_exit(self.lab.run("filter", "check", "a", "--event", self.file(event(1, payload={}))), 2, "f:1", "'payload'")
+        self.file(event(1, payload={}))
+        self.need_exit(self.lab.run("filter", "check", "a", "--event", "f"), 2, "f:1", "'payload'")
         self.file({"peers": [{"id": PUBLISHER, "name": None, "topics": "3"}]})
         self.need_exit(self.lab.run("topo", "diff", "f", "f"), 2, "'topics'")
 
@@ -75,10 +78,11 @@ class ToolFiles(lab.LabTest):
 
     def test_text_is_escaped_for_each_format(self):
         name, hostile = 'café/温度 <&"\\', "\x1b[2J<\uffff"
-        self.file({"topic": name, "event": {"publisher": hostile, "seq": 1}, "peers": [{"id": hostile, "name": name, "way": "own"}]})
+        self.file({"topic": name, "event": {"publisher": hostile, "seq": 1},
+                   "peers": [{"id": hostile, "name": name, "way": "own"}]})
         texts = [self.topo("tree", "--svg", "tree.svg", "f"), self.topo("show", "f"), self.topo("dot", "f"),
                  self.lab.run("topo", "diff", self.file({"peers": []}, name="none"), "f").text,
-                 self.lab.run("check-order", self.file(event(1, topic=hostile), event(1, topic=hostile), name="log")).text]
+                 self.lab.run("check-order", self.file(*[event(1, topic=hostile)] * 2, name="log")).text]
         for text in texts:
             self.assertIn("x1b[2J", text)
         self.assertIn(f"topic {name},", texts[0])
@@ -94,7 +98,8 @@ class ToolFiles(lab.LabTest):
         self.topo("tree", "f")
 
     def test_explain_says_why_a_payload_was_not_read(self):
-        payloads = {'\ufeff{"p":12}': "not JSON at byte 1 (a byte order mark)", '{"p":12,"x":NaN}': "not JSON at byte 13",
+        payloads = {'\ufeff{"p":12}': "not JSON at byte 1 (a byte order mark)",
+                    '{"p":12,"x":NaN}': "not JSON at byte 13",
                     '{"p":': "ends too early", json.dumps({"a": [0] * 130, "p": 12}): "limit of 128 values",
                     json.dumps({"a": "x" * 5000, "p": 12}): "limit of 4096 bytes",
                     '{"a":' + "[" * 20 + "]" * 20 + ',"p":12}': "limit of 16 levels", '{"q":12}': "is missing"}
