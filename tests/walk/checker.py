@@ -78,9 +78,9 @@ class Topic:
     # What the faults of the walk may have done to the topic.
 
     def may_need_recovery(self):
-        """True if a disk topic has lost its majority, or may have lost a voter before its log could start."""
+        """True if a disk topic has lost a replica. Another one may count as lost because it missed the creation."""
         running = {run.peer for run in self.record.nodes if run.ended == NEVER}
-        return self.dead or (self.contract.disk and self.contract.uniform and not running >= set(self.ending.replicas))
+        return self.dead or (self.contract.disk and not running >= set(self.ending.replicas))
 
     def was_resized(self, before=NEVER):
         return any(at < before and topic in (self.name, None) for at, topic in self.record.resizes)
