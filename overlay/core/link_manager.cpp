@@ -23,6 +23,19 @@ bool new_link_wins(const LinkInfo& old, const LinkUp& up, const PeerId& self, Ti
   return !simultaneous || up.dialed == (self < up.peer);
 }
 
+// Peers that were given up are probed for hours, in case they are only behind a partition.
+PathSearch::Effort search_effort(const DialWish& dial, const Membership& membership,
+                                 const TopicTable& topics) {
+  bool given_up = std::ranges::count(membership.ghosts(), dial.peer, &KnownPeer::id) > 0;
+  for (const auto& topic : topics.all()) {
+    const Roster& roster = topic->roster.roster();
+    if (roster.find(dial.peer)) return PathSearch::Effort::thorough;
+    given_up = given_up || roster.find_gone(dial.peer) != nullptr;
+  }
+  if (given_up) return PathSearch::Effort::probe;
+  return dial.relayable ? PathSearch::Effort::thorough : PathSearch::Effort::normal;
+}
+
 }  // namespace
 
 std::optional<LinkInfo> LinkManager::on_link_up(Time now, const LinkUp& up) {
@@ -196,7 +209,7 @@ void LinkManager::pace_dials(Time now) {
   if (peer_.leaving) return;
   while (auto dial = peer_.dialer.take(now)) {
     peer_.fx.count(Counter::dials);
-    relays_.dial(now, *dial);
+    relays_.dial(now, *dial, search_effort(*dial, peer_.membership, topics_));
   }
   relays_.take_direct_dials(granted_);
 }

@@ -63,7 +63,12 @@ void RelayDriver::on_message(Time now, const LinkInfo& from, wire::Kind kind, co
     case Kind::circuit_credit: pass(circuits_, wire::CircuitCredit{}); break;
     case Kind::carrier_ack: pass(circuits_, wire::CarrierAck{}); break;
     case Kind::path_query: return pass(search_, wire::PathQuery{});
-    case Kind::path_answer: pass(search_, wire::PathAnswer{}); return dialer_.take_paths(now);
+    case Kind::path_answer:
+      if (wire::PathAnswer m; peer_.decode(from, in, fields, m)) {
+        peer_.links.edit(from.id)->hidden = m.hidden;
+        search_.on(now, from, m);
+      }
+      return dialer_.take_paths(now);
     default: return pass(dialer_, wire::DialBack{});
   }
   receive(now);

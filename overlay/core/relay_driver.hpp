@@ -42,7 +42,7 @@ class RelayDriver {
   void on_link_down(Time now, const LinkInfo& link, CloseReason why);
   // Whether a peer without addresses is worth a dial.
   [[nodiscard]] bool may_reach(const DialWish& wish) const;
-  void dial(Time now, const DialWish& wish) { dialer_.dial(now, wish); }
+  void dial(Time now, const DialWish& wish, PathSearch::Effort effort) { dialer_.dial(now, wish, effort); }
   void take_direct_dials(std::vector<DialWish>& out) { dialer_.take_direct_dials(out); }
   // Tests a relayed link's carrier, because the link is in doubt.
   void doubt_carrier(LinkId link);

@@ -36,11 +36,12 @@ Duration PathDialer::direct_patience() const {
   return std::clamp(4 * slowest, direct_patience_min, direct_patience_max);
 }
 
-void PathDialer::dial(Time now, const DialWish& wish) {
+void PathDialer::dial(Time now, const DialWish& wish, PathSearch::Effort effort) {
   if (wish.peer == PeerId{} || (context_.self.flags & wire::flag_circuits) == 0)
     return direct_.push_back(wish);
   if (find(wish.peer)) return;
   Attempt attempt{wish, !wish.addresses.empty()};
+  attempt.effort = effort;
   attempt.wish.attempt = ++last_attempt_;
   attempt.hurried = !attempt.dialing || std::ranges::count(were_relayed_, ring_place(wish.peer)) > 0;
   attempt.due = attempt.hurried || !wish.relays.empty() ? now : now + direct_patience();
@@ -80,7 +81,7 @@ void PathDialer::search(Time now, Attempt& attempt) {
   attempt.stage = Stage::searching;
   attempt.due = never;
   search_.start(now, attempt.wish.peer,
-                attempt.path.empty() ? PeerId{} : attempt.path[attempt.path.size() - 2]);
+                attempt.path.empty() ? PeerId{} : attempt.path[attempt.path.size() - 2], attempt.effort);
 }
 
 void PathDialer::take_paths(Time now) {

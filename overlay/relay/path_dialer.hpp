@@ -16,7 +16,7 @@ class PathDialer {
   PathDialer(RelayContext& context, RelayedLinks& relayed, PathSearch& search, Rng rng)
       : context_{context}, relayed_{relayed}, search_{search}, rng_{rng} {}
 
-  void dial(Time now, const DialWish& wish);
+  void dial(Time now, const DialWish& wish, PathSearch::Effort effort);
   // A dial without a fallback, whose failure is not reported. False: it was not made.
   bool try_directly(Time now, const PeerId& peer, const wire::AddressList& addresses);
   // Appends the dials that the host is to make.
@@ -43,6 +43,7 @@ class PathDialer {
     bool dialing = false;  // the host has not reported the direct dial yet
     bool hurried = false;  // the peer is not expected to be directly reachable
     bool hinted = false;   // the relays of its record have been dialled
+    PathSearch::Effort effort = PathSearch::Effort::normal;
     Stage stage = Stage::waiting;
     Time due = never;
     Time until{};

@@ -17,16 +17,28 @@ constexpr Duration search_hop_within = std::chrono::milliseconds{300};
 // other, only dead peers are searched for.
 constexpr Duration deep_search_cost = std::chrono::milliseconds{250};
 constexpr Duration unlikely_deep_search_cost = std::chrono::seconds{5};
+constexpr Duration thorough_search_cost = std::chrono::seconds{5};
+// A search among n relays takes up to n * n queries. So many units pass before the next probe goes as far.
+constexpr Duration probe_pause_unit = std::chrono::seconds{1};
+constexpr std::uint32_t probe_pause_relays_max = 17;
+constexpr Duration unlikely_probe_cost = std::chrono::seconds{20};
+constexpr std::size_t few_hidden_relays = 2;
 constexpr Duration search_forward_cost = std::chrono::milliseconds{2};
 constexpr std::size_t busy_relay_circuits = 256;
 
 }  // namespace
 
-void PathSearch::start(Time now, const PeerId& target, const PeerId& avoid) {
+void PathSearch::start(Time now, const PeerId& target, const PeerId& avoid, Effort effort) {
   cancel(target);
+  if (effort == Effort::probe && !relays_needed_ && !probes_.take(now, unlikely_probe_cost))
+    return results_.push_back({target, {}});
   context_.fx.count(Counter::path_searches);
+  // While no link is relayed, a peer that cannot be dialled is most likely dead.
+  const auto relayed = [](const LinkInfo& link) { return link.relays > 0; };
+  if (effort == Effort::normal && std::ranges::none_of(context_.links.all(), relayed)) effort = Effort::probe;
   Query query{rng_.next(), target, LinkId{}, 1};
   query.avoid = avoid;
+  query.effort = effort;
   ask(now, std::move(query));
 }
 
@@ -42,7 +54,8 @@ std::optional<PathSearch::Result> PathSearch::next_result() {
   return result;
 }
 
-// Relays that accept connections come first, because they have more direct links.
+// Relays that accept connections come first, because they have more direct links. The others rarely lead
+// anywhere new, and a hub has hundreds of them.
 void PathSearch::ask(Time now, Query query) {
   const bool own = query.asker == LinkId{};
   const auto depth = static_cast<std::uint8_t>(own ? query.depth : query.depth - 1);
@@ -50,7 +63,10 @@ void PathSearch::ask(Time now, Query query) {
   for (const LinkInfo& link : context_.links.all())
     if (leads_to_relay(link) && link.id != query.asker && link.peer != query.target) relays.push_back(&link);
   rng_.shuffle(std::span{relays});
-  std::ranges::stable_partition(relays, [](const LinkInfo* link) { return !link->hidden; });
+  const auto hidden = std::ranges::stable_partition(relays, [](const LinkInfo* link) {
+    return !link->hidden && (link->flags & wire::flag_no_inbound) == 0;
+  });
+  if (!query.thorough && hidden.size() > few_hidden_relays) relays.erase(hidden.begin(), hidden.end());
   relays.resize(std::min(relays.size(), own || depth > 1 ? search_fan_out : search_last_fan_out));
   if (relays.empty()) return on_round_failed(now, std::move(query));
   Duration slowest{0};
@@ -58,7 +74,7 @@ void PathSearch::ask(Time now, Query query) {
     query.awaited.push_back(link->id);
     slowest = std::max(slowest, link->rtt);
   }
-  const wire::PathQuery message{query.id, query.target, depth};
+  const wire::PathQuery message{query.id, query.target, depth, query.thorough};
   if (own) static_cast<void>(note_seen({query.id, query.target, search_depth_max}));
   context_.fx.send(query.awaited, Flow::control, message);
   query.until = now + depth * search_hop_within +
@@ -90,11 +106,17 @@ void PathSearch::on(Time now, const LinkInfo& from, const wire::PathQuery& messa
   } else if (link && link->relays == 0) {
     if ((link->flags & wire::flag_circuits) != 0) answer.relays.push_back(context_.self.id);
   } else if (message.depth > std::max<std::uint8_t>(before, 1) && forwards_.take(now, search_forward_cost)) {
-    Query query{message.query, message.target, from.id, std::min(message.depth, search_depth_max)};
+    Query query{message.query, message.target, from.id, std::min(message.depth, search_depth_max),
+                message.thorough};
     query.visited = answer.visited;
     return ask(now, std::move(query));
   }
-  context_.fx.send(from.id, Flow::control, answer);
+  send_answer(from.id, answer);
+}
+
+void PathSearch::send_answer(LinkId asker, wire::PathAnswer answer) {
+  answer.hidden = accepts_no_connections(context_.self, context_.links);
+  context_.fx.send(asker, Flow::control, answer);
 }
 
 PathSearch::Query PathSearch::take(std::vector<Query>::iterator at) {
@@ -128,7 +150,7 @@ void PathSearch::on(Time now, const LinkInfo& from, const wire::PathAnswer& mess
     if (!own) {
       wire::PathAnswer answer{at->id, {}, at->visited, message.busy || busy()};
       for (const PeerId& relay : path) answer.relays.push_back(relay);
-      return context_.fx.send(take(at).asker, Flow::control, answer);
+      return send_answer(take(at).asker, answer);
     }
     path.push_back(at->target);
     if (!message.busy && !has(at->avoid)) return finish(take(at), path);
@@ -138,20 +160,39 @@ void PathSearch::on(Time now, const LinkInfo& from, const wire::PathAnswer& mess
 }
 
 void PathSearch::on_round_failed(Time now, Query query) {
-  if (query.asker != LinkId{})
-    return context_.fx.send(query.asker, Flow::control, wire::PathAnswer{query.id, {}, query.visited, false});
+  if (query.asker != LinkId{}) return send_answer(query.asker, {query.id, {}, query.visited, false});
   const bool expands = query.visited > query.visited_before && query.visited < search_visited_max &&
                        query.depth < (query.fallback.empty() ? search_depth_max : 2);
   if (expands && query.paid == Duration{0}) {
     const Duration cost = relays_needed_ ? deep_search_cost : unlikely_deep_search_cost;
-    if (deep_searches_.take(now, cost)) query.paid = cost;
+    const bool allowed = query.effort != Effort::probe || probes_.take(now, probe_pause_unit);
+    if (allowed && deep_searches_.take(now, cost)) query.paid = cost;
   }
-  if (!expands || query.paid == Duration{0}) return finish(query, query.fallback);
+  if (!expands && query.effort == Effort::probe && query.paid > Duration{0} && query.fallback.empty()) {
+    const std::uint32_t reached =
+        std::min(std::max(query.visited, query.visited_before), probe_pause_relays_max);
+    probes_.charge(now, reached * reached * probe_pause_unit);
+  }
+  if (expands && query.paid > Duration{0})
+    query.depth = static_cast<std::uint8_t>(query.depth + (query.depth < 3 ? 1 : 2));
+  else if (!turns_thorough(now, query))
+    return finish(query, query.fallback);
   query.id = rng_.next();
-  query.depth = static_cast<std::uint8_t>(query.depth + (query.depth < 3 ? 1 : 2));
   query.visited_before = std::exchange(query.visited, 0);
   query.awaited.clear();
   ask(now, std::move(query));
+}
+
+// A peer that accepts no connections may be the only bridge between two groups of relays.
+bool PathSearch::turns_thorough(Time now, Query& query) {
+  const bool skipped = relays_needed_ || std::ranges::any_of(context_.links.all(), &LinkInfo::hidden);
+  if (query.effort != Effort::thorough || query.thorough || !skipped || !query.fallback.empty() ||
+      query.visited >= search_visited_max || !thorough_searches_.take(now, thorough_search_cost))
+    return false;
+  query.thorough = true;
+  query.depth = std::max<std::uint8_t>(query.depth, 3);
+  query.visited = 0;
+  return true;
 }
 
 void PathSearch::finish(const Query& query, const wire::Path& path) {
@@ -159,6 +200,7 @@ void PathSearch::finish(const Query& query, const wire::Path& path) {
     context_.fx.count(Counter::path_searches_failed);
   else if (query.paid > Duration{0})
     deep_searches_.refund(query.paid);
+  if (query.thorough && !path.empty()) thorough_searches_.refund(thorough_search_cost);
   results_.push_back({query.target, path});
 }
 

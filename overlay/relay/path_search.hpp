@@ -16,6 +16,11 @@ namespace boato {
 
 class PathSearch {
  public:
+  enum class Effort : std::uint8_t {
+    probe,     // like normal, but after a failure only the linked relays are asked for a while
+    normal,    // most relays that accept no connections are left out
+    thorough,  // they are asked too, after a normal search has failed
+  };
   struct Result {
     PeerId target;
     wire::Path path;  // empty: none was found
@@ -25,7 +30,7 @@ class PathSearch {
       : context_{context}, circuits_{circuits}, rng_{rng} {}
 
   // One Result follows. A path through `avoid` is taken only if no other is near.
-  void start(Time now, const PeerId& target, const PeerId& avoid);
+  void start(Time now, const PeerId& target, const PeerId& avoid, Effort effort);
   void cancel(const PeerId& target);
   [[nodiscard]] std::optional<Result> next_result();
   // Relayed links have been needed here, so deep searches may fail more often.
@@ -44,11 +49,13 @@ class PathSearch {
     PeerId target;
     LinkId asker;  // none: the search is this peer's
     std::uint8_t depth = 0;
+    bool thorough = false;
     std::vector<LinkId> awaited{};
     std::uint32_t visited = 0;
     Time until{};
     // Of an own search:
     PeerId avoid{};
+    Effort effort = Effort::normal;
     wire::Path fallback{};
     std::uint32_t visited_before = 0;  // in the previous round
     Duration paid{0};
@@ -60,6 +67,8 @@ class PathSearch {
 
   void ask(Time now, Query query);
   void on_round_failed(Time now, Query query);
+  [[nodiscard]] bool turns_thorough(Time now, Query& query);
+  void send_answer(LinkId asker, wire::PathAnswer answer);
   void finish(const Query& query, const wire::Path& path);
   [[nodiscard]] Query take(std::vector<Query>::iterator at);
   [[nodiscard]] std::uint8_t note_seen(const wire::PathQuery& message);
@@ -74,6 +83,8 @@ class PathSearch {
   std::size_t seen_next_ = 0;
   std::vector<Result> results_;
   RateLimit deep_searches_{std::chrono::seconds{20}};
+  RateLimit thorough_searches_{std::chrono::seconds{20}};
+  RateLimit probes_{Duration{0}};
   RateLimit forwards_{std::chrono::seconds{2}};
   bool relays_needed_ = false;
   Time deadline_ = never;

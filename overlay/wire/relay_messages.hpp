@@ -60,7 +60,9 @@ struct PathQuery {
   std::uint64_t query = 0;
   PeerId target;
   std::uint8_t depth = 0;  // relays that the path may still have, the receiver included
-  static constexpr auto fields = Fields<&PathQuery::query, &PathQuery::target, &PathQuery::depth>{};
+  bool thorough = false;   // ask also the relays that accept no connections, however many they are
+  static constexpr auto fields =
+      Fields<&PathQuery::query, &PathQuery::target, &PathQuery::depth, &PathQuery::thorough>{};
 };
 
 struct PathAnswer {
@@ -69,8 +71,9 @@ struct PathAnswer {
   List<PeerId, circuit_hops_max - 1> relays;  // from the sender on; empty: no path was found
   std::uint32_t visited = 0;                  // relays that the query reached through the sender
   bool busy = false;                          // one of the relays prefers that another path is used
-  static constexpr auto fields =
-      Fields<&PathAnswer::query, &PathAnswer::relays, &PathAnswer::visited, &PathAnswer::busy>{};
+  bool hidden = false;  // the sender accepts no connections; a link in use carries no pings that would say so
+  static constexpr auto fields = Fields<&PathAnswer::query, &PathAnswer::relays, &PathAnswer::visited,
+                                        &PathAnswer::busy, &PathAnswer::hidden>{};
 };
 
 // Receiver: forward it along the path. The last peer dials the first at these addresses.
