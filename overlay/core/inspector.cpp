@@ -110,7 +110,7 @@ const PeerView& Inspector::own_view(const ViewQuestion& question) {
       std::ranges::count_if(topics_.all(), [](const auto& topic) { return !topic->numbers; }));
   view_.passive = static_cast<std::uint32_t>(peer_.membership.passive().size());
   for (const LinkInfo& link : peer_.links.all()) {
-    std::uint32_t roles = 0;
+    std::uint32_t roles = link.relays > 0 ? wire::view_relayed : 0U;
     for (const ActivePeer& active : peer_.membership.active())
       if (active.link == link.id) roles |= wire::view_active;
     if (question.topic == TopicTag{})

@@ -18,10 +18,10 @@ bool ViewExchange::request(Time now, const PeerId& peer, const wire::AddressList
     return false;
   }
   const TopicState* topic = addresses.empty() ? topics_.find(question.topic) : nullptr;
-  const wire::AddressList known = topic ? peer_.addresses_of(*topic, peer) : addresses;
-  if (known.empty()) return false;
+  DialWish wish{peer, topic ? peer_.addresses_of(*topic, peer) : addresses};
+  wish.relayable = true;  // a peer without addresses is searched for among the relays
   requests_.push_back({peer, token, question, now + view_dial_timeout});
-  peer_.fx.dial({peer, known});
+  peer_.fx.dial(wish);
   return true;
 }
 

@@ -46,7 +46,7 @@ enum class ViewFate : std::uint8_t {
   passed = 5,  // it is not here (any more), and nothing of it is missing
 };
 
-enum ViewRoles : std::uint32_t { view_active = 1, view_mesh = 2, view_finger = 4 };
+enum ViewRoles : std::uint32_t { view_active = 1, view_mesh = 2, view_finger = 4, view_relayed = 8 };
 
 struct ViewLink {
   PeerId peer;

@@ -37,6 +37,7 @@ Topology to_topology(const PeerView& view, const std::vector<Address>& addresses
     each.active = (link.roles & wire::view_active) != 0;
     each.mesh = (link.roles & wire::view_mesh) != 0;
     each.finger = (link.roles & wire::view_finger) != 0;
+    each.relayed = (link.roles & wire::view_relayed) != 0;
     each.rtt = link.rtt;
     for (const Address& address : link.addresses) each.addresses.push_back(to_text(address));
     out.links.push_back(std::move(each));

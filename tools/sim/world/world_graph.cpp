@@ -29,6 +29,7 @@ void add(boato::Graph& graph, std::uint32_t number, const PeerView& view) {
                {.active = (link.roles & wire::view_active) != 0,
                 .mesh = (link.roles & wire::view_mesh) != 0,
                 .finger = (link.roles & wire::view_finger) != 0,
+                .relayed = (link.roles & wire::view_relayed) != 0,
                 .rtt_us = link.rtt.count()});
   }
 }
