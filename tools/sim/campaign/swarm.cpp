@@ -179,8 +179,8 @@ Scenario draw_scenario(std::uint64_t seed, std::uint32_t peers_min, std::uint32_
 
 Scenario with_nats(Scenario s, std::uint64_t seed, double outbound_only) {
   Rng rng = Rng{seed}.fork("nats");
-  s.reach = {};
   s.reach.outbound_only = outbound_only;
+  s.check_every = s.peers / 2;  // a relayed frame takes a step at each hop, and a check visits every circuit
   if (rng.chance(0.25)) s.reach.no_listener = 0.5;
   if (rng.chance(0.2)) s.reach.segments = 2 + static_cast<std::uint32_t>(rng.below(4));
   if (rng.chance(0.2)) s.reach.blocked_pairs = one_of(rng, std::array{0.05, 0.5});

@@ -5,6 +5,7 @@
 #include "tools/sim/runner/run.hpp"
 
 #include <algorithm>
+#include <array>
 #include <iostream>
 #include <map>
 #include <sstream>
@@ -15,13 +16,21 @@ namespace {
 
 constexpr std::chrono::seconds most{600};  // of one world: one that never ends is found as well
 
+// The percentage of outbound-only peers. Three worlds of four have none.
+unsigned draw_outbound(std::uint64_t seed) {
+  constexpr std::array<unsigned, 5> shares{10, 25, 50, 80, 100};
+  Rng rng = Rng{seed}.fork("reach");
+  return rng.chance(0.25) ? shares[rng.below(shares.size())] : 0;
+}
+
 // What a child returns: a verdict of one line ("-" = all held), the deliveries, then the text to show.
 std::string play_one(std::uint64_t seed, const SwarmOptions& options) {
   RunOptions run_options;
   run_options.seed = seed;
   if (options.trace) run_options.trace = [](const std::string& line) { std::cout << line << "\n"; };
   Scenario scenario = draw_scenario(seed, options.peers_min, options.peers_max);
-  if (options.outbound) scenario = with_nats(std::move(scenario), seed, *options.outbound / 100.0);
+  if (const unsigned outbound = options.outbound.value_or(draw_outbound(seed)); outbound > 0)
+    scenario = with_nats(std::move(scenario), seed, outbound / 100.0);
   if (options.causal) scenario = with_causes(std::move(scenario), seed);
   if (options.targets) scenario = with_targets(std::move(scenario), seed);
   if (options.disks) scenario = with_disks(std::move(scenario), seed);

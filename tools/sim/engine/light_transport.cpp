@@ -81,7 +81,8 @@ void LightTransport::send(Time now, std::uint32_t from, LinkId link, Flow flow, 
   host_.carried({from, c.peer[1 - end], flow, static_cast<std::uint32_t>(envelope.size()),
                  static_cast<std::uint32_t>(body.size()), frame_overhead, envelope});
   ++counters_.frames;
-  const bool event = !body.empty();
+  // The body of a circuit frame is part of a byte stream, which only a reset can damage.
+  const bool event = !body.empty() && !wire::is_circuit_frame(envelope);
   if (event && conditions_.chance(conditions_.dials.forge)) body = forged(from, body);
   if (event && conditions_.chance(conditions_.dials.vanish)) {
     ++counters_.vanished;

@@ -139,6 +139,16 @@ std::string_view name_of(wire::Kind kind) {
     case Kind::decided: return "decided";
     case Kind::view_ask: return "view_ask";
     case Kind::view_tell: return "view_tell";
+    case Kind::circuit_open: return "circuit_open";
+    case Kind::circuit_data: return "circuit_data";
+    case Kind::circuit_close: return "circuit_close";
+    case Kind::circuit_credit: return "circuit_credit";
+    case Kind::carrier_ack: return "carrier_ack";
+    case Kind::path_query: return "path_query";
+    case Kind::path_answer: return "path_answer";
+    case Kind::dial_back: return "dial_back";
+    case Kind::link_move: return "link_move";
+    case Kind::link_moved: return "link_moved";
     default: return "other";
   }
 }

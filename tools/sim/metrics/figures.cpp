@@ -77,6 +77,8 @@ const std::vector<FigureName>& figure_names() {
       {"gone", "", "members declared gone, each peer's declaration counted"},
       {"links", "", "links per peer at the end, mean"},
       {"links_worst", "", "links of the peer with the most"},
+      {"links_relayed", "", "share of the links at the end that are relayed"},
+      {"circuits_worst", "", "circuits that the busiest relay carries at the end"},
       {"degree", "", "neighbours per peer in the overlay at the end, mean"},
       {"degree_least", "", "neighbours of the peer with the fewest"},
       {"joined", "s", "from the last start until every peer has its neighbours and its topics"},

@@ -86,6 +86,19 @@ void Run::measure_load(Figures& f) {
   f.set("wire_copies", over(sent, deliveries * payload));
   f.set("busiest_copies", over(busiest, published));
   f.set("busiest_share", over(busiest, sent));
+
+  double links = 0, relayed = 0;
+  std::size_t circuits = 0;
+  for (std::uint32_t i = 0; i < world_->peers(); ++i) {
+    if (!world_->up(i)) continue;
+    for (const LinkInfo& link : world_->core(i).links().all()) {
+      ++links;
+      relayed += link.relays > 0 ? 1 : 0;
+    }
+    circuits = std::max(circuits, world_->core(i).relay_load().circuits);
+  }
+  f.set("links_relayed", over(relayed, links));
+  f.set("circuits_worst", static_cast<double>(circuits));
 }
 
 // What faults did: to latencies, to those who were believed dead, to those who came back.

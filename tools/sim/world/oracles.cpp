@@ -176,7 +176,8 @@ void World::judge_calm(const Traffic& said, Duration span) {
   for (std::uint32_t i = 0; i < peers(); ++i) {
     if (!up(i)) continue;
     ++alive;
-    links += static_cast<double>(core(i).links().size());
+    for (const LinkInfo& link : core(i).links().all())
+      links += 1 + link.relays;  // each hop carries its frames
   }
   if (alive == 0) return;
   const double rate =

@@ -16,7 +16,7 @@ std::uint32_t World::add_peer() {
   SimPeer& p = peers_.emplace_back();
   p.name = "sim-" + std::to_string(index);
   reach_.add_peer();
-  p.self.flags = wire::flag_lifecycle;  // as Host sets them
+  p.self.flags = wire::flag_lifecycle | wire::flag_circuits | wire::flag_relay;  // as Host sets them
   if (reach_.listens(index))
     p.self.addresses.push_back(address_of(index));
   else
