@@ -5,6 +5,10 @@ import topology
 
 
 class Direct(topology.NetworkTest):
+    def need_direct_link(self, node, other):
+        topology.lab.until(lambda: any(link["id"] == other.id and not link["relayed"] for link in node.peers()),
+                           f"{node.name} has a direct link to {other.name}")
+
     def test_a_node_behind_a_nat_and_a_public_node(self):
         internet = self.net.segment()
         public = self.net.machine("public", internet).node()
@@ -25,10 +29,27 @@ class Direct(topology.NetworkTest):
 
     def test_ipv6_only(self):
         segment = self.net.segment(ipv6=True)
-        machines = [self.net.machine(name, segment) for name in "abc"]
-        a = machines[0].node(listen=topology.endpoint(machines[0].ip))
-        b, c = (machine.node(join=[a], listen=topology.endpoint(machine.ip)) for machine in machines[1:])
+        a = self.net.machine("a", segment).node()
+        b, c = (self.net.machine(name, segment).node(join=[a]) for name in "bc")
+        self.need_direct_link(b, c)
         self.need_delivery(b, [a, c])
+
+    def test_a_subscriber_loses_nothing_when_its_address_changes(self):
+        segment = self.net.segment()
+        seed = self.net.machine("seed", segment).node()
+        moving = self.net.machine("moving", segment).node(join=[seed])
+        sub = moving.sub("news")
+        self.done(seed.run("pub", "news", "before", "--wait-subs", "1"))
+        self.need_payloads(sub, ["before"])
+        moving.machine.renumber()
+        self.done(seed.run("pub", "news", "after", "-W", "40s"))
+        self.need_payloads(sub, ["before", "after"])
+
+    def test_two_nodes_without_a_seed_find_each_other(self):
+        segment = self.net.segment()
+        a, b = (self.net.machine(name, segment).node("--set", "network.discover=true") for name in "ab")
+        self.need_direct_link(a, b)
+        self.need_delivery(a, [b])
 
 
 if __name__ == "__main__":

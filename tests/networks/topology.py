@@ -104,6 +104,11 @@ class Machine(Namespace):
     def unsilence(self):
         self.nft("delete table inet silence")
 
+    def sent_bytes(self):
+        """What this machine has sent on eth0 so far."""
+        with open(f"/proc/{self.holder.pid}/net/dev", encoding="ascii") as file:
+            return next(int(line.split()[9]) for line in file if line.split()[0] == "eth0:")
+
     def node(self, *args, **how):
         return Node(self, *args, **how)
 
@@ -170,6 +175,11 @@ class Node:
         name = f"{self.name}-{len(self.lab.processes)}"
         return self.lab.sub(name, *args, "--json", env=self.env, enter=self.machine.enter)
 
+    def spawn(self, *args, **how):
+        """Starts a client command of this node in the background."""
+        name = f"{self.name}-{len(self.lab.processes)}"
+        return lab.Process(self.lab, name, [*self.machine.enter, lab.BOATO, *args], env=self.env, **how)
+
     def peers(self):
         return self.run("peers", "--json").objects()
 
@@ -197,6 +207,13 @@ class Network:
     def behind_nat(self, name, outside):
         """A machine behind a NAT router of its own."""
         return self.machine(name, self.nat(outside).inside)
+
+    def two_homes_and_two_relays(self):
+        """Two nodes behind NATs, and a list of two public nodes. The homes are given only the first as a seed."""
+        internet = self.segment()
+        first = self.machine("public1", internet).node()
+        relays = [first, self.machine("public2", internet).node(join=[first])]
+        return *(self.behind_nat(name, internet).node(join=[first]) for name in ("home1", "home2")), relays
 
     def close(self):
         for namespace in self.namespaces:

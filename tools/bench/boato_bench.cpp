@@ -8,6 +8,7 @@
 #include <atomic>
 #include <cstdio>
 #include <cstring>
+#include <optional>
 #include <thread>
 
 namespace {
@@ -17,16 +18,21 @@ constexpr const char* usage =
     "  boato-bench pub [options]       one publisher to one subscriber, at the maximum rate\n"
     "  boato-bench fanout [options]    one publisher to 8 subscribers\n"
     "  boato-bench latency [options]   latency at 10,000 events/s\n"
+    "  boato-bench relay [options]     pub over a direct link and through a relay, and the ratio\n"
     "  boato-bench table               pub and fanout at 16 B to 64 KiB, and latency\n\n"
     "  --payload BYTES   --subscribers N   --seconds S   --rate EVENTS_PER_S   --json\n\n"
     "  boato-bench pub --payload 1024 --json\n"
     "  boato-bench fanout --subscribers 4 --seconds 5\n";
 
-bench::System boato_system() {
+// `relayed`: publisher and subscribers accept no connections, and join through a third peer.
+bench::System boato_system(bool relayed = false) {
+  boato::Options common;
+  if (relayed) common.listen.clear();
   bench::System system;
-  system.name = "boato";
-  system.subscribe = [](const std::string& address, bench::Sink& sink, const std::function<void()>& ready) {
-    boato::Options options;
+  system.name = relayed ? "boato relayed" : "boato";
+  system.subscribe = [common](const std::string& address, bench::Sink& sink,
+                              const std::function<void()>& ready) {
+    boato::Options options = common;
     options.join = {address};
     // They stay until the process ends: others may get their last events through this peer.
     static auto peer = boato::Peer::start(options);
@@ -41,16 +47,24 @@ bench::System boato_system() {
     });
     while (sub && !done) std::this_thread::sleep_for(std::chrono::milliseconds{5});
   };
-  system.publish = [](bench::Sending& sending, const std::function<void(std::string)>& announce,
-                      const std::function<bool()>& all_ready) {
-    auto peer = boato::Peer::start({});
+  system.publish = [common, relayed](bench::Sending& sending,
+                                     const std::function<void(std::string)>& announce,
+                                     const std::function<bool()>& all_ready) {
+    std::optional<boato::Peer> relay;
+    boato::Options own = common;
+    if (relayed) {
+      auto started = boato::Peer::start({});
+      if (!started) return false;
+      own.join = relay.emplace(std::move(*started)).addresses();
+    }
+    auto peer = boato::Peer::start(own);
     if (!peer) {
       std::fprintf(stderr, "boato-bench: %s\n", peer.error().detail.c_str());
       return false;
     }
     auto topic = peer->topic("bench");
     if (!topic) return false;
-    announce(peer->addresses().front());
+    announce((relay ? *relay : *peer).addresses().front());
     if (!all_ready() || !topic->wait_members(sending.work.subscribers, std::chrono::seconds{20}))
       return false;
     const boato::PublishOptions options{.receipt = boato::ReceiptLevel::accepted,
@@ -70,6 +84,17 @@ int run(const bench::Work& work, bool json) {
   return outcome.complete ? 0 : 7;
 }
 
+int compare_relayed(const bench::Work& work, bool json) {
+  const bench::Outcome direct = bench::run(boato_system(), work);
+  bench::print(direct, json);
+  const bench::Outcome relayed = bench::run(boato_system(true), work);
+  bench::print(relayed, json);
+  if (!direct.complete || !relayed.complete) return 7;
+  std::printf(json ? "{\"relayed_over_direct\":%.2f}\n" : "relayed / direct: %.2f\n",
+              relayed.events_per_s / direct.events_per_s);
+  return 0;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -77,10 +102,12 @@ int main(int argc, char** argv) {
   if (command == "--help" || command == "-h") return std::fputs(usage, stdout), 0;
   bench::Arguments arguments;
   if (command == "fanout") arguments.work.subscribers = 8;
+  if (command == "relay") arguments.work.payload = 1024;
   if (command == "latency") arguments.work.rate = 10000;
   if (command.empty() || !bench::parse(argc, argv, 2, arguments)) return std::fputs(usage, stderr), 2;
   if (command == "pub" || command == "fanout" || command == "latency")
     return run(arguments.work, arguments.json);
+  if (command == "relay") return compare_relayed(arguments.work, arguments.json);
   if (command == "table") {
     int code = 0;
     for (unsigned subscribers : {1U, 8U})
