@@ -304,7 +304,7 @@ class Topic:
             if (in_order or key == "numbers") and seen != sorted(set(seen)):
                 yield "order", f"{describe(reader)} got {key} in the order {seen}"
             if key == "numbers":  # an event that was delivered under a void number is not delivered again
-                if max(seen) - min(seen) + 1 - len(set(seen)) <= self.voided(reader):
+                if max(seen) - min(seen) + 1 - len(set(seen)) <= self.voided_at(reader.run):
                     continue
             if key != "numbers" and (not finished or "numbers" in gaps):
                 continue
@@ -313,6 +313,10 @@ class Topic:
                        and not any(first <= at <= last for first, last in excused)]
             if missing:
                 yield "hole", f"{describe(reader)} skipped {missing} of {key} without a gap"
+
+    def voided_at(self, run):
+        """The subscriptions of one peer share its delivery queue."""
+        return max(self.voided(reader) for reader, _ in self.readers if reader.run is run)
 
     def voided(self, reader):
         """How many events the reader got before the sequence numbers last restarted."""
