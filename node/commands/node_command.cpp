@@ -57,7 +57,7 @@ class NodeRun {
   std::optional<Exit> start();
   std::optional<Exit> join(Signals& signals);
   std::optional<Exit> recover(Signals& signals);
-  std::optional<Exit> declare_topics();
+  std::optional<Exit> declare_topics(Signals& signals);
   std::optional<Exit> hear_all();
   void say_ready();
   void on_signal(int signal);
@@ -167,10 +167,19 @@ std::optional<Exit> NodeRun::recover(Signals& signals) {
   return std::nullopt;
 }
 
-std::optional<Exit> NodeRun::declare_topics() {
+std::optional<Exit> NodeRun::declare_topics(Signals& signals) {
+  // The nodes that can store a topic may start a little later than this one.
+  const auto replicas_by = Clock::now() + std::chrono::seconds{30};
   for (const std::string& name : declaration_order(config_)) {
     const auto& declared = config_.topics().at(name);
-    const auto topic = declare_topic(*hub_, name, declared.fields);
+    auto topic = declare_topic(*hub_, name, declared.fields);
+    while (!topic && topic.error().code == Errc::no_quorum && Clock::now() < replicas_by) {
+      log_->line("warn", "node.waiting", Json{{"topic", name}, {"reason", topic.error().detail}});
+      const int signal = signals.take();
+      if (signal == SIGINT || signal == SIGTERM) return drain(signals);
+      if (signal != 0) on_signal(signal);
+      topic = declare_topic(*hub_, name, declared.fields);
+    }
     if (!topic && topic.error().code == Errc::timeout)  // the topic exists, and its replicas may come later
       log_->line("warn", "node.waiting", Json{{"topic", name}, {"reason", topic.error().detail}});
     else if (!topic)
@@ -285,7 +294,7 @@ Exit NodeRun::run(Signals& signals) {
   if (const auto exit = start()) return *exit;
   if (const auto exit = join(signals)) return *exit;
   if (const auto exit = recover(signals)) return *exit;
-  if (const auto exit = declare_topics()) return *exit;
+  if (const auto exit = declare_topics(signals)) return *exit;
   if (const auto exit = hear_all()) return *exit;
   hub_->set_joined();
   log_->flush();

@@ -82,6 +82,13 @@ class Lifecycle(ClusterTest):
         subscriber.need(lambda: any("limits.streams_max" in s.get("detail", "") for s in subscriber.objects("status")),
                         "a status that names the limit")
 
+    def test_a_node_that_declares_a_disk_topic_waits_for_a_node_with_a_data_folder(self):
+        address = free_address()
+        first = self.lab.node("first", "--set", "topics.t.durability=disk", listen=address, wait=False)
+        first.need(lambda: "node.waiting" in first.err(), "it says what it waits for")
+        self.lab.node("second", "--data-dir", "second", join=address)
+        first.ready()
+
     def test_a_conflict_names_the_fields_that_differ(self):
         a = Host(self, "a")
         self.done(a.run("topic", "create", "t", "--order", "causal"))
