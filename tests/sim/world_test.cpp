@@ -193,9 +193,7 @@ TEST_P(DomainSwarmOf, KeepsEveryRule) {
                              << (total ? "--total" : "--causal") << " --domains --seeds 1 --from " << seed
                              << " --peers 8-16 --outbound 0";
 }
-INSTANTIATE_TEST_SUITE_P(Slice, DomainSwarmOf, ::testing::Range<std::uint64_t>(5000, 5007));
-// Seed 5007 exceeds the limit on idle traffic; see "Relayed links" in docs/limitations.md.
-INSTANTIATE_TEST_SUITE_P(Rest, DomainSwarmOf, ::testing::Range<std::uint64_t>(5008, 5012));
+INSTANTIATE_TEST_SUITE_P(Slice, DomainSwarmOf, ::testing::Range<std::uint64_t>(5000, 5012));
 
 class NatSwarmOf : public ::testing::TestWithParam<std::uint64_t> {};
 
