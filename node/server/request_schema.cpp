@@ -143,11 +143,11 @@ Result<void> check_request(Json& request) {
   if (verb == verbs().end()) return Error{Errc::bad_config, "'do' must be one of " + names_of(verbs())};
   for (auto field = request.begin(); field != request.end();) {
     if (field.key() != "id" && field.key() != "do")
-      if (const auto checked = check_field(*verb, field.key(), *field); !checked) return checked;
+      if (auto checked = check_field(*verb, field.key(), *field); !checked) return checked;
     field = field->is_null() ? request.erase(field) : std::next(field);
   }
   for (const auto& names : verb->exclusive)
-    if (const auto checked = check_exclusive(request, names); !checked) return checked;
+    if (auto checked = check_exclusive(request, names); !checked) return checked;
   return {};
 }
 

@@ -117,8 +117,10 @@ class JsonReader {
   Error refuse_line(std::string_view what) {
     if (const std::string first = chunk_.substr(at_, 2); first == "\xff\xfe" || first == "\xfe\xff")
       return error("the file has a UTF-16 byte order mark: save it as UTF-8");
-    for (std::size_t size = 0; fill() && chunk_.find('\n', at_) == std::string::npos; at_ = chunk_.size())
-      if ((size += chunk_.size() - at_) > mebibytes_max << 20) return too_long();
+    for (std::size_t size = 0; fill() && chunk_.find('\n', at_) == std::string::npos; at_ = chunk_.size()) {
+      size += chunk_.size() - at_;
+      if (size > mebibytes_max << 20) return too_long();
+    }
     return error(std::string{what} + " must be a JSON object");
   }
   [[nodiscard]] Error too_long() const {
