@@ -102,7 +102,7 @@ class Causal(lab.LabTest):
         self.roads = SlowRoad(), SlowRoad()
         for road in self.roads:
             self.addCleanup(setattr, road, "ended", True)
-        self.middle = self.lab.node("middle")
+        self.middle = self.lab.node("middle", "--set", "network.relay=false")
         self.near = self.lab.node("near", "--set", f"network.advertise={self.roads[0].address}", join=self.middle)
         self.far = self.lab.node("far", "--set", f"network.advertise={self.roads[1].address}", join=self.middle)
         self.roads[0].lead_to(self.near.address)

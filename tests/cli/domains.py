@@ -36,7 +36,7 @@ class Domains(lab.LabTest):
         roads = SlowRoad(), SlowRoad()
         for road in roads:
             self.addCleanup(setattr, road, "ended", True)
-        middle = self.lab.node("middle")
+        middle = self.lab.node("middle", "--set", "network.relay=false")
         near = self.lab.node("near", "--set", f"network.advertise={roads[0].address}", join=middle)
         far = self.lab.node("far", "--set", f"network.advertise={roads[1].address}", join=middle)
         roads[0].lead_to(near.address)

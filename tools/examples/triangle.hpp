@@ -163,7 +163,8 @@ class Triangle {
     boato::Options options;
     options.name = name;
     options.join = join;
-    if (!road.empty()) options.set = {{"network.advertise", road}};
+    options.set = {{"network.relay", "false"}};  // a relay would avoid the slow road
+    if (!road.empty()) options.set.emplace_back("network.advertise", road);
     auto peer = must(boato::Peer::start(options));
     must(peer.ready(patience));
     return peer;
