@@ -13,7 +13,7 @@ namespace {
 
 std::set<std::filesystem::path> threads_of_process() {
   const std::filesystem::directory_iterator tasks{"/proc/self/task"};
-  return {begin(tasks), end(tasks)};
+  return {std::filesystem::begin(tasks), std::filesystem::end(tasks)};
 }
 
 bool thread_blocks(const std::filesystem::path& thread, int signal) {

@@ -160,7 +160,7 @@ Result<TopicFileHead> read_topic_file(const std::string& path, const OnFileBatch
     if (kind != record_batch || size > file_batch_bytes_max) return damaged("a record is malformed");
     const auto batch = wire::parse_batch(in.take(size), wire::payload_bytes_limit);
     if (!batch || !wire::signature_holds(fast_crypto(), head.network, head.topic, *batch))
-      return damaged("a batch is malformed or has an invalid signature");
+      return damaged("a batch is malformed, or has a wrong digest or an invalid signature");
     if (const auto taken = on_batch(*batch); !taken) return taken.error();
   }
   const Digest digest = in.digest.finish();
