@@ -65,6 +65,9 @@ void OrderVoter::canvass(Time now, Effects& fx) {
 void OrderVoter::on(Time now, const LinkInfo& from, const wire::Canvass& m, Effects& fx) {
   if (m.position < log_.position())
     answer_stranger(now, from, log_.has(m.position) ? std::min(m.position.lsn, log_.committed()) : 0, fx);
+  // A removed voter can have the entry that removes it, and miss that this entry is committed.
+  else if (m.position == log_.position() && log_.committed() > log_.base())
+    answer_stranger(now, from, log_.committed() - 1, fx);
   const auto voter = voter_of(from, m.position.epoch, fx);
   if (!voter) return;
   stirred_ = true;

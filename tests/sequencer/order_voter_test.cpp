@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The log as its owner sees it.
+#include "tests/sequencer/schedule_kit.hpp"
 #include "tests/sequencer/world.hpp"
 
 #include <gtest/gtest.h>
@@ -167,6 +168,19 @@ TEST(OrderVoter, ThreeAgreeAndRest) {
   const std::uint64_t frames = world.frames();
   world.run(seconds{3600});
   EXPECT_EQ(world.frames(), frames);  // an idle topic costs nothing
+}
+
+// The record of the new configuration needs the signatures of a quorum of the former voters.
+TEST(OrderVoter, RemovedVotersLearnThatTheirRemovalIsCommitted) {
+  VoterWorld world{on_disk()};
+  const std::size_t leader = begin(world);
+  world.directory = false;
+  world.disk_delay = [&](std::size_t voter) { return milliseconds{voter == leader ? 30 : 1}; };
+
+  world.appoint({leader});
+  world.run(seconds{10});
+
+  for (const std::size_t voter : world.all()) EXPECT_EQ(world.voter(voter).view().configuration, 2U) << voter;
 }
 
 }  // namespace
