@@ -13,8 +13,8 @@ from pathlib import Path
 from source_tree import ROOT
 
 COMPILER = "clang++-16"
-# The standard library and nlohmann/json are submodules too. Otherwise Clang would parse them again for every header.
-LIBRARY_INCLUDE = re.compile(r"^#\s*include <([a-z_]+|nlohmann/json\.hpp)>", re.M)
+# Libraries are submodules too. Otherwise Clang would parse them again for every header, or hide them from all but one.
+LIBRARY_INCLUDE = re.compile(r"^#\s*include <([a-z_]+|nlohmann/json\.hpp|CLI/CLI\.hpp)>", re.M)
 # One module cannot define a name twice. These folders reuse names of other tests, so each of their headers gets a run.
 SEPARATE = ("tests/membership/", "tests/store/")
 
