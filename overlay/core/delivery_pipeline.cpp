@@ -227,12 +227,15 @@ void DeliveryPipeline::notify_ready(Time now, TopicState& topic) {
 
 void DeliveryPipeline::start_resumed_stream(Time now, TopicState& topic, const MemberRecord& member) {
   wire::ResumedRosterEntry entry;
-  if ((member.flags & wire::flag_resumed) == 0 || member.id == peer_.self.id || topic.replica() ||
-      topic.ordering || !wire::decode_record(member.body(), entry))
+  if ((member.flags & wire::flag_resumed) == 0 || member.id == peer_.self.id ||
+      (topic.ordering ? topic.delivery.total() != nullptr : topic.replica()) ||
+      !wire::decode_record(member.body(), entry))
     return;
   const Seq after{std::min(entry.resumption.after, std::uint64_t{1} << 62)};
-  const std::chrono::milliseconds idle{
-      std::min<std::uint64_t>(entry.resumption.idle_ms, std::uint64_t{1} << 40)};
+  // The earlier events were never part of a uniform topic, so none of its members misses them.
+  constexpr std::uint64_t always_ms = std::uint64_t{1} << 40;
+  const std::chrono::milliseconds idle{topic.ordering ? always_ms
+                                                      : std::min(entry.resumption.idle_ms, always_ms)};
   const StreamTag tag = peer_.stream_tag(topic.id, {member.id, member.incarnation});
   if (const auto stream = topic.multicast.start_late_stream(now, tag, after, idle))
     topic.delivery.start_at(*stream, after, peer_.fx);

@@ -355,10 +355,10 @@ TEST(Lifecycle, RemovingAnImplicitTopicDoesNotRemoveItsDeclaredNamesake) {
 
 // Peer 1 removes an implicit topic and publishes to its next life. Then peer 0's declaration of the first
 // life arrives.
-void cross_removal_and_declaration(Lab& lab) {
+void cross_removal_and_declaration(Lab& lab, const Contract& late = {}) {
   lab.pass(seconds{5});
   hold_back_gossip(lab);
-  lab.open(0, Use::subscribe, Contract{});
+  lab.open(0, Use::subscribe, late);
   lab.open(1, Use::publish);
   ASSERT_TRUE(lab.at(1).core->remove_topic(lab.now(), "t"));
   lab.publish(1, lab.open(1, Use::publish, Contract{}), "second life");
@@ -389,6 +389,18 @@ TEST(Lifecycle, EventIdsContinueWhenALateDeclarationTakesTheNameBack) {
   lab.pass(seconds{10});
 
   EXPECT_EQ(lab.at(0).gaps.size(), 1U);  // the event of the second life
+  EXPECT_EQ(ids_of(lab.at(0)), std::vector<std::uint64_t>{2});
+}
+
+TEST(Lifecycle, AUniformTopicDeliversAStreamThatContinuesFromAnotherLife) {
+  Lab lab{2};
+  cross_removal_and_declaration(lab, Contract{.reliability = Reliability::uniform});
+
+  const TopicTag tag = lab.open(1, Use::publish);
+  ASSERT_TRUE(lab.gather(tag));
+  lab.publish(1, tag, "first life");
+  lab.pass(seconds{10});
+
   EXPECT_EQ(ids_of(lab.at(0)), std::vector<std::uint64_t>{2});
 }
 
