@@ -182,7 +182,15 @@ void FrameRouter::on_cast(Incoming& f) {
   M m;
   if (!peer_.decode(f.from, f.in, f.fields, m)) return;
   TopicState* topic = find_started(f.from, m.topic);
-  if (!topic) return peer_.casts.received(f.now, f.from.id, m.number, peer_.fx);
+  if (!topic) {
+    // A guest takes TAKEN for a stored copy. It may have chosen this peer because an earlier run was a
+    // member.
+    constexpr std::uint32_t new_guest = wire::flag_guest | wire::flag_circuits;
+    const TopicRecord* record = peer_.directory.find(m.topic);
+    if ((f.from.flags & new_guest) == new_guest && record && record->replicas.empty())
+      return peer_.casts.declined(f.from.id, m.number, peer_.fx);
+    return peer_.casts.received(f.now, f.from.id, m.number, peer_.fx);
+  }
   if ((f.from.flags & wire::flag_guest) != 0) topic->guest_cast_at = f.now;
   const EventRef batch = peer_.body_of(f.frame, f.in);
   retirer_.make_room(f.now, *topic);

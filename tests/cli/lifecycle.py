@@ -89,6 +89,16 @@ class Lifecycle(ClusterTest):
         self.lab.node("second", "--data-dir", "second", join=address)
         first.ready()
 
+    def test_a_restarted_node_that_is_no_member_gives_a_guest_no_receipt_of_its_own(self):
+        a = Host(self, "a")
+        b = Host(self, "b", join=a)
+        self.done(b.run("pub", "t", "makes b a contact"))
+        sub = a.sub("t")
+        b.node.kill()
+        b.start()
+        self.done(self.lab.run("pub", "t", "from a guest", "--join", b.address, "-W", "40s"))
+        until(lambda: "from a guest" in payloads(sub), "the acknowledged event", within=20)
+
     def test_a_conflict_names_the_fields_that_differ(self):
         a = Host(self, "a")
         self.done(a.run("topic", "create", "t", "--order", "causal"))
