@@ -21,7 +21,7 @@ struct NetworkProblem {
     settings,         // another peer differs in a setting that must be equal
   };
   Kind kind{};
-  std::optional<PeerId> peer;  // whom it concerns
+  std::optional<PeerId> peer;  // the peer that it concerns
   std::string detail;          // one line for people
   bool severe = false;         // this peer should not be given work
 };

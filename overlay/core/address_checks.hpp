@@ -21,7 +21,7 @@ class AddressChecks {
     wire::AddressList addresses;
   };
   struct Verdict {
-    PeerId peer;  // who was asked
+    PeerId peer;  // the peer that was asked
     bool answered = false;
     wire::AddressList tried{}, reached{};
   };

@@ -58,8 +58,7 @@ class PeerContext {
   void update_isolation();
   // The peer had neighbours before its restart. It counts as cut off for a while, unless it finds one.
   void expect_neighbours(Time now);
-  // Members that it cannot dial may return after its restart. It counts as cut off until they can have done
-  // so.
+  // A restarted node cannot dial its former guests. It counts as cut off until they have had time to return.
   void expect_guests(Time now) { guests_expected_until_ = now + config.expect_guests_for; }
   void note_link_up() { met_a_peer_ = true; }
   void note_link_down(Time now, const LinkInfo& link, CloseReason why);

@@ -118,7 +118,7 @@ void ReplicaManager::start_reconfiguration_machine(Time now, TopicState& topic, 
   const StoredTopic* stored = storage_.recovered(record.id);
   const bool by_log = wire::is_decided(topic.contract);
   r.lost = lost_its_copy(record);
-  // A rescued store counts as incomplete. If it never had a fellow replica, there is nothing more to fetch.
+  // A rescued store counts as incomplete, unless this peer is the only present and former replica.
   const bool only_copy = stored && r.set.size() == 1 && r.set.has(peer_.self.id) && record.former() == r.set;
   if (!topic.on_disk() || only_copy)
     r.whole = r.number;

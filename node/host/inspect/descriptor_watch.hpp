@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Logs when the process runs out of file descriptors. One probe covers all who need them: listeners, dials,
+// Logs when the process runs out of file descriptors. One probe covers all their users: listeners, dials,
 // the store and the application.
 #pragma once
 

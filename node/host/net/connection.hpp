@@ -58,7 +58,7 @@ struct Connection {
   PolledSocket socket;
   std::unique_ptr<Link> link;
   Address remote, local;    // `local` is known from the greeting on
-  bool other_host = false;  // the same
+  bool other_host = false;  // also known from the greeting on
   PeerId peer{};
   AdmissionGate::Ticket ticket = 0;  // a stranger that came to us
   bool greeted = false;              // its first bytes have come

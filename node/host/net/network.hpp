@@ -53,7 +53,7 @@ class Network {
   Result<Address> listen(const Address& address, bool v6_only) { return acceptor_.listen(address, v6_only); }
   // Before the peer record is known nothing may be dialled or accepted (listening is fine).
   void sign_peer_record(const Self& self) { record_.sign(self); }
-  // Whoever answers at one of these addresses must be that peer.
+  // A connection to one of these addresses must authenticate as the given peer.
   void expect(std::vector<std::pair<Address, PeerId>> peers) { expected_ = std::move(peers); }
   void forget_failures(const Address& address) { dial_failures_.erase(address); }
   // Ends the connections from an address that this host no longer has.
@@ -94,7 +94,7 @@ class Network {
     Time next_at{};           // of the next address, if none has answered
     std::size_t open = 0;     // connections
     std::size_t vacant = 0;   // addresses that refused, or at which another peer answered
-    std::uint64_t check = 0;  // it only tests one address for this check
+    std::uint64_t check = 0;  // if not 0, the dial only tests an address for this check
   };
   struct Check {
     AddressChecks::Request request;

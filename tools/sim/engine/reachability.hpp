@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who can open a connection to whom: NATs, firewalled segments and blocked pairs. Reachability is not a
+// Decides which peers can dial each other: NATs, firewalled segments and blocked pairs. Reachability is not a
 // fault. It is fixed for the life of a world, and an open connection carries data in both directions.
 #pragma once
 
