@@ -26,9 +26,14 @@ class FullDisk(store_lab.StoreTest):
         self.start(os.path.join(self.disk, "a"))
 
     def fill(self, leave=0):
-        space = os.statvfs(self.disk)
-        with open(self.filler, "ab") as filler, contextlib.suppress(OSError):
-            os.posix_fallocate(filler.fileno(), filler.tell(), space.f_bavail * space.f_frsize - leave)
+        """An allocation fails as a whole if the node writes at the same time, so it is repeated."""
+        def filled():
+            space = os.statvfs(self.disk)
+            surplus = space.f_bavail * space.f_frsize - leave
+            with open(self.filler, "ab") as filler, contextlib.suppress(OSError):
+                os.posix_fallocate(filler.fileno(), filler.tell(), surplus)
+            return surplus <= 0
+        lab.until(filled, "a full device")
 
     def reserve(self):
         return os.stat(os.path.join(self.store, "events.reserve")).st_blocks * 512
