@@ -8,6 +8,7 @@
 #include "overlay/core/stream_retirer.hpp"
 #include "overlay/core/topic_state.hpp"
 #include "overlay/effects/home_relays.hpp"
+#include "overlay/multicast/repair/retirement.hpp"
 #include "overlay/replica/choice.hpp"
 #include "overlay/stream/have_codec.hpp"
 
@@ -104,9 +105,13 @@ void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& re
     discard_voter_journal(topic);
   save_record(topic, &record);
   topic.multicast.set_kept(&r.holder->kept());
+  const auto expects = [&topic, &links = peer_.links](const StreamKey& stream) {
+    return !topic.replication->is_whole() || publisher_is_present(topic.roster.roster(), links, stream);
+  };
   if (topic.on_disk())
     topic.telling = std::make_unique<Telling>(Telling{
-        PastTeller{{peer_.config.past, self, topic.tag, topic.id, topic.name, r.number, r.whole, r.lost}},
+        PastTeller{
+            {peer_.config.past, self, topic.tag, topic.id, topic.name, r.number, r.whole, r.lost, expects}},
         CursorKeeper{{peer_.config.past, self, peer_.links, topic.tag, topic.id, held_by_cursors}, log}});
   if (topic.telling && r.set.has(self.id) && !r.is_whole())
     start_state_transfer(now, topic, record.former(), r.number);

@@ -121,7 +121,9 @@ void PastReader::give_up(Time now, Effects& fx) {
   for (Track& t : tracks_) {
     if (t.want <= t.done || t.after) continue;
     if (!has_quorum) t.since = now;  // those who are away may have it
-    if (t.since + context_.config.give_up_after > now) continue;
+    // A hole that no replica can fill has no acknowledged event. It would delay every reader of the topic.
+    const bool is_final = t.done < t.mark && t.absent_at.count() == context_.set.size();
+    if (t.since + (is_final ? context_.config.again_after : context_.config.give_up_after) > now) continue;
     const Seq upto = t.ahead > Seq{} ? Seq{t.ahead.raw() - 1} : t.want;
     fx.count(Counter::events_lost, upto.raw() - t.done.raw());
     fx.drop(DropReason::lost, context_.tag, t.key.publisher, upto.raw() - t.done.raw());

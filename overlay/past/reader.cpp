@@ -78,6 +78,7 @@ void PastReader::pass(Time now, Track& t, Seq upto) {
   t.done = upto;
   t.want = std::max(t.want, upto);
   t.known = std::max(t.known, upto);
+  t.absent_at.reset();
   if (t.ahead <= next(upto)) t.ahead = Seq{};
   if (context_.causal) moved_.push_back(t.tag);
   if (!was) return;
@@ -313,7 +314,7 @@ bool PastReader::on(Time now, const LinkInfo& from, const wire::PastGive& give, 
     else
       take_read(now, *batch, body, fx);
   }
-  if ((give.flags & wire::past_last) != 0) answered(now, from.id, give);
+  if ((give.flags & wire::past_last) != 0) answered(now, from, give);
   look(now, fx);
   return true;
 }
@@ -335,15 +336,15 @@ void PastReader::take_read(Time now, const wire::BatchView& batch, const EventRe
   want(now, *t, batch.last(), Duration{0});
 }
 
-void PastReader::answered(Time now, LinkId from, const wire::PastGive& give) {
+void PastReader::answered(Time now, const LinkInfo& from, const wire::PastGive& give) {
   const bool more = (give.flags & wire::past_more) != 0;
   if ((give.flags & wire::past_value) != 0) {
-    if (values_of_ != from) return;
+    if (values_of_ != from.id) return;
     values_of_.reset();
     values_ = !more;
     return wake(now);
   }
-  if (asked_ != from) return;
+  if (asked_ != from.id) return;
   asked_.reset();
   silent_ = 0;
   if (asked_place_) {
@@ -351,8 +352,11 @@ void PastReader::answered(Time now, LinkId from, const wire::PastGive& give) {
     if (!more) end_place(now);
   }
   // Those the answer had no room for are asked for again at once; what was not there, of another replica.
-  for (Track& t : tracks_)
-    if (open_ > 0 && t.due == asked_due_) t.due = more ? now : now + context_.config.hole_wait;
+  for (Track& t : tracks_) {
+    if (open_ == 0 || t.due != asked_due_) continue;
+    t.due = more ? now : now + context_.config.hole_wait;
+    t.absent_at[*context_.set.index_of(from.peer)] = (give.flags & wire::past_absent) != 0;
+  }
   wake(now);
 }
 
@@ -370,6 +374,7 @@ void PastReader::on_link_down(Time now, LinkId link) {
 void PastReader::ask_anew(Time now) {
   anew_ |= answers() > 0;
   voters_ = {};
+  for (Track& t : tracks_) t.absent_at.reset();
   main_.reset();
   asked_.reset();
   values_of_.reset();

@@ -24,6 +24,7 @@
 #include "overlay/wire/replica_set.hpp"
 
 #include <array>
+#include <bitset>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -97,6 +98,7 @@ class PastReader {
     Seq ahead;           // the lowest that was given beyond the hole above `done`; 0: none
     Time since = never;  // the hole stands, and could be asked for
     Time due = never;    // it is asked for
+    std::bitset<wire::voters_max> absent_at;  // the replicas that have answered past_absent for the hole
     // Causal: what the next event comes after, which has not had its turn, and since when it waits.
     std::optional<wire::Cause> after;
     Time waits_since{};
@@ -116,7 +118,7 @@ class PastReader {
   void end_place(Time now);
   void settle_early(Time now);
   void take_read(Time now, const wire::BatchView& batch, const EventRef& bytes, Effects& fx);
-  void answered(Time now, LinkId from, const wire::PastGive& give);
+  void answered(Time now, const LinkInfo& from, const wire::PastGive& give);
   void look(Time now, Effects& fx);
 
   // waiting.cpp: causal order

@@ -85,6 +85,10 @@ bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const Kept
   }
   std::vector<StreamSpan> spans, expired;
   if (!read_spans(read.spans, spans)) return false;
+  const auto is_final = [&](const StreamSpan& span) {
+    return context_.expects && !context_.expects({span.publisher, span.incarnation});
+  };
+  const unsigned absent = std::ranges::all_of(spans, is_final) ? unsigned{wire::past_absent} : 0;
   for (StreamSpan span : spans) {
     const KeptStream* stream =
         kept.find(wire::stream_tag(*context_.self.crypto, context_.topic, span.publisher, span.incarnation));
@@ -99,8 +103,8 @@ bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const Kept
   }
   // What has expired is said at once: the reader goes on, and asks for the rest.
   if (wish.ranges.empty() || !expired.empty())
-    give(wish, wish.ranges.empty() ? unsigned{wire::past_last} : unsigned{wire::past_last} | wire::past_more,
-         0, expired, {}, fx);
+    give(wish, wire::past_last | (wish.ranges.empty() ? absent : unsigned{wire::past_more}), 0, expired, {},
+         fx);
   else
     this->read(std::move(wish), fx);
   return true;

@@ -11,6 +11,7 @@
 #include "overlay/wire/past_messages.hpp"
 
 #include <cstddef>
+#include <functional>
 #include <span>
 #include <string>
 #include <utility>
@@ -29,8 +30,10 @@ class PastTeller {
     const std::uint64_t& configuration;  // that this replica follows
     const std::uint64_t& whole;          // and the one of which it has all that it owes
     const bool& lost;                    // its disk is gone, and what it had not all here again
+    // Whether a hole in this stream may still be filled. Empty: every hole may.
+    std::function<bool(const StreamKey&)> expects{};
   };
-  explicit PastTeller(const Context& context) : context_{context} {}
+  explicit PastTeller(Context context) : context_{std::move(context)} {}
 
   void on(const LinkInfo& from, const wire::PastAsk& ask, const KeptStreams& kept, Effects& fx);
   // False: malformed.

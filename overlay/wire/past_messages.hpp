@@ -66,6 +66,8 @@ enum PastFlags : std::uint8_t {
   past_more = 2,    // with it: there is more of what was asked for
   past_value = 4,   // the body holds the last value of a key: event `place` of the batch
   past_passed = 8,  // the spans are kept, and the reader's predicate takes nothing of them
+  // With past_last: the replica stores none of the requested events, and their publishers are gone.
+  past_absent = 16,
 };
 // Body: one batch, or none. Spans: numbers that come before it and are not kept any more, since their time is
 // over. With past_last, `place` is where to go on in the order of arrival. Receiver: check the signature.

@@ -170,6 +170,23 @@ TEST_F(Reading, WhatNobodyHasIsLostAfterAWhile) {
   EXPECT_EQ(said, "lost 9:1-2 9:3-3 live");
 }
 
+TEST_F(Reading, AHoleThatNoReplicaCanFillDelaysTheEndOnlyBriefly) {
+  begin();
+  tell({span(9, 0, 3)}, 1);
+  turn();
+  give(9, 3, 1);
+  end_of_answer();
+  out();
+  const Time until = now + 3 * config.again_after;
+  std::string said;
+  while (now < until && said.empty()) {
+    wait();
+    if (asked() && asked_spans.front().upto == Seq{2}) end_of_answer(wire::past_absent);
+    said = out();
+  }
+  EXPECT_EQ(said, "lost 9:1-2");
+}
+
 TEST_F(Reading, AStreamThatNoReplicaHasDelaysTheEndOnlyBriefly) {
   ASSERT_TRUE(streams.start_at(now, tag_of_stream(9), Seq{3}));
   begin();

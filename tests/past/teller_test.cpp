@@ -55,6 +55,25 @@ TEST_F(Telling, SendsOnlyNumbersOfWhatThePredicateDoesNotTake) {
   EXPECT_EQ(given(stored(*this, 5), "$seq = 3"), "8~1-2 9~1-2 8:3 | 9:3 | 8~4-5 9~4-5 end");
 }
 
+TEST_F(Telling, AHoleIsAbsentOnlyIfNobodyIsExpectedToFillIt) {
+  PastTeller judging{{config, self, tag, topic, name, configuration, whole, lost,
+                      [](const StreamKey& stream) { return stream.publisher == peer(8); }}};
+  LinkInfo reader;
+  reader.id = LinkId{2};
+  const auto is_absent = [&](std::uint8_t publisher) {
+    std::array<std::byte, 256> room;
+    SpanWriter hole{room};
+    EXPECT_TRUE(hole.add({peer(publisher), Incarnation{1}, Seq{}, Seq{2}}));
+    EXPECT_TRUE(judging.on(reader, wire::PastRead{tag, 5, 0, hole.written(), {}}, kept, fx));
+    wire::PastGive give;
+    EXPECT_TRUE(wire::decode(fx.envelope(fx.sends().back()), give));
+    return (give.flags & wire::past_absent) != 0;
+  };
+
+  EXPECT_FALSE(is_absent(8));
+  EXPECT_TRUE(is_absent(9));
+}
+
 TEST_F(Telling, WhatHasExpiredIsToldApartFromWhatIsNotWanted) {
   ReadAnswer answer;
   answer.batches = {batch(8, 1).bytes, batch(8, 2).bytes, batch(8, 5).bytes};
