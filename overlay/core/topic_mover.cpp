@@ -15,19 +15,30 @@ struct TopicMover::Snapshot {
   std::uint32_t subscribers = 0, publishers = 0, patterns = 0;
   decltype(TopicState::readers) readers{};
   std::string interest;
-  std::vector<std::pair<StreamKey, Seq>> delivered;
+  struct Delivered {
+    StreamKey key;
+    Seq frontier;
+    std::vector<CachedBatch> batches;  // of another peer's stream, up to the frontier
+  };
+  std::vector<Delivered> delivered;
   Seq evicted;                        // own events up to here are no longer held
   std::vector<EventRef> own_batches;  // all own events after `evicted`
 };
 
 TopicMover::Snapshot TopicMover::take_snapshot(const TopicState& old) const {
   Snapshot snapshot{old.subscribers, old.publishers, old.patterns, old.readers, old.interest, {}, {}, {}};
-  old.streams.each([&](StreamIndex, const Stream& stream) {
+  old.streams.each([&](StreamIndex index, const Stream& stream) {
     if (!old.delivers() || !stream.named()) return;
     // A publisher of release 0.1.0 restarts its stream at 1, so its old positions mean nothing.
     const MemberRecord* publisher = old.roster.roster().find(stream.key().publisher);
     const bool restarts = publisher && (publisher->flags & wire::flag_lifecycle) == 0;
-    if (!restarts && !old.ordering) snapshot.delivered.emplace_back(stream.key(), stream.frontier());
+    if (restarts || old.ordering) return;
+    snapshot.delivered.push_back({stream.key(), stream.frontier(), {}});
+    if (stream.tag() == old.multicast.own_tag() || stream.frontier() == Seq{}) return;
+    peer_.cache.each(old.slot, index, {Seq{1}, stream.frontier()}, [&](const CachedBatch& batch) {
+      snapshot.delivered.back().batches.push_back(batch);
+      return true;
+    });
   });
   const Seq last{old.next_own.raw() - 1};
   Seq held;
@@ -80,7 +91,7 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
 // Events that were delivered before the move are not delivered again. This is not possible where voters
 // decide, since every event then gets a sequence number.
 void TopicMover::resume_delivery(Time now, TopicState& topic, const Snapshot& snapshot) {
-  for (const auto& [key, frontier] : snapshot.delivered) {
+  for (const auto& [key, frontier, batches] : snapshot.delivered) {
     const bool own = key == StreamKey{peer_.self.id, peer_.self.incarnation};
     // Another peer's stream stays unnamed until it sends again. A history reader would otherwise wait for
     // events that no replica will get.
@@ -93,6 +104,11 @@ void TopicMover::resume_delivery(Time now, TopicState& topic, const Snapshot& sn
       index = place.index;
     }
     topic.delivery.start_at(*index, frontier, peer_.fx);
+    // Other members may lack these events, and their publisher may be gone.
+    for (const CachedBatch& cached : batches)
+      if (const auto batch = wire::parse_batch(cached.bytes.bytes(), wire::payload_bytes_limit))
+        peer_.cache.put(now, {topic.slot, *index, cached.trust, cached.hops, cached.from}, *batch,
+                        cached.bytes, peer_.fx);
   }
 }
 

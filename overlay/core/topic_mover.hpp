@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Moves an open topic to the creation record that has replaced its own, when that has another contract.
 // The topic keeps its id. Its users stay, and this peer's stream continues: the events that the peer still
-// holds are published again under their old ids.
+// holds are published again under their old ids. The delivered events of other peers stay available for
+// repair.
 #pragma once
 
 #include "overlay/core/publish_path.hpp"

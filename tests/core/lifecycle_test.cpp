@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Creation, replacement and removal of topics, and what publishers are told, on whole cores in virtual time.
-#include "tests/multicast/lab.hpp"
+// Creation, replacement and removal of topics, on whole cores in virtual time.
+#include "tests/core/lifecycle_lab.hpp"
 
 #include <gtest/gtest.h>
 
@@ -9,46 +9,6 @@
 
 namespace boato::lab {
 namespace {
-
-using std::chrono::milliseconds;
-using std::chrono::minutes;
-using std::chrono::seconds;
-
-constexpr std::size_t overlay_size = 4;
-
-bool was_told(const Lab::Peer& peer, TopicNotice::Kind kind) {
-  return std::ranges::count(peer.notices, kind, &TopicNotice::kind) > 0;
-}
-
-bool has_receipt(const Lab::Peer& peer, std::uint64_t seq) {
-  return std::ranges::any_of(
-      peer.taken, [&](const TakenNotice& t) { return t.first.raw() <= seq && seq <= t.last.raw(); });
-}
-
-std::vector<std::uint64_t> ids_of(const Lab::Peer& peer) {
-  std::vector<std::uint64_t> ids;
-  ids.reserve(peer.got.size());
-  for (const Got& got : peer.got) ids.push_back(got.seq);
-  return ids;
-}
-
-void hold_back_gossip(Lab& lab) {
-  lab.drop = [](const Lab::Packet&, wire::Kind kind) {
-    return kind >= wire::Kind::topic_push && kind <= wire::Kind::directory_ranges;
-  };
-}
-
-// Peer 1 subscribes to an implicit topic, and peer 2 publishes its first event there.
-TopicTag use_implicit_topic(Lab& lab) {
-  lab.pass(seconds{5});
-  const TopicTag tag = lab.open(1, Use::subscribe);
-  lab.pass(seconds{1});
-  lab.open(2, Use::publish);
-  EXPECT_TRUE(lab.gather(tag));
-  lab.publish(2, tag, "first");
-  lab.pass(seconds{1});
-  return tag;
-}
 
 class GivingWay : public ::testing::TestWithParam<Order> {};
 
@@ -421,74 +381,26 @@ TEST(Lifecycle, AVoterTakesNoLogFromAnotherDeclarationOfItsTopic) {
   EXPECT_EQ(lab.at(1).core->topic(tag)->order->log->generation, 0U);
 }
 
-TEST(Lifecycle, ARestartedPeerWaitsForItsGuestsBeforeItSaysThatNobodySubscribes) {
-  CoreConfig config;
-  config.expect_guests_for = seconds{3};
-  Lab lab{1, config};
-  lab.at(0).core->remember(lab.now(), {}, {});
-  const TopicTag tag = lab.open(0, Use::publish);
-
-  lab.publish(0, tag, "early");
-  lab.pass(seconds{2});
-  EXPECT_FALSE(has_receipt(lab.at(0), 1));
-
-  lab.pass(seconds{3});
-  EXPECT_TRUE(has_receipt(lab.at(0), 1));
-}
-
-TEST(Lifecycle, APublisherThatLostItsOnlySubscriberGetsNoReceiptWithinTheRetention) {
+TEST(Lifecycle, EventsOfAPublisherThatIsGoneCanBeRepairedAfterTheirTopicGaveWay) {
   Lab lab{overlay_size};
   const TopicTag tag = use_implicit_topic(lab);
-  lab.kill(1);
-  lab.pass(minutes{1});
-  ASSERT_EQ(lab.at(2).core->topic(tag)->receivers, 0U);
-
-  lab.publish(2, tag, "second");
-  lab.pass(minutes{5});
-  EXPECT_FALSE(has_receipt(lab.at(2), 2));
-  EXPECT_EQ(lab.at(2).core->untaken_events(tag), 1U);
-
-  lab.pass(minutes{5});
-  EXPECT_TRUE(has_receipt(lab.at(2), 2));
-}
-
-TEST(Lifecycle, ASubscriberThatLeavesDoesNotHoldUpReceipts) {
-  Lab lab{overlay_size};
-  const TopicTag tag = use_implicit_topic(lab);
-  lab.at(1).core->close_topic(lab.now(), tag, Use::subscribe);
-  lab.settle(1);
+  lab.open(3, Use::subscribe);
+  ASSERT_TRUE(lab.gather(tag));
   lab.pass(seconds{1});
-
+  lab.drop = [](const Lab::Packet& packet, wire::Kind kind) {
+    return packet.to == 3 && (kind == wire::Kind::cast || kind == wire::Kind::repair);
+  };
   lab.publish(2, tag, "second");
+  lab.pass(milliseconds{100});
+  lab.kill(2);
+  lab.open(0, Use::publish, Contract{.order = Order::causal});
+  lab.pass(milliseconds{100});
 
-  EXPECT_TRUE(has_receipt(lab.at(2), 2));
-}
-
-TEST(Lifecycle, APublisherThatLostItsOverlayGetsNoReceipt) {
-  Lab lab{2};
-  lab.pass(seconds{5});
-  const TopicTag tag = lab.open(1, Use::publish);
-  lab.kill(0);
-  lab.pass(seconds{1});
-
-  lab.publish(1, tag, "alone");
+  lab.drop = nullptr;
   lab.pass(seconds{30});
 
-  EXPECT_FALSE(has_receipt(lab.at(1), 1));
-}
-
-TEST(Lifecycle, ATopicWithTooFewReplicasTakesNoEvents) {
-  Lab lab{1};
-  const TopicTag tag = lab.open(0, Use::publish, Contract{.order = Order::total, .min_replicas = 3});
-  lab.pass(seconds{1});
-  EXPECT_FALSE(lab.at(0).core->has_room(tag));
-
-  lab.add();
-  lab.add();
-  lab.pass(minutes{2});
-
-  EXPECT_TRUE(was_told(lab.at(0), TopicNotice::Kind::reconfigured));
-  EXPECT_TRUE(lab.at(0).core->has_room(tag));
+  EXPECT_EQ(times(lab.at(3), "second"), 1U);
+  EXPECT_EQ(times(lab.at(1), "second"), 1U);
 }
 
 }  // namespace
