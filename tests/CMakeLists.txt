@@ -183,6 +183,7 @@ if(BOATO_BUILD_TESTS)
     core/later_release_test.cpp
     core/lifecycle_test.cpp
     core/prefix_test.cpp
+    core/receipts_test.cpp
     core/relay_test.cpp
     core/release_test.cpp
     core/retirement_test.cpp

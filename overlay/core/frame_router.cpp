@@ -131,10 +131,22 @@ void FrameRouter::to_roster(Incoming& f) {
 }
 
 // The sender takes this peer for a member. If the peer has closed the topic, it repeats that it has left.
-void FrameRouter::decline_mesh(const Incoming& f, TopicTag tag) {
-  peer_.fx.send(f.from.id, Flow::control, wire::Mesh{tag, wire::MeshVerb::no});
+void FrameRouter::repeat_farewell(const Incoming& f, TopicTag tag) {
   if (const TopicRecord* record = peer_.directory.find(tag); record && !topics_.find(tag))
     farewell_.say(f.now, record->id, f.from.id, peer_.fx);
+}
+
+void FrameRouter::decline_mesh(const Incoming& f, TopicTag tag) {
+  peer_.fx.send(f.from.id, Flow::control, wire::Mesh{tag, wire::MeshVerb::no});
+  repeat_farewell(f, tag);
+}
+
+// In a topic without replicas, the publisher counts TAKEN as a stored copy.
+void FrameRouter::decline_cast(const Incoming& f, TopicTag tag, std::uint64_t number) {
+  if (const TopicRecord* record = peer_.directory.find(tag); record && !record->replicas.empty())
+    return peer_.casts.received(f.now, f.from.id, number, peer_.fx);
+  peer_.casts.declined(f.from.id, number, peer_.fx);
+  repeat_farewell(f, tag);
 }
 
 template <class M>
@@ -182,15 +194,7 @@ void FrameRouter::on_cast(Incoming& f) {
   M m;
   if (!peer_.decode(f.from, f.in, f.fields, m)) return;
   TopicState* topic = find_started(f.from, m.topic);
-  if (!topic) {
-    // A guest takes TAKEN for a stored copy. It may have chosen this peer because an earlier run was a
-    // member.
-    constexpr std::uint32_t new_guest = wire::flag_guest | wire::flag_circuits;
-    const TopicRecord* record = peer_.directory.find(m.topic);
-    if ((f.from.flags & new_guest) == new_guest && record && record->replicas.empty())
-      return peer_.casts.declined(f.from.id, m.number, peer_.fx);
-    return peer_.casts.received(f.now, f.from.id, m.number, peer_.fx);
-  }
+  if (!topic) return decline_cast(f, m.topic, m.number);
   if ((f.from.flags & wire::flag_guest) != 0) topic->guest_cast_at = f.now;
   const EventRef batch = peer_.body_of(f.frame, f.in);
   retirer_.make_room(f.now, *topic);

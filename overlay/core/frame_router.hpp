@@ -89,7 +89,9 @@ class FrameRouter {
   void on_vouch(Incoming& f);
   void on_repair(Time now, const LinkInfo& from, const wire::Repair& message, const EventRef& batch);
   void on_batch(Time now, const LinkInfo& from, TopicState& topic, const Arrived* arrived);
+  void repeat_farewell(const Incoming& f, TopicTag tag);
   void decline_mesh(const Incoming& f, TopicTag tag);
+  void decline_cast(const Incoming& f, TopicTag tag, std::uint64_t number);
   // Counts a drop if it returns null.
   [[nodiscard]] TopicState* find_started(const LinkInfo& from, TopicTag tag);
 

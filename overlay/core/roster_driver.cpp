@@ -202,6 +202,7 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
         break;
       case RosterChange::Kind::updated:
         with_channel(topic, [&](TopicState& t) { t.multicast.on_member_changed(now, change.peer, fx); });
+        topic.multicast.on_member_left(now, fx);  // it may have stopped receiving
         break;
       case RosterChange::Kind::left:
         with_channel(topic, [&](TopicState& t) {

@@ -4,7 +4,7 @@
 #include "overlay/base/bytes.hpp"
 #include "overlay/base/mutant.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
-#include "overlay/multicast/tree/guest_entry.hpp"
+#include "overlay/multicast/tree/forwarding_only.hpp"
 #include "overlay/wire/view_messages.hpp"
 
 #include <algorithm>
@@ -69,11 +69,10 @@ void Multicast::retire(Time now, StreamIndex stream) {
   seen_ = false;
 }
 
-// A sender counts TAKEN as a stored copy, so a batch whose stream finds no room is reported as missing. So
-// is a guest's batch that this member would only forward: the guest then joins, and sends it to receivers.
+// A publisher counts TAKEN as a stored copy. A batch that this member does not keep is reported as missing.
 void Multicast::acknowledge(Time now, const LinkInfo& from, std::uint64_t cast, const EventRef& bytes,
                             Effects& fx) {
-  if (counts_taken() && sends_guest_to_receivers(context_, from, taking_))
+  if (counts_taken() && only_forwards_for(context_, from, bytes, taking_))
     return ledger_.declined(from.id, cast, fx);
   if (taking_ && context_.streams.full()) {
     const auto batch = wire::parse_batch(bytes.bytes(), context_.config.payload_max);

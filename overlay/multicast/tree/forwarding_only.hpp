@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Decides whether a member may acknowledge the batches of a guest that publishes through it.
+// Decides whether a member may acknowledge a batch that it only forwards.
 #pragma once
 
 #include "overlay/multicast/base/context.hpp"
+#include "overlay/wire/batch.hpp"
 #include "overlay/wire/records.hpp"
 
 #include <algorithm>
@@ -21,6 +22,15 @@ namespace boato {
   return std::ranges::all_of(context.receivers(), [&](const RingMember& member) {
     return member.record->dialable && (relayed || (member.record->flags & wire::flag_no_inbound) == 0);
   });
+}
+
+// True if the sender is the publisher, must not count this member as a holder, and can do without it. A
+// member sends to one that no longer receives while its roster is out of date.
+[[nodiscard]] inline bool only_forwards_for(const MulticastContext& context, const LinkInfo& from,
+                                            const EventRef& bytes, bool taking) {
+  if (taking || !context.roster.find(from.peer)) return sends_guest_to_receivers(context, from, taking);
+  const auto batch = wire::parse_batch(bytes.bytes(), context.config.payload_max);
+  return batch && batch->publisher == from.peer;
 }
 
 }  // namespace boato
