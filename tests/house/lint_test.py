@@ -68,6 +68,16 @@ class Lint(unittest.TestCase):
         self.write("fuzz/new.cpp", BAD_NAME)
         self.assertRegex(self.lint(1), f"new.cpp:1.*{NAMING}")
 
+    def test_sources_whose_local_names_clash_are_read_one_by_one(self):
+        self.write("fuzz/one.cpp", "static int helper() { return 0; }\nint main() { return helper(); }\n")
+        self.write("fuzz/two.cpp", "int main() {}\n")
+        self.assertNotIn("one by one", self.lint(0))
+        self.write("fuzz/one.cpp", "static int helper() { return 1; }\n")
+        self.write("fuzz/two.cpp", "static int helper() { return 2; }\n" + BAD_NAME)
+        output = self.lint(1)
+        self.assertRegex(output, f"two.cpp:2.*{NAMING}")
+        self.assertIn("one by one", output)
+
     def test_new_source_that_does_not_compile_fails(self):
         self.write("core/new.cpp", '#include "core/absent.hpp"\n')
         self.assertIn("absent.hpp", self.lint(1))

@@ -23,6 +23,9 @@ from source_tree import ROOT, project_files
 EXEMPT_LIST = "tools/dev/lint-exempt.txt"
 COMPILER = "clang++-16"
 CLANG_TIDY = "clang-tidy-16"
+COMPILE_ERROR = "[clang-diagnostic-error]"
+ENTRY_POINTS = ("main", "LLVMFuzzerTestOneInput")
+GROUPS = ("node/", "tests/fuzz/", "tests/", "tools/")  # each is read as one unit, and so are all other files
 FINDING = re.compile(r"^(?=\S+:\d+:\d+: (?:warning|error): )", re.M)
 
 
@@ -114,31 +117,51 @@ def units_to_lint(files: list[str], build: Path) -> list[Unit]:
     return units
 
 
-def lint_unit(unit: Unit, cache: Path) -> list[str]:
-    text = "".join(f'#include "{ROOT / path}"  // NOLINT(bugprone-suspicious-include)\n' for path in unit.files)
-    flags = [*unit.flags, "-w"]
-    # The cache key covers the rules and the preprocessed text with its comments and macros.
-    expanded = subprocess.run([COMPILER, *flags, "-E", "-C", "-dD", "-x", "c++", "-"],
-                              input=text.encode(), capture_output=True)
+def source_text(files: list[str]) -> str:
+    """Includes the files. Each program gets an entry point of its own, so that programs can share a unit."""
+    lines = []
+    for number, path in enumerate(files):
+        entries = [name for name in ENTRY_POINTS if f"int {name}(" in (ROOT / path).read_text()]
+        lines += [f"#define {name} {name}_{number}  // NOLINT" for name in entries]
+        lines.append(f'#include "{ROOT / path}"  // NOLINT(bugprone-suspicious-include)')
+        lines += [f"#undef {name}" for name in entries]
+    return "\n".join(lines) + "\n"
+
+
+def cache_entry(unit: Unit, cache: Path) -> Path:
+    """Returns the file that exists if the unit has passed with these rules, comments and macros."""
+    text = source_text(unit.files).encode()
+    expanded = subprocess.run([COMPILER, *unit.flags, "-w", "-E", "-C", "-dD", "-x", "c++", "-"],
+                              input=text, capture_output=True)
     rules = (ROOT / ".clang-tidy").read_bytes() + Path(__file__).read_bytes()
-    passed = cache / hashlib.sha256(rules + text.encode() + expanded.stdout).hexdigest()
-    if passed.exists():
-        return []
+    return cache / hashlib.sha256(rules + text + expanded.stdout).hexdigest()
+
+
+def run_clang_tidy(unit: Unit, cache: Path) -> list[str]:
     with tempfile.NamedTemporaryFile("w", suffix=".cpp", dir=cache) as source:
-        source.write(text)
+        source.write(source_text(unit.files))
         source.flush()
         own_files = "/(" + "|".join(re.escape(Path(path).name) for path in unit.files) + ")$"
         run = subprocess.run([CLANG_TIDY, "--quiet", f"--config-file={ROOT / '.clang-tidy'}",
-                              f"--header-filter={own_files}", source.name, "--", *flags],
+                              f"--header-filter={own_files}", source.name, "--", *unit.flags, "-w"],
                              cwd=ROOT, capture_output=True, text=True)
     # clang-tidy also reports a finding in another file if one of its notes points into this unit.
     reported = FINDING.split(run.stdout)[1:]
     findings = [finding.strip() for finding in reported
-                if relative(finding.split(":")[0]) in unit.files or "[clang-diagnostic-error]" in finding]
+                if relative(finding.split(":")[0]) in unit.files or COMPILE_ERROR in finding]
     if run.returncode < 0 or run.returncode > 0 and not reported:
         findings.append(f"clang-tidy failed on {' '.join(unit.files)}:\n{run.stdout}{run.stderr}")
-    if not findings:
-        passed.touch()
+    return findings
+
+
+def lint_together(units: list[Unit], cache: Path) -> list[str]:
+    """Reads the units as one, because most of the time goes to their common headers."""
+    flags = list(dict.fromkeys(flag for unit in units for flag in unit.flags))
+    findings = run_clang_tidy(Unit(flags, [path for unit in units for path in unit.files]), cache)
+    clash = next((finding for finding in findings if COMPILE_ERROR in finding), None)
+    if clash and len(units) > 1:
+        print(f"lint: reading {len(units)} units one by one, which is slow: {clash.splitlines()[0]}", file=sys.stderr)
+        return [finding for unit in units for finding in run_clang_tidy(unit, cache)]
     return findings
 
 
@@ -148,8 +171,20 @@ def lint_cpp(files: list[str], build: Path) -> list[str]:
     units = units_to_lint(files, build)
     cache = build / "lint"
     cache.mkdir(exist_ok=True)
+
+    def lint_group(group: list[tuple[Unit, Path]]) -> list[str]:
+        findings = lint_together([unit for unit, _ in group], cache)
+        for _, entry in [] if findings else group:
+            entry.touch()
+        return findings
+
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        return [finding for findings in pool.map(lambda unit: lint_unit(unit, cache), units) for finding in findings]
+        groups: dict[str, list[tuple[Unit, Path]]] = {}
+        for unit, entry in zip(units, pool.map(lambda unit: cache_entry(unit, cache), units)):
+            if not entry.exists():
+                folder = next((name for name in GROUPS if unit.files[-1].startswith(name)), "")
+                groups.setdefault(folder, []).append((unit, entry))
+        return [finding for findings in pool.map(lint_group, groups.values()) for finding in findings]
 
 
 def parse_arguments() -> argparse.Namespace:
