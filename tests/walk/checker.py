@@ -319,9 +319,11 @@ class Topic:
         return max(self.voided(reader) for reader, _ in self.readers if reader.run is run)
 
     def voided(self, reader):
-        """How many events the reader got before the sequence numbers last restarted."""
-        numbered = void = 0
-        for _, item in self.items_of(reader):
+        """How many events the reader got before the sequence numbers last restarted, or was too late for."""
+        items = self.items_of(reader)
+        ready = min((at for at, item in items if is_state(item, "ready")), default=reader.began)
+        numbered, void = sum(event.began < ready for event in self.events.values()), 0
+        for _, item in items:
             numbered += item["t"] == "event" and bool(item["number"])
             if is_state(item, "topic_refused") and "sequence numbers" in item.get("detail", ""):
                 void = numbered
@@ -393,6 +395,8 @@ class Topic:
         if mark is None:
             return
         for removal in self.removals:
+            if not removal.view.met and self.is_contested(mark):
+                continue  # the node may have removed only its own declaration, without knowing the other one
             if removal.answer == "done" and removal.view.mark == mark != IMPLICIT and self.is_remembered(removal):
                 if not any(change.mark == mark and change.ended > removal.began for change in self.declarations):
                     yield "contract", f"declaration {mark} is in force, although {removal.run.name} removed it"

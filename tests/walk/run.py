@@ -216,7 +216,8 @@ class Walk:
 
     def read(self, node, topic, kind, guest=False, final=False):
         args = ["--from", "beginning"] if kind == "history" else ["--durable", "walk"]
-        reader, child = self.reader(node, guest, topic, kind, args + ["--exit-at-end", "-W", COMMAND_WITHIN], final)
+        within = f"{self.patience:g}s" if final else COMMAND_WITHIN
+        reader, child = self.reader(node, guest, topic, kind, args + ["--exit-at-end", "-W", within], final)
         if not reader:
             return None
         code = child.wait(self.patience)
