@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Updates, recoveries, exports without a quorum, and nodes that leave, on real processes."""
 import json
+import shutil
 
 import lab
 from hosts import ClusterTest, payloads
@@ -100,6 +101,21 @@ class LostMajority(Cluster):
         c.node.kill()
         self.assertEqual(sorted(b.history("fifo")), list("12345"))
         self.assertEqual(b.history("total"), list("12345"))
+
+    def test_a_replica_without_its_data_is_the_last_resort(self):
+        a, b, c = self.cluster()
+        self.fill(a)
+        for host in (a, b, c):
+            host.node.kill()
+        shutil.rmtree(self.lab.path("c/store"))
+        c.join = None
+        c.start()
+
+        self.assertIn("has lost its data", c.run("topic", "recover", "total").text)
+        for topic in ORDERS:
+            self.done(c, "topic", "recover", topic, "--force")
+            self.done(c, "pub", topic, "4")
+            self.assertEqual(c.history(topic), ["4"])
 
     def test_a_rolling_restart_without_data_folders_keeps_an_ordered_topic(self):
         hosts = self.cluster(disk=False)

@@ -45,9 +45,8 @@ Result<PeerId> named_survivor(const std::vector<ReplicaInfo>& replicas, std::str
                                      " does not identify a replica: give at least 8 characters of "
                                      "an id that 'boato topic info' lists"};
   const ReplicaInfo& replica = *std::ranges::find_if(replicas, named);
-  if (is_intact(replica)) return replica.id;
-  return Error{Errc::no_quorum,
-               "the replica " + std::string{from} + " does not answer, or has lost its data"};
+  if (replica.answered) return replica.id;
+  return Error{Errc::no_quorum, "the replica " + std::string{from} + " does not answer"};
 }
 
 // Voters that have lost their logs answer, but cannot vote. Only another voter can tell.
@@ -67,6 +66,8 @@ std::string risk_of(const TopicInfo& info, const RecoveryPlan& plan) {
   const Kept kept = survivor == plan.replicas.end() ? Kept{} : survivor->keeps;
   std::string text = "The topic continues with the " + std::to_string(kept.events) + " events of " +
                      to_text(plan.survivor).substr(0, 12) + ".";
+  if (survivor != plan.replicas.end() && !is_intact(*survivor))
+    text += " That replica has lost its data, or was not running when the topic was created.";
   if (kept.behind > 0)
     text += " That replica knows of " + std::to_string(kept.behind) + " events that it lacks.";
   text += " Events that only the other replicas hold may be lost, even if they were acknowledged.";
@@ -164,13 +165,14 @@ Result<RecoveryPlan> plan_recovery(Peer& peer, std::string_view topic, std::stri
 
   RecoveryPlan plan{info->name, peer.id(), std::move(*replicas), {}};
   const auto best = std::ranges::max_element(plan.replicas, {}, [&](const ReplicaInfo& replica) {
-    return std::tuple{is_intact(replica), cannot_vote && replica.id == peer.id(), replica.keeps.events};
+    return std::tuple{is_intact(replica), replica.answered, cannot_vote && replica.id == peer.id(),
+                      replica.keeps.events};
   });
   if (!from.empty()) {
     const auto named = named_survivor(plan.replicas, from);
     if (!named) return named.error();
     plan.survivor = *named;
-  } else if (is_intact(*best)) {
+  } else if (disk ? best->answered : is_intact(*best)) {
     plan.survivor = best->id;
   } else if (disk || (PeerAccess::impl(peer).host->core().self().flags & wire::flag_guest) != 0) {
     return Error{Errc::no_quorum, "no replica of " + info->name +
