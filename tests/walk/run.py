@@ -222,7 +222,8 @@ class Walk:
             return None
         code = child.wait(self.patience)
         reader.ended = self.now()
-        reader.complete = code == 0 and any(checker.is_state(item, "live") for _, item in child.items)
+        # Exit code 8 reports gaps. The checker judges the events that they leave out.
+        reader.complete = code in (0, 8) and any(checker.is_state(item, "live") for _, item in child.items)
         self.log(f"{checker.describe(reader)}: exit {code} {child.last_error()}")
         return reader
 
