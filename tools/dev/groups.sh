@@ -43,12 +43,11 @@ tests() {
   group "$1" ctest --test-dir "$2" --output-on-failure --no-tests=error -j "$(nproc)" "${@:3}"
 }
 
-# static_checks [LINT_OPTION...]: the checks that need no build. It also configures build/sanitize.
+# static_checks [LINT_OPTION...]: the checks that need no build. build/sanitize must be configured.
 static_checks() {
   group format tools/dev/format --check
   group layers tools/dev/layers.py --check
   group "flake8 and mypy" tools/dev/lint.py --only python
-  group "configure sanitize" cmake --preset sanitize || return
   group "house rules" tools/dev/tidy.py
   group clang-tidy tools/dev/lint.py --only cpp "$@"
 }
