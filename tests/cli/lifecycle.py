@@ -200,6 +200,17 @@ class Lifecycle(ClusterTest):
         self.assertNotIn("old", b.topics())
         self.done(b.run("topic", "create", "old", "--order", "causal"))
 
+    def test_a_name_with_two_lives_is_listed_once(self):
+        a, b = Host(self, "a"), Host(self, "b")
+        self.done(a.run("topic", "create", "t", "--order", "causal"))
+        for command in (("pub", "t", "x"), ("topic", "rm", "t"), ("topic", "create", "t")):
+            self.done(b.run(*command))
+        b.join = a.address
+        b.restart()
+        until(lambda: b.info("t")["contract"]["order"] == "causal", "the first life takes the name back")
+        self.assertEqual(b.topics(), ["t"])
+        self.done(b.run("topic", "update", "t", "--retain", "1h"))
+
     def test_receipts_follow_the_replica_set_when_it_grows(self):
         soon = ("--set", "replicas.grow_after=1s")
         a = Host(self, "a", *soon)

@@ -74,6 +74,7 @@ std::vector<TopicInfo> HostInspector::topics() const {
   // A domain can have thousands of topics, so its view is computed once and cached here.
   std::map<TopicTag, std::optional<TopicView>> domains;
   core_.directory().each([&](const TopicRecord& named) {
+    if (core_.directory().find(named.name) != &named) return;  // an earlier life has the name
     TopicInfo info;
     info.name = named.name;
     info.contract = named.contract;
