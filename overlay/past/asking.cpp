@@ -101,6 +101,7 @@ void PastReader::from_cache(Time now, TopicSlot slot, const StreamSet& streams, 
     if (!index) continue;
     if (bytes >= context_.config.cached_bytes) return wake(now + std::chrono::milliseconds{1});
     cache.each(slot, *index, {next(t.done), t.want}, [&](const CachedBatch& cached) {
+      if (cached.last <= t.done) return true;  // batches of one stream can overlap
       if (cached.first > next(t.done)) {
         if (t.ahead == Seq{} || cached.first < t.ahead) t.ahead = cached.first;
         return false;
