@@ -67,8 +67,7 @@ void ReplicaStorage::serve_pull(const LinkInfo& from, TopicState& topic) {
   if (!topic.replica() || !unread) return;
   if (topic.on_disk()) {
     if (topic.replication->holder->read(from.id, unread->stream, unread->range, peer_.fx)) return;
-    peer_.fx.count(Counter::pulls_put_off);
-    return peer_.fx.drop(DropReason::put_off, topic.tag, from.peer);
+    return topic.multicast.put_off_pull(from, peer_.fx);
   }
   const KeptStream* kept = topic.replication->holder->kept().find(unread->stream);
   if (!kept) return;

@@ -147,6 +147,8 @@ class Multicast {
     SeqRange range;
   };
   [[nodiscard]] const std::optional<Unread>& unread() const { return unread_; }
+  // Declines a PULL for lack of capacity, and tells its sender to keep asking.
+  void put_off_pull(const LinkInfo& from, Effects& fx) const;
   // What was read of the store goes out as an answer to a pull.
   void send_read(LinkId to, std::span<const EventRef> batches, Effects& fx);
   void have_not(LinkId to, StreamTag stream, Seq upto, std::span<const SeqRange> ranges, Effects& fx) const;

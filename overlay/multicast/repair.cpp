@@ -112,16 +112,20 @@ bool Multicast::answer_range(const LinkInfo& from, StreamIndex stream, SeqRange 
   return found;
 }
 
+void Multicast::put_off_pull(const LinkInfo& from, Effects& fx) const {
+  fx.count(Counter::pulls_put_off);
+  fx.drop(DropReason::put_off, context_.tag, from.peer);
+  if ((from.flags & wire::flag_lifecycle) != 0)
+    fx.send(from.id, Flow::control, wire::HaveNot{context_.tag, {}});
+}
+
 void Multicast::on(Time, const LinkInfo& from, const wire::Pull& pull, Effects& fx) {
   if (!well_formed_have(pull.streams)) {
     return fx.refuse(DropReason::malformed, from.id, from.peer, context_.tag);
   }
   unread_.reset();
   if (BOATO_MUTANT(209)) return;  // never answers
-  if (!may_answer(from)) {
-    fx.count(Counter::pulls_put_off);
-    return fx.drop(DropReason::put_off, context_.tag, from.peer);
-  }
+  if (!may_answer(from)) return put_off_pull(from, fx);
   // The first of these ranges of which some lies on disk.
   const auto in_store = [&](std::span<const SeqRange> ranges) {
     if (!context_.kept || BOATO_MUTANT(406)) return false;
@@ -224,6 +228,7 @@ void Multicast::on(Time now, const LinkInfo& from, const wire::HaveNot& have_not
     return fx.refuse(DropReason::malformed, from.id, from.peer, context_.tag);
   }
   if (have_not.streams.empty() && taking_ && !started_) return knows_no_start(now, from.peer);
+  if (have_not.streams.empty()) return puller_.on_busy(now, from.id);
   HaveReader reader{have_not.streams};
   while (reader.next(have_entry_)) {
     if (const auto index = context_.streams.find(have_entry_.tag)) puller_.on_have_not(now, *index, from.id);

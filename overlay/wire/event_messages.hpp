@@ -89,6 +89,7 @@ struct Repair {
 };
 
 // `streams`: ranges the sender was asked for and does not hold. Receiver: ask someone else.
+// Without streams, in answer to PULL: the sender is too busy now.
 struct HaveNot {
   static constexpr Kind kind = Kind::have_not;
   TopicTag topic;

@@ -94,6 +94,28 @@ TEST(Multicast, AnAnswerEndsBehindItsBudgetAndIsAskedOnAtOnce) {
   EXPECT_GE(lab.at(0).counts[Counter::pulls_answered], 13U);
 }
 
+TEST(Multicast, AnEventThatABusyMemberHoldsDoesNotBecomeAGap) {
+  Lab lab{2};
+  const TopicTag tag = lab.open(0, Use::publish);
+  lab.open(1, Use::subscribe);
+  ASSERT_TRUE(lab.gather(tag));
+  lab.publish(0, tag, "first");
+  lab.pass(seconds{1});
+  lab.drop = [](const Lab::Packet&, wire::Kind kind) { return kind == wire::Kind::cast; };
+  const LinkId link = lab.at(0).core->links().find(lab.at(1).self.id)->id;
+  const std::size_t waits = CoreConfig{}.multicast.answer_left_max + 1;
+  lab.at(0).core->on_backlog(lab.now(), link, {waits, waits});
+
+  lab.publish(0, tag, "x");
+  lab.pass(2 * CoreConfig{}.multicast.give_up_after);
+  EXPECT_EQ(times(lab.at(1), "x"), 0U);
+  lab.at(0).core->on_backlog(lab.now(), link, {});
+  lab.pass(seconds{5});
+
+  EXPECT_EQ(times(lab.at(1), "x"), 1U);
+  EXPECT_THAT(lab.at(1).gaps, testing::IsEmpty());
+}
+
 TEST(Multicast, NobodyIsAnsweredTwiceWhileTheFirstAnswerStillLeaves) {
   Lab lab{2};
   const TopicTag tag = lab.open(0, Use::publish);

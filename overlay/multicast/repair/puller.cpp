@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::uint8_t asked_in_vain = 4;        // members, before a hole is passed over
 constexpr std::uint8_t asked_for_forgotten = 8;  // some 5 s
+constexpr Duration deferred_max = std::chrono::minutes{10};
 
 }  // namespace
 
@@ -73,7 +74,7 @@ void Puller::on_progress(Time now, StreamIndex stream) {
   if (s.frontier() > hole->oldest) {  // the oldest hole has closed: another one is the oldest now
     hole->oldest = s.frontier();
     hole->since = hole->looked = now;
-    hole->excused = Duration{0};
+    hole->excused = hole->deferred = Duration{0};
     hole->attempts = 0;
   }
 }
@@ -92,6 +93,15 @@ void Puller::on_answered(Time now, LinkId link, bool fresh) {
 void Puller::on_have_not(Time now, StreamIndex stream, LinkId link) {
   Hole* hole = find(stream);
   if (hole && hole->asked == link && hole->attempts < 4) hole->due = std::min(hole->due, now);
+}
+
+void Puller::on_busy(Time now, LinkId link) {
+  for (Hole& hole : holes_) {
+    if (hole.asked != link) continue;
+    const Duration more = std::min(now - hole.since, deferred_max - hole.deferred);
+    hole.deferred += more;
+    hole.since += more;
+  }
 }
 
 void Puller::on_expired(Time now, StreamIndex stream, Seq floor) {

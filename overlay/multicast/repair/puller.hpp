@@ -32,6 +32,8 @@ class Puller {
   void on_answered(Time now, LinkId link, bool fresh);
   // `link` was asked and does not have what it was asked for.
   void on_have_not(Time now, StreamIndex stream, LinkId link);
+  // `link` was asked and has no capacity now. It may hold the events, so the wait for a gap starts again.
+  void on_busy(Time now, LinkId link);
   // A replica has let go of everything up to `floor`: what is missing below is told at once.
   void on_expired(Time now, StreamIndex stream, Seq floor);
   // Its publisher holds nothing up to `floor` any more. Others forget at about the same time, so once some
@@ -88,6 +90,7 @@ class Puller {
     Seq not_owed{};         // up to here it was published before we began, as far as clocks say
     Time looked{};          // at its last deadline
     Duration excused{0};    // since `oldest`: time in which nobody could be asked
+    Duration deferred{0};   // since `oldest`: time in which a member was too busy to answer
   };
   Hole* find(StreamIndex stream);
   void ask(Time now, Hole& hole, const Mesh& mesh, const WarmLinks& warm, Effects& fx);
