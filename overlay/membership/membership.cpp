@@ -28,10 +28,6 @@ std::size_t Membership::target() const {
 
 std::size_t Membership::minimum() const { return std::min(target(), config_.active_min); }
 
-std::uint32_t Membership::degree() const {
-  return static_cast<std::uint32_t>(std::ranges::count(active_, false, &ActivePeer::attached));
-}
-
 ActivePeer* Membership::active_at(LinkId link) {
   const auto at = std::ranges::find(active_, link, &ActivePeer::link);
   return at != active_.end() ? &*at : nullptr;
@@ -74,6 +70,7 @@ bool Membership::activate(Time now, const LinkInfo& link, std::uint32_t their_de
   const bool full = attached ? active_.size() - degree() >= config_.attached_max : degree() >= cap();
   if (full && !BOATO_MUTANT(100)) return false;  // membership: the view has no cap
   active_.push_back({.peer = link.peer, .link = link.id, .degree = their_degree, .attached = attached});
+  degree_ += attached ? 0 : 1;
   active_changed_ = true;
   passive_.remove(link.peer);
   ghosts_.remove(link.peer);
@@ -84,9 +81,17 @@ bool Membership::activate(Time now, const LinkInfo& link, std::uint32_t their_de
   return true;
 }
 
-void Membership::deactivate(Time now, LinkId link) {
-  if (std::erase_if(active_, [&](const ActivePeer& a) { return a.link == link; }) == 0) return;
+bool Membership::remove_active(LinkId link) {
+  const auto at = std::ranges::find(active_, link, &ActivePeer::link);
+  if (at == active_.end()) return false;
+  degree_ -= at->attached ? 0 : 1;
+  active_.erase(at);
   active_changed_ = true;
+  return true;
+}
+
+void Membership::deactivate(Time now, LinkId link) {
+  if (!remove_active(link)) return;
   liveness_.set_active(link, false);
   if (const LinkInfo* info = links_.find(link)) saw(now, *info);
   hurry_fill(now);
@@ -179,9 +184,7 @@ void Membership::on_link_down(Time now, const LinkInfo& link, CloseReason why, E
     if (i < splices_.size() && splices_[i].other == link.id) end_splice(now, i, fx);
   std::erase_if(asks_, [&](const Ask& a) { return a.link == link.id; });
   std::erase_if(doubts_, [&](const Doubt& d) { return d.asker != LinkId{} && d.asker == link.id; });
-  const bool was_active = active_at(link.id) != nullptr;
-  std::erase_if(active_, [&](const ActivePeer& a) { return a.link == link.id; });
-  active_changed_ |= was_active;
+  const bool was_active = remove_active(link.id);
   if (leaving_) return;
   if (was_active) hurry_fill(now);
   if (why == CloseReason::leaving || why == CloseReason::dead || why == CloseReason::cut)
@@ -241,6 +244,7 @@ void Membership::leave(Time now, Effects& fx) {
   }
   leaving_ = true;
   active_.clear();
+  degree_ = 0;
   active_changed_ = true;
   asks_.clear();
   splices_.clear();
@@ -296,6 +300,7 @@ Time Membership::next_deadline() const {
 }
 
 void Membership::check_invariants() const {
+  BOATO_CHECK(degree_ == std::ranges::count(active_, false, &ActivePeer::attached));
   BOATO_CHECK(degree() <= std::max(cap(), config_.active_max));
   BOATO_CHECK(asks_.size() <= config_.asks_max && splices_.size() <= config_.splices_max);
   BOATO_CHECK(doubts_.size() <= config_.helping_max && rests_.size() <= config_.rests_max);

@@ -160,7 +160,7 @@ class Membership {
   [[nodiscard]] std::size_t cap() const;
   [[nodiscard]] std::size_t target() const;
   [[nodiscard]] std::size_t minimum() const;
-  [[nodiscard]] std::uint32_t degree() const;
+  [[nodiscard]] std::uint32_t degree() const { return degree_; }
   [[nodiscard]] ActivePeer* active_at(LinkId link);
   [[nodiscard]] bool is_active(const PeerId& peer) const;
   [[nodiscard]] Ask* ask_of(const PeerId& peer);
@@ -173,6 +173,7 @@ class Membership {
   // views (membership.cpp)
   bool activate(Time now, const LinkInfo& link, std::uint32_t their_degree);
   void deactivate(Time now, LinkId link);
+  bool remove_active(LinkId link);  // false: it was no neighbour
   void rest(Time now, const PeerId& peer, Duration how_long);
   void learn(Time now, const wire::PeerSample& sample);
   template <std::size_t Max>
@@ -234,6 +235,7 @@ class Membership {
   Rng rng_;
   Liveness liveness_;
   std::vector<ActivePeer> active_;  // in order of arrival
+  std::uint32_t degree_ = 0;        // of them, those that are not attached
   bool active_changed_ = true;
   PeerSet passive_, ghosts_;  // of a ghost, `heard` is when it was given up
   std::vector<Seed> seeds_;
