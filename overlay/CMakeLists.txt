@@ -22,6 +22,7 @@ target_sources(boato PRIVATE
   wire/target.cpp
   effects/home_relays.cpp
   effects/link_table.cpp
+  effects/peer_record.cpp
   link/blake2b.cpp
   link/frame_buffer.cpp
   link/handshake.cpp

@@ -2,6 +2,7 @@
 #include "overlay/relay/relayed_links.hpp"
 
 #include "overlay/base/address_kinds.hpp"
+#include "overlay/effects/peer_record.hpp"
 #include "overlay/wire/statement.hpp"
 
 #include <algorithm>
@@ -11,16 +12,6 @@ namespace boato {
 namespace {
 
 constexpr std::size_t handshake_room = 2048;
-
-Bytes sign_peer_record(const Self& self, std::span<std::byte> room) {
-  std::array<std::byte, 1024> body;
-  const auto size =
-      wire::encode_record(wire::PeerRecord{self.addresses, self.flags, self.name, self.attributes}, body);
-  BOATO_CHECK(size.has_value());
-  return wire::sign_statement(
-      *self.crypto, self.network, self.id, *self.secret,
-      {wire::StatementType::peer_record, self.incarnation, 1, Bytes{body}.first(*size)}, room);
-}
 
 // Frames of the data classes name their topic first.
 TopicTag topic_of_frame(Flow flow, Bytes envelope) {
@@ -80,13 +71,15 @@ LinkId RelayedLinks::add(Time now, LegId leg, const wire::Path& path, Link::Role
     identity_->link_secret = next_secret();
     self.crypto->dh_public(identity_->link_secret, identity_->link_public);
   }
-  std::array<std::byte, wire::statement_bytes_max> record;
+  const std::vector<std::byte> record = sign_peer_record(self, self.addresses, 1);
   LinkSetup setup = setup_ ? *setup_ : LinkSetup{};
   setup.crypto = self.crypto;
   setup.identity = identity_.get();
   setup.network = self.network;
   setup.slabs = &context_.slabs;
-  setup.peer_record = sign_peer_record(self, record);
+  // A busy relay may pause in the middle of a record.
+  setup.limits.partial_record_within = setup.limits.partial_frame_within;
+  setup.peer_record = record;
 
   const LinkId id{next_id_++};
   End& end = ends_[id];
