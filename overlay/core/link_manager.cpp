@@ -11,6 +11,7 @@ namespace boato {
 namespace {
 
 constexpr Duration simultaneous_dial_window = std::chrono::seconds{5};
+constexpr Duration given_up_after = std::chrono::seconds{30};
 constexpr Duration proven_alive_for = std::chrono::seconds{1};
 
 // Both ends of two parallel links must keep the same one. The newer incarnation wins. A direct link
@@ -24,16 +25,17 @@ bool new_link_wins(const LinkInfo& old, const LinkUp& up, const PeerId& self, Ti
 }
 
 // Peers that were given up are probed for hours, in case they are only behind a partition.
-PathSearch::Effort search_effort(const DialWish& dial, const Membership& membership,
-                                 const TopicTable& topics) {
-  bool given_up = std::ranges::count(membership.ghosts(), dial.peer, &KnownPeer::id) > 0;
+SearchEffort search_effort(Time now, const DialWish& dial, const Membership& membership,
+                           const TopicTable& topics) {
+  bool given_up = membership.dial_failures().failing_for(now, dial.peer) >= given_up_after ||
+                  std::ranges::count(membership.ghosts(), dial.peer, &KnownPeer::id) > 0;
   for (const auto& topic : topics.all()) {
     const Roster& roster = topic->roster.roster();
-    if (roster.find(dial.peer)) return PathSearch::Effort::thorough;
+    if (roster.find(dial.peer)) return SearchEffort::thorough;
     given_up = given_up || roster.find_gone(dial.peer) != nullptr;
   }
-  if (given_up) return PathSearch::Effort::probe;
-  return dial.relayable ? PathSearch::Effort::thorough : PathSearch::Effort::normal;
+  if (given_up) return SearchEffort::probe;
+  return dial.relayable ? SearchEffort::thorough : SearchEffort::normal;
 }
 
 }  // namespace
@@ -192,7 +194,6 @@ void LinkManager::reassign_overdue(Time now) {
   peer_.casts.on_deadline(now, peer_.links, peer_.fx, overdue_);
   for (Overdue& overdue : overdue_) {
     peer_.membership.doubt_link(overdue.link);  // the next keep-alive may be seconds away
-    relays_.doubt_carrier(overdue.link);
     reassign(now, overdue.duty);
   }
   overdue_.clear();
@@ -209,8 +210,10 @@ void LinkManager::pace_dials(Time now) {
   if (peer_.leaving) return;
   while (auto dial = peer_.dialer.take(now)) {
     peer_.fx.count(Counter::dials);
-    relays_.dial(now, *dial, search_effort(*dial, peer_.membership, topics_));
+    relays_.dial(now, *dial);
   }
+  while (const DialWish* dial = relays_.next_search())
+    relays_.search(now, dial->peer, search_effort(now, *dial, peer_.membership, topics_));
   relays_.take_direct_dials(granted_);
 }
 

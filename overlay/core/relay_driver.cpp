@@ -99,8 +99,10 @@ bool RelayDriver::may_reach(const DialWish& wish) const {
          (!wish.relays.empty() || std::ranges::any_of(peer_.links.all(), leads_to_relay));
 }
 
-void RelayDriver::doubt_carrier(LinkId link) {
-  if (const auto carrier = relayed_.carrier_of(link)) peer_.membership.doubt_link(*carrier);
+// Failures of relayed links are detected hop by hop, because only a carrier's pings overtake queued data.
+void RelayDriver::watch_written_carriers() {
+  for (const LinkId carrier : circuits_.written()) peer_.membership.doubt_link(carrier);
+  circuits_.clear_written();
 }
 
 void RelayDriver::on_deadline(Time now) {
@@ -158,6 +160,7 @@ bool RelayDriver::carry_out(Time now) {
     relayed_.flush(now);
     receive(now);
   }
+  watch_written_carriers();
   if (has_events()) return true;
   if (in_use_) rename_moved_links();
   return false;

@@ -42,10 +42,11 @@ class RelayDriver {
   void on_link_down(Time now, const LinkInfo& link, CloseReason why);
   // Whether a peer without addresses is worth a dial.
   [[nodiscard]] bool may_reach(const DialWish& wish) const;
-  void dial(Time now, const DialWish& wish, PathSearch::Effort effort) { dialer_.dial(now, wish, effort); }
+  void dial(Time now, const DialWish& wish) { dialer_.dial(now, wish); }
+  // A dial that needs a path, and waits for search(). Null: none.
+  [[nodiscard]] const DialWish* next_search() const { return dialer_.next_search(); }
+  void search(Time now, const PeerId& peer, SearchEffort effort) { dialer_.search(now, peer, effort); }
   void take_direct_dials(std::vector<DialWish>& out) { dialer_.take_direct_dials(out); }
-  // Tests a relayed link's carrier, because the link is in doubt.
-  void doubt_carrier(LinkId link);
   void on_deadline(Time now);
   [[nodiscard]] Time next_deadline() const;
   void sweep(Time now);
@@ -72,6 +73,7 @@ class RelayDriver {
   void make_direct(Time now, LinkId id, const LinkUp& connection);
   void divert_effects(Time now);
   void rename_moved_links();
+  void watch_written_carriers();
   void look_for_home_relay(Time now);
 
   PeerContext& peer_;

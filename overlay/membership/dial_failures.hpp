@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Remembers the peers whose dials keep failing, for diagnostics.
+// Remembers the peers whose dials keep failing.
 #pragma once
 
 #include "overlay/base/strong.hpp"
@@ -20,6 +20,11 @@ class DialFailures {
   }
   void on_link_up(const PeerId& peer) {
     std::erase_if(runs_, [&](const Run& run) { return run.peer == peer; });
+  }
+  // The time from the first to the last failure since the peer was linked.
+  [[nodiscard]] Duration failing_for(Time now, const PeerId& peer) const {
+    const auto at = std::ranges::find(runs_, peer, &Run::peer);
+    return at != runs_.end() && now - at->last <= forgotten_after ? at->last - at->first : Duration{0};
   }
   // The peers whose dials have failed for longer than it takes to declare a peer dead.
   [[nodiscard]] std::vector<PeerId> lasting(Time now) const {

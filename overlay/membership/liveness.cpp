@@ -131,7 +131,9 @@ void Liveness::on_lateness(Duration late) {
     }
 }
 
-Duration Liveness::answer_within(const State& state) const {
+// A relayed link's pings wait behind the data of other circuits. Its carriers detect failures sooner.
+Duration Liveness::answer_within(const State& state, const LinkInfo& link) const {
+  if (link.relays > 0) return config_.ping_spare;
   if (state.rtt_us == 0) return config_.answer_first * health_;
   const Duration expected{std::int64_t{state.rtt_us} + 8 * std::int64_t{state.rtt_var_us}};
   if (BOATO_MUTANT(106)) return std::max(config_.answer_least, expected) * health_;
@@ -142,7 +144,9 @@ Duration Liveness::silence_allowed(Time now, const State& state, const LinkInfo&
   if (state.doubted) return config_.answer_least;
   const bool awake = now - link.last_work < config_.quiet_after;
   Duration silence = config_.ping_spare;
-  if ((state.active || state.watched) && awake) {
+  if (link.relays > 0) {
+    if ((state.active || state.watched) && awake) silence = config_.ping_quiet;
+  } else if ((state.active || state.watched) && awake) {
     silence = config_.ping_active;
   } else if (state.active || state.watched || (state.busy && awake)) {  // a silent child is doubted anyway
     silence = config_.ping_quiet;
@@ -163,7 +167,7 @@ Time Liveness::step(Time now, State& state, const LinkInfo& link, std::vector<Li
     state.doubted = state.tell = false;
     state.token = next_token_++;
     steps.push_back({LivenessStep::Kind::ping, state.link, state.token});
-    return now + answer_within(state);
+    return now + answer_within(state, link);
   };
   if (state.stage == Stage::ended) return never;
   if (state.stage != Stage::calm && link.last_heard > state.sent) {
@@ -178,7 +182,7 @@ Time Liveness::step(Time now, State& state, const LinkInfo& link, std::vector<Li
       return ping(Stage::pinged);
     }
     case Stage::pinged: {
-      const Time at = state.sent + answer_within(state);
+      const Time at = state.sent + answer_within(state, link);
       if (now < at) return at;
       enter(Stage::probed);
       state.probe_token = next_token_++;
@@ -196,7 +200,7 @@ Time Liveness::step(Time now, State& state, const LinkInfo& link, std::vector<Li
       return never;
     }
     case Stage::excused: {
-      const Time at = state.sent + answer_within(state);
+      const Time at = state.sent + answer_within(state, link);
       if (now < at) return at;
       enter(Stage::ended);
       steps.push_back({LivenessStep::Kind::stuck, state.link, 0});

@@ -81,7 +81,7 @@ class Liveness {
   void look_at_once(State& state) { state.due = next_check_ = Time{}; }
   [[nodiscard]] const State* find(LinkId link) const;
   [[nodiscard]] Duration silence_allowed(Time now, const State& state, const LinkInfo& link) const;
-  [[nodiscard]] Duration answer_within(const State& state) const;
+  [[nodiscard]] Duration answer_within(const State& state, const LinkInfo& link) const;
   [[nodiscard]] Time step(Time now, State& state, const LinkInfo& link, std::vector<LivenessStep>& steps);
 
   const MembershipConfig& config_;

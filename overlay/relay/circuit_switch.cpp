@@ -11,11 +11,7 @@ namespace {
 constexpr std::uint64_t circuit_window_max = std::uint64_t{1} << 20;
 constexpr std::size_t chunk_bytes_max = std::size_t{64} << 10;
 constexpr std::size_t chunk_bytes_min = 4096;
-// Unacknowledged bytes of all circuits on a carrier. While the carrier's own queue is long the smaller limit
-// holds, so that circuits neither starve nor crowd out the link's other frames.
-constexpr std::uint64_t carrier_window = std::uint64_t{1} << 20;
-constexpr std::uint64_t congested_carrier_window = std::uint64_t{128} << 10;
-constexpr std::uint64_t carrier_ack_every = congested_carrier_window / 2;
+constexpr std::uint64_t handshake_bytes = 1024;
 constexpr Duration circuit_open_cost = std::chrono::milliseconds{4};
 constexpr Duration drain_within = std::chrono::seconds{5};
 
@@ -110,12 +106,7 @@ std::optional<LegId> CircuitSwitch::on(Time now, const LinkInfo& from, const wir
 
 void CircuitSwitch::on(Time now, const LinkInfo& from, const wire::CircuitData& message,
                        const EventRef& body) {
-  Carrier& carrier = carriers_[from.id];
-  carrier.received = std::max(carrier.received, message.total);
-  if (carrier.received - carrier.reported >= carrier_ack_every) {
-    carrier.reported = carrier.received;
-    context_.fx.send(from.id, Flow::control, wire::CarrierAck{carrier.received});
-  }
+  if (message.acknowledge) context_.fx.send(from.id, Flow::control, wire::CarrierAck{message.total});
   const LegId id{from.id, message.circuit};
   Leg* leg = find(id);
   if (!leg || leg->close_by != never || message.offset < leg->received || body.size() == 0) return;
@@ -146,8 +137,7 @@ void CircuitSwitch::on(Time now, const LinkInfo& from, const wire::CircuitCredit
 }
 
 void CircuitSwitch::on(Time now, const LinkInfo& from, const wire::CarrierAck& message) {
-  Carrier& carrier = carriers_[from.id];
-  carrier.acknowledged = std::clamp(message.total, carrier.acknowledged, carrier.sent);
+  carriers_[from.id].window.on_acknowledged(now, message.total, from);
   pump(now, from.id);
 }
 
@@ -189,10 +179,7 @@ std::size_t CircuitSwitch::room(LegId id) const {
 
 std::size_t CircuitSwitch::carrier_room(LinkId link, const Carrier& carrier) const {
   const LinkInfo* info = context_.links.find(link);
-  if (!info) return 0;
-  const std::uint64_t window =
-      info->backlog > congested_carrier_window ? congested_carrier_window : carrier_window;
-  return window - std::min(window, carrier.sent - carrier.acknowledged);
+  return info ? carrier.window.room(*info) : 0;
 }
 
 // Bytes that cannot leave at once are copied, because a reference would keep a whole slab alive.
@@ -211,9 +198,11 @@ void CircuitSwitch::write(Time now, LegId id, const EventRef& bytes) {
 }
 
 void CircuitSwitch::transmit(Time now, LegId id, Leg& leg, const EventRef& bytes) {
-  Carrier& carrier = carriers_.at(id.carrier);
-  carrier.sent += bytes.size();
-  context_.fx.send(id.carrier, Flow::reliable, wire::CircuitData{id.circuit, leg.sent, carrier.sent}, bytes);
+  CarrierWindow& window = carriers_.at(id.carrier).window;
+  const bool acknowledge = window.on_sent(now, bytes.size());
+  context_.fx.send(id.carrier, Flow::reliable,
+                   wire::CircuitData{id.circuit, leg.sent, window.sent(), acknowledge}, bytes);
+  if (written_.empty() || written_.back() != id.carrier) written_.push_back(id.carrier);
   leg.sent += bytes.size();
   if (leg.transit) context_.fx.count(Counter::bytes_relayed, bytes.size());
   if (!leg.other) return;
@@ -222,10 +211,12 @@ void CircuitSwitch::transmit(Time now, LegId id, Leg& leg, const EventRef& bytes
   grant(now, *leg.other, source);
 }
 
+// A new circuit goes first, because its handshake has a time limit.
 void CircuitSwitch::schedule(LegId id, Leg& leg) {
   if (leg.scheduled || leg.buffered == 0 || leg.sent == leg.limit) return;
   leg.scheduled = true;
-  carriers_.at(id.carrier).waiting.push_back(id.circuit);
+  auto& waiting = carriers_.at(id.carrier).waiting;
+  waiting.insert(leg.sent + leg.buffered <= handshake_bytes ? waiting.begin() : waiting.end(), id.circuit);
 }
 
 void CircuitSwitch::pump(Time now, LinkId link) {

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "overlay/link/ring.hpp"
+#include "overlay/relay/carrier_window.hpp"
 #include "overlay/relay/link_events.hpp"
 #include "overlay/relay/rate_limit.hpp"
 #include "overlay/relay/status.hpp"
@@ -15,6 +16,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <span>
 #include <vector>
 
 namespace boato {
@@ -61,6 +63,10 @@ class CircuitSwitch {
   [[nodiscard]] bool has_events() const { return !events_.empty(); }
   [[nodiscard]] std::optional<Event> next_event();
 
+  // The carriers that data was sent on since clear_written().
+  [[nodiscard]] std::span<const LinkId> written() const { return written_; }
+  void clear_written() { written_.clear(); }
+
   [[nodiscard]] bool uses(LinkId link) const;
   [[nodiscard]] bool flushed() const;  // no bytes of this peer's own circuits wait
   [[nodiscard]] std::size_t circuits() const { return circuits_; }  // carried for others
@@ -85,7 +91,7 @@ class CircuitSwitch {
   };
   struct Carrier {
     std::uint64_t last_circuit = 0;
-    std::uint64_t sent = 0, acknowledged = 0, received = 0, reported = 0;
+    CarrierWindow window;
     std::size_t legs = 0, transit_legs = 0;
     std::uint64_t windows = 0;          // of the transit legs: the most that this peer can make us buffer
     std::deque<std::uint64_t> waiting;  // circuits with bytes and credit, in turn
@@ -111,6 +117,7 @@ class CircuitSwitch {
   std::map<LinkId, Carrier> carriers_;
   std::map<LegId, Leg> legs_;
   std::deque<Event> events_;
+  std::vector<LinkId> written_;
   std::size_t circuits_ = 0;
   std::uint64_t windows_ = 0;  // of all transit legs
   Time deadline_ = never;

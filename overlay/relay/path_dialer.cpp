@@ -36,16 +36,15 @@ Duration PathDialer::direct_patience() const {
   return std::clamp(4 * slowest, direct_patience_min, direct_patience_max);
 }
 
-void PathDialer::dial(Time now, const DialWish& wish, PathSearch::Effort effort) {
+void PathDialer::dial(Time now, const DialWish& wish) {
   if (wish.peer == PeerId{} || (context_.self.flags & wire::flag_circuits) == 0)
     return direct_.push_back(wish);
   if (find(wish.peer)) return;
   Attempt attempt{wish, !wish.addresses.empty()};
-  attempt.effort = effort;
   attempt.wish.attempt = ++last_attempt_;
   attempt.hurried = !attempt.dialing || std::ranges::count(were_relayed_, ring_place(wish.peer)) > 0;
   attempt.due = attempt.hurried || !wish.relays.empty() ? now : now + direct_patience();
-  attempt.until = now + attempt_within;
+  attempt.began = now;
   if (attempt.dialing) direct_.push_back(attempt.wish);
   attempts_.push_back(attempt);
 }
@@ -77,11 +76,24 @@ bool PathDialer::on_direct_failed(Time now, const DialWish& dial) {
   return false;
 }
 
+const DialWish* PathDialer::next_search() const {
+  const auto at = std::ranges::find(attempts_, Stage::unrated, &Attempt::stage);
+  return at == attempts_.end() ? nullptr : &at->wish;
+}
+
+void PathDialer::search(Time now, const PeerId& peer, SearchEffort effort) {
+  Attempt& attempt = *find(peer);
+  attempt.effort = effort;
+  search(now, attempt);
+  take_paths(now);
+}
+
 void PathDialer::search(Time now, Attempt& attempt) {
-  attempt.stage = Stage::searching;
+  attempt.stage = attempt.effort ? Stage::searching : Stage::unrated;
   attempt.due = never;
+  if (!attempt.effort) return;
   search_.start(now, attempt.wish.peer,
-                attempt.path.empty() ? PeerId{} : attempt.path[attempt.path.size() - 2], attempt.effort);
+                attempt.path.empty() ? PeerId{} : attempt.path[attempt.path.size() - 2], *attempt.effort);
 }
 
 void PathDialer::take_paths(Time now) {
@@ -107,13 +119,13 @@ void PathDialer::on_path(Time now, Attempt& attempt) {
   context_.fx.send(relay->id, Flow::control, wire::DialBack{attempt.path, self.addresses});
   if (was_relayed) return open(now, attempt);
   attempt.stage = Stage::dialing_back;
-  attempt.due = now + direct_patience();
+  attempt.due = std::min(now + direct_patience(), attempt.began + direct_patience_max);
 }
 
 // A link to a relay that the peer's record names gives a path where the search has not reached.
 void PathDialer::on_no_path(Time now, Attempt& attempt) {
   attempt.stage = Stage::exhausted;
-  attempt.due = now + search_again_after;
+  attempt.due = attempt.effort == SearchEffort::probe ? never : now + search_again_after;
   if (std::exchange(attempt.hinted, true)) return;
   for (const wire::RelayHint& relay : attempt.wish.relays)
     if (!context_.links.find(relay.id) && try_directly(now, relay.id, relay.addresses)) {
@@ -148,8 +160,9 @@ void PathDialer::on_circuit_down(Time now, LinkId link) {
 
 void PathDialer::report_failures(Time now) {
   std::erase_if(attempts_, [&](const Attempt& attempt) {
-    if (attempt.until > now && (attempt.dialing || attempt.stage != Stage::exhausted)) return false;
-    search_.cancel(attempt.wish.peer);
+    if (attempt.began + attempt_within > now && (attempt.dialing || attempt.stage != Stage::exhausted))
+      return false;
+    search_.cancel(now, attempt.wish.peer);
     context_.events.emplace_back(DialFailed{std::make_unique<DialWish>(attempt.wish)});
     return true;
   });
@@ -175,9 +188,9 @@ void PathDialer::on(Time now, const LinkInfo& from, const wire::DialBack& messag
 void PathDialer::on_link_up(Time now, const LinkInfo& link) {
   std::erase_if(attempts_, [&](const Attempt& a) { return a.wish.peer == link.peer; });
   std::erase(were_relayed_, ring_place(link.peer));
-  search_.cancel(link.peer);
+  search_.cancel(now, link.peer);
   if (link.relays > 0) {
-    search_.expect_relays();
+    if (link.addresses.empty()) search_.expect_relays();
     upgrades_.push_back({link.id, now + rng_.jitter(upgrade_pause_first), upgrade_pause_first});
     return;
   }
@@ -211,7 +224,8 @@ void PathDialer::on_deadline(Time now) {
 
 Time PathDialer::next_deadline() const {
   Time soonest = never;
-  for (const Attempt& attempt : attempts_) soonest = std::min({soonest, attempt.due, attempt.until});
+  for (const Attempt& attempt : attempts_)
+    soonest = std::min({soonest, attempt.due, attempt.began + attempt_within});
   return soonest;
 }
 
@@ -224,6 +238,7 @@ void PathDialer::sweep(Time now) {
   constexpr std::size_t per_sweep_max = 4;  // leaves room for dial-backs
   for (std::size_t i = 0; i < std::min(upgrades_.size(), per_sweep_max) && upgrades_[i].due <= now; ++i) {
     const LinkInfo& link = *context_.links.find(upgrades_[i].link);
+    if (upgrades_[i].pause > upgrade_pause_first) search_.expect_relays();  // the first upgrade has failed
     if (!extra_dials_.open(now)) return;
     try_directly(now, link.peer, link.addresses);
     upgrades_[i].pause = std::min(2 * upgrades_[i].pause, upgrade_pause_max);

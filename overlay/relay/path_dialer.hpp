@@ -7,6 +7,7 @@
 #include "overlay/relay/path_search.hpp"
 #include "overlay/relay/relayed_links.hpp"
 
+#include <optional>
 #include <vector>
 
 namespace boato {
@@ -16,7 +17,10 @@ class PathDialer {
   PathDialer(RelayContext& context, RelayedLinks& relayed, PathSearch& search, Rng rng)
       : context_{context}, relayed_{relayed}, search_{search}, rng_{rng} {}
 
-  void dial(Time now, const DialWish& wish, PathSearch::Effort effort);
+  void dial(Time now, const DialWish& wish);
+  // A dial that needs a path, and waits for search() to say how much effort it is worth. Null: none.
+  [[nodiscard]] const DialWish* next_search() const;
+  void search(Time now, const PeerId& peer, SearchEffort effort);
   // A dial without a fallback, whose failure is not reported. False: it was not made.
   bool try_directly(Time now, const PeerId& peer, const wire::AddressList& addresses);
   // Appends the dials that the host is to make.
@@ -37,16 +41,16 @@ class PathDialer {
   void sweep(Time now);
 
  private:
-  enum class Stage : std::uint8_t { waiting, searching, dialing_back, opening, exhausted };
+  enum class Stage : std::uint8_t { waiting, unrated, searching, dialing_back, opening, exhausted };
   struct Attempt {
     DialWish wish;
     bool dialing = false;  // the host has not reported the direct dial yet
     bool hurried = false;  // the peer is not expected to be directly reachable
     bool hinted = false;   // the relays of its record have been dialled
-    PathSearch::Effort effort = PathSearch::Effort::normal;
+    std::optional<SearchEffort> effort{};
     Stage stage = Stage::waiting;
     Time due = never;
-    Time until{};
+    Time began{};
     wire::Path path{};
     LinkId circuit{};
     unsigned circuits = 0;

@@ -4,46 +4,49 @@
 #include "overlay/effects/home_relays.hpp"
 
 #include <algorithm>
+#include <functional>
 
 namespace boato {
 namespace {
 
 constexpr std::uint8_t search_depth_max = wire::circuit_hops_max - 1;
-constexpr std::size_t search_fan_out = 32, search_last_fan_out = 12;
+constexpr std::size_t search_first_fan_out = 8, search_fan_out = 32, search_last_fan_out = 12;
+constexpr std::size_t minimal_fan_out = 2, minimal_member_fan_out = 4;
+constexpr std::uint32_t answer_queries_max = 1024;
 constexpr std::uint32_t search_visited_max = 128;  // a round that reached more relays is the last
 constexpr std::size_t search_seen_max = 512;
 constexpr Duration search_hop_within = std::chrono::milliseconds{300};
-// A failed search beyond the linked relays costs this much of a rate limit. Where all peers can dial each
-// other, only dead peers are searched for.
-constexpr Duration deep_search_cost = std::chrono::milliseconds{250};
-constexpr Duration unlikely_deep_search_cost = std::chrono::seconds{5};
-constexpr Duration thorough_search_cost = std::chrono::seconds{5};
-// A search among n relays takes up to n * n queries. So many units pass before the next probe goes as far.
-constexpr Duration probe_pause_unit = std::chrono::seconds{1};
-constexpr std::uint32_t probe_pause_relays_max = 17;
-constexpr Duration unlikely_probe_cost = std::chrono::seconds{20};
-constexpr std::size_t few_hidden_relays = 2;
+constexpr std::ptrdiff_t few_hidden_relays = 2;
 constexpr Duration search_forward_cost = std::chrono::milliseconds{2};
 constexpr std::size_t busy_relay_circuits = 256;
 
+std::uint32_t short_key(const PeerId& peer) { return static_cast<std::uint32_t>(ring_place(peer) >> 32); }
+
 }  // namespace
 
-void PathSearch::start(Time now, const PeerId& target, const PeerId& avoid, Effort effort) {
-  cancel(target);
-  if (effort == Effort::probe && !relays_needed_ && !probes_.take(now, unlikely_probe_cost))
+void PathSearch::start(Time now, const PeerId& target, const PeerId& avoid, SearchEffort effort) {
+  cancel(now, target);
+  if ((context_.self.flags & wire::flag_no_inbound) != 0) budget_.expect_relays();
+  const bool minimal = !budget_.allows(now, effort);
+  if (minimal && effort == SearchEffort::probe && !budget_.relays_needed())
     return results_.push_back({target, {}});
   context_.fx.count(Counter::path_searches);
-  // While no link is relayed, a peer that cannot be dialled is most likely dead.
-  const auto relayed = [](const LinkInfo& link) { return link.relays > 0; };
-  if (effort == Effort::normal && std::ranges::none_of(context_.links.all(), relayed)) effort = Effort::probe;
   Query query{rng_.next(), target, LinkId{}, 1};
   query.avoid = avoid;
   query.effort = effort;
-  ask(now, std::move(query));
+  query.minimal = minimal;
+  const bool likely_alive = effort == SearchEffort::thorough && budget_.relays_needed();
+  const std::size_t least = likely_alive ? minimal_member_fan_out : minimal_fan_out;
+  ask(now, std::move(query), minimal ? least : search_first_fan_out);
 }
 
-void PathSearch::cancel(const PeerId& target) {
-  std::erase_if(queries_, [&](const Query& q) { return q.asker == LinkId{} && q.target == target; });
+void PathSearch::cancel(Time now, const PeerId& target) {
+  const auto at = std::ranges::find_if(
+      queries_, [&](const Query& q) { return q.asker == LinkId{} && q.target == target; });
+  if (at != queries_.end()) {
+    set_charge(now, *at, 0);
+    queries_.erase(at);
+  }
   std::erase_if(results_, [&](const Result& r) { return r.target == target; });
 }
 
@@ -56,26 +59,40 @@ std::optional<PathSearch::Result> PathSearch::next_result() {
 
 // Relays that accept connections come first, because they have more direct links. The others rarely lead
 // anywhere new, and a hub has hundreds of them.
-void PathSearch::ask(Time now, Query query) {
-  const bool own = query.asker == LinkId{};
-  const auto depth = static_cast<std::uint8_t>(own ? query.depth : query.depth - 1);
+std::vector<const LinkInfo*> PathSearch::relays_for(const Query& query) {
   std::vector<const LinkInfo*> relays;
   for (const LinkInfo& link : context_.links.all())
     if (leads_to_relay(link) && link.id != query.asker && link.peer != query.target) relays.push_back(&link);
-  rng_.shuffle(std::span{relays});
-  const auto hidden = std::ranges::stable_partition(relays, [](const LinkInfo* link) {
-    return !link->hidden && (link->flags & wire::flag_no_inbound) == 0;
+  const auto hidden = [](const LinkInfo* link) {
+    return link->hidden || (link->flags & wire::flag_no_inbound) != 0;
+  };
+  const bool skips_hidden = !query.thorough && std::ranges::count_if(relays, hidden) > few_hidden_relays;
+  std::erase_if(relays, [&](const LinkInfo* link) {
+    return (skips_hidden && hidden(link)) || std::ranges::count(query.asked, short_key(link->peer)) > 0;
   });
-  if (!query.thorough && hidden.size() > few_hidden_relays) relays.erase(hidden.begin(), hidden.end());
-  relays.resize(std::min(relays.size(), own || depth > 1 ? search_fan_out : search_last_fan_out));
+  rng_.shuffle(std::span{relays});
+  std::ranges::stable_partition(relays, std::not_fn(hidden));
+  return relays;
+}
+
+void PathSearch::ask(Time now, Query query, std::size_t fan_out) {
+  const bool own = query.asker == LinkId{};
+  const auto depth = static_cast<std::uint8_t>(own ? query.depth : query.depth - 1);
+  std::vector<const LinkInfo*> relays = relays_for(query);
+  query.left_out = relays.size() > fan_out && fan_out == search_first_fan_out;
+  relays.resize(std::min(relays.size(), fan_out));
   if (relays.empty()) return on_round_failed(now, std::move(query));
   Duration slowest{0};
+  if (own) query.asked.push_back(short_key(context_.self.id));
   for (const LinkInfo* link : relays) {
     query.awaited.push_back(link->id);
+    if (!query.asked.full()) query.asked.push_back(short_key(link->peer));
     slowest = std::max(slowest, link->rtt);
   }
-  const wire::PathQuery message{query.id, query.target, depth, query.thorough};
-  if (own) static_cast<void>(note_seen({query.id, query.target, search_depth_max}));
+  query.queries += static_cast<std::uint32_t>(relays.size());
+  wire::PathQuery message{query.id, query.target, depth, query.thorough, {}};
+  if (depth > 1) message.asked = query.asked;
+  if (own) static_cast<void>(note_seen(query.id, search_depth_max));
   context_.fx.send(query.awaited, Flow::control, message);
   query.until = now + depth * search_hop_within +
                 std::min<Duration>(own ? slowest : Duration{0}, std::chrono::seconds{1});
@@ -84,11 +101,11 @@ void PathSearch::ask(Time now, Query query) {
 }
 
 // Returns the greatest depth with which the query has come before, or 0.
-std::uint8_t PathSearch::note_seen(const wire::PathQuery& message) {
-  if (const auto at = std::ranges::find(seen_, message.query, &Seen::id); at != seen_.end())
-    return std::exchange(at->depth, std::max(at->depth, message.depth));
+std::uint8_t PathSearch::note_seen(std::uint64_t query, std::uint8_t depth) {
+  if (const auto at = std::ranges::find(seen_, query, &Seen::id); at != seen_.end())
+    return std::exchange(at->depth, std::max(at->depth, depth));
   if (seen_.size() < search_seen_max) seen_.emplace_back();
-  seen_[seen_next_++ % search_seen_max] = {message.query, message.depth};
+  seen_[seen_next_++ % search_seen_max] = {query, depth};
   return 0;
 }
 
@@ -98,7 +115,7 @@ bool PathSearch::busy() const {
 }
 
 void PathSearch::on(Time now, const LinkInfo& from, const wire::PathQuery& message) {
-  const std::uint8_t before = note_seen(message);
+  const std::uint8_t before = note_seen(message.query, message.depth);
   wire::PathAnswer answer{message.query, {}, before == 0 ? 1U : 0U, busy()};
   const LinkInfo* link = context_.links.find(message.target);
   if ((context_.self.flags & wire::flag_relay) == 0 || message.target == context_.self.id) {
@@ -109,7 +126,8 @@ void PathSearch::on(Time now, const LinkInfo& from, const wire::PathQuery& messa
     Query query{message.query, message.target, from.id, std::min(message.depth, search_depth_max),
                 message.thorough};
     query.visited = answer.visited;
-    return ask(now, std::move(query));
+    query.asked = message.asked;
+    return ask(now, std::move(query), message.depth > 2 ? search_fan_out : search_last_fan_out);
   }
   send_answer(from.id, answer);
 }
@@ -132,6 +150,7 @@ void PathSearch::on(Time now, const LinkInfo& from, const wire::PathAnswer& mess
   if (at == queries_.end()) return;
   std::erase(at->awaited, from.id);
   at->visited += std::min(message.visited, search_visited_max);
+  at->queries += std::min(message.queries, answer_queries_max);
   const PeerId& self = context_.self.id;
   const auto has = [&](const PeerId& peer) { return std::ranges::count(message.relays, peer) > 0; };
   const bool own = at->asker == LinkId{};
@@ -153,54 +172,68 @@ void PathSearch::on(Time now, const LinkInfo& from, const wire::PathAnswer& mess
       return send_answer(take(at).asker, answer);
     }
     path.push_back(at->target);
-    if (!message.busy && !has(at->avoid)) return finish(take(at), path);
+    if (!message.busy && !has(at->avoid)) return finish(now, take(at), path);
     if (at->fallback.empty()) at->fallback = path;
   }
   if (at->awaited.empty()) on_round_failed(now, take(at));
 }
 
 void PathSearch::on_round_failed(Time now, Query query) {
-  if (query.asker != LinkId{}) return send_answer(query.asker, {query.id, {}, query.visited, false});
-  const bool expands = query.visited > query.visited_before && query.visited < search_visited_max &&
-                       query.depth < (query.fallback.empty() ? search_depth_max : 2);
-  if (expands && query.paid == Duration{0}) {
-    const Duration cost = relays_needed_ ? deep_search_cost : unlikely_deep_search_cost;
-    const bool allowed = query.effort != Effort::probe || probes_.take(now, probe_pause_unit);
-    if (allowed && deep_searches_.take(now, cost)) query.paid = cost;
-  }
-  if (!expands && query.effort == Effort::probe && query.paid > Duration{0} && query.fallback.empty()) {
-    const std::uint32_t reached =
-        std::min(std::max(query.visited, query.visited_before), probe_pause_relays_max);
-    probes_.charge(now, reached * reached * probe_pause_unit);
-  }
-  if (expands && query.paid > Duration{0})
-    query.depth = static_cast<std::uint8_t>(query.depth + (query.depth < 3 ? 1 : 2));
-  else if (!turns_thorough(now, query))
-    return finish(query, query.fallback);
-  query.id = rng_.next();
-  query.visited_before = std::exchange(query.visited, 0);
+  if (query.asker != LinkId{})
+    return send_answer(query.asker, {query.id, {}, query.visited, false, false, query.queries});
+  if (query.minimal) return finish(now, query, query.fallback);
+  set_charge(now, query, query.queries);
+  // Where relays are needed, a search that has begun may go to its end.
+  const bool allowed = budget_.allows(now, query.effort, budget_.relays_needed() ? query.charged : 0);
   query.awaited.clear();
-  ask(now, std::move(query));
+  if (query.left_out && allowed) return ask(now, std::move(query), search_fan_out - search_first_fan_out);
+  if (allowed && expands(query)) {
+    query.depth = static_cast<std::uint8_t>(query.depth + (query.depth < 3 ? 1 : 2));
+    query.visited_before = query.visited;
+  } else if (turns_thorough(now, query)) {
+    query.thorough = true;
+    query.depth = std::max<std::uint8_t>(query.depth, 3);
+    query.visited_before = 0;
+  } else {
+    return finish(now, query, query.fallback);
+  }
+  // An estimate for the next round keeps concurrent searches from all starting theirs.
+  set_charge(now, query,
+             query.queries + query.visited * std::min<std::uint32_t>(query.visited, search_last_fan_out));
+  query.id = rng_.next();
+  query.visited = 0;
+  query.asked.clear();
+  ask(now, std::move(query), search_fan_out);
+}
+
+// If many relays were asked and only busy ones lead to the target, a longer path would only add to their
+// load.
+bool PathSearch::expands(const Query& query) {
+  if (!query.fallback.empty()) return query.depth == 1 && query.visited < search_first_fan_out;
+  return query.visited > query.visited_before && query.visited < search_visited_max &&
+         query.depth < search_depth_max;
 }
 
 // A peer that accepts no connections may be the only bridge between two groups of relays.
-bool PathSearch::turns_thorough(Time now, Query& query) {
-  const bool skipped = relays_needed_ || std::ranges::any_of(context_.links.all(), &LinkInfo::hidden);
-  if (query.effort != Effort::thorough || query.thorough || !skipped || !query.fallback.empty() ||
-      query.visited >= search_visited_max || !thorough_searches_.take(now, thorough_search_cost))
+// One search at a time asks them all, because its cost is known only when it has failed.
+bool PathSearch::turns_thorough(Time now, const Query& query) const {
+  if (std::ranges::any_of(queries_, [](const Query& q) { return q.thorough && q.asker == LinkId{}; }))
     return false;
-  query.thorough = true;
-  query.depth = std::max<std::uint8_t>(query.depth, 3);
-  query.visited = 0;
-  return true;
+  const bool skipped =
+      budget_.relays_needed() || std::ranges::any_of(context_.links.all(), &LinkInfo::hidden);
+  return query.effort == SearchEffort::thorough && !query.thorough && skipped && query.fallback.empty() &&
+         query.visited < search_visited_max && budget_.allows_all_relays(now, query.charged);
 }
 
-void PathSearch::finish(const Query& query, const wire::Path& path) {
+void PathSearch::set_charge(Time now, Query& query, std::int64_t queries) {
+  budget_.charge(now, query.effort, queries - std::exchange(query.charged, queries));
+}
+
+void PathSearch::finish(Time now, Query query, const wire::Path& path) {
   if (path.empty())
     context_.fx.count(Counter::path_searches_failed);
-  else if (query.paid > Duration{0})
-    deep_searches_.refund(query.paid);
-  if (query.thorough && !path.empty()) thorough_searches_.refund(thorough_search_cost);
+  else
+    set_charge(now, query, 0);
   results_.push_back({query.target, path});
 }
 

@@ -6,9 +6,8 @@
 
 #include "overlay/base/rng.hpp"
 #include "overlay/relay/circuit_switch.hpp"
+#include "overlay/relay/search_budget.hpp"
 
-#include <deque>
-#include <map>
 #include <optional>
 #include <vector>
 
@@ -16,11 +15,6 @@ namespace boato {
 
 class PathSearch {
  public:
-  enum class Effort : std::uint8_t {
-    probe,     // like normal, but after a failure only the linked relays are asked for a while
-    normal,    // most relays that accept no connections are left out
-    thorough,  // they are asked too, after a normal search has failed
-  };
   struct Result {
     PeerId target;
     wire::Path path;  // empty: none was found
@@ -30,11 +24,10 @@ class PathSearch {
       : context_{context}, circuits_{circuits}, rng_{rng} {}
 
   // One Result follows. A path through `avoid` is taken only if no other is near.
-  void start(Time now, const PeerId& target, const PeerId& avoid, Effort effort);
-  void cancel(const PeerId& target);
+  void start(Time now, const PeerId& target, const PeerId& avoid, SearchEffort effort);
+  void cancel(Time now, const PeerId& target);
   [[nodiscard]] std::optional<Result> next_result();
-  // Relayed links have been needed here, so deep searches may fail more often.
-  void expect_relays() { relays_needed_ = true; }
+  void expect_relays() { budget_.expect_relays(); }
 
   void on(Time now, const LinkInfo& from, const wire::PathQuery& message);
   void on(Time now, const LinkInfo& from, const wire::PathAnswer& message);
@@ -51,27 +44,34 @@ class PathSearch {
     std::uint8_t depth = 0;
     bool thorough = false;
     std::vector<LinkId> awaited{};
+    wire::AskedRelays asked{};
     std::uint32_t visited = 0;
+    std::uint32_t queries = 0;  // sent so far, here and by other relays
     Time until{};
     // Of an own search:
     PeerId avoid{};
-    Effort effort = Effort::normal;
+    SearchEffort effort = SearchEffort::normal;
     wire::Path fallback{};
     std::uint32_t visited_before = 0;  // in the previous round
-    Duration paid{0};
+    std::int64_t charged = 0;          // to the budget
+    bool minimal = false;              // it began without budget, and has only one small round
+    bool left_out = false;             // the first round did not ask all linked relays
   };
   struct Seen {
     std::uint64_t id = 0;
     std::uint8_t depth = 0;
   };
 
-  void ask(Time now, Query query);
+  [[nodiscard]] std::vector<const LinkInfo*> relays_for(const Query& query);
+  void ask(Time now, Query query, std::size_t fan_out);
   void on_round_failed(Time now, Query query);
-  [[nodiscard]] bool turns_thorough(Time now, Query& query);
+  [[nodiscard]] static bool expands(const Query& query);
+  [[nodiscard]] bool turns_thorough(Time now, const Query& query) const;
   void send_answer(LinkId asker, wire::PathAnswer answer);
-  void finish(const Query& query, const wire::Path& path);
+  void set_charge(Time now, Query& query, std::int64_t queries);
+  void finish(Time now, Query query, const wire::Path& path);
   [[nodiscard]] Query take(std::vector<Query>::iterator at);
-  [[nodiscard]] std::uint8_t note_seen(const wire::PathQuery& message);
+  [[nodiscard]] std::uint8_t note_seen(std::uint64_t query, std::uint8_t depth);
   [[nodiscard]] bool busy() const;
   void end_rounds(Time now);
 
@@ -82,11 +82,8 @@ class PathSearch {
   std::vector<Seen> seen_;  // a ring
   std::size_t seen_next_ = 0;
   std::vector<Result> results_;
-  RateLimit deep_searches_{std::chrono::seconds{20}};
-  RateLimit thorough_searches_{std::chrono::seconds{20}};
-  RateLimit probes_{Duration{0}};
+  SearchBudget budget_;
   RateLimit forwards_{std::chrono::seconds{2}};
-  bool relays_needed_ = false;
   Time deadline_ = never;
 };
 

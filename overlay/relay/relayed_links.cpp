@@ -267,9 +267,4 @@ std::vector<PeerId> RelayedLinks::relays_of(LinkId id) const {
   return at == ends_.end() || at->second.released ? std::vector<PeerId>{} : at->second.relays;
 }
 
-std::optional<LinkId> RelayedLinks::carrier_of(LinkId id) const {
-  const auto at = ends_.find(id);
-  return at == ends_.end() ? std::nullopt : std::optional{at->second.leg.carrier};
-}
-
 }  // namespace boato

@@ -52,7 +52,6 @@ class RelayedLinks {
   [[nodiscard]] bool empty() const { return ends_.empty(); }
   [[nodiscard]] bool flushed() const;
   [[nodiscard]] std::vector<PeerId> relays_of(LinkId id) const;
-  [[nodiscard]] std::optional<LinkId> carrier_of(LinkId id) const;
 
  private:
   struct End {

@@ -29,7 +29,9 @@ struct CircuitData {
   std::uint64_t circuit = 0;
   std::uint64_t offset = 0;  // of the body in this direction of the circuit
   std::uint64_t total = 0;   // bytes of all circuits that were sent on this link, the body included
-  static constexpr auto fields = Fields<&CircuitData::circuit, &CircuitData::offset, &CircuitData::total>{};
+  bool acknowledge = false;  // receiver: answer CARRIER_ACK
+  static constexpr auto fields =
+      Fields<&CircuitData::circuit, &CircuitData::offset, &CircuitData::total, &CircuitData::acknowledge>{};
 };
 
 // Reliable flow, behind the last data. A refused CIRCUIT_OPEN is answered in the control flow.
@@ -47,12 +49,14 @@ struct CircuitCredit {
   static constexpr auto fields = Fields<&CircuitCredit::circuit, &CircuitCredit::limit>{};
 };
 
-// The newest CircuitData::total that has arrived on this link.
+// Repeats the total of a CIRCUIT_DATA that asked for it.
 struct CarrierAck {
   static constexpr Kind kind = Kind::carrier_ack;
   std::uint64_t total = 0;
   static constexpr auto fields = Fields<&CarrierAck::total>{};
 };
+
+using AskedRelays = List<std::uint32_t, 64>;  // the first four bytes of their keys
 
 // Receiver: answer PATH_ANSWER. Without a direct link to the target, first ask other relays if `depth` > 1.
 struct PathQuery {
@@ -61,8 +65,9 @@ struct PathQuery {
   PeerId target;
   std::uint8_t depth = 0;  // relays that the path may still have, the receiver included
   bool thorough = false;   // ask also the relays that accept no connections, however many they are
-  static constexpr auto fields =
-      Fields<&PathQuery::query, &PathQuery::target, &PathQuery::depth, &PathQuery::thorough>{};
+  AskedRelays asked;       // by the peers before the receiver, which leaves them out
+  static constexpr auto fields = Fields<&PathQuery::query, &PathQuery::target, &PathQuery::depth,
+                                        &PathQuery::thorough, &PathQuery::asked>{};
 };
 
 struct PathAnswer {
@@ -72,8 +77,9 @@ struct PathAnswer {
   std::uint32_t visited = 0;                  // relays that the query reached through the sender
   bool busy = false;                          // one of the relays prefers that another path is used
   bool hidden = false;  // the sender accepts no connections; a link in use carries no pings that would say so
+  std::uint32_t queries = 0;  // that the sender and the relays behind it sent for this one
   static constexpr auto fields = Fields<&PathAnswer::query, &PathAnswer::relays, &PathAnswer::visited,
-                                        &PathAnswer::busy, &PathAnswer::hidden>{};
+                                        &PathAnswer::busy, &PathAnswer::hidden, &PathAnswer::queries>{};
 };
 
 // Receiver: forward it along the path. The last peer dials the first at these addresses.

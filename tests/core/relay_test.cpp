@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Relayed links between whole cores in virtual time.
+#include "overlay/core/relay_driver.hpp"
 #include "overlay/roster/member_dial.hpp"
 #include "overlay/wire/relay_messages.hpp"
 #include "overlay/wire/target.hpp"
@@ -248,6 +249,109 @@ TEST(Relay, AStalledCircuitKeepsItsLimitAndDelaysNoOther) {
   EXPECT_GT(most, 0U);
   EXPECT_LE(most, config.relay.buffer_bytes_max);
   EXPECT_GT(lab.link(1, 2)->backlog, 1'000'000U);  // the sender holds the rest
+}
+
+// Circuit data waits in the relay's queue, while the frames that test the carriers overtake it.
+TEST(Relay, ALinkSurvivesTheQueueOfABusyRelay) {
+  NatLab lab{1, 2};
+  const TopicTag tag = lab.connect(1, 2);
+  lab.stream(1, tag, 1, milliseconds{10});
+  const LinkId before = lab.link(1, 2)->id;
+  std::vector<Lab::Packet> queued;
+  lab.drop = [&](const Lab::Packet& packet, wire::Kind) {
+    if (packet.from != 0 || packet.flow == Flow::control) return false;
+    queued.push_back(packet);
+    return true;
+  };
+  lab.stream(1, tag, 15, seconds{1});
+  lab.drop = nullptr;
+  for (const Lab::Packet& packet : queued) {
+    lab.at(packet.to).core->on_frame(lab.now(), packet.link, packet.flow,
+                                     Frame{packet.envelope, packet.body, false});
+    lab.settle(packet.to);
+  }
+  lab.pass(seconds{1});
+
+  lab.expect_all_in_order(2, 1);
+  ASSERT_NE(lab.link(1, 2), nullptr);
+  EXPECT_EQ(lab.link(1, 2)->id, before);
+}
+
+TEST(Relay, ARelayCutsTheCircuitsOfAPeerThatHasGoneSilent) {
+  NatLab lab{1, 2};
+  const TopicTag tag = lab.connect(1, 2);
+  lab.stream(1, tag, 10, milliseconds{50});
+
+  lab.kill(2, false);
+  lab.stream(1, tag, 60, milliseconds{50});
+
+  EXPECT_EQ(lab.link(1, 2), nullptr);
+}
+
+TEST(Relay, SearchesForDeadPeersCostLittleAtRest) {
+  constexpr std::size_t alive = 10, dead = 3, minute = 60;
+  NatLab lab{alive - 2, 2 + dead};
+  lab.checks_invariants = false;
+  lab.all_subscribe(0);
+  for (std::size_t i = alive; i < alive + dead; ++i) lab.kill(i);
+  lab.pass(seconds{minute});
+  lab.sent.clear();
+
+  lab.pass(seconds{minute});
+
+  EXPECT_GT(lab.sent[wire::Kind::path_query], 0U);
+  EXPECT_LT(lab.sent[wire::Kind::path_query], alive * minute);
+}
+
+TEST(Relay, ARelayLeavesOutTheRelaysThatTheSearchHasAskedAlready) {
+  constexpr std::size_t relays = 6;
+  NatLab lab{relays + 1, 0};
+  lab.pass(seconds{10});
+  ASSERT_EQ(lab.at(0).core->links().size(), relays);
+
+  lab.at(0).core->ask_view(lab.now(), PeerId{{1}}, {}, 1);
+  lab.settle(0);
+  lab.pass(milliseconds{100});
+
+  EXPECT_EQ(lab.at(0).counts[Counter::path_searches_failed], 1U);
+  EXPECT_EQ(lab.sent[wire::Kind::path_query], 2 * relays);  // two rounds
+}
+
+TEST(SearchBudget, FailedProbesDoNotUseUpTheSearchesForMembers) {
+  SearchBudget budget;
+  budget.expect_relays();
+  const Time start{seconds{1}};
+
+  budget.charge(start, SearchEffort::probe, 50);
+
+  EXPECT_TRUE(budget.allows(start, SearchEffort::thorough));
+  EXPECT_FALSE(budget.allows(start + seconds{99}, SearchEffort::probe));
+  EXPECT_TRUE(budget.allows(start + seconds{100}, SearchEffort::probe));
+}
+
+// Fills the window, and acknowledges all of it after `delay`. Returns the bytes that it took.
+std::uint64_t fill_window(CarrierWindow& window, const LinkInfo& link, Duration delay) {
+  const std::uint64_t room = window.room(link);
+  EXPECT_TRUE(window.on_sent(Time{}, room));
+  EXPECT_EQ(window.room(link), 0U);
+  window.on_acknowledged(Time{} + delay, window.sent(), link);
+  return room;
+}
+
+TEST(CarrierWindow, GrowsOnAFreeLinkAndShrinksBehindAQueue) {
+  CarrierWindow window;
+  LinkInfo link;
+  link.rtt = milliseconds{20};
+  for (int round = 0; round < 5; ++round) fill_window(window, link, link.rtt);
+  EXPECT_EQ(fill_window(window, link, seconds{5}), 1U << 20);  // nothing is queued here
+  EXPECT_EQ(window.room(link), 1U << 20);
+
+  link.backlog = 1000;
+  for (int round = 0; round < 2; ++round) fill_window(window, link, seconds{5});
+  EXPECT_EQ(window.room(link), 8U << 10);
+
+  link.backlog = 100'000;  // of the link's other frames
+  EXPECT_EQ(window.room(link), 100'000U);
 }
 
 TEST(Relay, TheRateLimitSlowsACircuitAndLosesNothing) {

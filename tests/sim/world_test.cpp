@@ -208,6 +208,15 @@ TEST_P(NatSwarmOf, KeepsEveryRule) {
 }
 INSTANTIATE_TEST_SUITE_P(Slice, NatSwarmOf, ::testing::Values(15, 19, 22, 28));
 
+// Two seeds with 500 kB/s relay for all other peers, and stay saturated for over a minute.
+TEST(NatWorlds, NothingIsLostBehindSaturatedRelays) {
+  constexpr std::uint64_t seed = 2003;
+  const Report report = play(with_disks(with_nats(draw_scenario(seed, 8, 24), seed, 1), seed), seed);
+
+  EXPECT_TRUE(report.good()) << to_text(report)
+                             << "replay: boato-sim swarm --disks --outbound 100 --seeds 1 --from " << seed;
+}
+
 // tests/sim/regressions.txt: seeds that once found something, each with a line on what it was.
 TEST(Regressions, EverySeedThatOnceFailedHolds) {
   std::ifstream in{"tests/sim/regressions.txt"};

@@ -16,9 +16,7 @@ std::uint32_t World::add_peer() {
   SimPeer& p = peers_.emplace_back();
   p.name = "sim-" + std::to_string(index);
   reach_.add_peer();
-  p.self.flags = wire::flag_lifecycle;
-  // A node always relays; see "Relayed links" in docs/limitations.md.
-  if (options_.reach.restricted()) p.self.flags |= wire::flag_circuits | wire::flag_relay;
+  p.self.flags = wire::flag_lifecycle | wire::flag_circuits | wire::flag_relay;
   if (reach_.listens(index))
     p.self.addresses.push_back(address_of(index));
   else
