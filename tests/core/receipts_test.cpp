@@ -83,7 +83,10 @@ class FormerSubscriber : public ::testing::TestWithParam<bool> {};
 TEST_P(FormerSubscriber, IsNotCountedAsAHolder) {
   Lab lab{overlay_size};
   const TopicTag tag = use_implicit_topic(lab);
-  if (GetParam()) lab.open(1, Use::publish);
+  if (GetParam())
+    lab.open(1, Use::publish);
+  else  // its goodbye is lost
+    lab.drop = [](const Lab::Packet&, wire::Kind kind) { return kind == wire::Kind::roster_spread; };
   lab.at(1).core->close_topic(lab.now(), tag, Use::subscribe);
   lab.settle(1);
 
