@@ -38,6 +38,12 @@ SearchEffort search_effort(Time now, const DialWish& dial, const Membership& mem
   return dial.relayable ? SearchEffort::thorough : SearchEffort::normal;
 }
 
+// A seed carries the first circuits of every newcomer. Near its link limit it gives up the oldest carriers,
+// or it would turn all further newcomers away. Hosts have the same limit for direct and relayed links.
+std::size_t links_to_shed(std::size_t links, const RelayConfig& config) {
+  return links - std::min(links, config.relayed_links_max - config.relayed_links_max / 16);
+}
+
 }  // namespace
 
 std::optional<LinkInfo> LinkManager::on_link_up(Time now, const LinkUp& up) {
@@ -233,21 +239,28 @@ void LinkManager::sweep(Time now) {
   rosters_.announce_pending_attributes(now);
   relays_.sweep(now);
   uses_.clear();
+  std::vector<LinkId> transit;  // carriers without another use here, oldest first
   for (const LinkInfo& link : peer_.links.all()) {
-    bool used = relays_.uses(link), watched = used;
+    bool used = false, watched = false;
     for (const auto& topic : topics_.all()) {
       const bool to_replica = topic->replication && topic->replication->links.uses(link.peer);
       used |= topic->multicast.uses(link.id) || to_replica;
       watched |= to_replica || topic->multicast.mesh().has(link.id);
     }
+    if (!used && !peer_.membership.uses(link.id) && relays_.relays_for_others_only(link.id))
+      transit.push_back(link.id);
+    if (relays_.uses(link)) used = watched = true;
     peer_.membership.set_busy(link.id, used, watched);
     const bool needed =
         used || peer_.membership.uses(link.id) || link.backlog > 0 || peer_.casts.open(link.id);
     uses_.push_back({link.id, link.since, link.last_work, needed, peer_.membership.used_there(link.id)});
   }
-  if (!peer_.leaving)
-    for (const LinkId link : spare_links(now, peer_.config.links, uses_))
-      peer_.fx.close(link, CloseReason::idle);
+  if (!peer_.leaving) {
+    const std::vector<LinkId> spare = spare_links(now, peer_.config.links, uses_);
+    for (const LinkId link : spare) peer_.fx.close(link, CloseReason::idle);
+    transit.resize(std::min(transit.size(), links_to_shed(uses_.size() - spare.size(), peer_.config.relay)));
+    for (const LinkId link : transit) peer_.fx.close(link, CloseReason::full);
+  }
   for (const auto& topic : topics_.all())
     if (topic->outside) rosters_.find_entry(now, *topic);
 }

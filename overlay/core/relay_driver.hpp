@@ -63,6 +63,9 @@ class RelayDriver {
 
   // The link carries circuits, or leads to one of this peer's home relays.
   [[nodiscard]] bool uses(const LinkInfo& link) const;
+  [[nodiscard]] bool relays_for_others_only(LinkId link) const {
+    return circuits_.uses(link) && !circuits_.carries_own(link);
+  }
   [[nodiscard]] bool flushed() const { return relayed_.flushed() && circuits_.flushed(); }
   [[nodiscard]] std::vector<PeerId> relays_of(LinkId link) const { return relayed_.relays_of(link); }
   [[nodiscard]] RelayLoad load() const { return circuits_.load(); }

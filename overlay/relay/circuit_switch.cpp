@@ -307,6 +307,11 @@ bool CircuitSwitch::uses(LinkId link) const {
   return at != carriers_.end() && at->second.legs > 0;
 }
 
+bool CircuitSwitch::carries_own(LinkId link) const {
+  const auto at = carriers_.find(link);
+  return at != carriers_.end() && at->second.legs > at->second.transit_legs;
+}
+
 bool CircuitSwitch::flushed() const {
   return std::ranges::all_of(legs_,
                              [](const auto& at) { return at.second.transit || at.second.buffered == 0; });

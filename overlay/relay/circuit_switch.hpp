@@ -68,7 +68,8 @@ class CircuitSwitch {
   void clear_written() { written_.clear(); }
 
   [[nodiscard]] bool uses(LinkId link) const;
-  [[nodiscard]] bool flushed() const;  // no bytes of this peer's own circuits wait
+  [[nodiscard]] bool carries_own(LinkId link) const;  // a circuit on it ends here
+  [[nodiscard]] bool flushed() const;                 // no bytes of this peer's own circuits wait
   [[nodiscard]] std::size_t circuits() const { return circuits_; }  // carried for others
   [[nodiscard]] RelayLoad load() const;
   void trim();

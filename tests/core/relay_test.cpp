@@ -377,6 +377,21 @@ TEST(Relay, CircuitsBeyondTheLimitAreRefused) {
   EXPECT_THAT(lab.at(0).core->relay_load().circuits, testing::AllOf(testing::Ge(4U), testing::Le(5U)));
 }
 
+TEST(Relay, ASeedNearItsLinkLimitGivesUpCarriers) {
+  CoreConfig config;
+  config.relay.relayed_links_max = 16;
+  config.membership.active_seed_max = config.membership.active_max;
+  NatLab lab{1, 0, config};
+  lab.checks_invariants = false;
+  for (int i = 0; i < 18; ++i) {
+    lab.add(relaying_node);
+    lab.pass(milliseconds{100});
+  }
+  lab.pass(seconds{5});
+
+  EXPECT_LE(lab.at(0).core->links().size(), 15U);
+}
+
 TEST(Relay, APeerThatDoesNotRelayCarriesNoCircuit) {
   NatLab lab{0, 0};
   lab.can_dial = [](std::size_t, std::size_t to) { return to == 0; };

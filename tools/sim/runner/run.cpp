@@ -45,6 +45,7 @@ Run::Run(Scenario scenario, RunOptions options)
   w.check_every = scenario_.check_every;
   w.grace = scenario_.grace;
   w.trace = options_.trace;
+  w.core.relay.relayed_links_max = links_max;
   SuccessionConfig& succession = w.core.replication.succession;
   succession.replace_after = scenario_.replace_after;
   succession.grow_after = std::min(succession.grow_after, scenario_.replace_after);
