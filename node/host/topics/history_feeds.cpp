@@ -58,11 +58,13 @@ Result<void> HistoryFeeds::open_reader(Time now, const Route& route, Feed& feed)
       core_.open_reader(now, route.tag, start, cursor, filter ? filter->text() : options.where);
   if (!reader) return history_reader_error(reader.error(), name, record);
   feed.reader = *reader;
+  if (std::ranges::find(readers_, &feed) == readers_.end()) readers_.push_back(&feed);
   feed.subscription().keep_all();
   return {};
 }
 
 void HistoryFeeds::close_reader(Time now, Feed& feed) {
+  std::erase(readers_, &feed);
   if (feed.reader == ReaderId{}) return;
   report_progress(now, feed);
   core_.close_reader(now, feed.topic, std::exchange(feed.reader, {}));
@@ -119,7 +121,7 @@ void HistoryFeeds::on_reader_change(const Route& route, const TopicNotice& notic
 
 bool HistoryFeeds::process_pending(Time now) {
   bool has_readers = false;
-  for (const auto& feed : subscriptions_.feeds()) {
+  for (Feed* feed : readers_) {
     if (feed->reader == ReaderId{}) continue;
     report_progress(now, *feed);
     update_backpressure(now, *feed);

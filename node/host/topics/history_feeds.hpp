@@ -21,7 +21,7 @@ class HistoryFeeds {
       : core_{core}, subscriptions_{subscriptions}, dispatcher_{dispatcher} {}
 
   Result<void> open_reader(Time now, const Route& route, Feed& feed);
-  // Does nothing if the feed has no reader.
+  // Call this before the feed is destroyed, even if it has no reader.
   void close_reader(Time now, Feed& feed);
 
   // Saves the cursor of a durable subscription, and answers when a quorum has stored it. With `forget`,
@@ -55,6 +55,7 @@ class HistoryFeeds {
   PeerCore& core_;
   const SubscriptionTable& subscriptions_;
   Dispatcher& dispatcher_;
+  std::vector<Feed*> readers_;  // the feeds that have a reader, or had one until their topic was closed
   std::vector<PendingSave> saves_;
 };
 

@@ -54,7 +54,6 @@ void LocalTopics::unsubscribe(Time now, const SubscriptionState* subscription) {
   else if (feed->opened)
     core_.close_topic(now, feed->topic, Use::subscribe, feed->order());
   subscriptions_.remove_feed(*feed);
-  subscriptions_.remove_unused_routes();
 }
 
 void LocalTopics::schedule(const SubscriptionState* subscription) {

@@ -14,7 +14,9 @@ namespace boato {
 
 Feed& SubscriptionTable::add_feed(std::unique_ptr<Feed> feed) {
   Feed& added = *feeds_.emplace_back(std::move(feed));
+  entries_[&added.subscription()].place = std::prev(feeds_.end());
   if (!added.wildcard()) return added;
+  patterns_.push_back(&added);
   for (const auto& [tag, route] : routes_)
     if (core_.domains().has(*route.name) || pattern_takes(added.subscription().pattern(), *route.name))
       attach(tag, added);
@@ -22,16 +24,33 @@ Feed& SubscriptionTable::add_feed(std::unique_ptr<Feed> feed) {
 }
 
 void SubscriptionTable::remove_feed(const Feed& feed) {
-  for (auto& [tag, route] : routes_)
-    if (std::erase_if(route.subscribers, [&](const Subscriber& s) { return s.feed == &feed; }) > 0)
-      mark_interest_changed(route);
+  const FeedEntry entry = std::move(entries_.extract(&feed.subscription()).mapped());
+  if (feed.wildcard()) {
+    std::erase(patterns_, &feed);
+    for (auto& [tag, route] : routes_) remove_subscriber(route, feed);
+    remove_unused_routes();
+  }
+  last_found_ = nullptr;
+  for (const TopicTag tag : entry.attached) {
+    const auto route = routes_.find(tag);
+    if (route == routes_.end()) continue;
+    remove_subscriber(route->second, feed);
+    if (is_unused(route->second)) routes_.erase(route);
+  }
   std::erase_if(ready_waits_, [&](const ReadyWait& wait) { return wait.feed == &feed; });
-  std::erase_if(feeds_, [&](const auto& owned) { return owned.get() == &feed; });
+  feeds_.erase(entry.place);
+}
+
+void SubscriptionTable::remove_subscriber(Route& route, const Feed& feed) {
+  const auto subscriber = std::ranges::find(route.subscribers, &feed, &Subscriber::feed);
+  if (subscriber == route.subscribers.end()) return;
+  route.subscribers.erase(subscriber);
+  mark_interest_changed(route);
 }
 
 Feed* SubscriptionTable::find_feed(const SubscriptionState* subscription) const {
-  const auto feed = std::ranges::find(feeds_, subscription, [](const auto& f) { return f->shared().get(); });
-  return feed == feeds_.end() ? nullptr : feed->get();
+  const auto entry = entries_.find(subscription);
+  return entry == entries_.end() ? nullptr : entry->second.place->get();
 }
 
 const SubscriptionTable::Route* SubscriptionTable::find_route(TopicTag tag) const {
@@ -59,17 +78,22 @@ void SubscriptionTable::remove_route(TopicTag tag) {
 
 void SubscriptionTable::remove_unused_routes() {
   last_found_ = nullptr;
-  std::erase_if(routes_, [&](const auto& entry) {
-    return !handles_.find(entry.first) &&
-           std::ranges::all_of(entry.second.subscribers, &Subscriber::provisional);
-  });
+  std::erase_if(routes_, [&](const auto& entry) { return is_unused(entry.second); });
+}
+
+bool SubscriptionTable::is_unused(const Route& route) const {
+  return std::ranges::all_of(route.subscribers, &Subscriber::provisional) && !handles_.find(route.tag);
 }
 
 void SubscriptionTable::attach(TopicTag tag, Feed& feed) {
   Route& route = routes_.at(tag);
   const bool provisional =
       feed.wildcard() && !core_.domains().takes_any(feed.subscription().pattern(), *route.name);
-  const auto attached = std::ranges::find(route.subscribers, &feed, &Subscriber::feed);
+  std::vector<TopicTag>& tags = entries_.at(&feed.subscription()).attached;
+  const bool first_time = !feed.wildcard() && std::ranges::find(tags, tag) == tags.end();
+  if (first_time) tags.push_back(tag);
+  const auto attached =
+      first_time ? route.subscribers.end() : std::ranges::find(route.subscribers, &feed, &Subscriber::feed);
   if (attached != route.subscribers.end()) {
     if (attached->provisional && !provisional) ready_waits_.push_back({&feed, tag});
     attached->provisional = provisional;
@@ -89,16 +113,12 @@ void SubscriptionTable::attach(TopicTag tag, Feed& feed) {
 void SubscriptionTable::attach_patterns(TopicTag tag) {
   const std::string& name = *routes_.at(tag).name;
   const bool domain = core_.domains().has(name);
-  for (const auto& feed : feeds_)
-    if (feed->wildcard() && (domain || pattern_takes(feed->subscription().pattern(), name)))
-      attach(tag, *feed);
+  for (Feed* feed : patterns_)
+    if (domain || pattern_takes(feed->subscription().pattern(), name)) attach(tag, *feed);
 }
 
 void SubscriptionTable::detach(TopicTag tag, const Feed& feed) {
-  if (const auto route = routes_.find(tag); route != routes_.end()) {
-    std::erase_if(route->second.subscribers, [&](const Subscriber& s) { return s.feed == &feed; });
-    mark_interest_changed(route->second);
-  }
+  if (const auto route = routes_.find(tag); route != routes_.end()) remove_subscriber(route->second, feed);
   cancel_ready_wait(feed, tag);
 }
 
@@ -119,8 +139,7 @@ std::vector<Feed*> SubscriptionTable::update_orders(TopicTag tag) {
       detached.push_back(&feed);
   }
   for (const Feed* feed : detached) {
-    std::erase_if(subscribers, [&](const Subscriber& s) { return s.feed == feed; });
-    mark_interest_changed(routes_.at(tag));
+    remove_subscriber(routes_.at(tag), *feed);
     cancel_ready_wait(*feed, tag);
   }
   return detached;

@@ -9,10 +9,12 @@
 #include "node/host/topics/handle_table.hpp"
 
 #include <cstdint>
+#include <list>
 #include <map>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 namespace boato {
@@ -53,10 +55,10 @@ class SubscriptionTable {
   // --- Feeds
   // Attaches a pattern feed to the existing routes. The caller attaches any other feed.
   Feed& add_feed(std::unique_ptr<Feed> feed);
-  // Detaches and destroys the feed.
+  // Detaches and destroys the feed, and removes the routes that only it has used.
   void remove_feed(const Feed& feed);
   [[nodiscard]] Feed* find_feed(const SubscriptionState* subscription) const;
-  [[nodiscard]] const std::vector<std::unique_ptr<Feed>>& feeds() const { return feeds_; }
+  [[nodiscard]] const std::list<std::unique_ptr<Feed>>& feeds() const { return feeds_; }
 
   // --- Routes
   [[nodiscard]] const Route* find_route(TopicTag tag) const;
@@ -98,11 +100,21 @@ class SubscriptionTable {
   [[nodiscard]] Order contract_order(TopicTag tag) const;
 
  private:
+  struct FeedEntry {
+    std::list<std::unique_ptr<Feed>>::iterator place;
+    std::vector<TopicTag>
+        attached;  // includes every route of a feed that names one topic; empty for a pattern
+  };
+
+  [[nodiscard]] bool is_unused(const Route& route) const;
+  void remove_subscriber(Route& route, const Feed& feed);
   void mark_interest_changed(Route& route);
 
   PeerCore& core_;
   const HandleTable& handles_;
-  std::vector<std::unique_ptr<Feed>> feeds_;
+  std::list<std::unique_ptr<Feed>> feeds_;
+  std::unordered_map<const SubscriptionState*, FeedEntry> entries_;
+  std::vector<Feed*> patterns_;
   std::map<TopicTag, Route> routes_;
   mutable const Route* last_found_ = nullptr;  // caches the result of find_route()
   std::vector<ReadyWait> ready_waits_;
