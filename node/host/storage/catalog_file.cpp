@@ -3,9 +3,12 @@
 
 #include "node/host/base/addresses.hpp"
 #include "node/host/config/identity_file.hpp"
+#include "node/util/file_handle.hpp"
 #include "overlay/base/text.hpp"
 
 #include <sodium.h>
+
+#include <fcntl.h>
 
 #include <cerrno>
 #include <cstring>
@@ -16,7 +19,9 @@
 namespace boato {
 namespace {
 
-constexpr std::string_view catalog_format = "boato-catalog-1";
+constexpr std::string_view catalog_format = "boato-catalog-2";
+constexpr std::string_view catalog_format_1 =
+    "boato-catalog-1";  // the same, but nothing follows the end line
 constexpr std::string_view catalog_end = "end";
 constexpr int catalog_base64 = sodium_base64_VARIANT_ORIGINAL;
 
@@ -36,6 +41,12 @@ std::optional<std::vector<std::byte>> catalog_decode(std::string_view text) {
     return std::nullopt;
   out.resize(size);
   return out;
+}
+
+std::string topic_lines(const Declarations& declarations) {
+  std::string text;
+  for (const auto& statements : declarations) text += "topic " + catalog_encode(statements) + '\n';
+  return text;
 }
 
 bool read_catalog_line(std::string_view line, Catalog& catalog) {
@@ -62,22 +73,30 @@ Result<Catalog> read_catalog(const std::string& path) {
   if (!file) return Error{Errc::bad_config, path + " cannot be read: " + std::strerror(errno)};
   std::string line;
   std::getline(file, line);
-  if (line != catalog_format && line.starts_with("boato-catalog-"))
+  const bool known = line == catalog_format || line == catalog_format_1;
+  if (!known && line.starts_with("boato-catalog-"))
     return Error{Errc::bad_config, path + " was written by a newer version of boato"};
-  if (line == catalog_format)
+  if (known)
     while (std::getline(file, line) && read_catalog_line(line, catalog)) {
     }
-  if (line == catalog_end) return catalog;
-  return Error{Errc::bad_config,
-               path + " is damaged: delete it, and the node learns the topics from its peers again"};
+  if (!known || line != catalog_end)
+    return Error{Errc::bad_config,
+                 path + " is damaged: delete it, and the node learns the topics from its peers again"};
+  // A crash can tear the last append. Nobody was told that its declarations are stored.
+  while (std::getline(file, line) && !file.eof()) read_catalog_line(line, catalog);
+  return catalog;
 }
 
 Result<void> write_catalog(const std::string& path, const Catalog& catalog) {
   std::string text = std::string{catalog_format} + '\n';
   for (const Address& peer : catalog.peers) text += "peer " + to_text(peer) + '\n';
-  for (const auto& statements : catalog.declarations) text += "topic " + catalog_encode(statements) + '\n';
-  (text += catalog_end) += '\n';
+  text.append(topic_lines(catalog.declarations)).append(catalog_end) += '\n';
   return replace_file(path, text);
+}
+
+bool append_to_catalog(const std::string& path, const Declarations& added) {
+  const FileHandle file{::open(path.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC)};
+  return file && write_all(file.get(), topic_lines(added)) && ::fdatasync(file.get()) == 0;
 }
 
 }  // namespace boato

@@ -13,8 +13,10 @@
 
 namespace boato {
 
+using Declarations = std::vector<std::vector<std::byte>>;  // as Directory::declarations() returns them
+
 struct Catalog {
-  std::vector<std::vector<std::byte>> declarations;  // as Directory::declarations() returns them
+  Declarations declarations;
   std::vector<Address> peers;
   bool operator==(const Catalog&) const = default;
 };
@@ -23,5 +25,8 @@ struct Catalog {
 [[nodiscard]] Result<Catalog> read_catalog(const std::string& path);
 // Replaces the file atomically. It is on disk when this returns.
 [[nodiscard]] Result<void> write_catalog(const std::string& path, const Catalog& catalog);
+// Adds declarations to a file that write_catalog() has written. They are on disk when this returns true.
+// Otherwise the file must be replaced before the next append.
+[[nodiscard]] bool append_to_catalog(const std::string& path, const Declarations& added);
 
 }  // namespace boato

@@ -13,6 +13,19 @@ constexpr std::size_t remembered_addresses_max = 16;
 constexpr Duration neighbour_check_interval = std::chrono::milliseconds{100};
 constexpr Duration catalog_retry_interval = std::chrono::seconds{5};
 
+// Both lists are sorted by topic. The result is empty unless `after` contains all of `before`.
+Declarations only_additions(const Declarations& before, const Declarations& after) {
+  Declarations added;
+  auto kept = before.begin();
+  for (const auto& declaration : after) {
+    if (kept != before.end() && *kept == declaration)
+      ++kept;
+    else
+      added.push_back(declaration);
+  }
+  return kept == before.end() ? added : Declarations{};
+}
+
 }  // namespace
 
 bool CatalogKeeper::note_neighbours(const PeerCore& core) {
@@ -37,8 +50,10 @@ void CatalogKeeper::update(Time now, const PeerCore& core) {
   if (writing_ || (now < next_check_ && revision == revision_)) return;
   next_check_ = now + neighbour_check_interval;
   bool changed = note_neighbours(core) || error_;
+  added_.clear();
   if (std::exchange(revision_, revision) != revision) {
     auto declarations = core.directory().declarations();
+    if (appendable_ && !changed) added_ = only_additions(catalog_.declarations, declarations);
     unwritten_ = unwritten_ || declarations != catalog_.declarations;
     changed = changed || unwritten_;
     catalog_.declarations = std::move(declarations);
@@ -47,17 +62,19 @@ void CatalogKeeper::update(Time now, const PeerCore& core) {
   writing_ = true;
   work_.data = this;
   uv_queue_work(
-      &loop_, &work_,
-      [](uv_work_t* work) {
-        auto& keeper = *static_cast<CatalogKeeper*>(work->data);
-        const auto written = write_catalog(keeper.path_, keeper.catalog_);
-        keeper.error_ = written ? std::nullopt : std::optional{written.error()};
-      },
+      &loop_, &work_, [](uv_work_t* work) { static_cast<CatalogKeeper*>(work->data)->write(); },
       [](uv_work_t* work, int) { static_cast<CatalogKeeper*>(work->data)->on_written(); });
+}
+
+void CatalogKeeper::write() {
+  if (!added_.empty() && append_to_catalog(path_, added_)) return;
+  const auto written = write_catalog(path_, catalog_);
+  error_ = written ? std::nullopt : std::optional{written.error()};
 }
 
 void CatalogKeeper::on_written() {
   writing_ = false;
+  appendable_ = !error_;
   unwritten_ = unwritten_ && error_;
   if (!error_) return;
   const Time now = monotonic_now();

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keeps the catalog file current. It writes on libuv's thread pool, one write at a time. Loop thread only.
+// Keeps the catalog file current. It appends new declarations, and replaces the file after any other change.
+// It writes on libuv's thread pool, one write at a time. Loop thread only.
 #pragma once
 
 #include "node/host/delivery/log.hpp"
@@ -35,18 +36,21 @@ class CatalogKeeper {
  private:
   // Puts the current neighbours first. True: one of them is new.
   bool note_neighbours(const PeerCore& core);
+  void write();  // on the thread pool
   void on_written();
 
   uv_loop_t& loop_;
   HostLog& log_;
   const std::string path_;
   Catalog catalog_;             // the thread pool reads it while `writing_`
+  Declarations added_;          // the same; empty if the write replaces the file
   std::uint64_t revision_ = 0;  // of catalog_.declarations
   uv_work_t work_{};
   std::optional<Error> error_;  // of the last write
   bool writing_ = false;
-  bool unwritten_ = false;  // catalog_.declarations differ from the file
-  Time next_check_{};       // for new neighbours, and for a retry
+  bool appendable_ = false;  // this process wrote the file, and its last write succeeded
+  bool unwritten_ = false;   // catalog_.declarations differ from the file
+  Time next_check_{};        // for new neighbours, and for a retry
 };
 
 }  // namespace boato
