@@ -6,6 +6,7 @@ set(host_sources
   host/api/administration.cpp
   host/api/aiming.cpp
   host/api/event.cpp
+  host/api/lookup.cpp
   host/api/machine.cpp
   host/api/network_state.cpp
   host/api/peer.cpp
@@ -68,6 +69,8 @@ set(host_sources
   host/topics/subscription_table.cpp
   host/topics/topic_errors.cpp
   host/topics/topic_opener.cpp
+  util/nearest.cpp
+  util/unicode.cpp
   util/units.cpp
 )
 
@@ -146,10 +149,8 @@ set(program_sources
   server/topic_lookup.cpp
   util/json.cpp
   util/log.cpp
-  util/nearest.cpp
   util/signals.cpp
   util/text.cpp
-  util/unicode.cpp
 )
 
 if(store_sources)
@@ -170,7 +171,7 @@ if(host_sources)
   target_include_directories(boato_host PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(boato_host
     PUBLIC boato Threads::Threads
-    PRIVATE boato_store $<BUILD_INTERFACE:boato_warnings> PkgConfig::uv PkgConfig::sodium)
+    PRIVATE boato_store $<BUILD_INTERFACE:boato_warnings> PkgConfig::uv PkgConfig::sodium PkgConfig::utf8proc)
   if(BOATO_WITH_OPENSSL)
     target_link_libraries(boato_host PRIVATE OpenSSL::Crypto)
     target_compile_definitions(boato_host PRIVATE BOATO_OPENSSL)
@@ -188,13 +189,12 @@ if(program_sources AND TARGET boato_host)
   find_package(spdlog REQUIRED)
   find_package(nlohmann_json REQUIRED)
   find_package(tomlplusplus REQUIRED)
-  pkg_check_modules(utf8proc REQUIRED IMPORTED_TARGET libutf8proc)
   pkg_check_modules(microhttpd REQUIRED IMPORTED_TARGET libmicrohttpd>=0.9.75)
   add_executable(boato_node ${program_sources})
   set_target_properties(boato_node PROPERTIES OUTPUT_NAME boato)
   target_include_directories(boato_node PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(boato_node PRIVATE boato_host boato_store boato_warnings CLI11::CLI11 spdlog::spdlog
-    nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus PkgConfig::utf8proc PkgConfig::microhttpd PkgConfig::sodium)
+    nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus PkgConfig::microhttpd PkgConfig::sodium)
   # The package has the parser as a shared library; its header compiles all of it unless told so.
   target_compile_definitions(boato_node PRIVATE TOML_HEADER_ONLY=0)
   boato_unity(boato_node)

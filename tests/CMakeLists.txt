@@ -195,7 +195,9 @@ if(BOATO_BUILD_TESTS)
     host/drops_test.cpp
     host/filter_test.cpp
     host/foresight_test.cpp
+    host/inputs_test.cpp
     host/lifecycle_test.cpp
+    host/limits_test.cpp
     host/order_test.cpp
     host/ordered_test.cpp
     host/outbox_signing_test.cpp
@@ -227,7 +229,7 @@ if(BOATO_BUILD_TESTS)
   )
 
   # Each of these files defines a file-local name that another file of its folder also defines.
-  boato_unit(boato_test_host second host/ordered_test.cpp host/strangers_test.cpp)
+  boato_unit(boato_test_host second host/limits_test.cpp host/ordered_test.cpp host/strangers_test.cpp)
   boato_unit(boato_test_interest second interest/payload_test.cpp)
   boato_unit(boato_test_membership second membership/dialer_test.cpp membership/directory_test.cpp)
   boato_unit(boato_test_past second past/spans_test.cpp)

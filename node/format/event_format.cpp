@@ -2,6 +2,7 @@
 #include "node/format/event_format.hpp"
 
 #include "node/util/text.hpp"
+#include "node/util/units.hpp"
 
 #include <optional>
 

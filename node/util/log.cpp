@@ -3,6 +3,7 @@
 
 #include "node/util/file_handle.hpp"
 #include "node/util/text.hpp"
+#include "node/util/units.hpp"
 
 #include <spdlog/async_logger.h>
 #include <spdlog/details/null_mutex.h>

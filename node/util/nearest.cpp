@@ -30,6 +30,7 @@ std::string nearest(std::string_view wanted, std::span<const std::string> known)
   std::string best;
   std::size_t fewest = wanted.size();
   for (const std::string& name : known) {
+    if (wanted.size() > 2 * name.size() + 1) continue;  // too far, and comparing a long text takes long
     const std::size_t distance = edits(wanted, name);
     const std::size_t far = std::max<std::size_t>(1, std::max(name.size(), wanted.size()) / 3);
     if (distance <= far && distance < fewest) {

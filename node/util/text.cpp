@@ -4,9 +4,6 @@
 #include <sodium.h>
 
 #include <algorithm>
-#include <array>
-#include <cstdio>
-#include <ctime>
 
 namespace boato {
 namespace {
@@ -72,19 +69,6 @@ bool takes(std::string_view pattern, std::string_view topic) {
     topic_left = topic_slash != std::string_view::npos;
   }
   return (!pattern_left && !topic_left) || (pattern_left && pattern == "#");
-}
-
-std::string to_text(WallTime time) {
-  const auto whole = std::chrono::floor<std::chrono::seconds>(time);
-  const std::time_t seconds = std::chrono::system_clock::to_time_t(whole);
-  const auto micros = static_cast<int>((time - whole).count());
-  std::tm parts{};
-  gmtime_r(&seconds, &parts);
-  std::array<char, 32> day{};
-  std::array<char, 48> out{};
-  std::strftime(day.data(), day.size(), "%Y-%m-%dT%H:%M:%S", &parts);
-  std::snprintf(out.data(), out.size(), "%s.%06dZ", day.data(), micros);
-  return out.data();
 }
 
 std::string to_text(const EventId& id) {

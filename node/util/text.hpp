@@ -21,8 +21,6 @@ namespace boato {
 // that begins so.
 [[nodiscard]] bool takes(std::string_view pattern, std::string_view topic);
 
-// 2026-01-31T12:34:56.123456Z
-[[nodiscard]] std::string to_text(WallTime time);
 // "PEER:INCARNATION:SEQ"
 [[nodiscard]] std::string to_text(const EventId& id);
 

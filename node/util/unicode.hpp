@@ -8,8 +8,9 @@
 
 namespace boato {
 
-// The composed form (NFC). Text that is not UTF-8 is returned unchanged.
+// The composed form (NFC) and the decomposed form (NFD). Text that is not UTF-8 is returned unchanged.
 [[nodiscard]] std::string composed(std::string_view text);
+[[nodiscard]] std::string decomposed(std::string_view text);
 // The columns that a terminal uses for the text.
 [[nodiscard]] std::size_t display_width(std::string_view text);
 

@@ -4,6 +4,8 @@
 #include <array>
 #include <charconv>
 #include <cmath>
+#include <cstdio>
+#include <ctime>
 #include <limits>
 #include <numeric>
 #include <span>
@@ -191,5 +193,19 @@ std::string to_text(Duration duration) {
 }
 
 std::string size_text(std::uint64_t bytes) { return in_units(bytes, printed_size_units, "B"); }
+
+std::string to_text(WallTime time) {
+  constexpr std::int64_t per_second = 1'000'000;
+  const std::int64_t since_epoch = time.time_since_epoch().count();
+  const std::int64_t micros = (since_epoch % per_second + per_second) % per_second;
+  const std::time_t seconds = since_epoch / per_second - (since_epoch % per_second < 0 ? 1 : 0);
+  std::tm parts{};
+  gmtime_r(&seconds, &parts);
+  std::array<char, 96> out{};
+  std::snprintf(out.data(), out.size(), "%04d-%02d-%02dT%02d:%02d:%02d.%06dZ", parts.tm_year + 1900,
+                parts.tm_mon + 1, parts.tm_mday, parts.tm_hour, parts.tm_min, parts.tm_sec,
+                static_cast<int>(micros));
+  return out.data();
+}
 
 }  // namespace boato

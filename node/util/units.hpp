@@ -31,6 +31,8 @@ namespace boato {
 // In the largest unit that leaves no remainder: "90s", "10m", "250ms".
 [[nodiscard]] std::string to_text(Duration duration);
 [[nodiscard]] std::string size_text(std::uint64_t bytes);
+// 2026-01-31T12:34:56.123456Z
+[[nodiscard]] std::string to_text(WallTime time);
 
 // A timeout that can be added to any clock without overflow. Longer ones mean "for ever" all the same.
 [[nodiscard]] constexpr Duration bounded(Duration timeout) {

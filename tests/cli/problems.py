@@ -78,17 +78,25 @@ class Problems(hosts.ClusterTest):
         node.need(lambda: "network.settings" in node.err(), "the log line")
 
     def test_an_oversized_event_becomes_a_gap(self):
-        a = hosts.Host(self, "a", *HTTP, "--set", "limits.payload_max=8MiB", disk=False)
+        a = hosts.Host(self, "a", *HTTP, "--set", "limits.payload_max=16MiB", disk=False)
         b = hosts.Host(self, "b", *HTTP, "--set", "node.memory_max=16MiB", join=a, disk=False)
         self.assertEqual(self.need_problem(b, "settings", 200)["peer"], a.id)
         self.assertIn("limits.payload_max", self.need_problem(a, "settings", 200)["detail"])
         sub = b.sub("news")
-        lines = b"one\n" + b"x" * (6 << 20) + b"\nthree\n"
+        lines = b"one\n" + b"x" * (15 << 20) + b"\nthree\n"
         self.done(self.lab.run("pub", "news", "--lines", "--wait-subs", "1", "-W", "50s", stdin=lines, env=a.env))
         sub.need(lambda: len(hosts.payloads(sub)) == 2, "the two small events")
         self.assertEqual([item.get("payload", item.get("reason")) for item in sub.objects() if item["t"] != "status"],
                          ["one", "refused", "three"])
         self.assertIn({"reason": "too_large", "count": 1}, b.run("status", "--json").objects()[0]["drops"])
+
+    def test_an_event_above_the_cache_of_its_publisher_is_refused(self):
+        a = hosts.Host(self, "a", "--set", "limits.payload_max=16MiB", "--set", "node.memory_max=16MiB", disk=False)
+        sub = hosts.Host(self, "b", join=a, disk=False).sub("news")
+        lines = b"one\n" + b"x" * (5 << 20) + b"\nthree\n"
+        result = self.lab.run("pub", "news", "--lines", "--wait-subs", "1", "-W", "50s", "-q", stdin=lines, env=a.env)
+        self.need_exit(result, 4, "limits.cache_bytes_max")
+        sub.need(lambda: hosts.payloads(sub) == ["one", "three"], "the two small events")
 
 
 if __name__ == "__main__":

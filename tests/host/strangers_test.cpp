@@ -1,28 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/host/base/addresses.hpp"
 #include "tests/host/lab.hpp"
+#include "tests/host/sockets.hpp"
 
-#include <netinet/in.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 namespace boato {
 namespace {
-
-int connect_to(const std::string& address) {
-  const auto endpoint = parse_endpoint(address);
-  const SocketAddress target = to_socket(*endpoint->address);
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  EXPECT_EQ(::connect(fd, target.get(), target.size), 0);
-  return fd;
-}
-
-double metric(const Peer& peer, std::string_view name) {
-  double sum = 0;
-  for (const Metric& each : peer.metrics())
-    if (each.name == name) sum += each.value;
-  return sum;
-}
 
 TEST(Strangers, AThousandHalfOpenConnectionsDoNotDisturbDelivery) {
   rlimit files{};

@@ -1,11 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/util/units.hpp"
 
+#include "node/host/base/addresses.hpp"
+#include "node/util/join_texts.hpp"
 #include "overlay/base/rng.hpp"
+#include "overlay/base/text.hpp"
 
 #include <gtest/gtest.h>
 
+#include <bit>
+#include <charconv>
 #include <chrono>
+#include <cmath>
 #include <limits>
 
 namespace boato {
@@ -71,6 +77,39 @@ TEST(Units, WhatIsPrintedIsReadBack) {
     ASSERT_EQ(parse_size(size_text(value)), value);
     ASSERT_EQ(parse_duration(to_text(duration)), duration);
     ASSERT_EQ(parse_count(std::to_string(value)), value);
+    ASSERT_EQ(parse_integer(std::to_string(-duration.count())), -duration.count());
+  }
+}
+
+TEST(Units, PrintedNumbersAndTimesAreReadBack) {
+  constexpr WallTime first{std::chrono::sys_days{0y / 1 / 1}}, end{std::chrono::sys_days{10000y / 1 / 1}};
+  Rng rng{1};
+  for (int i = 0; i < 5000; ++i) {
+    const WallTime time = first + Duration{rng.next() % static_cast<std::uint64_t>((end - first).count())};
+    ASSERT_EQ(parse_wall_time(to_text(time)), time) << to_text(time);
+    const auto number = std::bit_cast<double>(rng.next());
+    std::array<char, 32> digits{};
+    const std::string_view printed{digits.data(), std::to_chars(digits.begin(), digits.end(), number).ptr};
+    ASSERT_EQ(parse_number(printed), std::isfinite(number) ? std::optional{number} : std::nullopt) << printed;
+  }
+}
+
+TEST(Units, PrintedListsOfAddressesAreReadBack) {
+  Rng rng{1};
+  for (int i = 0; i < 2000; ++i) {
+    std::vector<Address> printed(rng.below(4)), read;
+    for (Address& address : printed) {
+      if (rng.below(2) == 0) address = *parse_endpoint("0.0.0.0:0")->address;
+      for (std::uint8_t& byte : std::span{address.ip}.subspan(is_v4(address) ? 12 : 0))
+        byte = static_cast<std::uint8_t>(rng.below(3) == 0 ? rng.next() : 0);
+      address.port = static_cast<std::uint16_t>(rng.next());
+    }
+    const std::string list =
+        join_texts(printed, ",", [](const Address& address) { return to_text(address); });
+    for (const std::string& item : parse_list(list))
+      if (const auto endpoint = parse_endpoint(item); endpoint && endpoint->address)
+        read.push_back(*endpoint->address);
+    ASSERT_EQ(read, printed) << list;
   }
 }
 

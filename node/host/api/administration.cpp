@@ -3,6 +3,7 @@
 
 #include <boato/admin.hpp>
 
+#include "node/host/api/lookup.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
@@ -26,12 +27,6 @@ Error unknown_topic(std::string_view topic) {
   return {Errc::no_such, "there is no topic " + std::string{topic} + ": see boato topic ls"};
 }
 
-std::optional<TopicInfo> info_of(const Peer& peer, std::string_view topic) {
-  std::vector<TopicInfo> all = peer.topics();
-  const auto at = std::ranges::find(all, topic, &TopicInfo::name);
-  return at == all.end() ? std::nullopt : std::optional{std::move(*at)};
-}
-
 Error domain_error(const TopicInfo& info) {
   return {Errc::not_allowed, info.name + " belongs to the domain " + info.contract.domain +
                                  ": run the command for " + info.contract.domain};
@@ -53,7 +48,7 @@ Result<PeerId> named_survivor(const std::vector<ReplicaInfo>& replicas, std::str
 bool too_few_can_vote(const Peer& peer, std::string_view topic) {
   for (const auto deadline = AdminClock::now() + linking_time; AdminClock::now() < deadline;
        std::this_thread::sleep_for(admin_poll_interval)) {
-    const auto info = info_of(peer, topic);
+    const auto info = find_topic(peer, topic);
     if (!info || !info->order || !info->order->voter || info->order->seated >= info->order->needed ||
         std::ranges::count(info->replicas, peer.id()) == 0)
       return false;
@@ -123,7 +118,7 @@ Result<std::vector<ReplicaInfo>> poll_replicas(const Peer& peer, std::string_vie
 
 Result<Contract> update_topic(Peer& peer, std::string_view topic, const ContractChange& change) {
   const PeerImpl& impl = PeerAccess::impl(peer);
-  const auto info = info_of(peer, topic);
+  const auto info = find_topic(peer, topic);
   if (!info) return unknown_topic(topic);
   if (!info->contract.domain.empty()) return domain_error(*info);
   Contract contract = info->contract;
@@ -149,7 +144,7 @@ Result<Contract> update_topic(Peer& peer, std::string_view topic, const Contract
 Result<RecoveryPlan> plan_recovery(Peer& peer, std::string_view topic, std::string_view from) {
   auto replicas = poll_replicas(peer, topic);
   if (!replicas) return replicas.error();
-  const auto info = info_of(peer, topic);
+  const auto info = find_topic(peer, topic);
   if (!info) return unknown_topic(topic);
   if (!info->contract.domain.empty()) return domain_error(*info);
   if (replicas->empty())

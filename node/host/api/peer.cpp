@@ -2,6 +2,7 @@
 #include <boato/peer.hpp>
 
 #include "node/host/api/administration.hpp"
+#include "node/host/api/lookup.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/validation.hpp"
 #include "node/host/base/clock.hpp"
@@ -140,6 +141,7 @@ Result<Peer> Peer::start(Options options) {
   common->name = options.name.empty() ? to_text(common->id).substr(0, 8) : options.name;
   common->payload_max = parts.settings.core.payload_max;
   common->home->set_payload_max(common->payload_max);
+  common->cache_bytes_max = parts.settings.core.cache.bytes_max;
   common->subscriptions_max = parts.settings.subscriptions_max;
   common->outboxes = std::make_shared<OutboxHub>(common->inbox, parts.settings.outbox_bytes_max);
   common->delivery = std::make_shared<DeliveryThread>(options.deliver_on);
@@ -180,6 +182,7 @@ Result<void> Peer::set_attribute(const Attribute& attribute) {
 
 Result<Topic> Peer::topic(std::string_view name, std::optional<Contract> contract, Duration within) {
   if (!is_topic_name(name) && !is_prefix_name(name)) return open_error(Errc::bad_name, std::string{name});
+  if (const auto distinct = check_no_lookalike(*this, name); !distinct) return distinct.error();
   auto request = std::make_shared<TopicRequest>();
   request->name = std::string{name};
   request->contract = std::move(contract);
@@ -225,9 +228,12 @@ Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions 
 Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions options,
                                      std::function<void(const Item&)> handler) {
   if (!is_topic_pattern(pattern))
-    return Error{Errc::bad_name, "'" + std::string{pattern} +
-                                     "' is not a topic name or pattern: '+' must be a whole level, and '#' "
-                                     "must be the whole last level"};
+    return Error{Errc::bad_name,
+                 "'" + std::string{pattern} +
+                     "' is not a topic name or pattern: it needs 1 to 16 non-empty levels and at "
+                     "most 255 bytes of UTF-8 without control characters; '+' must be a whole level, and '#' "
+                     "must be the whole last level"};
+  if (const auto distinct = check_no_lookalike(*this, pattern); !distinct) return distinct.error();
   std::optional<EventFilter> filter;
   if (!options.where.empty()) {
     auto predicate = Predicate::parse(options.where);
@@ -243,8 +249,9 @@ Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions 
     return Error{Errc::not_allowed,
                  "an optimistic subscription needs an exact topic name, the topic's own order and "
                  "WhenFull::lag, and cannot use history, a durable name or show_filtered"};
-  if (options.durable.size() > 255)
-    return Error{Errc::bad_name, "the name of a durable subscription must have at most 255 bytes"};
+  if (options.durable.size() > 255 || !is_utf8(options.durable))
+    return Error{Errc::bad_name,
+                 "the name of a durable subscription must be UTF-8 without NUL, of at most 255 bytes"};
   const bool polled = !handler;
   const auto state =
       std::make_shared<SubscriptionState>(std::string{pattern}, std::move(options), std::move(handler));

@@ -19,9 +19,9 @@ namespace {
 
 constexpr std::size_t key_bytes_max = 255;
 
-Error too_large(const std::string& what, std::size_t bytes, std::size_t bytes_max) {
+Error too_large(const std::string& what, std::size_t bytes, std::size_t bytes_max, const char* setting = "") {
   return {Errc::too_large, what + " has " + std::to_string(bytes) + " bytes, at most " +
-                               std::to_string(bytes_max) + " are allowed"};
+                               std::to_string(bytes_max) + " are allowed" + setting};
 }
 
 // What this version's contracts do not offer is refused, never weakened.
@@ -76,10 +76,12 @@ std::optional<Error> encode(const TopicHandle& topic, const PublishOptions& opti
   if (!options.attributes.empty()) {
     const auto size = wire::encode_attributes(options.attributes, room.attributes);
     if (!size)
-      return Error{size.error(), size.error() == Errc::bad_name
-                                     ? "attribute names must be unique, non-empty UTF-8 without NUL"
-                                     : "the attributes exceed a limit: 32 attributes, 64 bytes per name, 1 "
-                                       "KiB per string, 8 KiB in total"};
+      return Error{
+          size.error(),
+          size.error() == Errc::bad_name
+              ? "attribute names must be unique, non-empty UTF-8 without NUL, and strings UTF-8 without NUL"
+              : "the attributes exceed a limit: 32 attributes, 64 bytes per name, 1 "
+                "KiB per string, 8 KiB in total"};
     event.attributes = Bytes{room.attributes}.first(*size);
   }
   const std::string_view own_name = topic.own_name();
@@ -116,7 +118,9 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
   if (handle->gone) return Error{Errc::closed, handle->name + " is closed for publishing"};
   if (handle->name.ends_with('#'))
     return Error{Errc::bad_name, handle->name + " is a prefix topic: publish to a name under it"};
-  if (payload.size() > peer.payload_max) return too_large("the payload", payload.size(), peer.payload_max);
+  if (payload.size() > peer.payload_max)
+    return too_large("the payload", payload.size(), peer.payload_max, " (limits.payload_max)");
+  if (options.ttl < Duration{0}) return Error{Errc::bad_config, "the time to live must not be negative"};
   if (auto error = not_offered(options, handle->contract(), handle->replicas)) return std::move(*error);
   const bool total = wire::is_total(handle->contract().order);
   const bool decided = wire::is_decided(handle->contract());
@@ -133,6 +137,10 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
   if (auto error = encode(*handle, options, room, target, event)) return std::move(*error);
 
   const std::size_t size = wire::BatchBuilder::event_bytes(event);
+  // A peer sends its own events from the cache. One that does not fit would hold up its stream.
+  if (size + wire::batch_header_bytes > peer.cache_bytes_max)
+    return too_large("the event", size + wire::batch_header_bytes, peer.cache_bytes_max,
+                     " (limits.cache_bytes_max; by default a quarter of memory_max)");
   OutboxHub& hub = *peer.outboxes;
   if (hub.closed()) return Error{Errc::closed, "the peer is closed"};
   bool reserved = hub.reserve(size);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/config/settings.hpp"
 
+#include "node/util/nearest.hpp"
 #include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/wire/attributes.hpp"
 
 #include <algorithm>
 #include <limits>
-#include <numeric>
 
 namespace boato {
 namespace {
@@ -153,26 +153,6 @@ constexpr Key keys[]{
 constexpr std::string_view other_keys[]{"network.name", "network.key_file", "network.listen", "network.join",
                                         "network.advertise"};
 
-std::size_t distance(std::string_view a, std::string_view b) {
-  std::vector<std::size_t> row(b.size() + 1);
-  std::iota(row.begin(), row.end(), std::size_t{0});
-  for (std::size_t i = 1; i <= a.size(); ++i) {
-    std::size_t diagonal = row[0]++;
-    for (std::size_t j = 1; j <= b.size(); ++j) {
-      const std::size_t replaced = diagonal + (a[i - 1] == b[j - 1] ? 0 : 1);
-      diagonal = row[j];
-      row[j] = std::min({replaced, row[j] + 1, row[j - 1] + 1});
-    }
-  }
-  return row.back();
-}
-
-std::string nearest(std::string_view name) {
-  const auto names = setting_names();
-  return *std::ranges::min_element(names, {},
-                                   [&](const std::string& known) { return distance(name, known); });
-}
-
 // An item may be a list itself, as the ready line prints it.
 std::vector<std::string> split_all(const std::vector<std::string>& lists) {
   std::vector<std::string> items;
@@ -187,10 +167,9 @@ std::vector<std::string> split_all(const std::vector<std::string>& lists) {
 Result<void> apply(Settings& settings, Options& options, const std::string& name, const std::string& value) {
   if (const auto* at = std::ranges::find(keys, std::string_view{name}, &Key::name); at != std::end(keys)) {
     if (at->set(settings, value)) return {};
-    return Error{
-        Errc::bad_config,
-        name + " = '" + value +
-            "' is not a valid value: durations need a unit (10ms, 5s, 2h), sizes may have one (64MiB)"};
+    return Error{Errc::bad_config, name + " = '" + value +
+                                       "' is not a valid value, or is out of range: durations need a unit "
+                                       "(10ms, 5s, 2h), sizes may have one (64MiB)"};
   }
   if (name == "network.name") {
     options.network = value;
@@ -207,10 +186,41 @@ Result<void> apply(Settings& settings, Options& options, const std::string& name
       settings.advertise.push_back(*endpoint);
     }
   } else {
-    return Error{Errc::bad_config,
-                 "there is no key '" + name + "'; the nearest one is '" + nearest(name) + "'"};
+    return Error{Errc::bad_config, "there is no key '" + name + "'" + did_you_mean(name, setting_names())};
   }
   return {};
+}
+
+// A peer cannot work if one of these limits is 0.
+Result<void> check_positive(const Settings& settings) {
+  const MembershipConfig& membership = settings.core.membership;
+  const std::initializer_list<std::pair<const char*, std::size_t>> limits{
+      {"limits.active_target", membership.active_target},
+      {"limits.active_min", membership.active_min},
+      {"limits.active_max", membership.active_max},
+      {"limits.dials_per_s", settings.core.dialer.fresh_per_second},
+      {"limits.strangers_max", settings.admission.strangers_max},
+      {"limits.read_bytes_max", settings.read_bytes_max}};
+  for (const auto& [name, value] : limits)
+    if (value == 0) return Error{Errc::bad_config, std::string{name} + " must not be 0"};
+  return {};
+}
+
+// Sets the figures that have no key of their own, in the proportion of their defaults.
+void derive_limits(Settings& settings) {
+  const auto burst = [](double rate) { return rate > 0 ? std::max(1.0, 2 * rate) : 0; };
+  settings.admission.handshakes_burst = burst(settings.admission.handshakes_per_s);
+  settings.admission.address_handshakes_burst = burst(settings.admission.address_handshakes_per_s);
+  MembershipConfig& membership = settings.core.membership;
+  membership.active_seed_max = membership.active_max + membership.active_max / 3;
+  membership.active_target = std::min(membership.active_target, membership.active_max);
+  settings.core.relay.relayed_links_max = settings.links_max;
+}
+
+// The operating system would end a path at its first NUL.
+Result<void> check_paths(const Options& options) {
+  if ((options.data_dir + options.network_key_file).find('\0') == std::string::npos) return {};
+  return Error{Errc::bad_config, "data_dir and network_key_file must not contain NUL"};
 }
 
 }  // namespace
@@ -237,11 +247,13 @@ Result<Settings> read_settings(Options& options) {
     return Error{Errc::bad_config, "memory_max must be at least 16 MiB"};
   if (settings.core.payload_max > wire::payload_bytes_limit)
     return Error{Errc::bad_config, "limits.payload_max must be at most 16MiB"};
+  if (auto checked = check_positive(settings); !checked) return checked.error();
+  if (auto checked = check_paths(options); !checked) return checked.error();
   SuccessionConfig& succession = settings.core.replication.succession;
   succession.look_every = std::min(
       succession.look_every, std::max<Duration>(std::min(succession.replace_after, succession.grow_after) / 4,
                                                 std::chrono::milliseconds{100}));
-  settings.core.relay.relayed_links_max = settings.links_max;
+  derive_limits(settings);
   // Links and multicast carry every legal event, or one event would block its stream. The peer's own limit
   // applies when it publishes and delivers.
   settings.core.multicast.payload_max = wire::payload_bytes_limit;

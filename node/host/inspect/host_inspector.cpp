@@ -69,54 +69,63 @@ void HostInspector::close() {
   surveys_.clear();
 }
 
+TopicInfo HostInspector::describe(const TopicRecord& named, const TopicRecord* carrier,
+                                  const std::optional<TopicView>& view) const {
+  TopicInfo info;
+  info.name = named.name;
+  info.contract = named.contract;
+  if (!carrier) return info;
+  info.contract = carrier->contract;
+  if (carrier != &named) info.contract.domain = carrier->name;
+  const auto voters = carrier->replicas.voters();
+  info.replicas.assign(voters.begin(), voters.end());
+  if (!view) return info;
+  info.reachable = static_cast<std::uint32_t>(view->replicas_reachable);
+  info.keeps = view->keeps;
+  info.kept = view->kept_events;
+  for (const CursorView& cursor : view->cursors)
+    info.cursors.push_back({cursor.name, cursor.owner, cursor.behind});
+  info.open = true;
+  info.ready = view->ready;
+  info.members = view->members;
+  info.receivers = view->receivers;
+  info.mesh = view->mesh;
+  info.streams = view->streams;
+  info.received = view->received;
+  info.held = view->held_events;
+  info.held_for_causes = view->held_for_causes;
+  for (const WaitingView& waiting : view->waiting) info.waiting.push_back(to_info(waiting));
+  info.held_for_quorum = view->held_for_quorum;
+  info.delivered = view->delivered;
+  info.duplicates = view->duplicates;
+  info.lost = view->lost;
+  info.filtered = view->filtered;
+  info.selective = view->selective;
+  info.interest = view->interest;
+  info.local = subscriptions_.interests(carrier->tag, named.name);
+  if (view->order) info.order = to_order_info(*view->order);
+  return info;
+}
+
+std::optional<TopicInfo> HostInspector::topic(std::string_view name) const {
+  const TopicRecord* named = core_.directory().find(name);
+  if (!named) return std::nullopt;
+  const TopicRecord* carrier = core_.domains().carrier(name);
+  return describe(*named, carrier, carrier ? core_.topic(carrier->tag) : std::nullopt);
+}
+
 std::vector<TopicInfo> HostInspector::topics() const {
   std::vector<TopicInfo> out;
   // A domain can have thousands of topics, so its view is computed once and cached here.
   std::map<TopicTag, std::optional<TopicView>> domains;
   core_.directory().each([&](const TopicRecord& named) {
     if (core_.directory().find(named.name) != &named) return;  // an earlier life has the name
-    TopicInfo info;
-    info.name = named.name;
-    info.contract = named.contract;
     const TopicRecord* carrier = core_.domains().carrier(named.name);
-    if (!carrier) return out.push_back(std::move(info));
-    const TopicRecord& record = *carrier;
-    info.contract = record.contract;
-    if (carrier != &named) info.contract.domain = record.name;
-    const auto voters = record.replicas.voters();
-    info.replicas.assign(voters.begin(), voters.end());
-    std::optional<TopicView> own;
-    if (!core_.domains().has(record.name))
-      own = core_.topic(record.tag);
-    else if (!domains.contains(record.tag))
-      domains.emplace(record.tag, core_.topic(record.tag));
-    if (const auto& view = own ? own : domains[record.tag]) {
-      info.reachable = static_cast<std::uint32_t>(view->replicas_reachable);
-      info.keeps = view->keeps;
-      info.kept = view->kept_events;
-      for (const CursorView& cursor : view->cursors)
-        info.cursors.push_back({cursor.name, cursor.owner, cursor.behind});
-      info.open = true;
-      info.ready = view->ready;
-      info.members = view->members;
-      info.receivers = view->receivers;
-      info.mesh = view->mesh;
-      info.streams = view->streams;
-      info.received = view->received;
-      info.held = view->held_events;
-      info.held_for_causes = view->held_for_causes;
-      for (const WaitingView& waiting : view->waiting) info.waiting.push_back(to_info(waiting));
-      info.held_for_quorum = view->held_for_quorum;
-      info.delivered = view->delivered;
-      info.duplicates = view->duplicates;
-      info.lost = view->lost;
-      info.filtered = view->filtered;
-      info.selective = view->selective;
-      info.interest = view->interest;
-      info.local = subscriptions_.interests(record.tag, named.name);
-      if (view->order) info.order = to_order_info(*view->order);
-    }
-    out.push_back(std::move(info));
+    if (!carrier) return out.push_back(describe(named, carrier, std::nullopt));
+    if (!core_.domains().has(carrier->name))
+      return out.push_back(describe(named, carrier, core_.topic(carrier->tag)));
+    if (!domains.contains(carrier->tag)) domains.emplace(carrier->tag, core_.topic(carrier->tag));
+    out.push_back(describe(named, carrier, domains[carrier->tag]));
   });
   std::ranges::sort(out, {}, &TopicInfo::name);
   return out;

@@ -13,6 +13,8 @@
 #include <array>
 #include <cstdint>
 #include <memory>
+#include <optional>
+#include <string_view>
 #include <vector>
 
 namespace boato {
@@ -36,6 +38,7 @@ class HostInspector {
 
   [[nodiscard]] Topology topology();
   [[nodiscard]] std::vector<TopicInfo> topics() const;
+  [[nodiscard]] std::optional<TopicInfo> topic(std::string_view name) const;
   [[nodiscard]] std::vector<Metric> metrics() const;
   [[nodiscard]] std::vector<Dropped> drops() const;
 
@@ -50,6 +53,9 @@ class HostInspector {
   void close();
 
  private:
+  // `view` is that of the topic's carrier, if it is open.
+  [[nodiscard]] TopicInfo describe(const TopicRecord& named, const TopicRecord* carrier,
+                                   const std::optional<TopicView>& view) const;
   void add_topic_metrics(std::vector<Metric>& out) const;
 
   const PeerCommon& common_;

@@ -125,7 +125,8 @@ void Network::on_poll(void* owner, int status, int events) {
 void Network::on_readable(Time now, Connection& c) {
   const Sink sink{*this, c, now};
   for (std::size_t read = 0; read < parts_.settings->read_bytes_max;) {
-    const auto n = ::recv(c.socket.fd(), in_.data(), in_.size(), 0);
+    const std::size_t room = std::min(in_.size(), parts_.settings->read_bytes_max - read);
+    const auto n = ::recv(c.socket.fd(), in_.data(), room, 0);
     if (n < 0 && errno == EINTR) continue;
     if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) return;
     if (n < 0) return gone(now, c, CloseReason::cut, "connection lost");
@@ -147,7 +148,7 @@ void Network::on_readable(Time now, Connection& c) {
         return finish_check(now, c);
       mark(c);
     }
-    if (static_cast<std::size_t>(n) < in_.size()) return;  // dry, most likely: asking again costs a call
+    if (static_cast<std::size_t>(n) < room) return;  // dry, most likely: asking again costs a call
   }
 }
 

@@ -16,6 +16,7 @@
 namespace boato {
 namespace {
 
+constexpr const char* unusable_path = "a file name must not be empty or contain NUL";
 constexpr std::string_view magic = "boato-topic-1\n", magic_of_any_version = "boato-topic-";
 constexpr std::size_t block_bytes = std::size_t{1} << 20;  // hashed and written at a time
 constexpr std::size_t file_batch_bytes_max = wire::payload_bytes_limit + block_bytes;
@@ -83,6 +84,7 @@ Digest TopicFileDigest::finish() {
 }
 
 Result<std::string> export_target(const std::string& path) {
+  if (path.empty() || path.find('\0') != std::string::npos) return Error{Errc::bad_config, unusable_path};
   std::error_code error;
   if (!std::filesystem::exists(std::filesystem::symlink_status(path, error))) return path;
   const std::string target = std::filesystem::canonical(path, error);
@@ -138,6 +140,7 @@ Result<void> TopicFileWriter::finish() {
 }
 
 Result<TopicFileHead> read_topic_file(const std::string& path, const OnFileBatch& on_batch) {
+  if (path.empty() || path.find('\0') != std::string::npos) return Error{Errc::bad_config, unusable_path};
   std::error_code error;
   if (!std::filesystem::is_regular_file(path, error))
     return wrong(path, "cannot be read: " + (error ? error.message() : "it is not a regular file"));

@@ -28,6 +28,7 @@ struct PeerCommon {
   std::string name;
   std::vector<std::string> addresses;
   std::size_t payload_max = wire::payload_bytes_max;
+  std::size_t cache_bytes_max = SIZE_MAX;
   std::size_t subscriptions_max = SIZE_MAX;
   Inbox inbox;
   std::shared_ptr<OutboxHub> outboxes;

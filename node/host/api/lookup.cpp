@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/api/lookup.hpp"
+
+#include "node/host/api/peer_impl.hpp"
+#include "node/util/unicode.hpp"
+#include "overlay/base/prefix.hpp"
+#include "overlay/base/text.hpp"
+
+#include <string>
+
+namespace boato {
+namespace {
+
+bool matches_known_topic(const PeerCore& core, std::string_view pattern) {
+  if (!has_wildcard(pattern)) return core.directory().find(pattern) || core.domains().prefix_of(pattern);
+  bool matches = false;
+  core.directory().each([&](const TopicRecord& topic) { matches |= pattern_reaches(pattern, topic.name); });
+  return matches;
+}
+
+}  // namespace
+
+std::optional<TopicInfo> find_topic(const Peer& peer, std::string_view name) {
+  const PeerImpl& impl = PeerAccess::impl(peer);
+  return impl.common->inbox.call([&] { return impl.host->inspector().topic(name); }).value_or(std::nullopt);
+}
+
+Result<void> check_no_lookalike(const Peer& peer, std::string_view pattern) {
+  const PeerImpl& impl = PeerAccess::impl(peer);
+  for (const std::string& other : {composed(pattern), decomposed(pattern)}) {
+    const auto only_other_is_known = [&] {
+      return matches_known_topic(impl.host->core(), other) &&
+             !matches_known_topic(impl.host->core(), pattern);
+    };
+    if (other == pattern || !impl.common->inbox.call(only_other_is_known).value_or(false)) continue;
+    const char* form = other == composed(pattern) ? "composed form (NFC)" : "decomposed form (NFD)";
+    return Error{Errc::bad_name, "'" + std::string{pattern} + "' would be another topic than the existing '" +
+                                     other + "', which is in Unicode's " + form + ": use that form"};
+  }
+  return {};
+}
+
+}  // namespace boato

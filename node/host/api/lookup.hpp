@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+// Questions about one name in a peer's topic directory. They do not ask other peers.
+#pragma once
+
+#include <boato/peer.hpp>
+
+#include <optional>
+#include <string_view>
+
+namespace boato {
+
+// The entry of Peer::topics() that has this name, without the cost of the whole list.
+[[nodiscard]] std::optional<TopicInfo> find_topic(const Peer& peer, std::string_view name);
+
+// Refuses a name or pattern that matches no known topic while its composed (NFC) or decomposed (NFD) form
+// does. The two forms look the same, but would be different topics. Errors: bad_name.
+[[nodiscard]] Result<void> check_no_lookalike(const Peer& peer, std::string_view pattern);
+
+}  // namespace boato
