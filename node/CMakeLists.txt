@@ -125,6 +125,7 @@ set(program_sources
   config/config.cpp
   config/config_file.cpp
   config/config_table.cpp
+  config/config_text.cpp
   format/contract_json.cpp
   format/event_format.cpp
   format/event_reader.cpp
@@ -147,7 +148,6 @@ set(program_sources
   server/serve.cpp
   server/session.cpp
   server/topic_lookup.cpp
-  util/json.cpp
   util/log.cpp
   util/signals.cpp
   util/text.cpp
@@ -190,13 +190,27 @@ if(program_sources AND TARGET boato_host)
   find_package(nlohmann_json REQUIRED)
   find_package(tomlplusplus REQUIRED)
   pkg_check_modules(microhttpd REQUIRED IMPORTED_TARGET libmicrohttpd>=0.9.75)
-  add_executable(boato_node ${program_sources})
-  set_target_properties(boato_node PROPERTIES OUTPUT_NAME boato)
-  target_include_directories(boato_node PRIVATE ${PROJECT_SOURCE_DIR})
-  target_link_libraries(boato_node PRIVATE boato_host boato_store boato_warnings CLI11::CLI11 spdlog::spdlog
+  add_library(boato_program_needs INTERFACE)
+  target_include_directories(boato_program_needs INTERFACE ${PROJECT_SOURCE_DIR})
+  target_link_libraries(boato_program_needs INTERFACE boato_host boato_store boato_warnings CLI11::CLI11 spdlog::spdlog
     nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus PkgConfig::microhttpd PkgConfig::sodium)
   # The package has the parser as a shared library; its header compiles all of it unless told so.
-  target_compile_definitions(boato_node PRIVATE TOML_HEADER_ONLY=0)
+  target_compile_definitions(boato_program_needs INTERFACE TOML_HEADER_ONLY=0)
+endif()
+
+if(BOATO_BUILD_FUZZ AND TARGET boato_program_needs)
+  # The fuzz targets have their own main(), and need the program without its command line.
+  list(FILTER program_sources INCLUDE REGEX "^(config|format|server|util)/|config_check")
+  add_library(boato_program STATIC ${program_sources})
+  target_link_libraries(boato_program PUBLIC boato_program_needs)
+  boato_unity(boato_program)
+  boato_unit(boato_program node_server commands)
+  boato_unit(boato_program node_format config util)
+  boato_quick_sanitize(boato_program -O0)
+elseif(TARGET boato_program_needs)
+  add_executable(boato_node ${program_sources})
+  set_target_properties(boato_node PROPERTIES OUTPUT_NAME boato)
+  target_link_libraries(boato_node PRIVATE boato_program_needs)
   boato_unity(boato_node)
   # Every unit instantiates the JSON library again, so the program has only three.
   boato_unit(boato_node node_server commands cli/store_rescue.cpp)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/argument_parser.hpp"
+#include "node/cli/literal_words.hpp"
 #include "node/format/contract_json.hpp"
 #include "node/format/item_json.hpp"
 #include "node/format/predicate_report.hpp"
@@ -10,6 +11,8 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
+#include <set>
 
 namespace boato {
 
@@ -20,13 +23,17 @@ bool ArgumentParser::given_empty(const char* option, const std::string& text) co
 
 // These words travel as JSON strings, which cannot hold other bytes.
 Result<void> ArgumentParser::check_texts() const {
-  std::vector<std::pair<const char*, std::string>> texts{
-      {"the topic", args_.pub.topic},      {"the key", args_.pub.key},
-      {"the type", args_.pub.type},        {"--to", args_.pub.to},
-      {"--durable", args_.sub.durable},    {"the topic", args_.topic.name},
-      {"the file name", args_.topic.file}, {"the cursor", args_.topic.cursor},
-      {"--from", args_.topic.survivor},    {"the domain", domain_},
-      {"the topic", args_.look.topic},     {"the topic", args_.trace.topic}};
+  std::vector<std::pair<const char*, std::string>> texts{{"the topic", args_.pub.topic},
+                                                         {"the key", args_.pub.key},
+                                                         {"the type", args_.pub.type},
+                                                         {"--to", args_.pub.to},
+                                                         {"--durable", args_.sub.durable},
+                                                         {"the topic", args_.topic.name},
+                                                         {"the cursor", args_.topic.cursor},
+                                                         {"--from", args_.topic.survivor},
+                                                         {"the domain", domain_},
+                                                         {"the topic", args_.look.topic},
+                                                         {"the topic", args_.trace.topic}};
   for (const std::string& pattern : args_.sub.patterns) texts.emplace_back("the pattern", pattern);
   if (args_.topo.action == "tree")
     for (const std::string& topic : args_.topo.files) texts.emplace_back("the topic", topic);
@@ -34,6 +41,24 @@ Result<void> ArgumentParser::check_texts() const {
     if (!is_text(text))
       return Error{Errc::bad_config, std::string{what} + " '" + printable(text) + "' is not UTF-8"};
   return {};
+}
+
+void ArgumentParser::warn_of_ignored_values() {
+  // An empty key, type or format is a value like any other. finish_pub() and finish_sub() refuse the others.
+  constexpr std::array<std::string_view, 8> handled{"--key", "--type",          "--format", "--to",
+                                                    "--any", "--where-members", "--where",  "--durable"};
+  for (const CLI::Option* option : all_options(app_))
+    if (option->nonpositional() && option->get_items_expected_max() == 1 && option->count() > 0 &&
+        option->results().front().empty() && std::ranges::count(handled, option->get_name()) == 0)
+      args_.warnings.push_back(option->get_name() + " is empty and has no effect");
+  for (const auto* attributes : {&pub_attributes_, &node_attributes_, &set_attributes_}) {
+    std::set<std::string> names;
+    for (const std::string& text : *attributes)
+      if (const auto [name, added] = names.insert(text.substr(0, text.find_first_of(":="))); !added)
+        args_.warnings.push_back("attribute " + printable(*name) + " is given again: the last value counts");
+  }
+  if (args_.pub.ttl == Duration{0})
+    args_.warnings.emplace_back("--ttl 0 means that the event does not expire");
 }
 
 Result<void> ArgumentParser::finish_pub() {
@@ -135,6 +160,16 @@ Result<void> ArgumentParser::finish_topic() {
     if (!within) return Error{Errc::bad_config, "-W needs a duration with a unit, such as 10m"};
     args_.topic.within = bounded(*within);
   }
+  if (args_.topic.action == "export" || args_.topic.action == "import") {
+    // The node has another working folder.
+    std::error_code error;
+    args_.topic.file = std::filesystem::absolute(args_.topic.file, error);
+    if (error) return Error{Errc::bad_config, "FILE is empty, or the working folder no longer exists"};
+    if (!is_text(args_.topic.file))
+      return Error{Errc::bad_config, "the path '" + printable(args_.topic.file) + "' is not UTF-8"};
+  }
+  if (args_.topic.action == "forget" && args_.topic.cursor.empty())
+    return Error{Errc::bad_config, "CURSOR is empty: give the name of a durable subscription"};
   if (args_.topic.action == "update" && replicas_.empty() && retain_.empty())
     return Error{Errc::bad_config, "topic update needs --retain or --replicas"};
   if (args_.topic.action != "create" && args_.topic.action != "update") return {};
@@ -211,7 +246,7 @@ std::optional<Exit> ArgumentParser::finish() {
     const std::string& action = args_.topo.action;
     const std::size_t files = action == "diff" ? 2 : action == "tree" ? 1 : 0;
     const bool of_tree = !args_.topo.publisher.empty() || !args_.topo.svg.empty();
-    if (args_.topo.files.size() != files) {
+    if (args_.topo.files.size() != files || (action == "tree" && args_.topo.files.front().empty())) {
       checked = Error{Errc::bad_config,
                       action == "diff"   ? "topo diff needs two files written by 'boato topo json'"
                       : action == "tree" ? "topo tree needs one topic, such as: boato topo tree hello/world"
@@ -231,6 +266,8 @@ std::optional<Exit> ArgumentParser::finish() {
     }
   }
   if (!checked) return refuse(exit_for(checked.error().code), checked.error().code, checked.error().detail);
+
+  warn_of_ignored_values();
 
   auto& flags = args_.sources.flags;
   if (!name_.empty()) flags.push_back({"node.name", {{name_}, "--name"}});

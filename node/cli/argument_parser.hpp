@@ -40,6 +40,7 @@ class ArgumentParser {
   std::optional<Exit> finish();  // reads texts into values; an exit if one is wrong
   [[nodiscard]] bool given_empty(const char* option, const std::string& text) const;
   [[nodiscard]] Result<void> check_texts() const;
+  void warn_of_ignored_values();
   Result<void> finish_pub();
   Result<void> finish_set();
   Result<void> finish_sub();

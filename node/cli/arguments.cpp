@@ -156,7 +156,8 @@ void ArgumentParser::add_sub() {
       ->type_name("PREDICATE");
   app->add_flag("--show-filtered", args_.sub.show_filtered,
                 "report events that do not match the predicate as gaps");
-  add_number(app, "-C,--count", args_.sub.count, "exit after COUNT events")->type_name("COUNT");
+  add_number(app, "-C,--count", args_.sub.count, "exit after COUNT events; 0 means no limit")
+      ->type_name("COUNT");
   app->add_option("-W,--within", sub_within_,
                   "exit after this time; exit code 6 if the count was not reached")
       ->type_name("TIME");

@@ -4,6 +4,7 @@
 #include "node/format/item_json.hpp"
 #include "node/server/control_path.hpp"
 #include "node/server/serve.hpp"
+#include "node/util/join_texts.hpp"
 #include "node/util/text.hpp"
 
 #include <poll.h>
@@ -16,12 +17,6 @@
 
 namespace boato {
 namespace {
-
-std::string join_words(const std::vector<std::string>& words) {
-  std::string text;
-  for (const std::string& word : words) text += (text.empty() ? "" : ", ") + word;
-  return text;
-}
 
 int poll_timeout(ClientTime until) {
   if (until == ClientTime::max()) return -1;
@@ -72,7 +67,7 @@ Result<void> Client::become_guest(const Config& config, const std::vector<std::s
     if (joined) break;
     if (const int signal = signals_.take(); signal != 0) ::_exit(code(exit_after(signal)));
     if (std::chrono::steady_clock::now() < until) continue;
-    std::string detail = "cannot join through " + join_words(join) + " within 5 s";
+    std::string detail = "cannot join through " + join_texts(join, ", ") + " within 5 s";
     if (!joined.error().detail.empty()) detail += " (" + joined.error().detail + ")";
     return Error{Errc::unreachable,
                  detail + ": check that 'boato node' runs there with the same network name and key"};

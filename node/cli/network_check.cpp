@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/network_check.hpp"
 
+#include "node/util/join_texts.hpp"
+
 #include <string>
 
 namespace boato {
@@ -8,10 +10,9 @@ namespace {
 
 // The strings of a list, each cut to `width` characters.
 std::string comma_list(const Json& list, std::size_t width = std::string::npos) {
-  std::string text;
-  for (const Json& item : list)
-    if (item.is_string()) text += (text.empty() ? "" : ", ") + item.get<std::string>().substr(0, width);
-  return text;
+  return join_texts(list, ", ", [&](const Json& item) {
+    return item.is_string() ? item.get<std::string>().substr(0, width) : std::string{};
+  });
 }
 
 std::string peer_list(const Json& ids) {

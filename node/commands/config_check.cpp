@@ -4,10 +4,9 @@
 #include "node/format/item_json.hpp"
 #include "node/host/api/validation.hpp"
 #include "node/server/control_path.hpp"
+#include "node/server/domain_contract.hpp"
+#include "node/server/metrics_server.hpp"
 #include "node/util/text.hpp"
-#include "node/util/units.hpp"
-
-#include <arpa/inet.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -16,17 +15,31 @@
 namespace boato {
 namespace {
 
-bool is_http_address(std::string text) {
-  if (parse_count(text)) text.insert(0, "127.0.0.1:");
-  const std::size_t colon = text.rfind(':');
-  if (colon == std::string::npos) return false;
-  // The server also takes an IPv6 address without brackets, and with a zone.
-  std::string host = text.substr(0, std::min(colon, text.find('%')));
-  std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
-  const auto port = parse_count(text.substr(colon + 1));
-  in6_addr address{};
-  const int family = host.find(':') == std::string::npos ? AF_INET : AF_INET6;
-  return ::inet_pton(family, host.c_str(), &address) == 1 && port && *port <= 65535;
+// The part of the path that exists and is not a folder, or nothing.
+std::string obstacle_in(std::filesystem::path path) {
+  std::error_code ignored;
+  while (path.has_relative_path() && !std::filesystem::exists(path, ignored)) path = path.parent_path();
+  return std::filesystem::is_directory(path, ignored) ? "" : path.string();
+}
+
+// What a node would refuse in a topic of its configuration, even without other peers.
+Result<void> check_topic(const Config& config, const std::string& name, const Config::Declared& declared) {
+  if (auto checked = check_declaration(name, declared.contract); !checked) return checked;
+  const std::string& domain_name = declared.contract.domain;
+  if (name == "boato/all" && config.flag("node.broadcast") && declared.contract != Contract{})
+    return Error{Errc::bad_config, "node.broadcast needs boato/all with the default contract"};
+  const auto domain = config.topics().find(domain_name);
+  if (domain_name.empty() || domain == config.topics().end()) return {};
+  const Config::Declared& carrier = domain->second;
+  if (!carrier.contract.domain.empty())
+    return Error{Errc::bad_config, printable(domain_name) +
+                                       " cannot be a domain, because it belongs to the domain " +
+                                       printable(carrier.contract.domain)};
+  // The domain may exist with the default retention of release 0.1.0.
+  const auto agreed =
+      contract_for(name, declared.fields, with_default_retention(carrier.contract, carrier.fields));
+  if (agreed || contract_for(name, declared.fields, carrier.contract)) return {};
+  return agreed.error();
 }
 
 std::optional<Error> first_fault(const Config& config) {
@@ -36,13 +49,10 @@ std::optional<Error> first_fault(const Config& config) {
                  "a node name must have at most 64 letters, digits, '.', '_' or '-' and must not start with "
                  "'.': got '" +
                      printable(name) + "'"};
-  std::error_code ignored;
-  const std::string& folder = config.text("node.data_dir");
-  if (std::filesystem::exists(folder, ignored) && !std::filesystem::is_directory(folder, ignored))
-    return Error{Errc::bad_config, "node.data_dir: " + printable(folder) + " is not a folder"};
-  if (const std::string& http = config.text("http.listen"); !http.empty() && !is_http_address(http))
-    return Error{Errc::bad_config,
-                 "http.listen must be a port, or an IP address and a port, not '" + printable(http) + "'"};
+  if (const std::string obstacle = obstacle_in(config.text("node.data_dir")); !obstacle.empty())
+    return Error{Errc::bad_config, "node.data_dir: " + printable(obstacle) + " is not a folder"};
+  if (const std::string& http = config.text("http.listen"); !http.empty())
+    if (const auto address = parse_http_address(http); !address) return address.error();
   AttributeSet attributes;
   const auto checked = check_options(config.options(attributes));
   return checked ? std::nullopt : std::optional{checked.error()};
@@ -66,8 +76,14 @@ std::vector<Error> find_config_faults(Config config) {
     config = config.without(*cause);
   }
   for (const auto& [name, declared] : config.topics())
-    if (const auto checked = check_declaration(name, declared.contract); !checked)
+    if (const auto checked = check_topic(config, name, declared); !checked)
       faults.emplace_back(checked.error().code, declared.origin + ": " + checked.error().detail);
+  // Each topic outside a domain takes a place.
+  std::uint64_t room = config.number("limits.topics_max");
+  for (const auto& [name, declared] : config.topics())
+    if (declared.contract.domain.empty() && room-- == 0)
+      faults.emplace_back(Errc::too_large,
+                          declared.origin + ": there are more topics than limits.topics_max allows");
   return faults;
 }
 

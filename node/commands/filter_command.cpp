@@ -2,6 +2,7 @@
 #include "node/commands/commands.hpp"
 #include "node/format/event_reader.hpp"
 #include "node/format/predicate_report.hpp"
+#include "node/util/join_texts.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
 
@@ -31,8 +32,7 @@ void describe(const Predicate& predicate, Report& report) {
                                         {"depth", program.depth()},
                                         {"index", index}}));
   }
-  std::string reads;
-  for (const std::string& name : names_in(predicate)) reads += (reads.empty() ? "" : ", ") + name;
+  const std::string reads = join_texts(names_in(predicate), ", ");
   report.out.line("canonical  " + printable(predicate.text()));
   report.out.line("reads      " + (reads.empty() ? "nothing" : printable(reads)));
   report.out.line("cost       " + std::to_string(predicate.cost()) + " ns in the worst case, limit " +

@@ -11,10 +11,14 @@
 #include "node/server/hub.hpp"
 #include "node/server/metrics_server.hpp"
 #include "node/server/node_status.hpp"
+#include "node/util/join_texts.hpp"
 #include "node/util/log.hpp"
 #include "node/util/signals.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
+
+#include <malloc.h>
+#include <pthread.h>
 
 #include <fcntl.h>
 #include <poll.h>
@@ -36,12 +40,6 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::string_view topic_of_all = "boato/all";
 constexpr std::size_t broadcast_shown_max = 1000;
-
-std::string joined(const std::vector<std::string>& words) {
-  std::string text;
-  for (const std::string& word : words) text += (text.empty() ? "" : ",") + word;
-  return text;
-}
 
 class NodeRun {
  public:
@@ -132,7 +130,7 @@ std::optional<Exit> NodeRun::join(Signals& signals) {
     }
     if (Clock::now() < warn_at) continue;
     warn_at = Clock::now() + std::chrono::seconds{10};
-    std::string reason = "cannot join through " + joined(config_.list("network.join"));
+    std::string reason = "cannot join through " + join_texts(config_.list("network.join"), ",");
     if (!ready.error().detail.empty()) reason += " (" + ready.error().detail + ")";
     log_->line(
         "warn", "join.failed",
@@ -207,7 +205,7 @@ std::optional<Exit> NodeRun::hear_all() {
 }
 
 void NodeRun::say_ready() {
-  const std::string listen = joined(peer_->addresses()), id = to_text(peer_->id());
+  const std::string listen = join_texts(peer_->addresses(), ","), id = to_text(peer_->id());
   const std::string line = "ready name=" + peer_->name() + " id=" + id + " listen=" + listen +
                            " pid=" + std::to_string(::getpid());
   const Json object{{"t", "ready"},
@@ -242,17 +240,16 @@ void NodeRun::reload() {
                Json{{"reason", "reload failed, the configuration is unchanged: " + fresh.error().detail}});
     return;
   }
-  std::string changed, later;
+  std::vector<std::string> changed, later;
   for (const std::string& name : config_.differences(*fresh)) {
     const ConfigKey* key = find_config_key(name);
-    std::string& list = key != nullptr && key->reloads ? changed : later;
-    list += (list.empty() ? "" : ", ") + name;
+    (key != nullptr && key->reloads ? changed : later).push_back(name);
   }
   // What needs a restart stays as it was, so that the next reload still says so.
   config_.take_reloadable(*fresh);
   log_->configure(config_.text("log.level"), config_.text("log.format"));
-  Json fields{{"reason", changed.empty() ? "nothing changed" : "changed: " + changed}};
-  if (!later.empty()) fields["restart"] = later;
+  Json fields{{"reason", changed.empty() ? "nothing changed" : "changed: " + join_texts(changed, ", ")}};
+  if (!later.empty()) fields["restart"] = join_texts(later, ", ");
   log_->line(later.empty() ? "info" : "warn", "config.reload", fields);
 }
 
@@ -313,6 +310,20 @@ Exit NodeRun::run(Signals& signals) {
   }
 }
 
+// By default each thread reserves 8 MiB for its stack and 64 MiB for a heap of its own. A few clients would
+// use up a limited address space (ulimit -v).
+void fit_address_space() {
+  if (rlimit space{}; ::getrlimit(RLIMIT_AS, &space) != 0 || space.rlim_cur == RLIM_INFINITY) return;
+#ifdef M_ARENA_MAX
+  ::mallopt(M_ARENA_MAX, 1);
+#endif
+  pthread_attr_t threads{};
+  if (::pthread_attr_init(&threads) != 0) return;
+  ::pthread_attr_setstacksize(&threads, std::size_t{1} << 20);
+  ::pthread_setattr_default_np(&threads);
+  ::pthread_attr_destroy(&threads);
+}
+
 }  // namespace
 
 Exit run_node(const Arguments& arguments, const Config& config, Report& report) {
@@ -322,6 +333,7 @@ Exit run_node(const Arguments& arguments, const Config& config, Report& report) 
     files.rlim_cur = files.rlim_max;
     ::setrlimit(RLIMIT_NOFILE, &files);
   }
+  fit_address_space();
   return NodeRun{arguments, config, report}.run(signals);
 }
 

@@ -161,7 +161,7 @@ void Printer::on_ready(std::int64_t id) {
   if (arguments_.sub.ready) write_all(STDERR_FILENO, line);
   if (arguments_.sub.ready_fd >= 0) {
     write_all(arguments_.sub.ready_fd, line);
-    ::close(arguments_.sub.ready_fd);
+    if (arguments_.sub.ready_fd > STDERR_FILENO) ::close(arguments_.sub.ready_fd);
   }
 }
 

@@ -5,7 +5,6 @@
 #include "node/util/text.hpp"
 
 #include <algorithm>
-#include <filesystem>
 
 namespace boato {
 namespace {
@@ -113,7 +112,7 @@ Json topic_request(const TopicArguments& topic) {
   if (action == "recover")
     request.update(Json{{"recover", true}, {"from", topic.survivor}, {"force", topic.force}});
   if (action == "export" || action == "import") {
-    request["file"] = std::filesystem::absolute(topic.file).string();
+    request["file"] = topic.file;
     request["import"] = action == "import";
     request["within_us"] = static_cast<std::uint64_t>(topic.within.count());
   }

@@ -3,6 +3,7 @@
 
 #include "node/config/config_file.hpp"
 #include "node/format/item_json.hpp"
+#include "node/util/join_texts.hpp"
 #include "node/util/nearest.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
@@ -62,8 +63,8 @@ std::string fault(ConfigKind kind, const std::string& text) {
                  : "must be by-load, by-time or sticky";
     case ConfigKind::format: return text == "text" || text == "json" ? "" : "must be text or json";
     case ConfigKind::text:
+    case ConfigKind::list: return is_text(text) ? "" : "must be UTF-8";
     case ConfigKind::file:
-    case ConfigKind::list:
     case ConfigKind::attributes: return "";
   }
   return "";
@@ -137,6 +138,9 @@ Result<void> Config::put_named(std::string_view key, ConfigValue value) {
 
 Result<void> Config::put_topic_field(const std::string& topic, const std::string& field, const Json& value,
                                      const std::string& origin) {
+  if (!is_text(topic) || (value.is_string() && !is_text(value.get_ref<const std::string&>())))
+    return Error{Errc::bad_config,
+                 origin + ": a name or value in topics." + printable(topic) + " is not UTF-8"};
   Declared& declared = topics_[topic];
   if (declared.origin.empty()) declared.origin = origin;
   if (field.empty()) return {};
@@ -200,6 +204,9 @@ Result<void> Config::read_set(const std::string& text) {
   const std::string key = text.substr(0, equals), value = text.substr(equals + 1);
   if (key.compare(0, 7, "topics.") == 0) {
     const std::size_t dot = key.rfind('.');
+    if (dot == 6 && !value.empty() && value != "{}" && value != "true")
+      return Error{Errc::bad_config, "--set " + printable(key) + " names no field: write " + printable(key) +
+                                         ".order=total, for example"};
     std::string topic = dot > 6 ? key.substr(7, dot - 7) : key.substr(7);
     if (topic.size() > 1 && topic.front() == '"' && topic.back() == '"')
       topic = topic.substr(1, topic.size() - 2);
@@ -242,8 +249,7 @@ Options Config::options(AttributeSet& memory) const {
                         spec.key == "network.advertise" || spec.key == "network.relay" ||
                         spec.key == "network.discover";
     if (!passed || is_default(spec.key)) continue;
-    std::string joined;
-    for (const std::string& part : list(spec.key)) joined += (joined.empty() ? "" : ",") + part;
+    std::string joined = join_texts(list(spec.key), ",");
     if (spec.kind == ConfigKind::size && !joined.empty()) joined = std::to_string(number(spec.key));
     if (!joined.empty()) options.set.emplace_back(spec.key, joined);
   }

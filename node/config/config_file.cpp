@@ -7,6 +7,7 @@
 
 #include <toml++/toml.h>
 
+#include <algorithm>
 #include <cmath>
 #include <optional>
 
@@ -14,16 +15,44 @@ namespace boato {
 namespace {
 
 constexpr std::size_t config_bytes_max = std::size_t{4} << 20;
-constexpr std::size_t line_dots_max = 1024;
+constexpr std::size_t entry_dots_max = 1024;
+constexpr std::size_t configured_attributes_max =
+    1024;  // far above the real limit; insertion takes linear time
 
-// Each dot of a key nests a table, and the TOML library recurses over them without a limit. 0: there is none.
+// The position behind the TOML string that begins at `at`.
+std::size_t end_of_string(std::string_view text, std::size_t at) {
+  const char quote = text[at];
+  const std::string triple(3, quote);
+  const bool multi_line = text.substr(at).starts_with(triple);
+  for (at += multi_line ? 3 : 1; at < text.size(); ++at) {
+    if (multi_line && text.substr(at).starts_with(triple)) return text.find_first_not_of(quote, at);
+    if (!multi_line && (text[at] == quote || text[at] == '\n')) return at + 1;
+    if (quote == '"' && text[at] == '\\') ++at;
+  }
+  return std::string_view::npos;
+}
+
+// Each dot of a key nests a table, and the TOML library recurses over them without a limit. An entry can span
+// lines within brackets. Returns the line on which an entry gets too many dots, or 0.
 std::size_t line_with_deep_key(std::string_view text) {
-  std::size_t line = 1, dots = 0;
-  for (const char c : text) {
-    if (c == '\n') ++line, dots = 0;
-    if (c == '.' && ++dots > line_dots_max) return line;
+  std::size_t dots = 0, brackets = 0;
+  for (std::size_t at = 0; at < text.size();) {
+    const char c = text[at];
+    at = c == '"' || c == '\'' ? end_of_string(text, at) : c == '#' ? text.find('\n', at) : at + 1;
+    if (c == '[' || c == '{') ++brackets;
+    if ((c == ']' || c == '}') && brackets > 0) --brackets;
+    if (c == '\n' && brackets == 0) dots = 0;
+    if (c == '.' && ++dots > entry_dots_max)
+      return 1 + static_cast<std::size_t>(std::ranges::count(text.substr(0, at), '\n'));
   }
   return 0;
+}
+
+// Whether a number would not give back the text that was written for it, as 1.10 and 0x10 do.
+bool is_respelled(const toml::node& node, const std::string& text) {
+  const auto* integer = node.as_integer();
+  return node.is_number() && (node.source().end.column - node.source().begin.column != text.size() ||
+                              (integer != nullptr && integer->flags() != toml::value_flags::none));
 }
 
 std::string place(const std::string& path, const toml::source_position& at) {
@@ -60,14 +89,16 @@ Result<void> ConfigFile::read(const std::string& path, Config& into) {
   const auto content = read_file(path, config_bytes_max);
   if (!content) return Error{Errc::bad_config, "the configuration: " + content.error().detail};
   if (const std::size_t line = line_with_deep_key(*content); line > 0)
-    return Error{Errc::bad_config, path + ':' + std::to_string(line) + ":1: a line must not have more than " +
-                                       std::to_string(line_dots_max) + " dots"};
+    return Error{Errc::bad_config, path + ':' + std::to_string(line) +
+                                       ":1: the keys of one entry must not have more than " +
+                                       std::to_string(entry_dots_max) + " dots"};
+  if (content->starts_with("\xff\xfe") || content->starts_with("\xfe\xff"))
+    return Error{Errc::bad_config, path + ":1:1: the file has a UTF-16 byte order mark: save it as UTF-8"};
   toml::table root;
   try {
     root = toml::parse(*content, path);
   } catch (const toml::parse_error& error) {
-    return Error{Errc::bad_config,
-                 place(path, error.source().begin) + ": " + std::string{error.description()}};
+    return Error{Errc::bad_config, place(path, error.source().begin) + ": " + printable(error.description())};
   }
   const std::vector<std::string> known = config_key_names();
   static const std::vector<std::string> tables{"node",     "network", "http",     "log",
@@ -109,6 +140,8 @@ Result<void> ConfigFile::read(const std::string& path, Config& into) {
         const toml::table* attributes = node.as_table();
         if (attributes == nullptr)
           return Error{Errc::bad_config, at + ": " + name + " must be a table: { site = \"lab\" }"};
+        if (attributes->size() > configured_attributes_max)
+          return Error{Errc::bad_config, at + ": " + name + " has more than the limit of 32 attributes"};
         Json object = Json::object();
         for (const auto& [attribute, value] : *attributes) {
           const auto json = typed(value);
@@ -133,6 +166,9 @@ Result<void> ConfigFile::read(const std::string& path, Config& into) {
       } else {
         const auto text = plain_text(node);
         if (!text) return Error{Errc::bad_config, at + ": " + name + " has a value of the wrong type"};
+        if ((spec->kind == ConfigKind::text || spec->kind == ConfigKind::file) && is_respelled(node, *text))
+          return Error{Errc::bad_config,
+                       at + ": " + name + " would be read as " + *text + ": put it in quotes"};
         value.texts.push_back(*text);
       }
       const auto put = into.put(*spec, std::move(value));

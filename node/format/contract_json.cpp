@@ -9,6 +9,7 @@
 namespace boato {
 namespace {
 
+constexpr std::uint64_t default_disk_retention_bytes = std::uint64_t{10} << 30;
 constexpr std::array<std::string_view, 3> reliabilities{"unreliable", "reliable", "uniform"};
 constexpr std::array<std::string_view, 5> orders{"none", "fifo", "causal", "total", "total-causal"};
 constexpr std::array<std::string_view, 2> durabilities{"memory", "disk"};
@@ -113,6 +114,16 @@ Result<Contract> contract_from(const Json& fields, Contract start) {
     if (!read) return read.error();
   }
   return start;
+}
+
+Contract with_default_retention(Contract contract, const Json& fields) {
+  if (!contract.domain.empty() || fields.contains("retain_for") || fields.contains("retain_us"))
+    return contract;
+  const bool limited = fields.contains("retain_bytes") || fields.contains("retain_count");
+  const bool disk = contract.durability == Durability::disk;
+  if (limited || disk) contract.retain_for = Duration{0};
+  if (!limited && disk) contract.retain_bytes = default_disk_retention_bytes;
+  return contract;
 }
 
 std::string in_words(const Contract& contract) {

@@ -19,4 +19,7 @@ namespace boato {
 // "reliable, fifo, memory, 3 replicas, retain 10m"
 [[nodiscard]] std::string in_words(const Contract& contract);
 
+// The contract of a new topic: `fields` are those that the user gave, and `contract` has their values.
+[[nodiscard]] Contract with_default_retention(Contract contract, const Json& fields);
+
 }  // namespace boato

@@ -16,6 +16,14 @@ bool is_item(const Json& object, const char* kind, const char* with_field) {
   return t != object.end() && *t == kind && object.contains(with_field);
 }
 
+// Bytes that are not UTF-8 are exact only in the base64 field.
+std::string bytes_field(const JsonFields& fields, const char* name, const char* base64_name) {
+  const std::string text = fields.text(name);
+  const auto raw = from_base64(fields.text(base64_name));
+  if (!raw) fields.refuse(base64_name, "is not base64");
+  return raw && !raw->empty() ? *raw : text;
+}
+
 Result<ReadEvent> event_from(const Json& object) {
   ReadEvent out;
   const Json* attributes = &object;
@@ -26,14 +34,11 @@ Result<ReadEvent> event_from(const Json& object) {
     out.whole = true;
     out.topic = fields.text("topic");
     out.publisher = fields.text("publisher");
-    out.key = fields.text("key");
+    out.key = bytes_field(fields, "key", "key_b64");
     out.type = fields.text("type");
     out.facts.seq = fields.number<std::int64_t>("seq");
     out.facts.time_us = fields.number<std::int64_t>("time_us");
-    out.payload = fields.text("payload");
-    const auto raw = from_base64(fields.text("payload_b64"));
-    if (!raw) fields.refuse("payload_b64", "is not base64");
-    if (raw && out.payload.empty()) out.payload = *raw;
+    out.payload = bytes_field(fields, "payload", "payload_b64");
     out.facts.size = static_cast<std::int64_t>(out.payload.size());
     if (!problem.empty()) return Error{Errc::bad_config, problem};
   }

@@ -382,6 +382,9 @@ Result<AttributeSet> attributes_from(const Json& object) {
 }
 
 Result<Json> attributes_from(const std::vector<std::string>& texts) {
+  constexpr std::size_t texts_max = 1024;  // far above the real limit; insertion takes linear time
+  if (texts.size() > texts_max)
+    return Error{Errc::too_large, "there are more than the limit of 32 attributes"};
   Json object = Json::object();
   for (const std::string& text : texts) {
     const std::size_t equals = text.find('=');

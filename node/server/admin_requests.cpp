@@ -29,6 +29,7 @@ Json describe_topic(Hub& hub, const std::string& name, const Contract& contract)
 }
 
 Result<Json> create_request(Hub& hub, const std::string& name, const Json& request) {
+  if (const auto checked = check_composed(hub.peer(), name); !checked) return checked.error();
   const auto topic = declare_topic(hub, name, request.value("contract", Json::object()));
   if (!topic) return topic.error();
   return describe_topic(hub, name, (*topic)->contract());

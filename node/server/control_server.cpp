@@ -14,6 +14,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <system_error>
 
 namespace boato {
 namespace {
@@ -124,10 +125,16 @@ void ControlServer::accept_clients() {
       continue;
     }
     Client& added = clients_.emplace_back();
-    added.thread = std::thread{[this, &added, fd = client.release()] {
-      serve(FileHandle{fd}, hub_, stop_.get());
-      added.ended = true;
-    }};
+    try {
+      added.thread = std::thread{[this, &added, fd = client.get()] {
+        serve(FileHandle{fd}, hub_, stop_.get());
+        added.ended = true;
+      }};
+      static_cast<void>(client.release());
+    } catch (const std::system_error&) {
+      clients_.pop_back();
+      turn_away(client, "the node cannot start another thread (ulimit -u, ulimit -v)");
+    }
   }
 }
 

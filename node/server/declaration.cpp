@@ -1,30 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/server/declaration.hpp"
 
+#include "node/format/contract_json.hpp"
+#include "node/host/api/lookup.hpp"
 #include "node/server/domain_contract.hpp"
+#include "node/server/request_fields.hpp"
 
 #include <algorithm>
 #include <utility>
 
 namespace boato {
-namespace {
-
-constexpr std::uint64_t default_disk_retention_bytes = std::uint64_t{10} << 30;
-
-Contract with_default_retention(Contract contract, const Json& fields) {
-  if (!contract.domain.empty() || fields.contains("retain_for") || fields.contains("retain_us"))
-    return contract;
-  const bool limited = fields.contains("retain_bytes") || fields.contains("retain_count");
-  const bool disk = contract.durability == Durability::disk;
-  if (limited || disk) contract.retain_for = Duration{0};
-  if (!limited && disk) contract.retain_bytes = default_disk_retention_bytes;
-  return contract;
-}
-
-}  // namespace
 
 Result<std::shared_ptr<Topic>> declare_topic(Hub& hub, const std::string& name, const Json& fields) {
-  const auto literal = contract_for(hub.peer(), name, fields);
+  const std::string domain_name = text_in(fields, "domain");
+  const auto domain = domain_name.empty() ? std::nullopt : find_topic(hub.peer(), domain_name);
+  const auto literal = contract_for(name, fields, domain ? std::optional{domain->contract} : std::nullopt);
   if (!literal) return literal.error();
   const Contract contract = with_default_retention(*literal, fields);
   auto topic = hub.topic(name, contract);

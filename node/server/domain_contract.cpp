@@ -6,23 +6,21 @@
 
 namespace boato {
 
-Result<Contract> contract_for(const Peer& peer, const std::string& topic, const Json& said) {
+Result<Contract> contract_for(const std::string& topic, const Json& said,
+                              const std::optional<Contract>& domain) {
   const auto contract = contract_from(said);
   if (!contract || contract->domain.empty()) return contract;
   Contract only;
   only.domain = contract->domain;
-  for (const TopicInfo& info : peer.topics()) {
-    if (info.name != only.domain) continue;
-    const auto both = contract_from(said, info.contract);
-    if (!both) return both;
-    Contract promised = info.contract;
-    promised.domain = only.domain;
-    if (*both == promised) return only;
-    return Error{Errc::conflict, printable(topic) + " must have the contract of its domain, and " +
-                                     printable(only.domain) + " is " + in_words(info.contract) +
-                                     ": omit the options that differ"};
-  }
-  return only;
+  if (!domain) return only;
+  const auto both = contract_from(said, *domain);
+  if (!both) return both;
+  Contract promised = *domain;
+  promised.domain = only.domain;
+  if (*both == promised) return only;
+  return Error{Errc::conflict, printable(topic) + " must have the contract of its domain, and " +
+                                   printable(only.domain) + " is " + in_words(*domain) +
+                                   ": omit the options that differ"};
 }
 
 }  // namespace boato

@@ -25,7 +25,8 @@ std::shared_ptr<Topic> Hub::cached(std::string_view name) {
 
 Result<std::shared_ptr<Topic>> Hub::topic(std::string_view name, std::optional<Contract> contract) {
   if (auto topic = contract ? nullptr : cached(name)) return topic;
-  if (const auto checked = check_composed(peer_, name); !checked) return checked.error();
+  if (const auto checked = contract ? Result<void>{} : check_composed(peer_, name); !checked)
+    return checked.error();
   // Without the lock: this may wait for others.
   auto opened = peer_.topic(name, contract);
   if (!opened && opened.error().code == Errc::too_large) {  // the cache may be what keeps the peer full

@@ -22,11 +22,13 @@ class Hub {
  public:
   Hub(Peer& peer, const Config& config) : peer_{peer}, network_{config.text("network.name")} {
     closed_network_ = !config.text("network.key_file").empty();
+    payload_max_ = config.number("limits.payload_max");
   }
 
   [[nodiscard]] Peer& peer() { return peer_; }
   [[nodiscard]] const std::string& network() const { return network_; }
   [[nodiscard]] bool closed_network() const { return closed_network_; }
+  [[nodiscard]] std::uint64_t payload_max() const { return payload_max_; }
   [[nodiscard]] std::chrono::seconds uptime() const;
   void set_joined() { joined_ = true; }
   [[nodiscard]] bool joined() const { return joined_; }
@@ -56,6 +58,7 @@ class Hub {
   Peer& peer_;
   std::string network_;
   bool closed_network_ = false;
+  std::uint64_t payload_max_ = 0;
   std::atomic<bool> joined_{false};
   std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
   mutable std::mutex mutex_;

@@ -8,6 +8,7 @@
 #include "node/util/units.hpp"
 
 #include <microhttpd.h>
+#include <net/if.h>
 
 #include <arpa/inet.h>
 #include <netdb.h>
@@ -18,10 +19,12 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <cerrno>
 #include <cstring>
 #include <map>
 #include <utility>
+#include <vector>
 
 namespace boato {
 namespace {
@@ -118,11 +121,29 @@ HttpAnswer answer_to(Hub& hub, std::string_view method, std::string_view path) {
   return {MHD_HTTP_NOT_FOUND, "not found; the paths are /metrics, /healthz and /readyz\n"};
 }
 
+// RFC 9112, section 3.2: HTTP/1.1 needs a Host header, and no request may have two or an invalid one.
+bool has_valid_host(MHD_Connection* connection, std::string_view protocol) {
+  std::vector<std::string_view> hosts;
+  const auto collect = [](void* into, MHD_ValueKind, const char* name, const char* value) {
+    if (::strcasecmp(name, MHD_HTTP_HEADER_HOST) == 0)
+      static_cast<std::vector<std::string_view>*>(into)->emplace_back(value == nullptr ? "" : value);
+    return MHD_YES;
+  };
+  MHD_get_connection_values(connection, MHD_HEADER_KIND, collect, &hosts);
+  if (hosts.size() != 1) return hosts.empty() && protocol == MHD_HTTP_VERSION_1_0;
+  const std::string_view host = hosts.front().substr(0, hosts.front().find_last_not_of(" \t") + 1);
+  return std::ranges::all_of(host, [](unsigned char c) {
+    return std::isalnum(c) != 0 || std::strchr("-._~%!$&'()*+,;=:[]", c) != nullptr;
+  });
+}
+
 // The library calls this after the headers, for each part of a body, and at the end of the request.
 MHD_Result on_http_request(void* hub, MHD_Connection* connection, const char* path, const char* method,
-                           const char*, const char*, std::size_t* body_bytes, void** request_state) {
+                           const char* protocol, const char*, std::size_t* body_bytes, void** request_state) {
   if (std::exchange(*request_state, hub) == nullptr || std::exchange(*body_bytes, 0) > 0) return MHD_YES;
-  HttpAnswer answer = answer_to(*static_cast<Hub*>(hub), method, path);
+  HttpAnswer answer = has_valid_host(connection, protocol)
+                          ? answer_to(*static_cast<Hub*>(hub), method, path)
+                          : HttpAnswer{MHD_HTTP_BAD_REQUEST, "a request needs one valid Host header\n"};
   MHD_Response* response =
       MHD_create_response_from_buffer(answer.body.size(), answer.body.data(), MHD_RESPMEM_MUST_COPY);
   if (response == nullptr) return MHD_NO;
@@ -160,31 +181,41 @@ std::string real_address(int fd) {
 
 }  // namespace
 
-Result<std::unique_ptr<MetricsServer>> MetricsServer::start(const std::string& address, Hub& hub) {
-  const std::string whole = parse_count(address) ? "127.0.0.1:" + address : address;
-  const std::size_t colon = whole.rfind(':');
-  const Error wrong{Errc::bad_config,
-                    "http.listen must be a port, or an IP address and a port such as 127.0.0.1:9470, not '" +
-                        printable(address) + "'"};
-  if (colon == std::string::npos) return wrong;
+Result<SocketAddress> parse_http_address(const std::string& text) {
+  const std::string whole = parse_count(text) ? "127.0.0.1:" + text : text;
+  const std::size_t colon = std::min(whole.rfind(':'), whole.size());
+  // Unlike other addresses, this one may have an IPv6 zone, and IPv6 without brackets.
   std::string host = whole.substr(0, colon);
-  if (host.size() > 2 && host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
-  addrinfo hints{};
-  hints.ai_family = AF_UNSPEC;
-  hints.ai_socktype = SOCK_STREAM;
-  hints.ai_flags = AI_PASSIVE | AI_NUMERICHOST | AI_NUMERICSERV;
-  addrinfo* found = nullptr;
-  if (::getaddrinfo(host.c_str(), whole.substr(colon + 1).c_str(), &hints, &found) != 0) return wrong;
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{found, &::freeaddrinfo};
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  const std::size_t percent = std::min(host.find('%'), host.size());
+  const std::string zone = host.substr(std::min(percent + 1, host.size()));
+  host.resize(percent);
+  const bool v6 = host.find(':') != std::string::npos && !host.starts_with("tcp://");
+  const auto endpoint = parse_endpoint((v6 ? '[' + host + ']' : host) + whole.substr(colon));
+  const std::uint64_t scope = parse_count(zone).value_or(::if_nametoindex(zone.c_str()));
+  if (!endpoint || !endpoint->address || endpoint->id ||
+      (!zone.empty() && (!v6 || scope == 0 || scope > UINT32_MAX)))
+    return Error{Errc::bad_config,
+                 "http.listen must be a port, or an IP address and a port such as 127.0.0.1:9470, not '" +
+                     printable(text) + "'"};
+  SocketAddress address = to_socket(*endpoint->address);
+  if (address.storage.ss_family == AF_INET6)
+    reinterpret_cast<sockaddr_in6&>(address.storage).sin6_scope_id = static_cast<std::uint32_t>(scope);
+  return address;
+}
 
+Result<std::unique_ptr<MetricsServer>> MetricsServer::start(const std::string& address, Hub& hub) {
+  const auto found = parse_http_address(address);
+  if (!found) return found.error();
+  const std::string whole = printable(parse_count(address) ? "127.0.0.1:" + address : address);
   std::unique_ptr<MetricsServer> server{new MetricsServer};
   server->listener_ =
-      FileHandle{::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_TCP)};
+      FileHandle{::socket(found->storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_TCP)};
   server->stop_ = FileHandle{::eventfd(0, EFD_CLOEXEC)};
   const int on = 1;
   ::setsockopt(server->listener_.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
   if (!server->listener_ || !server->stop_ ||
-      ::bind(server->listener_.get(), found->ai_addr, found->ai_addrlen) != 0 ||
+      ::bind(server->listener_.get(), found->get(), found->size) != 0 ||
       ::listen(server->listener_.get(), http_clients_max) != 0) {
     return Error{Errc::bad_config, "cannot serve HTTP on " + whole + ": " + std::strerror(errno) +
                                        "; choose another address for http.listen"};

@@ -6,6 +6,7 @@
 
 #include <boato/result.hpp>
 
+#include "node/host/base/addresses.hpp"
 #include "node/server/hub.hpp"
 #include "node/util/file_handle.hpp"
 
@@ -20,11 +21,14 @@ struct MHD_Daemon;
 
 namespace boato {
 
+// Reads http.listen: an IP address and a port, or a port alone for 127.0.0.1. Errors: bad_config.
+[[nodiscard]] Result<SocketAddress> parse_http_address(const std::string& text);
+
 class MetricsServer {
  public:
   using Deadlines = std::map<MHD_Connection*, std::chrono::steady_clock::time_point>;
 
-  // `address` is an IP address and a port, or a port alone: then on 127.0.0.1. Errors: bad_config.
+  // Errors: bad_config.
   static Result<std::unique_ptr<MetricsServer>> start(const std::string& address, Hub& hub);
   ~MetricsServer();
   MetricsServer(const MetricsServer&) = delete;

@@ -5,6 +5,8 @@
 
 #include <boato/result.hpp>
 
+#include "node/util/json.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -18,13 +20,24 @@ class PayloadParts {
   static constexpr std::size_t bytes_max = std::size_t{17} << 20;  // above what any configuration allows
   static constexpr std::size_t open_max = 1024;
 
-  // Returns the payload, or the first error, when the last part has come.
-  std::optional<Result<std::string>> add(std::int64_t id, Result<std::string> part, bool more);
+  explicit PayloadParts(std::uint64_t payload_max) : payload_max_{payload_max} {}
+
+  // Returns the payload, or the first error, when the last part has come. The event gets the other fields of
+  // the last request, so that request must repeat those of the earlier ones.
+  std::optional<Result<std::string>> add(std::int64_t id, const Json& request, Result<std::string> part);
+  // An earlier part was refused, so the content of the next ones does not matter.
+  [[nodiscard]] bool refused(std::int64_t id) const { return open_.contains(id) && !open_.at(id).payload; }
   // The client has begun so many payloads that their refusals cannot be remembered.
   [[nodiscard]] bool overrun() const { return open_.size() > open_max; }
 
  private:
-  std::map<std::int64_t, Result<std::string>> open_;
+  struct Unfinished {
+    Result<std::string> payload;
+    std::map<std::string, std::size_t> fields{};  // the hash of each value
+  };
+
+  std::uint64_t payload_max_;
+  std::map<std::int64_t, Unfinished> open_;
   std::size_t bytes_ = 0;
 };
 

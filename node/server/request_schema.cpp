@@ -2,9 +2,11 @@
 #include "node/server/request_schema.hpp"
 
 #include "node/server/request_fields.hpp"
+#include "node/util/join_texts.hpp"
 #include "node/util/text.hpp"
 
 #include <algorithm>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -22,6 +24,7 @@ struct Verb {
   std::string_view name;
   std::vector<RequestField> fields{};
   std::vector<std::vector<const char*>> exclusive{};  // a request uses at most one field of each list
+  std::vector<std::vector<const char*>> dependent{};  // the first field of each list needs one of the others
 };
 
 const std::vector<Verb>& verbs() {
@@ -72,11 +75,12 @@ const std::vector<Verb>& verbs() {
         {"members", flag},
         {"stores", flag},
         {"wait_subs", count}},
-       {{"create", "update", "remove", "recover", "file", "forget", "members", "wait_subs"}}},
+       {{"create", "update", "remove", "recover", "file", "forget", "members", "wait_subs"}},
+       {{"contract", "create", "update"}, {"import", "file"}, {"from", "recover"}, {"force", "recover"}}},
       {"status"},
       {"net"},
       {"peers"},
-      {"topology", {{"within_us", micros}, {"topic"}, {"publisher"}}},
+      {"topology", {{"within_us", micros}, {"topic"}, {"publisher"}}, {}, {{"publisher", "topic"}}},
       {"trace", {{"within_us", micros}, {"topic"}, {"event"}}},
       {"metrics"},
       {"set", {{"attrs", object}}},
@@ -106,9 +110,7 @@ std::string_view unmet_type(FieldType type, const Json& value) {
 
 template <class Named>
 std::string names_of(const std::vector<Named>& known) {
-  std::string list;
-  for (const Named& item : known) list.append(list.empty() ? "" : ", ").append(item.name);
-  return list;
+  return join_texts(known, ", ", &Named::name);
 }
 
 Result<void> check_field(const Verb& verb, const std::string& name, const Json& value) {
@@ -124,10 +126,24 @@ Result<void> check_field(const Verb& verb, const std::string& name, const Json& 
                                      value.type_name() + " " + printable(to_line(value).substr(0, 40))};
 }
 
+// Whether the field has another value than an absent one stands for.
+bool is_used(const Json& request, const char* name) {
+  const auto value = request.find(name);
+  return value != request.end() && !value->empty() && *value != false && *value != 0 && *value != "";
+}
+
+Result<void> check_dependent(const Json& request, const std::vector<const char*>& names) {
+  const auto needed = std::span{names}.subspan(1);
+  const auto used = [&](const char* name) { return is_used(request, name); };
+  if (!used(names.front()) || std::ranges::any_of(needed, used)) return {};
+  return Error{Errc::bad_config,
+               "'" + std::string{names.front()} + "' needs '" + join_texts(needed, "' or '") + "'"};
+}
+
 Result<void> check_exclusive(const Json& request, const std::vector<const char*>& names) {
   std::string used;
   for (const char* name : names) {
-    if (!flag_in(request, name) && number_in(request, name) == 0 && text_in(request, name).empty()) continue;
+    if (!is_used(request, name)) continue;
     if (!used.empty())
       return Error{Errc::bad_config, "'" + used + "' cannot be combined with '" + name + "'"};
     used = name;
@@ -148,6 +164,11 @@ Result<void> check_request(Json& request) {
   }
   for (const auto& names : verb->exclusive)
     if (auto checked = check_exclusive(request, names); !checked) return checked;
+  for (const auto& names : verb->dependent)
+    if (auto checked = check_dependent(request, names); !checked) return checked;
+  for (const char* field : {"file", "forget"})
+    if (request.contains(field) && !is_used(request, field))
+      return Error{Errc::bad_config, "'" + std::string{field} + "' must not be empty"};
   return {};
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/server/serve.hpp"
 
+#include "node/format/item_json.hpp"
 #include "node/server/session.hpp"
 
 #include <poll.h>
@@ -28,6 +29,11 @@ bool send_some(int fd, std::string& output) {
   return true;
 }
 
+void end_with_error(int fd, Session& session, const Error& error) {
+  session.output() += to_line(Json{{"id", 0}, {"done", true}, {"item", to_json(error, "error")}}) + '\n';
+  static_cast<void>(send_some(fd, session.output()));
+}
+
 // Hands complete lines to the session until it stalls. False: a line above the limit.
 bool take_lines(std::string& input, Session& session) {
   std::size_t from = 0;
@@ -52,11 +58,9 @@ void serve(FileHandle client, Hub& hub, int stop_fd) {
   while (true) {
     session.turn();
     if (!take_lines(input, session)) {
-      session.output() +=
-          "{\"id\":0,\"done\":true,\"item\":{\"t\":\"error\",\"code\":\"too_large\",\"detail\":\"a request "
-          "must not exceed 1 MiB; send a larger payload in parts\"}}\n";
-      static_cast<void>(send_some(client.get(), session.output()));
-      return;
+      return end_with_error(
+          client.get(), session,
+          {Errc::too_large, "a request must not exceed 1 MiB; send a larger payload in parts"});
     }
     if (!send_some(client.get(), session.output()) || session.broken()) return;
 
@@ -75,6 +79,8 @@ void serve(FileHandle client, Hub& hub, int stop_fd) {
     if ((polled[0].revents & (POLLERR | POLLHUP)) != 0 && (polled[0].revents & POLLIN) == 0) return;
     if ((polled[0].revents & POLLIN) == 0) continue;
     const ssize_t got = ::recv(client.get(), buffer.data(), buffer.size(), MSG_DONTWAIT);
+    if (got == 0 && input.find_first_not_of(" \t\r") != std::string::npos)
+      return end_with_error(client.get(), session, {Errc::bad_config, "a request must end with a newline"});
     if (got == 0) return;  // clients keep the connection open until they have their answers
     if (got < 0 && errno != EAGAIN && errno != EINTR) return;
     if (got > 0) input.append(buffer.data(), static_cast<std::size_t>(got));

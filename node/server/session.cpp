@@ -3,11 +3,13 @@
 
 #include "node/format/item_json.hpp"
 #include "node/format/start_text.hpp"
+#include "node/host/api/lookup.hpp"
 #include "node/server/admin_requests.hpp"
 #include "node/server/node_status.hpp"
 #include "node/server/request_fields.hpp"
 #include "node/server/request_schema.hpp"
 #include "node/server/topic_lookup.hpp"
+#include "node/util/json_parser.hpp"
 #include "node/util/text.hpp"
 
 #include <sys/eventfd.h>
@@ -20,6 +22,8 @@ namespace boato {
 namespace {
 
 constexpr std::size_t items_per_poll = 16;
+constexpr std::size_t request_depth_max = 64, request_members_max = 1024;
+constexpr std::size_t waiting_requests_max = 16384;
 
 std::string envelope(std::int64_t id, std::string_view item, bool done) {
   std::string line = "{\"id\":" + std::to_string(id);
@@ -87,7 +91,7 @@ void Mailbox::put(std::string_view answer) {
   if (first) static_cast<void>(!::write(wake.get(), &one, sizeof one));
 }
 
-Session::Session(Hub& hub) : hub_{hub}, mailbox_{std::make_shared<Mailbox>()} {
+Session::Session(Hub& hub) : hub_{hub}, mailbox_{std::make_shared<Mailbox>()}, parts_{hub.payload_max()} {
   mailbox_->wake = FileHandle{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
 }
 
@@ -100,7 +104,7 @@ void Session::answer_done(Id id) { output_ += envelope(id, "", true); }
 void Session::refuse(Id id, const Error& error, std::string_view t) { answer(id, to_json(error, t), true); }
 
 void Session::on_line(std::string_view line) {
-  auto parsed = parse_json(line);
+  auto parsed = parse_json(line, request_depth_max, request_members_max);
   if (!parsed) return refuse(0, parsed.error());
   Json& request = *parsed;
   const Id id = request.is_object() ? static_cast<Id>(number_in(request, "id")) : 0;
@@ -219,8 +223,9 @@ void Session::on_trace(Id id, const Json& request) {
 }
 
 void Session::on_pub(Id id, const Json& request, const Result<void>& checked) {
-  const bool more = request.contains("more") && request["more"] != false && !request["more"].is_null();
-  auto payload = parts_.add(id, checked ? bytes_in(request, "payload") : checked.error(), more);
+  Result<std::string> part = std::string{};
+  if (!parts_.refused(id)) part = checked ? bytes_in(request, "payload") : checked.error();
+  auto payload = parts_.add(id, request, std::move(part));
   if (parts_.overrun())
     return refuse(0, Error{Errc::too_large, "a client can have 1024 unfinished payloads"});
   if (!payload) return;
@@ -342,6 +347,8 @@ void Session::on_topic(Id id, const Json& request) {
     return (*changed)->is_null() ? answer_done(id) : answer(id, **changed, true);
   }
   if (const std::uint64_t wanted = number_in(request, "wait_subs"); wanted > 0) {
+    if (waiting_.size() >= waiting_requests_max)
+      return refuse(id, Error{Errc::too_large, "a client can have 16384 unanswered 'wait_subs' requests"});
     waiting_.push_back({id, name, nullptr, static_cast<std::size_t>(wanted)});
     return;
   }
@@ -399,9 +406,8 @@ bool Session::answered(Waiting& waiting) {
 void Session::hand_out(Id id, const Item& item) {
   if (const auto* gap = std::get_if<Gap>(&item)) {
     Json json = to_json(*gap);
-    for (const TopicInfo& info : hub_.peer().topics()) {
-      if (info.name == gap->topic) json["reliability"] = to_json(info.contract)["reliability"];
-    }
+    if (const auto info = find_topic(hub_.peer(), gap->topic))
+      json["reliability"] = to_json(info->contract)["reliability"];
     return answer(id, json, false);
   }
   Json json = std::visit([](const auto& held) { return to_json(held); }, item);
@@ -422,7 +428,14 @@ void Session::turn() {
     mailbox_->lines.clear();
   }
   if (stalled_ && publish(*stalled_)) stalled_.reset();
-  std::erase_if(waiting_, [this](Waiting& waiting) { return answered(waiting); });
+  // Each check is a call to the peer's thread, so many waiting requests are checked less often.
+  const auto now = std::chrono::steady_clock::now();
+  const auto pause = std::chrono::microseconds{200} * static_cast<int>(waiting_.size());
+  std::erase_if(waiting_, [&](Waiting& waiting) {
+    if (now - waiting.checked_at < pause) return false;
+    waiting.checked_at = now;
+    return answered(waiting);
+  });
   std::erase_if(unready_, [this](Id id) {
     Status ready;
     ready.kind = Status::Kind::ready;

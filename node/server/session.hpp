@@ -13,6 +13,7 @@
 #include "node/util/file_handle.hpp"
 #include "node/util/json.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -80,6 +81,7 @@ class Session {
     std::string name;
     std::shared_ptr<Topic> topic;  // null until it could be opened
     std::size_t wanted = 0;
+    std::chrono::steady_clock::time_point checked_at{};
   };
 
   void answer(Id id, const Json& item, bool done);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/server/topic_lookup.hpp"
 
+#include "node/host/api/lookup.hpp"
 #include "node/util/text.hpp"
 #include "node/util/unicode.hpp"
 
@@ -25,15 +26,16 @@ bool may_match(std::string_view pattern, std::string_view topic) {
 }  // namespace
 
 std::optional<TopicInfo> lookup_topic(const Peer& peer, const std::string& name) {
-  std::optional<TopicInfo> innermost;
-  for (TopicInfo& info : peer.topics()) {
-    if (info.name == name) return std::move(info);
-    if (info.name.ends_with('#') && takes(info.name, name) &&
-        (!innermost || info.name.size() > innermost->name.size()))
-      innermost = std::move(info);
+  constexpr std::size_t name_bytes_max = 255;
+  if (name.size() > name_bytes_max) return std::nullopt;
+  if (auto info = find_topic(peer, name)) return info;
+  for (std::string above = name;; above.resize(above.rfind('/'))) {
+    if (auto prefix = find_topic(peer, above + "/#")) {
+      prefix->contract.domain = std::exchange(prefix->name, name);
+      return prefix;
+    }
+    if (above.find('/') == std::string::npos) return std::nullopt;
   }
-  if (innermost) innermost->contract.domain = std::exchange(innermost->name, name);
-  return innermost;
 }
 
 Result<void> check_composed(const Peer& peer, std::string_view pattern) {

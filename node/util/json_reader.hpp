@@ -6,12 +6,11 @@
 #include <boato/result.hpp>
 
 #include "node/util/file_handle.hpp"
-#include "node/util/json.hpp"
+#include "node/util/json_parser.hpp"
 
 #include <fcntl.h>
 
 #include <algorithm>
-#include <array>
 #include <cstring>
 #include <optional>
 #include <string>
@@ -23,7 +22,7 @@ class JsonReader {
  public:
   static constexpr std::size_t mebibytes_max = 100;  // a payload of 16 MiB with six characters for each byte
   static constexpr std::size_t depth_max = 16;
-  static constexpr std::size_t members_max = 256;  // of one object; insertion takes linear time
+  static constexpr std::size_t members_max = 256;  // of one object
   static constexpr std::size_t values_max_default = 10'000;
 
   // `name` appears in errors.
@@ -44,22 +43,23 @@ class JsonReader {
     if (!fill()) return errno_ == 0 ? Result<std::optional<Json>>{std::nullopt} : unreadable();
     if (chunk_[at_] != '{') return refuse_line(what);
     std::string text;
-    Shape shape;
+    JsonShape shape{depth_max, members_max};
     do {
       if (!fill()) return errno_ == 0 ? error("the file ends inside a JSON object") : unreadable();
-      const std::size_t from = at_;
-      do {
-        current_line_ += chunk_[at_] == '\n' ? 1 : 0;
-        if (const char* problem = shape.add(chunk_[at_++])) return error(problem);
-      } while (at_ < chunk_.size() && shape.depth > 0);
-      if (text.size() + (at_ - from) > mebibytes_max << 20) return too_long();
-      if (shape.values > values_max)
+      const std::string_view rest = std::string_view{chunk_}.substr(at_),
+                             part = rest.substr(0, shape.take(rest));
+      at_ += part.size();
+      for (auto at = part.find('\n'); at != std::string_view::npos; at = part.find('\n', at + 1))
+        ++current_line_;
+      if (!shape.problem().empty()) return error(shape.problem());
+      if (text.size() + part.size() > mebibytes_max << 20) return too_long();
+      if (shape.values() > values_max)
         return error("exceeds the limit of " + std::to_string(values_max) + " JSON values");
-      text.append(chunk_, from, at_ - from);
-    } while (shape.depth > 0);
-    Json object = Json::parse(text, nullptr, false);
-    if (object.is_discarded()) return error(invalid);
-    return std::optional<Json>{std::in_place, std::move(object)};
+      text += part;
+    } while (shape.depth() > 0);
+    auto object = parse_json(text, shape);
+    if (!object) return error(object.error().detail);
+    return std::optional<Json>{std::in_place, std::move(*object)};
   }
 
   [[nodiscard]] const std::string& name() const { return name_; }
@@ -69,34 +69,6 @@ class JsonReader {
   }
 
  private:
-  static constexpr const char* invalid = "this is not valid JSON in UTF-8";
-
-  // Follows the nesting of one object, byte by byte.
-  struct Shape {
-    std::size_t depth = 0, values = 0;
-    std::array<std::size_t, depth_max + 1> members{};
-    bool in_string = false, escaped = false;
-
-    // Returns the problem, if any.
-    const char* add(char c) {
-      if (static_cast<unsigned char>(c) < ' ' && (in_string || (c != '\n' && c != '\r' && c != '\t')))
-        return invalid;
-      if (in_string) {
-        in_string = escaped || c != '"';
-        escaped = !escaped && c == '\\';
-        return nullptr;
-      }
-      in_string = c == '"';
-      if (c == ':' && ++members[depth] > members_max) return "an object exceeds the limit of 256 members";
-      if (c == '}' || c == ']') --depth;
-      if (c == ',' || c == '{' || c == '[') ++values;
-      if (c != '{' && c != '[') return nullptr;
-      if (depth == depth_max) return "the nesting exceeds the limit of 16 levels";
-      members[++depth] = 0;
-      return nullptr;
-    }
-  };
-
   // False: no byte is left.
   bool fill() {
     while (at_ == chunk_.size() && file_) {

@@ -12,6 +12,7 @@ import socket
 import subprocess
 
 import lab
+from control import Control
 
 NODE = ["node", "--name", "a", "--listen", "127.0.0.1:0", "--set", "node.broadcast=true"]
 
@@ -92,6 +93,21 @@ class Descriptors(lab.LabTest):
         resource.prlimit(node.pid, resource.RLIMIT_NOFILE, limits)
         self.assertEqual(self.lab.run("pub", "t", "x").code, 0)
 
+    def test_a_limited_address_space_serves_every_client_or_says_why_not(self):
+        node = self.lab.node("a", enter=["prlimit", f"--as={512 << 20}"])
+
+        def new_client():
+            client = Control(self.lab, "a")
+            self.addCleanup(client.close)
+            client.send(do="peers")
+            return client.outcome()
+        self.assertEqual([new_client() for _ in range(60)], [None] * 60)
+        in_use = int(pathlib.Path(f"/proc/{node.pid}/statm").read_text().split()[0]) * resource.getpagesize()
+        resource.prlimit(node.pid, resource.RLIMIT_AS, (in_use + (512 << 10), 512 << 20))
+        self.assertIn("cannot start another thread", new_client()["detail"])
+        resource.prlimit(node.pid, resource.RLIMIT_AS, (512 << 20, 512 << 20))
+        self.assertEqual(self.lab.run("pub", "t", "x").code, 0)
+
 
 class FilesOfOthers(lab.LabTest):
     def test_a_file_at_the_socket_path_stays(self):
@@ -165,7 +181,7 @@ class Http(lab.LabTest):
     def test_requests(self):
         host = " HTTP/1.1\r\nHost: a\r\n"
         for request in ("GET /healthz" + host + "\r\n", "GET /healthz?x=1 HTTP/1.0\r\n\r\n",
-                        "GET /healthz HTTP/1.1\n\n",
+                        "GET /healthz HTTP/1.1\nhost: [::1]:80\n\n",
                         "GET http://a/healthz" + host + "\r\n", "GET /health%7a" + host + "\r\n",
                         "GET /healthz" + host + "Transfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n"):
             status, head, body = self.ask(request)
@@ -177,6 +193,8 @@ class Http(lab.LabTest):
         status, head, _ = self.ask("POST /metrics" + host + "Content-Length: 2\r\n\r\nxx")
         self.assertEqual(status, 405)
         self.assertIn("Allow: GET, HEAD", head)
+        for headers in ("", "Host: a\r\nHost: b\r\n", "Host: a b\r\n"):
+            self.assertEqual(self.ask(f"GET /healthz HTTP/1.1\r\n{headers}\r\n")[0], 400, headers)
         self.assertEqual(self.ask("GET /healthz HTTP/2.0\r\n\r\n")[0], 505)
         self.assertEqual(self.ask("GET /healthz" + host + "X: " + "x" * 20_000 + "\r\n\r\n")[0], 431)
 

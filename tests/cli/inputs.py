@@ -2,14 +2,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """Input is taken with its exact meaning, or refused with its cause: arguments, stdin, requests, configuration."""
 import base64
+import datetime
 import json
 import os
+import pathlib
 import random
+import shutil
 import socket
 import subprocess
 import unicodedata
 
 import lab
+from control import Control
 from hosts import payloads
 
 DEEP = "[" * 100_000 + "]" * 100_000
@@ -86,7 +90,41 @@ class Arguments(AtNode):
             self.done("pub", "t", payload)
         times = self.done("sub", "t", "--from", "beginning", "--exit-at-end", "--format", "%T\\n").text.split()
         self.assertEqual(self.done("sub", "t", "--from", times[1], "--exit-at-end").text, "b\n")
+        second = datetime.datetime.fromisoformat(times[1].replace("Z", "+00:00"))
+        east = second.astimezone(datetime.timezone(datetime.timedelta(hours=1)))
+        for form in (east.isoformat(), second.strftime("%Y-%m-%d %H:%M:%S.%f")):
+            self.assertEqual(self.done("sub", "t", "--from", form, "--exit-at-end").text, "b\n")
         self.done("status", "--join", f"tcp://{self.node.address}, {self.node.address}")
+
+    def test_a_retention_limit_has_the_usual_spellings_and_stands_alone(self):
+        forms = {"1h30m": (5400e6, 0, 0), "1.5h": (5400e6, 0, 0), "20min": (1200e6, 0, 0), "1TiB": (0, 1 << 40, 0),
+                 "1.5GB": (0, 1.5e9, 0), "64 MiB": (0, 64 << 20, 0), "1000": (0, 0, 1000)}
+        for n, (form, limits) in enumerate(forms.items()):
+            created = self.done("topic", "create", f"t{n}", "--durability", "disk", "--retain", form, "--json")
+            contract = created.objects()[0]["contract"]
+            self.assertEqual((contract["retain_us"], contract["retain_bytes"], contract["retain_count"]), limits)
+        self.done("pub", "t0", "x", "--ttl", "1.5h", "-W", "1h30m", "--set", "node.drain=20min")
+        self.assertEqual(self.done("sub", "t0", "--from", "20min-ago", "--exit-at-end").text, "x\n")
+
+    def test_a_value_without_effect_gets_a_warning(self):
+        for args, words in ((["topic", "create", "t", "--durability", ""], "--durability is empty"),
+                            (["pub", "t", "x", "-a", "v=a", "-a", "v:i64=1"], "the last value counts"),
+                            (["pub", "t", "x", "--ttl", "0s"], "does not expire")):
+            self.assertIn(words, self.done(*args).error)
+        self.assertEqual(self.done("pub", "t", "", "-k", "", "--type", "").error, "")
+
+    def test_an_operand_that_cannot_reach_the_node_is_refused(self):
+        for args in (["topic", "export", "t", ""], ["topic", "forget", "t", ""], ["topo", "tree", ""]):
+            self.need_exit(self.lab.run(*args), 2)
+        folder = os.fsencode(self.lab.folder) + b"/caf\xe9"
+        os.mkdir(folder)
+        self.need_exit(self.lab.run("topic", "export", "t", "f", enter=["env", "-C", folder]), 2, "not UTF-8")
+
+    def test_the_ready_line_on_stdout_leaves_it_open(self):
+        sub = self.lab.start("s", "sub", "t", "-C", "1", "--ready-fd", "1")
+        sub.need(sub.lines, "the ready line")
+        self.done("pub", "t", "x")
+        self.assertEqual((sub.wait(), sub.lines()), (0, ["ready topics=1", "x"]))
 
     def test_conditions_that_can_never_match_get_a_warning(self):
         self.assertIn("v:f64=31.5", self.done("pub", "t", "x", "-a", "v=31.5").error)
@@ -110,9 +148,10 @@ class Arguments(AtNode):
 class Stdin(AtNode):
     def test_nothing_of_a_line_above_the_limit_is_published(self):
         sub = self.lab.sub("s", "t", "--json")
-        result = self.lab.run("pub", "t", "--lines", stdin=b"a\n" + b"x" * (65 << 19) + b"\nb\n")
-        self.need_exit(result, 4, "limits.payload_max")
-        self.assertEqual([event["payload"] for event in self.received(sub)], ["a", "b"])
+        for half_mebibytes in (35, 36, 65):
+            result = self.lab.run("pub", "t", "--lines", stdin=b"a\n" + b"x" * (half_mebibytes << 19) + b"\nb\n")
+            self.need_exit(result, 4, "limits.payload_max")
+        self.assertEqual([event["payload"] for event in self.received(sub)], ["a", "b"] * 3)
 
     def test_a_read_error_is_not_an_empty_event(self):
         sub = self.lab.sub("s", "t", "--json")
@@ -127,20 +166,9 @@ class Stdin(AtNode):
 class Requests(AtNode):
     def setUp(self):
         super().setUp()
-        self.socket = socket.socket(socket.AF_UNIX)
-        self.socket.settimeout(lab.PATIENCE)
-        self.socket.connect(self.lab.path("run/boato/a.sock"))
-        self.answers = self.socket.makefile("rb")
-        self.addCleanup(self.socket.close)
-        self.addCleanup(self.answers.close)
-
-    def send(self, **fields):
-        self.socket.sendall(json.dumps({"id": 1, "do": "pub", **fields}).encode() + b"\n")
-
-    def outcome(self):
-        while not (answer := json.loads(self.answers.readline())).get("done"):
-            pass
-        return answer.get("item")
+        self.control = Control(self.lab, "a")
+        self.addCleanup(self.control.close)
+        self.send, self.outcome = self.control.send, self.control.outcome
 
     def test_a_wrong_type_or_an_unknown_field_is_refused_by_name(self):
         sub = self.lab.sub("s", "t", "--json")
@@ -157,10 +185,28 @@ class Requests(AtNode):
         self.assertEqual(self.received(sub), [])
 
     def test_a_deep_or_wide_request_is_refused_and_the_node_goes_on(self):
-        for attrs, cause in (('{"a":%s}' % DEEP, "nested"), (json.dumps(dict.fromkeys(range(50_000))), "keys")):
-            self.socket.sendall(('{"id":1,"do":"pub","topic":"t","attrs":%s}\n' % attrs).encode())
+        for attrs, cause in (('{"a":%s}' % DEEP, "64 levels"), ('{"a":1,"b":{"a":1},"b":2}', "'b' twice"),
+                             (json.dumps(dict.fromkeys(range(50_000))), "1024 members")):
+            self.control.send_line('{"id":1,"do":"pub","topic":"t","attrs":%s}' % attrs)
             self.assertIn(cause, self.outcome()["detail"])
         self.done("status")
+
+    def test_a_field_that_would_have_no_effect_is_refused(self):
+        for fields, cause in (({"contract": {"order": "total"}}, "'contract' needs 'create' or 'update'"),
+                              ({"import": True}, "'import' needs 'file'"), ({"force": True}, "'force' needs 'recover'"),
+                              ({"forget": ""}, "'forget' must not be empty"),
+                              ({"file": "a\0b", "import": True}, "NUL")):
+            self.send(do="topic", topic="t", **fields)
+            self.assertIn(cause, self.outcome()["detail"])
+        for last, outcome in (({}, "refused"), ({"key": "other"}, "refused"), ({"key": "k"}, "receipt")):
+            self.send(more=True, key="k", payload="head")
+            self.send(topic="t", payload="tail", **last)
+            self.assertEqual(self.outcome()["t"], outcome)
+
+    def test_a_request_without_its_newline_is_not_dropped_in_silence(self):
+        self.control.socket.sendall(b'{"id":1,"do":"pub","topic":"t"}')
+        self.control.socket.shutdown(socket.SHUT_WR)
+        self.assertIn("newline", self.outcome()["detail"])
 
     def test_the_rest_of_a_refused_payload_is_not_published(self):
         sub = self.lab.sub("s", "t", "--json")
@@ -193,10 +239,10 @@ class Requests(AtNode):
         for i in range(300):
             self.send(id=i + 1, do="sub", pattern="t", where=f"dev = {i}")
         for _ in range(300):
-            self.assertEqual(json.loads(self.answers.readline())["item"]["state"], "ready")
+            self.assertEqual(self.control.read()["item"]["state"], "ready")
         for i in (0, 299):
             self.done("pub", "t", "x", "-a", f"dev:i64={i}")
-            self.assertEqual(json.loads(self.answers.readline())["id"], i + 1)
+            self.assertEqual(self.control.read()["id"], i + 1)
 
 
 class Configuration(lab.LabTest):
@@ -232,6 +278,46 @@ replicas = 10
     def test_a_huge_or_deep_file_is_refused(self):
         self.need_exit(self.config("#" * (5 << 20), "check"), 7, "4MiB")
         self.need_exit(self.config("a." * 100_000 + "a = 1", "check"), 7, "c.toml:1:1")
+        nested = "a = [\n" + ("{" + "a." * 1000 + "a = [\n") * 120 + "]}" * 120 + "]"
+        self.need_exit(self.config(nested, "check"), 7, "dots")
+        wide = "".join(f"a{n} = 1\n" for n in range(2000))
+        self.need_exit(self.config("[node.attributes]\n" + wide, "check"), 7, "32 attributes")
+        seeds = [f"127.0.0.1:{port}" for port in range(1, 500)]
+        self.assertEqual(self.config(f"# {'.' * 2000}\nnetwork.join = {seeds}", "check").code, 0)
+
+    def test_check_and_node_refuse_the_same(self):
+        pathlib.Path(self.lab.path("file")).touch()
+        for text, cause in (('node.data_dir = "file/data"', "file is not a folder"),
+                            ("network.name = 1.10", "put it in quotes"), ("node.name = 0x10", "put it in quotes"),
+                            ("limits.active_max = 0", "must not be 0"), ("http.listen = 70000", "http.listen"),
+                            ("limits.topics_max = 1\n[topics.a]\n[topics.b]", "limits.topics_max"),
+                            ('[topics.a]\n[topics.b]\ndomain = "a"\norder = "total"', "contract of its domain"),
+                            ('[topics.a]\n[topics.b]\ndomain = "a"\n[topics.c]\ndomain = "b"', "cannot be a domain"),
+                            ('[topics.a]\ndomain = "a"', "cannot be a domain"),
+                            ('node.broadcast = true\n[topics."boato/all"]\norder = "none"', "node.broadcast")):
+            self.need_exit(self.config(text, "check"), 7, "c.toml:", cause)
+            self.assertIn(cause, self.lab.run("--config", "c.toml", "node", "--listen", "127.0.0.1:0").error)
+        self.need_exit(self.lab.run("--set", b"network.name=caf\xe9", "config", "check"), 7, "UTF-8")
+        self.need_exit(self.lab.run("--set", "topics.a=total", "config", "check"), 7, "names no field")
+
+    def test_whole_numbers_and_a_decomposed_name_start_a_node(self):
+        name = unicodedata.normalize("NFD", "café")
+        text = f'network.name = 7\n[topics."{name}"]\nreplicas = 5\nretain_count = 1000'
+        self.assertEqual(self.config(text, "check").code, 0)
+        self.lab.node("a", "--config", "c.toml")
+        contract = self.lab.run("topic", "info", name, "--json").objects()[0]["contract"]
+        self.assertEqual((contract["replicas"], contract["retain_count"]), (5, 1000))
+        self.assertEqual(self.config(text, "show", "--json").objects()[-1]["contract"], contract)
+        self.assertEqual(self.lab.run("pub", name, "x").code, 0)
+        self.need_exit(self.lab.run("pub", "café", "x"), 2, "NFD")
+
+    def test_the_library_takes_every_limit(self):
+        """It refuses a key that it does not know. tests/host/limits_test.cpp has a test for each that it knows."""
+        limits = [item for item in self.lab.run("config", "default", "--json").objects()
+                  if item["key"].startswith("limits.")]
+        sets = [f"--set={item['key']}={item['default'] or '1MiB'}" for item in limits]
+        self.assertGreater(len(sets), 30)
+        self.need_exit(self.lab.run(*sets, "config", "check"), 0, "ok")
 
     def test_a_tilde_means_the_home_folder(self):
         self.lab.node("a", "--set", "node.data_dir=~/data")
@@ -254,6 +340,33 @@ replicas = 10
             shown = self.lab.run(*args, "config", "show").text
             self.assertEqual(values(self.config(shown, "show", "--json")),
                              values(self.lab.run(*args, "config", "show", "--json")))
+
+
+class Catalog(lab.LabTest):
+    def topics(self):
+        return [item["topic"] for item in self.lab.run("topic", "ls", "--json").objects()]
+
+    def test_new_topics_are_appended_and_survive_a_torn_append(self):
+        node, catalog = self.lab.node("a", "--data-dir", "a"), pathlib.Path(self.lab.path("a/catalog"))
+        contents = []
+        for name in "abc":
+            self.assertEqual(self.lab.run("topic", "create", name).code, 0)
+            contents.append(catalog.read_bytes())
+        self.assertTrue(contents[2].startswith(contents[0]))
+        node.kill()
+        catalog.write_bytes(contents[2][:-20])
+        node = self.lab.node("a", "--data-dir", "a")
+        for action, name in (("create", "d"), ("rm", "b"), ("create", "e")):
+            self.assertEqual(self.lab.run("topic", action, name).code, 0)
+        node.kill()
+        self.lab.node("a", "--data-dir", "a")
+        self.assertEqual(self.topics(), ["a", "d", "e"])
+
+    def test_format_2_opens_whole(self):
+        os.mkdir(self.lab.path("a"), 0o700)
+        shutil.copy(pathlib.Path(__file__).with_name("catalog-2"), self.lab.path("a/catalog"))
+        self.lab.node("a", "--data-dir", "a")
+        self.assertEqual(self.topics(), ["appended", "first"])
 
 
 if __name__ == "__main__":

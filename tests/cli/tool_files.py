@@ -44,6 +44,7 @@ class ToolFiles(lab.LabTest):
     def test_broken_files(self):
         self.all_refuse(self.file(text='\n{"t":"event",'), "f:2", "ends inside")
         self.all_refuse(self.file(text='{"t":NaN}'), "not valid JSON")
+        self.all_refuse(self.file(text='{"seq":1,"seq":2}'), "f:1", "'seq' twice")
         self.all_refuse(self.file(event(1), encoding="utf-16"), "byte order mark")
         self.all_refuse(self.lab.folder, "Is a directory")
         self.need_exit(self.lab.run("topo", "diff", self.file(text=""), "f"), 2, "f is empty")
@@ -62,6 +63,11 @@ class ToolFiles(lab.LabTest):
         self.file(text=text, encoding="utf-8-sig")
         self.assertEqual(self.lab.run("check-order", "f").code, 0)
         self.assertEqual(self.lab.run("filter", "check", "$seq = 2", "--event", "f").text.split(), ["false", "true"])
+
+    def test_a_key_that_is_not_utf8_keeps_its_bytes(self):
+        self.file(event(1, key="\ufffd", key_b64="/w=="), event(2, key="\ufffd"))
+        verdicts = self.lab.run("filter", "check", "$key = '\ufffd'", "--event", "f").text.split()
+        self.assertEqual(verdicts, ["false", "true"])
 
     def test_a_log_that_starts_late(self):
         self.assertEqual(self.lab.run("check-order", self.file(event(1 << 62), event((1 << 62) + 1))).code, 0)
