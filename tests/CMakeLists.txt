@@ -294,6 +294,11 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(examples cli cli/examples.py)
     set_tests_properties(cli.examples PROPERTIES RUN_SERIAL ON)  # a publisher that nobody has answered stays a second
   endif()
+
+  # A benchmark, not a test. It is built here because it uses the tests' lab.
+  add_executable(boato-bench-guests core/guests_bench.cpp)
+  target_include_directories(boato-bench-guests PRIVATE ${PROJECT_SOURCE_DIR})
+  target_link_libraries(boato-bench-guests PRIVATE boato boato_warnings boato_msgpack GTest::gmock)
 endif()
 
 # Fuzz targets, built with the preset fuzz: boato_fuzz(<name> fuzz/<name>.cpp)
@@ -305,13 +310,12 @@ boato_fuzz(interest_index fuzz/interest_index.cpp)
 boato_fuzz(payload fuzz/payload.cpp)
 boato_fuzz(predicate fuzz/predicate.cpp)
 boato_fuzz(wire fuzz/wire.cpp)
-# The preset builds neither the node nor the tools, so these targets list the sources that they test.
-boato_fuzz(export_file fuzz/export_file.cpp ../node/host/base/durable_files.cpp ../node/host/storage/topic_file.cpp)
+boato_fuzz(export_file fuzz/export_file.cpp LINK boato_host)
+boato_fuzz(configuration fuzz/configuration.cpp LINK boato_program)
+boato_fuzz(request fuzz/request.cpp LINK boato_program)
+boato_fuzz(typed_form fuzz/typed_form.cpp LINK boato_program)
+boato_fuzz(event_file fuzz/event_file.cpp LINK boato_program)
+# The preset does not build the tools, so these targets list the sources that they test.
 boato_fuzz(order_log fuzz/order_log.cpp ../tools/order/history.cpp ../tools/order/judges.cpp)
 boato_fuzz(topology_file fuzz/topology_file.cpp
   ../tools/topo/graph.cpp ../tools/topo/print.cpp ../tools/topo/svg.cpp ../tools/topo/tree.cpp)
-
-# A benchmark, not a test. It is built here because it uses the tests' lab.
-add_executable(boato-bench-guests core/guests_bench.cpp)
-target_include_directories(boato-bench-guests PRIVATE ${PROJECT_SOURCE_DIR})
-target_link_libraries(boato-bench-guests PRIVATE boato boato_warnings boato_msgpack GTest::gmock)
