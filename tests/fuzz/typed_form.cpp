@@ -31,7 +31,7 @@ void check_quantities(std::string_view text) {
   check_round_trip(text, parse_number, as_json);
   check_round_trip(text, parse_event_id, as_text);
   check_round_trip(text, from_base64, to_base64);
-  check_round_trip(text, from_hex, to_hex);
+  check_round_trip(text, from_hex, [](const std::string& raw) { return to_hex(std::string_view{raw}); });
   // An offset can move a time out of the years that have four digits.
   if (!text.starts_with("0000") && !text.starts_with("9999"))
     check_round_trip(text, parse_wall_time, as_text);

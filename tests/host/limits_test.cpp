@@ -183,9 +183,9 @@ std::size_t strangers_kept(const Limited& with, int nets, int hosts, bool knock)
   return gate.strangers();
 }
 
-template <int nets, int hosts, bool knock = false>
+template <int Nets, int Hosts, bool Knock = false>
 void four_strangers(const Limited& with) {
-  EXPECT_EQ(strangers_kept(with, nets, hosts, knock), 4U);
+  EXPECT_EQ(strangers_kept(with, Nets, Hosts, Knock), 4U);
 }
 
 // --- One link
@@ -200,31 +200,31 @@ void expect_timeout_at_1s(Link& link) {
   EXPECT_EQ(link.on_deadline(lab::at(1000)), CloseReason::timeout);
 }
 
-template <Link lab::Pair::*end>
+template <Link lab::Pair::*End>
 void handshake_of_1s(const Limited& with) {
   Ends ends{with};
   lab::Pair pair{ends.a, ends.b};
-  expect_timeout_at_1s(pair.*end);
+  expect_timeout_at_1s(pair.*End);
 }
 
-template <bool whole_record>
+template <bool WholeRecord>
 void rest_within_1s(const Limited& with) {
   Ends ends{with};
   lab::Rogue sender{ends.a, ends.b};
   lab::Buffer record = sender.frame(5000, lab::pattern(100));
-  if (!whole_record) record.pop_back();
+  if (!WholeRecord) record.pop_back();
   ASSERT_EQ(sender.deliver(record), CloseReason::none);
   expect_timeout_at_1s(sender.link);
 }
 
-template <Flow flow, Link::Queued overflow>
+template <Flow Class, Link::Queued Overflow>
 void queue_of_10_kb(const Limited& with) {
   Ends ends{with};
   lab::Pair pair{ends.a, ends.b};
   pair.pump();
-  const auto send = [&] { return lab::send(pair.dialler, flow, lab::pattern(3000), ends.a.slabs); };
+  const auto send = [&] { return lab::send(pair.dialler, Class, lab::pattern(3000), ends.a.slabs); };
   for (int i = 0; i < 3; ++i) EXPECT_EQ(send(), Link::Queued::ok);
-  EXPECT_EQ(send(), overflow);
+  EXPECT_EQ(send(), Overflow);
 }
 
 void queued_for_1s(const Limited& with) {
