@@ -5,6 +5,8 @@
 #include "overlay/wire/records.hpp"
 #include "tests/wire/all_messages.hpp"
 
+#include <msgpack.hpp>
+
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
