@@ -15,11 +15,13 @@ constexpr Duration direct_patience_min = 250ms, direct_patience_max = 1s;
 constexpr Duration circuit_within = 2s;  // and three round trips for each hop
 constexpr Duration search_again_after = 1s;
 constexpr Duration home_relay_within = 1s;
-constexpr Duration attempt_within = 7s;  // less than DialerConfig::result_within
 constexpr unsigned attempt_circuits_max = 2;
 constexpr Duration upgrade_pause_first = 2s, upgrade_pause_max = 30s;
 constexpr Duration extra_dial_cost = 125ms;
 constexpr std::size_t remembered_peers_max = 256;
+
+// A peer with relayed links allows for a search and a handshake over several slow hops.
+Duration attempt_within(bool has_relayed_links) { return has_relayed_links ? 20s : 7s; }
 
 }  // namespace
 
@@ -160,7 +162,8 @@ void PathDialer::on_circuit_down(Time now, LinkId link) {
 
 void PathDialer::report_failures(Time now) {
   std::erase_if(attempts_, [&](const Attempt& attempt) {
-    if (attempt.began + attempt_within > now && (attempt.dialing || attempt.stage != Stage::exhausted))
+    if (attempt.began + attempt_within(!upgrades_.empty()) > now &&
+        (attempt.dialing || attempt.stage != Stage::exhausted))
       return false;
     search_.cancel(now, attempt.wish.peer);
     context_.events.emplace_back(DialFailed{std::make_unique<DialWish>(attempt.wish)});
@@ -225,7 +228,7 @@ void PathDialer::on_deadline(Time now) {
 Time PathDialer::next_deadline() const {
   Time soonest = never;
   for (const Attempt& attempt : attempts_)
-    soonest = std::min({soonest, attempt.due, attempt.began + attempt_within});
+    soonest = std::min({soonest, attempt.due, attempt.began + attempt_within(!upgrades_.empty())});
   return soonest;
 }
 

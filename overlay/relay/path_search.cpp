@@ -94,8 +94,10 @@ void PathSearch::ask(Time now, Query query, std::size_t fan_out) {
   if (depth > 1) message.asked = query.asked;
   if (own) static_cast<void>(note_seen(query.id, search_depth_max));
   context_.fx.send(query.awaited, Flow::control, message);
-  query.until = now + depth * search_hop_within +
-                std::min<Duration>(own ? slowest : Duration{0}, std::chrono::seconds{1});
+  // Where no relays are needed, waiting for every hop's round trip would only delay the news of a death.
+  const int round_trips = budget_.relays_needed() ? depth : static_cast<int>(own);
+  query.until =
+      now + depth * search_hop_within + round_trips * std::min<Duration>(slowest, std::chrono::seconds{1});
   deadline_ = std::min(deadline_, query.until);
   queries_.push_back(std::move(query));
 }

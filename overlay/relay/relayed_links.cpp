@@ -77,6 +77,11 @@ LinkId RelayedLinks::add(Time now, LegId leg, const wire::Path& path, Link::Role
   setup.identity = identity_.get();
   setup.network = self.network;
   setup.slabs = &context_.slabs;
+  const LinkInfo* carrier = context_.links.find(leg.carrier);
+  const Duration path_rtt = static_cast<int>(path.size() - 1) *
+                            std::min<Duration>(carrier ? carrier->rtt : Duration{0}, std::chrono::seconds{1});
+  setup.limits.first_byte_within += path_rtt;
+  setup.limits.handshake_within += 2 * path_rtt;
   // A busy relay may pause in the middle of a record.
   setup.limits.partial_record_within = setup.limits.partial_frame_within;
   setup.peer_record = record;

@@ -197,7 +197,8 @@ INSTANTIATE_TEST_SUITE_P(Slice, DomainSwarmOf, ::testing::Range<std::uint64_t>(5
 
 class NatSwarmOf : public ::testing::TestWithParam<std::uint64_t> {};
 
-// In the worlds 19 and 22, searches for dead peers once flooded the relays at rest.
+// In the worlds 19 and 22, searches for dead peers once flooded the relays at rest. World 112 is a line of
+// five segments with 400 ms per hop.
 TEST_P(NatSwarmOf, KeepsEveryRule) {
   const std::uint64_t seed = GetParam();
   const Report report = play(with_nats(draw_scenario(seed, 16, 64), seed, 0.8), seed);
@@ -206,7 +207,7 @@ TEST_P(NatSwarmOf, KeepsEveryRule) {
                              << seed << " --peers 16-64";
   EXPECT_GT(report.figures.get("links_relayed"), 0);
 }
-INSTANTIATE_TEST_SUITE_P(Slice, NatSwarmOf, ::testing::Values(15, 19, 22, 28));
+INSTANTIATE_TEST_SUITE_P(Slice, NatSwarmOf, ::testing::Values(15, 19, 22, 28, 112));
 
 // Two seeds with 500 kB/s relay for all other peers, and stay saturated for over a minute.
 TEST(NatWorlds, NothingIsLostBehindSaturatedRelays) {
