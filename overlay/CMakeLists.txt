@@ -156,6 +156,7 @@ target_sources(boato PRIVATE
   core/address_checks.cpp
   core/anti_entropy.cpp
   core/delivery_pipeline.cpp
+  core/direct_messages.cpp
   core/directory_follower.cpp
   core/frame_router.cpp
   core/handover.cpp
@@ -168,6 +169,7 @@ target_sources(boato PRIVATE
   core/lease_keeper.cpp
   core/link_manager.cpp
   core/lost_replicas.cpp
+  core/local_replicas.cpp
   core/name_lookup.cpp
   core/order_channels.cpp
   core/pattern_set.cpp

@@ -180,6 +180,7 @@ void PeerCore::on_store_failed(Time now) {
 void PeerCore::on_read(Time now, const ReadWish& wish, const ReadAnswer& answer) {
   TopicState* topic = topics_.find(wish.topic);
   if (!topic || !topic->replica()) return;
+  if (wish.reader == LocalReplicas::reader) return local_replicas_.on_read(wish, answer);
   if (wish.reader == OrderChannels::scan_reader)
     channels_.on_scanned(now, *topic, wish.ranges.front(), answer);
   else if (!storage_.on_read(now, *topic, wish, answer))
@@ -321,6 +322,12 @@ bool PeerCore::publish(Time now, TopicTag tag, wire::BatchBuilder& batch, Seq fi
   const bool published = publisher_.publish(now, *topic, batch, first);
   finish_step(now);
   return published;
+}
+
+bool PeerCore::send_direct(Time now, const PeerId& to, TopicTag topic, wire::Service service, Bytes body) {
+  if (direct_.send(to, topic, service, body)) return true;
+  finish_step(now);
+  return false;
 }
 
 void PeerCore::ask_view(Time now, const PeerId& peer, const wire::AddressList& addresses, std::uint32_t token,

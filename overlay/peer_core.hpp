@@ -11,6 +11,7 @@
 #include "overlay/core/directory_follower.hpp"
 #include "overlay/core/frame_router.hpp"
 #include "overlay/core/idle_streams.hpp"
+#include "overlay/core/local_replicas.hpp"
 #include "overlay/core/readiness.hpp"
 #include "overlay/core/topic_timers.hpp"
 #include "overlay/multicast/selective/addressee.hpp"
@@ -207,6 +208,15 @@ class PeerCore {
   // has just created, and to fetch its events.
   [[nodiscard]] bool should_stay(Time now) const { return publisher_.should_stay(now); }
 
+  // --- Services: queues and request/reply
+
+  // False: there is no link, and nothing was sent. A member of the topic is dialled then.
+  bool send_direct(Time now, const PeerId& to, TopicTag topic, wire::Service service, Bytes body);
+  // The host must take them in every loop iteration.
+  [[nodiscard]] std::vector<DirectMessage> take_direct() { return direct_.take(); }
+  [[nodiscard]] bool has_direct() const { return direct_.pending(); }
+  [[nodiscard]] LocalReplicas& local_replicas() { return local_replicas_; }
+
   // --- Inspection
 
   [[nodiscard]] const Self& self() const { return peer_.self; }
@@ -292,9 +302,12 @@ class PeerCore {
   LeaseKeeper leases_{peer_, topics_, manager_};
   IdleStreams idle_streams_{peer_, topics_, rosters_, manager_};
   LinkManager links_{peer_, *relays_, topics_, rosters_};
-  FrameRouter router_{peer_,    topics_,         storage_,  replicas_, readers_,       delivery_,
-                      rosters_, reconfigurator_, handover_, views_,    introductions_, identities_,
-                      checks_,  anti_entropy_,   names_,    leases_,   links_,         *relays_};
+  DirectMessages direct_{peer_, topics_};
+  LocalReplicas local_replicas_{peer_, topics_, storage_};
+  FrameRouter router_{peer_,          topics_,     storage_,        replicas_,     readers_,
+                      delivery_,      rosters_,    reconfigurator_, handover_,     views_,
+                      introductions_, identities_, checks_,         anti_entropy_, names_,
+                      leases_,        links_,      *relays_,        direct_};
   Addressee addressee_;
   Time last_step_{};
   Time expected_deadline_ = never;  // a much later on_deadline means that the process was suspended

@@ -123,7 +123,7 @@ class Subscription {
 
  private:
   friend struct SubscriptionAccess;
-  std::shared_ptr<struct SubscriptionState> state_;
+  std::shared_ptr<class ItemSource> state_;
 };
 
 }  // namespace boato

@@ -52,7 +52,7 @@ enum class Reliability : std::uint8_t { unreliable, reliable, uniform };
 enum class Order : std::uint8_t { none, fifo, causal, total, total_causal };
 enum class Durability : std::uint8_t { memory, disk };
 enum class Sequencer : std::uint8_t { decentralised, centralised };
-enum class Hold : std::uint8_t { none, cursors };
+enum class Hold : std::uint8_t { none, cursors, checkpoint };
 // Which one of several members an event is for (Target::any).
 enum class Pick : std::uint8_t { random, nearest, least_loaded };
 
@@ -73,6 +73,8 @@ struct Contract {
   std::string domain{};  // empty = its own; else the name of a topic that says all the rest: see Peer::topic
   // Publishing is refused with no_quorum while the topic has fewer replicas. 0: any number will do.
   std::uint32_t min_replicas = 0;
+  // At most 2 KiB for the application. It is compared like the other fields, and never changes.
+  std::string note{};
   bool operator==(const Contract&) const = default;
 };
 

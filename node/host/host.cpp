@@ -260,6 +260,7 @@ void Host::turn() {
   if (core_->next_deadline() <= now_) core_->on_deadline(now_);
   carry_out();
   if (topics_->process_pending(now_)) carry_out();
+  route_direct();
   if (topics_->publish(now_)) again_ = true;
   carry_out();
   inspector_->collect_responses(now_);
@@ -274,8 +275,13 @@ void Host::turn() {
   common_->home->collect();
   note_joined();
   step_close();
-  if (again_) common_->inbox.wake();
+  if (again_ || core_->has_direct()) common_->inbox.wake();
   arm();
+}
+
+void Host::route_direct() {
+  for (const DirectMessage& message : core_->take_direct())
+    note_drop({DropReason::unknown_kind, message.topic, message.from, 1});
 }
 
 void Host::carry_out() {

@@ -91,6 +91,7 @@ class Host {
   void advertise(const wire::AddressList& addresses);
   void turn();       // the end of what a callback began
   void carry_out();  // effects, until there are none
+  void route_direct();
   void arm();
   void tick();
   void note_joined();

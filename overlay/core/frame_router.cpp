@@ -18,7 +18,7 @@ namespace {
 bool is_event_traffic(wire::Kind kind) {
   return kind == wire::Kind::cast || kind == wire::Kind::taken || kind == wire::Kind::pull ||
          kind == wire::Kind::repair || kind == wire::Kind::cast_to || kind == wire::Kind::past_read ||
-         kind == wire::Kind::past_give;
+         kind == wire::Kind::past_give || kind == wire::Kind::direct;
 }
 
 bool is_loopback_kind(wire::Kind kind) {
@@ -344,6 +344,7 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::probe: return to_membership<wire::Probe>(f);
     case Kind::probe_result: return to_membership<wire::ProbeResult>(f);
 
+    case Kind::direct: return to<wire::Direct>(direct_, f);
     case Kind::view_ask: return to<wire::ViewAsk>(views_, f);
     case Kind::view_tell: return to<wire::ViewTell>(views_, f);
 

@@ -4,6 +4,7 @@
 
 #include "overlay/core/address_checks.hpp"
 #include "overlay/core/anti_entropy.hpp"
+#include "overlay/core/direct_messages.hpp"
 #include "overlay/core/handover.hpp"
 #include "overlay/core/history_router.hpp"
 #include "overlay/core/identity_watch.hpp"
@@ -26,7 +27,7 @@ class FrameRouter {
               Reconfigurator& reconfigurator, Handover& handover, ViewExchange& views,
               Introductions& introductions, IdentityWatch& identities, AddressChecks& checks,
               AntiEntropy& anti_entropy, NameLookup& names, LeaseKeeper& leases, LinkManager& links,
-              RelayDriver& relays)
+              RelayDriver& relays, DirectMessages& direct)
       : peer_{peer},
         topics_{topics},
         storage_{storage},
@@ -44,6 +45,7 @@ class FrameRouter {
         leases_{leases},
         links_{links},
         relays_{relays},
+        direct_{direct},
         history_{peer, topics, storage, readers},
         farewell_{peer.self, peer.slabs} {}
 
@@ -112,6 +114,7 @@ class FrameRouter {
   LeaseKeeper& leases_;
   LinkManager& links_;
   RelayDriver& relays_;
+  DirectMessages& direct_;
   HistoryRouter history_;
   Farewell farewell_;
   WaitingRepairs repairs_;

@@ -100,6 +100,7 @@ void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& re
   r.holder.emplace(Holder::Context{peer_.config.replication.holder, self, peer_.links, r.set, r.number,
                                    topic.tag, topic.id, peer_.slabs, wire::is_total(contract.order)},
                    log);
+  ++peer_.replicas_opened;
   start_reconfiguration_machine(now, topic, record);
   if (stored && !stored->order.empty() && !stored->genesis.starts_with(text(record.genesis)))
     discard_voter_journal(topic);

@@ -89,6 +89,7 @@ enum class Kind : std::uint8_t {
   transfer_done = 87,
   retired = 91,  // multicast: streams that the sender has retired
   no_room = 92,  // multicast: a stream limit made the sender drop a batch
+  direct = 96,   // queues and replies: a message for the peer at the other end of the link
   // 88 to 95: replicas, order and receipts; 96 to 111: queues; 112 to 127: tools
   view_ask = 112,
   view_tell = 113,

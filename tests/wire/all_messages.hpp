@@ -4,6 +4,7 @@
 
 #include "overlay/base/rng.hpp"
 #include "overlay/wire/codec.hpp"
+#include "overlay/wire/direct_message.hpp"
 #include "overlay/wire/directory_messages.hpp"
 #include "overlay/wire/event_messages.hpp"
 #include "overlay/wire/membership_messages.hpp"
@@ -21,7 +22,7 @@ using AllMessages =
                Neighbor, Accept, Refuse, Disconnect, Shuffle, ShuffleReply, Join, Samples, Walk, Splice,
                SpliceAnswer, Ping, Pong, Probe, ProbeResult, RosterJoin, RosterWelcome, RosterFetch,
                RosterPage, RosterRanges, RosterWant, RosterGather, RosterSpread, CastTo, News, Vouch, Vouched,
-               Offer, Retired, NoRoom, ViewAsk, ViewTell>;
+               Offer, Retired, NoRoom, ViewAsk, ViewTell, Direct>;
 
 // f.operator()<M>() for each.
 template <class F>

@@ -19,7 +19,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 GRAPH = os.path.join(ROOT, "tools/dev/layers.txt")
 SUFFIXES = (".hpp", ".cpp")
 
-OVERLAY = ["base", "wire", "effects", "link", "relay", "membership", "interest", "roster", "stream", "multicast", "replica", "past", "sequencer", "order", "queue", "core"]
+OVERLAY = ["base", "wire", "effects", "link", "relay", "membership", "interest", "roster", "stream", "multicast", "replica", "past", "sequencer", "order", "core", "queue"]
 CORE = ["overlay/" + room for room in OVERLAY] + ["overlay/peer_core"]
 ROOMS = {
     "include": [],
@@ -37,9 +37,9 @@ ROOMS = {
     "overlay/past": ["overlay/replica", "overlay/order", "overlay/interest"],
     "overlay/sequencer": ["overlay/stream"],
     "overlay/order": ["overlay/stream"],
-    "overlay/queue": ["overlay/order"],
-    "overlay/core": CORE[:-2],
-    "overlay/peer_core": CORE[:-1],
+    "overlay/queue": ["overlay/peer_core"],
+    "overlay/core": CORE[:-3],
+    "overlay/peer_core": CORE[:-2],
     "node/store": ["overlay/link", "overlay/stream"],
     "node/host": ["include", "node/store", "node/util"] + CORE,
     "node/util": ["include"],

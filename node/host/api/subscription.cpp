@@ -6,10 +6,14 @@
 
 namespace boato {
 
-Subscription SubscriptionAccess::make(std::shared_ptr<SubscriptionState> state) {
+Subscription SubscriptionAccess::make(std::shared_ptr<ItemSource> source) {
   Subscription subscription;
-  subscription.state_ = std::move(state);
+  subscription.state_ = std::move(source);
   return subscription;
+}
+
+SubscriptionState& SubscriptionAccess::state(const Subscription& subscription) {
+  return dynamic_cast<SubscriptionState&>(*subscription.state_);
 }
 
 Subscription::Subscription(Subscription&&) noexcept = default;

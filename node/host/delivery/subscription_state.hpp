@@ -12,6 +12,7 @@
 
 #include "node/host/base/drop_table.hpp"
 #include "node/host/base/fifo.hpp"
+#include "node/host/delivery/item_source.hpp"
 #include "node/host/delivery/shared_batch.hpp"
 #include "node/host/delivery/taken_book.hpp"
 
@@ -27,12 +28,12 @@
 
 namespace boato {
 
-class SubscriptionState {
+class SubscriptionState final : public ItemSource {
  public:
   using Handler = std::function<void(const Item&)>;
 
   SubscriptionState(std::string pattern, SubscribeOptions options, Handler handler);
-  ~SubscriptionState();
+  ~SubscriptionState() override;
   SubscriptionState(const SubscriptionState&) = delete;
   SubscriptionState& operator=(const SubscriptionState&) = delete;
 
@@ -82,13 +83,13 @@ class SubscriptionState {
   bool run();
 
   // --- any thread
-  Result<std::vector<Item>> poll(Duration within, std::size_t items_max);
-  [[nodiscard]] int poll_fd() const { return event_fd_; }
-  Result<void> commit(const std::optional<EventId>& upto, Duration within);
+  Result<std::vector<Item>> poll(Duration within, std::size_t items_max) override;
+  [[nodiscard]] int poll_fd() const override { return event_fd_; }
+  Result<void> commit(const std::optional<EventId>& upto, Duration within) override;
   Result<void> forget(Duration within) { return owner_.save(within, true); }
-  void pause();
-  void resume();
-  void cancel();
+  void pause() override;
+  void resume() override;
+  void cancel() override;
   [[nodiscard]] bool is_cancelled() const { return cancelled_.load(); }
 
  private:

@@ -93,8 +93,9 @@ struct TopicAccess {
 };
 
 struct SubscriptionAccess {
-  static Subscription make(std::shared_ptr<SubscriptionState> state);
-  static SubscriptionState& state(const Subscription& subscription) { return *subscription.state_; }
+  static Subscription make(std::shared_ptr<ItemSource> source);
+  // Only for a subscription to topics, without a consumer group.
+  static SubscriptionState& state(const Subscription& subscription);
 };
 
 }  // namespace boato

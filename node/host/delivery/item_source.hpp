@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+// What is behind a Subscription. Every method may be called from any thread.
+#pragma once
+
+#include <boato/subscription.hpp>
+
+#include <optional>
+#include <vector>
+
+namespace boato {
+
+class ItemSource {
+ public:
+  ItemSource() = default;
+  virtual ~ItemSource() = default;
+  ItemSource(const ItemSource&) = delete;
+  ItemSource& operator=(const ItemSource&) = delete;
+
+  virtual Result<std::vector<Item>> poll(Duration /*within*/, std::size_t /*items_max*/) {
+    return Error{Errc::not_allowed, "a subscription with a handler cannot be polled"};
+  }
+  [[nodiscard]] virtual int poll_fd() const { return -1; }
+  virtual Result<void> commit(const std::optional<EventId>& /*upto*/, Duration /*within*/) {
+    return Error{Errc::not_allowed, "only a durable subscription or a consumer group can commit"};
+  }
+  virtual void pause() = 0;
+  virtual void resume() = 0;
+  virtual void cancel() = 0;
+};
+
+}  // namespace boato

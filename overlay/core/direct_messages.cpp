@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/direct_messages.hpp"
+
+#include "overlay/core/topic_state.hpp"
+#include "overlay/roster/member_dial.hpp"
+
+namespace boato {
+
+bool DirectMessages::send(const PeerId& to, TopicTag topic, wire::Service service, Bytes body) {
+  if (to == peer_.self.id) {
+    received_.push_back({to, peer_.self.incarnation, topic, service, peer_.slabs.copy(body)});
+    return true;
+  }
+  if (const LinkInfo* link = peer_.links.find(to)) {
+    peer_.fx.send(link->id, Flow::reliable, wire::Direct{topic, static_cast<std::uint8_t>(service)},
+                  peer_.slabs.copy(body));
+    return true;
+  }
+  const TopicState* state = topics_.find(topic);
+  const MemberRecord* member = state ? state->roster.roster().find(to) : nullptr;
+  if (member && member->dialable) peer_.fx.dial(dial_member(*member, true));
+  return false;
+}
+
+void DirectMessages::on(Time, const LinkInfo& from, const wire::Direct& message, const EventRef& body) {
+  received_.push_back(
+      {from.peer, from.incarnation, message.topic, static_cast<wire::Service>(message.service), body});
+}
+
+}  // namespace boato
