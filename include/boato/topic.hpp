@@ -84,6 +84,9 @@ struct PublishOptions {
   std::function<void(const Result<Receipt>&)> on_receipt{};
   Duration room_within =
       std::chrono::seconds{5};  // how long publish() may wait for room; try_publish() never waits
+  // In a topic with Hold::checkpoint: once this event is committed, the replicas delete the events whose
+  // numbers are below this one. They never delete the event itself. 0: nothing is deleted.
+  std::uint64_t keep_from = 0;
 };
 
 // An event on its way. Dropping it forgets the receipt, not the event.

@@ -185,6 +185,7 @@ Result<void> ArgumentParser::finish_topic() {
   for (const auto& [field, text] : fields) {
     if (!text->empty()) contract[field] = *text;
   }
+  if (!note_.empty()) contract["note_b64"] = to_base64(note_);
   for (const std::string& limit : retain_) {
     const std::size_t fields_before = contract.size();
     if (parse_duration(limit)) {

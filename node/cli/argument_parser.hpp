@@ -53,8 +53,8 @@ class ArgumentParser {
       topic_within_{}, rate_{}, sink_{};
   std::vector<std::string> listen_{}, join_{}, node_attributes_{}, pub_attributes_{}, set_attributes_{},
       retain_{}, sinks_{};
-  std::string reliability_{}, order_{}, durability_{}, replicas_{}, min_replicas_{}, hold_{}, sequencer_{},
-      domain_{};
+  std::string reliability_{}, order_{}, durability_{}, replicas_{}, min_replicas_{}, hold_{}, note_{},
+      sequencer_{}, domain_{};
 };
 
 }  // namespace boato

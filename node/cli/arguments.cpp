@@ -246,8 +246,11 @@ void ArgumentParser::add_topic() {
       ->allow_extra_args(false);
   create
       ->add_option("--hold", hold_,
-                   "none (default) or cursors: retain events that a durable subscription has not read")
+                   "none (default); cursors: retain events that a durable subscription has not read; "
+                   "checkpoint: retain events until a checkpoint releases them (needs a total order)")
       ->type_name("H");
+  create->add_option("--note", note_, "text for applications, at most 2 KiB; part of the contract")
+      ->type_name("TEXT");
   create->add_option("--sequencer", sequencer_, "decentralised (default) or centralised")->type_name("S");
   create->add_option("--domain", domain_, "ordering domain; all topics in a domain share one order")
       ->type_name("D");

@@ -16,6 +16,15 @@ std::string contract_words(const Json& item) {
   return contract ? in_words(*contract) : "";
 }
 
+// The first rows of a topic's description.
+std::vector<std::vector<std::string>> contract_rows(const Json& item) {
+  std::vector<std::vector<std::string>> rows{{"topic", printable(item.value("topic", ""))},
+                                             {"contract", contract_words(item)}};
+  const auto contract = contract_from(item.value("contract", Json::object()));
+  if (contract && !contract->note.empty()) rows.push_back({"note", printable(contract->note)});
+  return rows;
+}
+
 std::string count(const Json& item, const char* key) {
   return std::to_string(item.value(key, std::uint64_t{0}));
 }
@@ -77,8 +86,7 @@ void add_replicas(const Json& item, std::vector<std::vector<std::string>>& rows)
 }
 
 void print_created(const Json& item, Report& report) {
-  std::vector<std::vector<std::string>> rows{{"topic", printable(item.value("topic", ""))},
-                                             {"contract", contract_words(item)}};
+  auto rows = contract_rows(item);
   for (const Json& replica : item.value("replicas", Json::array()))
     if (replica.is_string()) rows.push_back({"replica", replica.get<std::string>()});
   report.out.write(table(rows));
@@ -128,6 +136,9 @@ void warn_of_unused_fields(const Json& fields, const Json& item, Report& report)
   const auto warn = [&](const char* field, const std::string& text) {
     if (fields.contains(field)) report.say("warning: " + text);
   };
+  if (contract->hold == Hold::checkpoint)
+    for (const char* field : {"retain_for", "retain_bytes", "retain_count"})
+      warn(field, "--retain has no effect: only checkpoints delete the events of this topic");
   if (replicated) {
     if (contract->replicas % 2 == 0 || contract->replicas > 7)
       warn("replicas", "a topic has 1, 3, 5 or 7 replicas, so --replicas is rounded down");
@@ -142,8 +153,7 @@ void warn_of_unused_fields(const Json& fields, const Json& item, Report& report)
 }
 
 void print_one(const Json& item, Report& report) {
-  std::vector<std::vector<std::string>> rows{{"topic", printable(item.value("topic", ""))},
-                                             {"contract", contract_words(item)}};
+  auto rows = contract_rows(item);
   if (const auto contract = contract_from(item.value("contract", Json::object()));
       contract && !contract->domain.empty())
     rows.push_back({"domain", printable(contract->domain) + "; the rows below cover all its topics"});

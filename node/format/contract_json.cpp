@@ -10,11 +10,12 @@ namespace boato {
 namespace {
 
 constexpr std::uint64_t default_disk_retention_bytes = std::uint64_t{10} << 30;
+constexpr std::size_t note_size_max = 2048;
 constexpr std::array<std::string_view, 3> reliabilities{"unreliable", "reliable", "uniform"};
 constexpr std::array<std::string_view, 5> orders{"none", "fifo", "causal", "total", "total-causal"};
 constexpr std::array<std::string_view, 2> durabilities{"memory", "disk"};
 constexpr std::array<std::string_view, 2> sequencers{"decentralised", "centralised"};
-constexpr std::array<std::string_view, 2> hold_words{"none", "cursors"};
+constexpr std::array<std::string_view, 3> hold_words{"none", "cursors", "checkpoint"};
 template <std::size_t n, class Enum>
 std::string_view word(const std::array<std::string_view, n>& words, Enum value) {
   return words[static_cast<std::size_t>(value)];
@@ -56,12 +57,23 @@ Result<Duration> read_duration(const Json& json, std::string_view field) {
   return Error{Errc::bad_config, std::string{field} + " needs a duration with a unit, such as 10m"};
 }
 
+Result<void> read_note(const Json& json, bool base64, std::string& note) {
+  if (!json.is_string()) return Error{Errc::bad_config, "note needs a text"};
+  const auto& given = json.get_ref<const std::string&>();
+  const auto decoded = base64 ? from_base64(given) : given;
+  if (!decoded) return Error{Errc::bad_config, "note_b64 is not base64"};
+  if (decoded->size() > note_size_max) return Error{Errc::bad_config, "a note may have at most 2048 bytes"};
+  note = *decoded;
+  return {};
+}
+
 Result<void> read_field(const std::string& field, const Json& json, Contract& contract) {
   if (field == "reliability") return read_word(json, field, reliabilities, contract.reliability);
   if (field == "order") return read_word(json, field, orders, contract.order);
   if (field == "durability") return read_word(json, field, durabilities, contract.durability);
   if (field == "sequencer") return read_word(json, field, sequencers, contract.sequencer);
   if (field == "hold") return read_word(json, field, hold_words, contract.hold);
+  if (field == "note" || field == "note_b64") return read_note(json, field == "note_b64", contract.note);
   if (field == "domain") {
     if (!json.is_string()) return Error{Errc::bad_config, "domain needs a name"};
     contract.domain = json.get<std::string>();
@@ -94,17 +106,22 @@ Result<void> read_field(const std::string& field, const Json& json, Contract& co
 }  // namespace
 
 Json to_json(const Contract& contract) {
-  return Json{{"reliability", word(reliabilities, contract.reliability)},
-              {"order", word(orders, contract.order)},
-              {"durability", word(durabilities, contract.durability)},
-              {"replicas", contract.replicas},
-              {"retain_us", contract.retain_for.count()},
-              {"retain_bytes", contract.retain_bytes},
-              {"retain_count", contract.retain_count},
-              {"hold", word(hold_words, contract.hold)},
-              {"sequencer", word(sequencers, contract.sequencer)},
-              {"domain", contract.domain},
-              {"min_replicas", contract.min_replicas}};
+  Json json{{"reliability", word(reliabilities, contract.reliability)},
+            {"order", word(orders, contract.order)},
+            {"durability", word(durabilities, contract.durability)},
+            {"replicas", contract.replicas},
+            {"retain_us", contract.retain_for.count()},
+            {"retain_bytes", contract.retain_bytes},
+            {"retain_count", contract.retain_count},
+            {"hold", word(hold_words, contract.hold)},
+            {"sequencer", word(sequencers, contract.sequencer)},
+            {"domain", contract.domain},
+            {"min_replicas", contract.min_replicas}};
+  if (!is_text(contract.note))
+    json["note_b64"] = to_base64(contract.note);
+  else if (!contract.note.empty())
+    json["note"] = contract.note;
+  return json;
 }
 
 Result<Contract> contract_from(const Json& fields, Contract start) {
@@ -120,9 +137,9 @@ Contract with_default_retention(Contract contract, const Json& fields) {
   if (!contract.domain.empty() || fields.contains("retain_for") || fields.contains("retain_us"))
     return contract;
   const bool limited = fields.contains("retain_bytes") || fields.contains("retain_count");
-  const bool disk = contract.durability == Durability::disk;
-  if (limited || disk) contract.retain_for = Duration{0};
-  if (!limited && disk) contract.retain_bytes = default_disk_retention_bytes;
+  const bool disk = contract.durability == Durability::disk, held = contract.hold == Hold::checkpoint;
+  if (limited || disk || held) contract.retain_for = Duration{0};
+  if (!limited && disk && !held) contract.retain_bytes = default_disk_retention_bytes;
   return contract;
 }
 
@@ -132,10 +149,12 @@ std::string in_words(const Contract& contract) {
   text.append(", ").append(word(durabilities, contract.durability));
   text += ", " + std::to_string(contract.replicas) + (contract.replicas == 1 ? " replica" : " replicas");
   if (contract.min_replicas > 0) text += " (at least " + std::to_string(contract.min_replicas) + ")";
-  if (contract.retain_for.count() > 0) text += ", retain " + to_text(contract.retain_for);
-  if (contract.retain_bytes > 0) text += ", retain " + size_text(contract.retain_bytes);
-  if (contract.retain_count > 0) text += ", retain " + std::to_string(contract.retain_count) + " events";
-  if (contract.hold == Hold::cursors) text += ", hold cursors";
+  if (contract.hold != Hold::checkpoint) {
+    if (contract.retain_for.count() > 0) text += ", retain " + to_text(contract.retain_for);
+    if (contract.retain_bytes > 0) text += ", retain " + size_text(contract.retain_bytes);
+    if (contract.retain_count > 0) text += ", retain " + std::to_string(contract.retain_count) + " events";
+  }
+  if (contract.hold != Hold::none) text.append(", hold ").append(word(hold_words, contract.hold));
   if (contract.sequencer == Sequencer::centralised) text += ", centralised";
   if (!contract.domain.empty()) text += ", domain " + printable(contract.domain);
   return text;

@@ -29,6 +29,7 @@ std::uint64_t host_of(const wire::AddressList& addresses) {
 
 Retention retention_of(const TopicState& topic) {
   const Contract& contract = topic.contract;
+  if (contract.hold == Hold::checkpoint) return {};
   // Where voters decide, `--from last` reads the log, so its newest batch must stay there.
   const bool evicts_newest = topic.on_disk() && !wire::is_decided(contract) && !topic.numbers;
   return {contract.retain_for, contract.retain_bytes, contract.retain_count, contract.hold == Hold::cursors,
@@ -41,7 +42,8 @@ wire::ReplicaSet ReplicaManager::choose(const TopicId& topic, const Contract& co
                                         std::span<const PeerId> stay) const {
   const bool disk = contract.durability == Durability::disk;
   const auto eligible = [&](std::uint32_t flags) {
-    return (!disk || (flags & wire::flag_storage) != 0) && (flags & wire::flag_guest) == 0;
+    return (!disk || (flags & wire::flag_storage) != 0) && (flags & wire::flag_guest) == 0 &&
+           (!wire::is_extended(contract) || (flags & wire::flag_lifecycle) != 0);
   };
   const Self& self = peer_.self;
   std::vector<Candidate> candidates;

@@ -28,7 +28,8 @@ bool TopicManager::is_supported(const Contract& c) {
   const std::size_t voters = std::min<std::size_t>(c.replicas - (c.replicas + 1) % 2, wire::voters_max);
   return DeliveryQueue::offers(c.order) &&
          (!wire::has_replicas(c) || c.reliability != Reliability::unreliable) &&
-         (c.hold == Hold::none || (c.durability == Durability::disk && !wire::is_decided(c))) &&
+         (c.hold != Hold::cursors || (c.durability == Durability::disk && !wire::is_decided(c))) &&
+         (c.hold != Hold::checkpoint || wire::is_total(c.order)) &&
          (c.sequencer == Sequencer::decentralised || wire::is_total(c.order)) && c.domain.empty() &&
          c.min_replicas <= (wire::has_replicas(c) ? voters : 0);
 }

@@ -44,6 +44,11 @@ std::vector<std::byte> sign_recovery(const Self& self, const TopicRecord& record
                         wire::TopicRecovery{record.genesis_hash, recoveries, survivor});
 }
 
+std::vector<std::byte> sign_note(const Self& self, const TopicRecord& record, std::string_view note) {
+  return sign_amendment(self, wire::StatementType::topic_note, 1,
+                        wire::TopicNote{record.genesis_hash, bytes(note).last(record.note_missing)});
+}
+
 DecodedUpdate decode_update(const TopicRecord& record, const wire::StatementView& statement) {
   wire::TopicUpdate update;
   if (!wire::decode_record(statement.body, update) || update.genesis != record.genesis_hash ||

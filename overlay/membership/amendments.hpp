@@ -14,6 +14,9 @@ namespace boato {
                                                  const Contract& contract);
 [[nodiscard]] std::vector<std::byte> sign_recovery(const Self& self, const TopicRecord& record,
                                                    const PeerId& survivor);
+// The part of `note` that the genesis has no room for.
+[[nodiscard]] std::vector<std::byte> sign_note(const Self& self, const TopicRecord& record,
+                                               std::string_view note);
 
 // The record's update after this statement. Null: the statement is malformed, outdated, or belongs to another
 // genesis. The signature is not checked.

@@ -5,6 +5,7 @@
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/ranges_answer.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/membership/amendments.hpp"
 #include "overlay/wire/contract.hpp"
 #include "overlay/wire/records.hpp"
 
@@ -17,7 +18,7 @@ namespace {
 constexpr std::uint64_t created_step = 1000;  // us
 constexpr std::uint64_t as_young_us = 10'000'000;
 constexpr Duration meet_others = std::chrono::seconds{1};
-constexpr std::size_t statements_max = 3 + 2 * contacts_max + changes_max + extensions_max;
+constexpr std::size_t statements_max = 4 + 2 * contacts_max + changes_max + extensions_max;
 
 }  // namespace
 
@@ -97,9 +98,12 @@ Result<const TopicRecord*, Errc> Directory::declare(Time now, std::string_view n
   const TopicTag tag = tag_of(id);
   if (merge_genesis(statement, tag) != Merge::changed) return Errc::too_large;
   TopicRecord& record = *at(tag);
+  if (contract && record.note_missing > 0) merge_change(record, sign_note(self_, record, contract->note));
   changed(record);
   if (record.implicit) leases_.grant(now, tag, config_.lease_min);
-  spread(now, record, record.genesis, std::nullopt, active, fx);
+  std::vector<std::byte> statements;
+  append_founding(record, statements);
+  spread(now, record, statements, std::nullopt, active, fx);
   return &record;
 }
 

@@ -169,6 +169,7 @@ class Directory {
   Merge merge_tombstone(TopicRecord& record, const wire::StatementView& statement);
   Merge merge_change(TopicRecord& record, Bytes words);
   Merge merge_update(TopicRecord& record, const wire::StatementView& statement);
+  Merge merge_note(TopicRecord& record, const wire::StatementView& statement);
   Merge merge_recovery(TopicRecord& record, const wire::StatementView& statement);
   Merge merge_extension(TopicRecord& record, const wire::StatementView& statement);
   Merge append_change(TopicRecord& record, ReplicaChange change);

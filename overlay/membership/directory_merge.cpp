@@ -139,7 +139,8 @@ Directory::Merge Directory::merge_change(TopicRecord& record, Bytes words) {
   if (word.type == wire::StatementType::roster_entry) return merge_contact(record, word);
   if (word.type == wire::StatementType::topic_update) return merge_update(record, word);
   if (word.type == wire::StatementType::topic_recovery) return merge_recovery(record, word);
-  if (word.type > wire::StatementType::topic_recovery) return merge_extension(record, word);
+  if (word.type == wire::StatementType::topic_note) return merge_note(record, word);
+  if (word.type > wire::StatementType::topic_note) return merge_extension(record, word);
   if (word.type != wire::StatementType::configuration) return Merge::same;
   if (!wire::decode_record(word.body, decided) || decided.founding != record.genesis_hash)
     return Merge::refused;
@@ -166,6 +167,22 @@ Directory::Merge Directory::append_change(TopicRecord& record, ReplicaChange cha
   return Merge::changed;
 }
 
+// The topic becomes usable only now.
+Directory::Merge Directory::merge_note(TopicRecord& record, const wire::StatementView& statement) {
+  wire::TopicNote note;
+  if (record.note_missing == 0 || statement.issuer != record.creator ||
+      !wire::decode_record(statement.body, note) || note.genesis != record.genesis_hash ||
+      note.rest.size() != record.note_missing)
+    return Merge::same;
+  if (!holds(self_, statement)) return Merge::forged;
+  record.contract.note += text(note.rest);
+  record.note_missing = 0;
+  record.note_rest = copy(statement.whole);
+  ++declarations_revision_;
+  if (record.alive()) tell(record.tag, DirectoryChange::Kind::added);
+  return Merge::changed;
+}
+
 Directory::Merge Directory::merge_recovery(TopicRecord& record, const wire::StatementView& statement) {
   ReplicaChange change = decode_recovery(record, statement);
   if (change.number == 0) return Merge::same;
@@ -178,7 +195,7 @@ Directory::Merge Directory::merge_recovery(TopicRecord& record, const wire::Stat
 
 Directory::Merge Directory::merge_update(TopicRecord& record, const wire::StatementView& statement) {
   DecodedUpdate decoded = decode_update(record, statement);
-  if (!decoded.update) return Merge::same;
+  if (!decoded.update || record.note_missing > 0) return Merge::same;
   if (!holds(self_, statement)) return Merge::forged;
   record.update = std::move(decoded.update);
   record.contract = std::move(decoded.contract);

@@ -34,6 +34,16 @@ bool decode_declaration(const wire::DeclaredGenesis& genesis, TopicRecord& recor
   return wire::is_contract(record.contract);
 }
 
+bool decode_extended(const wire::ExtendedGenesis& genesis, TopicRecord& record) {
+  if (genesis.note.size() > genesis.note_bytes) return false;
+  record.later_contract |= Hold{genesis.hold} > Hold::checkpoint || genesis.note_bytes > wire::note_bytes_max;
+  if (record.later_contract) return true;
+  record.contract.hold = Hold{genesis.hold};
+  record.contract.note = text(genesis.note);
+  record.note_missing = genesis.note_bytes - genesis.note.size();
+  return true;
+}
+
 }  // namespace
 
 Bytes encode_genesis(const GenesisDraft& draft, std::span<std::byte> buffer) {
@@ -52,10 +62,18 @@ Bytes encode_genesis(const GenesisDraft& draft, std::span<std::byte> buffer) {
   const wire::DeclaredGenesis genesis{draft.name,   contract,         draft.life,
                                       legacy_rank,  draft.nonce,      replicas,
                                       incarnations, draft.created_us, draft.contract->min_replicas};
-  if (draft.replicas.addresses.empty()) return buffer.first(*wire::encode_record(genesis, buffer));
+  const bool extended = wire::is_extended(*draft.contract);
+  if (draft.replicas.addresses.empty() && !extended)
+    return buffer.first(*wire::encode_record(genesis, buffer));
   wire::LocatedGenesis located{genesis};
   for (const wire::AddressList& addresses : draft.replicas.addresses) located.addresses.push_back(addresses);
-  return buffer.first(*wire::encode_record(located, buffer));
+  if (!extended) return buffer.first(*wire::encode_record(located, buffer));
+  const std::string_view note = draft.contract->note;
+  return buffer.first(
+      *wire::encode_record(wire::ExtendedGenesis{located, static_cast<std::uint8_t>(draft.contract->hold),
+                                                 static_cast<std::uint32_t>(note.size()),
+                                                 bytes(note.substr(0, wire::genesis_note_bytes_max))},
+                           buffer));
 }
 
 std::unique_ptr<TopicRecord> decode_genesis(const Crypto& crypto, const wire::StatementView& statement) {
@@ -77,6 +95,9 @@ std::unique_ptr<TopicRecord> decode_genesis(const Crypto& crypto, const wire::St
     if (wire::LocatedGenesis located;
         wire::decode_record(statement.body, located) && located.addresses.size() == record->founders.size())
       record->founder_addresses.assign(located.addresses.begin(), located.addresses.end());
+    if (wire::ExtendedGenesis extended;
+        wire::decode_record(statement.body, extended) && !decode_extended(extended, *record))
+      return nullptr;
   } else {
     // Release 0.1.0 wrote declarations in the short form.
     record->implicit = record->contract == Contract{} && !record->later_contract;

@@ -16,7 +16,8 @@ constexpr auto record_personal = personal("boato/1 record");
 }  // namespace
 
 std::size_t TopicRecord::bytes() const {
-  std::size_t sum = genesis.size() + tombstone.size() + (update ? update->statement.size() : 0);
+  std::size_t sum =
+      genesis.size() + note_rest.size() + tombstone.size() + (update ? update->statement.size() : 0);
   for (const ReplicaChange& c : changes) sum += c.statements.size();
   for (const TopicContact& c : contacts) sum += c.statement.size();
   for (const TopicContact& c : farewells) sum += c.statement.size();
@@ -49,6 +50,7 @@ TopicId topic_id(const Crypto& crypto, std::string_view name, std::uint64_t life
 
 void append_founding(const TopicRecord& record, std::vector<std::byte>& out) {
   out.insert(out.end(), record.genesis.begin(), record.genesis.end());
+  out.insert(out.end(), record.note_rest.begin(), record.note_rest.end());
   for (const ReplicaChange& c : record.changes)
     out.insert(out.end(), c.statements.begin(), c.statements.end());
   if (record.update) out.insert(out.end(), record.update->statement.begin(), record.update->statement.end());
@@ -83,9 +85,10 @@ Bytes same_words(Bytes statements) {
 }
 
 std::uint64_t version_of(const Crypto& crypto, const TopicRecord& record) {
-  std::array<Bytes, 4 + 2 * contacts_max + extensions_max> parts;
+  std::array<Bytes, 5 + 2 * contacts_max + extensions_max> parts;
   std::size_t n = 0;
   parts[n++] = record.genesis;
+  if (!record.note_rest.empty()) parts[n++] = record.note_rest;
   // Of a decision each peer may have the words of another quorum: what was decided counts.
   std::vector<std::byte> present;
   if (!record.changes.empty()) {

@@ -72,6 +72,8 @@ struct TopicRecord {
   std::vector<wire::AddressList> founder_addresses;  // the same
   Digest genesis_hash;
   std::vector<std::byte> genesis;
+  std::vector<std::byte> note_rest;     // the statement with the rest of a long note
+  std::size_t note_missing = 0;         // the size of that rest, until it has arrived
   std::vector<TopicContact> contacts;   // newest first
   std::vector<TopicContact> farewells;  // newest first: keep those who left from coming back as contacts
   std::vector<std::byte> tombstone;
@@ -83,9 +85,10 @@ struct TopicRecord {
   std::size_t counted = 0;            // bytes() as the directory's total has it
 
   [[nodiscard]] bool alive() const { return tombstone.empty(); }
-  // False if only a later release can keep the topic's promises.
+  // False if only a later release can keep the topic's promises, or the contract is not complete yet.
   [[nodiscard]] bool understood() const {
-    return !later_contract && (extensions.empty() || extensions.front().type < first_binding_extension);
+    return !later_contract && note_missing == 0 &&
+           (extensions.empty() || extensions.front().type < first_binding_extension);
   }
   [[nodiscard]] std::uint64_t configuration() const { return changes.empty() ? 1 : changes.back().number; }
   // Whether a declaration succeeds. Configuration files may still hold the contract from before an update.

@@ -21,7 +21,8 @@ enum ExtId : std::uint8_t {
   ext_target = 4,
   ext_only_as = 5,
   ext_topic = 6,
-  ext_topic_life = 7
+  ext_topic_life = 7,
+  ext_keep_from = 8
 };
 
 struct Put {
@@ -132,7 +133,7 @@ Result<std::size_t, Errc> encode_ext(const EventExt& ext, std::span<std::byte> r
   const std::uint32_t count = (ext.content_type.empty() ? 0U : 2U) + (ext.key.empty() ? 0U : 2U) +
                               (ext.causes.empty() ? 0U : 2U) + (ext.target.empty() ? 0U : 2U) +
                               (ext.only_as == 0 ? 0U : 2U) + (ext.topic.empty() ? 0U : 2U) +
-                              (ext.topic_life == 0 ? 0U : 2U);
+                              (ext.topic_life == 0 ? 0U : 2U) + (ext.keep_from == 0 ? 0U : 2U);
   if (count == 0) return std::size_t{0};
   Packer pk{room.first(std::min(room.size(), ext_bytes_max))};
   pk.array(count);
@@ -163,6 +164,10 @@ Result<std::size_t, Errc> encode_ext(const EventExt& ext, std::span<std::byte> r
   if (ext.topic_life != 0) {
     pk.uint(ext_topic_life);
     pk.uint(ext.topic_life);
+  }
+  if (ext.keep_from != 0) {
+    pk.uint(ext_keep_from);
+    pk.uint(ext.keep_from);
   }
   if (pk.overflow()) return Errc::too_large;
   return pk.used();
@@ -197,6 +202,8 @@ bool decode_ext(Bytes bytes, EventExt& ext) {
       sound = in.str(ext.topic) && is_topic_name(ext.topic);
     else if (id == ext_topic_life)
       sound = in.uint(ext.topic_life) && ext.topic_life > 0;
+    else if (id == ext_keep_from)
+      sound = in.uint(ext.keep_from) && ext.keep_from > 0;
     else
       sound = in.skip(1);
     if (!sound) return false;

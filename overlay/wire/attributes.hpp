@@ -47,6 +47,7 @@ struct EventExt {
   std::uint64_t only_as = 0;      // id 5: the number it must get (wire/condition.hpp); 0 = any
   std::string_view topic{};       // id 6: which one of a domain it is of (wire/event_topic.hpp) ...
   std::uint64_t topic_life = 0;   // id 7: ... and how often that name had been deleted before
+  std::uint64_t keep_from = 0;    // id 8: the lowest number to retain once this event is committed; 0 = all
 };
 
 // No extras are no bytes. Errors: too_large, bad_name (content type is not UTF-8).

@@ -19,8 +19,9 @@ bool get_up_to(Cursor& in, E& value, E last) {
 bool is_contract(const Contract& c) {
   return c.reliability <= Reliability::uniform && c.order <= Order::total_causal &&
          c.durability <= Durability::disk && c.replicas >= 1 && c.replicas <= contract_replicas_max &&
-         c.retain_for.count() >= 0 && c.hold <= Hold::cursors && c.sequencer <= Sequencer::centralised &&
-         c.min_replicas <= contract_replicas_max && (c.domain.empty() || is_topic_name(c.domain));
+         c.retain_for.count() >= 0 && c.hold <= Hold::checkpoint && c.note.size() <= note_bytes_max &&
+         c.sequencer <= Sequencer::centralised && c.min_replicas <= contract_replicas_max &&
+         (c.domain.empty() || is_topic_name(c.domain));
 }
 
 Bytes encode_contract(const Contract& c, std::span<std::byte> room) {
@@ -34,7 +35,7 @@ Bytes encode_contract(const Contract& c, std::span<std::byte> room) {
   put(pk, static_cast<std::uint64_t>(c.retain_for.count()));
   put(pk, c.retain_bytes);
   put(pk, c.retain_count);
-  put(pk, c.hold);
+  put(pk, std::min(c.hold, Hold::cursors));
   put(pk, c.sequencer);
   put(pk, std::string_view{c.domain});
   BOATO_CHECK(!pk.overflow());

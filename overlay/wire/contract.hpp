@@ -17,8 +17,10 @@ namespace boato::wire {
 inline constexpr std::uint32_t contract_replicas_max = 9;
 inline constexpr std::size_t contract_bytes_max = 320;  // with a domain of 255 bytes
 
+inline constexpr std::size_t note_bytes_max = 2048;
+
 // Whether its fields are within their limits: known enumerators, replicas 1 to 9, a domain that is empty or a
-// topic name.
+// topic name, a short note.
 [[nodiscard]] bool is_contract(const Contract& contract);
 
 // Every event has a number, the same for everybody.
@@ -34,6 +36,11 @@ inline constexpr std::size_t contract_bytes_max = 320;  // with a domain of 255 
   return contract.durability == Durability::disk || is_decided(contract);
 }
 
+// Release 0.1.0 knows neither notes nor checkpoints, so it cannot be a replica of such a topic.
+[[nodiscard]] inline bool is_extended(const Contract& contract) {
+  return contract.hold == Hold::checkpoint || !contract.note.empty();
+}
+
 // Where no replicas keep a reliable topic its members do, so much longer than caches hold anything else. A
 // day at most: rosters forget who has been away for longer.
 [[nodiscard]] inline Duration retention_in_caches(const Contract& contract) {
@@ -43,6 +50,8 @@ inline constexpr std::size_t contract_bytes_max = 320;  // with a domain of 255 
 }
 
 // The encoding, in `room` (contract_bytes_max is enough). The contract is within its limits (checked).
+// It has no min_replicas and no note. Hold::checkpoint is written as Hold::cursors, which release 0.1.0
+// carries, but refuses to use with a total order.
 [[nodiscard]] Bytes encode_contract(const Contract& contract, std::span<std::byte> room);
 
 // False: not the encoding of a contract within its limits. Unknown enumerators are refused: a promise that is

@@ -64,6 +64,24 @@ struct LocatedGenesis : DeclaredGenesis {
              &LocatedGenesis::addresses>{};
 };
 
+// The genesis of a topic with a note or with checkpoints. `note` is as much of the note as always fits.
+inline constexpr std::size_t genesis_note_bytes_max = 1024;
+struct ExtendedGenesis {
+  LocatedGenesis located;
+  std::uint8_t hold = 0;
+  std::uint32_t note_bytes = 0;
+  Bytes note;
+  static constexpr auto fields = Fields<&ExtendedGenesis::located, &ExtendedGenesis::hold,
+                                        &ExtendedGenesis::note_bytes, &ExtendedGenesis::note>{};
+};
+
+// Body of a statement of type topic_note: the creator's rest of a long note. Release 0.1.0 skips it.
+struct TopicNote {
+  Digest genesis;
+  Bytes rest;
+  static constexpr auto fields = Fields<&TopicNote::genesis, &TopicNote::rest>{};
+};
+
 // Body of a statement of type topic_tombstone: any peer deletes a topic.
 struct TopicTombstone {
   TopicId topic;
@@ -80,7 +98,7 @@ struct ImplicitTombstone {
       Fields<&ImplicitTombstone::topic, &ImplicitTombstone::removed_us, &ImplicitTombstone::implicit>{};
 };
 
-// The start of the body of every statement about a topic whose type is above topic_recovery.
+// The start of the body of every statement about a topic whose type is above topic_note.
 struct TopicExtension {
   TopicId topic;
   static constexpr auto fields = Fields<&TopicExtension::topic>{};

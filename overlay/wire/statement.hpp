@@ -22,7 +22,8 @@ enum class StatementType : std::uint8_t {
   suspicion = 6,
   topic_tombstone = 7,
   topic_update = 8,
-  topic_recovery = 9
+  topic_recovery = 9,
+  topic_note = 10
 };
 
 inline constexpr std::size_t statement_header_bytes = 52;

@@ -3,6 +3,7 @@
 #include "overlay/membership/genesis.hpp"
 
 #include "overlay/link/toy_crypto.hpp"
+#include "overlay/wire/contract.hpp"
 #include "overlay/wire/directory_messages.hpp"
 #include "overlay/wire/records.hpp"
 
@@ -75,6 +76,28 @@ TEST_F(Genesis, CarriesTheMinimumOfReplicas) {
   const Contract strict{.durability = Durability::disk, .min_replicas = 3};
 
   EXPECT_EQ(record_of({"t", strict, 0, 1, 0, nullptr, creator_alone(Incarnation{1})})->contract, strict);
+}
+
+TEST_F(Genesis, TheLargestOneFitsIntoAStatement) {
+  constexpr std::uint64_t large = std::uint64_t{1} << 61;
+  const Contract contract{.order = Order::total,
+                          .retain_for = Duration{large},
+                          .retain_bytes = large,
+                          .retain_count = large,
+                          .hold = Hold::checkpoint,
+                          .note = std::string(wire::note_bytes_max, '\0')};
+  std::array<PeerId, wire::voters_max> ids{};
+  for (std::uint8_t i = 0; i < ids.size(); ++i) ids[i].raw[0] = i;
+  wire::AddressList addresses;
+  while (!addresses.full()) addresses.push_back({});
+  const FirstReplicas replicas{wire::ReplicaSet{ids}, std::vector<Incarnation>(ids.size()),
+                               std::vector(ids.size(), addresses)};
+
+  const auto record = record_of({std::string(255, 't'), contract, large, large, large, nullptr, replicas});
+
+  EXPECT_EQ(record->contract.hold, Hold::checkpoint);
+  EXPECT_EQ(record->contract.note.size() + record->note_missing, wire::note_bytes_max);
+  EXPECT_FALSE(record->understood());
 }
 
 }  // namespace

@@ -103,5 +103,42 @@ TEST_F(LaterRelease, ABindingStatementClosesItsTopic) {
   EXPECT_FALSE(can_open());
 }
 
+TEST(Note, ALongOneReachesEveryPeerAndSurvivesAnUpdateAndTheCatalog) {
+  Lab lab{3};
+  lab.pass(seconds{5});
+  Contract contract{
+      .order = Order::total, .hold = Hold::checkpoint, .note = std::string(2047, '\xff') + '\0'};
+  lab.open(0, Use::publish, contract);
+  lab.pass(seconds{1});
+  contract.replicas = 5;
+  ASSERT_TRUE(lab.at(1).core->update_topic(lab.now(), "t", contract));
+  lab.pass(seconds{5});
+
+  Lab restarted{1};
+  restarted.at(0).core->remember(restarted.now(), lab.at(2).core->directory().declarations(), {});
+
+  EXPECT_EQ(restarted.at(0).core->directory().find("t")->contract, contract);
+  EXPECT_TRUE(lab.at(2).core->open_topic(lab.now(), "t", contract, Use::publish));
+  contract.note.back() = 'x';
+  EXPECT_EQ(lab.at(2).core->open_topic(lab.now(), "t", contract, Use::publish).error(), Errc::conflict);
+}
+
+TEST(Note, PeersOfTheFirstReleaseAreNoReplicasOfExtendedTopics) {
+  Lab lab{0};
+  lab.add();
+  lab.at(0).self.flags = 0;
+  lab.add();
+  lab.add();
+  lab.pass(seconds{5});
+  const auto replicas_of = [&](const char* name, const Contract& contract) {
+    lab.open(1, Use::publish, contract, name);
+    return lab.at(1).core->directory().find(name)->replicas.size();
+  };
+
+  EXPECT_EQ(replicas_of("plain", {.order = Order::total}), 3U);
+  EXPECT_EQ(replicas_of("held", {.order = Order::total, .hold = Hold::checkpoint}), 1U);
+  EXPECT_EQ(replicas_of("noted", {.order = Order::total, .note = "n"}), 1U);
+}
+
 }  // namespace
 }  // namespace boato::lab

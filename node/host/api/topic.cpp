@@ -33,6 +33,12 @@ std::optional<Error> not_offered(const PublishOptions& options, const Contract& 
       options.receipt != ReceiptLevel::ordered)
     return Error{Errc::not_allowed,
                  "expect is checked when the event is ordered: omit receipt, or use 'ordered'"};
+  if (options.keep_from > 0 && (contract.hold != Hold::checkpoint || !contract.domain.empty()))
+    return Error{Errc::not_allowed,
+                 "keep_from needs a topic with hold checkpoint that is not part of a domain"};
+  if (options.ttl > Duration{0} && contract.hold == Hold::checkpoint)
+    return Error{Errc::not_allowed,
+                 "a topic with hold checkpoint keeps events until a checkpoint: omit the time to live"};
   if (options.receipt == ReceiptLevel::ordered && !wire::is_total(contract.order))
     return Error{Errc::not_allowed,
                  "receipt 'ordered' needs a topic with total order: use 'accepted' or 'stored'"};
@@ -98,12 +104,19 @@ std::optional<Error> encode(const TopicHandle& topic, const PublishOptions& opti
   const auto target = given ? Result<Bytes>{*given} : aim(topic, options.to, event, room.target);
   if (!target) return target.error();
   if (options.key.empty() && options.content_type.empty() && target->empty() && !options.expect &&
-      own_name.empty())
+      own_name.empty() && options.keep_from == 0)
     return std::nullopt;
   const std::uint64_t only_as =
       options.expect ? std::min(*options.expect, ~std::uint64_t{1}) + 1 : std::uint64_t{0};
-  const auto size = wire::encode_ext(
-      {options.content_type, bytes(options.key), {}, *target, only_as, own_name, topic.life}, room.ext);
+  const auto size = wire::encode_ext({options.content_type,
+                                      bytes(options.key),
+                                      {},
+                                      *target,
+                                      only_as,
+                                      own_name,
+                                      topic.life,
+                                      options.keep_from},
+                                     room.ext);
   if (!size) return Error{size.error(), "the content type is not UTF-8"};
   if (!target->empty()) event.flags |= wire::event_for_some;
   if (only_as > 0) event.flags |= wire::event_with_condition;

@@ -18,6 +18,8 @@ namespace {
 
 constexpr const char* unusable_path = "a file name must not be empty or contain NUL";
 constexpr std::string_view magic = "boato-topic-1\n", magic_of_any_version = "boato-topic-";
+// Format 2 appends the hold and the note to the header. Only topics that need it are written in it.
+constexpr std::string_view extended_magic = "boato-topic-2\n";
 constexpr std::size_t block_bytes = std::size_t{1} << 20;  // hashed and written at a time
 constexpr std::size_t file_batch_bytes_max = wire::payload_bytes_limit + block_bytes;
 enum Record : std::uint8_t { record_end = 0, record_head = 1, record_batch = 2 };
@@ -56,13 +58,17 @@ class TopicFileInput {
   std::string field_;
 };
 
-bool read_file_head(TopicFileInput& in, TopicFileHead& head) {
+bool read_file_head(TopicFileInput& in, bool extended, TopicFileHead& head) {
   if (in.number<std::uint8_t>() != record_head) return false;
   ByteReader{in.take(head.network.raw.size())}.array(head.network.raw);
   ByteReader{in.take(head.topic.raw.size())}.array(head.topic.raw);
   head.name = text(in.take(in.number<std::uint16_t>()));
-  return wire::decode_contract(in.take(in.number<std::uint16_t>()), head.contract) &&
-         is_topic_pattern(head.name);
+  if (!wire::decode_contract(in.take(in.number<std::uint16_t>()), head.contract)) return false;
+  if (extended) {
+    head.contract.hold = Hold{in.number<std::uint8_t>()};
+    head.contract.note = text(in.take(in.number<std::uint16_t>()));
+  }
+  return wire::is_contract(head.contract) && is_topic_pattern(head.name);
 }
 
 }  // namespace
@@ -92,17 +98,20 @@ Result<std::string> export_target(const std::string& path) {
     return wrong(path, "exists and is not a regular file: choose another name");
   TopicFileInput in{target};
   if (in.read_failed()) return wrong(path, std::string{"exists and cannot be read: "} + std::strerror(errno));
-  if (in.at_end() || text(in.take(magic.size())) == magic) return target;
+  if (in.at_end()) return target;
+  if (const std::string_view first = text(in.take(magic.size())); first == magic || first == extended_magic)
+    return target;
   return wrong(path, "exists and is not a topic export: remove it first, or choose another name");
 }
 
 TopicFileWriter::TopicFileWriter(std::string path, const TopicFileHead& head)
     : path_{std::move(path)}, file_{path_} {
-  std::array<std::byte, 1024> room;
+  std::array<std::byte, 1024 + wire::note_bytes_max> room;
   std::array<std::byte, wire::contract_bytes_max> contract_room;
   const Bytes contract = wire::encode_contract(head.contract, contract_room);
   ByteWriter out{room};
-  out.bytes(bytes(magic));
+  const bool extended = wire::is_extended(head.contract);
+  out.bytes(bytes(extended ? extended_magic : magic));
   out.be(std::uint8_t{record_head});
   out.bytes(view(head.network));
   out.bytes(view(head.topic));
@@ -110,6 +119,11 @@ TopicFileWriter::TopicFileWriter(std::string path, const TopicFileHead& head)
   out.bytes(bytes(head.name));
   out.be(static_cast<std::uint16_t>(contract.size()));
   out.bytes(contract);
+  if (extended) {
+    out.be(static_cast<std::uint8_t>(head.contract.hold));
+    out.be(static_cast<std::uint16_t>(head.contract.note.size()));
+    out.bytes(bytes(head.contract.note));
+  }
   write(out.written());
 }
 
@@ -152,12 +166,13 @@ Result<TopicFileHead> read_topic_file(const std::string& path, const OnFileBatch
   const auto damaged = [&](const char* why) {
     return refuse(std::string{"is damaged or truncated: "} + (in.ok() ? why : "it ends too early"));
   };
-  if (const std::string_view first = text(in.take(magic.size())); first != magic)
+  const std::string first{text(in.take(magic.size()))};
+  if (first != magic && first != extended_magic)
     return refuse(first.starts_with(magic_of_any_version) && first.back() == '\n'
                       ? "was written by a newer version of boato"
                       : "is not a topic export");
   TopicFileHead head;
-  if (!read_file_head(in, head)) return damaged("its header is malformed");
+  if (!read_file_head(in, first == extended_magic, head)) return damaged("its header is malformed");
   while (const auto kind = in.number<std::uint8_t>()) {
     const auto size = in.number<std::uint32_t>();
     if (kind != record_batch || size > file_batch_bytes_max) return damaged("a record is malformed");

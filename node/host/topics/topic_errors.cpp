@@ -27,6 +27,7 @@ Error conflict_error(const std::string& name, const Contract& existing, const Co
   compare(&Contract::retain_count, "retain_count");
   compare(&Contract::hold, "hold");
   compare(&Contract::sequencer, "sequencer");
+  compare(&Contract::note, "note");
   return {Errc::conflict,
           name + " already exists with another contract, which differs in " + fields + conflict_advice(name)};
 }
@@ -64,7 +65,8 @@ Error open_error(Errc code, const std::string& name) {
       return {code, "the contract of " + name +
                         " is not supported by this version: an unreliable topic needs durability memory and "
                         "order none, fifo or causal; a topic that retains events for cursors must be "
-                        "reliable and on disk, and cannot have order total; a centralised sequencer needs "
+                        "reliable and on disk, and cannot have order total; a centralised sequencer and hold "
+                        "checkpoint need "
                         "order total; a topic that names a domain cannot belong to another domain; a prefix "
                         "topic holds only the names under it; "
                         "min_replicas needs a topic with replicas, and cannot exceed their odd number"};
