@@ -23,6 +23,7 @@ target_sources(boato PRIVATE
   effects/home_relays.cpp
   effects/link_table.cpp
   effects/peer_record.cpp
+  effects/persist.cpp
   link/blake2b.cpp
   link/frame_buffer.cpp
   link/handshake.cpp
@@ -104,11 +105,13 @@ target_sources(boato PRIVATE
   past/asking.cpp
   past/attachment.cpp
   past/cursor_keeper.cpp
+  past/memory_reads.cpp
   past/numbered_reader.cpp
   past/inheritance.cpp
   past/reader.cpp
   past/spans.cpp
   past/teller.cpp
+  past/trimmer.cpp
   past/waiting.cpp
   sequencer/entry_codec.cpp
   sequencer/following.cpp
@@ -124,6 +127,7 @@ target_sources(boato PRIVATE
   order/heads.cpp
   order/outlets.cpp
   order/numbered_run.cpp
+  order/run_search.cpp
   order/total.cpp
   order/uniform.cpp
   multicast/centralised.cpp

@@ -216,6 +216,8 @@ class PeerCore {
   [[nodiscard]] std::vector<DirectMessage> take_direct() { return direct_.take(); }
   [[nodiscard]] bool has_direct() const { return direct_.pending(); }
   [[nodiscard]] LocalReplicas& local_replicas() { return local_replicas_; }
+  // The in-memory topics with checkpoints have used half of the room that they can have at this peer.
+  [[nodiscard]] bool memory_lacks_room() const { return storage_.memory().lacks_room(); }
 
   // --- Inspection
 

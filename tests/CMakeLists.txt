@@ -179,6 +179,7 @@ if(BOATO_BUILD_TESTS)
 
   boato_test(core
     core/amendments_test.cpp
+    core/checkpoint_test.cpp
     core/genesis_test.cpp
     core/later_release_test.cpp
     core/lifecycle_test.cpp

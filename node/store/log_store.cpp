@@ -119,12 +119,14 @@ void LogStore::look_at_space() {
   }
   if (reserve_.held()) no_room_ = false;
   full_ = no_room_ || options_.limits.too_little(space);
-  if (!full_) return;
+  scarce_ = full_ || options_.limits.scarce(space);
+  if (!scarce_) return;
   // The database file never shrinks, so the device does not show what retention has freed.
   const std::uint64_t reusable = db_.free_bytes();
   space.free += reusable;
   if (reusable >= options_.limits.reserve) no_room_ = false;
   full_ = no_room_ || options_.limits.too_little(space);
+  scarce_ = full_ || options_.limits.scarce(space);
   if (db_.trouble() != Trouble::none) roll_back();
 }
 
@@ -231,7 +233,7 @@ bool LogStore::idle() {
       retaining_ = false;  // the next commit continues
     }
   }
-  if (full_ && !fenced_) look_at_space();
+  if (scarce() && !fenced_) look_at_space();
   if (settle() && mark_.unsynced() && !mark_.sync()) fence("the mark file cannot be synced");
   return !fenced_;
 }

@@ -78,6 +78,7 @@ class LogStore {
   [[nodiscard]] bool fenced() const { return fenced_; }
   [[nodiscard]] const std::string& why() const { return why_; }  // fenced, or the last commit failed
   [[nodiscard]] bool full() const { return full_; }
+  [[nodiscard]] bool scarce() const { return full_ || scarce_; }  // it is full, or will be soon
   [[nodiscard]] std::uint64_t incarnation() const { return book_.store.incarnation; }
   [[nodiscard]] const StoreCounts& counts() const { return counts_; }
   [[nodiscard]] Book& book() { return book_; }
@@ -141,7 +142,7 @@ class LogStore {
   std::map<RowId, std::optional<std::map<RowId, Seq>>> holds_;
   StoreCounts counts_;
   std::optional<Time> seen_;  // protocol time of the last persist
-  bool full_ = false;
+  bool full_ = false, scarce_ = false;
   bool no_room_ = false;   // a write found none: no events until the probe and the reserve say otherwise
   bool mark_due_ = false;  // of the last commit
   bool in_transaction_ = false;  // the book may be ahead of the database

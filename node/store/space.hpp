@@ -2,6 +2,7 @@
 // How much room the device of the data folder has, and when that is too little for new events.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -23,6 +24,11 @@ struct SpaceLimits {
   [[nodiscard]] bool too_little(const Space& space) const {
     return space.total > 0 &&
            (space.free < free_min || space.free < space.total / 100 * (100 - used_max_percent));
+  }
+  // True while there is still room for free_min more bytes before too_little().
+  [[nodiscard]] bool scarce(Space space) const {
+    space.free -= std::min(space.free, free_min);
+    return too_little(space);
   }
 };
 

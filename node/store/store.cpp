@@ -59,6 +59,7 @@ Store::Store(std::unique_ptr<LogStore> log, std::string folder, const char* vfs,
       log_{std::move(log)} {
   view_.incarnation = log_->incarnation();
   view_.full = log_->full();
+  scarce_ = log_->scarce();
   writer_ = std::thread{[this] { write_loop(); }};
   reader_ = std::thread{[this] { read_loop(); }};
 }
@@ -134,7 +135,7 @@ void Store::write_loop() {
   std::unique_lock lock{mutex_};
   for (;;) {
     const auto work = [this] { return !waiting_.empty() || !faults_.empty() || lost_ || ending_; };
-    if (idle && view_.full && !view_.failed) {
+    if (idle && scarce_ && !view_.failed) {
       write_work_.wait_for(lock, config_.retry_after, work);  // the operator may free space
     } else if (idle) {
       write_work_.wait(lock, work);
@@ -165,6 +166,7 @@ void Store::write_loop() {
     lock.lock();
     view_.counts = log_->counts();
     view_.full = log_->full();
+    scarce_ = log_->scarce();
     view_.blocked = false;
     if (log_->fenced() && !view_.failed) {
       view_.failed = true;

@@ -8,6 +8,7 @@
 #include "node/store/log_reader.hpp"
 #include "node/store/log_store.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
@@ -60,6 +61,8 @@ class Store {
     std::size_t waiting_bytes = 0;
   };
   [[nodiscard]] View view() const;
+  // The store refuses events, or will do so soon. It takes no lock.
+  [[nodiscard]] bool scarce() const { return scarce_; }
 
  private:
   Store(std::unique_ptr<LogStore> log, std::string folder, const char* vfs, const StoreConfig& config,
@@ -93,6 +96,7 @@ class Store {
   bool stopping_ = false;  // nothing new is taken
   bool ending_ = false;    // the reader has ended, and the writer is to
   View view_;
+  std::atomic<bool> scarce_{false};
   std::thread writer_, reader_;
 };
 

@@ -29,6 +29,16 @@ void note_announced(Ordering& o, const NumberedRun& run) {
     o.refused.push_back(run.lsn);
 }
 
+// Raises a replica's floor if the run commits a stored checkpoint.
+void note_committed(Time now, TopicState& topic, const NumberedRun& run) {
+  for (const auto& event :
+       topic.replication->holder->take_checkpoints(run.stream, std::max(run.first, run.last()))) {
+    if (run.refused() || event.seq < run.first) continue;
+    const std::uint64_t number = run.number + event.seq.raw() - run.first.raw();
+    topic.telling->trimmer.raise(now, {run.generation, number, std::min(event.keep_from, number)});
+  }
+}
+
 }  // namespace
 
 // Delivery of a revived stream continues behind its tombstone. This must precede all other queue operations.
@@ -46,6 +56,7 @@ void DeliveryPipeline::on_batch(Time now, TopicState& topic, const Arrived& arri
   for (auto& reading : topic.readings)
     if (reading->takes())
       reading->reader.on_live(now, arrived.batch, arrived.bytes, arrived.hops, peer_.fx, filtered);
+  for (auto& reader : topic.number_readers) reader->on_payload(now);
   if (!topic.delivers()) return;
   topic.delivered += arrived.fresh.events();
   topic.delivery.on_batch(now, {arrived.stream, &arrived.batch, &arrived.bytes, arrived.hops},
@@ -63,7 +74,7 @@ void DeliveryPipeline::on_channel_batch(Time now, TopicState& channel, const Arr
   const TopicRecord* record = peer_.directory.find(topic.tag);
   if (!channel.replication->set.has(sender) && !(record && record->had(sender)))
     return peer_.fx.drop(DropReason::unwanted, topic.tag, sender, arrived.batch.count);
-  apply_runs(topic, arrived.batch, arrived.fresh.ranges());
+  apply_runs(now, topic, arrived.batch, arrived.fresh.ranges());
   if (arrived.hops > 0) on_position_known(now, topic);  // a repaired batch may be old
   topics_.schedule_sequencer(topic);
   release(now, topic);
@@ -71,7 +82,7 @@ void DeliveryPipeline::on_channel_batch(Time now, TopicState& channel, const Arr
   topics_.reschedule(now, topic);
 }
 
-void DeliveryPipeline::apply_runs(TopicState& topic, const wire::BatchView& batch,
+void DeliveryPipeline::apply_runs(Time now, TopicState& topic, const wire::BatchView& batch,
                                   std::span<const SeqRange> fresh) {
   wire::EventCursor events{batch.events};
   wire::EventView event;
@@ -82,7 +93,10 @@ void DeliveryPipeline::apply_runs(TopicState& topic, const wire::BatchView& batc
       continue;
     }
     RunReader reader{event.payload};
-    for (NumberedRun run; reader.next(run);) apply_run(topic, run);
+    for (NumberedRun run; reader.next(run);) {
+      apply_run(topic, run);
+      if (topic.contract.hold == Hold::checkpoint && topic.replica()) note_committed(now, topic, run);
+    }
   }
 }
 
@@ -113,7 +127,8 @@ void DeliveryPipeline::apply_run(TopicState& topic, const NumberedRun& run) {
   if (run.stream == topic.multicast.own_tag()) {
     const Seq last = std::max(run.first, run.last());
     const std::uint64_t number = run.number + (BOATO_MUTANT(mutant::receipt_names_next_number) ? 1U : 0U);
-    if (topic.replication) topic.replication->settling.on_decided(last);
+    topic.replication->settling.on_generation(run.first, run.generation);
+    topic.replication->settling.on_decided(last);
     if (wire::is_total(topic.contract.order))
       peer_.fx.ordered({topic.tag, run.first, last, number, run.generation, run.lsn, run.refused()});
   }
@@ -133,8 +148,10 @@ void DeliveryPipeline::apply_early_numbers(Time now, TopicState& channel, const 
   });
   for (const EventRef& bytes : early)
     if (const auto batch = wire::parse_batch(bytes.bytes(), wire::payload_bytes_limit))
-      apply_runs(*channel.numbers, *batch, std::array{SeqRange{batch->first, batch->last()}});
-  if (!early.empty()) release(now, *channel.numbers);
+      apply_runs(now, *channel.numbers, *batch, std::array{SeqRange{batch->first, batch->last()}});
+  if (early.empty()) return;
+  release(now, *channel.numbers);
+  topics_.reschedule(now, *channel.numbers);
 }
 
 bool DeliveryPipeline::restore_evicted(Time now, const LinkInfo& from, TopicState& topic,

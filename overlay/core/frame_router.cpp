@@ -23,7 +23,7 @@ bool is_event_traffic(wire::Kind kind) {
 
 bool is_loopback_kind(wire::Kind kind) {
   return (kind >= wire::Kind::past_ask && kind <= wire::Kind::cursor_tell) || kind == wire::Kind::nominate ||
-         kind == wire::Kind::nominated;
+         kind == wire::Kind::nominated || kind == wire::Kind::trimmed;
 }
 
 }  // namespace
@@ -281,7 +281,9 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::no_room: return to<wire::NoRoom>(refusals_, f);
 
     case Kind::held: return to<wire::Held>(replicas_, f);
-    case Kind::settled: return to<wire::Settled>(replicas_, f);
+    case Kind::settled:
+      return f.fields < wire::width<wire::SettledBefore> ? to<wire::Settled>(replicas_, f)
+                                                         : to<wire::SettledBefore>(replicas_, f);
     case Kind::nominate: return to<wire::Nominate>(reconfigurator_, f);
     case Kind::nominated: return to<wire::Nominated>(reconfigurator_, f);
     case Kind::transfer_query: return to<wire::TransferQuery>(handover_, f);
@@ -301,6 +303,7 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::past_tell: return to<wire::PastTell>(history_, f);
     case Kind::past_read: return to<wire::PastRead>(history_, f);
     case Kind::past_give: return to<wire::PastGive>(history_, f);
+    case Kind::trimmed: return to<wire::Trimmed>(history_, f);
     case Kind::cursor_ask: return to<wire::CursorAsk>(history_, f);
     case Kind::cursor_tell: return to<wire::CursorTell>(history_, f);
 

@@ -13,13 +13,24 @@ namespace {
 constexpr Duration start_poll_interval = std::chrono::milliseconds{20};
 constexpr Duration final_save_timeout = std::chrono::seconds{5};
 
-// An ordered topic in memory is replayed without a reader, by DeliveryPipeline.
-bool supports_numbered_start(const TopicState& topic, const PastStart& start, bool durable) {
+// In-memory replicas of release 0.1.0 serve no history.
+bool serves_from_memory(const LinkTable& links, const TopicState& topic) {
+  return wire::is_total(topic.contract.order) &&
+         std::ranges::none_of(topic.replication->set.voters(), [&](const PeerId& replica) {
+           const LinkInfo* link = links.find(replica);
+           const MemberRecord* member = topic.roster.roster().find(replica);
+           return (link && (link->flags & wire::flag_lifecycle) == 0) ||
+                  (member && (member->flags & wire::flag_lifecycle) == 0);
+         });
+}
+
+bool supports_numbered_start(const LinkTable& links, const TopicState& topic, const PastStart& start,
+                             bool durable) {
   bool has_position = start.kind != PastKind::last;
   if (start.kind == PastKind::now) has_position = durable;
   // A uniform topic does not show its sequence numbers to the application.
   if (start.kind == PastKind::number) has_position = wire::is_total(topic.contract.order);
-  return topic.on_disk() && has_position;
+  return has_position && (topic.on_disk() || (!durable && serves_from_memory(links, topic)));
 }
 
 }  // namespace
@@ -37,7 +48,8 @@ NumberedReader* HistoryReaders::find_numbered(const TopicState& topic, ReaderId 
 Result<ReaderId, Errc> HistoryReaders::open(Time now, TopicState& topic, PastStart start, std::string durable,
                                             std::string where) {
   const PastConfig& config = peer_.config.past;
-  if (topic.ordering && !supports_numbered_start(topic, start, !durable.empty())) return Errc::not_allowed;
+  if (topic.ordering && !supports_numbered_start(peer_.links, topic, start, !durable.empty()))
+    return Errc::not_allowed;
   if (topic.ordering && durable.empty() && start.kind != PastKind::events) {
     if (topic.number_readers.size() >= config.readers_max) return Errc::too_large;
     const ReaderId id{++last_id_};
@@ -194,7 +206,10 @@ void HistoryReaders::add_numbered(Time now, TopicState& topic, ReaderId id, std:
                               topic.id, topic.contract.order},
       id, from));
   // A start time is resolved by the time at which the replicas stored the sequence numbers.
-  if (start.kind == PastKind::time || start.minority) topic.number_readers.back()->begin_at(start);
+  if (start.kind == PastKind::time)
+    topic.number_readers.back()->begin_at(start);
+  else if (start.minority)
+    topic.number_readers.back()->begin_at({PastKind::beginning, from, {}, true});
   read_channel(now, topic, *topic.number_readers.back());
 }
 

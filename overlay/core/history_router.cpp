@@ -18,11 +18,34 @@ TopicState* HistoryRouter::find_served(const LinkInfo& from, TopicTag tag) {
   return nullptr;
 }
 
+void HistoryRouter::send_floor(const LinkInfo& to, TopicState& topic) {
+  const TopicState& trimmed = topic.application_topic();
+  if (const LogFloor floor = trimmed.own_floor(); floor.checkpoint > 0)
+    peer_.fx.send(to.id, Flow::repair,
+                  wire::Trimmed{trimmed.tag, floor.generation, floor.checkpoint, floor.keep_from});
+}
+
+void HistoryRouter::on(Time now, const LinkInfo& from, const wire::Trimmed& message) {
+  TopicState* topic = find_open(from, message.topic);
+  const TopicRecord* record = peer_.directory.find(message.topic);
+  if (!topic || !record || !topic->ordering || topic->contract.hold != Hold::checkpoint ||
+      !record->had(from.peer))
+    return;
+  if (message.keep_from > message.checkpoint || message.checkpoint >> 62 != 0)
+    return peer_.reject_malformed(from);
+  const LogFloor floor{message.generation, message.checkpoint, message.keep_from};
+  topic->ordering->floor = std::max(topic->ordering->floor, floor);
+  if (topic->telling) topic->telling->trimmer.raise(now, floor);
+  for (auto& reader : topic->number_readers) reader->on_floor(now, floor);
+  topics_.reschedule(now, *topic);
+}
+
 // A replica that has not caught up cannot tell a reader where streams begin. It does answer a state transfer,
 // which merges the answers of a quorum.
 void HistoryRouter::on(const LinkInfo& from, const wire::PastAsk& message) {
   TopicState* topic = find_served(from, message.topic);
   if (!topic) return;
+  send_floor(from, *topic);
   const bool state_transfer = message.reader == wire::heir_reader;
   if (state_transfer) topic->telling->cursors.tell_heir(from, peer_.fx);
   if (state_transfer || topic->replication->is_whole())
@@ -31,13 +54,15 @@ void HistoryRouter::on(const LinkInfo& from, const wire::PastAsk& message) {
 
 void HistoryRouter::on(const LinkInfo& from, const wire::PastRead& message) {
   TopicState* topic = find_served(from, message.topic);
-  if (topic && !topic->telling->teller.on(from, message, topic->replication->holder->kept(), peer_.fx))
+  if (!topic) return;
+  send_floor(from, *topic);
+  if (!topic->telling->teller.on(from, message, topic->replication->holder->kept(), peer_.fx))
     peer_.reject_malformed(from);
 }
 
 void HistoryRouter::on(Time now, const LinkInfo& from, const wire::CursorAsk& message) {
   TopicState* topic = find_served(from, message.topic);
-  if (!topic) return;
+  if (!topic || !topic->on_disk()) return;
   // A replica that has not caught up may have an old position.
   if (message.verb == wire::CursorVerb::look && !topic->replication->is_whole()) return;
   if (!topic->telling->cursors.on(now, from, message, storage_.disk_journal(), peer_.fx))
@@ -83,7 +108,8 @@ void HistoryRouter::on(Time now, const LinkInfo& from, const wire::CursorTell& m
   TopicState* topic = find_open(from, message.topic);
   if (!topic) return;
   if (message.reader == wire::heir_reader) {
-    if (topic->telling && !topic->telling->cursors.inherit(now, message, storage_.disk_journal()))
+    if (topic->telling && topic->on_disk() &&
+        !topic->telling->cursors.inherit(now, message, storage_.disk_journal()))
       peer_.reject_malformed(from);
     return;
   }

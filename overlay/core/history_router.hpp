@@ -17,6 +17,7 @@ class HistoryRouter {
   void on(const LinkInfo& from, const wire::PastAsk& message);
   void on(const LinkInfo& from, const wire::PastRead& message);
   void on(Time now, const LinkInfo& from, const wire::CursorAsk& message);
+  void on(Time now, const LinkInfo& from, const wire::Trimmed& message);
   // Answers to this peer's requests.
   void on(Time now, const LinkInfo& from, const wire::PastTell& message);
   void on(Time now, const LinkInfo& from, const wire::PastGive& message, const EventRef& body);
@@ -26,6 +27,7 @@ class HistoryRouter {
   // Both count a drop if they return null.
   [[nodiscard]] TopicState* find_open(const LinkInfo& from, TopicTag tag);
   [[nodiscard]] TopicState* find_served(const LinkInfo& from, TopicTag tag);
+  void send_floor(const LinkInfo& to, TopicState& topic);
   template <class M, class... Body>
   void route_answer(Time now, const LinkInfo& from, const M& message, const Body&... body);
 

@@ -83,6 +83,9 @@ void describe_replication(const TopicState& topic, TopicView& view) {
 OrderView describe_order(const TopicState& topic) {
   OrderView view;
   view.number = topic.ordering->channel->multicast.mark();
+  view.floor = topic.own_floor();
+  if (topic.ordering->floor.generation >= topic.ordering->generation)
+    view.floor = std::max(view.floor, topic.ordering->floor);
   if (const TotalOrder* total = topic.delivery.total()) {
     view.next = total->next_number();
     view.waits_for = total->waits_for();

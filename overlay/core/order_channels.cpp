@@ -41,6 +41,7 @@ TopicRecord OrderChannels::channel_record(const TopicRecord& topic) const {
     channel.contract.retain_bytes = 2 * topic.contract.retain_bytes + channel_spare_bytes;
   if (channel.contract.retain_count > 0) channel.contract.retain_count = 2 * topic.contract.retain_count;
   channel.replicas = topic.replicas;
+  channel.contract.note.clear();
   channel.founders = topic.founders;
   channel.founder_incarnations = topic.founder_incarnations;
   for (const ReplicaChange& change : topic.changes)
@@ -142,18 +143,23 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
 
 void OrderChannels::report_stored(Time now, TopicState& topic) {
   if (!topic.ordering->unread.empty()) return;
-  topic.replication->holder->take_risen(
-      [&](const StreamKey& stream, SeqRange held, std::span<const wire::Condition> conditions) {
-        // A retired stream has had its numbers. Only a running publisher continues it, behind the expired
-        // events.
-        if (topic.voter()->log().may_be_retired(stream)) {
-          if (!publisher_is_present(topic.roster.roster(), peer_.links, stream)) return;
-          const KeptStream* kept = topic.replication->holder->kept().find(peer_.stream_tag(topic.id, stream));
-          held.first = std::max(held.first, next(kept->floor));
-          if (held.first > held.last) return;
-        }
-        topic.voter()->on_held(now, stream, held, peer_.fx, conditions);
-      });
+  topic.replication->holder->take_risen([&](const StreamKey& stream, SeqRange held,
+                                            std::span<const wire::Condition> conditions) {
+    // A retired stream has had its numbers. Only a running publisher continues it, behind the expired
+    // events.
+    if (topic.voter()->log().may_be_retired(stream)) {
+      if (!publisher_is_present(topic.roster.roster(), peer_.links, stream)) return;
+      const KeptStream* kept = topic.replication->holder->kept().find(peer_.stream_tag(topic.id, stream));
+      held.first = std::max(held.first, next(kept->floor));
+      if (held.first > held.last) return;
+    }
+    // A voter that has lost the log must not number trimmed events again.
+    if (topic.contract.hold == Hold::checkpoint)
+      held.first =
+          std::max(held.first,
+                   next(topic.replication->holder->kept().find(peer_.stream_tag(topic.id, stream))->floor));
+    topic.voter()->on_held(now, stream, held, peer_.fx, conditions);
+  });
 }
 
 // The condition of an event (wire/condition.hpp) is in its batch. A starting voter therefore reads the stored

@@ -48,7 +48,7 @@ std::vector<Recovery> pending_recoveries(const PeerContext& peer, const TopicTab
     const OrderVoter* voter = topic->voter();
     if (recovery.reachable < r.set.quorum()) {
       recovery.progressing = false;
-    } else if (!r.is_whole()) {
+    } else if (!r.is_whole() || (topic->ordering && !topic->ordering->channel->replication->is_whole())) {
       recovery.progressing =
           recovery.reachable == r.set.size();  // a state transfer may wait for all replicas
     } else if (voter && !voter->seated()) {

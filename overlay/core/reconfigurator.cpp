@@ -121,10 +121,15 @@ void Reconfigurator::apply_configuration(Time now, TopicState& topic, const Topi
   r.wake(now);
   replicas_.report_quorum(topic);
   if (!r.holder && named && !topic.numbers) become_replica(now, topic, record);
-  if (!topic.on_disk()) r.whole = r.number;
+  if (!topic.transfers_state()) r.whole = r.number;
+  if (!topic.on_disk() && topic.telling && !named) {  // it starts a new transfer if it is nominated again
+    r.lost = false;
+    topic.telling->inheritance.reset();
+  }
   if (topic.replica()) {
     replicas_.save_record(topic, &record);
-    if (topic.telling && named) replicas_.start_state_transfer(now, topic, record.former(), r.number);
+    if (topic.transfers_state() && named)
+      replicas_.start_state_transfer(now, topic, record.former(), r.number);
     storage_.count_own_copy(topic);
   }
   if (topic.ordering) apply_voters(now, topic, record);
@@ -169,12 +174,13 @@ void Reconfigurator::adopt_record(Time now, TopicState& topic, const TopicRecord
     return;
   }
   replicas_.discard_voter_journal(topic);
+  if (topic.telling) topic.telling->trimmer = {};
   r.set = record.replicas;
   const bool named = r.set.has(peer_.self.id);
   r.number = record.configuration();
   r.founding = record.genesis_hash;
   r.lost = lost;
-  r.whole = (r.number == 1 && !lost) || !topic.on_disk() ? r.number : 0;
+  r.whole = (r.number == 1 && !lost) || !topic.transfers_state() ? r.number : 0;
   if (r.succession) r.succession->on_change(now);
   r.wake(now);
   r.settling.restart();
@@ -189,7 +195,7 @@ void Reconfigurator::adopt_record(Time now, TopicState& topic, const TopicRecord
   if (!r.holder && named) become_replica(now, topic, record);
   if (topic.replica()) {
     replicas_.save_record(topic, &record);
-    if (topic.telling && named && !r.is_whole())
+    if (topic.transfers_state() && named && !r.is_whole())
       replicas_.start_state_transfer(now, topic, record.former(), r.number);
     storage_.count_own_copy(topic);
   }

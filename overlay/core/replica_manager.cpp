@@ -9,6 +9,7 @@
 #include "overlay/core/topic_state.hpp"
 #include "overlay/effects/home_relays.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
+#include "overlay/past/memory_reads.hpp"
 #include "overlay/replica/choice.hpp"
 #include "overlay/stream/have_codec.hpp"
 
@@ -29,7 +30,7 @@ std::uint64_t host_of(const wire::AddressList& addresses) {
 
 Retention retention_of(const TopicState& topic) {
   const Contract& contract = topic.contract;
-  if (contract.hold == Hold::checkpoint) return {};
+  if (contract.hold == Hold::checkpoint) return {.pinned = true};
   // Where voters decide, `--from last` reads the log, so its newest batch must stay there.
   const bool evicts_newest = topic.on_disk() && !wire::is_decided(contract) && !topic.numbers;
   return {contract.retain_for, contract.retain_bytes, contract.retain_count, contract.hold == Hold::cursors,
@@ -81,10 +82,11 @@ bool ReplicaManager::can_replicate(const Contract& contract) const {
 }
 
 bool ReplicaManager::lost_its_copy(const TopicRecord& record) const {
-  if (record.contract.durability != Durability::disk || !record.replicas.has(peer_.self.id) ||
+  const bool disk = record.contract.durability == Durability::disk;
+  if ((!disk && record.contract.hold != Hold::checkpoint) || !record.replicas.has(peer_.self.id) ||
       record.replicas.size() <= 1 || BOATO_MUTANT(mutant::lost_disk_counts_as_caught_up))
     return false;
-  const StoredTopic* stored = storage_.recovered(record.id);
+  const StoredTopic* stored = disk ? storage_.recovered(record.id) : nullptr;
   return stored ? stored->whole == 0 : record.predates(peer_.self.id, peer_.self.incarnation);
 }
 
@@ -93,42 +95,58 @@ void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& re
   const Contract& contract = topic.contract;
   const Self& self = peer_.self;
   if (!topic.on_disk()) r.settling.set_in_memory();
+  if (!topic.on_disk() && topic.transfers_state()) r.settling.set_copied();
   if (!can_replicate(contract)) return;
   const StoredTopic* stored = topic.on_disk() ? storage_.recovered(record.id) : nullptr;
   if (!r.set.has(self.id) && !stored && !nominated) return;
 
-  const bool held_by_cursors = contract.hold == Hold::cursors;
   const LogSlot log = storage_.journal_of(topic).open(topic.id, retention_of(topic));
   r.holder.emplace(Holder::Context{peer_.config.replication.holder, self, peer_.links, r.set, r.number,
-                                   topic.tag, topic.id, peer_.slabs, wire::is_total(contract.order)},
+                                   topic.tag, topic.id, peer_.slabs, wire::is_total(contract.order),
+                                   contract.hold == Hold::checkpoint},
                    log);
   ++peer_.replicas_opened;
   start_reconfiguration_machine(now, topic, record);
   if (stored && !stored->order.empty() && !stored->genesis.starts_with(text(record.genesis)))
     discard_voter_journal(topic);
+  if (topic.on_disk() || wire::is_total(topic.application_topic().contract.order))
+    start_history_server(topic);
+  if (stored && stored->genesis.starts_with(text(record.genesis)))
+    topic.telling->trimmer.raise(now, stored->floor);
   save_record(topic, &record);
   topic.multicast.set_kept(&r.holder->kept());
-  const auto expects = [&topic, &links = peer_.links](const StreamKey& stream) {
-    return !topic.replication->is_whole() || publisher_is_present(topic.roster.roster(), links, stream);
-  };
-  if (topic.on_disk())
-    topic.telling = std::make_unique<Telling>(Telling{
-        PastTeller{
-            {peer_.config.past, self, topic.tag, topic.id, topic.name, r.number, r.whole, r.lost, expects}},
-        CursorKeeper{{peer_.config.past, self, peer_.links, topic.tag, topic.id, held_by_cursors}, log}});
-  if (topic.telling && r.set.has(self.id) && !r.is_whole())
+  if (topic.transfers_state() && r.set.has(self.id) && !r.is_whole())
     start_state_transfer(now, topic, record.former(), r.number);
   if (stored) restore(now, topic, *stored);
 }
 
+void ReplicaManager::start_history_server(TopicState& topic) {
+  const Replication& r = *topic.replication;
+  const auto expects = [&topic, &links = peer_.links](const StreamKey& stream) {
+    return !topic.replication->is_whole() || publisher_is_present(topic.roster.roster(), links, stream);
+  };
+  PastTeller::Context teller{peer_.config.past, peer_.self, topic.tag, topic.id, topic.name,
+                             r.number,          r.whole,    r.lost,    expects};
+  if (!topic.on_disk())
+    teller.read_memory = [&store = storage_.memory()](const ReadWish& wish) {
+      return read_memory(store, wish);
+    };
+  const bool held_by_cursors = topic.contract.hold == Hold::cursors;
+  topic.telling = std::make_unique<Telling>(
+      Telling{PastTeller{std::move(teller)},
+              CursorKeeper{{peer_.config.past, peer_.self, peer_.links, topic.tag, topic.id, held_by_cursors},
+                           r.holder->log()}});
+}
+
 void ReplicaManager::start_reconfiguration_machine(Time now, TopicState& topic, const TopicRecord& record) {
   Replication& r = *topic.replication;
-  const StoredTopic* stored = storage_.recovered(record.id);
+  const StoredTopic* stored = topic.on_disk() ? storage_.recovered(record.id) : nullptr;
   const bool by_log = wire::is_decided(topic.contract);
   r.lost = lost_its_copy(record);
   // A rescued store counts as incomplete, unless this peer is the only present and former replica.
-  const bool only_copy = stored && r.set.size() == 1 && r.set.has(peer_.self.id) && record.former() == r.set;
-  if (!topic.on_disk() || only_copy)
+  const bool alone = r.set.size() == 1 && r.set.has(peer_.self.id);
+  const bool only_copy = alone && (!topic.on_disk() || (stored && record.former() == r.set));
+  if (!topic.transfers_state() || only_copy)
     r.whole = r.number;
   else if (r.lost)
     r.whole = 0;
@@ -167,6 +185,7 @@ void ReplicaManager::save_record(TopicState& topic, const TopicRecord* record, s
   LogMeta meta;
   meta.cid = r.number;
   meta.applied = r.whole;
+  if (topic.telling) meta.set_floor(topic.telling->trimmer.floor());
   if (r.succession) meta.promised = r.succession->promised();
   if (record) {
     std::vector<std::byte> encoded;
@@ -196,13 +215,13 @@ void ReplicaManager::start_state_transfer(Time now, TopicState& topic, const wir
   if (wire::is_recovery(number)) own = Inheritance::Own::former;  // the survivor has all that is left
   topic.telling->inheritance.emplace(
       Inheritance::Context{peer_.config.past, peer_.self, peer_.links, topic.tag, topic.id, *r.holder,
-                           storage_.disk_journal()},
+                           storage_.journal_of(topic)},
       former, r.set, number, own);
   topic.telling->inheritance->start(now);
 }
 
 bool ReplicaManager::catch_up(Time now, TopicState& topic, const wire::ReplicaSet& former) {
-  if (!topic.telling) return !topic.replication->holder->fetches();
+  if (!topic.transfers_state()) return !topic.replication->holder->fetches();
   if (!topic.telling->inheritance) start_state_transfer(now, topic, former, 0);
   topics_.reschedule(now, topic);
   return topic.telling->inheritance->done();
@@ -239,6 +258,16 @@ void ReplicaManager::on(const LinkInfo& from, const wire::Settled& message) {
   start_stream_after(*topic, key, message.upto);
 }
 
+void ReplicaManager::on(const LinkInfo& from, const wire::SettledBefore& message) {
+  TopicState* topic = topics_.find(message.topic);
+  if (!topic || !topic->voter() || topic->on_disk()) return peer_.drop_unknown_topic(from, message.topic);
+  if (!topic->replication->is_whole() || topic->voter()->view().generation <= message.generation) return;
+  const StreamKey key{from.peer, from.incarnation};
+  topic->replication->holder->give_up(peer_.stream_tag(topic->id, key), key, message.upto);
+  topic->replication->holder->tell(peer_.fx);
+  topics_.schedule_sequencer(*topic);
+}
+
 void ReplicaManager::start_stream_after(TopicState& topic, const StreamKey& stream, Seq last) {
   const StreamTag tag = peer_.stream_tag(topic.id, stream);
   if (topic.on_disk())
@@ -251,23 +280,59 @@ void ReplicaManager::start_stream_after(TopicState& topic, const StreamKey& stre
 void ReplicaManager::on(const LinkInfo& from, const wire::Expired& message) {
   TopicState* topic = topics_.find(message.topic);
   if (!topic || !topic->replica() || !topic->replication->set.has(from.peer)) return;
-  if (!topic->on_disk()) return;  // a memory replica learns the start of a stream from SETTLED
+  if (!topic->transfers_state()) return;  // such a replica learns the start of a stream from SETTLED
   HaveReader reader{message.streams};
   HaveEntry entry;
   while (reader.next(entry))
-    topic->replication->holder->on_expired(entry.tag, entry.upto, storage_.disk_journal());
+    topic->replication->holder->on_expired(entry.tag, entry.upto, storage_.journal_of(*topic));
 }
 
 void ReplicaManager::on_deadline(Time now, TopicState& topic) {
   Replication& r = *topic.replication;
   if (r.settling.next_deadline() <= now) r.settling.on_deadline(now, peer_.fx);
   if (topic.telling && topic.telling->cursors.next_deadline() <= now)
-    topic.telling->cursors.on_deadline(now, storage_.disk_journal());
+    topic.telling->cursors.on_deadline(now, storage_.journal_of(topic));
+  if (topic.telling && topic.telling->trimmer.next_deadline() <= now) trim(now, topic);
   if (r.holder && r.holder->next_deadline() <= now)
     r.holder->on_deadline(now, topic.slot, topic.streams, peer_.cache, storage_.journal_of(topic), peer_.fx);
   r.links.on_deadline(
       now, [&](const PeerId& replica) { return peer_.addresses_of(topic, replica); }, peer_.fx);
   report_quorum(topic);
+}
+
+void ReplicaManager::trim(Time now, TopicState& topic) {
+  Trimmer& trimmer = topic.telling->trimmer;
+  const LogFloor floor = topic.own_floor();
+  const TopicRecord* record = peer_.directory.find(topic.tag);
+  if (floor.checkpoint == 0 || !record) return trimmer.suspend();
+  const Replication& r = *topic.replication;
+  if (trimmer.take_change()) {
+    save_record(topic, record);
+    // A replica that gets the checkpoint after its number does not notice it.
+    for (const PeerId& replica : r.set.voters())
+      if (const LinkInfo* link = peer_.links.find(replica))
+        peer_.fx.send(link->id, Flow::repair,
+                      wire::Trimmed{topic.tag, floor.generation, floor.checkpoint, floor.keep_from});
+  }
+  TopicState& channel = *topic.ordering->channel;
+  if (!channel.replica()) return trimmer.suspend();
+  const Holder& numbers = *channel.replication->holder;
+  const Trimmer::Step step =
+      trimmer.advance(now, {r.holder->kept(), numbers.kept(), r.is_whole() && channel.replication->is_whole(),
+                            [&](const PeerId& peer) { return record->had(peer); },
+                            [&](const StreamKey& stream) {
+                              return topic.voter() ? topic.voter()->log().decided(stream) : Seq{};
+                            }});
+  Journal& journal = storage_.journal_of(topic);
+  for (const auto& [stream, upto] : step.events) journal.raise_floor(r.holder->log(), topic.id, stream, upto);
+  for (const auto& [stream, upto] : step.channel)
+    journal.raise_floor(numbers.log(), channel.id, stream, upto);
+  if (!step.read) return;
+  ReadWish wish{{}, channel.tag, channel.id, Trimmer::reader, {*step.read}};
+  if (topic.on_disk())
+    peer_.fx.read(std::move(wish));
+  else
+    trimmer.on_read(now, *step.read, read_memory(storage_.memory(), wish));
 }
 
 // Notifies publishers and history readers when the quorum is lost or regained.

@@ -22,7 +22,7 @@ class ReplicaManager {
                                         std::span<const PeerId> stay = {}) const;
   [[nodiscard]] FirstReplicas choose_first(const TopicId& topic, const Contract& contract) const;
   [[nodiscard]] bool can_replicate(const Contract& contract) const;
-  // This peer is a replica of a disk topic, but its store has lost the topic or has not caught up since.
+  // This peer is a replica that must hold everything, but it has lost the topic or has not caught up since.
   [[nodiscard]] bool lost_its_copy(const TopicRecord& record) const;
 
   // Opens this peer's replica log if the record names the peer, the store has the topic, or the peer is
@@ -50,12 +50,15 @@ class ReplicaManager {
 
   void on(const LinkInfo& from, const wire::Held& message);
   void on(const LinkInfo& from, const wire::Settled& message);
+  void on(const LinkInfo& from, const wire::SettledBefore& message);
   void on(const LinkInfo& from, const wire::Expired& message);
   void on_deadline(Time now, TopicState& topic);
   void report_quorum(TopicState& topic);
 
  private:
   void start_reconfiguration_machine(Time now, TopicState& topic, const TopicRecord& record);
+  void start_history_server(TopicState& topic);
+  void trim(Time now, TopicState& topic);
   void restore(Time now, TopicState& topic, const StoredTopic& stored);
 
   PeerContext& peer_;

@@ -86,6 +86,12 @@ bool ReplicaStorage::on_read(Time now, TopicState& topic, const ReadWish& wish, 
     topics_.reschedule(now, topic);
     return true;
   }
+  if (wish.reader == Trimmer::reader && wish.to == LinkId{}) {
+    TopicState& trimmed = topic.application_topic();
+    if (trimmed.telling) trimmed.telling->trimmer.on_read(now, wish.ranges.front(), answer);
+    topics_.reschedule(now, trimmed);
+    return true;
+  }
   if (wish.reader != ReaderId{}) {
     if (wish.to == LinkId{} || peer_.links.find(wish.to))
       topic.telling->teller.on_read(wish, answer, topic.replication->holder->kept(), peer_.fx);
@@ -147,7 +153,7 @@ void ReplicaStorage::apply(Time now, Journal& journal, const Persisted& answer) 
     if (topic && topic->telling) topic->telling->cursors.on_saved(saved, kept, peer_.fx);
   };
   journal.on_persisted(answer, on_write, on_cursor);
-  apply_retention(answer);
+  apply_retention(now, answer);
   journal.set_due(now, answer.due);
   for (TopicState* topic : advanced) {
     count_own_copy(*topic);
@@ -158,14 +164,18 @@ void ReplicaStorage::apply(Time now, Journal& journal, const Persisted& answer) 
 }
 
 // A replica neither fetches nor offers events that retention has evicted.
-void ReplicaStorage::apply_retention(const Persisted& answer) {
+void ReplicaStorage::apply_retention(Time now, const Persisted& answer) {
   for (const FloorRaised& raised : answer.floors) {
     TopicState* topic = topics_.find(tag_of(raised.topic));
     if (!topic || !topic->replica()) continue;
     const StreamKey key{raised.publisher, raised.incarnation};
     const StreamTag tag = peer_.stream_tag(raised.topic, key);
-    if (topic->on_disk()) {
+    if (topic->transfers_state()) {
       topic->replication->holder->on_floor(tag, raised.floor);
+      if (topic->contract.hold != Hold::checkpoint) continue;
+      if (OrderVoter* voter = topic->voter(); voter && !topic->on_disk())
+        voter->set_able(now, !memory_.is_full());
+      topics_.schedule_sequencer(*topic);
       continue;
     }
     topic->replication->holder->let_go(tag, raised.floor);

@@ -47,7 +47,7 @@ class ReplicaStorage {
 
  private:
   void apply(Time now, Journal& journal, const Persisted& answer);
-  void apply_retention(const Persisted& answer);
+  void apply_retention(Time now, const Persisted& answer);
 
   PeerContext& peer_;
   TopicTable& topics_;

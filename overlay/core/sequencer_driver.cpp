@@ -113,7 +113,7 @@ void SequencerDriver::flush_voter(Time now, TopicState& topic) {
                                        std::move(record.bytes));
   voter.records().clear();
   const auto begun = voter.take_begun();
-  if (topic.on_disk()) return;
+  if (topic.transfers_state()) return;
   for (const auto& [key, last] : begun) {
     log.give_up(peer_.stream_tag(topic.id, key), key, last);
     topics_.schedule_sequencer(topic);

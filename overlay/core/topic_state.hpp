@@ -40,6 +40,7 @@ struct Ordering {
   unsigned reads = 0;    // in vain
   // A voter without its memory does not know where numbers stand: subscribers wait for that, until then.
   Time unaware_until = never;
+  LogFloor floor;    // the highest that a replica has reported
   bool due = false;  // the sequencer has something to do at the end of the turn
 };
 
@@ -165,6 +166,15 @@ struct TopicState {
   [[nodiscard]] bool delivers() const { return subscribers + patterns > 0; }
   [[nodiscard]] bool replica() const { return replication && replication->holder; }
   [[nodiscard]] bool on_disk() const { return contract.durability == Durability::disk; }
+  // A replica that is new or has lost its data copies everything from the others.
+  [[nodiscard]] bool transfers_state() const { return on_disk() || contract.hold == Hold::checkpoint; }
+  // This replica's floor. It is empty if the voters have begun a later generation since.
+  [[nodiscard]] LogFloor own_floor() const {
+    if (!telling || !ordering) return {};
+    const LogFloor& floor = telling->trimmer.floor();
+    if (floor.checkpoint == 0 || floor.generation < ordering->generation) return {};
+    return voter() && floor.generation < voter()->view().generation ? LogFloor{} : floor;
+  }
   // Null unless this peer is a voter of the topic.
   [[nodiscard]] OrderVoter* voter() const {
     return ordering && ordering->sequencer ? &*ordering->sequencer : nullptr;

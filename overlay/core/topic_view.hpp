@@ -23,6 +23,7 @@ struct OrderView {
   std::uint64_t next = 0;             // the one that is due for the application; 0: it takes no events
   std::string_view waits_for;         // "number", "payload" or nothing, if events are held back
   std::optional<OrderVoterView> log;  // this peer is a voter
+  LogFloor floor;                     // as far as this peer is a replica or has read the history
 };
 
 struct TopicView {

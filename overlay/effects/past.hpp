@@ -31,6 +31,14 @@ struct PastStart {
   bool minority = false;  // the reachable replicas suffice, even without a quorum
 };
 
+// What the checkpoints of a topic have released.
+struct LogFloor {
+  std::uint64_t generation = 0;  // of the voters' log that committed the newest checkpoint
+  std::uint64_t checkpoint = 0;  // its sequence number; 0: there is none
+  std::uint64_t keep_from = 0;   // the lowest sequence number that is retained
+  auto operator<=>(const LogFloor&) const = default;
+};
+
 // The numbers above `from` and up to `upto` of one stream.
 struct StreamSpan {
   PeerId publisher;
@@ -50,6 +58,9 @@ struct ReadWish {
   std::uint64_t place = 0;
   PastStart start{};
   std::string where{};  // the reader's predicate; empty: it wants everything
+
+  // The ranges belong to an order channel. The answer says where a reader of this sequence number begins.
+  [[nodiscard]] bool seeks_number() const { return start.kind == PastKind::beginning; }
 };
 
 struct ReadAnswer {

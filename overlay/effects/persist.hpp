@@ -46,6 +46,7 @@ struct Retention {
   bool held = false;  // age and number let go of nothing before HoldFrom has said what cursors need
   // The age limit also evicts the topic's newest batch, which stays readable as its last value. Not stored.
   bool evicts_newest = false;
+  bool pinned = false;  // the in-memory store refuses events instead of evicting this topic's. Not stored
   auto operator<=>(const Retention&) const = default;
 };
 
@@ -81,6 +82,7 @@ struct AppendBatch {
   Duration ttl{};             // the longest of its events; 0 = as long as the topic retains
   std::vector<EventKey> keys{};
   EventRef bytes;
+  bool frees_room = false;  // it belongs to a checkpoint or to its order, so a full in-memory store takes it
 };
 
 // Nothing up to `floor` of this stream will come any more: a new replica begins there. A floor stands between
@@ -103,6 +105,10 @@ struct LogMeta {
   std::string snap_chain;
   std::uint64_t applied = 0;
   auto operator<=>(const LogMeta&) const = default;
+
+  // A topic with checkpoints keeps its floor in the snapshot fields.
+  void set_floor(const LogFloor& floor);
+  [[nodiscard]] LogFloor floor() const;
 };
 struct SaveMeta {
   LogSlot log;

@@ -188,8 +188,10 @@ Directory::Merge Directory::merge_recovery(TopicRecord& record, const wire::Stat
   if (change.number == 0) return Merge::same;
   if (!holds(self_, statement)) return Merge::forged;
   // A recovery is valid without the changes before it. They only name the former voters of a stored log.
-  if (record.contract.durability != Durability::disk || record.changes.size() >= changes_max)
-    record.changes.clear();
+  const bool stored =
+      record.contract.durability == Durability::disk ||
+      (record.contract.hold == Hold::checkpoint && record.had(change.replicas.voters().front()));
+  if (!stored || record.changes.size() >= changes_max) record.changes.clear();
   return append_change(record, std::move(change));
 }
 

@@ -21,7 +21,7 @@ constexpr std::size_t early_max = 1024;                            // batches of
 
 void NumberedReader::take_numbers(Time now, bool whole, bool read,
                                   const std::function<bool(const PeerId&)>& voted) {
-  whole_ = whole;
+  whole_ = whole_ || whole;
   std::vector<Delivery> early;
   for (const Delivery& d : std::exchange(channel_, {})) {
     const auto batch = wire::parse_batch(d.batch.bytes(), wire::payload_bytes_limit);
@@ -54,6 +54,7 @@ void NumberedReader::take_run(NumberedRun run) {
   }
   if (!clip(run)) return;
   known_ = std::max(known_, run.end() - 1);
+  whole_ = whole_ || (run.number <= next_ && channel_start_.kind != PastKind::time);
   if (run.end() <= next_) return;  // a second holder repeats what it has not seen told
   if (run.number < next_) run.skip(next_ - run.number);
   place_run(runs_, run);
@@ -91,7 +92,26 @@ void NumberedReader::begin_anew(Time now) {
   generation_ = known_ = past_ = 0;
   whole_ = read_ = begun_ = false;
   waits_for_ = 0;
+  floor_ = {};
   wake(now);
+}
+
+void NumberedReader::on_floor(Time now, const LogFloor& floor) {
+  if (floor <= floor_) return;
+  floor_ = floor;
+  wake(now);
+}
+
+// A reader that has begun continues below the floor for as long as it has the events.
+void NumberedReader::skip_to_floor(Effects& fx) {
+  const std::uint64_t floor = floor_.keep_from;
+  if (next_ >= floor || generations_.upper_bound(floor_.generation) != generations_.end()) return;
+  if (begun_ || from_ > 1) tell_gap(floor - next_, GapReason::expired, fx);
+  while (!runs_.empty() && runs_.front().number < floor)
+    pass(std::min<std::uint64_t>(runs_.front().count, floor - runs_.front().number));
+  next_ = floor;
+  generation_ = floor_.generation;
+  whole_ = channel_start_.kind != PastKind::time;
 }
 
 // Whether the next number is known; else whether it may be passed over.
@@ -194,6 +214,8 @@ bool NumberedReader::serve(Time now, TopicSlot slot, const StreamSet& streams, c
     out.batch = here->bytes;
     last = here->last;
     if (here->bytes.empty()) {
+      skip_to_floor(fx);
+      if (next_ != run.number) return true;
       const std::uint64_t count = std::min(run.last(), last).raw() - run.first.raw() + 1;
       if (begun_ || from_ > 1) tell_gap(count, GapReason::expired, fx);
       pass(count);
@@ -231,13 +253,17 @@ std::optional<LinkId> NumberedReader::any_link() {
   std::size_t reachable = 0;
   std::optional<LinkId> chosen;
   ++turn_;
+  const bool own_first = context_.set.has(context_.self.id) && !own_store_lacks_;
+  if (own_first) chosen = LinkId{};
+  own_store_lacks_ = own_first;  // until it answers with something
   for (std::size_t i = 0; i < voters.size(); ++i) {
     const PeerId& voter = voters[(turn_ + i) % voters.size()];
     const LinkInfo* link = context_.links.find(voter);
     if (voter != context_.self.id && !link) continue;
     ++reachable;
-    if (!chosen) chosen = link ? link->id : LinkId{};  // a replica on this peer is spoken to over link zero
+    if (!chosen && link) chosen = link->id;
   }
+  if (!chosen && reachable > 0) chosen = LinkId{};  // a replica on this peer is spoken to over link zero
   if (reachable < (channel_start_.minority ? 1 : context_.set.quorum()))
     waits_since_ = never;  // those who are away may have it
   return chosen;
@@ -302,6 +328,7 @@ void NumberedReader::on_deadline(Time now, TopicSlot slot, const StreamSet& stre
   if (due_ > now) return;
   due_ = never;
   for (std::size_t bytes = 0; room_;) {
+    if (!begun_ || !knows_next()) skip_to_floor(fx);
     if (std::exchange(waits_for_, next_) != next_ || waits_since_ == never) waits_since_ = now;
     if (!find_next(now, fx)) {
       if (!runs_.empty()) wake(now + context_.config.again_after);
@@ -309,6 +336,8 @@ void NumberedReader::on_deadline(Time now, TopicSlot slot, const StreamSet& stre
     }
     const std::size_t before = fx.deliveries().size();
     if (!serve(now, slot, streams, cache, fx)) {
+      skip_to_floor(fx);
+      if (next_ != waits_for_) continue;
       ask(now, streams, fx);
       break;
     }
@@ -331,6 +360,16 @@ void NumberedReader::set_room(Time now, bool room) {
 
 // --- answers
 
+// A replica that had nothing lacks the events. Another one is asked: at once after the own store, else later.
+void NumberedReader::plan_request(Time now, LinkId answered, bool served) {
+  if (answered == LinkId{}) own_store_lacks_ = !served;
+  const bool has_others =
+      answered == LinkId{} && std::ranges::any_of(context_.set.voters(), [&](const PeerId& voter) {
+        return context_.links.find(voter) != nullptr;
+      });
+  ask_at_ = served || has_others ? now : now + context_.config.hole_wait;
+}
+
 bool NumberedReader::on(Time now, const LinkInfo& from, const wire::PastTell& tell) {
   if (!context_.set.has(from.peer)) return true;
   if (!read_spans(tell.spans, spans_)) return false;
@@ -341,7 +380,7 @@ bool NumberedReader::on(Time now, const LinkInfo& from, const wire::PastTell& te
   if (!tell.more && asked_ == from.id) {
     asked_.reset();
     const bool named = !runs_.empty() && sources_[runs_.front().stream].key;
-    ask_at_ = named ? now : now + context_.config.hole_wait;  // of another replica
+    plan_request(now, from.id, named);
   }
   wake(now);
   return true;
@@ -370,8 +409,7 @@ bool NumberedReader::on(Time now, const LinkInfo& from, const wire::PastGive& gi
   }
   if ((give.flags & wire::past_last) != 0 && asked_ == from.id) {
     asked_.reset();
-    // One that had nothing lacks it: another replica is asked, after a while.
-    ask_at_ = std::exchange(served_, false) ? now : now + context_.config.hole_wait;
+    plan_request(now, from.id, std::exchange(served_, false));
     wake(now);
   }
   return true;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One subscription that begins in the past of a topic on disk whose voters decide: in a total order, or
+// One subscription that begins in the past of a topic whose voters decide: in a total order, or
 // uniform, which is read in the order in which it was decided (it keeps every other one). Numbers say what
 // comes next; payload is fetched when its number is near, so memory does not depend on how much the topic
 // keeps:
@@ -44,10 +44,10 @@ class NumberedReader {
   };
   // `from`: the first number that is wanted; 1: the first that is kept.
   NumberedReader(const Context& context, ReaderId id, std::uint64_t from)
-      : context_{context}, id_{id}, from_{from}, next_{from} {}
+      : context_{context}, id_{id}, from_{from}, channel_start_{PastKind::beginning, from}, next_{from} {}
 
   [[nodiscard]] ReaderId id() const { return id_; }
-  // Where the channel is read from; its beginning, if nobody says another place.
+  // Where the channel is read from; by default, where the first wanted number is announced.
   void begin_at(PastStart start) { channel_start_ = std::move(start); }
   [[nodiscard]] const PastStart& channel_start() const { return channel_start_; }
 
@@ -63,6 +63,13 @@ class NumberedReader {
   }
   // The topic has other voters, whose numbers are others: it begins again, and hands out what is new.
   void begin_anew(Time now);
+
+  // The replicas delete the events below this floor, so the reader does not wait for them.
+  void on_floor(Time now, const LogFloor& floor);
+  // A live batch has arrived. Its number may have come first.
+  void on_payload(Time now) {
+    if (!runs_.empty()) wake(now);
+  }
 
   void set_room(Time now, bool room);
   // Answers of replicas. False: malformed, or a signature that does not hold.
@@ -96,17 +103,19 @@ class NumberedReader {
   void expire(StreamTag tag, SeqRange range);
   void keep(StreamTag tag, Seq first, Given given);
   [[nodiscard]] const Given* given(StreamTag tag, Seq seq) const;
+  void skip_to_floor(Effects& fx);
   bool find_next(Time now, Effects& fx);
   bool serve(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache, Effects& fx);
   void pass(std::uint64_t count);
   void tell_gap(std::uint64_t count, GapReason reason, Effects& fx);
+  void plan_request(Time now, LinkId answered, bool served);
   void ask(Time now, const StreamSet& streams, Effects& fx);
   [[nodiscard]] std::optional<LinkId> any_link();
 
   const Context context_;
   const ReaderId id_;
   const std::uint64_t from_;
-  PastStart channel_start_{PastKind::beginning, 0, {}};
+  PastStart channel_start_;
   std::vector<Delivery> channel_;
   Ring<NumberedRun> runs_;  // by number, disjoint, from next_ on
   std::uint64_t next_;
@@ -116,6 +125,7 @@ class NumberedReader {
   std::uint64_t past_ = 0;                              // the past ends here
   bool whole_ = false, read_ = false, live_ = false, room_ = true;
   bool begun_ = false;  // something has gone out
+  LogFloor floor_;
   std::map<StreamTag, Source> sources_;
   std::map<GivenAt, Given> given_;
   std::size_t given_bytes_ = 0;
@@ -126,8 +136,9 @@ class NumberedReader {
   std::uint64_t waits_for_ = 0;  // ... which is this one
   std::optional<LinkId> asked_;
   Time asked_until_{}, ask_at_{};
-  bool served_ = false;   // the answer has had something
-  std::size_t turn_ = 0;  // whose replica is asked next
+  bool served_ = false;           // the answer has had something
+  bool own_store_lacks_ = false;  // the last request to this peer's own replica brought nothing
+  std::size_t turn_ = 0;          // whose replica is asked next
 };
 
 }  // namespace boato

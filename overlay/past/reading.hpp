@@ -8,6 +8,7 @@
 #include "overlay/past/inheritance.hpp"
 #include "overlay/past/reader.hpp"
 #include "overlay/past/teller.hpp"
+#include "overlay/past/trimmer.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -46,8 +47,10 @@ struct Telling {
   PastTeller teller;
   CursorKeeper cursors;
   std::optional<Inheritance> inheritance{};  // it does not hold everything yet
+  Trimmer trimmer{};                         // idle unless the topic has checkpoints
   [[nodiscard]] Time next_deadline() const {
-    return std::min(cursors.next_deadline(), inheritance ? inheritance->next_deadline() : never);
+    return std::min({cursors.next_deadline(), trimmer.next_deadline(),
+                     inheritance ? inheritance->next_deadline() : never});
   }
 };
 

@@ -18,27 +18,33 @@ constexpr std::size_t left_out_max = 128;  // spans of one message
 }  // namespace
 
 // One question of a reader at a time; what is refused is asked again.
-bool PastTeller::read(ReadWish wish, Effects& fx) {
+void PastTeller::read(ReadWish wish, const KeptStreams& kept, Effects& fx) {
+  if (context_.read_memory) return on_read(wish, context_.read_memory(wish), kept, fx);
   const std::pair reader{wish.to, wish.reader};
   if (reading_.size() >= context_.config.reads_max || std::ranges::find(reading_, reader) != reading_.end()) {
     fx.count(Counter::pulls_put_off);
-    return false;
+    return;
   }
   reading_.push_back(reader);
   fx.read(std::move(wish));
-  return true;
 }
 
 void PastTeller::on(const LinkInfo& from, const wire::PastAsk& ask, const KeptStreams& kept, Effects& fx) {
   const PastStart start{static_cast<PastKind>(ask.what), ask.value, std::string{ask.after}};
   const ReaderId reader{ask.reader};
+  ReadWish wish{from.id, context_.tag, context_.topic, reader, {}, 0, start};
+  if (wish.seeks_number() && start.value > 1)
+    for (const KeptStream& s : kept.all())
+      if (s.floor < s.stored.frontier())
+        wish.ranges.push_back({s.key.publisher, s.key.incarnation, s.floor, s.stored.frontier()});
+  if (!wish.ranges.empty()) return read(std::move(wish), kept, fx);
   switch (start.kind) {
     case PastKind::now:
     case PastKind::number: return tell(from.id, reader, start, 0, {}, kept, fx);
     case PastKind::beginning: return tell(from.id, reader, start, 1, {}, kept, fx);
     case PastKind::events:
     case PastKind::time:
-    case PastKind::last: read({from.id, context_.tag, context_.topic, reader, {}, 0, start}, fx); return;
+    case PastKind::last: return read(std::move(wish), kept, fx);
   }
   fx.drop(DropReason::unknown_kind, context_.tag, from.peer);  // of a later version
 }
@@ -80,7 +86,7 @@ bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const Kept
   ReadWish wish{from.id,    context_.tag, context_.topic,         ReaderId{read.reader}, {},
                 read.place, {},           std::string{read.where}};
   if (read.place > 0) {
-    this->read(std::move(wish), fx);
+    this->read(std::move(wish), kept, fx);
     return true;
   }
   std::vector<StreamSpan> spans, expired;
@@ -106,7 +112,7 @@ bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const Kept
     give(wish, wire::past_last | (wish.ranges.empty() ? absent : unsigned{wire::past_more}), 0, expired, {},
          fx);
   else
-    this->read(std::move(wish), fx);
+    this->read(std::move(wish), kept, fx);
   return true;
 }
 
@@ -126,7 +132,7 @@ void PastTeller::on_read(const ReadWish& wish, const ReadAnswer& answer, const K
                          Effects& fx) {
   std::erase(reading_, std::pair{wish.to, wish.reader});
   const PastKind kind = wish.start.kind;
-  if (kind == PastKind::events || kind == PastKind::time)
+  if (kind == PastKind::events || kind == PastKind::time || wish.seeks_number())
     return tell(wish.to, wish.reader, wish.start, answer.place, answer.starts, kept, fx);
   const unsigned end = answer.more ? unsigned{wire::past_last} | wire::past_more : unsigned{wire::past_last};
   if (kind == PastKind::last) {

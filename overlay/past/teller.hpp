@@ -32,6 +32,8 @@ class PastTeller {
     const bool& lost;                    // its disk is gone, and what it had not all here again
     // Whether a hole in this stream may still be filled. Empty: every hole may.
     std::function<bool(const StreamKey&)> expects{};
+    // Reads an in-memory store at once. Empty: the host reads the store on disk.
+    std::function<ReadAnswer(const ReadWish&)> read_memory{};
   };
   explicit PastTeller(Context context) : context_{std::move(context)} {}
 
@@ -45,7 +47,7 @@ class PastTeller {
   }
 
  private:
-  bool read(ReadWish wish, Effects& fx);
+  void read(ReadWish wish, const KeptStreams& kept, Effects& fx);
   // `starts`: streams that begin elsewhere than at their ends.
   void tell(LinkId to, ReaderId reader, const PastStart& start, std::uint64_t place,
             std::span<const StreamSpan> starts, const KeptStreams& kept, Effects& fx) const;

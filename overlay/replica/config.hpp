@@ -15,7 +15,7 @@ struct JournalConfig {
 };
 
 struct RamStoreConfig {
-  std::size_t bytes_max = std::size_t{64} << 20;  // of all topics that are kept in memory
+  std::size_t bytes_max = std::size_t{64} << 20;  // of all topics that are kept in memory; see RamStore
   std::size_t read_bytes_max = std::size_t{256} << 10;
 };
 

@@ -3,6 +3,7 @@
 
 #include "overlay/base/mutant.hpp"
 #include "overlay/stream/have_codec.hpp"
+#include "overlay/wire/attributes.hpp"
 #include "overlay/wire/event_messages.hpp"
 #include "overlay/wire/replica_messages.hpp"
 
@@ -13,6 +14,7 @@ namespace boato {
 namespace {
 
 constexpr std::size_t held_room = 16 * 1024;
+constexpr std::size_t checkpoints_max = 256;
 
 }  // namespace
 
@@ -86,7 +88,11 @@ void Holder::ask(Time now, KeptStream& kept, const wire::BatchView& batch, const
   if (!journal.has_room()) return owe(now, {kept.tag, range, kept.stored.frontier()});
   kept.in_flight.push_back(range);
   kept.asked_upto = std::max(kept.asked_upto, range.last);
-  journal.append(log_, context_.id, context_.tag, kept.tag, batch, bytes);
+  if (context_.pinned)
+    journal.append_pinned(log_, context_.id, context_.tag, kept.tag, batch, bytes,
+                          !context_.numbered || note_checkpoints(kept.tag, batch));
+  else
+    journal.append(log_, context_.id, context_.tag, kept.tag, batch, bytes);
   if (context_.numbered) note_conditions(kept.tag, batch);
 }
 
@@ -135,6 +141,31 @@ void Holder::note_conditions(StreamTag tag, const wire::BatchView& batch) {
     const auto at = std::ranges::lower_bound(kept->conditions, c.seq, {}, &wire::Condition::seq);
     if (at == kept->conditions.end() || at->seq != c.seq) kept->conditions.insert(at, c);
   });
+}
+
+// True if the batch has one.
+bool Holder::note_checkpoints(StreamTag tag, const wire::BatchView& batch) {
+  bool found = false;
+  wire::EventCursor events{batch.events};
+  Seq seq = batch.first;
+  for (wire::EventView event; events.next(event); seq = next(seq)) {
+    wire::EventExt ext;
+    if (!wire::decode_ext(event.ext, ext) || ext.keep_from == 0) continue;
+    if (checkpoints_.size() >= checkpoints_max) checkpoints_.erase(checkpoints_.begin());
+    checkpoints_.push_back({tag, seq, ext.keep_from});
+    found = true;
+  }
+  return found;
+}
+
+std::vector<Holder::Checkpoint> Holder::take_checkpoints(StreamTag stream, Seq upto) {
+  std::vector<Checkpoint> taken;
+  std::erase_if(checkpoints_, [&](const Checkpoint& checkpoint) {
+    if (checkpoint.stream != stream || checkpoint.seq > upto) return false;
+    taken.push_back(checkpoint);
+    return true;
+  });
+  return taken;
 }
 
 void Holder::on_stored(Time now, const Journal::Asked& asked, std::optional<Refusal> refused) {

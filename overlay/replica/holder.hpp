@@ -42,6 +42,13 @@ class Holder {
     TopicId id;
     SlabPool& slabs;        // for events that are cut out of batches
     bool numbered = false;  // its events get numbers, some perhaps only a certain one
+    bool pinned = false;    // it is a topic with checkpoints, or the order channel of one
+  };
+  // A stored event with keep_from.
+  struct Checkpoint {
+    StreamTag stream;
+    Seq seq;
+    std::uint64_t keep_from = 0;
   };
   Holder(const Context& context, LogSlot log) : context_{context}, log_{log} {}
 
@@ -89,6 +96,8 @@ class Holder {
   }
   // The conditions on events of a batch that is kept or about to be, for take_risen.
   void note_conditions(StreamTag tag, const wire::BatchView& batch);
+  // Removes and returns the stored checkpoints of a stream up to an event.
+  [[nodiscard]] std::vector<Checkpoint> take_checkpoints(StreamTag stream, Seq upto);
   void raise_all() {  // somebody else is to hear of all of them
     for (KeptStream& kept : kept_.all()) rise(kept);
   }
@@ -143,6 +152,7 @@ class Holder {
   void find_missing(const KeptStream& kept, SeqRange range);
   void ask_missing(Time now, KeptStream& kept, const wire::BatchView& batch, const EventRef& bytes,
                    Journal& journal);
+  bool note_checkpoints(StreamTag tag, const wire::BatchView& batch);
   void owe(Time now, const Owed& owed);
   bool pull(const KeptStream& kept, SeqRange range, Effects& fx);
   void note(KeptStream& kept);
@@ -152,6 +162,7 @@ class Holder {
   const LogSlot log_;
   KeptStreams kept_;
   std::vector<Owed> owed_;
+  std::vector<Checkpoint> checkpoints_;  // whose numbers are not known, oldest first
   std::vector<LinkId> reading_;
   Fresh fresh_;
   std::vector<SeqRange> missing_;

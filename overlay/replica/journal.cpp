@@ -48,7 +48,22 @@ void Journal::append(LogSlot log, const TopicId& topic, TopicTag tag, StreamTag 
     }
   }
   if (for_ever) op.ttl = Duration{0};
-  const Asked asked{tag, stream, {batch.first, batch.last()}, bytes.size(), 0, 0};
+  add(tag, stream, std::move(op));
+}
+
+void Journal::append_pinned(LogSlot log, const TopicId& topic, TopicTag tag, StreamTag stream,
+                            const wire::BatchView& batch, const EventRef& bytes, bool frees_room) {
+  BOATO_CHECK(has_room());
+  if (failed_) return;
+  AppendBatch op{log, topic, batch.publisher, batch.incarnation, batch.first, batch.count, 0,
+                 {},  {},    bytes,           frees_room};
+  wire::EventCursor events{batch.events};
+  for (wire::EventView event; events.next(event);) op.time_us = std::max(op.time_us, event.time_us);
+  add(tag, stream, std::move(op));
+}
+
+void Journal::add(TopicTag tag, StreamTag stream, AppendBatch op) {
+  const Asked asked{tag, stream, {op.first, Seq{op.first.raw() + op.count - 1}}, op.bytes.size(), 0, 0};
   waiting_bytes_ += asked.bytes;
   next_.asked.emplace_back(static_cast<std::uint32_t>(ops_.size()), asked);
   ops_.emplace_back(std::move(op));

@@ -54,6 +54,9 @@ class Journal {
   // One batch, checked by the caller. There is room (checked).
   void append(LogSlot log, const TopicId& topic, TopicTag tag, StreamTag stream, const wire::BatchView& batch,
               const EventRef& bytes);
+  // The same in a topic with checkpoints, where neither a key nor a time to live affects the retention.
+  void append_pinned(LogSlot log, const TopicId& topic, TopicTag tag, StreamTag stream,
+                     const wire::BatchView& batch, const EventRef& bytes, bool frees_room);
   // One record of the voters' log of a total order.
   void keep_order(LogSlot log, TopicTag tag, std::uint64_t mark, bool anew, std::vector<std::byte> record);
   // Replaces the voter's records by one that is incomplete, from which no voter resumes.
@@ -106,6 +109,8 @@ class Journal {
     std::vector<std::pair<std::uint32_t, Asked>> asked;  // by rising op
     std::vector<std::pair<std::uint32_t, Saved>> saved;
   };
+  void add(TopicTag tag, StreamTag stream, AppendBatch op);
+
   const JournalConfig config_;
   std::vector<PersistOp> ops_;
   Waiting next_;

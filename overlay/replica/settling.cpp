@@ -21,7 +21,8 @@ void Settling::restart() {
   own_.clear();
   settled_ = 0;
   held_ = {};
-  decided_ = Seq{};
+  decided_ = before_generation_ = Seq{};
+  generation_ = 0;
   first_ = true;
   bytes_ = 0;
   due_ = never;
@@ -96,6 +97,24 @@ Seq Settling::past(Time now) const {
   return i < settled_ && now - own_[i].pushed >= config_.decide_within ? held : decided;
 }
 
+void Settling::on_generation(Seq first, std::uint64_t generation) {
+  if (generation <= generation_) return;
+  // Announcements may overtake each other, so `first` need not be the generation's first event.
+  before_generation_ = std::min(std::max(decided_, gone_), Seq{first.raw() - 1});
+  generation_ = generation;
+}
+
+void Settling::send_settled(Time now, LinkId to, Seq held, Effects& fx) const {
+  const Seq upto = past(now);
+  if (!copied_) {
+    if (held == Seq{} && upto > Seq{}) fx.send(to, Flow::control, wire::Settled{tag_, upto});
+    return;
+  }
+  if (held < before_generation_)
+    fx.send(to, Flow::control, wire::SettledBefore{tag_, before_generation_, generation_ - 1});
+  if (held < upto) fx.send(to, Flow::control, wire::SettledBefore{tag_, upto, generation_});
+}
+
 std::uint64_t Settling::unsettled() const {
   return settled_ == own_.size() ? 0 : own_.back().last.raw() - own_[settled_].first.raw() + 1;
 }
@@ -109,8 +128,7 @@ void Settling::on_deadline(Time now, Effects& fx) {
     const LinkInfo* link = voter == self_ ? nullptr : links_.find(voter);
     if (!link || link->lagging) continue;
     std::size_t bytes = 0;
-    if (const Seq upto = held_[v] == Seq{} ? past(now) : Seq{}; upto > Seq{})
-      fx.send(link->id, Flow::control, wire::Settled{tag_, upto});
+    send_settled(now, link->id, held_[v], fx);
     for (std::size_t i = settled_; i < own_.size() && bytes < config_.push_bytes; ++i) {
       const Own& own = own_[i];
       if (own.last <= held_[v]) continue;

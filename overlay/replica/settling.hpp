@@ -39,6 +39,9 @@ class Settling {
   // The replicas' log has places for our events up to here.
   void on_decided(Seq upto) { decided_ = std::max(decided_, upto); }
 
+  // The event `first` has a number in this generation of the log.
+  void on_generation(Seq first, std::uint64_t generation);
+
   [[nodiscard]] Seq decided() const { return decided_; }
   // The word of this replica counts no more.
   void on_link_down(const PeerId& peer);
@@ -46,6 +49,9 @@ class Settling {
   // The replicas keep the topic in memory: one that has started anew has nothing of what they had decided
   // before, and is told so. What they only held it still has to number.
   void set_in_memory() { in_memory_ = true; }
+
+  // A restarted replica copies the topic from the others. It skips only what an earlier generation has lost.
+  void set_copied() { copied_ = true; }
 
   // Our events up to here were evicted before the topic had replicas. The replicas start after them.
   void start_after(Seq evicted) { abandoned_ = evicted; }
@@ -66,6 +72,7 @@ class Settling {
   };
   [[nodiscard]] std::uint32_t holders(Seq last) const;
   [[nodiscard]] Seq past(Time now) const;
+  void send_settled(Time now, LinkId to, Seq held, Effects& fx) const;
 
   const SettlingConfig& config_;
   const wire::ReplicaSet& set_;
@@ -82,7 +89,9 @@ class Settling {
   std::array<Seq, wire::voters_max> held_{};
   std::size_t bytes_ = 0;
   Time due_ = never;
-  bool in_memory_ = false;
+  std::uint64_t generation_ = 0;  // of the newest number of an own event
+  Seq before_generation_;         // the last own event of earlier generations
+  bool in_memory_ = false, copied_ = false;
   bool first_ = true;  // nothing was published to these replicas yet
 };
 

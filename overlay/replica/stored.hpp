@@ -28,6 +28,7 @@ struct StoredTopic {
   std::vector<StoredStream> streams;
   std::vector<DurableCursor> cursors{};
   std::vector<std::vector<std::byte>> order{};  // records of the voters' log, if it has a total order
+  LogFloor floor{};
 };
 
 }  // namespace boato

@@ -87,6 +87,7 @@ enum class Kind : std::uint8_t {
   coming = 85,   // multicast: a large batch is on its way
   transfer_query = 86,
   transfer_done = 87,
+  trimmed = 88,  // a checkpoint has released the start of a log
   retired = 91,  // multicast: streams that the sender has retired
   no_room = 92,  // multicast: a stream limit made the sender drop a batch
   direct = 96,   // queues and replies: a message for the peer at the other end of the link

@@ -18,7 +18,8 @@ namespace boato::wire {
 inline constexpr std::uint32_t heir_reader = 0xffff'ffff;
 
 // Receiver: a replica answers with PAST_TELL, where each stream begins for this reader (`what`, `value`:
-// effects/past.hpp). Of `last`, it gives the last value of each key behind `after`, too.
+// effects/past.hpp). Of `last`, it gives the last value of each key behind `after`, too. In an order channel,
+// `beginning` with a value lets it skip the announcements of lower sequence numbers.
 struct PastAsk {
   static constexpr Kind kind = Kind::past_ask;
   TopicTag topic;
@@ -126,6 +127,17 @@ struct CursorTell {
       Fields<&CursorTell::topic, &CursorTell::reader, &CursorTell::name, &CursorTell::verb,
              &CursorTell::attach, &CursorTell::owner, &CursorTell::version, &CursorTell::begun,
              &CursorTell::more, &CursorTell::spans>{};
+};
+
+// The sender is a replica of a topic with checkpoints. The event with the number `checkpoint` is committed,
+// and the events below `keep_from` are released. It precedes each answer to a reader. Receiver: readers stop
+// waiting for those events, and a replica deletes them.
+struct Trimmed {
+  static constexpr Kind kind = Kind::trimmed;
+  TopicTag topic;
+  std::uint64_t generation = 0, checkpoint = 0, keep_from = 0;
+  static constexpr auto fields =
+      Fields<&Trimmed::topic, &Trimmed::generation, &Trimmed::checkpoint, &Trimmed::keep_from>{};
 };
 
 // `streams` as HAVE, without runs: the sender, a replica, has let go of everything up to each number, as the

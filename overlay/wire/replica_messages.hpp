@@ -35,6 +35,17 @@ struct Settled {
   static constexpr auto fields = Fields<&Settled::topic, &Settled::upto>{};
 };
 
+// SETTLED in a memory topic with checkpoints: the events were committed in this generation of the log, or
+// earlier. Receiver: a replica that has caught up stops waiting for them if its log has a later generation.
+struct SettledBefore {
+  static constexpr Kind kind = Kind::settled;
+  TopicTag topic;
+  Seq upto;
+  std::uint64_t generation = 0;
+  static constexpr auto fields =
+      Fields<&SettledBefore::topic, &SettledBefore::upto, &SettledBefore::generation>{};
+};
+
 // Who the replicas of a topic will be, as one of the present ones proposes it:
 // overlay/replica/succession.hpp. `number`: of the configuration that is to be decided; (round, sender and
 // its start) is the ballot.

@@ -106,6 +106,23 @@ class Lab {
     settle(i);
   }
 
+  // Replaces a stopped peer by a new process with the same identity and address.
+  void restart(std::size_t i, std::size_t seed_peer) {
+    BOATO_CHECK(!at(i).up);
+    std::erase_if(ends_, [&](const auto& end) { return end.first.first == i || end.second.first == i; });
+    auto peer = std::make_unique<Peer>();
+    peer->self = at(i).self;
+    peer->secret = at(i).secret;
+    peer->self.secret = &peer->secret;
+    peer->self.incarnation = Incarnation{peer->self.wall_us(now_)};
+    peer->core =
+        std::make_unique<PeerCore>(config_, peer->self, slabs_, records_, Rng{peer->self.incarnation.raw()});
+    peer->core->remember(now_, at(i).core->directory().declarations(), {});
+    peers_[i] = std::move(peer);
+    at(i).core->start(now_, seed_peer == i ? std::vector<Address>{} : std::vector{address(seed_peer)});
+    settle(i);
+  }
+
   Peer& at(std::size_t i) { return *peers_[i]; }
   [[nodiscard]] std::size_t size() const { return peers_.size(); }
   [[nodiscard]] Time now() const { return now_; }
@@ -118,10 +135,11 @@ class Lab {
     settle(i);
     return *tag;
   }
-  void publish(std::size_t i, TopicTag tag, std::string_view payload) {
-    wire::BatchBuilder batch{slabs_.take(wire::batch_header_bytes + 64 + payload.size())};
+  void publish(std::size_t i, TopicTag tag, std::string_view payload, Bytes ext = {}) {
+    wire::BatchBuilder batch{slabs_.take(wire::batch_header_bytes + 64 + ext.size() + payload.size())};
     wire::EventView event;
     event.payload = bytes(payload);
+    event.ext = ext;
     ASSERT_TRUE(batch.add(event));
     ASSERT_TRUE(at(i).core->publish(now_, tag, batch, Seq{++at(i).published}));
     settle(i);

@@ -81,6 +81,35 @@ TEST(RamStore, IsBounded) {
   EXPECT_EQ(lab.read(1, 50).back(), 50U);
 }
 
+TEST(RamStore, EvictsFromTheLargestTopic) {
+  StoreLab lab{RamStoreConfig{2000, 2000}};
+  const TopicId quiet = lab.topic;
+  lab.append(1);
+  lab.topic.raw[0] ^= 1;
+  lab.keep({KeepTopic{LogSlot{2}, lab.topic, {}}});
+
+  for (std::uint64_t i = 1; i <= 50; ++i) lab.append(i);
+
+  EXPECT_THAT(lab.read(1, 1), IsEmpty());
+  lab.topic = quiet;
+  EXPECT_THAT(lab.read(1, 1), ElementsAre(1));
+}
+
+TEST(RamStore, WarnsAndThenRefusesInsteadOfEvictingAPinnedTopic) {
+  StoreLab lab{RamStoreConfig{2000, 100'000}, Retention{.pinned = true}};
+  std::uint64_t seq = 0;
+  while (!lab.store.lacks_room()) ASSERT_THAT(lab.append(++seq), IsEmpty());
+  const std::uint64_t warned = seq;
+  while (seq < 100 && lab.append(seq + 1).empty()) ++seq;
+
+  EXPECT_GE(seq, 2 * warned - 1);
+  EXPECT_THAT(lab.append(seq + 1), ElementsAre(RefusedOp{0, Refusal::disk_full}));
+  EXPECT_EQ(lab.read(1, seq).size(), seq);
+  lab.keep({RaiseFloor{LogSlot{1}, lab.topic, peer(2), Incarnation{1}, Seq{seq - 1}}});
+  EXPECT_FALSE(lab.store.lacks_room());
+  EXPECT_THAT(lab.read(1, seq), ElementsAre(seq));
+}
+
 TEST(RamStore, ForgetsATopicThatIsRemoved) {
   StoreLab lab;
   lab.append(1);

@@ -237,6 +237,7 @@ Result<Settings> read_settings(Options& options) {
   const std::size_t part = options.memory_max / 4;
   settings.core.cache.bytes_max = part;
   settings.core.hold_bytes_max = part;
+  settings.core.replication.ram.bytes_max = part;
   settings.partial_bytes_max = part;
   settings.core.relay.all_buffer_bytes_max = part;
   settings.outbox_bytes_max = options.memory_max / 32;

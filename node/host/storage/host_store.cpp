@@ -84,6 +84,7 @@ Result<void> HostStore::recover() {
         stored.genesis = log.meta.config;
         stored.promised = log.meta.promised;
         stored.whole = log.meta.applied;
+        stored.floor = log.meta.floor();
         stored.cursors = log.cursors;
       }
     // Records that do not check are none: the voter is then one that has lost what it remembered.

@@ -51,6 +51,8 @@ class HostStore {
   // Logs changes of the status, and retries a creation that has failed.
   void tick(Time now, HostLog& log);
   [[nodiscard]] StoreStatus status() const;
+  // True if the store refuses events, or if less than 256 MiB of further events would make it do so.
+  [[nodiscard]] bool lacks_room() const { return !why_.empty() || (store_ && store_->scarce()); }
 
  private:
   HostStore(std::string folder, std::uint64_t incarnation, Inbox& inbox)

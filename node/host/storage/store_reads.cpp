@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/storage/store_reads.hpp"
 
+#include "overlay/order/run_search.hpp"
+
 namespace boato {
 namespace {
 
@@ -17,7 +19,9 @@ class StoreRead {
     limits_.bytes_max = wish.reader == ReaderId{} ? pull_bytes_max : reader_bytes_max;
   }
   HostStore::Read run() {
-    if (wish_.place > 0)
+    if (wish_.seeks_number())
+      seek();
+    else if (wish_.place > 0)
       arrived();
     else if (!wish_.ranges.empty())
       ranges();
@@ -29,6 +33,16 @@ class StoreRead {
   }
 
  private:
+  void seek() {
+    limits_.rows_max = 1;
+    read_.answer = seek_number(wish_, [&](const StreamSpan& stream, Seq seq) -> std::optional<Announcement> {
+      const auto slice =
+          reader_.stream({wish_.id, stream.publisher, stream.incarnation}, path_.log, seq, limits_);
+      if (!slice || slice->batches.empty()) return std::nullopt;
+      return parse_announcement(slice->batches.front().bytes, slice->batches.front().at);
+    });
+  }
+
   void arrived() {
     auto slice = reader_.arrived(path_, wish_.place, limits_);
     if (!slice) {

@@ -30,8 +30,8 @@ Error history_reader_error(Errc code, const std::string& name, const TopicRecord
     return {code, "too many subscriptions on this peer are reading the history of " + name};
   if (record && wire::is_total(record->contract.order) && record->contract.durability == Durability::memory)
     return {code, name +
-                      " is kept in memory: a subscription can start at the beginning or at the last events, "
-                      "but not at a sequence number, a time or a durable cursor"};
+                      " is kept in memory: it has no durable cursors, and a start at a sequence number or a "
+                      "time needs replicas that are newer than release 0.1.0"};
   return {code, name +
                     " cannot provide the requested history: history and durable subscriptions need "
                     "durability disk; in a uniform topic or a topic with order total, a durable subscription "

@@ -18,6 +18,7 @@ namespace {
 bool replays_by_sequence_number(const Contract& contract, const SubscriptionState& subscription) {
   const Start::Kind kind = subscription.options().from.kind();
   return wire::is_total(contract.order) && contract.durability == Durability::memory &&
+         contract.hold != Hold::checkpoint &&
          gives(contract.order, subscription.order().value_or(contract.order)) && !subscription.durable() &&
          (kind == Start::Kind::beginning || kind == Start::Kind::events || kind == Start::Kind::last);
 }
@@ -311,9 +312,10 @@ Error TopicOpener::subscribe_error(Errc code, const SubscriptionState& subscript
   const Order requested = subscription.order().value_or(provided);
   if (!gives(provided, requested)) return order_error(name, provided, requested);
   if (carrier && replays_by_sequence_number(carrier->contract, subscription))
-    return {code, "this peer already receives " + name +
-                      ", and only a peer that does not yet receive a totally ordered in-memory topic can "
-                      "replay it: run this subscription on its own peer (--join)"};
+    return {code,
+            "this peer already receives " + name +
+                ", and only a peer that does not yet receive a totally ordered in-memory topic can "
+                "replay it: start at sequence number 1, or run this subscription on its own peer (--join)"};
   return open_error(code, name);
 }
 

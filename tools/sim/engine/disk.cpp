@@ -126,6 +126,7 @@ std::vector<StoredTopic> Disk::state() const {
       stored.genesis = meta->second.config;
       stored.promised = meta->second.promised;
       stored.whole = meta->second.applied;
+      stored.floor = meta->second.floor();
     }
     stored.order = topic.order;
     for (const auto& [name, cursor] : topic.cursors) stored.cursors.push_back(cursor);
