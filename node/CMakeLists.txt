@@ -6,10 +6,14 @@ set(host_sources
   host/api/administration.cpp
   host/api/aiming.cpp
   host/api/event.cpp
+  host/api/lease.cpp
   host/api/lookup.cpp
   host/api/machine.cpp
   host/api/network_state.cpp
   host/api/peer.cpp
+  host/api/queue.cpp
+  host/api/queue_events.cpp
+  host/api/queue_opening.cpp
   host/api/state_comparison.cpp
   host/api/storage.cpp
   host/api/subscription.cpp
@@ -54,6 +58,15 @@ set(host_sources
   host/net/seed_list.cpp
   host/publish/outbox.cpp
   host/publish/receipts.cpp
+  host/publish/verdict_book.cpp
+  host/queues/binding.cpp
+  host/queues/descriptions.cpp
+  host/queues/group_feed.cpp
+  host/queues/lease_feed.cpp
+  host/queues/local_queues.cpp
+  host/queues/open_queue.cpp
+  host/queues/operation_outlet.cpp
+  host/queues/queue_handle.cpp
   host/storage/host_store.cpp
   host/storage/catalog_file.cpp
   host/storage/catalog_keeper.cpp
@@ -107,6 +120,7 @@ set(program_sources
   cli/guest_state.cpp
   cli/network_check.cpp
   cli/payload_source.cpp
+  cli/queue_parser.cpp
   cli/status_summary.cpp
   cli/store_rescue.cpp
   commands/config_check.cpp
@@ -118,6 +132,8 @@ set(program_sources
   commands/look_commands.cpp
   commands/node_command.cpp
   commands/pub_command.cpp
+  commands/queue_command.cpp
+  commands/queue_consumer.cpp
   commands/set_command.cpp
   commands/sub_command.cpp
   commands/topic_command.cpp
@@ -132,6 +148,7 @@ set(program_sources
   format/item_json.cpp
   format/predicate_report.cpp
   format/progress.cpp
+  format/queue_json.cpp
   format/report.cpp
   format/start_text.cpp
   main.cpp
@@ -144,6 +161,7 @@ set(program_sources
   server/metrics_server.cpp
   server/node_status.cpp
   server/payload_parts.cpp
+  server/queue_requests.cpp
   server/request_schema.cpp
   server/serve.cpp
   server/session.cpp

@@ -22,10 +22,11 @@ Exit run_version(Report& report) {
 }
 
 using Command = Exit (*)(const Arguments&, const Config&, Report&);
-constexpr std::array<std::pair<std::string_view, Command>, 11> commands{{{"node", run_node},
+constexpr std::array<std::pair<std::string_view, Command>, 12> commands{{{"node", run_node},
                                                                          {"pub", run_pub},
                                                                          {"sub", run_sub},
                                                                          {"topic", run_topic},
+                                                                         {"queue", run_queue},
                                                                          {"status", run_status},
                                                                          {"set", run_set},
                                                                          {"leave", run_leave},

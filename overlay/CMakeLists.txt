@@ -196,6 +196,28 @@ target_sources(boato PRIVATE
   core/view_exchange.cpp
   core/voter_queries.cpp
   peer_core.cpp
+  queue/backlog.cpp
+  queue/client.cpp
+  queue/consumer_watch.cpp
+  queue/duplicates.cpp
+  queue/forwarder.cpp
+  queue/intake.cpp
+  queue/keeper.cpp
+  queue/keeper_choice.cpp
+  queue/lease_table.cpp
+  queue/log_follower.cpp
+  queue/message.cpp
+  queue/message_table.cpp
+  queue/operations.cpp
+  queue/outboxes.cpp
+  queue/payloads.cpp
+  queue/reports.cpp
+  queue/service.cpp
+  queue/sessions.cpp
+  queue/settings.cpp
+  queue/state.cpp
+  queue/timers.cpp
+  queue/trimmer.cpp
 )
 
 boato_unity(boato)

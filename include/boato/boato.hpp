@@ -7,6 +7,7 @@
 #include <boato/machine.hpp>
 #include <boato/network.hpp>
 #include <boato/peer.hpp>
+#include <boato/queue.hpp>
 #include <boato/result.hpp>
 #include <boato/storage.hpp>
 #include <boato/subscription.hpp>

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <boato/event.hpp>
+#include <boato/queue.hpp>
 #include <boato/result.hpp>
 #include <boato/subscription.hpp>
 #include <boato/topic.hpp>
@@ -278,6 +279,15 @@ class Peer {
   // would bring it back).
   Result<void> forget(std::string_view topic, std::string_view durable,
                       Duration within = std::chrono::seconds{10});
+
+  // Opens a work queue. With options, it creates the queue unless it exists. Errors: no_such (no options, and
+  // the name stays unknown for a second), conflict, bad_name, bad_config, bad_predicate, no_quorum, timeout.
+  Result<Queue> queue(std::string_view name, std::optional<QueueOptions> options = {},
+                      Duration within = std::chrono::seconds{10});
+  // Removes a queue with its messages everywhere. Errors: no_such.
+  Result<void> remove_queue(std::string_view name);
+  // Every queue this peer has heard of. Only those that it replicates are measured.
+  [[nodiscard]] std::vector<QueueInfo> queues() const;
 
   [[nodiscard]] Topology topology() const;  // own links and views
   // Asks peer after peer for its view, at most `peers_max`, for at most `within`.

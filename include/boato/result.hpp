@@ -34,6 +34,7 @@ enum class Errc : std::uint8_t {
   fenced,           // a newer owner of the same name is at work
   wrong_thread,     // this call must not come from an own handler
   internal,         // a fault in boato: please report it
+  queue_full,       // a queue has reached its depth limit, or its store has no room: retry later
 };
 
 // The code's name as it stands in --json output: "would_block".

@@ -92,6 +92,10 @@ struct SubscribeOptions {
   // With Start::beginning(): reads what the reachable replicas hold, even without a quorum. Acknowledged
   // events may then be missing without a gap.
   bool from_minority = false;
+  // A consumer group: the subscriptions with this name, pattern and predicate share the events. Each event
+  // goes to one of them until it is committed, and the events of a key go one at a time, in order. The group
+  // collects events while it has no member. `from` counts only when the group is new.
+  std::string group{};
 };
 
 // A handle: destruction cancels. It may outlive its Peer.
@@ -110,7 +114,8 @@ class Subscription {
   [[nodiscard]] int poll_fd() const;
 
   // Durable ones: everything handed out so far is taken, or one stream up to an event. Waits until a majority
-  // of the replicas keeps it; `within` 0 does not wait, and it is kept within a second. Errors: not_allowed
+  // of the replicas keeps it. In a consumer group, an event stands for all that were handed out up to it.
+  // `within` 0 does not wait, and it is kept within a second. Errors: not_allowed
   // (not durable), timeout, fenced, closed.
   Result<void> commit(Duration within = std::chrono::seconds{5});
   Result<void> commit(const EventId& upto, Duration within = std::chrono::seconds{5});

@@ -104,6 +104,7 @@ class Publication {
   ReceiptLevel level_ = ReceiptLevel::by_contract;
   std::uint32_t copies_ = 0;
   std::shared_ptr<struct TopicHandle> topic_;
+  std::shared_ptr<class VerdictBook> verdicts_;  // of a put that its queue may refuse
 };
 
 struct Member {

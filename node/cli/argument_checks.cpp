@@ -23,17 +23,11 @@ bool ArgumentParser::given_empty(const char* option, const std::string& text) co
 
 // These words travel as JSON strings, which cannot hold other bytes.
 Result<void> ArgumentParser::check_texts() const {
-  std::vector<std::pair<const char*, std::string>> texts{{"the topic", args_.pub.topic},
-                                                         {"the key", args_.pub.key},
-                                                         {"the type", args_.pub.type},
-                                                         {"--to", args_.pub.to},
-                                                         {"--durable", args_.sub.durable},
-                                                         {"the topic", args_.topic.name},
-                                                         {"the cursor", args_.topic.cursor},
-                                                         {"--from", args_.topic.survivor},
-                                                         {"the domain", domain_},
-                                                         {"the topic", args_.look.topic},
-                                                         {"the topic", args_.trace.topic}};
+  std::vector<std::pair<const char*, std::string>> texts{
+      {"the topic", args_.pub.topic},  {"the key", args_.pub.key},         {"the type", args_.pub.type},
+      {"--to", args_.pub.to},          {"--durable", args_.sub.durable},   {"--group", args_.sub.group},
+      {"the topic", args_.topic.name}, {"the cursor", args_.topic.cursor}, {"--from", args_.topic.survivor},
+      {"the domain", domain_},         {"the topic", args_.look.topic},    {"the topic", args_.trace.topic}};
   for (const std::string& pattern : args_.sub.patterns) texts.emplace_back("the pattern", pattern);
   if (args_.topo.action == "tree")
     for (const std::string& topic : args_.topo.files) texts.emplace_back("the topic", topic);
@@ -132,7 +126,12 @@ Result<void> ArgumentParser::finish_sub() {
   const auto from = parse_start(args_.sub.from);
   if (!from) return Error{Errc::bad_config, "--from: " + from.error().detail};
   const bool past = from->kind() != Start::Kind::now || !args_.sub.durable.empty();
-  if (past)
+  if (given_empty("--group", args_.sub.group))
+    return Error{Errc::bad_config, "--group is empty: omit it to receive every event"};
+  if (!args_.sub.group.empty() && args_.sub.exit_at_end)
+    return Error{Errc::bad_config,
+                 "a consumer group has no end of its history: use -W or -C instead of --exit-at-end"};
+  if (past && args_.sub.group.empty())
     for (const std::string& pattern : args_.sub.patterns)
       if (pattern.starts_with('+') || pattern.starts_with('#'))
         return Error{Errc::not_allowed,
@@ -217,10 +216,6 @@ std::optional<Exit> ArgumentParser::finish() {
       args_.topic.action = args_.key.action = args_.filter.action = args_.config.action = name;
     }
   }
-  for (const Later& later : later_) {
-    if (later.option->count() > 0 && !later.sentence.empty())
-      return refuse(Exit::refused, Errc::not_allowed, later.sentence);
-  }
   if (args_.command == "sub" && !args_.sub.where.empty()) {
     if (const auto predicate = Predicate::parse(args_.sub.where); !predicate)
       return refuse_predicate(predicate.error(), args_.sub.where, {"boato sub", args_.json, false, false});
@@ -236,6 +231,7 @@ std::optional<Exit> ArgumentParser::finish() {
       args_.warnings.push_back(std::move(warning));
   Result<void> checked;
   if (args_.command == "set") checked = finish_set();
+  if (args_.command == "queue") checked = queue_.finish();
   if (args_.command == "pub") checked = finish_pub();
   if (args_.command == "sub") checked = finish_sub();
   if (args_.command == "topic" || args_.command == "leave") checked = finish_topic();

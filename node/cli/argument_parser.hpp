@@ -4,6 +4,7 @@
 #pragma once
 
 #include "node/cli/arguments.hpp"
+#include "node/cli/queue_parser.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -21,10 +22,6 @@ class ArgumentParser {
   std::variant<Arguments, Exit> parse(int argc, char** argv);
 
  private:
-  struct Later {
-    CLI::Option* option;
-    std::string sentence;
-  };
   CLI::App* command(std::string_view name);
   void add_node();
   void add_pub();
@@ -33,7 +30,6 @@ class ArgumentParser {
   void add_looking();
   void add_tools();
   void join_option(CLI::App* app);
-  void later_option(CLI::App* app, const std::string& names, const std::string& sentence);
 
   Exit wrong(const CLI::ParseError& error);
   Exit refuse(Exit exit, Errc errc, const std::string& sentence);
@@ -48,11 +44,11 @@ class ArgumentParser {
 
   CLI::App app_{"publish and subscribe between peers, without a broker", "boato"};
   Arguments args_{};
-  std::vector<Later> later_{};
+  QueueParser queue_{args_};
   std::string name_{}, data_dir_{}, http_{}, ttl_{}, within_{}, sub_within_{}, topo_within_{},
       topic_within_{}, rate_{}, sink_{};
   std::vector<std::string> listen_{}, join_{}, node_attributes_{}, pub_attributes_{}, set_attributes_{},
-      retain_{}, sinks_{};
+      retain_{};
   std::string reliability_{}, order_{}, durability_{}, replicas_{}, min_replicas_{}, hold_{}, note_{},
       sequencer_{}, domain_{};
 };

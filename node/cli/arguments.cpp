@@ -66,10 +66,6 @@ void ArgumentParser::join_option(CLI::App* app) {
       ->allow_extra_args(false);
 }
 
-void ArgumentParser::later_option(CLI::App* app, const std::string& names, const std::string& sentence) {
-  later_.push_back({app->add_option(names, sinks_)->allow_extra_args(false)->group(""), sentence});
-}
-
 ArgumentParser::ArgumentParser() {
   app_.fallthrough();
   app_.require_subcommand(0, 1);  // a later word is never a second command
@@ -85,6 +81,7 @@ ArgumentParser::ArgumentParser() {
   add_pub();
   add_sub();
   add_topic();
+  queue_.add_to(*command("queue"), [this](CLI::App* app) { join_option(app); });
   add_looking();
   add_tools();
 }
@@ -179,7 +176,9 @@ void ArgumentParser::add_sub() {
   app->add_option("--durable", args_.sub.durable,
                   "resume the durable subscription NAME, from any host; --from applies only to its first use")
       ->type_name("NAME");
-  later_option(app, "--group", "--group: this version does not support consumer groups");
+  app->add_option("--group", args_.sub.group,
+                  "share the events with the other members of the consumer group NAME, in order per key")
+      ->type_name("NAME");
 }
 
 void ArgumentParser::add_topic() {

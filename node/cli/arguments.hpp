@@ -32,6 +32,7 @@ struct PubArguments {
   std::uint32_t wait_subs = 0;
   Duration within = std::chrono::seconds{10};
   double rate = 0;  // events per second; 0 = as fast as it goes
+  Json queue{};     // of `queue put`: the fields that replace the topic in each request
 };
 
 struct SubArguments {
@@ -39,7 +40,7 @@ struct SubArguments {
   std::uint64_t count = 0;
   std::optional<Duration> within{};
   std::string order{}, where{}, from = "now", format = "%p\\n";
-  std::string durable{};
+  std::string durable{}, group{};
   bool exit_at_end = false;
   bool show_filtered = false;
   bool optimistic = false;
@@ -55,6 +56,18 @@ struct TopicArguments {
   bool force = false;
   Duration within = std::chrono::hours{1};
   Json contract = Json::object();  // the fields that were given
+};
+
+// `queue put` also fills PubArguments.
+struct QueueArguments {
+  std::string action{}, name{};
+  Json options = Json::object();  // create
+  std::vector<std::string> leases{};
+  Duration duration{};  // nack: the delay; extend: the time
+  std::optional<Duration> within{};
+  std::uint64_t count = 0, at_once = 1;
+  std::string format = "%p\\n";
+  bool ack = false, ready = false;
 };
 
 struct SetArguments {
@@ -106,6 +119,7 @@ struct Arguments {
   PubArguments pub{};
   SubArguments sub{};
   TopicArguments topic{};
+  QueueArguments queue{};
   SetArguments set{};
   LookArguments look{};
   TopoArguments topo{};

@@ -36,6 +36,7 @@ constexpr CommandText texts[] = {
      "  boato sub orders quotes --json\n"
      "  boato sub orders --from 5m-ago --exit-at-end\n"
      "  boato sub orders --durable billing\n"
+     "  boato sub orders --group shipping                  share the events with other members\n"
      "  boato sub ledger --optimistic                      print before ordering, and report rollbacks\n"
      "  boato sub 'sensors/+/temp' -w 'value > 30 AND room IN (\"lab\", \"hall\")'\n"
      "  boato sub ticks -w '$payload.item.price > 10'      filter on payloads of type application/json\n\n"
@@ -54,6 +55,19 @@ constexpr CommandText texts[] = {
      "  boato topic import orders.boato --join other-overlay:7470\n"
      "  boato topic forget orders billing      delete the durable subscription 'billing'\n"
      "  boato topic rm readings"},
+    {"queue", "create work queues, put and get messages", "boato queue get jobs --ack",
+     "  boato queue create jobs --durable --lease 1m --tries 3 --dead-letter failed\n"
+     "  boato queue create errors --bind 'logs/#' -w 'level = \"error\"'\n"
+     "  boato queue put jobs 'resize 17' --delay 5s --once job-17\n"
+     "  boato queue get jobs --ack -W 10s\n"
+     "  boato queue get jobs --format '%l %p\\n'      print the lease, for a later ack, nack or extend\n"
+     "  boato queue ack jobs LEASE\n"
+     "  boato queue watch jobs --ack\n"
+     "  boato queue info jobs\n\n"
+     "Without --ack, 'get' leaves the lease to 'queue ack' or to expiry. 'watch' holds it until it is "
+     "settled,\n"
+     "and gives it back when it ends. Exit codes: 4 the queue is full or the lease has ended, 5 no such "
+     "queue."},
     {"peers", "list this peer's links, or a topic's members", "boato peers",
      "  boato peers\n  boato peers --topic hello/world\n  boato peers --json"},
     {"set", "change the attributes of a running node", "boato set load:f64=0.3",
@@ -121,7 +135,7 @@ constexpr CommandText texts[] = {
     {"version", "print the version", "boato version", "  boato version\n  boato version --json"},
 };
 
-constexpr std::array<std::string_view, 6> later{"group", "queue", "req", "reply", "top", "completion"};
+constexpr std::array<std::string_view, 5> later{"group", "req", "reply", "top", "completion"};
 
 }  // namespace
 

@@ -33,13 +33,15 @@ namespace boato {
 
 // Like app.parse(), and it throws the same errors. Words that no option took keep their mark.
 inline void parse_literally(CLI::App& app, std::span<char* const> arguments) {
-  const std::vector<CLI::Option*> options = all_options(app);
-  for (CLI::Option* option : options)
+  for (CLI::Option* option : all_options(app))
     if (option->get_items_expected_min() > 0) option->transform(unmarked);
+  // One name can be a flag of one command, and take a value in another.
+  CLI::App* command = &app;
   const auto takes_value = [&](const std::string& name) {
-    return name.starts_with('-') && std::ranges::any_of(options, [&](const CLI::Option* option) {
-             return option->get_items_expected_min() > 0 && option->check_name(name);
-           });
+    for (const CLI::App* at = command; at && name.starts_with('-'); at = at->get_parent())
+      if (const CLI::Option* option = at->get_option_no_throw(name))
+        return option->get_items_expected_min() > 0;
+    return false;
   };
   const std::string mark(1, '\0');
   std::vector<std::string> words;
@@ -52,6 +54,9 @@ inline void parse_literally(CLI::App& app, std::span<char* const> arguments) {
       options_ended = true;
     else
       words.push_back(word.starts_with("--") && word.find('=') == word.size() - 1 ? word + mark : word);
+    if (!options_ended && !is_value)
+      for (CLI::App* sub : command->get_subcommands([&](CLI::App* each) { return each->check_name(word); }))
+        command = sub;
     is_value = !options_ended && !is_value && takes_value(word);
   }
   std::ranges::reverse(words);

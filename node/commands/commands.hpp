@@ -13,6 +13,7 @@ Exit run_node(const Arguments& arguments, const Config& config, Report& report);
 Exit run_pub(const Arguments& arguments, const Config& config, Report& report);
 Exit run_sub(const Arguments& arguments, const Config& config, Report& report);
 Exit run_topic(const Arguments& arguments, const Config& config, Report& report);
+Exit run_queue(const Arguments& arguments, const Config& config, Report& report);
 Exit run_status(const Arguments& arguments, const Config& config, Report& report);
 Exit run_set(const Arguments& arguments, const Config& config, Report& report);
 Exit run_leave(const Arguments& arguments, const Config& config, Report& report);

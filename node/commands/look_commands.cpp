@@ -4,6 +4,7 @@
 #include "node/cli/beside.hpp"
 #include "node/cli/status_summary.hpp"
 #include "node/commands/commands.hpp"
+#include "node/format/queue_json.hpp"
 #include "node/util/text.hpp"
 
 #include <sys/mman.h>
@@ -71,6 +72,11 @@ void print_members(const std::vector<Json>& items, Report& report) {
   report.out.write(table(rows));
 }
 
+void print_queues(const Json& status, Report& report) {
+  const Json queues = status.value("queues", Json::array());
+  if (!queues.empty()) report.out.write('\n' + table(queue_rows(queues)));
+}
+
 // The largest; --json has all.
 void print_drops(const Json& drops, Report& report) {
   constexpr std::size_t rows_max = 12;
@@ -97,12 +103,13 @@ Exit run_status(const Arguments& arguments, const Config& config, Report& report
     print_json(asked.items, report);
   } else if (!asked.items.empty() && !report.verbose() && ::isatty(STDOUT_FILENO) == 1) {
     report.out.write(status_summary(asked.items.front()));
+    print_queues(asked.items.front(), report);
     print_drops(asked.items.front().value("drops", Json::array()), report);
     report.out.line("\nRun 'boato status -v' for all fields and counters.");
   } else if (!asked.items.empty()) {
     std::vector<std::vector<std::string>> rows;
     for (const auto& [key, value] : asked.items.front().items()) {
-      if (key == "t" || key == "drops") continue;
+      if (key == "t" || key == "drops" || key == "queues") continue;
       if (key == "counters") {
         for (const auto& [name, counter] : value.items()) rows.push_back({name, to_line(counter)});
       } else if (key == "problems" && !value.empty()) {
@@ -114,6 +121,7 @@ Exit run_status(const Arguments& arguments, const Config& config, Report& report
       }
     }
     report.out.write(table(rows));
+    print_queues(asked.items.front(), report);
     print_drops(asked.items.front().value("drops", Json::array()), report);
   }
   report.out.flush();

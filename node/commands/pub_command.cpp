@@ -79,7 +79,11 @@ void Publisher::send(std::int64_t id, std::string_view payload) {
                       {"payload_b64", to_base64(payload.substr(0, part_bytes))}});
     payload.remove_prefix(part_bytes);
   }
-  Json request{{"id", id}, {"do", "pub"}, {"topic", pub_.topic}};
+  Json request{{"id", id}, {"do", "pub"}};
+  if (pub_.queue.is_null())
+    request["topic"] = pub_.topic;
+  else
+    request.update(pub_.queue);
   if (!pub_.key.empty()) request["key"] = pub_.key;
   if (!pub_.type.empty()) request["type"] = pub_.type;
   if (!pub_.receipt.empty()) request["receipt"] = pub_.receipt;

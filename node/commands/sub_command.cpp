@@ -33,6 +33,8 @@ class Printer {
   }
   // Of durable ones, what was printed since the last call; at the end at least the last of it.
   [[nodiscard]] std::map<std::int64_t, Json> take_printed(bool last);
+  // Of consumer groups, how many events were printed since the last call.
+  [[nodiscard]] std::map<std::int64_t, std::uint64_t>& group_printed() { return group_printed_; }
   [[nodiscard]] const std::optional<Exit>& failed() const { return failed_; }
   [[nodiscard]] bool lost() const { return lost_; }
   [[nodiscard]] std::uint64_t events() const { return events_; }
@@ -59,6 +61,7 @@ class Printer {
   std::set<std::int64_t> ready_, live_;
   std::map<std::pair<std::int64_t, std::string>, std::uint64_t> printed_;  // by subscription and stream
   std::map<std::int64_t, std::string> last_printed_;
+  std::map<std::int64_t, std::uint64_t> group_printed_;
   std::uint64_t events_ = 0;
   std::map<std::int64_t, std::uint64_t> undecided_;  // of them, by subscription; --optimistic
   bool lost_ = false, told_ready_ = false;
@@ -95,6 +98,7 @@ void Printer::on_event(std::int64_t id, const Json& item) {
   ++events_;
   if (arguments_.sub.optimistic && item.value("number", std::uint64_t{0}) == 0) ++undecided_[id];
   note(id, item, "seq");
+  if (!arguments_.sub.group.empty()) ++group_printed_[id];
   if (report_.json()) return report_.out.line(to_line(item));
   std::string text;
   format_.print(item, text);
@@ -178,6 +182,18 @@ void commit_printed(Printer& printer, Client& client, bool last) {
   }
 }
 
+Result<void> commit_to_group(Printer& printer, Client& client, bool last) {
+  for (auto& [sub, events] : printer.group_printed()) {
+    if (events == 0 && !last) continue;
+    Json request{{"do", "commit"}, {"sub", sub}, {"events", std::exchange(events, 0)}, {"wait", last}};
+    if (!last)
+      client.request(std::move(request));
+    else if (const auto committed = client.ask(request, std::chrono::seconds{6}); !committed)
+      return committed.error();
+  }
+  return {};
+}
+
 }  // namespace
 
 Exit run_sub(const Arguments& arguments, const Config& config, Report& report) {
@@ -198,6 +214,7 @@ Exit run_sub(const Arguments& arguments, const Config& config, Report& report) {
     if (!arguments.sub.where.empty()) request["where"] = arguments.sub.where;
     if (arguments.sub.from != "now") request["from"] = arguments.sub.from;
     if (!arguments.sub.durable.empty()) request["durable"] = arguments.sub.durable;
+    if (!arguments.sub.group.empty()) request["group"] = arguments.sub.group;
     if (arguments.sub.show_filtered) request["show_filtered"] = true;
     if (arguments.sub.optimistic) request["optimistic"] = true;
     if (!arguments.sub.order.empty()) request["order"] = arguments.sub.order;
@@ -213,7 +230,10 @@ Exit run_sub(const Arguments& arguments, const Config& config, Report& report) {
       if (report.out.waiting() >= write_at) report.out.flush();
     }
     report.out.flush();
-    if (!report.out.reader_gone()) commit_printed(printer, **client, false);
+    if (!report.out.reader_gone()) {
+      commit_printed(printer, **client, false);
+      static_cast<void>(commit_to_group(printer, **client, false));
+    }
     if (report.out.reader_gone() || printer.complete()) break;
     if (printer.failed()) return *printer.failed();
     switch ((*client)->wait(until, -1, true)) {
@@ -238,6 +258,9 @@ Exit run_sub(const Arguments& arguments, const Config& config, Report& report) {
     }
   }
   if (!report.out.reader_gone()) commit_printed(printer, **client, true);
+  if (!report.out.reader_gone() && end != Exit::no_node)
+    if (const auto committed = commit_to_group(printer, **client, true); !committed)
+      end = report.error(committed.error());
   static_cast<void>((*client)->leave(report, std::chrono::seconds{2}));
   if (end.value_or(Exit::done) == Exit::done && printer.lost()) {
     return report.error(Exit::lost, Errc::closed,

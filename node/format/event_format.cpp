@@ -9,7 +9,7 @@
 namespace boato {
 namespace {
 
-constexpr std::string_view codes = "tpknsPiT";
+constexpr std::string_view codes = "tpknsPiTlr";
 
 std::optional<char> escaped(char c) {
   switch (c) {
@@ -65,7 +65,7 @@ Result<EventFormat> EventFormat::parse(std::string_view text) {
       flush();
       format.pieces_.push_back({text[i], {}});
     } else {
-      return wrong(at, "unknown field; use %t %p %k %n %s %P %i %T %a{name} or %%");
+      return wrong(at, "unknown field; use %t %p %k %n %s %P %i %T %l %r %a{name} or %%");
     }
   }
   flush();
@@ -92,6 +92,8 @@ void EventFormat::print(const Json& event, std::string& out) const {
       case 's': out += std::to_string(event.value("seq", std::uint64_t{0})); break;
       case 'P': out += event.value("publisher", ""); break;
       case 'i': out += event.value("id", ""); break;
+      case 'l': out += event.value("lease", ""); break;
+      case 'r': out += std::to_string(event.value("tries", std::uint64_t{1})); break;
       case 'T': out += to_text(WallTime{Duration{event.value("time_us", std::int64_t{0})}}); break;
       default: {
         const auto attributes = event.find("attrs");

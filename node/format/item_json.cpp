@@ -11,11 +11,11 @@
 namespace boato {
 namespace {
 
-constexpr std::array<Errc, 18> all_codes{
+constexpr std::array<Errc, 19> all_codes{
     Errc::would_block,   Errc::timeout,      Errc::closed,        Errc::unreachable, Errc::no_quorum,
     Errc::expect_failed, Errc::conflict,     Errc::not_allowed,   Errc::no_such,     Errc::no_responders,
     Errc::too_large,     Errc::bad_name,     Errc::bad_predicate, Errc::bad_config,  Errc::disk_full,
-    Errc::fenced,        Errc::wrong_thread, Errc::internal};
+    Errc::fenced,        Errc::wrong_thread, Errc::internal,      Errc::queue_full};
 
 constexpr std::array<std::string_view, 5> levels{"by_contract", "accepted", "stored", "ordered", "all"};
 

@@ -47,13 +47,16 @@ struct Host::Effects {
     if (notice.reader != ReaderId{} || notice.kind == TopicNotice::Kind::live)
       host.deliveries_.emplace_back(std::move(notice));  // behind the events it speaks of
     else
-      host.topics_->on_notice(host.now_, notice);
+      tell(notice);
   }
   void on_taken(const TakenNotice& taken) const {
     if (taken.holders == 0) host.report_.unstored += taken.last.raw() - taken.first.raw() + 1;
     host.topics_->on_acknowledged(taken);
   }
-  void on_ordered(const OrderedNotice& ordered) const { host.topics_->on_ordered(ordered); }
+  void on_ordered(const OrderedNotice& ordered) const {
+    host.topics_->on_ordered(ordered);
+    host.queues_->on_ordered(host.now_, ordered);
+  }
   void on_persist(Persist&& batch) const { host.store_->persist(std::move(batch)); }
   void on_read(const ReadWish& wish) const { host.store_->read(wish); }
   void on_dial(const DialWish& wish) const {
@@ -71,14 +74,21 @@ struct Host::Effects {
     while (dispatched < end) {
       auto& item = host.deliveries_[dispatched++];
       if (auto* delivery = std::get_if<Delivery>(&item))
-        host.topics_->on_delivery(*delivery);
+        tell(*delivery);
       else if (auto* notice = std::get_if<TopicNotice>(&item))
-        host.topics_->on_notice(host.now_, *notice);
+        tell(*notice);
       else
         tell(*std::get_if<GapNotice>(&item));
     }
   }
+  void tell(const Delivery& delivery) const {
+    if (!host.queues_->on_delivery(host.now_, delivery)) host.topics_->on_delivery(delivery);
+  }
+  void tell(const TopicNotice& notice) const {
+    if (!host.queues_->on_notice(notice)) host.topics_->on_notice(host.now_, notice);
+  }
   void tell(const GapNotice& gap) const {
+    if (host.queues_->on_gap(gap)) return;
     const std::uint64_t events = gap.last.raw() - gap.first.raw() + 1;
     host.log_->line(host.now_, LinkId{}, "gap.lost", {.level = "warn", .peer = &gap.publisher, .n = events});
     host.topics_->on_gap(gap);
@@ -113,6 +123,7 @@ Host::Host(HostParts parts) : parts_{std::move(parts)}, common_{parts_.common} {
 Host::~Host() {
   if (thread_.joinable()) close(Duration{0});
   inspector_.reset();
+  queues_.reset();
   topics_.reset();
   network_.reset();
   core_.reset();
@@ -175,6 +186,8 @@ Result<void> Host::start() {
                                                       entropy, [this](const Drop& drop) { note_drop(drop); }},
                                        std::move(setup));
   topics_ = std::make_unique<LocalTopics>(*common_, *core_, *log_, drops_);
+  queues_ = std::make_unique<LocalQueues>(common_, *core_, *topics_, *log_, parts_.options.memory_max,
+                                          [this](TopicTag tag) { return lacks_room(tag); });
   inspector_ = std::make_unique<HostInspector>(*common_, *core_, *network_, topics_->subscriptions(), drops_,
                                                counts_, addresses_);
 
@@ -261,6 +274,7 @@ void Host::turn() {
   carry_out();
   if (topics_->process_pending(now_)) carry_out();
   route_direct();
+  if (queues_->run(now_)) again_ = true;
   if (topics_->publish(now_)) again_ = true;
   carry_out();
   inspector_->collect_responses(now_);
@@ -279,9 +293,16 @@ void Host::turn() {
   arm();
 }
 
+bool Host::lacks_room(TopicTag topic) const {
+  const TopicRecord* record = core_->directory().find(topic);
+  if (record && record->contract.durability == Durability::disk) return store_ && store_->lacks_room();
+  return core_->memory_lacks_room();
+}
+
 void Host::route_direct() {
   for (const DirectMessage& message : core_->take_direct())
-    note_drop({DropReason::unknown_kind, message.topic, message.from, 1});
+    if (!queues_->on_direct(now_, message))
+      note_drop({DropReason::unknown_kind, message.topic, message.from, 1});
 }
 
 void Host::carry_out() {
@@ -306,7 +327,7 @@ Result<void, Errc> Host::remove_topic(std::string_view name) {
 
 void Host::arm() {
   if (phase_ == Phase::ended) return;
-  const Time due = core_->next_deadline();
+  const Time due = std::min(core_->next_deadline(), queues_->next_deadline());
   if (armed_ <= due && armed_ > now_) return;  // a timer that comes too early costs one empty turn
   armed_ = due;
   if (due == never) {

@@ -16,6 +16,7 @@
 #include "node/host/net/network.hpp"
 #include "node/host/net/own_addresses.hpp"
 #include "node/host/net/seed_list.hpp"
+#include "node/host/queues/local_queues.hpp"
 #include "node/host/storage/catalog_keeper.hpp"
 #include "node/host/storage/host_store.hpp"
 #include "node/host/topics/local_topics.hpp"
@@ -67,6 +68,7 @@ class Host {
   [[nodiscard]] Time now() const { return now_; }
   [[nodiscard]] PeerCore& core() { return *core_; }
   [[nodiscard]] LocalTopics& topics() { return *topics_; }
+  [[nodiscard]] LocalQueues& queues() { return *queues_; }
   [[nodiscard]] HostInspector& inspector() { return *inspector_; }
   [[nodiscard]] const NetworkMonitor& monitor() const { return *monitor_; }
   void start_address_check();
@@ -92,6 +94,7 @@ class Host {
   void turn();       // the end of what a callback began
   void carry_out();  // effects, until there are none
   void route_direct();
+  [[nodiscard]] bool lacks_room(TopicTag topic) const;
   void arm();
   void tick();
   void note_joined();
@@ -119,6 +122,7 @@ class Host {
   std::unique_ptr<HostLog> log_;
   std::unique_ptr<Network> network_;
   std::unique_ptr<LocalTopics> topics_;
+  std::unique_ptr<LocalQueues> queues_;
   std::unique_ptr<HostInspector> inspector_;
   std::unique_ptr<SeedList> seeds_;
   std::unique_ptr<OwnAddresses> own_addresses_;
@@ -133,6 +137,7 @@ class Host {
   std::vector<std::variant<Delivery, GapNotice, TopicNotice>> deliveries_;  // of this turn, in order
 
   Phase phase_ = Phase::running;
+  Time operations_by_ = never;  // then a closing peer no longer waits for queue operations
   Time close_by_ = never, phase_by_ = never;
   CloseReport report_;
 

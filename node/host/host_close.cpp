@@ -23,6 +23,8 @@ void Host::begin_close(Duration within) {
   if (phase_ != Phase::running) return;
   now_ = monotonic_now();
   close_by_ = now_ + bounded(within);
+  operations_by_ = std::min(close_by_, now_ + std::chrono::seconds{1});
+  queues_->begin_close(now_);
   topics_->close_outboxes();
   network_->stop_accepting();
   log_->line(now_, LinkId{}, "node.drain", {.n = topics_->unsent_events()});
@@ -40,7 +42,9 @@ void Host::step_close() {
     case Phase::running:
     case Phase::ended: return;
     case Phase::draining: {
-      const std::uint64_t unsent = topics_->unsent_events();
+      const std::uint64_t operations = queues_->unordered_operations();
+      if (operations > 0 && now_ < operations_by_) return;
+      const std::uint64_t unsent = topics_->unsent_events() - std::min(topics_->unsent_events(), operations);
       if (unsent > 0 && !over) return;
       if ((core_->should_stay(now_) || core_->saves()) && !over) return;
       report_.unsent = unsent;
@@ -73,6 +77,8 @@ void Host::end() {
   common_->inbox.close();
   inspector_->close();
   inspector_.reset();
+  queues_->close();
+  queues_.reset();
   topics_->close();
   topics_.reset();
   network_.reset();

@@ -5,6 +5,8 @@
 #include <boato/storage.hpp>
 #include <boato/version.hpp>
 
+#include "node/format/queue_json.hpp"
+
 #include <unistd.h>
 
 #include <algorithm>
@@ -80,6 +82,8 @@ Json status_json(Hub& hub) {
       continue;
     interests.push_back(info.name + ": " + info.interest);
   }
+  Json queues = Json::array();
+  for (const QueueInfo& info : peer.queues()) queues.push_back(to_json(info));
   const StoreStatus store = store_status(peer);
   return Json{{"t", "node"},
               {"name", peer.name()},
@@ -96,6 +100,7 @@ Json status_json(Hub& hub) {
               {"relayed_links", std::ranges::count_if(view.links, &Topology::Link::relayed)},
               {"passive", view.passive},
               {"topics", peer.topics().size()},
+              {"queues", std::move(queues)},
               {"subscriptions", hub.subscriptions()},
               {"store", to_string(store.state)},
               {"store_reason", store.reason},

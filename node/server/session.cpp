@@ -25,13 +25,6 @@ constexpr std::size_t items_per_poll = 16;
 constexpr std::size_t request_depth_max = 64, request_members_max = 1024;
 constexpr std::size_t waiting_requests_max = 16384;
 
-std::string envelope(std::int64_t id, std::string_view item, bool done) {
-  std::string line = "{\"id\":" + std::to_string(id);
-  if (done) line += ",\"done\":true";
-  if (!item.empty()) (line += ",\"item\":") += item;
-  return line += "}\n";
-}
-
 std::optional<ReceiptLevel> level_from(const std::string& word) {
   if (word.empty()) return ReceiptLevel::by_contract;
   if (word == "accepted") return ReceiptLevel::accepted;
@@ -83,14 +76,6 @@ Result<Target> target_of(const Topic& topic, const std::string& to, const std::s
 
 }  // namespace
 
-void Mailbox::put(std::string_view answer) {
-  const std::lock_guard lock{mutex};
-  const bool first = lines.empty();
-  lines += answer;
-  const std::uint64_t one = 1;
-  if (first) static_cast<void>(!::write(wake.get(), &one, sizeof one));
-}
-
 Session::Session(Hub& hub) : hub_{hub}, mailbox_{std::make_shared<Mailbox>()}, parts_{hub.payload_max()} {
   mailbox_->wake = FileHandle{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
 }
@@ -123,6 +108,7 @@ void Session::on_request(Id id, const Json& request) {
   const std::string verb = text_in(request, "do");
   if (verb == "sub") return on_sub(id, request);
   if (verb == "topic") return on_topic(id, request);
+  if (verb == "queue") return queues_.on_request(id, request);
   if (verb == "status") return answer(id, status_json(hub_), true);
   if (verb == "net") return answer(id, network_json(hub_), true);
   if (verb == "unsub" || verb == "pause" || verb == "commit") return on_subscription_request(id, request);
@@ -180,7 +166,7 @@ void Session::on_subscription_request(Id id, const Json& request) {
   if (found == subscriptions_.end())
     return refuse(id, Error{Errc::no_such, "this client has no subscription with that id"});
   Subscription& subscription = found->second.subscription;
-  if (verb == "commit") return on_commit(id, request, subscription);
+  if (verb == "commit") return on_commit(id, request, found->second);
   if (verb == "unsub") {
     answer_done(found->first);
     end_subscription(found->first);
@@ -250,6 +236,7 @@ void Session::on_pub(Id id, const Json& request, const Result<void>& checked) {
     return refuse(id, Error{Errc::bad_config, "'receipt' must be accepted, stored, ordered or all"},
                   "refused");
   what.level = *level;
+  if (request.contains("queue")) what.put = QueueRequests::put_in(request);
   if (!publish(what)) stalled_ = std::move(what);
 }
 
@@ -270,6 +257,7 @@ bool Session::publish(Publish& what) {
   options.receipt = what.level;
   options.copies = what.copies;
   options.expect = what.expect;
+  if (what.put) return queues_.put(what.id, *what.put, what.payload, std::move(options));
   options.on_receipt = [mailbox = mailbox_, id = what.id, name = what.topic,
                         from = std::chrono::steady_clock::now()](const Result<Receipt>& receipt) {
     const auto took = std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - from);
@@ -310,6 +298,9 @@ void Session::on_sub(Id id, const Json& request) {
   options.durable = text_in(request, "durable");
   options.commit = Commit::manual;  // by whoever has it: what was sent may not have arrived
   options.optimistic = flag_in(request, "optimistic");
+  options.group = text_in(request, "group");
+  // A client that reads slowly must leave the events to the other members.
+  if (!options.group.empty()) options.queue_bytes_max = output_bytes_max / 4;
   const std::string order = text_in(request, "order");
   if (!order.empty()) {
     const auto contract = contract_from(Json{{"order", order}});
@@ -322,13 +313,19 @@ void Session::on_sub(Id id, const Json& request) {
   if (!subscription) return refuse(id, subscription.error());
   if (!readable_.add(subscription->poll_fd(), id)) return refuse(id, out_of_descriptors());
   const bool wildcard = pattern.find_first_of("+#") != std::string::npos && options.durable.empty() &&
-                        options.from.kind() == Start::Kind::now;
+                        options.from.kind() == Start::Kind::now && options.group.empty();
   subscriptions_.emplace(id, Subscribed{std::move(*subscription), pattern, hub_.add_subscription(pattern)});
   if (wildcard) unready_.insert(id);
+  if (!options.group.empty()) subscriptions_.at(id).uncommitted.emplace();
 }
 
-void Session::on_commit(Id id, const Json& request, Subscription& subscription) {
+void Session::on_commit(Id id, const Json& request, Subscribed& subscribed) {
   constexpr Duration within = std::chrono::seconds{5};
+  Subscription& subscription = subscribed.subscription;
+  if (subscribed.uncommitted || request.contains("events")) {
+    const auto committed = commit_group(subscription, subscribed.uncommitted, request, within);
+    return committed ? answer_done(id) : refuse(id, committed.error());
+  }
   std::optional<EventId> event;
   for (const Json& text : request.value("upto", Json::array())) {
     event = text.is_string() ? parse_event_id(text.get<std::string>()) : std::nullopt;
@@ -411,7 +408,8 @@ void Session::hand_out(Id id, const Item& item) {
     return answer(id, json, false);
   }
   Json json = std::visit([](const auto& held) { return to_json(held); }, item);
-  if (std::holds_alternative<Event>(item)) {
+  if (const auto* event = std::get_if<Event>(&item)) {
+    if (auto& uncommitted = subscriptions_.at(id).uncommitted) uncommitted->push_back(event->id());
     // With time_us, the publisher's clock, this gives the delivery time where the clocks agree.
     const auto now = std::chrono::system_clock::now().time_since_epoch();
     json["received_us"] = std::chrono::duration_cast<Duration>(now).count();

@@ -8,13 +8,16 @@
 #include <boato/peer.hpp>
 
 #include "node/server/hub.hpp"
+#include "node/server/mailbox.hpp"
 #include "node/server/payload_parts.hpp"
+#include "node/server/queue_requests.hpp"
 #include "node/server/ready_set.hpp"
 #include "node/util/file_handle.hpp"
 #include "node/util/json.hpp"
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -25,15 +28,6 @@
 #include <vector>
 
 namespace boato {
-
-// Answers that come from the peer's delivery thread; outlives the session if receipts are still due.
-struct Mailbox {
-  std::mutex mutex;
-  std::string lines;  // guarded by mutex
-  FileHandle wake;    // readable while there are lines
-
-  void put(std::string_view answer);
-};
 
 class Session {
  public:
@@ -70,11 +64,13 @@ class Session {
     ReceiptLevel level = ReceiptLevel::by_contract;
     std::uint32_t copies = 0;
     std::optional<std::uint64_t> expect{};
+    std::optional<QueueRequests::Put> put{};  // it is for a queue
   };
   struct Subscribed {
     Subscription subscription;
     std::string pattern{};
     std::uint64_t token = 0;
+    std::optional<std::deque<EventId>> uncommitted{};  // of a consumer group
   };
   struct Waiting {
     Id id = 0;
@@ -92,7 +88,7 @@ class Session {
   void on_trace(Id id, const Json& request);
   void on_pub(Id id, const Json& request, const Result<void>& checked);
   void on_sub(Id id, const Json& request);
-  void on_commit(Id id, const Json& request, Subscription& subscription);
+  void on_commit(Id id, const Json& request, Subscribed& subscribed);
   void on_topic(Id id, const Json& request);
   void on_members(Id id, const std::string& name);
   bool publish(Publish& what);  // false: no room yet
@@ -106,6 +102,7 @@ class Session {
   std::shared_ptr<Mailbox> mailbox_;
   std::string output_;
   PayloadParts parts_;
+  QueueRequests queues_{hub_.peer(), mailbox_};
   std::optional<Publish> stalled_;
   std::map<Id, Subscribed> subscriptions_;
   std::set<Id> unready_;  // wildcards that have not been told `ready` as a whole

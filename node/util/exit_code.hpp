@@ -34,6 +34,7 @@ enum class Exit : int {
     case Errc::not_allowed:
     case Errc::too_large:
     case Errc::disk_full:
+    case Errc::queue_full:
     case Errc::fenced: return Exit::refused;
     case Errc::no_such:
     case Errc::no_responders: return Exit::no_such;

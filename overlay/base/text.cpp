@@ -205,6 +205,7 @@ std::string_view to_string(Errc code) {
     case Errc::fenced: return "fenced";
     case Errc::wrong_thread: return "wrong_thread";
     case Errc::internal: return "internal";
+    case Errc::queue_full: return "queue_full";
   }
   return "unknown";
 }

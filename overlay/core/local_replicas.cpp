@@ -21,7 +21,10 @@ std::optional<ReplicaStanding> LocalReplicas::standing(TopicTag tag) const {
     if (replica == peer_.self.id) break;
     if (peer_.links.find(replica)) ++standing.rank;
   }
-  if (topic->ordering) standing.generation = topic->ordering->generation;
+  if (topic->ordering) {
+    standing.generation = topic->ordering->generation;
+    standing.number = topic->ordering->channel->multicast.mark();
+  }
   return standing;
 }
 

@@ -13,10 +13,10 @@
 namespace boato {
 
 struct ReplicaStanding {
-  bool member = false;           // false: it is about to become a replica, or has been replaced
-  bool minority = false;         // it has not reached a quorum for a while
-  std::size_t rank = 0;          // the number of reachable replicas before it in the configuration
-  std::uint64_t generation = 0;  // of the newest sequence number that it has seen announced
+  bool member = false;    // false: it is about to become a replica, or has been replaced
+  bool minority = false;  // it has not reached a quorum for a while
+  std::size_t rank = 0;   // the number of reachable replicas before it in the configuration
+  std::uint64_t generation = 0, number = 0;  // the newest sequence number that it has seen announced
 };
 
 struct StoredEvents {

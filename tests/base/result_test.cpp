@@ -62,9 +62,9 @@ TEST(ResultDeathTest, StopsTheProgramWhenReadOnTheWrongSide) {
 
 TEST(Errc, EachHasANameOfItsOwn) {
   std::set<std::string_view> names;
-  for (int code = 1; code <= static_cast<int>(Errc::internal); ++code)
+  for (int code = 1; code <= static_cast<int>(Errc::queue_full); ++code)
     names.insert(to_string(static_cast<Errc>(code)));
-  EXPECT_EQ(names.size(), static_cast<std::size_t>(Errc::internal));
+  EXPECT_EQ(names.size(), static_cast<std::size_t>(Errc::queue_full));
   EXPECT_FALSE(names.contains("unknown"));
   EXPECT_EQ(to_string(Errc::would_block), "would_block");
 }

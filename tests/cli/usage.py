@@ -70,8 +70,7 @@ class Arguments(lab.LabTest):
         self.need_exit(self.lab.run("topic", "create", "t", "--retain", "x"), 2, "10m", "64MiB", "1000")
 
     def test_what_this_version_does_not_offer_is_refused_in_words(self):
-        for args in [("sub", "t", "--group", "g"),
-                     ("group", "create", "g"), ("queue", "create", "q"), ("req", "t", "x")]:
+        for args in [("group", "create", "g"), ("req", "t", "x")]:
             with self.subTest(args=args):
                 self.need_exit(self.lab.run(*args), 4, "version")
 
@@ -84,7 +83,7 @@ class Arguments(lab.LabTest):
             self.assertIn(f"boato-{command} cannot be run from the folder of boato", process.err())
 
     def test_errors_are_objects_with_json(self):
-        result = self.lab.run("--json", "sub", "t", "--group", "g")
+        result = self.lab.run("--json", "sub", "#", "--from", "beginning")
         self.assertEqual(result.code, 4)
         error = json.loads(result.error)
         self.assertEqual((error["t"], error["code"]), ("error", "not_allowed"))

@@ -54,7 +54,7 @@ STRICT = {"node"}
 # "." stands for the files directly in the room's folder.
 FOLDERS = {
     "overlay/multicast": ["base", "tree", "repair", "selective", "."],
-    "node/host": ["base", "delivery", "publish", "config", "net", "storage", "topics", "inspect", ".", "api"],
+    "node/host": ["base", "delivery", "publish", "config", "net", "storage", "topics", "queues", "inspect", ".", "api"],
     "node": ["format", "config", "server", "cli", "commands", "."],
     "tools/sim": ["engine", "oracles", "metrics", "baselines", "world", "runner", "campaign", "mutation", "."],
 }

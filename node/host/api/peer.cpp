@@ -4,10 +4,12 @@
 #include "node/host/api/administration.hpp"
 #include "node/host/api/lookup.hpp"
 #include "node/host/api/peer_impl.hpp"
+#include "node/host/api/queue_opening.hpp"
 #include "node/host/api/validation.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/base/process.hpp"
 #include "node/host/delivery/subscription_state.hpp"
+#include "node/host/queues/descriptions.hpp"
 #include "node/host/topics/topic_errors.hpp"
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/text.hpp"
@@ -234,6 +236,7 @@ Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions 
                      "most 255 bytes of UTF-8 without control characters; '+' must be a whole level, and '#' "
                      "must be the whole last level"};
   if (const auto distinct = check_no_lookalike(*this, pattern); !distinct) return distinct.error();
+  if (!options.group.empty()) return join_consumer_group(*this, pattern, options, std::move(handler));
   std::optional<EventFilter> filter;
   if (!options.where.empty()) {
     auto predicate = Predicate::parse(options.where);
@@ -316,8 +319,10 @@ std::vector<Topology> Peer::survey(Duration within, std::size_t peers_max, const
 }
 
 std::vector<Metric> Peer::metrics() const {
-  return impl_->common->inbox.call([&] { return impl_->host->inspector().metrics(); })
-      .value_or(std::vector<Metric>{});
+  std::vector<Metric> metrics = impl_->common->inbox.call([&] { return impl_->host->inspector().metrics(); })
+                                    .value_or(std::vector<Metric>{});
+  add_queue_metrics(queues(), metrics);
+  return metrics;
 }
 
 std::vector<Dropped> Peer::drops() const {

@@ -5,6 +5,7 @@
 #include "node/host/base/clock.hpp"
 #include "node/host/host.hpp"
 #include "node/host/publish/receivers.hpp"
+#include "node/host/publish/verdict_book.hpp"
 #include "node/host/topics/peer_common.hpp"
 #include "node/util/units.hpp"
 #include "overlay/roster/roster.hpp"
@@ -125,13 +126,14 @@ std::optional<Error> encode(const TopicHandle& topic, const PublishOptions& opti
 }
 
 Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes payload,
-                            const PublishOptions& options, bool wait, std::optional<Bytes> target = {}) {
+                            const PublishOptions& options, bool wait, std::optional<Bytes> target = {},
+                            std::size_t envelope_bytes = 0) {
   if (!handle) return Error{Errc::closed, "this topic handle is empty"};
   PeerCommon& peer = *handle->peer;
   if (handle->gone) return Error{Errc::closed, handle->name + " is closed for publishing"};
   if (handle->name.ends_with('#'))
     return Error{Errc::bad_name, handle->name + " is a prefix topic: publish to a name under it"};
-  if (payload.size() > peer.payload_max)
+  if (payload.size() > peer.payload_max + envelope_bytes)
     return too_large("the payload", payload.size(), peer.payload_max, " (limits.payload_max)");
   if (options.ttl < Duration{0}) return Error{Errc::bad_config, "the time to live must not be negative"};
   if (auto error = not_offered(options, handle->contract(), handle->replicas)) return std::move(*error);
@@ -203,7 +205,20 @@ Result<Receipt> Publication::wait(Duration within) const {
     receipt.reached = ReceiptLevel::accepted;
     return receipt;
   }
-  return topic_->receipts->wait(Seq{id_.seq}, copies_, within);
+  if (!verdicts_) return topic_->receipts->wait(Seq{id_.seq}, copies_, within);
+  const auto deadline = std::chrono::steady_clock::now() + bounded(within);
+  Result<Receipt> ordered = topic_->receipts->wait(Seq{id_.seq}, copies_, within);
+  if (!ordered) return ordered;
+  return verdicts_->wait(*ordered,
+                         std::chrono::duration_cast<Duration>(deadline - std::chrono::steady_clock::now()));
+}
+
+Result<Publication> TopicAccess::put(const std::shared_ptr<TopicHandle>& queue, Bytes payload,
+                                     const PublishOptions& options, bool wait, std::size_t envelope_bytes,
+                                     std::shared_ptr<VerdictBook> verdicts) {
+  Result<Publication> publication = boato::publish(queue, payload, options, wait, {}, envelope_bytes);
+  if (publication) publication->verdicts_ = std::move(verdicts);
+  return publication;
 }
 
 Result<Publication> TopicAccess::publish(const Topic& topic, Bytes payload, const PublishOptions& options,

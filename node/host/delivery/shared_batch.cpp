@@ -83,15 +83,37 @@ BatchHome::~BatchHome() {
   for (SharedBatch* batch : idle_) delete batch;
 }
 
+SharedBatch* BatchHome::take_idle() {
+  if (idle_.empty()) return new SharedBatch;
+  SharedBatch* batch = idle_.back();
+  idle_.pop_back();
+  return batch;
+}
+
+Event BatchHome::lend_event(const EventRef& memory, Bytes event,
+                            const std::shared_ptr<const std::string>& topic, const EventId& id,
+                            std::uint64_t number) {
+  SharedBatch* batch = take_idle();
+  batch->home = shared_from_this();
+  batch->bytes = memory.part(static_cast<std::uint32_t>(event.data() - memory.bytes().data()),
+                             static_cast<std::uint32_t>(event.size()));
+  batch->topic = topic;
+  batch->publisher = id.publisher;
+  batch->incarnation = id.incarnation;
+  batch->first = id.seq;
+  batch->number = number;
+  batch->numbered = batch->hops = 0;
+  batch->uncounted = batch->mortal = batch->aimed = batch->named = false;
+  batch->plain = number_at(event.data(), 20) == 0 && number_at(event.data(), 24) == 0;
+  batch->events.push_back(event.data());
+  batch->refs.store(1, std::memory_order_relaxed);
+  lent_bytes_.fetch_add(event.size(), std::memory_order_relaxed);
+  return EventAccess::make(batch, 0);
+}
+
 SharedBatch* BatchHome::lend(const EventRef& bytes, const std::shared_ptr<const std::string>& topic,
                              std::uint8_t hops) {
-  SharedBatch* batch = nullptr;
-  if (idle_.empty()) {
-    batch = new SharedBatch;
-  } else {
-    batch = idle_.back();
-    idle_.pop_back();
-  }
+  SharedBatch* batch = take_idle();
   const auto parsed = wire::parse_batch(bytes.bytes(), wire::payload_bytes_limit);
   BOATO_CHECK(parsed.has_value());  // the core delivers what it has parsed
   payloads_.begin();

@@ -90,6 +90,9 @@ class BatchHome : public std::enable_shared_from_this<BatchHome> {
   // A batch that parses, lent with one reference.
   SharedBatch* lend(const EventRef& bytes, const std::shared_ptr<const std::string>& topic,
                     std::uint8_t hops);
+  // One event that lies in `memory`, outside a batch.
+  Event lend_event(const EventRef& memory, Bytes event, const std::shared_ptr<const std::string>& topic,
+                   const EventId& id, std::uint64_t number);
   // Of the batch that was lent last.
   [[nodiscard]] BatchPayloads& payloads() { return payloads_; }
   // Takes back what the application has let go of.
@@ -121,6 +124,7 @@ class BatchHome : public std::enable_shared_from_this<BatchHome> {
  private:
   static constexpr std::size_t pressure_bytes = std::size_t{1} << 20;
   static constexpr std::size_t idle_max = 1024;
+  SharedBatch* take_idle();
   static void give_back(SharedBatch* batch);
   void clean(SharedBatch* batch);
 

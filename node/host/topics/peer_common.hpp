@@ -76,6 +76,10 @@ struct TopicAccess {
   // With a target as another event had it; empty: everybody.
   static Result<Publication> publish(const Topic& topic, Bytes payload, const PublishOptions& options,
                                      Bytes target);
+  // Into the topic of a queue. The payload may exceed its limit by the envelope. `verdicts` may be null.
+  static Result<Publication> put(const std::shared_ptr<TopicHandle>& queue, Bytes payload,
+                                 const PublishOptions& options, bool wait, std::size_t envelope_bytes,
+                                 std::shared_ptr<VerdictBook> verdicts);
   static Topic make(std::shared_ptr<TopicHandle> handle) {
     Topic topic;
     topic.handle_ = std::move(handle);

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <boato/queue.hpp>
+
+#include "node/host/api/queue_events.hpp"
+#include "node/host/base/answer.hpp"
+#include "node/host/queues/queue_handle.hpp"
+#include "node/util/units.hpp"
+
+namespace boato {
+namespace {
+
+Error empty_lease() { return {Errc::closed, "this lease was moved from, or never initialised"}; }
+
+void mark_settled(LeaseState& lease) {
+  lease.settled = true;
+  lease.on_drop.reset();
+  if (const auto open = std::exchange(lease.open_leases, nullptr)) open->fetch_sub(1);
+}
+
+// `done` runs on the loop thread, or at once if the request is refused.
+void submit_settle(LeaseState* lease, queue::Action action, Duration duration, Lease::Done done) {
+  std::optional<Error> refusal;
+  if (!lease)
+    refusal = empty_lease();
+  else if (lease->settled)
+    refusal = Error{Errc::fenced, "this lease is settled already"};
+  else if (duration < Duration{0})
+    refusal = Error{Errc::bad_config, "the duration must not be negative"};
+  if (!refusal) {
+    if (action != queue::Action::extend) mark_settled(*lease);
+    QueueRequest request = SettleRequest{action, lease->id, duration, std::move(done)};
+    if (lease->queue->submit(std::move(request))) return;
+    // NOLINTNEXTLINE(bugprone-use-after-move): a refused request is not moved from
+    done = std::move(std::get<SettleRequest>(request).done);
+    refusal = lease->queue->closed_error();
+  }
+  if (done) done(*refusal);
+}
+
+void submit_ack_and_put(LeaseState* lease, const Queue& next, Bytes payload, const PublishOptions& options,
+                        const Lease::Done& done) {
+  const auto request = [&]() -> Result<void> {
+    const auto& target = QueueAccess::handle(next);
+    if (!lease || !target) return lease ? empty_queue() : empty_lease();
+    if (lease->settled) return Error{Errc::fenced, "this lease is settled already"};
+    if (options.ttl != Duration{0}) return Error{Errc::not_allowed, "ack_and_put takes no time to live"};
+    auto event = encode_message(*lease->queue, payload, options);
+    if (!event) return event.error();
+    mark_settled(*lease);
+    if (lease->queue->submit(AckAndPutRequest{lease->id, *target->name(), std::move(*event), done}))
+      return {};
+    return lease->queue->closed_error();
+  };
+  if (const auto submitted = request(); !submitted && done) done(submitted);
+}
+
+Lease::Done on_delivery_thread(const LeaseState* lease, Lease::Done done) {
+  if (!lease || !done) return done;
+  return [delivery = lease->queue->peer().delivery, call = std::move(done)](const Result<void>& result) {
+    delivery->post([call, result] { call(result); });
+  };
+}
+
+template <class Submit>
+Result<void> await_decision(const LeaseState* lease, Duration within, Submit submit) {
+  const auto answer = std::make_shared<Answer<Result<void>>>();
+  submit([answer](const Result<void>& result) { answer->give(result); });
+  if (auto result = answer->take_until(std::chrono::steady_clock::now() + bounded(within))) return *result;
+  return lease->queue->timeout_error("the queue has not decided in time; the outcome is unknown");
+}
+
+Result<void> settle_and_wait(LeaseState* lease, queue::Action action, Duration duration, Duration within) {
+  return await_decision(lease, within,
+                        [&](Lease::Done done) { submit_settle(lease, action, duration, std::move(done)); });
+}
+
+void settle_later(LeaseState* lease, queue::Action action, Duration duration, Lease::Done done) {
+  submit_settle(lease, action, duration, on_delivery_thread(lease, std::move(done)));
+}
+
+}  // namespace
+
+Lease::Lease() = default;
+Lease::Lease(Lease&&) noexcept = default;
+
+Lease& Lease::operator=(Lease&& other) noexcept {
+  Lease replaced{std::move(other)};
+  std::swap(state_, replaced.state_);
+  return *this;
+}
+
+Lease::~Lease() {
+  if (!state_) return;
+  if (const auto action = state_->on_drop)
+    submit_settle(state_.get(), *action, {}, {});
+  else
+    mark_settled(*state_);
+}
+
+const Event& Lease::event() const {
+  static const Event none;
+  return state_ ? state_->event : none;
+}
+
+std::uint32_t Lease::tries() const { return state_ ? state_->tries : 0; }
+std::string Lease::id() const { return state_ ? lease_text(state_->id) : ""; }
+
+Result<void> Lease::ack(Duration within) {
+  return settle_and_wait(state_.get(), queue::Action::ack, {}, within);
+}
+void Lease::ack(Done done) { settle_later(state_.get(), queue::Action::ack, {}, std::move(done)); }
+
+Result<void> Lease::ack_and_put(const Queue& next, Bytes payload, const PublishOptions& options,
+                                Duration within) {
+  return await_decision(state_.get(), within, [&](const Done& done) {
+    submit_ack_and_put(state_.get(), next, payload, options, done);
+  });
+}
+
+void Lease::ack_and_put(const Queue& next, Bytes payload, const PublishOptions& options, Done done) {
+  submit_ack_and_put(state_.get(), next, payload, options, on_delivery_thread(state_.get(), std::move(done)));
+}
+
+Result<void> Lease::nack(Duration delay, Duration within) {
+  return settle_and_wait(state_.get(), queue::Action::nack, delay, within);
+}
+
+void Lease::nack(Duration delay, Done done) {
+  settle_later(state_.get(), queue::Action::nack, delay, std::move(done));
+}
+
+void Lease::release(Done done) { settle_later(state_.get(), queue::Action::release, {}, std::move(done)); }
+
+Result<void> Lease::extend(Duration by, Duration within) {
+  return settle_and_wait(state_.get(), queue::Action::extend, by, within);
+}
+
+void Lease::extend(Duration by, Done done) {
+  settle_later(state_.get(), queue::Action::extend, by, std::move(done));
+}
+
+Result<void> Lease::detach(Duration within) {
+  return settle_and_wait(state_.get(), queue::Action::detach, {}, within);
+}
+
+void Lease::detach(Done done) { settle_later(state_.get(), queue::Action::detach, {}, std::move(done)); }
+
+}  // namespace boato

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a queue has decided about this peer's puts after they were ordered. Only a depth limit or a `once` key
+// makes a publisher wait for that.
+#pragma once
+
+#include <boato/topic.hpp>
+
+#include <condition_variable>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <optional>
+
+namespace boato {
+
+class VerdictBook {
+ public:
+  using Callback = std::function<void(const Result<Receipt>&)>;
+  using Run = std::function<void(std::function<void()>)>;  // on the delivery thread
+  // Replaces the receipt of a put.
+  using Exception = Result<Receipt>;
+
+  explicit VerdictBook(Run run) : run_{std::move(run)} {}
+
+  // Loop thread. Exceptions come before the decision that covers them.
+  void add_exception(std::uint64_t first, std::uint64_t last, Exception exception);
+  void decide_upto(std::uint64_t seq);
+  void close(const Error& why);
+
+  // Any thread. `ordered` is the receipt of the put's event.
+  Result<Receipt> wait(const Receipt& ordered, Duration within);
+  // Delivery thread.
+  void when(const Receipt& ordered, Callback callback);
+
+ private:
+  static constexpr std::size_t exceptions_max = 65536;
+  struct Range {
+    std::uint64_t first = 0;
+    Exception exception;
+  };
+  [[nodiscard]] std::optional<Result<Receipt>> answer(const Receipt& ordered) const;
+  void answer_callbacks();
+
+  const Run run_;
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::uint64_t decided_ = 0, forgotten_ = 0;  // guarded by mutex_, as all below
+  std::map<std::uint64_t, Range> exceptions_;  // by the last event
+  std::map<std::uint64_t, std::pair<Receipt, Callback>> callbacks_;
+  std::optional<Error> closed_;
+};
+
+}  // namespace boato

@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/queues/binding.hpp"
+
+#include "node/host/delivery/subscription_state.hpp"
+#include "overlay/base/prefix.hpp"
+#include "overlay/base/text.hpp"
+#include "overlay/wire/target.hpp"
+
+namespace boato {
+namespace {
+
+constexpr Duration sources_update_every = std::chrono::seconds{1};
+constexpr std::size_t binding_events_per_turn = 512;
+
+}  // namespace
+
+std::string binding_cursor(TopicTag queue) { return "queue-" + std::to_string(queue.raw()); }
+
+std::optional<Binding::Source> Binding::subscribe(Time now, const std::string& pattern, const Start& from,
+                                                  bool durable) {
+  std::optional<EventFilter> filter;
+  if (!options_.where.empty()) {
+    auto predicate = Predicate::parse(options_.where);
+    if (!predicate) return std::nullopt;
+    filter.emplace(std::move(*predicate));
+  }
+  Source source;
+  source.subscription = std::make_shared<SubscriptionState>(
+      pattern,
+      SubscribeOptions{
+          .where = options_.where, .from = from, .durable = durable ? cursor_ : "", .commit = Commit::manual},
+      SubscriptionState::Handler{});
+  // It is polled on the loop thread, outside any call into the topics.
+  source.subscription->set_owner(
+      {.drained = [&topics = topics_, raw = source.subscription.get()] { topics.refill(raw); },
+       .resumed = {},
+       .cancelled = {},
+       .save = {}});
+  if (!topics_.subscribe(now, source.subscription, std::move(filter))) return std::nullopt;
+  return source;
+}
+
+std::vector<std::string> disk_sources(const PeerCore& core, std::string_view pattern) {
+  const Domains& domains = core.domains();
+  const auto on_disk = [](const TopicRecord* carrier) {
+    return carrier && carrier->contract.durability == Durability::disk;
+  };
+  std::vector<std::string> names;
+  const TopicRecord* whole = has_wildcard(pattern) ? domains.prefix_of(pattern) : domains.carrier(pattern);
+  if (on_disk(whole)) names.emplace_back(pattern);
+  if (has_wildcard(pattern))
+    core.directory().each([&](const TopicRecord& topic) {
+      if (&topic != whole && pattern_reaches(pattern, topic.name) && on_disk(domains.carrier(topic)))
+        names.push_back(topic.name);
+    });
+  return names;
+}
+
+void Binding::update_sources(Time now, const queue::Keeper& keeper) {
+  update_at_ = now + sources_update_every;
+  reads_disk_ = keeper.first() && keeper.serving();
+  facts_ = {};
+  const bool exact = !has_wildcard(options_.pattern);
+  const std::vector<std::string> names =
+      reads_disk_ || exact ? disk_sources(core_, options_.pattern) : std::vector<std::string>{};
+  const bool bound = keeper.serving() && keeper.figures(now).bound;
+
+  const bool needs_live = !exact || names.empty();
+  if (live_ && (live_->broken || !needs_live)) {
+    topics_.unsubscribe(now, live_->subscription.get());
+    live_.reset();
+  }
+  // An ordered topic in memory has a history too. Only the state can say whether the queue has read it.
+  const bool replays = exact && options_.from.kind() != Start::Kind::now;
+  if (!live_ && needs_live && (!replays || keeper.serving()))
+    live_ = subscribe(now, options_.pattern, replays && !bound ? options_.from : Start::now(), false);
+  if (!live_ && needs_live) update_at_ = now + sources_update_every / 100;
+
+  std::erase_if(stored_, [&](const auto& entry) {
+    const bool stays = reads_disk_ && !entry.second.broken && std::ranges::count(names, entry.first) > 0;
+    if (!stays) topics_.unsubscribe(now, entry.second.subscription.get());
+    return !stays;
+  });
+  for (const std::string& name : names) {
+    if (!reads_disk_ || stored_.contains(name)) continue;
+    if (auto source = subscribe(now, name, bound ? Start::beginning() : options_.from, true))
+      stored_.emplace(name, std::move(*source));
+  }
+}
+
+const Binding::TopicFacts& Binding::facts_of(const Event& event) {
+  if (facts_.name == event.topic()) return facts_;
+  const TopicRecord* carrier = core_.directory().find(event.domain());
+  const Contract contract = carrier ? carrier->contract : Contract{};
+  // The names under a prefix topic are too many for one origin each.
+  facts_ = {std::string{event.topic()}, contract.durability == Durability::disk,
+            contract.order != Order::none && contract.reliability != Reliability::unreliable,
+            queue::hash_of(bytes(has_wildcard(event.domain()) ? event.domain() : event.topic()))};
+  return facts_;
+}
+
+void Binding::feed(Source& source, const Event& event, queue::Keeper& keeper) {
+  const TopicFacts& facts = facts_of(event);
+  const bool durable = source.subscription->durable();
+  if (facts.on_disk && !durable) {
+    if (reads_disk_ && !stored_.contains(facts.name) && !has_wildcard(event.domain())) update_at_ = {};
+    return;
+  }
+  if (!has_wildcard(options_.pattern) || pattern_takes(options_.pattern, event.topic())) {
+    const wire::EventView view = EventAccess::batch(event)->view(EventAccess::index(event));
+    const EventId id = event.id();
+    // Other keepers may not get a targeted event, so their ranges must not cover it.
+    const bool targeted = (view.flags & wire::event_for_some) != 0;
+    const std::uint64_t stream =
+        mix(mix(facts.hash ^ ring_place(id.publisher)) + id.incarnation + (targeted ? 1 : 0));
+    queue::Origin origin{stream | 1, id.seq, id.seq, view.time_us};
+    if (facts.ordered && !targeted) {
+      if (source.last_seq.size() >= queue::Origins::origins_max) source.last_seq.clear();
+      const std::uint64_t before = std::exchange(source.last_seq[origin.id], id.seq);
+      if (before > 0 && before < id.seq) origin.first = before + 1;
+    }
+    const queue::Buffer content = queue::encode_event(view);
+    const Duration ttl{
+        view.expiry_us > view.time_us ? static_cast<Duration::rep>(view.expiry_us - view.time_us) : 0};
+    keeper.intake().add(
+        {.message = {content, id, event.topic(), event.number()}, .ttl = ttl, .origin = origin},
+        durable || targeted);
+    keeper.wake();
+  }
+  if (durable) source.uncommitted.emplace_back(keeper.intake().added(), event.id());
+}
+
+void Binding::drain(Source& source, queue::Keeper& keeper) {
+  SubscriptionState& subscription = *source.subscription;
+  // A commit that does not wait cannot fail.
+  for (; !source.uncommitted.empty() && source.uncommitted.front().first <= keeper.intake().done();
+       source.uncommitted.pop_front())
+    static_cast<void>(subscription.commit(source.uncommitted.front().second, Duration{0}));
+  if (subscription.durable() && source.uncommitted.empty())
+    static_cast<void>(subscription.commit(std::nullopt, Duration{0}));
+  if (source.broken || !keeper.intake().has_room()) return;
+
+  const auto items = subscription.poll(Duration{0}, binding_events_per_turn);
+  source.broken = !items;
+  if (!items) return;
+  has_more_ = has_more_ || items->size() == binding_events_per_turn;
+  for (const Item& item : *items) {
+    if (const auto* event = std::get_if<Event>(&item)) feed(source, *event, keeper);
+    if (const auto* gap = std::get_if<Gap>(&item); gap && gap->reason != Gap::Reason::not_for_you) {
+      source.last_seq.clear();
+      if (keeper.first()) missed_ += gap->last - gap->first + 1;
+    }
+    const auto* status = std::get_if<Status>(&item);
+    if (!status) continue;
+    source.ready = source.ready || status->kind == Status::Kind::ready;
+    if (status->kind != Status::Kind::topic_refused && status->kind != Status::Kind::fenced) continue;
+    source.last_seq.clear();
+    source.broken = subscription.reads_past();
+    facts_ = {};
+  }
+}
+
+bool Binding::ready() const {
+  if (!reads_disk_ || !std::ranges::all_of(stored_, [](const auto& entry) { return entry.second.ready; }))
+    return false;
+  if (!has_wildcard(options_.pattern)) return live_ ? live_->ready : !stored_.empty();
+  bool joined = live_.has_value();
+  core_.directory().each([&](const TopicRecord& topic) {
+    const TopicRecord* carrier = core_.domains().carrier(topic);
+    if (carrier && carrier->understood() && pattern_reaches(options_.pattern, topic.name))
+      joined = joined && core_.topic_ready(carrier->tag);
+  });
+  return joined;
+}
+
+void Binding::report(Time now, const queue::Keeper& keeper) {
+  if (now < report_at_ || !keeper.serving()) return;
+  const bool bound = keeper.figures(now).bound;
+  if (bound ? missed_ == 0 : !ready()) return;
+  if (keeper.context().publish(queue::Bound{missed_})) missed_ = 0;
+  report_at_ = now + sources_update_every;
+}
+
+void Binding::run(Time now, queue::Keeper& keeper) {
+  if (now >= update_at_ || reads_disk_ != (keeper.first() && keeper.serving())) update_sources(now, keeper);
+  has_more_ = false;
+  if (live_) drain(*live_, keeper);
+  for (auto& [name, source] : stored_) drain(source, keeper);
+  report(now, keeper);
+}
+
+void Binding::stop(Time now) {
+  if (live_) topics_.unsubscribe(now, live_->subscription.get());
+  for (const auto& [name, source] : stored_) topics_.unsubscribe(now, source.subscription.get());
+  live_.reset();
+  stored_.clear();
+}
+
+}  // namespace boato

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+// Feeds a keeper with the events of its queue's binding. Every keeper subscribes to the topics in memory.
+// Only the first reachable one reads the topics on disk, through durable subscriptions. Loop thread only.
+#pragma once
+
+#include "node/host/topics/local_topics.hpp"
+#include "overlay/queue/keeper.hpp"
+
+namespace boato {
+
+// The name of a queue's durable subscriptions. A queue that is created again has another one.
+[[nodiscard]] std::string binding_cursor(TopicTag queue);
+
+// What a binding subscribes to durably. That is the pattern itself if one disk topic carries all of its
+// names.
+[[nodiscard]] std::vector<std::string> disk_sources(const PeerCore& core, std::string_view pattern);
+
+class Binding {
+ public:
+  Binding(PeerCore& core, LocalTopics& topics, QueueOptions options, TopicTag queue)
+      : core_{core}, topics_{topics}, options_{std::move(options)}, cursor_{binding_cursor(queue)} {}
+
+  void run(Time now, queue::Keeper& keeper);
+  // Call it before the binding is destroyed, unless the topics go too.
+  void stop(Time now);
+  // The last run has left events in a subscription.
+  [[nodiscard]] bool has_more() const { return has_more_; }
+
+ private:
+  struct Source {
+    std::shared_ptr<SubscriptionState> subscription;
+    bool ready = false, broken = false;
+    std::map<std::uint64_t, std::uint64_t> last_seq;            // by origin, since the last gap
+    std::deque<std::pair<std::uint64_t, EventId>> uncommitted;  // each with its count in the intake
+  };
+  struct TopicFacts {
+    std::string name;
+    bool on_disk = false, ordered = false;
+    std::uint64_t hash = 0;
+  };
+
+  [[nodiscard]] std::optional<Source> subscribe(Time now, const std::string& pattern, const Start& from,
+                                                bool durable);
+  void update_sources(Time now, const queue::Keeper& keeper);
+  void drain(Source& source, queue::Keeper& keeper);
+  void feed(Source& source, const Event& event, queue::Keeper& keeper);
+  [[nodiscard]] const TopicFacts& facts_of(const Event& event);
+  [[nodiscard]] bool ready() const;
+  void report(Time now, const queue::Keeper& keeper);
+
+  PeerCore& core_;
+  LocalTopics& topics_;
+  const QueueOptions options_;
+  const std::string cursor_;
+  std::optional<Source> live_;
+  std::map<std::string, Source> stored_;
+  TopicFacts facts_;  // of the last event's topic
+  Time update_at_{}, report_at_{};
+  bool reads_disk_ = false, has_more_ = false;
+  std::uint64_t missed_ = 0;  // not reported yet
+};
+
+}  // namespace boato

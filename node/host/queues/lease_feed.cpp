@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/queues/lease_feed.hpp"
+
+namespace boato {
+namespace {
+
+// Then other handlers and callbacks get the delivery thread.
+constexpr std::size_t entries_per_run = 256;
+
+}  // namespace
+
+// An executor may run the task at once, so the mutex is released first.
+void LeaseFeed::publish_change(Lock& lock) {
+  on_changed();
+  changed_.notify_all();
+  if (!has_handler_ || scheduled_ || paused_ || entries_.empty()) return;
+  scheduled_ = true;
+  lock.unlock();
+  queue_->peer().delivery->post([self = shared_from_this()] { self->run_handler(); });
+}
+
+void LeaseFeed::release_buffered() {
+  taken_ -= std::erase_if(entries_, [](const Entry& entry) { return std::holds_alternative<Lease>(entry); });
+}
+
+void LeaseFeed::pause() {
+  Lock lock{mutex_};
+  paused_ = true;
+  release_buffered();
+  publish_change(lock);
+  queue_->poke();
+}
+
+void LeaseFeed::resume() {
+  Lock lock{mutex_};
+  paused_ = false;
+  publish_change(lock);
+  queue_->poke();
+}
+
+void LeaseFeed::cancel() {
+  Lock lock{mutex_};
+  cancelled_ = true;
+  entries_.clear();
+  if (running_ != std::this_thread::get_id())
+    changed_.wait(lock, [this] { return running_ == std::thread::id{}; });
+  drop_handed();
+  publish_change(lock);
+  queue_->poke();
+}
+
+std::optional<std::uint64_t> LeaseFeed::demand() {
+  const Lock lock{mutex_};
+  if (cancelled_) return std::nullopt;
+  return paused_ ? 0 : room();
+}
+
+void LeaseFeed::take(std::vector<Lease>& leases) {
+  Lock lock{mutex_};
+  if (cancelled_ || paused_) return;
+  open_leases_->fetch_add(leases.size());
+  taken_ += leases.size();
+  for (Lease& lease : leases) {
+    QueueAccess::state(lease).open_leases = open_leases_;
+    entries_.emplace_back(std::move(lease));
+  }
+  leases.clear();
+  publish_change(lock);
+}
+
+void LeaseFeed::tell(Item item) {
+  Lock lock{mutex_};
+  if (cancelled_) return;
+  entries_.emplace_back(std::move(item));
+  publish_change(lock);
+}
+
+void LeaseFeed::tell(Status::Kind kind, std::string detail) {
+  Status status;
+  status.kind = kind;
+  status.topic = topic_;
+  status.detail = std::move(detail);
+  tell(std::move(status));
+}
+
+void LeaseFeed::on_news(Time, const QueueNews& news) {
+  if (news.ready && !told_.ready) tell(Status::Kind::ready);
+  if (news.no_quorum && !told_.no_quorum) tell(Status::Kind::no_quorum, news.no_quorum->detail);
+  if (!news.no_quorum && told_.no_quorum) tell(Status::Kind::quorum_back);
+  // The numbers count the events that the binding has missed. Their IDs are not known.
+  if (told_.ready && news.missed > told_.missed)
+    tell(Gap{topic_, std::nullopt, told_.missed + 1, news.missed, Gap::Reason::expired});
+  told_ = news;
+}
+
+void LeaseFeed::on_closed(const Error& why) {
+  tell(Status::Kind::closed, why.detail);
+  Lock lock{mutex_};
+  closed_ = why;
+  release_buffered();
+  drop_handed();
+  publish_change(lock);
+}
+
+void LeaseFeed::run_handler() {
+  Lock lock{mutex_};
+  running_ = std::this_thread::get_id();
+  for (std::size_t i = 0; i < entries_per_run && !entries_.empty() && !paused_; ++i) {
+    Entry entry = std::move(entries_.front());
+    entries_.pop_front();
+    lock.unlock();
+    hand_out(std::move(entry));
+    lock.lock();
+  }
+  running_ = {};
+  scheduled_ = false;
+  publish_change(lock);
+}
+
+std::uint64_t NotifyFeed::room() const {
+  const std::uint64_t room =
+      options_.at_once - std::min<std::uint64_t>(options_.at_once, open_leases_->load());
+  return options_.count == 0 ? room : std::min(room, options_.count - taken_);
+}
+
+void NotifyFeed::hand_out(Entry entry) {
+  if (auto* lease = std::get_if<Lease>(&entry)) {
+    QueueAccess::hand_out(*lease);
+    return handler_(std::move(*lease));
+  }
+  const auto* status = std::get_if<Status>(std::get_if<Item>(&entry));
+  if (status && options_.on_status) options_.on_status(*status);
+}
+
+}  // namespace boato

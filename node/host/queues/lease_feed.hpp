@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+// A taker behind a Subscription. It buffers leases and notices, and hands them to the application one at a
+// time: on the delivery thread if there is a handler.
+#pragma once
+
+#include "node/host/delivery/item_source.hpp"
+#include "node/host/queues/queue_handle.hpp"
+
+#include <deque>
+#include <thread>
+
+namespace boato {
+
+class LeaseFeed : public ItemSource, public Taker, public std::enable_shared_from_this<LeaseFeed> {
+ public:
+  void pause() override;
+  void resume() override;
+  void cancel() override;
+
+  [[nodiscard]] std::optional<std::uint64_t> demand() final;
+  void take(std::vector<Lease>& leases) override;
+  void on_news(Time now, const QueueNews& news) override;
+  void on_closed(const Error& why) override;
+
+ protected:
+  using Entry = std::variant<Lease, Item>;
+  using Lock = std::unique_lock<std::mutex>;
+
+  // `topic` is the name in the notices.
+  LeaseFeed(std::shared_ptr<QueueHandle> queue, std::string topic, bool has_handler)
+      : queue_{std::move(queue)}, topic_{std::move(topic)}, has_handler_{has_handler} {}
+
+  // These functions are called with the mutex held.
+  [[nodiscard]] virtual std::uint64_t room() const = 0;
+  virtual void on_changed() {}  // an entry or a flag below
+  // Gives back the leases that the application has and has not settled.
+  virtual void drop_handed() {}
+  // Delivery thread, without the mutex.
+  virtual void hand_out(Entry entry) = 0;
+
+  const std::shared_ptr<QueueHandle> queue_;
+  // Counts the leases of this feed until they are settled.
+  const std::shared_ptr<std::atomic<std::uint64_t>> open_leases_ =
+      std::make_shared<std::atomic<std::uint64_t>>(0);
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::deque<Entry> entries_;  // guarded by mutex_, as all below
+  std::uint64_t taken_ = 0;    // leases, except those that went back unseen
+  bool paused_ = false, cancelled_ = false;
+  std::optional<Error> closed_;
+
+ private:
+  void tell(Status::Kind kind, std::string detail = {});
+  void tell(Item item);
+  void publish_change(Lock& lock);
+  void release_buffered();
+  void run_handler();
+
+  const std::string topic_;
+  const bool has_handler_;
+  bool scheduled_ = false;
+  std::thread::id running_{};
+  QueueNews told_;  // loop thread
+};
+
+// Queue::notify.
+class NotifyFeed final : public LeaseFeed {
+ public:
+  NotifyFeed(const std::shared_ptr<QueueHandle>& queue, std::function<void(Lease)> handler,
+             NotifyOptions options)
+      : LeaseFeed{queue, *queue->name(), true}, handler_{std::move(handler)}, options_{std::move(options)} {}
+
+ private:
+  [[nodiscard]] std::uint64_t room() const override;
+  void hand_out(Entry entry) override;
+
+  const std::function<void(Lease)> handler_;
+  const NotifyOptions options_;
+};
+
+}  // namespace boato

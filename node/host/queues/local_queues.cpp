@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/queues/local_queues.hpp"
+
+#include "node/host/queues/binding.hpp"
+#include "node/host/queues/descriptions.hpp"
+#include "node/host/queues/open_queue.hpp"
+#include "node/host/queues/operation_outlet.hpp"
+#include "overlay/queue/service.hpp"
+
+namespace boato {
+namespace {
+
+// The state of one queue may take about half of the peer's memory.
+constexpr std::size_t memory_per_state_entry = 256;
+
+}  // namespace
+
+LocalQueues::LocalQueues(const std::shared_ptr<PeerCommon>& common, PeerCore& core, LocalTopics& topics,
+                         HostLog& log, std::size_t memory_max, std::function<bool(TopicTag)> lacks_room)
+    : core_{core}, topics_{topics}, outlet_{std::make_unique<OperationOutlet>(common, core, topics)} {
+  queue::Port port;
+  port.open = [this](Time now, const std::string& topic) { return outlet_->open(now, topic); };
+  port.publish = [this](TopicTag tag, Bytes operation, std::uint64_t keep_from) {
+    return outlet_->publish(tag, operation, keep_from);
+  };
+  port.lacks_room = std::move(lacks_room);
+  port.warn = [this, &log](std::string_view event, const std::string& topic, std::string_view reason,
+                           std::uint64_t n) {
+    log.line(now_, LinkId{}, event, {.level = "warn", .topic = topic, .reason = reason, .n = n});
+  };
+  service_ = std::make_unique<queue::Service>(
+      queue::Config{.state_entries_max = memory_max / memory_per_state_entry}, core, std::move(port));
+}
+
+LocalQueues::~LocalQueues() = default;
+
+std::shared_ptr<QueueHandle> LocalQueues::open(std::shared_ptr<TopicHandle> topic) {
+  const TopicTag tag = topic->tag;
+  if (const auto known = open_.find(tag); known != open_.end()) return known->second->handle();
+  std::optional<QueueInfo> info = describe_queue(core_.directory().find(tag));
+  if (!info || topic->gone) return nullptr;
+  outlet_->adopt(topic);
+  service_->client(tag, topic->name);
+  auto handle =
+      std::make_shared<QueueHandle>(std::move(topic), std::move(info->name), std::move(info->options));
+  open_.emplace(tag, std::make_unique<OpenQueue>(handle));
+  return handle;
+}
+
+std::vector<QueueInfo> LocalQueues::list(Time now) const {
+  std::vector<QueueInfo> queues;
+  core_.directory().each([&](const TopicRecord& record) {
+    std::optional<QueueInfo> info = describe_queue(&record);
+    if (!info) return;
+    const auto keeper = service_->keepers().find(record.tag);
+    if (keeper != service_->keepers().end() && keeper->second->serving())
+      add_figures(*info, keeper->second->figures(now));
+    queues.push_back(std::move(*info));
+  });
+  std::ranges::sort(queues, {}, &QueueInfo::name);
+  return queues;
+}
+
+bool LocalQueues::on_delivery(Time now, const Delivery& delivery) {
+  return delivery.reader != ReaderId{} && service_->on_delivery(now, delivery);
+}
+
+bool LocalQueues::on_gap(const GapNotice& gap) const { return service_->on_gap(gap); }
+
+bool LocalQueues::on_notice(const TopicNotice& notice) {
+  if (notice.kind == TopicNotice::Kind::refused || notice.kind == TopicNotice::Kind::moved) {
+    if (auto open = open_.extract(notice.topic)) {
+      const std::string& name = *open.mapped()->handle()->name();
+      open.mapped()->close({Errc::no_such, notice.kind == TopicNotice::Kind::moved
+                                               ? "another declaration of the queue " + name + " has won"
+                                               : "the queue " + name + " was removed"});
+    }
+    if (auto binding = bindings_.extract(notice.topic))
+      ended_bindings_.push_back(std::move(binding.mapped()));
+    outlet_->forget(notice.topic);
+  }
+  return service_->on_notice(notice);
+}
+
+void LocalQueues::on_ordered(Time now, const OrderedNotice& ordered) {
+  outlet_->on_ordered(ordered);
+  service_->on_ordered(now, ordered);
+}
+
+bool LocalQueues::on_direct(Time now, const DirectMessage& message) {
+  if (message.service != wire::Service::queue_keeper && message.service != wire::Service::queue_client)
+    return false;
+  service_->on_direct(now, message);
+  return true;
+}
+
+bool LocalQueues::run_bindings(Time now) {
+  for (auto at = bindings_.begin(); at != bindings_.end();) {
+    if (service_->keepers().contains(at->first))
+      ++at;
+    else
+      ended_bindings_.push_back(std::move(bindings_.extract(at++).mapped()));
+  }
+  for (const auto& binding : std::exchange(ended_bindings_, {})) binding->stop(now);
+  bool more = false;
+  for (const auto& [tag, keeper] : service_->keepers()) {
+    if (keeper->state().settings().pattern.empty()) continue;
+    auto at = bindings_.find(tag);
+    if (at == bindings_.end()) {
+      std::optional<QueueInfo> info = describe_queue(core_.directory().find(tag));
+      if (!info) continue;
+      at = bindings_.emplace(tag, std::make_unique<Binding>(core_, topics_, std::move(info->options), tag))
+               .first;
+      more = true;
+    }
+    at->second->run(now, *keeper);
+    more = more || at->second->has_more();
+  }
+  return more;
+}
+
+bool LocalQueues::run(Time now) {
+  now_ = now;
+  for (const auto& [tag, client] : service_->clients()) {
+    if (const auto open = open_.find(tag); open != open_.end())
+      open->second->run(now, *client);
+    else
+      client->output() = {};  // it only forwards
+  }
+  service_->run(now);
+  return run_bindings(now);
+}
+
+Time LocalQueues::next_deadline() const { return service_->next_deadline(); }
+
+void LocalQueues::begin_close(Time now) {
+  for (const auto& [tag, open] : open_) open->stop_taking({Errc::closed, "the peer is closed"});
+  run(now);
+  service_->finish(now);
+}
+
+std::uint64_t LocalQueues::unordered_operations() const { return outlet_->unordered(); }
+
+void LocalQueues::close() {
+  for (const auto& [tag, open] : open_) open->close({Errc::closed, "the peer is closed"});
+}
+
+}  // namespace boato

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+// Runs the queue service of one peer on its loop, for the application's handles and the keepers' bindings.
+// Loop thread only.
+#pragma once
+
+#include <boato/queue.hpp>
+
+#include "overlay/core/direct_messages.hpp"
+
+#include <functional>
+#include <map>
+#include <memory>
+
+namespace boato {
+
+class Binding;
+class HostLog;
+class LocalTopics;
+class OpenQueue;
+class OperationOutlet;
+class PeerCore;
+struct PeerCommon;
+namespace queue {
+class Service;
+}
+
+class LocalQueues {
+ public:
+  // `lacks_room` says whether the store of a topic's local replica is nearly full.
+  LocalQueues(const std::shared_ptr<PeerCommon>& common, PeerCore& core, LocalTopics& topics, HostLog& log,
+              std::size_t memory_max, std::function<bool(TopicTag)> lacks_room);
+  ~LocalQueues();
+  LocalQueues(const LocalQueues&) = delete;
+  LocalQueues& operator=(const LocalQueues&) = delete;
+
+  // The handle for a topic that the application has opened. Null if it is no queue any more.
+  [[nodiscard]] std::shared_ptr<QueueHandle> open(std::shared_ptr<TopicHandle> topic);
+  [[nodiscard]] std::vector<QueueInfo> list(Time now) const;
+
+  // True: the effect was for a keeper alone.
+  bool on_delivery(Time now, const Delivery& delivery);
+  [[nodiscard]] bool on_gap(const GapNotice& gap) const;
+  bool on_notice(const TopicNotice& notice);
+  void on_ordered(Time now, const OrderedNotice& ordered);
+  // False: the message is for another service.
+  bool on_direct(Time now, const DirectMessage& message);
+
+  // True: there is more to do at once.
+  bool run(Time now);
+  [[nodiscard]] Time next_deadline() const;
+
+  // Gives back the leases that nobody works on, and stops the keepers. Leases can still be settled.
+  void begin_close(Time now);
+  // See OperationOutlet::unordered.
+  [[nodiscard]] std::uint64_t unordered_operations() const;
+  // Only the destructor may follow.
+  void close();
+
+ private:
+  bool run_bindings(Time now);
+
+  PeerCore& core_;
+  LocalTopics& topics_;
+  Time now_{};
+  std::unique_ptr<OperationOutlet> outlet_;
+  std::unique_ptr<queue::Service> service_;
+  std::map<TopicTag, std::unique_ptr<OpenQueue>> open_;
+  std::map<TopicTag, std::unique_ptr<Binding>> bindings_;
+  std::vector<std::unique_ptr<Binding>> ended_bindings_;  // they are stopped outside the core's effects
+};
+
+}  // namespace boato

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/queues/open_queue.hpp"
+
+#include "node/host/queues/descriptions.hpp"
+
+namespace boato {
+namespace {
+
+constexpr Duration info_wait_max = std::chrono::minutes{1};
+
+Error unknown_outcome() {
+  return {Errc::timeout, "the outcome is unknown, because the queue's replicas have restarted meanwhile"};
+}
+
+Result<void> result_of(queue::Verdict verdict) {
+  if (verdict == queue::Verdict::done) return {};
+  if (verdict == queue::Verdict::unknown) return unknown_outcome();
+  return Error{Errc::fenced,
+               "the lease has expired or was settled; the message may be with another consumer"};
+}
+
+VerdictBook::Exception exception_for(const queue::Outcome& outcome, const QueueHandle& queue) {
+  if (outcome.kind == queue::Outcome::Kind::full)
+    return Error{Errc::queue_full, "the queue " + *queue.name() + " has reached its depth limit of " +
+                                       std::to_string(queue.options().depth_max) + " messages"};
+  Receipt first;
+  first.id = outcome.first;
+  first.reached = ReceiptLevel::ordered;
+  first.stored_by = queue.topic()->replicas / 2 + 1;
+  first.number = outcome.subject;
+  first.duplicate = true;
+  return first;
+}
+
+}  // namespace
+
+void OpenQueue::run(Time now, queue::Client& client) {
+  pass_answers(client);
+  handle_->take_requests(requests_);
+  for (QueueRequest& request : requests_) pass_down(now, request, client);
+  requests_.clear();
+  answer_infos(now, client);
+  if (!takers_.empty()) tell_takers(now, client);
+  client.set_demand(share_grants(client));
+}
+
+queue::Ticket OpenQueue::remember(Lease::Done done) {
+  if (!done) return 0;
+  waiting_.emplace_hint(waiting_.end(), ++last_ticket_, std::move(done));
+  return last_ticket_;
+}
+
+void OpenQueue::pass_down(Time now, QueueRequest& request, queue::Client& client) {
+  if (auto* settle = std::get_if<SettleRequest>(&request)) {
+    client.settle(settle->action, settle->lease, settle->duration, remember(std::move(settle->done)));
+  } else if (auto* step = std::get_if<AckAndPutRequest>(&request)) {
+    client.ack_and_put({step->lease, step->target, {step->event}}, remember(std::move(step->done)));
+  } else if (auto* taker = std::get_if<std::shared_ptr<Taker>>(&request)) {
+    takers_.push_back(std::move(*taker));
+  } else if (auto* info = std::get_if<InfoRequest>(&request); !info->linearizable) {
+    infos_.emplace_back(now + info_wait_max, std::move(*info));
+  } else {
+    client.synchronise(remember([this, now, later = std::move(*info)](const Result<void>& result) {
+      if (result)
+        infos_.emplace_back(now + info_wait_max, later);
+      else
+        later.done(result.error(), 0);
+    }));
+  }
+}
+
+void OpenQueue::pass_answers(queue::Client& client) {
+  queue::Client::Output& output = client.output();
+  handle_->set_lacks_room(client.figures().lacks_room);
+  for (const auto& [ticket, verdict] : output.answers)
+    if (auto waiting = waiting_.extract(ticket)) waiting.mapped()(result_of(verdict));
+  VerdictBook& verdicts = *handle_->verdicts();
+  for (const SeqRange& range : output.unknown)
+    verdicts.add_exception(range.first.raw(), range.last.raw(), unknown_outcome());
+  for (const queue::Outcome& outcome : output.refused_puts)
+    verdicts.add_exception(outcome.seq.raw(), outcome.seq.raw(), exception_for(outcome, *handle_));
+  if (std::exchange(decided_upto_, client.decided_upto()) != client.decided_upto())
+    verdicts.decide_upto(decided_upto_.raw());
+  output.answers.clear();
+  output.unknown.clear();
+  output.refused_puts.clear();
+}
+
+void OpenQueue::answer_infos(Time now, queue::Client& client) {
+  if (infos_.empty()) return;
+  client.watch(now);
+  std::optional<QueueInfo> info;
+  if (client.current()) info = describe_queue(client.context().core.directory().find(client.context().tag));
+  if (info) add_figures(*info, client.figures());
+  const std::optional<Error> no_quorum = handle_->topic()->receipts->minority();
+  std::erase_if(infos_, [&](const auto& entry) {
+    const auto& [until, request] = entry;
+    const bool served =
+        info && (request.linearizable || client.figures().bound || info->options.pattern.empty());
+    if (served)
+      request.done(*info, client.unsent());
+    else if (no_quorum || now >= until)
+      request.done(no_quorum.value_or(Error{Errc::timeout, "no replica serves the queue"}), 0);
+    return served || no_quorum || now >= until;
+  });
+}
+
+void OpenQueue::tell_takers(Time now, const queue::Client& client) {
+  if (client.current()) {
+    news_.ready = news_.ready || client.figures().bound || handle_->options().pattern.empty();
+    news_.missed = client.figures().totals.missed;
+  }
+  news_.no_quorum = handle_->topic()->receipts->minority();
+  for (const auto& taker : takers_) taker->on_news(now, news_);
+}
+
+Lease OpenQueue::lease_of(const queue::Client::Delivered& delivered) {
+  const queue::Grant& grant = delivered.grant;
+  const queue::Message& message = grant.message;
+  if (!message.topic.empty() && (!last_topic_ || *last_topic_ != message.topic))
+    last_topic_ = std::make_shared<const std::string>(message.topic);
+  Event event = handle_->peer().home->lend_event(delivered.memory, message.event,
+                                                 message.topic.empty() ? handle_->name() : last_topic_,
+                                                 message.id, message.number);
+  const auto tries = static_cast<std::uint32_t>(std::min<std::uint64_t>(grant.tries, UINT32_MAX));
+  return QueueAccess::make(LeaseState{handle_, grant.lease, tries, std::move(event), queue::Action::release});
+}
+
+// Grants go to the takers in turn. One that nobody wants any more is released.
+std::uint64_t OpenQueue::share_grants(queue::Client& client) {
+  demands_.clear();
+  std::uint64_t wanted = 0;
+  std::erase_if(takers_, [&](const auto& taker) {
+    const std::optional<std::uint64_t> demand = taker->demand();
+    if (demand) demands_.push_back(*demand);
+    wanted += demand.value_or(0);
+    return !demand;
+  });
+  std::vector<queue::Client::Delivered>& grants = client.output().grants;
+  if (grants.empty()) return wanted;
+  std::vector<std::vector<Lease>> shares(takers_.size());
+  for (const queue::Client::Delivered& delivered : grants) {
+    if (wanted == 0) {
+      client.settle(queue::Action::release, delivered.grant.lease, {}, 0);
+      continue;
+    }
+    do turn_ = (turn_ + 1) % takers_.size();
+    while (demands_[turn_] == 0);
+    --demands_[turn_];
+    --wanted;
+    shares[turn_].push_back(lease_of(delivered));
+  }
+  grants.clear();
+  for (std::size_t i = 0; i < takers_.size(); ++i)
+    if (!shares[i].empty()) takers_[i]->take(shares[i]);
+  return wanted;
+}
+
+void OpenQueue::stop_taking(const Error& why) {
+  for (const auto& taker : std::exchange(takers_, {})) taker->on_closed(why);
+}
+
+void OpenQueue::close(const Error& why) {
+  handle_->close(why);
+  handle_->take_requests(requests_);
+  for (QueueRequest& request : std::exchange(requests_, {})) {
+    if (auto* settle = std::get_if<SettleRequest>(&request)) remember(std::move(settle->done));
+    if (auto* step = std::get_if<AckAndPutRequest>(&request)) remember(std::move(step->done));
+    if (auto* info = std::get_if<InfoRequest>(&request)) info->done(why, 0);
+    if (auto* taker = std::get_if<std::shared_ptr<Taker>>(&request)) takers_.push_back(*taker);
+  }
+  stop_taking(why);
+  for (const auto& [ticket, done] : std::exchange(waiting_, {})) done(why);
+  for (const auto& [until, request] : std::exchange(infos_, {})) request.done(why, 0);
+  handle_->verdicts()->close(why);
+}
+
+}  // namespace boato

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+// Decides which waiting message is next: returned ones first, then new ones in the order of the log.
+#pragma once
+
+#include "overlay/queue/message_table.hpp"
+
+#include <set>
+#include <utility>
+
+namespace boato::queue {
+
+// A time span that began with an event of the log.
+struct Countdown {
+  std::uint64_t position = 0;
+  std::uint64_t time_us = 0;  // by the clock of that event's publisher
+  Duration duration{};
+
+  void write(Writer& out) const;
+  [[nodiscard]] static Countdown read(Reader& in);
+};
+
+class Backlog {
+ public:
+  // So many messages may wait behind busy keys. Later messages are not looked at meanwhile.
+  static constexpr std::size_t parked_max = 65536;
+
+  [[nodiscard]] std::optional<std::uint64_t> take(const MessageTable& messages);
+  void give_back(std::uint64_t number) { returned_.insert(number); }
+  // For a new message, or one that was taken.
+  void delay(std::uint64_t number, const Countdown& countdown) { delayed_[number] = countdown; }
+  // Has no effect unless the delay began at `position`.
+  void end_delay(std::uint64_t number, std::uint64_t position);
+  // The message is settled. The next one of its key may go.
+  void remove(std::uint64_t number, std::uint64_t key);
+
+  [[nodiscard]] const std::map<std::uint64_t, Countdown>& delayed() const { return delayed_; }
+  [[nodiscard]] std::size_t entries() const {
+    return returned_.size() + delayed_.size() + busy_.size() + parked_.size();
+  }
+
+  void write(Writer& out) const;
+  void read(Reader& in);
+
+ private:
+  std::uint64_t cursor_ = 0;  // messages from this number on were never looked at
+  std::set<std::uint64_t> returned_;
+  std::map<std::uint64_t, Countdown> delayed_;
+  std::map<std::uint64_t, std::uint64_t> busy_;               // by key: its oldest unsettled message
+  std::set<std::pair<std::uint64_t, std::uint64_t>> parked_;  // key and number
+};
+
+}  // namespace boato::queue

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+// A keeper's duty to report consumers whose peers have stopped. A false report is safe: the leases end, and
+// the consumer asks for credit again.
+#pragma once
+
+#include "overlay/queue/context.hpp"
+#include "overlay/queue/duty.hpp"
+#include "overlay/queue/state.hpp"
+
+namespace boato::queue {
+
+class ConsumerWatch {
+ public:
+  explicit ConsumerWatch(const Context& context) : context_{context} {}
+
+  void run(Time now, const State& state, Duration delay);
+  // The keeper may have been cut off. Consumers get time to link to it again.
+  void restart(Time now);
+
+ private:
+  [[nodiscard]] bool is_present(const StreamKey& consumer) const;
+
+  const Context& context_;
+  std::map<StreamKey, Duty> absent_;
+  Time check_at_{};
+};
+
+}  // namespace boato::queue

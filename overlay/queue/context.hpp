@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+// What the classes of one queue need from their peer.
+#pragma once
+
+#include "overlay/peer_core.hpp"
+#include "overlay/queue/operations.hpp"
+
+#include <functional>
+
+namespace boato::queue {
+
+// The application's puts share a stream with the operations, so the owner of that stream publishes them.
+struct Port {
+  // Opens a topic for publishing, without creating it. It is called again until it returns the tag.
+  std::function<std::optional<TopicTag>(Time now, const std::string& topic)> open;
+  // Publishes an event of content type `operation_type`, without backpressure. Empty: the topic is not open.
+  std::function<std::optional<Seq>(TopicTag topic, Bytes operation, std::uint64_t keep_from)> publish;
+  // Whether the store of this peer's replica is nearly full.
+  std::function<bool(TopicTag topic)> lacks_room;
+  // A warning for the operator.
+  std::function<void(std::string_view event, const std::string& topic, std::string_view reason,
+                     std::uint64_t n)>
+      warn;
+};
+
+struct Config {
+  Duration stagger = std::chrono::milliseconds{200};  // between the attempts of two keepers at one duty
+  Duration hello_every = std::chrono::milliseconds{500};
+  Duration silence_max =
+      std::chrono::milliseconds{1500};            // of a keeper; a client may be silent twice as long
+  Duration gone_after = std::chrono::seconds{1};  // without a link and a roster entry
+  Duration once_for = std::chrono::minutes{10};
+  Duration salvage_after = std::chrono::seconds{10};
+  std::uint64_t checkpoint_bytes = std::uint64_t{4} << 20;  // what a checkpoint must free at least
+  std::size_t checkpoint_part_bytes = std::size_t{256} << 10;
+  std::size_t state_entries_max = 1'000'000;
+};
+
+struct Context {
+  const Config& config;
+  PeerCore& core;
+  const Port& port;
+  TopicTag tag;
+  std::string topic;
+
+  std::optional<Seq> publish(const Operation& operation, std::uint64_t keep_from = 0) const {
+    return port.publish(tag, encode(operation), keep_from);
+  }
+};
+
+}  // namespace boato::queue

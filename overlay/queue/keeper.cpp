@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/queue/keeper.hpp"
+
+namespace boato::queue {
+namespace {
+
+constexpr Duration busy_tick = std::chrono::milliseconds{50}, idle_tick = std::chrono::seconds{1};
+constexpr Duration link_poll = std::chrono::milliseconds{2};
+constexpr Duration idle_after = std::chrono::seconds{5};
+
+}  // namespace
+
+Keeper::Keeper(Context context, const Settings& settings, std::uint64_t generation,
+               const FindClient& find_client, const Observer& observer)
+    : context_{std::move(context)},
+      observer_{observer},
+      follower_{settings, generation},
+      forwarder_{context_, payloads_, find_client} {}
+
+void Keeper::on_delivery(Time now, const Delivery& delivery) {
+  const auto batch = wire::parse_batch(delivery.batch.bytes(), wire::payload_bytes_limit);
+  BOATO_CHECK(batch.has_value());
+  const StreamKey stream{batch->publisher, batch->incarnation};
+  const std::uint64_t depth_before = state().messages().size() + state().outboxes().size();
+  Bytes rest = batch->events;
+  for (std::uint64_t i = 0; i < std::uint64_t{delivery.index} + delivery.count; ++i) {
+    const Bytes bytes = rest.first(wire::event_bytes(rest));
+    rest = rest.subspan(bytes.size());
+    if (i < delivery.index) continue;
+    const LogEvent event{{delivery.generation, delivery.number + i - delivery.index},
+                         stream,
+                         Seq{batch->first.raw() + i},
+                         bytes};
+    changes_.clear();
+    if (!follower_.on_event(event, changes_)) continue;
+    sessions_.on_applied(stream, state(), changes_);
+    if (timers_origin_) timers_.on_changes(now, state(), changes_);
+    if (serving_ && state().settings().dead_letter.empty()) discarded_ += changes_.dead.size();
+    if (observer_) observer_(context_, state(), event, changes_);
+  }
+  // Behind a long backlog, the new messages would only displace those that are needed next.
+  if (serving_ && state().messages().size() + state().outboxes().size() > depth_before &&
+      state().messages().bytes() < Payloads::bytes_max)
+    payloads_.add(delivery.batch);
+  applied_at_ = now;
+  wake();
+}
+
+void Keeper::on_live() {
+  follower_.on_live();
+  wake();
+}
+
+void Keeper::on_stored(const StoredEvents& answer) {
+  payloads_.on_read(answer);
+  wake();
+}
+
+void Keeper::on_hello(Time now, const StreamKey& client, const Hello& hello) {
+  if (serving())
+    sessions_.on_hello(now, client, hello, state());
+  else
+    sessions_.decline(now, client.publisher, hello.session);
+  wake();
+}
+
+void Keeper::stop(Time now) {
+  set_serving(now, false);
+  if (reader_ != ReaderId{}) context_.core.close_reader(now, context_.tag, std::exchange(reader_, {}));
+}
+
+Figures Keeper::figures(Time now) const {
+  Figures figures = state().figures(context_.core.self().wall_us(now));
+  figures.lacks_room =
+      context_.port.lacks_room(context_.tag) || state().entries() > context_.config.state_entries_max;
+  return figures;
+}
+
+void Keeper::open_reader(Time now) {
+  const std::uint64_t from = follower_.read_from().value_or(1);
+  const PastStart start = from > 1 ? PastStart{PastKind::number, from} : PastStart{PastKind::beginning};
+  const auto opened = context_.core.open_reader(now, context_.tag, start);
+  stop(now);
+  if (!opened) return;
+  reader_ = *opened;
+  follower_.on_reading();
+  sessions_.forget_outcomes(from - 1);
+  forwarder_.reset();
+  intake_.resend();
+  timers_origin_.reset();
+}
+
+// The reader gets a moment to deliver the first event of a new generation itself.
+void Keeper::follow_generation(Time now, std::uint64_t generation) {
+  if (new_generation_.is_due(now, generation, context_.config.stagger)) follower_.on_generation(generation);
+}
+
+bool Keeper::lags(Time now, const ReplicaStanding& standing) {
+  if (standing.number > follower_.last_seen())
+    return lag_.is_due(now, follower_.last_seen(), context_.config.silence_max);
+  lag_.rest();
+  return false;
+}
+
+// Consumers could not settle or extend their leases while there was no quorum.
+void Keeper::set_serving(Time now, bool serving) {
+  if (std::exchange(serving_, serving) == serving) return;
+  if (!serving) return sessions_.decline_all(now);
+  consumers_.restart(now);
+  timers_.restart_leases(now, state());
+}
+
+// Another keeper may still have the state in memory. If none has, the events behind the hole are replayed.
+void Keeper::ask_for_state(Time now) {
+  if (want_checkpoint_.is_due(now, 0, delay_) && context_.publish(WantCheckpoint{})) {
+    want_checkpoint_.done(now);
+    stuck_since_ = std::min(stuck_since_, now);
+  }
+  if (stuck_since_ == never || now - stuck_since_ < context_.config.salvage_after + 5 * delay_) return;
+  if (applied_at_ <= stuck_since_) return;  // the request is not even committed
+  stuck_since_ = never;
+  context_.publish(Salvage{follower_.after_hole()});
+  context_.port.warn("queue.salvaged", context_.topic,
+                     "the replicas have lost a part of the log: messages before this number are lost, and "
+                     "later ones may be delivered again",
+                     follower_.after_hole());
+}
+
+void Keeper::do_duties(Time now, const Figures& current) {
+  if (Due due = timers_.take_due(now - delay_, state()); !due.timeouts.empty())
+    context_.publish(std::move(due));
+  consumers_.run(now, state(), delay_);
+  forwarder_.run(now, state(), delay_);
+  intake_.run(now, state(), room_in(state().settings(), current), delay_);
+  trimmer_.run(now, state(), delay_, current.lacks_room || now - applied_at_ > idle_after);
+  if (const std::uint64_t discarded = std::exchange(discarded_, 0); discarded > 0 && first())
+    context_.port.warn(
+        "queue.discarded", context_.topic,
+        "messages used up their tries or their time to live, and there is no dead-letter queue", discarded);
+}
+
+void Keeper::run(Time now, const ReplicaStanding& standing) {
+  delay_ = context_.config.stagger * static_cast<int>(standing.rank);
+  follow_generation(now, standing.generation);
+  if (follower_.read_from()) open_reader(now);
+  const bool connected = !standing.minority && context_.port.open(now, context_.topic) == context_.tag;
+  set_serving(now, connected && follower_.current() && !lags(now, standing));
+  if (connected && follower_.stuck()) {
+    ask_for_state(now);
+  } else {
+    want_checkpoint_.rest();
+    stuck_since_ = never;
+  }
+  due_ = now + (connected || standing.minority ? busy_tick : link_poll);
+  if (!serving_) return;
+  // Timeouts that were in flight when the log got a new generation have no effect.
+  // A state without events has no origin yet, and its timers are already running.
+  if (const auto before = std::exchange(timers_origin_, state().origin());
+      before != state().origin() && before != 0U)
+    timers_.restart(now, context_.core.self().wall_us(now), state());
+
+  const Figures current = figures(now);
+  if (current.lacks_room != announced_.lacks_room || current.bound != announced_.bound ||
+      current.totals.missed != announced_.totals.missed)
+    sessions_.update_all();
+  announced_ = current;
+  do_duties(now, current);
+  const bool more = sessions_.flush(now, state(), current);
+  payloads_.trim(current.depth() + current.forwarding == 0 || now - applied_at_ > idle_after * 2);
+
+  if (sessions_.empty() && current.consumers + current.forwarding == 0 && intake_.empty() &&
+      now - applied_at_ > idle_tick)
+    due_ = now + idle_tick;
+  if (sessions_.has_unsent()) due_ = more ? now : now + link_poll;
+  if (const Time timer = timers_.next_deadline(); timer != never) due_ = std::min(due_, timer + delay_);
+}
+
+}  // namespace boato::queue

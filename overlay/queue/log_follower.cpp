@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/queue/log_follower.hpp"
+
+namespace boato::queue {
+
+void LogFollower::continue_from(State state) {
+  state_ = std::move(state);
+  read_from_ = state_.place().number + 1;
+  searching_ = live_ = false;
+  parts_.clear();
+}
+
+void LogFollower::on_reading() {
+  reader_start_ = std::exchange(read_from_, std::nullopt).value_or(1);
+  seen_ = reader_start_ - 1;
+}
+
+// A reader that started at a later number does not show where the new generation begins.
+void LogFollower::on_generation(std::uint64_t generation) {
+  if (generation <= checked_generation_) return;
+  checked_generation_ = generation;
+  if (read_from_.value_or(reader_start_) > 1) start_over();
+}
+
+bool LogFollower::on_event(const LogEvent& event, Changes& changes) {
+  const auto [generation, number] = event.place;
+  on_generation(generation);
+  if (read_from_ || (generation < void_from_.generation && number >= void_from_.number)) return false;
+  if (number <= seen_) {
+    void_from_ = event.place;
+    start_over();
+    return false;
+  }
+  if (std::exchange(seen_, number) + 1 != number) {
+    searching_ = true;
+    after_hole_ = number;
+  }
+
+  const Operation operation = decode(event.bytes);
+  if (const auto* salvage = std::get_if<Salvage>(&operation); salvage && salvage->from <= number) {
+    if (searching_ ? salvage->from >= after_hole_ : number > state_.salvaged_at()) {
+      continue_from(State::salvaged(state_.settings(), salvage->from, number));
+      return false;
+    }
+  }
+  if (!searching_) {
+    state_.apply(event, operation, changes);
+    return true;
+  }
+  if (const auto* checkpoint = std::get_if<Checkpoint>(&operation))
+    if (checkpoint->version < number && checkpoint->version + 1 >= after_hole_)
+      collect(event.stream, *checkpoint);
+  return false;
+}
+
+void LogFollower::collect(const StreamKey& keeper, const Checkpoint& checkpoint) {
+  Parts& parts = parts_[keeper];
+  if (checkpoint.part == 0) parts = {checkpoint.version, 0, {}};
+  if (checkpoint.version != parts.version || checkpoint.part != parts.next) return;
+  Writer{parts.bytes}.raw(checkpoint.bytes);
+  if (++parts.next < checkpoint.parts) return;
+  std::optional<State> restored = State::restore(state_.settings(), parts.bytes);
+  parts_.erase(keeper);
+  if (restored && restored->place().number == checkpoint.version) continue_from(std::move(*restored));
+}
+
+}  // namespace boato::queue

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// Builds a keeper's state from the log. After a hole it searches for a checkpoint, restores it, and has the
+// log read again from there.
+#pragma once
+
+#include "overlay/queue/state.hpp"
+
+namespace boato::queue {
+
+class LogFollower {
+ public:
+  // `generation` is the newest one that the peer knows.
+  LogFollower(const Settings& settings, std::uint64_t generation)
+      : state_{settings}, checked_generation_{generation} {}
+
+  // True: the state has applied the event.
+  bool on_event(const LogEvent& event, Changes& changes);
+  // The reader has delivered all that was committed when it began.
+  void on_live() { live_ = !read_from_; }
+  // The log has a generation that the reader has not delivered. Its numbers may have restarted.
+  void on_generation(std::uint64_t generation);
+
+  // Set when a new reader must start at this number. Events are ignored until on_reading().
+  [[nodiscard]] std::optional<std::uint64_t> read_from() const { return read_from_; }
+  void on_reading();
+
+  // The state is that of the log's end, as far as this peer knows.
+  [[nodiscard]] bool current() const { return live_ && !searching_; }
+  // The whole log was read, and no checkpoint covers its last hole.
+  [[nodiscard]] bool stuck() const { return live_ && searching_; }
+  // The first event behind that hole.
+  [[nodiscard]] std::uint64_t after_hole() const { return after_hole_; }
+  [[nodiscard]] std::uint64_t last_seen() const { return seen_; }
+  [[nodiscard]] const State& state() const { return state_; }
+
+ private:
+  struct Parts {
+    std::uint64_t version = 0, next = 0;
+    Buffer bytes;
+  };
+
+  void continue_from(State state);
+  void start_over() { continue_from(State{state_.settings()}); }
+  void collect(const StreamKey& keeper, const Checkpoint& checkpoint);
+
+  State state_;
+  std::optional<std::uint64_t> read_from_ = 1;
+  std::uint64_t reader_start_ = 1, seen_ = 0, after_hole_ = 0;
+  std::uint64_t checked_generation_;
+  LogPlace void_from_;  // events of earlier generations are void from this number on
+  bool searching_ = false, live_ = false;
+  std::map<StreamKey, Parts> parts_;  // by the keeper that publishes them
+};
+
+}  // namespace boato::queue

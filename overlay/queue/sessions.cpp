@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/queue/sessions.hpp"
+
+#include "overlay/queue/mutants.hpp"
+
+namespace boato::queue {
+namespace {
+
+constexpr std::size_t update_bytes_max = std::size_t{96} << 10;
+constexpr std::size_t session_backlog_max = std::size_t{512} << 10;
+
+}  // namespace
+
+void Sessions::forget_outcomes(std::uint64_t number) {
+  outcomes_.clear();
+  outcomes_after_ = number;
+}
+
+// Lease IDs rise within an epoch, and every session sends them in order.
+void Sessions::offer(Session& session, LeaseId lease) {
+  const bool known = epoch_of(lease) == epoch_of(session.last_lease) && lease <= session.last_lease;
+  if (!known || BOATO_MUTANT(mutant::new_keeper_repeats_leases)) session.unsent.push_back(lease);
+}
+
+void Sessions::on_applied(const StreamKey& publisher, const State& state, const Changes& changes) {
+  for (const Outcome& outcome : changes.outcomes) outcomes_.push_back({publisher, state.place(), outcome});
+  for (; outcomes_.size() > outcomes_max; outcomes_.pop_front())
+    outcomes_after_ = outcomes_.front().place.number;
+  if (const auto own = sessions_.find(publisher); own != sessions_.end()) {
+    own->second.changed = true;
+    own->second.outcomes.insert(own->second.outcomes.end(), changes.outcomes.begin(), changes.outcomes.end());
+  }
+  for (const LeaseId id : changes.grants) {
+    const LeaseEntry* lease = state.leases().find(id);
+    const auto holder = lease && lease->holder ? sessions_.find(*lease->holder) : sessions_.end();
+    if (holder != sessions_.end()) offer(holder->second, id);
+  }
+}
+
+void Sessions::on_hello(Time now, const StreamKey& client, const Hello& hello, const State& state) {
+  if (!hello.starts) {
+    const auto known = sessions_.find(client);
+    if (known == sessions_.end() || known->second.id != hello.session)
+      return decline(now, client.publisher, hello.session);
+    known->second.heard = now;
+    known->second.changed = true;
+    return;
+  }
+  if (sessions_.size() >= sessions_max) return decline(now, client.publisher, hello.session);
+  Session& session = sessions_[client] = {};
+  session.id = hello.session;
+  session.heard = now;
+  session.last_lease = hello.last_lease;
+  for (const LeaseId lease : state.leases().held_by(client)) offer(session, lease);
+  const auto unknown = std::ranges::upper_bound(outcomes_, hello.known, {}, &Remembered::place);
+  for (auto at = unknown; at != outcomes_.end(); ++at)
+    if (at->publisher == client) session.outcomes.push_back(at->outcome);
+}
+
+void Sessions::decline(Time now, const PeerId& client, std::uint64_t session) {
+  Update refusal;
+  refusal.session = session;
+  encode(refusal, buffer_);
+  context_.core.send_direct(now, client, context_.tag, wire::Service::queue_client, buffer_);
+}
+
+void Sessions::decline_all(Time now) {
+  for (const auto& [client, session] : std::exchange(sessions_, {}))
+    decline(now, client.publisher, session.id);
+}
+
+void Sessions::update_all() {
+  for (auto& [client, session] : sessions_) session.changed = true;
+}
+
+bool Sessions::has_unsent() const {
+  return std::ranges::any_of(sessions_, [](const auto& entry) { return !entry.second.unsent.empty(); });
+}
+
+bool Sessions::flush(Time now, const State& state, const Figures& figures) {
+  bool more = false;
+  update_.figures = figures;
+  for (auto at = sessions_.begin(); at != sessions_.end();) {
+    const StreamKey& client = at->first;
+    Session& session = at->second;
+    const bool starved =
+        session.starved_since != never && now - session.starved_since > context_.config.silence_max;
+    if (starved || now - session.heard > 2 * context_.config.silence_max) {
+      if (starved) decline(now, client.publisher, session.id);
+      at = sessions_.erase(at);
+      continue;
+    }
+    update_.grants.clear();
+    if (!session.unsent.empty() && !add_grants(now, client, session, state)) more = true;
+    if (session.changed || !update_.grants.empty()) send(now, client, session, state);
+    ++at;
+  }
+  return more;
+}
+
+bool Sessions::add_grants(Time now, const StreamKey& client, Session& session, const State& state) {
+  const LinkInfo* link = context_.core.links().find(client.publisher);
+  if (link && link->backlog > session_backlog_max) return true;
+  for (std::size_t bytes = 0; !session.unsent.empty(); session.unsent.pop_front()) {
+    if (bytes >= update_bytes_max) return false;
+    const LeaseEntry* lease = state.leases().find(session.unsent.front());
+    const auto stored = lease ? state.messages().find(lease->number) : std::nullopt;
+    if (!stored) {  // the lease has ended meanwhile
+      session.changed = true;
+      continue;
+    }
+    const auto message = payloads_.find(now, stored->at, lease->number);
+    if (!message) {
+      session.starved_since = std::min(session.starved_since, now);
+      return true;
+    }
+    session.starved_since = never;
+    update_.grants.push_back({session.unsent.front(), lease->number, lease->tries, *message});
+    bytes += message->event.size() + sizeof(Grant);
+  }
+  session.starved_since = never;
+  return true;
+}
+
+void Sessions::send(Time now, const StreamKey& client, Session& session, const State& state) {
+  const auto& consumers = state.leases().consumers();
+  const auto found = consumers.find(client);
+  const Consumer consumer = found == consumers.end() ? Consumer{} : found->second;
+  update_.session = session.id;
+  update_.counter = ++session.counter;
+  update_.place = state.place();
+  update_.outcomes_after = outcomes_after_;
+  update_.granted = consumer.granted;
+  update_.credit = consumer.credit;
+  update_.unsent = session.unsent.size();
+  update_.outcomes = std::exchange(session.outcomes, {});
+  session.changed = false;
+  encode(update_, buffer_);
+  context_.core.send_direct(now, client.publisher, context_.tag, wire::Service::queue_client, buffer_);
+}
+
+}  // namespace boato::queue

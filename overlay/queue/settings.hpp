@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+// The options of a queue. They are the note of its topic's contract, so they never change.
+#pragma once
+
+#include <boato/types.hpp>
+
+#include "overlay/effects/past.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace boato::queue {
+
+inline constexpr std::string_view topic_prefix = "boato/queue/";
+
+[[nodiscard]] inline std::string topic_of(std::string_view queue) {
+  return std::string{topic_prefix}.append(queue);
+}
+[[nodiscard]] inline std::string name_of(std::string_view topic) {
+  return std::string{topic.substr(topic_prefix.size())};
+}
+
+struct Settings {
+  Duration lease = std::chrono::seconds{30};
+  std::uint64_t tries_max = 5;  // 0: no limit
+  std::uint64_t depth_max = 0;  // 0: no limit
+  bool keyed = false;           // only one message of a key is leased at a time
+  std::string dead_letter{};    // a queue; empty: dead messages are discarded
+  std::string pattern{};        // the binding; empty: there is none
+  std::string where{};
+  PastKind from = PastKind::now;  // where the binding starts in the topics that exist at first
+  std::uint64_t from_value = 0;
+  bool operator==(const Settings&) const = default;
+};
+
+[[nodiscard]] Contract contract_of(const Settings& settings, Durability durability, std::uint32_t replicas);
+// Empty if the contract is not that of a queue of this release.
+[[nodiscard]] std::optional<Settings> settings_of(const Contract& contract);
+
+}  // namespace boato::queue

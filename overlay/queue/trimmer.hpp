@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+// A keeper's duty to keep the log short. A checkpoint lets the replicas drop the events before the oldest
+// unsettled message. Old messages that pin a long log are copied to its end first.
+#pragma once
+
+#include "overlay/queue/duty.hpp"
+#include "overlay/queue/payloads.hpp"
+#include "overlay/queue/state.hpp"
+
+namespace boato::queue {
+
+class Trimmer {
+ public:
+  Trimmer(const Context& context, Payloads& payloads) : context_{context}, payloads_{payloads} {}
+
+  // `eager`: a small gain is enough, because the queue is idle or its store is nearly full.
+  void run(Time now, const State& state, Duration delay, bool eager);
+
+ private:
+  void publish_checkpoint(const State& state, const Location& keep_from);
+  // Copies messages that lie before this size of the log. False: their payloads are being read.
+  bool move_old_messages(Time now, const State& state, std::uint64_t before_offset);
+
+  const Context& context_;
+  Payloads& payloads_;
+  Duty checkpoint_, move_;
+};
+
+}  // namespace boato::queue
