@@ -119,6 +119,8 @@ void DeliveryPipeline::begin_generation(TopicState& topic, std::uint64_t generat
 void DeliveryPipeline::apply_run(TopicState& topic, const NumberedRun& run) {
   Ordering& o = *topic.ordering;
   if (run.generation > o.generation) begin_generation(topic, run.generation);
+  // The run is either late, or comes from a new log that does not know the earlier one.
+  if (run.generation < topic.known_generation() && o.report_at == never) o.report_at = {};
   if (run.generation == o.generation) {
     o.channel->multicast.raise_mark({run.generation, run.end() - 1});
     if (o.sequencer) note_announced(o, run);
@@ -188,7 +190,16 @@ void DeliveryPipeline::on(Time now, const LinkInfo& from, const wire::Decided& m
   topics_.reschedule(now, *topic);
 }
 
+void DeliveryPipeline::on(Time now, const LinkInfo& from, const wire::KnownGeneration& message) {
+  TopicState* channel = topics_.find(message.channel);
+  if (!channel || !channel->numbers) return peer_.drop_unknown_topic(from, message.channel);
+  queries_.on_generation(from, *channel->numbers, message);
+  topics_.schedule_sequencer(*channel->numbers);
+  topics_.reschedule(now, *channel->numbers);
+}
+
 void DeliveryPipeline::on_deadline(Time now, TopicState& topic) {
+  if (topic.ordering) queries_.report_generation(now, topic);
   if (const TotalOrder* total = topic.delivery.total(); total && total->asks(now))
     total->each_missing([&](StreamTag tag, Seq upto) { topic.multicast.expect(now, tag, upto); });
   queries_.request_commit_state(now, topic);

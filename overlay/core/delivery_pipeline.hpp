@@ -35,6 +35,7 @@ class DeliveryPipeline {
   // Applies announcements of new voters that arrived before this peer learned of the reconfiguration.
   void apply_early_numbers(Time now, TopicState& channel, const wire::ReplicaSet& former);
   void on(Time now, const LinkInfo& from, const wire::Decided& message);
+  void on(Time now, const LinkInfo& from, const wire::KnownGeneration& message);
   void on_deadline(Time now, TopicState& topic);
 
   // Sends the `ready` notice once, when the topic has become ready.

@@ -298,6 +298,7 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::promise: return to_sequencer<wire::Promise>(f);
     case Kind::order_snapshot: return to_sequencer<wire::OrderSnapshot>(f);
     case Kind::decided: return to<wire::Decided>(delivery_, f);
+    case Kind::known_generation: return to<wire::KnownGeneration>(delivery_, f);
 
     case Kind::past_ask: return to<wire::PastAsk>(history_, f);
     case Kind::past_tell: return to<wire::PastTell>(history_, f);

@@ -80,7 +80,7 @@ void describe_replication(const TopicState& topic, TopicView& view) {
         topic.ordering ? std::optional{topic.ordering->channel->multicast.mark()} : std::nullopt);
 }
 
-OrderView describe_order(const TopicState& topic) {
+OrderView describe_order(const TopicState& topic, const PeerId& self) {
   OrderView view;
   view.number = topic.ordering->channel->multicast.mark();
   view.floor = topic.own_floor();
@@ -90,7 +90,7 @@ OrderView describe_order(const TopicState& topic) {
     view.next = total->next_number();
     view.waits_for = total->waits_for();
   }
-  if (const OrderVoter* voter = topic.voter()) view.log = voter->view();
+  if (topic.voter() && topic.replication->set.has(self)) view.log = topic.voter()->view();
   return view;
 }
 
@@ -201,7 +201,7 @@ std::optional<TopicView> Inspector::topic(TopicTag tag) const {
   view.interest = rosters_.own_entry(*topic).interest;
   describe_held_events(*topic, view);
   if (topic->replication) describe_replication(*topic, view);
-  if (topic->ordering) view.order = describe_order(*topic);
+  if (topic->ordering) view.order = describe_order(*topic, peer_.self.id);
   return view;
 }
 

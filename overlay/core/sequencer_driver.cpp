@@ -73,6 +73,11 @@ void SequencerDriver::step(Time now, TopicState& topic) {
   o.due = false;
   if (!o.sequencer || !topic.replica()) return;
   if (peer_.leaving) return topics_.reschedule(now, topic);  // a peer that has left cannot announce anything
+  if (const TopicRecord* record = peer_.directory.find(topic.tag); record && o.sequencer->is_superseded()) {
+    o.sequencer.reset();
+    channels_.become_voter(now, topic, *record);
+  }
+  o.sequencer->reach_generation(topic.known_generation());
   flush_voter(now, topic);
   certify_configuration(now, topic);
   if (o.sequencer->seated()) delivery_.on_position_known(now, topic);

@@ -40,8 +40,10 @@ struct Ordering {
   unsigned reads = 0;    // in vain
   // A voter without its memory does not know where numbers stand: subscribers wait for that, until then.
   Time unaware_until = never;
-  LogFloor floor;    // the highest that a replica has reported
-  bool due = false;  // the sequencer has something to do at the end of the turn
+  LogFloor floor;                         // the highest that a replica has reported
+  std::uint64_t reported_generation = 0;  // the highest one that a member has reported to this voter
+  Time report_at = never;                 // then this peer reports known_generation() to a voter
+  bool due = false;                       // the sequencer has something to do at the end of the turn
 };
 
 struct TopicState {
@@ -179,6 +181,10 @@ struct TopicState {
   [[nodiscard]] OrderVoter* voter() const {
     return ordering && ordering->sequencer ? &*ordering->sequencer : nullptr;
   }
+  // The highest log generation that this peer has heard of. The topic must have voters.
+  [[nodiscard]] std::uint64_t known_generation() const {
+    return std::max(ordering->channel->multicast.mark_generation(), ordering->reported_generation);
+  }
   // For an order channel, the topic that it orders.
   [[nodiscard]] TopicState& application_topic() { return numbers ? *numbers : *this; }
   [[nodiscard]] bool wants_events() const { return delivers() || replica() || numbers; }
@@ -203,7 +209,8 @@ struct TopicState {
                              ordering && ordering->sequencer ? ordering->sequencer->next_deadline() : never});
     for (const auto& reading : readings) soonest = std::min(soonest, reading->next_deadline());
     for (const auto& reader : number_readers) soonest = std::min(soonest, reader->next_deadline());
-    return ordering ? std::min({soonest, ordering->read_at, ordering->unaware_until}) : soonest;
+    return ordering ? std::min({soonest, ordering->read_at, ordering->unaware_until, ordering->report_at})
+                    : soonest;
   }
 };
 

@@ -4,6 +4,7 @@
 #include "overlay/core/mutants.hpp"
 #include "overlay/core/topic_state.hpp"
 #include "overlay/stream/have_codec.hpp"
+#include "overlay/wire/configuration_number.hpp"
 
 #include <array>
 
@@ -11,6 +12,7 @@ namespace boato {
 namespace {
 
 constexpr std::size_t commit_state_bytes_max = std::size_t{16} << 10;
+constexpr Duration report_interval = std::chrono::seconds{1};
 
 // How far the log of this peer's voter has committed a stream.
 Seq committed_upto(const TopicState& topic, StreamTag stream) {
@@ -76,6 +78,37 @@ void VoterQueries::answer_commit_state(const LinkInfo& from, const TopicState& t
   }
   if (!writer.empty())
     peer_.fx.send(from.id, Flow::control, wire::Decided{topic.tag, false, writer.written()});
+}
+
+void VoterQueries::report_generation(Time now, TopicState& topic) {
+  Ordering& o = *topic.ordering;
+  if (o.report_at > now) return;
+  o.report_at = never;
+  const bool votes = topic.voter() && topic.replication->set.has(peer_.self.id);
+  if (votes && topic.voter()->view().generation >= topic.known_generation()) return;
+  const LinkInfo* voter = pick_voter(topic);
+  if (voter && (voter->flags & wire::flag_lifecycle) == 0) return;
+  o.report_at = now + report_interval;
+  if (voter)
+    peer_.fx.send(voter->id, Flow::control,
+                  wire::KnownGeneration{o.channel->tag, true, topic.known_generation()});
+}
+
+// The member may have no link to the leader, so a follower repeats the report as its own.
+void VoterQueries::on_generation(const LinkInfo& from, TopicState& topic,
+                                 const wire::KnownGeneration& message) {
+  Ordering& o = *topic.ordering;
+  if (!message.asks) {
+    if (topic.replication->set.has(from.peer) && message.generation >= topic.known_generation())
+      o.report_at = never;
+    return;
+  }
+  if (!topic.voter() || wire::is_of_later_lineage(message.generation, topic.replication->number)) return;
+  if (const std::uint64_t own = topic.voter()->view().generation; own >= message.generation)
+    return peer_.fx.send(from.id, Flow::control, wire::KnownGeneration{message.channel, false, own});
+  if (message.generation <= o.reported_generation) return;
+  o.reported_generation = message.generation;
+  o.report_at = {};
 }
 
 }  // namespace boato

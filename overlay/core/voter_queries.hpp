@@ -17,6 +17,9 @@ class VoterQueries {
   // Uniform delivery: asks how far the streams with waiting events are committed.
   void request_commit_state(Time now, TopicState& topic);
   void answer_commit_state(const LinkInfo& from, const TopicState& topic, const wire::Decided& request);
+  // Reports the highest known generation until a voter confirms that the log has reached it.
+  void report_generation(Time now, TopicState& topic);
+  void on_generation(const LinkInfo& from, TopicState& topic, const wire::KnownGeneration& message);
 
  private:
   [[nodiscard]] const LinkInfo* pick_voter(const TopicState& topic);

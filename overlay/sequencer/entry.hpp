@@ -50,7 +50,7 @@ enum class EntryKind : std::uint8_t {
   run = 0,    // events [first, first + count) of one stream get the next numbers
   start = 1,  // the first of its epoch
   found = 2,  // the same, with seats: all before it lost the majority that knew it, or there was none
-  seats = 3,  // one voter is seated anew, or others are the voters
+  seats = 3,  // one voter is seated anew, others are the voters, or the generation rises
 };
 
 struct Entry {

@@ -123,6 +123,9 @@ void OrderVoter::on(Time now, const LinkInfo& from, const wire::OrderSnapshot& m
     state_changed_ = true;
     generation_ = state->seats.generation;
   } else {
+    const bool same_log = state->lsn > log_.committed() ||
+                          (state->lsn >= log_.base() && log_.chain_at(state->lsn) == state->chain);
+    superseded_ = superseded_ || (!counts_ && !same_log && state->seats.generation != generation_);
     return;
   }
   begun_ = state->streams;
@@ -207,11 +210,22 @@ void OrderVoter::expose(std::uint64_t upto) {
     const Entry e = log_.entry(exposed_ + 1);
     if (e.kind == EntryKind::found) generation_ = e.seats.generation;
     if (e.kind == EntryKind::found || e.kind == EntryKind::seats) seats_decided_ = true;
-    if (e.kind != EntryKind::run) continue;
-    const std::uint64_t number = log_.number_at(exposed_ + 1);
-    const auto count = static_cast<std::uint32_t>(log_.number_at(exposed_ + 2) - number);
-    news_.push_back({generation_, exposed_ + 1, number, e.stream, e.first, count});
+    if (e.kind == EntryKind::run) expose_run(exposed_ + 1);
+    if (e.kind != EntryKind::seats || e.seats.generation <= generation_) continue;
+    // Some members have ignored the runs of the lower generation, so all runs are announced again.
+    generation_ = e.seats.generation;
+    news_.clear();
+    news_taken_ = 0;
+    for (std::uint64_t lsn = log_.base() + 1; lsn <= exposed_; ++lsn) expose_run(lsn);
   }
+}
+
+void OrderVoter::expose_run(std::uint64_t lsn) {
+  const Entry e = log_.entry(lsn);
+  if (e.kind != EntryKind::run) return;
+  const std::uint64_t number = log_.number_at(lsn);
+  const auto count = static_cast<std::uint32_t>(log_.number_at(lsn + 1) - number);
+  news_.push_back({generation_, lsn, number, e.stream, e.first, count});
 }
 
 void OrderVoter::taken(std::size_t n) {

@@ -90,6 +90,13 @@ class OrderVoter {
   // All voters except the `lost` ones would follow this one, but too few of them remember the log to elect
   // it.
   [[nodiscard]] bool is_deadlocked(std::span<const PeerId> lost) const;
+  // Members know this generation and ignore lower ones. As leader, this voter raises a lower log above it.
+  void reach_generation(std::uint64_t generation) {
+    stirred_ = stirred_ || generation > std::max(known_generation_, generation_);
+    known_generation_ = std::max(known_generation_, generation);
+  }
+  // The voters have started another log since this one was removed. It can only rejoin with an empty log.
+  [[nodiscard]] bool is_superseded() const { return superseded_; }
   // Streams of a state that was installed, each with the last event that has a number: what came before has
   // had its turn. Memory: nobody may have it any more.
   [[nodiscard]] std::vector<std::pair<StreamKey, Seq>> take_begun() { return std::exchange(begun_, {}); }
@@ -226,6 +233,7 @@ class OrderVoter {
   bool settle(Time now);
   void decide(Time now, std::uint64_t upto);
   void expose(std::uint64_t upto);
+  void expose_run(std::uint64_t lsn);
   void say(Time now, Effects& fx);
 
   // holding.cpp: writing the log, and giving the turn away (A3, A5, A6)
@@ -249,6 +257,7 @@ class OrderVoter {
   [[nodiscard]] bool waits_for_seat(std::size_t place) const;
   [[nodiscard]] bool makes_room(Time now);
   [[nodiscard]] std::optional<Seats> reseated(const Seats& present) const;
+  [[nodiscard]] std::optional<Seats> raised(const Seats& present);
   [[nodiscard]] std::optional<Seats> appointed(Time now, const Seats& present);
   [[nodiscard]] bool awake(Time now);
   void seat(Time now);
@@ -322,6 +331,7 @@ class OrderVoter {
   Time bid_until_{};                         // of the candidate that was promised last
   unsigned resigned_ = 0;                    // since something was decided
   bool forked_ = false;
+  bool superseded_ = false;
   bool able_ = true;
 
   std::vector<OrderedRun> news_;
@@ -329,6 +339,7 @@ class OrderVoter {
   std::uint64_t exposed_ = 0;     // entries up to here went into news_
   std::uint64_t taken_upto_ = 0;  // and those up to here out of it
   std::uint64_t generation_ = 0;
+  std::uint64_t known_generation_ = 0;  // the highest one among the members
 
   OrderEpoch said_epoch_;  // in the last state that all were told
   std::uint64_t said_end_ = 0;

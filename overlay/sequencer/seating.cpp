@@ -5,6 +5,7 @@
 #include "overlay/base/check.hpp"
 #include "overlay/base/mutant.hpp"
 #include "overlay/sequencer/order_voter.hpp"
+#include "overlay/wire/configuration_number.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -15,6 +16,7 @@ namespace boato {
 namespace {
 
 constexpr Duration wish_for = std::chrono::seconds{5};
+constexpr std::uint64_t generation_step_max = std::uint64_t{1} << 24;
 
 }  // namespace
 
@@ -192,6 +194,16 @@ std::optional<Seats> OrderVoter::reseated(const Seats& present) const {
   return std::nullopt;
 }
 
+// A new log takes its generation from its voters' clocks, so members may know a higher one of a lost log.
+// The random step keeps two logs that pass the same generation apart.
+std::optional<Seats> OrderVoter::raised(const Seats& present) {
+  if (known_generation_ <= present.generation || wire::is_of_later_lineage(known_generation_, present.number))
+    return std::nullopt;
+  Seats next = present;
+  next.generation = known_generation_ + 1 + rng_.below(generation_step_max);
+  return next;
+}
+
 // A holder that has slept believes that everybody is there who was there before. What has happened meanwhile
 // reaches it in the moments after: 533, it does not wait for that.
 bool OrderVoter::awake(Time now) {
@@ -235,7 +247,8 @@ void OrderVoter::seat(Time now) {
   if (!holds_turn() || log_.epoch_at(log_.committed()) != promised_) return;
   const auto active = seats();
   if (active.size() != 1) return;
-  auto next = reseated(active.front().seats);
+  auto next = raised(active.front().seats);
+  if (!next) next = reseated(active.front().seats);
   if (!next) next = appointed(now, active.front().seats);
   if (!next) return;
   Entry e{EntryKind::seats, promised_, {}, {}, 0, {}};

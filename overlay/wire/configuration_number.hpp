@@ -7,6 +7,7 @@
 
 #include "overlay/base/strong.hpp"
 
+#include <algorithm>
 #include <cstdint>
 
 namespace boato::wire {
@@ -35,6 +36,12 @@ inline constexpr std::uint64_t recoveries_max = 1023;
   constexpr std::uint64_t low_bits = (std::uint64_t{1} << 44) - 1;
   if (recoveries_in(configuration) == 0) return voter.raw();
   return (configuration >> 22) << 44 | ((voter.raw() >> 8) & low_bits);
+}
+
+// The generation belongs to a recovery that supersedes this configuration.
+[[nodiscard]] constexpr bool is_of_later_lineage(std::uint64_t generation, std::uint64_t configuration) {
+  const std::uint64_t first_recovery = (std::uint64_t{1} << 32) >> 22;
+  return generation >> 44 >= std::max(first_recovery, (configuration >> 22) + 1);
 }
 
 }  // namespace boato::wire

@@ -110,6 +110,7 @@ enum class Kind : std::uint8_t {
   shared_identity = 145,
   address_check = 146,
   address_verdict = 147,
+  known_generation = 148,  // sequencer: the highest log generation that a member knows
 };
 
 // CIRCUIT_OPEN, CIRCUIT_DATA or CIRCUIT_CLOSE. Circuits have their own flow control and cannot repair a lost

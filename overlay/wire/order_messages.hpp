@@ -160,4 +160,16 @@ struct Decided {
   static constexpr auto fields = Fields<&Decided::topic, &Decided::asks, &Decided::streams>{};
 };
 
+// Sent only to peers with flag_lifecycle. A member `asks` when a voter has announced sequence numbers of a
+// generation below the one that the member knows. Receiver: if its log has at least this generation, answer
+// with the log's generation. Otherwise have the leader raise it.
+struct KnownGeneration {
+  static constexpr Kind kind = Kind::known_generation;
+  TopicTag channel;
+  bool asks = false;
+  std::uint64_t generation = 0;
+  static constexpr auto fields =
+      Fields<&KnownGeneration::channel, &KnownGeneration::asks, &KnownGeneration::generation>{};
+};
+
 }  // namespace boato::wire

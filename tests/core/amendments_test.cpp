@@ -122,6 +122,88 @@ TEST_F(OrderedTopic, AVoterHandsOverWithoutANewGeneration) {
   EXPECT_EQ(renumberings(), 0U);
 }
 
+// The log's generation comes from a voter whose clock is far ahead. That voter has been removed since.
+class SlowerClock : public OrderedTopic {
+ protected:
+  void SetUp() override {
+    OrderedTopic::SetUp();
+    set_replicas(1);
+    last = *std::ranges::find_if(voters,
+                                 [&](std::size_t i) { return record(0).replicas.has(lab.at(i).self.id); });
+    set_replicas(3);
+    for (const std::size_t i : voters)
+      if (i != last) restart(i, std::chrono::hours{1});
+    lab.pass(std::chrono::seconds{10});
+    for (int i = 0; i < 5; ++i) publish("ahead");
+    set_replicas(1);
+    ASSERT_EQ(delivered("ahead"), 5U);
+    ASSERT_TRUE(record(0).replicas.has(lab.at(last).self.id));
+  }
+
+  void set_replicas(std::uint8_t count) {
+    Contract contract = record(others[0]).contract;
+    contract.replicas = count;
+    ASSERT_TRUE(lab.at(others[0]).core->update_topic(lab.now(), "t", contract));
+    lab.settle(others[0]);
+    lab.pass(std::chrono::seconds{10});
+    EXPECT_EQ(record(others[0]).replicas.size(), count);
+  }
+  void restart(std::size_t peer, Duration clock_ahead) {
+    lab.kill(peer);
+    lab.restart(peer, others[0], clock_ahead);
+  }
+  void restart_last_voter() {
+    restart(last, {});
+    lab.pass(std::chrono::seconds{10});
+  }
+
+  std::size_t last = 0;
+};
+
+TEST_F(SlowerClock, ANewLogPassesTheGenerationOfTheLostOne) {
+  restart_last_voter();
+  publish("after");
+
+  EXPECT_EQ(delivered("after"), 1U);
+  EXPECT_EQ(delivered("ahead"), 5U);
+}
+
+TEST_F(SlowerClock, MembersReportAGenerationThatTheVoterNeverSees) {
+  const Time reports_pass = lab.now() + std::chrono::seconds{15};
+  lab.drop = [&](const Lab::Packet& packet, wire::Kind kind) {
+    return packet.to == last &&
+           (kind == wire::Kind::repair || (kind == wire::Kind::known_generation && lab.now() < reports_pass));
+  };
+  restart_last_voter();
+  lab.open(others[0], Use::publish);
+  lab.publish(others[0], tag, "after");
+  lab.pass(std::chrono::seconds{20});
+  EXPECT_EQ(delivered("after"), 1U);
+
+  const std::uint64_t reports = lab.sent[wire::Kind::known_generation];
+  lab.pass(std::chrono::seconds{10});
+  EXPECT_EQ(lab.sent[wire::Kind::known_generation], reports);
+}
+
+TEST_F(SlowerClock, FormerVotersWithTheLostLogBecomeVotersAgain) {
+  restart_last_voter();
+  set_replicas(3);
+  lab.kill(last);
+  publish("after");
+
+  EXPECT_EQ(delivered("after"), 1U);
+}
+
+TEST(Generations, OnlyALaterRecoveryIsOfALaterLineage) {
+  const Incarnation clock{1'798'334'005'934'631};
+  const std::uint64_t first = wire::recovery_number(1, PeerId{}), second = wire::recovery_number(2, PeerId{});
+
+  EXPECT_FALSE(wire::is_of_later_lineage(wire::least_generation(1, clock), 5));
+  EXPECT_TRUE(wire::is_of_later_lineage(wire::least_generation(first, clock), 5));
+  EXPECT_FALSE(wire::is_of_later_lineage(wire::least_generation(first, clock), first + 3));
+  EXPECT_TRUE(wire::is_of_later_lineage(wire::least_generation(second, clock), first + 3));
+}
+
 TEST(LostVoters, VotersThatNeverJoinedAreRecognisedByTheirFirstAddresses) {
   Lab lab{3};
   lab.pass(std::chrono::seconds{5});

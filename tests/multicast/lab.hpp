@@ -107,14 +107,14 @@ class Lab {
   }
 
   // Replaces a stopped peer by a new process with the same identity and address.
-  void restart(std::size_t i, std::size_t seed_peer) {
+  void restart(std::size_t i, std::size_t seed_peer, Duration clock_ahead = {}) {
     BOATO_CHECK(!at(i).up);
     std::erase_if(ends_, [&](const auto& end) { return end.first.first == i || end.second.first == i; });
     auto peer = std::make_unique<Peer>();
     peer->self = at(i).self;
     peer->secret = at(i).secret;
     peer->self.secret = &peer->secret;
-    peer->self.incarnation = Incarnation{peer->self.wall_us(now_)};
+    peer->self.incarnation = Incarnation{peer->self.wall_us(now_ + clock_ahead)};
     peer->core =
         std::make_unique<PeerCore>(config_, peer->self, slabs_, records_, Rng{peer->self.incarnation.raw()});
     peer->core->remember(now_, at(i).core->directory().declarations(), {});
