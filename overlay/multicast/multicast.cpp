@@ -166,7 +166,7 @@ Multicast::Came Multicast::take_in(Time now, const LinkInfo& from, const EventRe
     if (!BOATO_MUTANT(207)) {
       fx.count(Counter::events_refused, batch.count);
       if (partly)
-        voucher_.on_hole(now, place.index);
+        voucher_.on_refused(now, place.index, run.last);
       else
         puller_.wanted(now, place.index, run.last, from.id);
       return drop(DropReason::window, Came::unwanted);

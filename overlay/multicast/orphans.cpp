@@ -19,17 +19,23 @@ constexpr std::size_t offers_max = 32;  // of one stream in one round, on averag
 constexpr std::size_t work_max = 128 << 10, match_work = 32;
 constexpr SeqRange all_numbers{Seq{1}, Seq{~std::uint64_t{0}}};
 
-// What one member is offered: the oldest runs that an entry has room for.
+// What one member is offered, in pages that each fit into one message.
 struct Offered {
-  std::vector<SeqRange> runs;
-  Time newest{};
+  struct Page {
+    std::vector<SeqRange> runs;
+    Time newest{};
+  };
+  std::vector<Page> pages;
 
   void add(SeqRange run, Time came) {
-    newest = std::max(newest, came);
-    if (!runs.empty() && next(runs.back().last) >= run.first)
-      runs.back().last = std::max(runs.back().last, run.last);
-    else if (runs.size() < RangeSet::ranges_max)
-      runs.push_back(run);
+    if (SeqRange* last = pages.empty() ? nullptr : &pages.back().runs.back();
+        last && next(last->last) >= run.first) {
+      last->last = std::max(last->last, run.last);
+    } else {
+      if (!last || pages.back().runs.size() == RangeSet::ranges_max) pages.emplace_back();
+      pages.back().runs.push_back(run);
+    }
+    pages.back().newest = std::max(pages.back().newest, came);
   }
 };
 
@@ -96,13 +102,16 @@ void Multicast::offer(Time now, StreamIndex stream, Effects& fx) {
 
   for (const auto& [place, offered] : offers) {
     if (rng_.below(offers.size()) >= offers_max) continue;
-    std::array<std::byte, have_entry_bytes_max> room;
-    HaveWriter events{room};
-    static_cast<void>(events.add(context_.streams[stream].tag(), Seq{}, offered.runs));
-    const auto age = static_cast<std::uint32_t>((now - offered.newest) / std::chrono::milliseconds{1});
-    if (const auto link = courier_.toward(place, fx))
+    const auto link = courier_.toward(place, fx);
+    if (!link) continue;
+    for (const Offered::Page& page : offered.pages) {
+      std::array<std::byte, have_entry_bytes_max> room;
+      HaveWriter events{room};
+      static_cast<void>(events.add(context_.streams[stream].tag(), Seq{}, page.runs));
+      const auto age = static_cast<std::uint32_t>((now - page.newest) / std::chrono::milliseconds{1});
       fx.send(*link, Flow::control,
               wire::Offer{context_.tag, place, context_.own_place(), events.written(), age, 0});
+    }
   }
 }
 
@@ -123,9 +132,11 @@ void Multicast::on(Time now, const LinkInfo& from, const wire::Offer& m, Effects
     return voucher_.ask_holder(have_entry_.tag, retired ? retired->frontier : Seq{}, m.holder, fx);
   }
   const Stream& s = context_.streams[*index];
-  if (std::ranges::all_of(have_entry_.runs, [&](const SeqRange& run) { return s.accounted(run); })) return;
+  const auto lacked =
+      std::ranges::find_if(have_entry_.runs, [&](const SeqRange& run) { return !s.accounted(run); });
+  if (lacked == have_entry_.runs.end()) return;
   if (s.sparse())
-    voucher_.on_holder(now, *index, m.holder, fx);
+    voucher_.on_holder(now, *index, m.holder, fx, lacked->first);
   else
     voucher_.ask_holder(s.tag(), s.frontier(), m.holder, fx);
 }

@@ -98,6 +98,10 @@ void Multicast::vouch(Time now, const wire::Vouch& m, bool settled, Effects& fx,
       return false;
     };
     if (in_a_row && run.first > next(seen) && !BOATO_MUTANT(231)) told = std::min(told, seen);
+    if (run.first > told && std::ranges::any_of(have_entry_.runs, [&](const SeqRange& has) {
+          return has.first <= run.first && run.last <= has.last;
+        }))
+      return true;  // nothing to send or to say, so it does not count against vouch_events_max
     const auto batch = wire::parse_batch(b.bytes.bytes(), context_.config.payload_max);
     if (!batch || (b.trust == Trust::attested && !verify(*batch, fx))) return stop_at(run.first);
     if (events > context_.config.vouch_events_max) return stop_at(run.first);

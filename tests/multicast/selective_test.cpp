@@ -259,6 +259,54 @@ TEST_F(Market, WhatADeadPublisherLeftIsOfferedAsLongAsCachesHoldIt) {
   EXPECT_EQ(lab->sent[wire::Kind::offer], offers);
 }
 
+// An offer and a question each list at most RangeSet::ranges_max runs.
+TEST_F(Market, WhatADeadPublisherLeftIsFetchedFromBehindManyRuns) {
+  gather(10, [](std::size_t i) { return own_number(i == 3 ? 2 : i); });
+  constexpr std::size_t runs = 2 * RangeSet::ranges_max + 10;
+  for (std::size_t i = 0; i < runs; ++i) {
+    publish(99);
+    publish(2);
+    lab->pass(milliseconds{1});
+  }
+  lab->pass(milliseconds{20});
+  lab->drop = [](const Lab::Packet& packet, wire::Kind kind) {
+    return packet.to == 3 && kind == wire::Kind::cast_to;
+  };
+  publish(2);
+  lab->pass(milliseconds{20});
+  lab->kill(0);
+  lab->pass(seconds{35});
+  ASSERT_EQ(numbers(2).size(), runs + 1);
+  ASSERT_EQ(numbers(3).size(), runs);
+
+  lab->drop = {};
+  lab->pass(seconds{15});
+
+  EXPECT_EQ(numbers(3), numbers(2));
+}
+
+TEST_F(Market, EventsOfADeadPublisherThatFindNoRoomBecomeAGap) {
+  gather(10, [](std::size_t i) { return own_number(i == 3 ? 2 : i); });
+  lab->drop = [](const Lab::Packet& packet, wire::Kind kind) {
+    return packet.to == 3 && kind == wire::Kind::cast_to;
+  };
+  for (std::size_t i = 0; i < RangeSet::ranges_max + 10; ++i) {
+    publish(99);
+    publish(2);
+  }
+  lab->pass(milliseconds{20});
+  lab->kill(0);
+  lab->pass(seconds{20});
+  lab->drop = {};
+
+  lab->pass(seconds{130});
+
+  ASSERT_EQ(numbers(2).size(), RangeSet::ranges_max + 10);
+  EXPECT_GE(numbers(3).size(), RangeSet::ranges_max);
+  ASSERT_GT(lost(3), 0U);
+  EXPECT_EQ(lab->at(3).gaps.back().last.raw(), numbers(2).back());
+}
+
 TEST_F(Market, UnreliableTopicsAreNotRouted) {
   Contract contract;
   contract.reliability = Reliability::unreliable;

@@ -75,6 +75,11 @@ void Voucher::on_hole(Time now, StreamIndex stream) {
       std::min(w->due, now + rng_.jitter(asked ? context_.config.vouch_again : context_.config.vouch_after));
 }
 
+void Voucher::on_refused(Time now, StreamIndex stream, Seq upto) {
+  if (Watch* w = find(stream)) w->refused = std::max(w->refused, upto);
+  on_hole(now, stream);
+}
+
 void Voucher::on_neighbour(Time now) {
   if (watches_.empty()) return;
   for (Watch& w : watches_) w.told_all = Seq{};
@@ -256,7 +261,7 @@ bool Voucher::give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Mo
       now - std::max(w.orphan_since, w.heard_at) < context_.config.vouch_orphans)
     return false;
   const Stream& s = context_.streams[w.stream];
-  if (!s.complete()) lose(now, w, s.highest(), moved);
+  lose(now, w, std::max(s.highest(), w.refused), moved);
   context_.streams.skip(now, w.stream, w.exists);
   w.exists = w.vouched = s.frontier();
   w.untold = false;
@@ -265,10 +270,12 @@ bool Voucher::give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Mo
 }
 
 // Says what we have above what was vouched for; `tell`: shows our entry as well.
-void Voucher::question(Watch& w, std::uint64_t to, bool tell, Effects& fx) {
+// The list of runs is limited, so all numbers below `from` are listed as one run.
+void Voucher::question(Watch& w, std::uint64_t to, bool tell, Effects& fx, Seq from) {
   std::array<SeqRange, RangeSet::ranges_max> held;
   std::size_t count = 0;
-  context_.cache.each(context_.slot, w.stream, {next(w.vouched), Seq{~std::uint64_t{0}}},
+  if (from > next(w.vouched)) held[count++] = {next(w.vouched), Seq{from.raw() - 1}};
+  context_.cache.each(context_.slot, w.stream, {std::max(from, next(w.vouched)), Seq{~std::uint64_t{0}}},
                       [&](const CachedBatch& b) {
                         const Seq first = std::max(b.first, next(w.vouched));
                         if (count > 0 && next(held[count - 1].last) >= first)
@@ -297,12 +304,12 @@ void Voucher::send(StreamTag stream, Seq upto, std::span<const SeqRange> held, s
   fx.count(Counter::vouches_asked);
 }
 
-void Voucher::on_holder(Time now, StreamIndex stream, std::uint64_t holder, Effects& fx) {
+void Voucher::on_holder(Time now, StreamIndex stream, std::uint64_t holder, Effects& fx, Seq from) {
   Watch* w = find(stream);
   if (!w || w->own || now - w->shown_at < context_.config.vouch_after) return;  // it will show it again
   w->shown_at = now;
   if (context_.kept) w->vouched = context_.streams[stream].frontier();
-  question(*w, holder, true, fx);
+  question(*w, holder, true, fx, from);
 }
 
 void Voucher::ask_holder(StreamTag stream, Seq upto, std::uint64_t holder, Effects& fx) {

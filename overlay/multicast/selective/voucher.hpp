@@ -33,6 +33,8 @@ class Voucher {
   void hear(Time now, StreamIndex stream, Seq upto);
   // Something below what came is missing, or may be.
   void on_hole(Time now, StreamIndex stream);
+  // Events up to this number came, and the stream had no room for another run.
+  void on_refused(Time now, StreamIndex stream, Seq upto);
   // There is a new neighbour on the mesh, which was told nothing yet.
   void on_neighbour(Time now);
   // A start position: nothing at or below it is owed.
@@ -76,7 +78,8 @@ class Voucher {
   // takes everything. Null: there is none but us and `asker`.
   [[nodiscard]] const MemberRecord* one_that_has_all(const MemberRecord* asker = nullptr);
   // Another member holds what we lack, though nobody can tell us to whom it belongs: it is asked for it.
-  void on_holder(Time now, StreamIndex stream, std::uint64_t holder, Effects& fx);
+  // Nothing below `from` is requested.
+  void on_holder(Time now, StreamIndex stream, std::uint64_t holder, Effects& fx, Seq from = {});
   // The same of a stream that is not watched yet, for what lies above `upto`.
   void ask_holder(StreamTag stream, Seq upto, std::uint64_t holder, Effects& fx);
   void check_invariants() const;
@@ -87,6 +90,7 @@ class Voucher {
     Seq exists;          // highest number heard of
     Seq vouched;         // up to here we have what is ours
     Seq told, told_all;  // of `exists`, to some neighbours and to all
+    Seq refused;         // highest number that came and found no room
     Seq whole_from;      // above it our interest was what it is
     Time shown_at{};     // when a holder was last asked
     Time due = never;
@@ -106,7 +110,7 @@ class Voucher {
   [[nodiscard]] Duration apart() const;
   [[nodiscard]] Duration rest() const;
   void ask(Time now, Watch& w, Effects& fx, std::vector<Moved>& moved);
-  void question(Watch& w, std::uint64_t to, bool tell, Effects& fx);
+  void question(Watch& w, std::uint64_t to, bool tell, Effects& fx, Seq from = {});
   void send(StreamTag stream, Seq upto, std::span<const SeqRange> held, std::uint64_t to, bool tell,
             Effects& fx);
   void lose(Time now, const Watch& w, Seq upto, std::vector<Moved>& moved, bool expired = false);
