@@ -24,10 +24,13 @@ class CarrierWindow {
   }
 
   // True: the frame that carries these bytes must request an acknowledgement.
-  [[nodiscard]] bool on_sent(Time now, std::uint64_t bytes) {
+  [[nodiscard]] bool on_sent(Time now, std::uint64_t bytes, std::uint64_t backlog) {
     sent_ += bytes;
     filled_ = filled_ || 2 * in_flight() >= window_;
-    if (sent_ - requested_ < std::min(window_, congested) / 2) return false;
+    // Each acknowledgement wakes both ends, so a free link with a large window requests fewer.
+    const std::uint64_t interval =
+        std::max(std::min(window_, congested) / 2, backlog > congested ? 0 : window_ / 4);
+    if (sent_ - requested_ < interval) return false;
     requested_ = sent_;
     if (timed_since_ == never) {
       timed_ = sent_;

@@ -2,6 +2,7 @@
 #include "overlay/relay/circuit_switch.hpp"
 
 #include "overlay/effects/home_relays.hpp"
+#include "overlay/link/record_cipher.hpp"
 
 #include <algorithm>
 
@@ -9,7 +10,8 @@ namespace boato {
 namespace {
 
 constexpr std::uint64_t circuit_window_max = std::uint64_t{1} << 20;
-constexpr std::size_t chunk_bytes_max = std::size_t{64} << 10;
+// Seven whole records of the relayed link. The frame still fits into one receive slab of the carrier.
+constexpr std::size_t chunk_bytes_max = 7 * (2 + record_bytes_max);
 constexpr std::size_t chunk_bytes_min = 4096;
 constexpr std::uint64_t handshake_bytes = 1024;
 constexpr Duration circuit_open_cost = std::chrono::milliseconds{4};
@@ -199,7 +201,8 @@ void CircuitSwitch::write(Time now, LegId id, const EventRef& bytes) {
 
 void CircuitSwitch::transmit(Time now, LegId id, Leg& leg, const EventRef& bytes) {
   CarrierWindow& window = carriers_.at(id.carrier).window;
-  const bool acknowledge = window.on_sent(now, bytes.size());
+  const LinkInfo* link = context_.links.find(id.carrier);
+  const bool acknowledge = window.on_sent(now, bytes.size(), link ? link->backlog : 0);
   context_.fx.send(id.carrier, Flow::reliable,
                    wire::CircuitData{id.circuit, leg.sent, window.sent(), acknowledge}, bytes);
   if (written_.empty() || written_.back() != id.carrier) written_.push_back(id.carrier);

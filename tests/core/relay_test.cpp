@@ -332,7 +332,7 @@ TEST(SearchBudget, FailedProbesDoNotUseUpTheSearchesForMembers) {
 // Fills the window, and acknowledges all of it after `delay`. Returns the bytes that it took.
 std::uint64_t fill_window(CarrierWindow& window, const LinkInfo& link, Duration delay) {
   const std::uint64_t room = window.room(link);
-  EXPECT_TRUE(window.on_sent(Time{}, room));
+  EXPECT_TRUE(window.on_sent(Time{}, room, link.backlog));
   EXPECT_EQ(window.room(link), 0U);
   window.on_acknowledged(Time{} + delay, window.sent(), link);
   return room;
@@ -352,6 +352,20 @@ TEST(CarrierWindow, GrowsOnAFreeLinkAndShrinksBehindAQueue) {
 
   link.backlog = 100'000;  // of the link's other frames
   EXPECT_EQ(window.room(link), 100'000U);
+}
+
+TEST(CarrierWindow, RequestsFewAcknowledgementsUnlessTheLinkIsCongested) {
+  CarrierWindow window;
+  const LinkInfo link;
+  for (int round = 0; round < 5; ++round) fill_window(window, link, milliseconds{1});
+  const auto requests_per_mebibyte = [&](std::uint64_t backlog) {
+    int requests = 0;
+    for (int i = 0; i < 16; ++i) requests += window.on_sent(Time{}, 64U << 10, backlog) ? 1 : 0;
+    return requests;
+  };
+
+  EXPECT_EQ(requests_per_mebibyte(0), 4);
+  EXPECT_EQ(requests_per_mebibyte(1U << 20), 16);
 }
 
 TEST(Relay, TheRateLimitSlowsACircuitAndLosesNothing) {

@@ -5,6 +5,8 @@
 
 #include "tools/bench/harness.hpp"
 
+#include <algorithm>
+#include <array>
 #include <atomic>
 #include <cstdio>
 #include <cstring>
@@ -18,7 +20,8 @@ constexpr const char* usage =
     "  boato-bench pub [options]       one publisher to one subscriber, at the maximum rate\n"
     "  boato-bench fanout [options]    one publisher to 8 subscribers\n"
     "  boato-bench latency [options]   latency at 10,000 events/s\n"
-    "  boato-bench relay [options]     pub over a direct link and through a relay, and the ratio\n"
+    "  boato-bench relay [options]     pub over a direct link and through a relay, five times; the median "
+    "ratio\n"
     "  boato-bench table               pub and fanout at 16 B to 64 KiB, and latency\n\n"
     "  --payload BYTES   --subscribers N   --seconds S   --rate EVENTS_PER_S   --json\n\n"
     "  boato-bench pub --payload 1024 --json\n"
@@ -84,14 +87,21 @@ int run(const bench::Work& work, bool json) {
   return outcome.complete ? 0 : 7;
 }
 
+// The turns alternate, so that a change in the machine's load affects both rates of a ratio.
 int compare_relayed(const bench::Work& work, bool json) {
-  const bench::Outcome direct = bench::run(boato_system(), work);
-  bench::print(direct, json);
-  const bench::Outcome relayed = bench::run(boato_system(true), work);
-  bench::print(relayed, json);
-  if (!direct.complete || !relayed.complete) return 7;
-  std::printf(json ? "{\"relayed_over_direct\":%.2f}\n" : "relayed / direct: %.2f\n",
-              relayed.events_per_s / direct.events_per_s);
+  std::array<double, 5> ratios{};
+  for (double& ratio : ratios) {
+    const bench::Outcome direct = bench::run(boato_system(), work);
+    bench::print(direct, json);
+    const bench::Outcome relayed = bench::run(boato_system(true), work);
+    bench::print(relayed, json);
+    if (!direct.complete || !relayed.complete) return 7;
+    ratio = relayed.events_per_s / direct.events_per_s;
+  }
+  std::ranges::sort(ratios);
+  std::printf(json ? "{\"relayed_over_direct\":%.2f,\"lowest\":%.2f,\"highest\":%.2f}\n"
+                   : "relayed / direct: %.2f (median; %.2f to %.2f)\n",
+              ratios[ratios.size() / 2], ratios.front(), ratios.back());
   return 0;
 }
 
