@@ -22,7 +22,7 @@ from source_tree import ROOT, project_files
 
 EXEMPT_LIST = "tools/dev/lint-exempt.txt"
 COMPILER = "clang++-16"
-CLANG_TIDY = "clang-tidy-16"
+CLANG_TIDY = "clang-tidy-22"  # versions before 21 also run every check on all system headers
 COMPILE_ERROR = "[clang-diagnostic-error]"
 ENTRY_POINTS = ("main", "LLVMFuzzerTestOneInput")
 GROUPS = ("node/", "tests/fuzz/", "tests/", "tools/")  # each is read as one unit, and so are all other files
