@@ -22,7 +22,9 @@ std::uint64_t wish(const char* name, std::uint64_t otherwise) {
 TEST(Campaign, EverySeedHoldsAllInvariantsAndSettles) {
   const std::uint64_t from = wish("BOATO_FROM", 1), seeds = wish("BOATO_SEEDS", 150);
   const std::uint64_t steps = wish("BOATO_STEPS", 2000);
+#ifdef BOATO_MUTANTS
   planted_mutant = static_cast<int>(wish("BOATO_PLANT", 0));
+#endif
   std::uint64_t failed = 0, numbers = 0, taken = 0;
   for (std::uint64_t seed = from; seed < from + seeds; ++seed) {
     const Played played = play(seed, steps);
