@@ -6,6 +6,7 @@ set(host_sources
   host/api/administration.cpp
   host/api/aiming.cpp
   host/api/event.cpp
+  host/api/group.cpp
   host/api/lease.cpp
   host/api/lookup.cpp
   host/api/machine.cpp
@@ -14,9 +15,11 @@ set(host_sources
   host/api/queue.cpp
   host/api/queue_events.cpp
   host/api/queue_opening.cpp
+  host/api/request.cpp
   host/api/state_comparison.cpp
   host/api/storage.cpp
   host/api/subscription.cpp
+  host/api/system_topics.cpp
   host/api/topic.cpp
   host/api/transfer.cpp
   host/base/addresses.cpp
@@ -58,6 +61,7 @@ set(host_sources
   host/net/seed_list.cpp
   host/publish/outbox.cpp
   host/publish/receipts.cpp
+  host/publish/refusal_log.cpp
   host/publish/verdict_book.cpp
   host/queues/binding.cpp
   host/queues/descriptions.cpp
@@ -67,14 +71,19 @@ set(host_sources
   host/queues/open_queue.cpp
   host/queues/operation_outlet.cpp
   host/queues/queue_handle.cpp
+  host/requests/local_requests.cpp
+  host/requests/request_state.cpp
+  host/requests/responder_state.cpp
   host/storage/host_store.cpp
   host/storage/catalog_file.cpp
   host/storage/catalog_keeper.cpp
   host/storage/store_reads.cpp
   host/storage/topic_file.cpp
+  host/topics/audit_publisher.cpp
   host/topics/dispatcher.cpp
   host/topics/handle_table.cpp
   host/topics/history_feeds.cpp
+  host/topics/last_value_feeds.cpp
   host/topics/local_topics.cpp
   host/topics/member_waiter.cpp
   host/topics/prefix_mover.cpp
@@ -118,6 +127,9 @@ set(program_sources
   cli/command_list.cpp
   cli/data_check.cpp
   cli/guest_state.cpp
+  cli/job_pool.cpp
+  cli/messaging.cpp
+  cli/messaging_options.cpp
   cli/network_check.cpp
   cli/payload_source.cpp
   cli/queue_parser.cpp
@@ -127,6 +139,7 @@ set(program_sources
   commands/config_command.cpp
   commands/doctor_command.cpp
   commands/filter_command.cpp
+  commands/group_command.cpp
   commands/key_command.cpp
   commands/leave_command.cpp
   commands/look_commands.cpp
@@ -134,6 +147,8 @@ set(program_sources
   commands/pub_command.cpp
   commands/queue_command.cpp
   commands/queue_consumer.cpp
+  commands/reply_command.cpp
+  commands/req_command.cpp
   commands/set_command.cpp
   commands/sub_command.cpp
   commands/topic_command.cpp
@@ -157,11 +172,14 @@ set(program_sources
   server/control_server.cpp
   server/declaration.cpp
   server/domain_contract.cpp
+  server/group_memberships.cpp
+  server/group_requests.cpp
   server/hub.cpp
   server/metrics_server.cpp
   server/node_status.cpp
   server/payload_parts.cpp
   server/queue_requests.cpp
+  server/reply_requests.cpp
   server/request_schema.cpp
   server/serve.cpp
   server/session.cpp
@@ -197,7 +215,7 @@ if(host_sources)
   boato_unity(boato_host)
   boato_unit(boato_host api host/api host/base util)
   boato_unit(boato_host io host/config host/delivery host/net host/storage)
-  boato_unit(boato_host node_host host/inspect host/publish)
+  boato_unit(boato_host node_host host/inspect host/publish host/requests)
   boato_precompile(boato_host)
   boato_quick_sanitize(boato_host -O0)
 endif()

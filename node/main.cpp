@@ -22,7 +22,7 @@ Exit run_version(Report& report) {
 }
 
 using Command = Exit (*)(const Arguments&, const Config&, Report&);
-constexpr std::array<std::pair<std::string_view, Command>, 12> commands{{{"node", run_node},
+constexpr std::array<std::pair<std::string_view, Command>, 15> commands{{{"node", run_node},
                                                                          {"pub", run_pub},
                                                                          {"sub", run_sub},
                                                                          {"topic", run_topic},
@@ -30,6 +30,9 @@ constexpr std::array<std::pair<std::string_view, Command>, 12> commands{{{"node"
                                                                          {"status", run_status},
                                                                          {"set", run_set},
                                                                          {"leave", run_leave},
+                                                                         {"group", run_group},
+                                                                         {"req", run_req},
+                                                                         {"reply", run_reply},
                                                                          {"peers", run_peers},
                                                                          {"topo", run_topo},
                                                                          {"trace", run_trace},

@@ -195,6 +195,14 @@ target_sources(boato PRIVATE
   core/topic_timers.cpp
   core/view_exchange.cpp
   core/voter_queries.cpp
+  request/direct_outbox.cpp
+  request/last_value_service.cpp
+  request/last_value_store.cpp
+  request/request_service.cpp
+  request/requester.cpp
+  request/responder_survey.cpp
+  request/responder_table.cpp
+  request/unsigned_event.cpp
   peer_core.cpp
   queue/backlog.cpp
   queue/client.cpp

@@ -57,7 +57,7 @@ void PeerCore::apply_link_events(Time now) {
     else if (const auto* backlog = std::get_if<BacklogChanged>(&*event))
       links_.on_backlog(now, backlog->link, backlog->backlog);
     else
-      links_.on_dial_failed(now, *std::get<DialFailed>(*event).dial);
+      fail_dial(now, *std::get<DialFailed>(*event).dial);
     finish_step(now);
   }
   finish_step(now);
@@ -121,8 +121,13 @@ void PeerCore::on_link_down(Time now, LinkId link, CloseReason why) {
 }
 
 void PeerCore::on_dial_failed(Time now, const DialWish& dial) {
-  if (relays_->on_dial_failed(now, dial)) links_.on_dial_failed(now, dial);
+  if (relays_->on_dial_failed(now, dial)) fail_dial(now, dial);
   finish_step(now);
+}
+
+void PeerCore::fail_dial(Time now, const DialWish& dial) {
+  links_.on_dial_failed(now, dial);
+  direct_.on_dial_failed(dial.peer);
 }
 
 void PeerCore::on_frame(Time now, LinkId link, Flow flow, const Frame& frame) {
@@ -328,6 +333,24 @@ bool PeerCore::send_direct(Time now, const PeerId& to, TopicTag topic, wire::Ser
   if (direct_.send(to, topic, service, body)) return true;
   finish_step(now);
   return false;
+}
+
+void PeerCore::dial_member(Time now, Bytes statement) {
+  direct_.dial(now, statement);
+  finish_step(now);
+}
+
+void PeerCore::announce_contact(Time now, TopicTag topic) {
+  if (const TopicState* state = topics_.find(topic); state && state->started)
+    rosters_.announce_contact(now, *state);
+  finish_step(now);
+}
+
+std::map<TopicSlot, TopicTag> PeerCore::unreliable_topics() const {
+  std::map<TopicSlot, TopicTag> tags;
+  for (const auto& topic : topics_.all())
+    if (topic->contract.reliability == Reliability::unreliable) tags.emplace(topic->slot, topic->tag);
+  return tags;
 }
 
 void PeerCore::ask_view(Time now, const PeerId& peer, const wire::AddressList& addresses, std::uint32_t token,

@@ -17,6 +17,7 @@
 #include "overlay/multicast/selective/addressee.hpp"
 #include "overlay/relay/status.hpp"
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -215,6 +216,13 @@ class PeerCore {
   // The host must take them in every loop iteration.
   [[nodiscard]] std::vector<DirectMessage> take_direct() { return direct_.take(); }
   [[nodiscard]] bool has_direct() const { return direct_.pending(); }
+  // Dials the peer of a roster entry. The caller spaces its retries, and polls links() and dial_failed().
+  void dial_member(Time now, Bytes statement);
+  [[nodiscard]] bool dial_failed(const PeerId& peer) const { return direct_.dial_failed(peer); }
+  // Names this peer as a contact of a topic whose roster it has joined.
+  void announce_contact(Time now, TopicTag topic);
+  // The open topics without repair, by their slots in cache().
+  [[nodiscard]] std::map<TopicSlot, TopicTag> unreliable_topics() const;
   [[nodiscard]] LocalReplicas& local_replicas() { return local_replicas_; }
   // The in-memory topics with checkpoints have used half of the room that they can have at this peer.
   [[nodiscard]] bool memory_lacks_room() const { return storage_.memory().lacks_room(); }
@@ -271,6 +279,7 @@ class PeerCore {
   void finish_step(Time now);
   void prepare_effects();
   void add_link(Time now, const LinkUp& up);
+  void fail_dial(Time now, const DialWish& dial);
   // Handles what has happened on relayed links, as if the host had reported it.
   void apply_link_events(Time now);
 

@@ -187,6 +187,7 @@ if(BOATO_BUILD_TESTS)
     core/receipts_test.cpp
     core/relay_test.cpp
     core/release_test.cpp
+    core/request_test.cpp
     core/retirement_test.cpp
   )
 
@@ -199,6 +200,7 @@ if(BOATO_BUILD_TESTS)
     host/inputs_test.cpp
     host/lifecycle_test.cpp
     host/limits_test.cpp
+    host/messaging_test.cpp
     host/order_test.cpp
     host/ordered_test.cpp
     host/outbox_signing_test.cpp
@@ -273,6 +275,9 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(uniform cli cli/uniform.py)
     boato_script_test(filters cli cli/filters.py)
     boato_script_test(targets cli cli/targets.py)
+    boato_script_test(groups cli cli/groups.py)
+    boato_script_test(request_reply cli cli/request_reply.py)
+    boato_script_test(system_topics cli cli/system_topics.py)
     boato_script_test(order_compare cli ../tools/bench/order_compare --quick --systems boato,boato-disk --only throughput)
     boato_script_test(outsiders cli cli/outsiders.py)
     boato_script_test(readme cli cli/readme.py)

@@ -4,10 +4,12 @@
 
 #include <boato/admin.hpp>
 #include <boato/event.hpp>
+#include <boato/group.hpp>
 #include <boato/machine.hpp>
 #include <boato/network.hpp>
 #include <boato/peer.hpp>
 #include <boato/queue.hpp>
+#include <boato/request.hpp>
 #include <boato/result.hpp>
 #include <boato/storage.hpp>
 #include <boato/subscription.hpp>

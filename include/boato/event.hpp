@@ -68,8 +68,8 @@ struct Status {
     quorum_back,
     topic_refused,  // `detail` says why; if the subscription goes on, `ready` comes again
     fenced,
-    member_joined,
-    member_left,
+    member_joined,  // another peer has begun to receive the topic (Member::receives)
+    member_left,    // it has stopped, left or failed
     closed,
     // SubscribeOptions::optimistic: of the events handed out so far all but the last `behind` stand for ever.
     // The last of those that stand is event `number` of the topic.

@@ -6,7 +6,9 @@
 #pragma once
 
 #include <boato/event.hpp>
+#include <boato/group.hpp>
 #include <boato/queue.hpp>
+#include <boato/request.hpp>
 #include <boato/result.hpp>
 #include <boato/subscription.hpp>
 #include <boato/topic.hpp>
@@ -273,6 +275,31 @@ class Peer {
   // one subscription.
   Result<Subscription> subscribe(std::string_view pattern, SubscribeOptions options,
                                  std::function<void(const Item&)> handler);
+
+  // Creating a group again with the same options succeeds. Errors: bad_name, conflict, and those of topic().
+  Result<void> create_group(std::string_view name, GroupOptions options = {});
+  // Its members get Status::closed. Errors: no_such.
+  Result<void> destroy_group(std::string_view name);
+  // Opens a group for sending. Errors: no_such (it was destroyed, or stays unknown for a second).
+  Result<Group> group(std::string_view name);
+  // Also makes this peer a member. It misses no message that is sent after the call has returned.
+  Result<Group> join_group(std::string_view name, Duration within = std::chrono::seconds{10});
+
+  // Sends a request and waits for its replies. If some but not all of them come, it returns those. Errors:
+  // no_responders (without waiting for the timeout), timeout, not_allowed (Request::fail), would_block,
+  // bad_name, too_large. A handler that calls it keeps this peer's own responders from answering.
+  Result<std::vector<Event>> request(std::string_view name, Bytes payload,
+                                     const RequestOptions& options = {});
+  // The same without waiting. Both callbacks run on the delivery thread. Unless the call fails, `on_end` runs
+  // once, last, with an error if a wanted reply is missing.
+  Result<void> request(std::string_view name, Bytes payload, const RequestOptions& options,
+                       std::function<void(const Event&)> on_reply,
+                       std::function<void(const Result<void>&)> on_end);
+  // Answers the requests whose name matches the pattern, until the subscription is cancelled. The pattern's
+  // first level has no wildcard. Responders with the same group share the requests. The call waits until
+  // requesters can find the responder. Errors: bad_name, too_large, timeout.
+  Result<Subscription> respond(std::string_view pattern, std::function<void(Request)> handler,
+                               std::string group = {});
 
   // Has the replicas of a topic forget a durable subscription. Whoever still reads with it gets
   // Status::fenced. Errors: no_such (none has it), timeout (not all replicas have answered: one that is away

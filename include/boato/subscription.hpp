@@ -24,7 +24,8 @@ class Start {
   // All others begin with what the replicas of the topic keep, say Status::live, and go on with what is
   // published. They need a topic of durability disk, by its exact name.
   static Start beginning() { return Start{Kind::beginning, 0}; }
-  // With the newest event of each key, or of the topic if its events have no keys; then what is new.
+  // With the newest event of each key, or of the topic if its events have no keys; then what is new. In an
+  // unreliable topic, its members supply these events.
   static Start last() { return Start{Kind::last, 0}; }
   static Start events(std::uint64_t n) { return Start{Kind::events, n}; }  // the last n of the topic
   // With this number of each publisher's stream; in a topic of order total, of the topic. Uniform topics of

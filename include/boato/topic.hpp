@@ -21,11 +21,12 @@ enum class ReceiptLevel : std::uint8_t { by_contract, accepted, stored, ordered,
 struct Receipt {
   EventId id;
   ReceiptLevel reached{};  // accepted: this peer holds it; stored: so many others hold it as were asked for
-  std::uint32_t stored_by = 0;   // other peers that have confirmed that they hold it
-  std::uint64_t number = 0;      // ordered: committed at this place for ever
-  std::uint64_t generation = 0;  // for diagnosis: which founding of the topic
-  std::uint64_t lsn = 0;         // for diagnosis: which place in the domain's log
-  bool duplicate = false;        // it got through only after this peer had sent it again
+  std::uint32_t stored_by = 0;       // other peers that have confirmed that they hold it
+  std::uint64_t number = 0;          // ordered: committed at this place for ever
+  std::uint64_t generation = 0;      // for diagnosis: which founding of the topic
+  std::uint64_t lsn = 0;             // for diagnosis: which place in the domain's log
+  bool duplicate = false;            // it got through only after this peer had sent it again
+  std::optional<PeerId> taken_by{};  // Target::any: the member that the event went to in the end
 };
 
 // Who, among the members of the topic that subscribe, gets the event. Targets select, they do not hide: in

@@ -229,7 +229,7 @@ std::optional<Exit> ArgumentParser::finish() {
   for (const std::string* predicate : {&args_.sub.where, &args_.pub.members, &args_.filter.expression})
     if (std::string warning = quoted_name_warning(*predicate); !warning.empty())
       args_.warnings.push_back(std::move(warning));
-  Result<void> checked;
+  Result<void> checked = messaging_.finish(*app_.get_subcommands().front());
   if (args_.command == "set") checked = finish_set();
   if (args_.command == "queue") checked = queue_.finish();
   if (args_.command == "pub") checked = finish_pub();

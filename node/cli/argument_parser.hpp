@@ -4,6 +4,7 @@
 #pragma once
 
 #include "node/cli/arguments.hpp"
+#include "node/cli/messaging_options.hpp"
 #include "node/cli/queue_parser.hpp"
 
 #include <CLI/CLI.hpp>
@@ -27,6 +28,7 @@ class ArgumentParser {
   void add_pub();
   void add_sub();
   void add_topic();
+  void add_messaging();
   void add_looking();
   void add_tools();
   void join_option(CLI::App* app);
@@ -45,6 +47,7 @@ class ArgumentParser {
   CLI::App app_{"publish and subscribe between peers, without a broker", "boato"};
   Arguments args_{};
   QueueParser queue_{args_};
+  MessagingOptions messaging_{args_};
   std::string name_{}, data_dir_{}, http_{}, ttl_{}, within_{}, sub_within_{}, topo_within_{},
       topic_within_{}, rate_{}, sink_{};
   std::vector<std::string> listen_{}, join_{}, node_attributes_{}, pub_attributes_{}, set_attributes_{},

@@ -82,6 +82,7 @@ ArgumentParser::ArgumentParser() {
   add_sub();
   add_topic();
   queue_.add_to(*command("queue"), [this](CLI::App* app) { join_option(app); });
+  add_messaging();
   add_looking();
   add_tools();
 }
@@ -253,6 +254,14 @@ void ArgumentParser::add_topic() {
   create->add_option("--sequencer", sequencer_, "decentralised (default) or centralised")->type_name("S");
   create->add_option("--domain", domain_, "ordering domain; all topics in a domain share one order")
       ->type_name("D");
+}
+
+void ArgumentParser::add_messaging() {
+  messaging_.add_group(command("group"), [this](CLI::App* app) { join_option(app); });
+  CLI::App *req = command("req"), *reply = command("reply");
+  messaging_.add_req(req);
+  messaging_.add_reply(reply);
+  for (CLI::App* app : {req, reply}) join_option(app);
 }
 
 void ArgumentParser::add_looking() {

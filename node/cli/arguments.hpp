@@ -74,6 +74,21 @@ struct SetArguments {
   Json attributes = Json::object();
 };
 
+// `group send` also fills PubArguments, and `group join` and `group receive` fill SubArguments.
+struct GroupArguments {
+  std::string action{}, name{};
+  Json contract = Json::object();  // the fields that were given
+  bool hidden = false;
+};
+
+// `req` has its content in PubArguments, and `reply` its limits and ready line in SubArguments.
+struct RequestArguments {
+  std::string name{}, group{};
+  std::vector<std::string> command{};
+  std::uint64_t replies = 1, jobs = 64;
+  Duration within = std::chrono::seconds{2};
+};
+
 struct LookArguments {
   std::string topic{};  // peers --topic
 };
@@ -121,6 +136,8 @@ struct Arguments {
   TopicArguments topic{};
   QueueArguments queue{};
   SetArguments set{};
+  GroupArguments group{};
+  RequestArguments request{};
   LookArguments look{};
   TopoArguments topo{};
   TraceArguments trace{};

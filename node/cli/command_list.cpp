@@ -68,6 +68,25 @@ constexpr CommandText texts[] = {
      "settled,\n"
      "and gives it back when it ends. Exit codes: 4 the queue is full or the lease has ended, 5 no such "
      "queue."},
+    {"group", "create and join groups, and send to them", "boato group send team hello",
+     "  boato group create team\n"
+     "  boato group join team &                print the messages, until 'leave' or 'destroy'\n"
+     "  boato group send team 'stand-up at nine'\n"
+     "  boato group receive team -W 5s         the next message at this node, for scripts\n"
+     "  boato group members team\n"
+     "  boato group leave team\n"
+     "  boato group destroy team\n\n"
+     "Exit codes: 4 not a member, or the members are hidden; 5 no such group."},
+    {"req", "send a request and print its replies", "boato req calc/square 7",
+     "  boato req calc/square 7\n"
+     "  boato req images/resize - -W 30s < photo.jpg\n"
+     "  boato req health/disk '' --replies all\n\n"
+     "Exit codes: 4 a responder failed, 5 no responders, 6 a reply is missing."},
+    {"reply", "answer requests with a program", "boato reply echo -- cat",
+     "  boato reply calc/square -- awk '{print $1*$1}'\n"
+     "  boato reply 'images/+' --group workers --jobs 4 --ready -- ./convert.sh\n\n"
+     "The program runs once for each request. It gets the payload on stdin, and its stdout is the reply.\n"
+     "An exit code other than 0 fails the request. REQUEST_TOPIC, REQUEST_ID and REQUEST_KEY are set."},
     {"peers", "list this peer's links, or a topic's members", "boato peers",
      "  boato peers\n  boato peers --topic hello/world\n  boato peers --json"},
     {"set", "change the attributes of a running node", "boato set load:f64=0.3",
@@ -125,7 +144,8 @@ constexpr CommandText texts[] = {
      "and it fetches missing events from the other replicas."},
     {"check-order", "verify the delivery order in subscriber logs", "boato check-order a.jsonl b.jsonl",
      "  boato sub forum --json > a.jsonl      at one node, and > b.jsonl at another\n"
-     "  boato check-order a.jsonl b.jsonl     fifo ok, causal ok, agreement ok\n"},
+     "  boato check-order a.jsonl b.jsonl     fifo ok, causal ok, agreement ok\n"
+     "  boato check-order --pairs a.jsonl b.jsonl     the orders of each pair of events"},
     {"config", "print, check or explain the configuration", "boato config default",
      "  boato config default > ~/.config/boato/boato.toml\n"
      "  boato --config boato.toml config check\n"
@@ -135,7 +155,7 @@ constexpr CommandText texts[] = {
     {"version", "print the version", "boato version", "  boato version\n  boato version --json"},
 };
 
-constexpr std::array<std::string_view, 5> later{"group", "req", "reply", "top", "completion"};
+constexpr std::array<std::string_view, 2> later{"top", "completion"};
 
 }  // namespace
 

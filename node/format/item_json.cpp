@@ -140,16 +140,18 @@ Json to_json(const Rollback& rollback) {
 }
 
 Json to_json(const Receipt& receipt, std::string_view topic, Duration took) {
-  return Json{{"t", "receipt"},
-              {"id", to_text(receipt.id)},
-              {"topic", topic},
-              {"level", levels[static_cast<std::size_t>(receipt.reached)]},
-              {"stored_by", receipt.stored_by},
-              {"number", receipt.number},
-              {"generation", receipt.generation},
-              {"lsn", receipt.lsn},
-              {"duplicate", receipt.duplicate},
-              {"took_us", took.count()}};
+  Json json{{"t", "receipt"},
+            {"id", to_text(receipt.id)},
+            {"topic", topic},
+            {"level", levels[static_cast<std::size_t>(receipt.reached)]},
+            {"stored_by", receipt.stored_by},
+            {"number", receipt.number},
+            {"generation", receipt.generation},
+            {"lsn", receipt.lsn},
+            {"duplicate", receipt.duplicate},
+            {"took_us", took.count()}};
+  if (receipt.taken_by) json["taken_by"] = to_text(*receipt.taken_by);
+  return json;
 }
 
 namespace {

@@ -122,6 +122,7 @@ Host::Host(HostParts parts) : parts_{std::move(parts)}, common_{parts_.common} {
 
 Host::~Host() {
   if (thread_.joinable()) close(Duration{0});
+  requests_.reset();
   inspector_.reset();
   queues_.reset();
   topics_.reset();
@@ -190,6 +191,7 @@ Result<void> Host::start() {
                                           [this](TopicTag tag) { return lacks_room(tag); });
   inspector_ = std::make_unique<HostInspector>(*common_, *core_, *network_, topics_->subscriptions(), drops_,
                                                counts_, addresses_);
+  requests_ = std::make_unique<LocalRequests>(common_, *core_, Rng{seed()});
 
   if (auto opened = open_network(remembers_peers); !opened) return opened;
   open_handles();
@@ -235,6 +237,9 @@ void Host::advertise(const wire::AddressList& addresses) {
 void Host::note_drop(const Drop& drop) {
   const TopicRecord* record = drop.topic == TopicTag{} ? nullptr : core_->directory().find(drop.topic);
   drops_.add(drop.reason, record ? std::string_view{record->name} : std::string_view{}, drop.peer, drop.n);
+  if (drop.reason == DropReason::forged && record)
+    common_->refusals.add(record->name,
+                          Error{Errc::not_allowed, "invalid signature in data from " + to_text(drop.peer)});
 }
 
 void Host::open_handles() {
@@ -272,9 +277,10 @@ void Host::turn() {
   again_ = false;
   if (core_->next_deadline() <= now_) core_->on_deadline(now_);
   carry_out();
-  if (topics_->process_pending(now_)) carry_out();
   route_direct();
+  if (topics_->process_pending(now_)) carry_out();
   if (queues_->run(now_)) again_ = true;
+  requests_->step(now_);
   if (topics_->publish(now_)) again_ = true;
   carry_out();
   inspector_->collect_responses(now_);
@@ -301,7 +307,8 @@ bool Host::lacks_room(TopicTag topic) const {
 
 void Host::route_direct() {
   for (const DirectMessage& message : core_->take_direct())
-    if (!queues_->on_direct(now_, message))
+    if (!requests_->on_direct(now_, message) && !queues_->on_direct(now_, message) &&
+        !topics_->on_direct(message))
       note_drop({DropReason::unknown_kind, message.topic, message.from, 1});
 }
 
@@ -327,7 +334,7 @@ Result<void, Errc> Host::remove_topic(std::string_view name) {
 
 void Host::arm() {
   if (phase_ == Phase::ended) return;
-  const Time due = std::min(core_->next_deadline(), queues_->next_deadline());
+  const Time due = std::min({core_->next_deadline(), queues_->next_deadline(), requests_->next_deadline()});
   if (armed_ <= due && armed_ > now_) return;  // a timer that comes too early costs one empty turn
   armed_ = due;
   if (due == never) {

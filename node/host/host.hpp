@@ -17,6 +17,7 @@
 #include "node/host/net/own_addresses.hpp"
 #include "node/host/net/seed_list.hpp"
 #include "node/host/queues/local_queues.hpp"
+#include "node/host/requests/local_requests.hpp"
 #include "node/host/storage/catalog_keeper.hpp"
 #include "node/host/storage/host_store.hpp"
 #include "node/host/topics/local_topics.hpp"
@@ -70,6 +71,7 @@ class Host {
   [[nodiscard]] LocalTopics& topics() { return *topics_; }
   [[nodiscard]] LocalQueues& queues() { return *queues_; }
   [[nodiscard]] HostInspector& inspector() { return *inspector_; }
+  [[nodiscard]] LocalRequests& requests() { return *requests_; }
   [[nodiscard]] const NetworkMonitor& monitor() const { return *monitor_; }
   void start_address_check();
   Result<void> set_attribute(const Attribute& attribute);
@@ -124,6 +126,7 @@ class Host {
   std::unique_ptr<LocalTopics> topics_;
   std::unique_ptr<LocalQueues> queues_;
   std::unique_ptr<HostInspector> inspector_;
+  std::unique_ptr<LocalRequests> requests_;
   std::unique_ptr<SeedList> seeds_;
   std::unique_ptr<OwnAddresses> own_addresses_;
   std::unique_ptr<Discovery> discovery_;  // null unless network.discover is set

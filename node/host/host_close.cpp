@@ -12,6 +12,7 @@ CloseReport Host::close(Duration within) {
   std::lock_guard one{closing_};
   if (!thread_.joinable()) return report_;
   const auto deadline = std::chrono::steady_clock::now() + bounded(within);
+  common_->refusals.wait_idle(std::min<Duration>(bounded(within) / 2, std::chrono::seconds{1}));
   common_->outboxes->close();
   common_->inbox.post([this, within] { begin_close(within); });
   thread_.join();
@@ -75,6 +76,8 @@ void Host::step_close() {
 void Host::end() {
   phase_ = Phase::ended;
   common_->inbox.close();
+  requests_->close();
+  requests_.reset();
   inspector_->close();
   inspector_.reset();
   queues_->close();

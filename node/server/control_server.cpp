@@ -12,6 +12,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <system_error>
@@ -120,7 +121,7 @@ void ControlServer::accept_clients() {
       turn_away(client, no_descriptors);
       continue;
     }
-    if (clients_.size() >= clients_max) {
+    if (clients_.size() >= clients_max + std::min(hub_.requesters().load(), requesters_max)) {
       turn_away(client, "the node has reached its limit of 64 clients");
       continue;
     }

@@ -20,6 +20,7 @@ namespace boato {
 class ControlServer {
  public:
   static constexpr std::size_t clients_max = 64;
+  static constexpr std::size_t requesters_max = 1024;  // further clients, which wait for replies
 
   // Errors: conflict (a node of that name runs already), bad_config (the folder or the path cannot be used).
   static Result<std::unique_ptr<ControlServer>> start(const std::string& name, Hub& hub);

@@ -4,6 +4,7 @@
 #include "node/format/item_json.hpp"
 #include "node/format/start_text.hpp"
 #include "node/host/api/lookup.hpp"
+#include "node/host/api/system_topics.hpp"
 #include "node/server/admin_requests.hpp"
 #include "node/server/node_status.hpp"
 #include "node/server/request_fields.hpp"
@@ -88,6 +89,12 @@ void Session::answer(Id id, const Json& item, bool done) { output_ += envelope(i
 void Session::answer_done(Id id) { output_ += envelope(id, "", true); }
 void Session::refuse(Id id, const Error& error, std::string_view t) { answer(id, to_json(error, t), true); }
 
+SendAnswer Session::sender() const {
+  return [mailbox = mailbox_](Id id, const Json& item, bool done) {
+    mailbox->put(envelope(id, item.is_null() ? "" : to_line(item), done));
+  };
+}
+
 void Session::on_line(std::string_view line) {
   auto parsed = parse_json(line, request_depth_max, request_members_max);
   if (!parsed) return refuse(0, parsed.error());
@@ -99,7 +106,8 @@ void Session::on_line(std::string_view line) {
                            "{\"id\":1,\"do\":\"status\"}"});
   }
   const auto checked = check_request(request);
-  if (text_in(request, "do") == "pub") return on_pub(id, request, checked);
+  if (const std::string verb = text_in(request, "do"); verb == "pub" || verb == "req" || verb == "reply")
+    return on_pub(id, request, checked);
   if (!checked) return refuse(id, checked.error());
   on_request(id, request);
 }
@@ -109,6 +117,8 @@ void Session::on_request(Id id, const Json& request) {
   if (verb == "sub") return on_sub(id, request);
   if (verb == "topic") return on_topic(id, request);
   if (verb == "queue") return queues_.on_request(id, request);
+  if (verb == "group") return groups_.on_request(id, request);
+  if (verb == "respond") return replies_.on_respond(id, request);
   if (verb == "status") return answer(id, status_json(hub_), true);
   if (verb == "net") return answer(id, network_json(hub_), true);
   if (verb == "unsub" || verb == "pause" || verb == "commit") return on_subscription_request(id, request);
@@ -162,7 +172,9 @@ void Session::on_request(Id id, const Json& request) {
 
 void Session::on_subscription_request(Id id, const Json& request) {
   const std::string verb = text_in(request, "do");
-  const auto found = subscriptions_.find(static_cast<Id>(number_in(request, "sub")));
+  const auto sub = static_cast<Id>(number_in(request, "sub"));
+  if (verb == "unsub" && (groups_.cancel(sub) || replies_.cancel(sub))) return sender()(id, {}, true);
+  const auto found = subscriptions_.find(sub);
   if (found == subscriptions_.end())
     return refuse(id, Error{Errc::no_such, "this client has no subscription with that id"});
   Subscription& subscription = found->second.subscription;
@@ -215,6 +227,8 @@ void Session::on_pub(Id id, const Json& request, const Result<void>& checked) {
   if (parts_.overrun())
     return refuse(0, Error{Errc::too_large, "a client can have 1024 unfinished payloads"});
   if (!payload) return;
+  if (text_in(request, "do") != "pub") return replies_.on_payload(id, request, *payload);
+  if (!*payload) audit_refusal(hub_.peer(), text_in(request, "topic"), payload->error());
   if (!*payload) return refuse(id, payload->error(), "refused");
   auto key = bytes_in(request, "key");
   if (!key) return refuse(id, key.error(), "refused");
@@ -241,7 +255,8 @@ void Session::on_pub(Id id, const Json& request, const Result<void>& checked) {
 }
 
 bool Session::publish(Publish& what) {
-  const auto refused = [&](const Error& error) {
+  const auto refused = [&](const Error& error, bool audited = false) {
+    if (!audited) audit_refusal(hub_.peer(), what.topic, error);
     Json item = to_json(error, "refused");
     item["topic"] = what.topic;
     answer(what.id, item, true);
@@ -281,7 +296,7 @@ bool Session::publish(Publish& what) {
     sent = (*topic)->try_publish(bytes(what.payload), options);
   }
   if (!sent && sent.error().code == Errc::would_block) return false;
-  if (!sent) return refused(sent.error());
+  if (!sent) return refused(sent.error(), true);
   answer(what.id, Json{{"t", "accepted"}, {"id", to_text(sent->id())}, {"topic", what.topic}}, false);
   return true;
 }
@@ -365,9 +380,10 @@ void Session::on_topic(Id id, const Json& request) {
 }
 
 void Session::on_members(Id id, const std::string& name) {
-  const auto topic = hub_.topic(name, std::nullopt);
+  const auto topic = open_any_topic(hub_.peer(), name);
   if (!topic) return refuse(id, topic.error());
-  for (const Member& member : (*topic)->members()) {
+  if (const auto visible = check_members_visible(*topic); !visible) return refuse(id, visible.error());
+  for (const Member& member : topic->members()) {
     Json attributes = Json::object();
     for (const Attribute& said : member.attributes) attributes[std::string{said.name}] = to_json(said.value);
     answer(id,
@@ -418,6 +434,7 @@ void Session::hand_out(Id id, const Item& item) {
 }
 
 void Session::turn() {
+  groups_.turn(!full());
   std::uint64_t drained = 0;
   static_cast<void>(!::read(mailbox_->wake.get(), &drained, sizeof drained));
   {
@@ -460,12 +477,13 @@ void Session::poll_subscription(Id id) {
 
 int Session::timeout_ms() const {
   if (stalled_) return 2;
-  return unready_.empty() && waiting_.empty() ? -1 : 20;
+  return unready_.empty() && waiting_.empty() && !groups_.polls() ? -1 : 20;
 }
 
 void Session::wake_fds(std::vector<int>& fds) const {
   fds.push_back(mailbox_->wake.get());
   if (!full()) fds.push_back(readable_.fd());
+  groups_.wake_fds(!full(), fds);
 }
 
 }  // namespace boato

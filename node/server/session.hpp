@@ -7,11 +7,13 @@
 
 #include <boato/peer.hpp>
 
+#include "node/server/group_requests.hpp"
 #include "node/server/hub.hpp"
 #include "node/server/mailbox.hpp"
 #include "node/server/payload_parts.hpp"
 #include "node/server/queue_requests.hpp"
 #include "node/server/ready_set.hpp"
+#include "node/server/reply_requests.hpp"
 #include "node/util/file_handle.hpp"
 #include "node/util/json.hpp"
 
@@ -83,6 +85,7 @@ class Session {
   void answer(Id id, const Json& item, bool done);
   void answer_done(Id id);
   void refuse(Id id, const Error& error, std::string_view t = "error");
+  [[nodiscard]] SendAnswer sender() const;
   void on_request(Id id, const Json& request);
   void on_set(Id id, const Json& request);
   void on_trace(Id id, const Json& request);
@@ -108,6 +111,8 @@ class Session {
   std::set<Id> unready_;  // wildcards that have not been told `ready` as a whole
   ReadySet readable_;     // the subscriptions that are not paused
   std::vector<Waiting> waiting_;
+  GroupRequests groups_{hub_, sender()};
+  ReplyRequests replies_{hub_, sender()};
 };
 
 }  // namespace boato

@@ -3,6 +3,7 @@
 
 #include "overlay/core/topic_state.hpp"
 #include "overlay/roster/member_dial.hpp"
+#include "overlay/wire/records.hpp"
 
 namespace boato {
 
@@ -20,6 +21,26 @@ bool DirectMessages::send(const PeerId& to, TopicTag topic, wire::Service servic
   const MemberRecord* member = state ? state->roster.roster().find(to) : nullptr;
   if (member && member->dialable) peer_.fx.dial(dial_member(*member, true));
   return false;
+}
+
+void DirectMessages::dial(Time now, Bytes statement) {
+  constexpr Duration forgotten_after = std::chrono::seconds{60};
+  std::erase_if(dials_, [&](const auto& entry) { return entry.second.at + forgotten_after < now; });
+  DialWish wish = dial_member(statement);
+  wish.awaited = wish.paced = true;
+  const bool dialable =
+      !wish.addresses.empty() || (wish.relayable && (peer_.self.flags & wire::flag_circuits) != 0);
+  dials_[wish.peer] = {now, !dialable};
+  if (dialable) peer_.fx.dial(wish);
+}
+
+bool DirectMessages::dial_failed(const PeerId& peer) const {
+  const auto at = dials_.find(peer);
+  return at != dials_.end() && at->second.failed;
+}
+
+void DirectMessages::on_dial_failed(const PeerId& peer) {
+  if (const auto at = dials_.find(peer); at != dials_.end()) at->second.failed = true;
 }
 
 void DirectMessages::on(Time, const LinkInfo& from, const wire::Direct& message, const EventRef& body) {

@@ -6,6 +6,7 @@
 #include "overlay/core/topic_table.hpp"
 #include "overlay/wire/direct_message.hpp"
 
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -28,12 +29,24 @@ class DirectMessages {
   [[nodiscard]] std::vector<DirectMessage> take() { return std::exchange(received_, {}); }
   [[nodiscard]] bool pending() const { return !received_.empty(); }
 
+  // Dials the peer of a roster entry without a backoff. The peer need not be in a topic of this one.
+  void dial(Time now, Bytes statement);
+  // Whether the last call of dial() for the peer has failed.
+  [[nodiscard]] bool dial_failed(const PeerId& peer) const;
+  void on_dial_failed(const PeerId& peer);
+
   void on(Time now, const LinkInfo& from, const wire::Direct& message, const EventRef& body);
 
  private:
+  struct Dial {
+    Time at{};
+    bool failed = false;
+  };
+
   PeerContext& peer_;
   const TopicTable& topics_;
   std::vector<DirectMessage> received_;
+  std::map<PeerId, Dial> dials_;
 };
 
 }  // namespace boato

@@ -203,6 +203,9 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
       case RosterChange::Kind::updated:
         with_channel(topic, [&](TopicState& t) { t.multicast.on_member_changed(now, change.peer, fx); });
         topic.multicast.on_member_left(now, fx);  // it may have stopped receiving
+        // The host compares the new entry with the former one.
+        if (change.peer != peer_.self.id)
+          fx.tell({TopicNotice::Kind::member_joined, topic.tag, change.peer, 0, {}});
         break;
       case RosterChange::Kind::left:
         with_channel(topic, [&](TopicState& t) {

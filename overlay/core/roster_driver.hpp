@@ -38,6 +38,7 @@ class RosterDriver {
   void announce_pending_attributes(Time now);
   // Signs this peer's entries again, also those that the directory holds as contacts.
   void on_addresses_changed(Time now);
+  void announce_contact(Time now, const TopicState& topic);
 
   // Call these after anything that may have changed the roster or the mesh.
   void apply_roster_changes(Time now, TopicState& topic);
@@ -45,7 +46,6 @@ class RosterDriver {
 
  private:
   void on_roster_ready(Time now, TopicState& topic, LinkId welcomed_by);
-  void announce_contact(Time now, const TopicState& topic);
   void replace_lost_contacts(Time now, const TopicState& topic);
 
   PeerContext& peer_;

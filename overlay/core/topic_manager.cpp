@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/topic_manager.hpp"
 
+#include "overlay/base/system_topics.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/core/mutants.hpp"
 #include "overlay/core/topic_state.hpp"
@@ -168,9 +169,10 @@ void TopicManager::apply_uses(Time now, TopicState& topic) {
   if (!topic.in_use()) return destroy(now, topic);
   if (peer_.leaving) return;  // a roster that was left cannot be joined again
   update_orders(topic);
-  // A guest must be a member to receive events or sequence numbers.
+  // A guest must be in the roster to receive events or sequence numbers, or to address a group.
   const bool guest = (peer_.self.flags & wire::flag_guest) != 0;
-  topic.outside = guest && !topic.started && !topic.wants_events() && !topic.ordering;
+  topic.outside =
+      guest && !topic.started && !topic.wants_events() && !topic.ordering && !is_group_topic(topic.name);
   if (topic.replication) {
     if (topic.publishers > 0 || topic.replica() || topic.multicast.wants_early() || !topic.readings.empty() ||
         !topic.number_readers.empty())

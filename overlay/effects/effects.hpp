@@ -71,7 +71,7 @@ struct TopicNotice {
     ready,          // nothing published from here on is missed
     lagging,        // this peer is behind by `number` events and catches up
     refused,        // another founding of the same name won: `text` says which contract
-    member_joined,  // `peer`
+    member_joined,  // `peer` is in the roster with a new entry
     member_left,
     no_quorum,    // for a while too few replicas are reachable: `number` are, `text` says who is missing
     quorum_back,  // enough are

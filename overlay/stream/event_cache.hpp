@@ -96,6 +96,15 @@ class EventCache {
       if (entries_[i].topic == topic && !entries_[i].bytes.empty()) f(entries_[i]);
   }
 
+  // The id of the batch that was put last, even if it is gone.
+  [[nodiscard]] CacheId newest() const { return CacheId{first_ + entries_.size() - 1}; }
+  // f(const CachedBatch&) for each batch that was put after this one, the latest first.
+  template <class F>
+  void each_after(CacheId id, F&& f) const {
+    for (std::size_t i = entries_.size(); i-- > 0 && entries_[i].id > id;)
+      if (!entries_[i].bytes.empty()) f(entries_[i]);
+  }
+
   // After its signature was checked: it holds (no effect on one that is gone), or it does not.
   void upgrade(CacheId id);
   void drop(CacheId id);

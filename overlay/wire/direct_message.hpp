@@ -10,7 +10,13 @@
 namespace boato::wire {
 
 // Wire values. A message for an unknown service is ignored.
-enum class Service : std::uint8_t { queue_keeper = 1, queue_client = 2, responder = 3, requester = 4 };
+enum class Service : std::uint8_t {
+  queue_keeper = 1,
+  queue_client = 2,
+  responder = 3,
+  requester = 4,
+  last_values = 5
+};
 
 // The body belongs to the service. The link authenticates the sender, so nothing is signed.
 struct Direct {

@@ -158,15 +158,19 @@ class Lab:
     def node(self, name, *args, **more):
         return Node(self, name, *args, **more)
 
-    def sub(self, name, *args, env=None, enter=(), **more):
+    def sub(self, name, *args, **more):
         """A subscriber that is ready: nothing published from here on is missed."""
+        return self.ready(f"sub-{name}", "sub", *args, **more)
+
+    def ready(self, name, *args, command=(), env=None, enter=(), **more):
+        """A process that has written its ready line. `command` follows after `--`."""
         read, write = os.pipe()
-        process = Process(self, f"sub-{name}", [*enter, BOATO, "sub", *args, "--ready-fd", str(write)], env=env,
-                          pass_fds=(write,), **more)
+        words = [*enter, BOATO, *args, "--ready-fd", str(write), *(("--", *command) if command else ())]
+        process = Process(self, name, words, env=env, pass_fds=(write,), **more)
         os.close(write)
         try:
             if not select.select([read], [], [], PATIENCE)[0] or not os.read(read, 100).startswith(b"ready"):
-                raise AssertionError(f"sub {args} is not ready\n{process.err()}")
+                raise AssertionError(f"{args} is not ready\n{process.err()}")
         finally:
             os.close(read)
         return process

@@ -3,8 +3,8 @@
 """Runs the `sh run` blocks of README.md and of the pages in docs/. Each page is one test with a fresh lab.
 
 A line that ends in `&` runs in the background. `# prints: TEXT` after a line is its expected stdout, where ... matches
-anything. A node must print it before the next line runs, other commands by the end of the page. Port 7470 is replaced
-by a free port, because the host may run a node of its own.
+anything. A node or a command with --ready-fd must print it before the next line runs, others by the end of the page.
+Port 7470 is replaced by a free port, because the host may run a node of its own.
 """
 import glob
 import os
@@ -52,7 +52,7 @@ class Manual(lab.LabTest):
                 if printed:
                     pattern = re.escape(printed.strip()).replace(r"\.\.\.", ".*")
                     later.append((process, pattern, f"{command} prints {printed}"))
-                if command.startswith("boato node"):
+                if command.startswith("boato node") or "--ready-fd" in command:
                     self.await_prints(later)
         self.await_prints(later)
         self.assertGreater(count, 0)

@@ -70,7 +70,7 @@ class Arguments(lab.LabTest):
         self.need_exit(self.lab.run("topic", "create", "t", "--retain", "x"), 2, "10m", "64MiB", "1000")
 
     def test_what_this_version_does_not_offer_is_refused_in_words(self):
-        for args in [("group", "create", "g"), ("req", "t", "x")]:
+        for args in [("top",), ("completion", "bash")]:
             with self.subTest(args=args):
                 self.need_exit(self.lab.run(*args), 4, "version")
 

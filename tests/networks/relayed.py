@@ -78,6 +78,21 @@ class BehindNats(topology.NetworkTest):
         lab.until(lambda: {job for sub in subs for job in payloads(sub)} == set(jobs), "each job has a worker")
         self.assertTrue(all(len(payloads(sub)) < len(jobs) for sub in subs))
 
+    def groups_and_requests(self):
+        def ready(home, *args, command=()):
+            return self.lab.ready(f"ready-{len(self.lab.processes)}", *args, command=command, env=home.env,
+                                  enter=home.machine.enter)
+        self.done(self.homes[0].run("group", "create", "g"))
+        members = [ready(home, "group", "join", "g") for home in self.homes[1:3]]
+        self.done(self.homes[3].run("group", "send", "g", "hello", "-W", "40s"))
+        for member in members:
+            member.need(lambda member=member: member.lines() == ["hello"], "the message")
+        for home in self.homes[1:3]:
+            ready(home, "reply", "who", command=("echo", home.name))
+        for where in ((), ("--join", self.public[1].address_for(self.homes[4].machine))):
+            replies = self.done(self.homes[4].run("req", "who", "", "--replies", "all", "-W", "40s", *where))
+            self.assertEqual(sorted(replies.text.split()), ["home1", "home2"])
+
     def topology_tools(self):
         homes = {home.id for home in self.homes}
 
@@ -93,7 +108,7 @@ class BehindNats(topology.NetworkTest):
 
     def test_every_contract_and_target(self):
         for case in (self.reliable, self.unreliable, self.disk, self.ordered, self.filtered, self.to_one, self.to_any,
-                     self.topology_tools):
+                     self.groups_and_requests, self.topology_tools):
             with self.subTest(case.__name__):
                 case()
 

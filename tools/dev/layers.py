@@ -19,7 +19,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 GRAPH = os.path.join(ROOT, "tools/dev/layers.txt")
 SUFFIXES = (".hpp", ".cpp")
 
-OVERLAY = ["base", "wire", "effects", "link", "relay", "membership", "interest", "roster", "stream", "multicast", "replica", "past", "sequencer", "order", "core", "queue"]
+OVERLAY = ["base", "wire", "effects", "link", "relay", "membership", "interest", "roster", "stream", "multicast", "replica", "past", "sequencer", "order", "core", "queue", "request"]
 CORE = ["overlay/" + room for room in OVERLAY] + ["overlay/peer_core"]
 ROOMS = {
     "include": [],
@@ -38,8 +38,9 @@ ROOMS = {
     "overlay/sequencer": ["overlay/stream"],
     "overlay/order": ["overlay/stream"],
     "overlay/queue": ["overlay/peer_core"],
-    "overlay/core": CORE[:-3],
-    "overlay/peer_core": CORE[:-2],
+    "overlay/request": ["overlay/peer_core"],
+    "overlay/core": CORE[:-4],
+    "overlay/peer_core": CORE[:-3],
     "node/store": ["overlay/link", "overlay/stream"],
     "node/host": ["include", "node/store", "node/util"] + CORE,
     "node/util": ["include"],
@@ -54,7 +55,7 @@ STRICT = {"node"}
 # "." stands for the files directly in the room's folder.
 FOLDERS = {
     "overlay/multicast": ["base", "tree", "repair", "selective", "."],
-    "node/host": ["base", "delivery", "publish", "config", "net", "storage", "topics", "queues", "inspect", ".", "api"],
+    "node/host": ["base", "delivery", "publish", "config", "net", "storage", "topics", "queues", "requests", "inspect", ".", "api"],
     "node": ["format", "config", "server", "cli", "commands", "."],
     "tools/sim": ["engine", "oracles", "metrics", "baselines", "world", "runner", "campaign", "mutation", "."],
 }

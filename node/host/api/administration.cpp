@@ -5,6 +5,7 @@
 
 #include "node/host/api/lookup.hpp"
 #include "node/host/api/peer_impl.hpp"
+#include "node/host/api/system_topics.hpp"
 #include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/wire/contract.hpp"
@@ -135,7 +136,7 @@ Result<Contract> update_topic(Peer& peer, std::string_view topic, const Contract
   if (!updated) return peer_closed();
   if (!*updated && updated->error() == Errc::no_such) return unknown_topic(topic);
   if (!*updated) {  // the topic is implicit
-    if (const auto declared = peer.topic(topic, contract); !declared) return declared.error();
+    if (const auto declared = open_any_topic(peer, topic, contract); !declared) return declared.error();
   }
   if (const auto stored = await_catalog(impl); !stored) return stored.error();
   return contract;

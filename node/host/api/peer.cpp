@@ -5,6 +5,7 @@
 #include "node/host/api/lookup.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/queue_opening.hpp"
+#include "node/host/api/system_topics.hpp"
 #include "node/host/api/validation.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/base/process.hpp"
@@ -84,6 +85,7 @@ Result<void> check_options(Options options) {
 Result<void> check_declaration(const std::string& name, const Contract& contract) {
   if ((!is_topic_name(name) && !is_prefix_name(name)) || from_wire_name(to_wire_name(name)) != name)
     return open_error(Errc::bad_name, name);
+  if (const auto allowed = check_not_reserved(name); !allowed) return allowed.error();
   if (!wire::is_contract(contract))
     return Error{Errc::too_large,
                  "the contract of " + name +
@@ -183,16 +185,23 @@ Result<void> Peer::set_attribute(const Attribute& attribute) {
 }
 
 Result<Topic> Peer::topic(std::string_view name, std::optional<Contract> contract, Duration within) {
+  if (const auto allowed = check_not_reserved(name); !allowed) return allowed.error();
+  return open_any_topic(*this, name, std::move(contract), within);
+}
+
+Result<Topic> open_any_topic(Peer& peer, std::string_view name, std::optional<Contract> contract,
+                             Duration within) {
+  PeerImpl& impl = PeerAccess::impl(peer);
   if (!is_topic_name(name) && !is_prefix_name(name)) return open_error(Errc::bad_name, std::string{name});
-  if (const auto distinct = check_no_lookalike(*this, name); !distinct) return distinct.error();
+  if (const auto distinct = check_no_lookalike(peer, name); !distinct) return distinct.error();
   auto request = std::make_shared<TopicRequest>();
   request->name = std::string{name};
   request->contract = std::move(contract);
   request->within = within;
-  auto handle = request_topic(*impl_, request);
+  auto handle = request_topic(impl, request);
   if (!handle) return handle.error();
   if (request->contract)
-    if (const auto stored = await_catalog(*impl_); !stored && request->declared) return stored.error();
+    if (const auto stored = await_catalog(impl); !stored && request->declared) return stored.error();
   return TopicAccess::make(std::move(*handle));
 }
 
@@ -275,7 +284,8 @@ Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions 
   owner.resumed = [on_loop] {
     on_loop([](Host& host, const SubscriptionState* s) { host.topics().schedule(s); });
   };
-  owner.cancelled = [on_loop] {
+  owner.cancelled = [on_loop, audit = hold_audit_topic(*this, pattern)] {
+    if (audit) audit->cancel();
     on_loop([](Host& host, const SubscriptionState* s) { host.topics().unsubscribe(host.now(), s); });
   };
   owner.save = [common = impl_->common, weak](Duration within, bool forget) -> Result<void> {

@@ -172,6 +172,10 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
     return Error{seq.error(), handle->name + " is closed for publishing"};
   }
 
+  if (wire::Target chosen; options.to.kind() == Target::Kind::any &&
+                           wire::parse_target(wire::target_of(event), chosen) && chosen.count() > 0)
+    handle->receipts->note_recipient(*seq, chosen.key(0));
+
   ReceiptLevel level = options.receipt;
   if (level == ReceiptLevel::by_contract)
     level = total                                                       ? ReceiptLevel::ordered
@@ -193,6 +197,11 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
     }
   }
   return publication;
+}
+
+Result<Publication> audited(const std::shared_ptr<TopicHandle>& handle, Result<Publication> result) {
+  if (!result && handle) handle->peer->refusals.add(handle->name, result.error());
+  return result;
 }
 
 }  // namespace
@@ -227,11 +236,11 @@ Result<Publication> TopicAccess::publish(const Topic& topic, Bytes payload, cons
 }
 
 Result<Publication> Topic::publish(Bytes payload, const PublishOptions& options) {
-  return boato::publish(current(handle_), payload, options, true);
+  return audited(handle_, boato::publish(current(handle_), payload, options, true));
 }
 
 Result<Publication> Topic::try_publish(Bytes payload, const PublishOptions& options) {
-  return boato::publish(current(handle_), payload, options, false);
+  return audited(handle_, boato::publish(current(handle_), payload, options, false));
 }
 
 const std::string& Topic::name() const {

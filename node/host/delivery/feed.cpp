@@ -8,6 +8,12 @@ namespace boato {
 void Feed::deliver(TopicTag topic_tag, Order order, SharedBatch* batch, std::uint32_t index,
                    std::uint32_t count) {
   received = true;
+  if (last_value_gate.in_use()) {
+    const std::uint32_t dropped = last_value_gate.dropped(*batch, index, count);
+    if (dropped == count) return;
+    index += dropped;
+    count -= dropped;
+  }
   // In other orders replicas know these events by themselves.
   if (batch->number > 0 && !past_over_ && subscription_->options().from.kind() == Start::Kind::last)
     return newest_.add(batch, index, count);  // each of them is looked at when it is handed out

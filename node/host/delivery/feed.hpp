@@ -9,6 +9,7 @@
 #include "node/host/base/drop_table.hpp"
 #include "node/host/delivery/event_filter.hpp"
 #include "node/host/delivery/foresight.hpp"
+#include "node/host/delivery/last_value_gate.hpp"
 #include "node/host/delivery/newest.hpp"
 #include "node/host/delivery/shared_batch.hpp"
 #include "node/host/delivery/subscription_state.hpp"
@@ -81,6 +82,7 @@ class Feed {
   // A reader of its own in the core, if the subscription begins in the past: nothing else is for it.
   ReaderId reader{};
   bool held_up = false;  // its reader waits for room
+  LastValueGate last_value_gate;
 
   // Reads a total order from its beginning: only numbers tell what that is, and they give weaker orders too.
   bool by_number = false;

@@ -74,6 +74,7 @@ std::optional<Result<Receipt>> ReceiptBook::answer(Seq seq, std::uint32_t copies
   Receipt receipt;
   receipt.id = {self_, incarnation_.raw(), seq.raw()};
   receipt.duplicate = resent_.holds(seq);
+  if (const auto at = recipients_.find(seq); at != recipients_.end()) receipt.taken_by = at->second;
   const auto place = places_.find(seq);
   const auto pending = [&]() -> std::optional<Result<Receipt>> {
     if (stopped_ && seq <= stopped_->first) return Result<Receipt>{stopped_->second};
@@ -132,10 +133,20 @@ void ReceiptBook::note_taken(const TakenNotice& taken) {
   }
 }
 
-void ReceiptBook::follow(Seq seq, Seq again) {
+void ReceiptBook::follow(Seq seq, Seq again, const PeerId& recipient) {
   std::lock_guard lock{mutex_};
   again_.emplace(again, seq);
   resent_.add(seq, seq);
+  while (again_.contains(seq)) seq = again_.at(seq);
+  recipients_[seq] = recipient;
+}
+
+// A retry may have come first.
+void ReceiptBook::note_recipient(Seq seq, const PeerId& recipient) {
+  constexpr std::size_t recipients_max = 65536;
+  std::lock_guard lock{mutex_};
+  recipients_.emplace(seq, recipient);
+  if (recipients_.size() > recipients_max) recipients_.erase(recipients_.begin());
 }
 
 void ReceiptBook::on_resent(Seq last) {

@@ -68,12 +68,14 @@ class ReceiptBook {
   void on_resent(Seq last);
   // Too few replicas are reachable: who waits is told so. Nothing: enough are again.
   // The event `again` is `seq` once more: its receipt counts for both.
-  void follow(Seq seq, Seq again);
+  void follow(Seq seq, Seq again, const PeerId& recipient);
   void set_minority(std::optional<Error> why);
   // Events up to `last` that have no receipt get this error. They may still be delivered.
   void stop_waiting(Seq last, Error why);
   void close(const std::string& reason = "the peer was closed");
 
+  // Any thread. Target::any has chosen this member for the event.
+  void note_recipient(Seq seq, const PeerId& recipient);
   // Any thread. Why events would get no place at this moment; nothing: they would.
   [[nodiscard]] std::optional<Error> minority() const;
   // Any thread. `copies` is 1 to copies_max, or a level above. Errors: timeout, closed, no_quorum (the event
@@ -103,6 +105,7 @@ class ReceiptBook {
   PlaceBook places_;
   std::multimap<std::uint64_t, Pending> callbacks_;  // by seq
   std::map<Seq, Seq> again_;                         // the event that each repeats
+  std::map<Seq, PeerId> recipients_;                 // of the newest events with Target::any
   std::optional<Error> minority_;
   std::optional<Error> closed_;
   std::optional<std::pair<Seq, Error>> stopped_;  // see stop_waiting

@@ -12,11 +12,15 @@ namespace boato {
 
 // Whether a member may take events of a topic. `one_of`: the topic, if its domain has others, whose members
 // are the same; empty: all members are its own.
-[[nodiscard]] inline bool may_receive(const MemberRecord& member, std::string_view one_of) {
-  if (!member.subscribes()) return false;
-  if (one_of.empty() || one_of.ends_with('#') || member.interest_text() == interest_everything) return true;
-  const auto interest = Predicate::parse(member.interest_text());
+[[nodiscard]] inline bool may_receive(std::string_view interest_text, std::string_view one_of) {
+  if (interest_text == interest_nothing) return false;
+  if (one_of.empty() || one_of.ends_with('#') || interest_text == interest_everything) return true;
+  const auto interest = Predicate::parse(interest_text);
   return !interest || reaches(*interest, one_of);
+}
+
+[[nodiscard]] inline bool may_receive(const MemberRecord& member, std::string_view one_of) {
+  return may_receive(member.interest_text(), one_of);
 }
 
 // Others than this peer.

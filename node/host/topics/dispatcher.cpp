@@ -2,6 +2,7 @@
 #include "node/host/topics/dispatcher.hpp"
 
 #include "node/host/topics/topic_errors.hpp"
+#include "overlay/base/system_topics.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/order/strength.hpp"
 #include "overlay/peer_core.hpp"
@@ -72,14 +73,12 @@ void Dispatcher::on_topic_change(const Route& route, const TopicNotice& notice) 
   if (notice.kind == TopicNotice::Kind::lagging) {
     status.kind = Status::Kind::lagging;
     status.behind = notice.number;
-  } else if (restarts) {
+  } else {
     status.kind = Status::Kind::topic_refused;
     status.detail = notice.text;
     status.peer = notice.peer;
-  } else {
-    const bool joined = notice.kind == TopicNotice::Kind::member_joined;
-    status.kind = joined ? Status::Kind::member_joined : Status::Kind::member_left;
-    status.peer = notice.peer;
+    if (notice.kind == TopicNotice::Kind::moved)
+      route.members.reset();  // the next `ready` reads the new roster
   }
   for (const auto& subscriber : route.subscribers) {
     const auto* wait = subscriptions_.find_ready_wait(*subscriber.feed, route.tag);
@@ -88,6 +87,33 @@ void Dispatcher::on_topic_change(const Route& route, const TopicNotice& notice) 
     if (subscriber.provisional || (unready && !(restarts && subscriber.feed->received))) continue;
     notify(*subscriber.feed, status);
     if (restarts && !wait) subscriptions_.repeat_ready_wait(*subscriber.feed, route.tag);
+  }
+}
+
+void Dispatcher::watch_members(const Route& route) {
+  const TopicRecord* record = core_.directory().find(route.tag);
+  const Roster* roster = core_.roster(route.tag);
+  if (!route.members && roster && record && !hides_members(record->name, record->contract))
+    route.members.emplace(*roster);
+}
+
+void Dispatcher::on_member_change(const Route& route, const PeerId& peer) {
+  const Roster* roster = core_.roster(route.tag);
+  if (!route.members || !roster) return;
+  const MemberEvents::Change change = route.members->update(*roster, peer);
+  if (change.before == change.after) return;
+  for (const auto& subscriber : route.subscribers) {
+    Feed& feed = *subscriber.feed;
+    const std::string& pattern = feed.subscription().pattern();
+    const bool one_of_domain = subscriber.domain_filter && !has_wildcard(pattern);
+    const auto kind = change.status_for(one_of_domain ? std::string_view{pattern} : "");
+    const auto* wait = subscriptions_.find_ready_wait(feed, route.tag);
+    if (!kind || subscriber.provisional || (wait && !wait->repeated)) continue;
+    Status status;
+    status.kind = *kind;
+    status.topic = *route.name;
+    status.peer = peer;
+    notify(feed, std::move(status));
   }
 }
 
@@ -137,7 +163,10 @@ void Dispatcher::notify_ready() {
   for (const auto& wait : subscriptions_.take_ready()) {
     Status status;
     status.kind = Status::Kind::ready;
-    if (const Route* route = subscriptions_.find_route(wait.tag)) status.topic = *route->name;
+    if (const Route* route = subscriptions_.find_route(wait.tag)) {
+      status.topic = *route->name;
+      watch_members(*route);
+    }
     notify(*wait.feed, std::move(status));
   }
 }

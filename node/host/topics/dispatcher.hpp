@@ -22,9 +22,14 @@ class Dispatcher {
   // --- Output of the core
   void on_delivery(const Delivery& delivery);
   void on_gap(const GapNotice& notice);
-  // Handles the notices `lagging`, `member_joined`, `member_left`, `renumbered` and `moved`. Before its first
+  // Handles the notices `lagging`, `renumbered` and `moved`. Before its first
   // `ready`, a feed receives only the last two, and only if it already has events.
   void on_topic_change(const Route& route, const TopicNotice& notice);
+  // Handles the notices `member_joined` and `member_left`.
+  void on_member_change(const Route& route, const PeerId& peer);
+  // Call it when a subscriber of the route gets `ready`. Membership events start from the roster of that
+  // moment.
+  void watch_members(const Route& route);
   // A pattern matched a topic that does not provide the requested order. Notifies each such feed once.
   void on_order_mismatch(const TopicNotice& notice);
 
@@ -49,10 +54,11 @@ class Dispatcher {
   // Sends `closed` to all subscriptions and closes them.
   void close();
 
- private:
   // Wraps a batch for the application and marks the events that must not be delivered. The caller owns one
   // reference.
   SharedBatch* share_batch(const EventRef& bytes, const Route& route, std::uint8_t hops);
+
+ private:
   void mark_deleted_topics(SharedBatch& batch) const;
 
   PeerCommon& common_;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/topics/handle_table.hpp"
 
+#include "overlay/base/system_topics.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/peer_core.hpp"
 
@@ -186,7 +187,8 @@ std::uint64_t HandleTable::queued_events() const {
 std::uint64_t HandleTable::unacknowledged_events() const {
   std::uint64_t events = 0;
   for (const auto& [tag, entry] : entries_)
-    if (entry.handle->contract().reliability != Reliability::unreliable) events += core_.untaken_events(tag);
+    if (entry.handle->contract().reliability != Reliability::unreliable && entry.handle->name != audit_topic)
+      events += core_.untaken_events(tag);
   return events;
 }
 

@@ -18,7 +18,9 @@ LocalTopics::LocalTopics(PeerCommon& common, PeerCore& core, HostLog& log, DropT
       dispatcher_{common, core, subscriptions_},
       history_{core, subscriptions_, dispatcher_},
       prefixes_{core, handles_, subscriptions_},
-      opener_{core, handles_, subscriptions_, dispatcher_, history_, prefixes_},
+      last_values_{common, core, subscriptions_, dispatcher_},
+      opener_{core, handles_, subscriptions_, dispatcher_, history_, prefixes_, last_values_},
+      audit_{common, core, opener_},
       member_waiter_{common.id, core} {}
 
 Result<void> LocalTopics::subscribe(Time now, const std::shared_ptr<SubscriptionState>& subscription,
@@ -46,6 +48,7 @@ void LocalTopics::unsubscribe(Time now, const SubscriptionState* subscription) {
   Feed* feed = subscriptions_.find_feed(subscription);
   if (!feed) return;
   opener_.forget(*feed);
+  last_values_.forget(*feed);
   dispatcher_.forget(*feed);
   history_.close_reader(now, *feed);
   prefixes_.leave_shadowed(now, *feed);
@@ -127,9 +130,11 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
       if (route) log_conflict(now, *route, notice);
       [[fallthrough]];
     case Kind::lagging:
+      if (route) dispatcher_.on_topic_change(*route, notice);
+      break;
     case Kind::member_joined:
     case Kind::member_left:
-      if (route) dispatcher_.on_topic_change(*route, notice);
+      if (route) dispatcher_.on_member_change(*route, notice.peer);
       break;
     case Kind::no_quorum:
     case Kind::quorum_back:
@@ -168,7 +173,9 @@ bool LocalTopics::process_pending(Time now) {
   subscriptions_.flush_interests(now);
   dispatcher_.notify_ready();
   member_waiter_.process_pending(now);
-  return readers_ran || released || opener_ran || interests_changed;
+  const bool last_values_ran = last_values_.process_pending(now);
+  const bool audit_ran = audit_.process_pending(now);
+  return last_values_ran || audit_ran || readers_ran || released || opener_ran || interests_changed;
 }
 
 void LocalTopics::close() {

@@ -8,10 +8,13 @@
 //   Dispatcher         delivers events, gaps and statuses to feeds
 //   HistoryFeeds       history readers and durable cursors
 //   PrefixMover        moves handles and feeds to a new prefix topic
+//   LastValueFeeds     the last values of unreliable topics
 //   TopicOpener        opens and reopens topics in the core
+//   AuditPublisher     publishes refusals in the audit topic
 //   MemberWaiter       waits until a topic has enough subscribers
 #pragma once
 
+#include "node/host/topics/audit_publisher.hpp"
 #include "node/host/topics/dispatcher.hpp"
 #include "node/host/topics/handle_table.hpp"
 #include "node/host/topics/history_feeds.hpp"
@@ -58,6 +61,10 @@ class LocalTopics {
   void on_acknowledged(const TakenNotice& notice) { pump_.on_acknowledged(notice); }
   void on_ordered(const OrderedNotice& notice) { pump_.on_ordered(notice); }
   void on_notice(Time now, const TopicNotice& notice);
+  // False: the message is not for this class, or is malformed.
+  bool on_direct(const DirectMessage& message) {
+    return message.service == wire::Service::last_values && last_values_.on_message(message);
+  }
 
   // --- Steps of a loop iteration, in order
   // Opens topics and answers requests that have become due. Returns true if the core may have new effects.
@@ -92,7 +99,9 @@ class LocalTopics {
   Dispatcher dispatcher_;
   HistoryFeeds history_;
   PrefixMover prefixes_;
+  LastValueFeeds last_values_;
   TopicOpener opener_;
+  AuditPublisher audit_;
   MemberWaiter member_waiter_;
 };
 

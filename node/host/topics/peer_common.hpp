@@ -11,6 +11,7 @@
 #include "node/host/delivery/shared_batch.hpp"
 #include "node/host/publish/outbox.hpp"
 #include "node/host/publish/receipts.hpp"
+#include "node/host/publish/refusal_log.hpp"
 
 #include <atomic>
 #include <forward_list>
@@ -22,7 +23,7 @@ namespace boato {
 
 class Host;
 
-struct PeerCommon {
+struct PeerCommon : std::enable_shared_from_this<PeerCommon> {
   PeerId id;
   Incarnation incarnation;
   std::string name;
@@ -31,10 +32,12 @@ struct PeerCommon {
   std::size_t cache_bytes_max = SIZE_MAX;
   std::size_t subscriptions_max = SIZE_MAX;
   Inbox inbox;
+  RefusalLog refusals{inbox};
   std::shared_ptr<OutboxHub> outboxes;
   std::shared_ptr<DeliveryThread> delivery;
   std::shared_ptr<BatchHome> home = std::make_shared<BatchHome>();
   std::atomic<std::uint64_t> refused_full{0};  // would_block answers
+  std::atomic<std::uint64_t> last_request{0};  // numbers requests and responders
   Host* host = nullptr;                        // for tasks on the loop thread only
 };
 

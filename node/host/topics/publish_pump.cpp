@@ -111,7 +111,7 @@ bool PublishPump::retry(const TopicHandle& handle, Seq seq) {
   event.ext = Bytes{ext_buffer}.first(*size);
 
   common_.outboxes->take_room(wire::BatchBuilder::event_bytes(event));
-  handle.receipts->follow(seq, handle.outbox->add_again(event));
+  handle.receipts->follow(seq, handle.outbox->add_again(event), candidates.front());
   return true;
 }
 
@@ -120,7 +120,12 @@ void PublishPump::on_acknowledged(const TakenNotice& notice) {
 }
 
 void PublishPump::on_ordered(const OrderedNotice& notice) {
-  if (const TopicHandle* handle = handles_.find(notice.topic)) handle->receipts->on_ordered(notice);
+  const TopicHandle* handle = handles_.find(notice.topic);
+  if (!handle) return;
+  handle->receipts->on_ordered(notice);
+  if (notice.refused)
+    common_.refusals.add(handle->name, Error{Errc::expect_failed, "the topic is at sequence number " +
+                                                                      std::to_string(notice.number - 1)});
 }
 
 void PublishPump::on_no_room(const TopicNotice& notice) {

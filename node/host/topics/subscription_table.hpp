@@ -7,6 +7,7 @@
 
 #include "node/host/delivery/feed.hpp"
 #include "node/host/topics/handle_table.hpp"
+#include "node/host/topics/member_events.hpp"
 
 #include <cstdint>
 #include <list>
@@ -42,6 +43,7 @@ class SubscriptionTable {
     std::vector<Subscriber> subscribers;
     bool interest_changed = false;
     bool takes_all = false;  // the combined filter is TRUE, so another subscriber cannot widen it
+    mutable std::optional<MemberEvents> members{};  // from the first `ready` on, unless they are hidden
   };
   // A feed that is due to receive the status `ready` for a topic.
   struct ReadyWait {

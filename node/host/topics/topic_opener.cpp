@@ -3,6 +3,7 @@
 
 #include "node/host/topics/topic_errors.hpp"
 #include "node/util/units.hpp"
+#include "overlay/base/system_topics.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/interest/topic_interest.hpp"
 #include "overlay/order/strength.hpp"
@@ -26,6 +27,11 @@ bool replays_by_sequence_number(const Contract& contract, const SubscriptionStat
 // The peer knows no node that could be a replica, or does not know the topic's domain. It may discover
 // either soon.
 bool is_transient_open_error(Errc code) { return code == Errc::no_quorum || code == Errc::no_such; }
+
+Error no_group_error(const std::string& topic) {
+  return {Errc::no_such,
+          "there is no group " + topic.substr(group_topics.size()) + ": 'boato group create' makes one"};
+}
 
 Error optimistic_order_error(const std::string& name, const TopicRecord* carrier) {
   const std::string cause = carrier ? " has order " + std::string{to_string(carrier->contract.order)}
@@ -59,13 +65,18 @@ void TopicOpener::forget(const Feed& feed) {
 }
 
 void TopicOpener::on_topic_closed(Time now, const Route& route, const std::string& reason) {
-  dispatcher_.notify_all(route, Status::Kind::topic_refused, reason);
+  const bool destroyed_group = is_group_topic(*route.name) && !core_.directory().find(route.tag);
+  if (!destroyed_group) dispatcher_.notify_all(route, Status::Kind::topic_refused, reason);
   for (const auto& subscriber : route.subscribers) {
     Feed& feed = *subscriber.feed;
     if (feed.shadowed == route.tag) feed.shadowed = {};
     if (!feed.wildcard() && feed.topic != route.tag) continue;
     feed.reader = {};  // The core closed the reader together with the topic.
-    if (!feed.wildcard() && std::exchange(feed.opened, false)) open_for_feed(now, feed);
+    if (feed.wildcard() || !std::exchange(feed.opened, false)) continue;
+    if (destroyed_group)
+      close_group_feed(feed);
+    else
+      open_for_feed(now, feed);
   }
   subscriptions_.remove_route(route.tag);
 }
@@ -117,6 +128,11 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
   TopicRequest& request = *pending.request;
   if (!pending.tag) {
     if (awaits_discovery(now, pending, core_.domains().carrier(pending.name))) return false;
+    if (!request.contract && !request.removes && is_missing_group(pending)) {
+      if (awaits_group(now, pending)) return false;
+      request.answer.give(no_group_error(pending.name));
+      return true;
+    }
     if (request.find_only) {
       if (core_.domains().carrier(pending.name))
         request.answer.give(std::shared_ptr<TopicHandle>{});
@@ -183,6 +199,11 @@ bool TopicOpener::advance_feed(Time now, PendingOpen& pending) {
   Feed& feed = *pending.feed;
   const TopicRecord* carrier = core_.domains().carrier(pending.name);
   if (awaits_discovery(now, pending, carrier)) return false;
+  if (is_missing_group(pending)) {
+    if (awaits_group(now, pending)) return false;
+    reject_feed(feed, no_group_error(pending.name));
+    return true;
+  }
   if (feed.optimistic() && !(carrier && carrier->contract.order == Order::total)) {
     reject_feed(feed, optimistic_order_error(pending.name, carrier));
     return true;
@@ -246,6 +267,26 @@ bool TopicOpener::may_have_other_carrier(const PendingOpen& pending, const Topic
   return !subscriptions_.find_route(carrier.tag);
 }
 
+bool TopicOpener::is_missing_group(const PendingOpen& pending) const {
+  if (!is_group_topic(pending.name)) return false;
+  const TopicRecord* record = core_.directory().find(pending.name);
+  return !record || record->implicit;
+}
+
+// The record of a new group may still be on its way. A destroyed group is reported at once.
+bool TopicOpener::awaits_group(Time now, const PendingOpen& pending) const {
+  return now < pending.queued_at + std::chrono::seconds{1} && core_.directory().lives(pending.name).empty();
+}
+
+void TopicOpener::close_group_feed(Feed& feed) {
+  Status status;
+  status.kind = Status::Kind::closed;
+  status.detail = "the group " + feed.subscription().pattern().substr(group_topics.size()) + " was destroyed";
+  const Error error{Errc::closed, status.detail};
+  dispatcher_.notify(feed, std::move(status));
+  if (feed.subscription().polled()) reject_feed(feed, error);
+}
+
 // Idle topics are released within a few seconds when the peer is full.
 bool TopicOpener::awaits_room(Time now, const PendingOpen& pending, Errc code) const {
   constexpr Duration room_within = std::chrono::seconds{6};
@@ -286,7 +327,7 @@ void TopicOpener::attach_feed(Time now, Feed& feed, TopicTag tag) {
   feed.topic = tag;
   feed.named = record ? record->tag : tag;
   subscriptions_.attach(tag, feed);
-  if (!feed.subscription().reads_past() || feed.by_number) return;
+  if (!feed.subscription().reads_past() || feed.by_number || last_values_.start(feed)) return;
   if (const auto opened = history_.open_reader(now, route, feed); !opened) {
     Status status;
     status.kind = Status::Kind::topic_refused;

@@ -9,6 +9,7 @@
 
 #include "node/host/base/answer.hpp"
 #include "node/host/topics/history_feeds.hpp"
+#include "node/host/topics/last_value_feeds.hpp"
 #include "node/host/topics/prefix_mover.hpp"
 
 #include <memory>
@@ -37,13 +38,14 @@ class TopicOpener {
   using Route = SubscriptionTable::Route;
 
   TopicOpener(PeerCore& core, HandleTable& handles, SubscriptionTable& subscriptions, Dispatcher& dispatcher,
-              HistoryFeeds& history, PrefixMover& prefixes)
+              HistoryFeeds& history, PrefixMover& prefixes, LastValueFeeds& last_values)
       : core_{core},
         handles_{handles},
         subscriptions_{subscriptions},
         dispatcher_{dispatcher},
         history_{history},
-        prefixes_{prefixes} {}
+        prefixes_{prefixes},
+        last_values_{last_values} {}
 
   // These two functions queue the work. process_pending() does it.
   void open_for_publishing(Time now, std::shared_ptr<TopicRequest> request, std::shared_ptr<PeerCommon> peer);
@@ -92,6 +94,10 @@ class TopicOpener {
   [[nodiscard]] bool may_have_other_carrier(const PendingOpen& pending, const TopicRecord& carrier) const;
   [[nodiscard]] Error request_error(Errc code, const TopicRequest& request) const;
   [[nodiscard]] bool awaits_room(Time now, const PendingOpen& pending, Errc code) const;
+  // Only a declaration creates the topic of a group.
+  [[nodiscard]] bool is_missing_group(const PendingOpen& pending) const;
+  [[nodiscard]] bool awaits_group(Time now, const PendingOpen& pending) const;
+  void close_group_feed(Feed& feed);
   void reroute(Time now);
   const Route& ensure_route(TopicTag tag, const std::string& name);
   void attach_feed(Time now, Feed& feed, TopicTag tag);
@@ -106,6 +112,7 @@ class TopicOpener {
   Dispatcher& dispatcher_;
   HistoryFeeds& history_;
   PrefixMover& prefixes_;
+  LastValueFeeds& last_values_;
   bool rerouted_ = false;
   bool compared_once_ = false;
   std::vector<PendingOpen> pending_;

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+// Access to the topics of boato's own services. Any thread but the loop's.
+#pragma once
+
+#include <boato/peer.hpp>
+
+#include <memory>
+#include <optional>
+#include <string_view>
+
+namespace boato {
+
+// Refuses the topics that only queues, request/reply and the audit trail publish to. Errors: not_allowed.
+[[nodiscard]] Result<void> check_not_reserved(std::string_view topic);
+
+// Peer::topic without check_not_reserved, for administration.
+[[nodiscard]] Result<Topic> open_any_topic(Peer& peer, std::string_view name,
+                                           std::optional<Contract> contract = {},
+                                           Duration within = std::chrono::seconds{5});
+
+// Refuses a group with hidden members. Errors: not_allowed.
+[[nodiscard]] Result<void> check_members_visible(const Topic& topic);
+
+// Adds a publish to the audit trail that was refused before it reached Topic::publish. It never waits.
+void audit_refusal(Peer& peer, std::string_view topic, const Error& error);
+
+// Peers publish refusals only while the audit topic exists, and a pattern creates no topic. If the pattern
+// matches the audit topic, the result keeps that topic open. Otherwise it is null.
+[[nodiscard]] std::shared_ptr<Subscription> hold_audit_topic(Peer& peer, std::string_view pattern);
+
+}  // namespace boato

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+// What is behind the Subscription of a responder. It runs the handler on the delivery thread, one request at
+// a time. Any thread.
+#pragma once
+
+#include <boato/request.hpp>
+
+#include "node/host/delivery/delivery_thread.hpp"
+#include "node/host/delivery/item_source.hpp"
+
+#include <condition_variable>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <thread>
+
+namespace boato {
+
+class ResponderState final : public ItemSource, public std::enable_shared_from_this<ResponderState> {
+ public:
+  using Handler = std::function<void(Request)>;
+
+  ResponderState(std::shared_ptr<DeliveryThread> delivery, Handler handler, std::function<void()> cancelled)
+      : delivery_{std::move(delivery)}, handler_{std::move(handler)}, on_cancel_{std::move(cancelled)} {}
+
+  void offer(Request request);
+  void pause() override;
+  void resume() override;
+  // Declines the requests that the handler has not got.
+  void cancel() override;
+
+ private:
+  void schedule(std::unique_lock<std::mutex>& lock);
+  void run();
+
+  const std::shared_ptr<DeliveryThread> delivery_;
+  const Handler handler_;
+  const std::function<void()> on_cancel_;
+  std::mutex mutex_;
+  std::condition_variable idle_;
+  std::deque<Request> queue_;  // guarded by mutex_, as all below
+  std::thread::id running_{};
+  bool scheduled_ = false, paused_ = false, cancelled_ = false;
+};
+
+}  // namespace boato

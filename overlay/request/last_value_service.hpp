@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+// Last values of unreliable topics. Every member keeps the newest event of each key that it has published
+// or received. A late subscriber collects them from the other members.
+#pragma once
+
+#include "overlay/request/direct_outbox.hpp"
+#include "overlay/request/last_value_store.hpp"
+#include "overlay/wire/request_messages.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+namespace boato {
+
+class LastValueService {
+ public:
+  explicit LastValueService(PeerCore& core) : core_{core}, outbox_{core} {}
+
+  // The topic must be ready. Returns the number of the query.
+  std::uint64_t collect(Time now, TopicTag topic);
+  // Whether every member has answered, is unreachable, or has had enough time.
+  [[nodiscard]] bool collected(std::uint64_t query) const { return !queries_.contains(query); }
+  [[nodiscard]] std::vector<LastValueStore::Values> values(TopicTag topic);
+
+  // For the service `last_values`. False: the message is malformed or of an unknown kind.
+  bool on_message(const DirectMessage& message);
+  // Call it in every loop iteration, and at least ten times a second. True: the core may have effects.
+  bool step(Time now);
+
+ private:
+  struct Query {
+    TopicTag topic;
+    Time until{};
+    std::map<PeerId, std::optional<LinkedPeer>> awaited{};  // empty until the member is linked and asked
+  };
+
+  // Moves new events from the event cache to the store. Publishing and receiving thus do no extra work.
+  void harvest();
+  void on_value(const PeerId& from, std::uint64_t query, Bytes batch);
+  void advance(std::uint64_t number, Query& query);
+
+  PeerCore& core_;
+  DirectOutbox outbox_;
+  LastValueStore store_;
+  std::map<std::uint64_t, Query> queries_;
+  std::uint64_t last_query_ = 0;
+  CacheId harvested_;
+  Time harvest_at_{}, sweep_at_{};
+  bool answering_ = false;
+};
+
+}  // namespace boato
