@@ -98,6 +98,7 @@ set(topo_program_sources
 set(order_sources
   order/history.cpp
   order/judges.cpp
+  order/pairs.cpp
 )
 
 # Embedding examples: examples/<name>.cpp becomes bin/example-<name>.
@@ -186,6 +187,15 @@ endif()
 if(bench_nats_FOUND)
   target_compile_definitions(bench-peers PRIVATE BENCH_NATS)
   target_link_libraries(bench-peers PRIVATE PkgConfig::bench_nats)
+endif()
+# boato-bench-request: one side of a request's round trip, for tools/bench/request_compare.
+if(TARGET boato_host)
+  add_executable(boato-bench-request bench/request_bench.cpp)
+  target_link_libraries(boato-bench-request PRIVATE boato::host boato_warnings)
+  if(bench_nats_FOUND)
+    target_compile_definitions(boato-bench-request PRIVATE BENCH_NATS)
+    target_link_libraries(boato-bench-request PRIVATE PkgConfig::bench_nats)
+  endif()
 endif()
 pkg_check_modules(bench_cpg IMPORTED_TARGET libcpg)
 add_executable(bench-order-peers bench/ordered_peers.cpp bench/ordered.cpp bench/harness.cpp)

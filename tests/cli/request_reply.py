@@ -110,7 +110,8 @@ class RequestReply(lab.LabTest):
         self.assertEqual((once.wait(), once.objects("request")[0]["key"]), (0, "k"))
 
     def test_words_stay_words(self):
-        self.reply(B, "say/+", "sh", "-c", 'printf "%s|" "$REQUEST_TOPIC" "$(cat)" "$@"', "sh", "--json", "", "[a,b]", "--", "++")
+        script = 'printf "%s|" "$REQUEST_TOPIC" "$(cat)" "$@"'
+        self.reply(B, "say/+", "sh", "-c", script, "sh", "--json", "", "[a,b]", "--", "++")
         reply, = self.req(A, "say/it", "[1,2]", "--json").objects()
         self.assertEqual((reply["payload"], reply["publisher"]), ("say/it|[1,2]|--json||[a,b]|--|++|", self.b.id))
         for args, word in ((("reply", "+/x", "cat"), "first level"), (("reply", "x", "no-such-program"), "PATH"),

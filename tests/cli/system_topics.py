@@ -13,6 +13,7 @@ import lab
 from control import Control
 
 A, B, C = (("--set", f"node.name={name}") for name in "abc")
+UNRELIABLE = "--reliability", "unreliable", "--order", "none"
 CONVERTER = """
 import json, sys
 name, value = sys.stdin.read().split("=")
@@ -151,7 +152,7 @@ class LastValues(lab.LabTest):
                                        join=proxies[0].address if nodes else None))
             proxy.start(nodes[-1].address)
             self.addCleanup(proxy.close)
-        self.assertEqual(self.lab.run("topic", "create", "temp", "--reliability", "unreliable", "--order", "none", *A).code, 0)
+        self.assertEqual(self.lab.run("topic", "create", "temp", *UNRELIABLE, *A).code, 0)
         display = self.lab.sub("display", "temp", *C)
         for value in ("1", "2"):
             self.assertGreater(sum(proxy.reset() for proxy in proxies), 0)
@@ -173,7 +174,7 @@ class LastValues(lab.LabTest):
 
     def test_sensors_under_a_prefix_and_guests(self):
         node = self.lab.node("a")
-        self.assertEqual(self.lab.run("topic", "create", "s/#", "--reliability", "unreliable", "--order", "none").code, 0)
+        self.assertEqual(self.lab.run("topic", "create", "s/#", *UNRELIABLE).code, 0)
         self.assertEqual(self.last("s/#"), [])
         self.lab.sub("keeps", "s/2/#")  # a guest's value outlives it only at a subscriber
         for value in ("1", "2"):

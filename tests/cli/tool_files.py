@@ -69,6 +69,30 @@ class ToolFiles(lab.LabTest):
         verdicts = self.lab.run("filter", "check", "$key = '\ufffd'", "--event", "f").text.split()
         self.assertEqual(verdicts, ["false", "true"])
 
+    def test_or12_pairs_of_events_are_classified(self):
+        """The events come from a real run. The logs have them in orders that only a weaker topic allows."""
+        a = self.lab.node("a")
+        self.lab.node("b", join=a)
+        self.assertEqual(self.lab.run("topic", "create", "t", "--order", "causal").code, 0)
+        sub = self.lab.sub("b", "t", "--json", "--set", "node.name=b")
+        for count, (node, message) in enumerate((("a", "m1"), ("a", "m2"), ("a", "m3"), ("b", "m4")), 1):
+            self.assertEqual(self.lab.run("pub", "t", message, "--set", f"node.name={node}").code, 0)
+            sub.need(lambda count=count: len(sub.objects("event")) == count, message)
+        m = {int(e["payload"][1]): e for e in sub.objects("event")}
+        orders = {"p1": "1324", "p2": "1342", "p3": "1324"}
+        logs = [self.file(*(m[int(n)] for n in order), name=name) for name, order in orders.items()]
+        result = self.lab.run("check-order", "--pairs", *logs)
+        self.assertEqual((result.code, result.text.splitlines()), (0, [
+            "m1,m2: FIFO, total, causal", "m1,m3: FIFO, total, causal", "m1,m4: total, causal",
+            "m2,m3: total, not FIFO, not causal", "m2,m4: no order", "m3,m4: total, causal"]))
+        self.assertEqual(self.lab.run("check-order", "--pairs", "--json", *logs).objects()[4],
+                         {"t": "pair", "first": "m2", "second": "m4", "total": False, "causal": False})
+
+    def test_pairs_without_causes_or_payloads(self):
+        self.file(event(1), event(1, publisher="b" * 52))
+        self.assertEqual(self.lab.run("check-order", "--pairs", "f").text, f"{PUBLISHER}:1:1,{'b' * 52}:1:1: total\n")
+        self.need_exit(self.lab.run("check-order", "--pairs", self.file(*map(event, range(1, 258)))), 2, "at most 256")
+
     def test_a_log_that_starts_late(self):
         self.assertEqual(self.lab.run("check-order", self.file(event(1 << 62), event((1 << 62) + 1))).code, 0)
 

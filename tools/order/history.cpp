@@ -15,6 +15,15 @@ namespace {
 
 // How often a topic's name may have been deleted and made again: its streams' tags depend on it.
 constexpr std::uint64_t lives_max = 16;
+constexpr std::size_t labels_max = 1024;
+
+// The checks do not read the payload, so one of another type is no error.
+std::string label_in(const Json& item) {
+  constexpr std::size_t label_bytes_max = 32;
+  const auto payload = item.find("payload");
+  std::string word = payload != item.end() && payload->is_string() ? payload->get<std::string>() : "";
+  return word.size() <= label_bytes_max && word.find_first_of(" ,\t\n") == std::string::npos ? word : "";
+}
 
 // Removes the last `count` events of an optimistic subscriber, which has only one topic.
 void undo_events(OrderLog& log, std::uint64_t count) {
@@ -81,6 +90,8 @@ Result<void> History::read(JsonReader& in) {
     has_items = has_items || t == "event" || t == "gap";
     if (t == "event") {
       add_entry(fields, false, in.line(), log);
+      if (const LogEntry& entry = log.entries.back(); labels_.size() < labels_max)
+        labels_.emplace(EventAt{entry.stream, entry.first}, label_in(**next));
       undecided = log.entries.back().number == 0 ? undecided + 1 : 0;
     } else if (t == "gap" && fields.has("publisher")) {  // other gaps are in the numbers of an ordered topic
       add_entry(fields, true, in.line(), log);
@@ -124,6 +135,11 @@ void History::add_causes(std::uint32_t stream, std::uint64_t first, std::uint64_
   for (auto at = causes_.lower_bound({stream, first});
        at != causes_.end() && at->first <= EventAt{stream, last}; ++at)
     out.insert(out.end(), at->second.begin(), at->second.end());
+}
+
+std::string History::label(const EventAt& event) const {
+  const auto at = labels_.find(event);
+  return at == labels_.end() ? std::string{} : at->second;
 }
 
 std::string History::name(const EventAt& event) const {

@@ -56,6 +56,8 @@ class History {
                   std::vector<EventAt>& out) const;
   [[nodiscard]] bool has_causes() const { return !named_.empty(); }
   [[nodiscard]] bool has_numbers() const { return has_numbers_; }
+  // The event's payload if that is one short word, else empty. Only the first 1,024 events have one.
+  [[nodiscard]] std::string label(const EventAt& event) const;
   // "event 3 of q3f... in forum"
   [[nodiscard]] std::string name(const EventAt& event) const;
 
@@ -73,6 +75,7 @@ class History {
   std::map<std::pair<std::string, std::pair<std::string, std::uint64_t>>, std::uint32_t> by_name_;
   std::vector<Named> named_;
   std::map<EventAt, std::vector<EventAt>> causes_;
+  std::map<EventAt, std::string> labels_;
   bool has_numbers_ = false;
 };
 

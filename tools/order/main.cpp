@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // boato-check-order: did subscribers get events in the order that their topic promises?
 //
-//   boato-check-order [--order none|fifo|causal|total|total-causal] [--json] LOG...
+//   boato-check-order [--order none|fifo|causal|total|total-causal] [--pairs] [--json] LOG...
 //
 // A LOG has the lines of `boato sub --json` of one subscriber ('-': stdin). Without --order it is the
 // strongest that the events themselves speak of. Exit codes: 0 all held, 2 wrong usage or a log without
@@ -9,6 +9,7 @@
 #include "node/util/json_reader.hpp"
 #include "node/util/printable.hpp"
 #include "tools/order/judges.hpp"
+#include "tools/order/pairs.hpp"
 
 #include <array>
 #include <cerrno>
@@ -64,27 +65,45 @@ bool print(const Rule& rule, const History& history, bool json) {
   return !counts;
 }
 
+int print_pairs(const History& history, bool json) {
+  const auto pairs = boato::classify_pairs(history);
+  if (!pairs) return complain(pairs.error().detail);
+  for (const boato::EventPair& pair : *pairs) {
+    boato::Json line{{"t", "pair"}, {"first", pair.first}, {"second", pair.second}, {"total", pair.total}};
+    if (pair.fifo) line["fifo"] = *pair.fifo;
+    if (pair.causal) line["causal"] = *pair.causal;
+    std::cout << (json ? boato::to_line(line)
+                       : boato::printable(pair.first + ',' + pair.second) + ": " + in_words(pair))
+              << "\n";
+  }
+  return end(held);
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
   std::vector<std::string> logs;
   std::string order;
-  bool json = false;
+  bool json = false, pairs = false;
   for (int i = 1; i < argc; ++i) {
     const std::string word = argv[i];
     if (word == "--help" || word == "-h") {
-      std::cout << "boato check-order [--order none|fifo|causal|total|total-causal] [--json] LOG...\n\n"
-                   "Checks the 'boato sub --json' output of several subscribers of the same topics for FIFO "
-                   "order,\n"
-                   "causal order, total order and agreement (all subscribers received the same events).\n"
-                   "Without --order, it checks the strongest order that the events carry metadata for.\n\n"
-                   "  boato sub forum --json > a.jsonl          at one node, and > b.jsonl at another\n"
-                   "  boato check-order a.jsonl b.jsonl\n\n"
-                   "Exit codes: 0 all checks passed, 7 a check failed (its first violation is printed).\n";
+      std::cout
+          << "boato check-order [--order none|fifo|causal|total|total-causal] [--pairs] [--json] LOG...\n\n"
+             "Checks the 'boato sub --json' output of several subscribers of the same topics for FIFO "
+             "order,\n"
+             "causal order, total order and agreement (all subscribers received the same events).\n"
+             "Without --order, it checks the strongest order that the events carry metadata for.\n"
+             "--pairs checks nothing. It prints the orders that each pair of events was received in.\n\n"
+             "  boato sub forum --json > a.jsonl          at one node, and > b.jsonl at another\n"
+             "  boato check-order a.jsonl b.jsonl\n\n"
+             "Exit codes: 0 all checks passed, 7 a check failed (its first violation is printed).\n";
       return end(held);
     }
     if (word == "--json") {
       json = true;
+    } else if (word == "--pairs") {
+      pairs = true;
     } else if (word == "--order" && i + 1 < argc) {
       order = argv[++i];
     } else if (word.size() > 1 && word[0] == '-') {
@@ -97,6 +116,9 @@ int main(int argc, char** argv) {
   if (!order.empty() && std::ranges::find(orders, order) == orders.end())
     return complain("--order must be none, fifo, causal, total or total-causal, not '" + order + "'");
 
+  if (pairs && !order.empty())
+    return complain("--pairs reports all orders and cannot be combined with --order");
+
   History history;
   for (const std::string& name : logs) {
     auto file = boato::JsonReader::open(name);
@@ -104,6 +126,7 @@ int main(int argc, char** argv) {
     if (const auto read = history.read(*file); !read) return complain(read.error().detail);
   }
   history.resolve();
+  if (pairs) return print_pairs(history, json);
   if (order.empty()) order = strongest(history);
 
   const std::array<Rule, 4> rules{{
