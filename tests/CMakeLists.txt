@@ -208,6 +208,7 @@ if(BOATO_BUILD_TESTS)
     host/prefix_test.cpp
     host/process_test.cpp
     host/publish_test.cpp
+    host/queue_test.cpp
     host/receipts_test.cpp
     host/state_comparison_test.cpp
     host/strangers_test.cpp
@@ -300,6 +301,7 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(causal cli cli/causal.py)
     boato_script_test(domains cli cli/domains.py)
     boato_script_test(examples cli cli/examples.py)
+    boato_script_test(queue_examples cli cli/queue_examples.py)
     set_tests_properties(cli.examples PROPERTIES RUN_SERIAL ON)  # a publisher that nobody has answered stays a second
   endif()
 

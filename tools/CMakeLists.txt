@@ -104,11 +104,14 @@ set(order_sources
 # Embedding examples: examples/<name>.cpp becomes bin/example-<name>.
 set(example_sources
   examples/chat.cpp
+  examples/consumer.cpp
   examples/forum.cpp
   examples/hello.cpp
   examples/mailbox.cpp
+  examples/producer.cpp
   examples/register.cpp
   examples/sensors.cpp
+  examples/tasks.cpp
   examples/users.cpp
 )
 
@@ -196,6 +199,19 @@ if(TARGET boato_host)
     target_compile_definitions(boato-bench-request PRIVATE BENCH_NATS)
     target_link_libraries(boato-bench-request PRIVATE PkgConfig::bench_nats)
   endif()
+endif()
+if(TARGET boato_host)
+  add_executable(bench-queue bench/queue_amqp.cpp bench/queue_client.cpp bench/queue_jetstream.cpp)
+  target_include_directories(bench-queue PRIVATE ${PROJECT_SOURCE_DIR})
+  target_link_libraries(bench-queue PRIVATE boato::host boato_warnings)
+  pkg_check_modules(bench_amqp IMPORTED_TARGET librabbitmq)
+  foreach(library IN ITEMS amqp nats)
+    if(bench_${library}_FOUND)
+      string(TOUPPER BENCH_${library} definition)
+      target_compile_definitions(bench-queue PRIVATE ${definition})
+      target_link_libraries(bench-queue PRIVATE PkgConfig::bench_${library})
+    endif()
+  endforeach()
 endif()
 pkg_check_modules(bench_cpg IMPORTED_TARGET libcpg)
 add_executable(bench-order-peers bench/ordered_peers.cpp bench/ordered.cpp bench/harness.cpp)

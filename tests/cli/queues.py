@@ -231,15 +231,18 @@ class Bindings(QueueTest):
         a = Host(self, "a")
         self.done(a.run("topic", "create", "t", "--durability", "disk", "--replicas", "1"))
         b = Host(self, "b", join=a)
-        self.ok(b, "create", "q", "--durable", "--replicas", "1", "--bind", "t")
-        self.assertEqual(self.info(b, "q")["replicas"], [b.id])
+
+        def lies_at_b(name):  # the name decides where the replica is
+            self.ok(b, "create", name, "--durable", "--replicas", "1", "--bind", "t")
+            return self.info(b, name)["replicas"] == [b.id]
+        queue = next(filter(lies_at_b, numbered(40, "q")))
         self.done(a.run("pub", "t", "1"))
-        self.await_figure(a, "q", "put", 1)
+        self.await_figure(a, queue, "put", 1)
         b.node.kill()
         self.done(a.run("pub", "t", "2"))
         b.start()
         self.done(a.run("pub", "t", "3"))
-        self.assertEqual(self.drain(a, "q", 3), ["1", "2", "3"])
+        self.assertEqual(self.drain(a, queue, 3), ["1", "2", "3"])
 
 
 class ConsumerGroups(QueueTest):

@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Networks in which publishers and subscribers cannot dial each other. The relays subscribe to nothing."""
+import os
 import subprocess
+import time
 
 import topology
 from topology import lab, lines, payloads
@@ -93,6 +95,13 @@ class BehindNats(topology.NetworkTest):
             replies = self.done(self.homes[4].run("req", "who", "", "--replies", "all", "-W", "40s", *where))
             self.assertEqual(sorted(replies.text.split()), ["home1", "home2"])
 
+    def queue(self):
+        self.done(self.homes[0].run("queue", "create", "tasks", "--durable"))
+        tasks = [f"task {i}" for i in range(50)]
+        self.done(self.homes[4].run("queue", "put", "tasks", "--lines", "-W", "40s", stdin=lines(tasks)))
+        taken = self.done(self.homes[5].run("queue", "watch", "tasks", "--ack", "-C", "50", "-W", "40s"))
+        self.assertEqual(taken.text.splitlines(), tasks)
+
     def topology_tools(self):
         homes = {home.id for home in self.homes}
 
@@ -108,18 +117,40 @@ class BehindNats(topology.NetworkTest):
 
     def test_every_contract_and_target(self):
         for case in (self.reliable, self.unreliable, self.disk, self.ordered, self.filtered, self.to_one, self.to_any,
-                     self.groups_and_requests, self.topology_tools):
+                     self.groups_and_requests, self.queue, self.topology_tools):
             with self.subTest(case.__name__):
                 case()
 
 
 class Relays(topology.NetworkTest):
-    def test_a_line_of_five_segments(self):
-        segments = [self.net.segment() for _ in range(5)]
+    def line(self, count):
+        """Each node can only dial its neighbours. Only the first one has a disk."""
+        segments = [self.net.segment() for _ in range(count - 1)]
         nodes = []
-        for i in range(6):
+        for i in range(count):
             machine = self.net.machine(f"n{i}", *segments[max(i - 1, 0):i + 1])
-            nodes.append(machine.node(join=nodes[-1:]))
+            nodes.append(machine.node(join=nodes[-1:], disk=i == 0))
+        return nodes
+
+    def test_a_put_at_the_far_end_of_a_line_arrives_when_a_cut_heals(self):
+        keeper, _, middle, _, far = self.line(5)
+        self.done(keeper.run("queue", "create", "q", "--durable"))
+        put = far.spawn("queue", "put", "q", "--lines", "--json", "-W", "60s", stdin=subprocess.PIPE)
+        put.process.stdin.write(b"before\n")
+        put.process.stdin.flush()
+        put.need(put.lines, "the first receipt")
+
+        middle.machine.silence()
+        put.process.stdin.write(b"during\n")
+        put.process.stdin.close()
+        time.sleep(10 if os.environ.get("BOATO_FULL_SIZE") == "1" else 1)
+        self.assertEqual(self.done(keeper.run("queue", "poll", "q")).text, "1\n")
+        middle.machine.unsilence()
+
+        self.assertEqual(self.done(keeper.run("queue", "get", "q", "-C", "2", "--ack", "-W", "50s")).text, "before\nduring\n")
+
+    def test_a_line_of_five_segments(self):
+        nodes = self.line(6)
         self.need_delivery(nodes[0], [nodes[-1]], "east", count=200)
         self.need_delivery(nodes[-1], [nodes[0]], "west")
 

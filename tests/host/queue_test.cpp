@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/host/lab.hpp"
+
+#include <poll.h>
+
+namespace boato {
+namespace {
+
+class Queues : public testing::Test {
+ protected:
+  static Queue declared(Peer& at, std::string_view name, QueueOptions options = {}) {
+    auto queue = at.queue(name, std::move(options), patience);
+    EXPECT_TRUE(queue.has_value()) << (queue ? "" : queue.error().detail);
+    return queue ? *queue : Queue{};
+  }
+  static Result<Receipt> put(Queue& into, std::string_view text, const PutOptions& options = {}) {
+    const auto sent = into.put(bytes(text), options);
+    return sent ? sent->wait(patience) : sent.error();
+  }
+  Subscription member(const SubscribeOptions& options, std::function<void(const Item&)> handler = {}) {
+    auto subscription = peer_.subscribe("t", options, std::move(handler));
+    EXPECT_TRUE(subscription.has_value()) << (subscription ? "" : subscription.error().detail);
+    return subscription ? std::move(*subscription) : Subscription{};
+  }
+  void publish(std::string_view text, std::string_view key = {}) {
+    EXPECT_TRUE(opened(peer_, "t").publish(bytes(text), {.key = key}).has_value());
+  }
+  static std::string next_text(Subscription& from) {
+    while (true) {
+      const auto items = from.poll(patience, 1);
+      if (!items || items->empty()) return "nothing";
+      if (const auto* event = std::get_if<Event>(&items->front())) return std::string{event->text()};
+    }
+  }
+
+  // A peer with a neighbour need not wait for others before it creates a topic.
+  Peer seed_ = started();
+  Peer peer_ = joined(seed_);
+  Queue queue_ = declared(peer_, "q", {.lease = std::chrono::hours{1}});
+};
+
+TEST_F(Queues, ADroppedLeaseIsATryAndAReleasedOneIsNot) {
+  ASSERT_TRUE(put(queue_, "x").has_value());
+  EXPECT_EQ(queue_.get(patience)->tries(), 1U);
+  auto second = queue_.get(patience);
+  EXPECT_EQ(second->tries(), 2U);
+  second->release();
+  auto third = queue_.get(patience);
+  EXPECT_EQ(third->tries(), 2U);
+  EXPECT_EQ(third->event().text(), "x");
+  EXPECT_TRUE(third->ack(patience).has_value());
+  EXPECT_EQ(code(third->ack(patience)), Errc::fenced);
+  EXPECT_EQ(code(second->ack(patience)), Errc::fenced);
+}
+
+TEST_F(Queues, GetWithoutTimeTakesAWaitingMessageAndLeavesNoCredit) {
+  EXPECT_EQ(code(queue_.get(Duration{0})), Errc::timeout);
+  ASSERT_TRUE(put(queue_, "x").has_value());
+  Queue elsewhere = *seed_.queue("q", std::nullopt, patience);
+  EXPECT_EQ(elsewhere.get(patience)->tries(), 1U);
+}
+
+TEST_F(Queues, AckAndPutOfAnEndedLeasePutsNothing) {
+  Queue next = declared(peer_, "next");
+  ASSERT_TRUE(put(queue_, "x").has_value());
+  auto stale = queue_.get(patience);
+  ASSERT_TRUE(queue_.lease(stale->id())->nack({}, patience).has_value());
+  EXPECT_EQ(code(stale->ack_and_put(next, bytes("stale"), {}, patience)), Errc::fenced);
+  const PublishOptions options{.attributes = {{"n", std::int64_t{1}}}, .key = "k"};
+  EXPECT_TRUE(queue_.get(patience)->ack_and_put(next, bytes("valid"), options, patience).has_value());
+
+  auto result = next.get(patience);
+  EXPECT_EQ(result->event().text(), "valid");
+  EXPECT_EQ(result->event().key(), "k");
+  EXPECT_NE(result->event().find("n"), nullptr);
+  EXPECT_EQ(next.info(patience)->put, 1U);
+}
+
+TEST_F(Queues, WaitAndCallbackGetTheSameVerdict) {
+  Queue small = declared(peer_, "small", {.depth_max = 1});
+  const auto first = put(small, "1", {.once = "k"});
+  std::promise<Errc> called;
+  PutOptions options;
+  options.publish.on_receipt = [&](const Result<Receipt>& receipt) { called.set_value(code(receipt)); };
+  EXPECT_EQ(code(put(small, "2", options)), Errc::queue_full);
+  EXPECT_EQ(called.get_future().get(), Errc::queue_full);
+  const auto repeated = put(small, "3", {.once = "k"});
+  EXPECT_TRUE(repeated->duplicate);
+  EXPECT_EQ(repeated->id, first->id);
+}
+
+TEST_F(Queues, NotifyHoldsAtMostItsWindowAndAPausedOneTakesNothing) {
+  for (const char* text : {"1", "2", "3", "4"}) ASSERT_TRUE(put(queue_, text).has_value());
+  Heard heard;
+  std::vector<Lease> leases;
+  auto consumer = queue_.notify(
+      [&](Lease lease) {
+        leases.push_back(std::move(lease));
+        heard.add(leases.back().event());
+      },
+      2);
+  heard.events(2);
+  EXPECT_EQ(*queue_.poll(patience), 2U);
+  consumer->pause();
+  ASSERT_TRUE(leases[0].ack(patience).has_value());
+  EXPECT_EQ(*queue_.poll(patience), 2U);
+  consumer->resume();
+  EXPECT_THAT(texts(heard.events(3)), testing::ElementsAre("1", "2", "3"));
+  consumer->cancel();
+}
+
+TEST_F(Queues, HandlesAndLeasesOutliveTheirPeer) {
+  ASSERT_TRUE(put(queue_, "x").has_value());
+  auto lease = queue_.get(patience);
+  auto waiting = std::async(std::launch::async, [this] { return code(queue_.get(Duration::max())); });
+  EXPECT_EQ(peer_.close(patience)->unsent, 0U);
+  EXPECT_EQ(waiting.get(), Errc::closed);
+  EXPECT_EQ(lease->event().text(), "x");
+  EXPECT_EQ(code(lease->ack(patience)), Errc::closed);
+  EXPECT_EQ(code(queue_.put(bytes("y"))), Errc::closed);
+  EXPECT_EQ(code(Queue{}.get(patience)), Errc::closed);
+  EXPECT_EQ(code(Lease{}.ack()), Errc::closed);
+}
+
+TEST_F(Queues, ARemovedQueueSaysSo) {
+  ASSERT_TRUE(peer_.remove_queue("q").has_value());
+  EXPECT_EQ(code(queue_.put(bytes("x"))), Errc::no_such);
+  EXPECT_EQ(code(queue_.get(patience)), Errc::no_such);
+  EXPECT_TRUE(peer_.queues().empty());
+}
+
+TEST_F(Queues, AGroupMemberGetsTheNextEventOfAKeyOnlyAfterItsCommit) {
+  Subscription manual = member({.commit = Commit::manual, .group = "g"});
+  publish("a1", "a");
+  publish("a2", "a");
+  publish("b1", "b");
+  EXPECT_EQ(next_text(manual), "a1");
+  EXPECT_EQ(next_text(manual), "b1");
+  ASSERT_TRUE(manual.commit(patience).has_value());
+  pollfd readable{manual.poll_fd(), POLLIN, 0};
+  EXPECT_EQ(::poll(&readable, 1, 60'000), 1);
+  EXPECT_EQ(next_text(manual), "a2");
+}
+
+TEST_F(Queues, AnUncommittedEventGoesToTheNextMemberAndOneCommittedBeforeDoesNot) {
+  Subscription after = member({.group = "g"});
+  publish("1", "k");
+  publish("2", "k");
+  EXPECT_EQ(next_text(after), "1");
+  after.cancel();
+  Subscription before = member({.commit = Commit::before, .group = "g"});
+  EXPECT_EQ(next_text(before), "1");
+  before.cancel();
+  Heard heard;
+  const Subscription handled = member({.group = "g"}, heard.handler());
+  publish("3", "k");
+  EXPECT_THAT(texts(heard.events(2)), testing::ElementsAre("2", "3"));
+}
+
+}  // namespace
+}  // namespace boato
