@@ -46,7 +46,12 @@ while True:
     got = {name: objects(f"sub-{name}.jsonl") for _, _, name in SUBSCRIBERS}
     have = {name: {(o["topic"], o["id"]) for o in got[name] if o["t"] == "event"} for name in got}
     due = {name: {key for key in published if takes(pattern, key[0])} for pattern, _, name in SUBSCRIBERS}
-    if all(due[name] <= have[name] for name in got) or time.monotonic() > deadline:
+    memory = {key for key in published if key[0] == "machine/memory"}
+    filtered = {(o["topic"], o["id"]) for o in objects("sub-filtered.jsonl") if o["t"] == "event"}
+    entries = sum(topic == "ledger" for topic, _ in published)
+    ledgers = [[(o["number"], o["id"]) for o in objects(f"sub-ledger{n}.jsonl") if o["t"] == "event"] for n in (1, 2)]
+    others_complete = memory <= filtered and all(len(ledger) >= entries for ledger in ledgers)
+    if (others_complete and all(due[name] <= have[name] for name in got)) or time.monotonic() > deadline:
         break
     time.sleep(0.1)
 
@@ -79,12 +84,21 @@ with open(os.path.join(folder, "outsider.exit"), encoding="ascii") as file:
 forged = [o for name in got for o in got[name] if o.get("payload") == "forged"]
 load = next((o for o in got["load"] if o["t"] == "event"), {"attrs": {}})
 typed = isinstance(load["attrs"].get("one"), float) and isinstance(load["attrs"].get("running"), int)
+jobs = [o for o in objects("jobs.jsonl") if o["t"] == "event"]
+with open(os.path.join(folder, "jobs.put"), encoding="ascii") as file:
+    put = file.read().split()
+repeated = [job["payload"] for job in jobs if job["tries"] > 1]
 claims = [
     (f"all {len(published)} events got their receipt", bool(published) and not refused and lines_exit == 0),
     ("every event reached every subscriber that stayed up", missing == 0 and gaps == 0),
     ("no event came twice", twice == 0),
     ("every stream came in its order", disorder == 0),
     ("readings arrived as typed attributes", typed),
+    (f"the filtered subscriber got exactly the {len(memory)} readings that match", bool(memory) and filtered == memory),
+    (f"two subscribers saw the {entries} entries of two writers in one order",
+     entries == 400 and ledgers[0] == ledgers[1] and [number for number, _ in ledgers[0]] == list(range(1, 401))),
+    (f"each of {len(put)} jobs was done once; the {len(repeated)} of the killed worker went to the other",
+     sorted(job["payload"] for job in jobs) == sorted(put) and len(repeated) == 1),
     (f"the peer that was killed came back as itself and takes events again ({len(before)} before, {len(back)} after)",
      os.path.exists(os.path.join(folder, "same-identity")) and bool(before) and bool(back)),
     ("somebody without the network key stayed outside", outsider == 3 and not forged),
