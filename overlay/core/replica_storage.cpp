@@ -81,6 +81,7 @@ void ReplicaStorage::serve_pull(const LinkInfo& from, TopicState& topic) {
 }
 
 bool ReplicaStorage::on_read(Time now, TopicState& topic, const ReadWish& wish, const ReadAnswer& answer) {
+  static_assert(Multicast::vouches != Trimmer::reader);
   if (wish.reader == Multicast::vouches) {
     topic.multicast.on_read(now, wish.ranges.front(), answer, peer_.fx);
     topics_.reschedule(now, topic);

@@ -17,7 +17,7 @@ namespace boato {
 
 class Trimmer {
  public:
-  static constexpr ReaderId reader{0xfffffffd};  // marks its reads
+  static constexpr ReaderId reader{0xfffffffc};  // marks its reads
 
   struct Replica {
     const KeptStreams& events;
