@@ -8,8 +8,10 @@ set(host_sources
   host/api/event.cpp
   host/api/group.cpp
   host/api/lease.cpp
+  host/api/log_reads.cpp
   host/api/lookup.cpp
   host/api/machine.cpp
+  host/api/machine_checkpoints.cpp
   host/api/network_state.cpp
   host/api/peer.cpp
   host/api/queue.cpp
@@ -18,6 +20,7 @@ set(host_sources
   host/api/request.cpp
   host/api/state_comparison.cpp
   host/api/storage.cpp
+  host/api/subscribing.cpp
   host/api/subscription.cpp
   host/api/system_topics.cpp
   host/api/topic.cpp
@@ -177,6 +180,7 @@ set(program_sources
   server/hub.cpp
   server/metrics_server.cpp
   server/node_status.cpp
+  server/partitions.cpp
   server/payload_parts.cpp
   server/queue_requests.cpp
   server/reply_requests.cpp

@@ -200,6 +200,7 @@ if(BOATO_BUILD_TESTS)
     host/inputs_test.cpp
     host/lifecycle_test.cpp
     host/limits_test.cpp
+    host/log_test.cpp
     host/messaging_test.cpp
     host/order_test.cpp
     host/ordered_test.cpp
@@ -273,6 +274,7 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(past cli cli/past.py)
     boato_script_test(ordered cli cli/ordered.py)
     boato_script_test(ordered_disk cli cli/ordered_disk.py)
+    boato_script_test(logs cli cli/logs.py)
     boato_script_test(uniform cli cli/uniform.py)
     boato_script_test(filters cli cli/filters.py)
     boato_script_test(targets cli cli/targets.py)

@@ -11,6 +11,11 @@
 //
 // apply() must be a function of the state and the operation alone: no clock, no randomness, no iteration over
 // hash maps, nothing from outside. All callbacks run one at a time; state needs no lock of its own.
+// They run on a thread of the machine, or where Options::deliver_on of the peer says.
+//
+// With snapshot(), restore() and Hold::checkpoint in its contract, the machine writes its state into its
+// topic now and then, and the replicas delete the operations before it. A replica that is late or falls
+// behind restores that state by itself. Each part of a checkpoint is a version of its own.
 #pragma once
 
 #include <boato/event.hpp>
@@ -53,6 +58,8 @@ class Machine {
     // That replica, perhaps this one, has another state at that version than most; of two, the one that told
     // it later. It is `fenced`. Like the other callbacks this must not call the machine.
     std::function<void(const PeerId& replica, std::uint64_t version)> on_diverged{};
+    // A checkpoint is written when the log has grown by so much, and by four times the size of the last one.
+    std::size_t checkpoint_bytes = std::size_t{1} << 20;
   };
   // What became of an operation: its result, and the version of the state after it.
   struct Done {
@@ -76,6 +83,11 @@ class Machine {
   // applied), no_quorum (it was not accepted: try again later), fenced (see below), and those of
   // Topic::publish.
   Result<Done> submit(Bytes operation, Duration within, std::optional<std::uint64_t> expect = {});
+  // Submits an operation without waiting. Errors: would_block, and those of submit() that mean that it was
+  // not accepted. Otherwise `done` runs exactly once, and may call post() and read() but must not wait. It
+  // gets the result, or an error: expect_failed; or fenced, closed or timeout, which leave the outcome open.
+  Result<void> post(Bytes operation, std::function<void(const Result<Done>&)> done = {},
+                    std::optional<std::uint64_t> expect = {});
   // Waits until this replica has at least that version, then calls look() while nothing is applied; answers
   // with the version it saw. A client that passes the version it saw last, to any replica, never sees an
   // older state. Errors: timeout (Error::number is the version there is), fenced.

@@ -262,6 +262,13 @@ class Peer {
   // prefix.
   Result<Topic> topic(std::string_view name, std::optional<Contract> contract = {},
                       Duration within = std::chrono::seconds{5});
+  // Opens an existing topic, and never creates one. It asks the neighbours about a name that it does not
+  // know. Errors: no_such, bad_name, timeout, closed.
+  Result<Topic> find_topic(std::string_view name, Duration within = std::chrono::seconds{5});
+  // The same without waiting. `found` runs exactly once: on the delivery thread, or at once if the peer is
+  // closed.
+  void find_topic(std::string_view name, std::function<void(Result<Topic>)> found,
+                  Duration within = std::chrono::seconds{5});
   // Removes the topic everywhere, whichever peer created it. Errors: no_such, conflict (it names a domain).
   Result<void> remove_topic(std::string_view name);
   // Every topic this peer has heard of.

@@ -22,7 +22,7 @@ class Start {
  public:
   static Start now() { return {}; }
   // All others begin with what the replicas of the topic keep, say Status::live, and go on with what is
-  // published. They need a topic of durability disk, by its exact name.
+  // published. They need a topic on disk or with a total order, by its exact name.
   static Start beginning() { return Start{Kind::beginning, 0}; }
   // With the newest event of each key, or of the topic if its events have no keys; then what is new. In an
   // unreliable topic, its members supply these events.
@@ -76,7 +76,7 @@ struct SubscribeOptions {
       order{};  // unset = the contract's; a weaker one may be asked, a stronger one is refused
   // Name of a cursor that the replicas of the topic keep: whoever subscribes with it, on any peer, goes on
   // where the last one was, and the last one gets Status::fenced. `from` counts where there is none yet.
-  // Needs what Start::beginning() needs.
+  // Needs a topic on disk.
   std::string durable{};
   Commit commit = Commit::after;
   WhenFull when_full = WhenFull::lag;
@@ -120,6 +120,12 @@ class Subscription {
   // (not durable), timeout, fenced, closed.
   Result<void> commit(Duration within = std::chrono::seconds{5});
   Result<void> commit(const EventId& upto, Duration within = std::chrono::seconds{5});
+
+  // Discards what is queued and continues from `to`, as a new subscription would. It needs an exact name
+  // whose topic has history. It may be called from the handler. A durable subscription also moves its cursor,
+  // which needs all replicas. Errors: not_allowed, no_quorum (nothing has changed after these two), timeout
+  // (the cursor may still be at its old position), fenced, closed.
+  Result<void> seek(Start to, Duration within = std::chrono::seconds{5});
 
   // Stops handing out until resume(). Nothing is lost: the subscription lags.
   void pause();

@@ -3,12 +3,14 @@
 // thread.
 #pragma once
 
+#include <boato/event.hpp>
 #include <boato/result.hpp>
 #include <boato/types.hpp>
 
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -86,7 +88,7 @@ struct PublishOptions {
   Duration room_within =
       std::chrono::seconds{5};  // how long publish() may wait for room; try_publish() never waits
   // In a topic with Hold::checkpoint: once this event is committed, the replicas delete the events whose
-  // numbers are below this one. They never delete the event itself. 0: nothing is deleted.
+  // numbers are below this one. It has no effect if it is 0 or above the event's own number.
   std::uint64_t keep_from = 0;
 };
 
@@ -117,6 +119,29 @@ struct Member {
   std::shared_ptr<const std::vector<std::byte>> memory{};
 };
 
+// One event of Topic::publish_all. A field that is empty has the value of the PublishOptions.
+struct BatchEvent {
+  Bytes payload;
+  std::string_view key{}, content_type{};
+  std::vector<Attribute> attributes{};
+};
+
+// A part of a totally ordered topic.
+struct LogPage {
+  std::vector<Event> events{};  // by rising number
+  std::vector<Gap> gaps{};      // the numbers below `next` that were asked for and are no longer there
+  std::uint64_t next = 0;       // the first number of the next page
+  bool end = false;             // the page reaches every event that was committed before the call
+};
+
+struct LogBounds {
+  std::uint64_t first = 1, last = 0;  // the retained numbers; `first` is last + 1 if there is none
+  std::uint64_t checkpoint = 0;       // the newest event with PublishOptions::keep_from; 0: none is known
+  // The first retained event that was committed at the given time or later, or last + 1. 0: no time was
+  // given.
+  std::uint64_t at_time = 0;
+};
+
 class Topic {
  public:
   // The payload is copied before return. Waits for room only (at most options.room_within), never for
@@ -127,6 +152,20 @@ class Topic {
   Result<Publication> publish(Bytes payload, const PublishOptions& options = {});
   // The same without waiting: would_block at once, and then nothing was accepted.
   Result<Publication> try_publish(Bytes payload, const PublishOptions& options = {});
+
+  // Publishes 1 to 256 events in a totally ordered topic. They get adjacent numbers, or none does. Together
+  // they may be as large as one payload. The publication, its receipt and `keep_from` are those of the last
+  // event. Errors: those of publish(); not_allowed also for `expect` and for a target.
+  Result<Publication> publish_all(std::span<const BatchEvent> events, const PublishOptions& options = {});
+
+  // Reads a totally ordered topic from a sequence number on. The page ends when its payloads reach
+  // `bytes_max`, so it has at least one event if there is any. It does not wait for new events. Errors:
+  // not_allowed, no_quorum, timeout, closed.
+  [[nodiscard]] Result<LogPage> read(std::uint64_t first, std::size_t bytes_max = std::size_t{1} << 20,
+                                     Duration within = std::chrono::seconds{5}) const;
+  // Asks the replicas of a totally ordered topic which numbers it has. Errors: those of read().
+  [[nodiscard]] Result<LogBounds> bounds(std::optional<WallTime> time = {},
+                                         Duration within = std::chrono::seconds{5}) const;
 
   [[nodiscard]] const std::string& name() const;
   [[nodiscard]] const Contract& contract() const;

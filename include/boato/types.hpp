@@ -68,7 +68,9 @@ struct Contract {
   Duration retain_for = std::chrono::minutes{10};
   std::uint64_t retain_bytes = 0;
   std::uint64_t retain_count = 0;
-  Hold hold = Hold::none;  // cursors: what a live durable cursor has not passed outlives age and count
+  // cursors: what a live durable cursor has not passed outlives age and count. checkpoint: the three limits
+  // have no effect, and only PublishOptions::keep_from deletes events; it needs a total order.
+  Hold hold = Hold::none;
   Sequencer sequencer = Sequencer::decentralised;
   std::string domain{};  // empty = its own; else the name of a topic that says all the rest: see Peer::topic
   // Publishing is refused with no_quorum while the topic has fewer replicas. 0: any number will do.

@@ -142,6 +142,9 @@ void ArgumentParser::add_pub() {
   add_count<std::uint64_t>(app, "--expect", args_.pub.expect,
                            "publish only if the topic's last sequence number is N; needs total order")
       ->type_name("N");
+  add_number(app, "--keep-from", args_.pub.keep_from,
+             "delete the events below sequence number N; needs hold checkpoint")
+      ->type_name("N");
 }
 
 void ArgumentParser::add_sub() {
@@ -249,6 +252,9 @@ void ArgumentParser::add_topic() {
                    "none (default); cursors: retain events that a durable subscription has not read; "
                    "checkpoint: retain events until a checkpoint releases them (needs a total order)")
       ->type_name("H");
+  add_count<std::uint32_t>(create, "--partitions", args_.topic.partitions,
+                           "create NAME/0 to NAME/K-1; pub and sub then use NAME")
+      ->type_name("K");
   create->add_option("--note", note_, "text for applications, at most 2 KiB; part of the contract")
       ->type_name("TEXT");
   create->add_option("--sequencer", sequencer_, "decentralised (default) or centralised")->type_name("S");

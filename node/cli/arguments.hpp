@@ -29,6 +29,7 @@ struct PubArguments {
   std::string to{}, any{}, members{};  // whom it is for
   std::uint32_t copies = 0;
   std::optional<std::uint64_t> expect{};
+  std::uint64_t keep_from = 0;
   std::uint32_t wait_subs = 0;
   Duration within = std::chrono::seconds{10};
   double rate = 0;  // events per second; 0 = as fast as it goes
@@ -53,6 +54,7 @@ struct TopicArguments {
   std::string file{};      // export, import
   std::string cursor{};    // forget
   std::string survivor{};  // recover
+  std::optional<std::uint32_t> partitions{};
   bool force = false;
   Duration within = std::chrono::hours{1};
   Json contract = Json::object();  // the fields that were given

@@ -27,6 +27,18 @@ Asked ask_once(const Arguments& arguments, const Config& config, Report& report,
   return {std::move(*items), {}};
 }
 
+std::uint32_t count_partitions(Client& client, const std::string& name) {
+  if (name.find_first_of("+#") != std::string::npos) return 0;
+  // A guest has only just joined, and must first learn which topics there are.
+  const Duration within = std::chrono::seconds{client.is_guest() ? 10 : 2};
+  const auto items = client.ask(Json{{"do", "topic"},
+                                     {"topic", name},
+                                     {"find_partitions", true},
+                                     {"within_us", static_cast<std::uint64_t>(within.count())}},
+                                within);
+  return items && !items->empty() ? items->front().value("partitions", std::uint32_t{0}) : 0;
+}
+
 std::string table(const std::vector<std::vector<std::string>>& rows) {
   std::vector<std::size_t> widths;
   for (const auto& row : rows) {

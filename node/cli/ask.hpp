@@ -27,4 +27,8 @@ Asked ask_once(const Arguments& arguments, const Config& config, Report& report,
 // Columns as wide as their widest entry.
 [[nodiscard]] std::string table(const std::vector<std::vector<std::string>>& rows);
 
+// The number of partitions of a name. It is 0 for a plain topic, a pattern, or a node that knows no
+// partitions.
+[[nodiscard]] std::uint32_t count_partitions(Client& client, const std::string& name);
+
 }  // namespace boato

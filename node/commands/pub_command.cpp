@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "node/cli/ask.hpp"
 #include "node/cli/client.hpp"
 #include "node/cli/payload_source.hpp"
 #include "node/commands/commands.hpp"
@@ -12,6 +13,7 @@
 
 #include <algorithm>
 #include <map>
+#include <random>
 
 namespace boato {
 namespace {
@@ -93,6 +95,7 @@ void Publisher::send(std::int64_t id, std::string_view payload) {
   if (!pub_.members.empty()) request["members"] = pub_.members;
   if (pub_.copies > 0) request["copies"] = pub_.copies;
   if (pub_.expect) request["expect"] = *pub_.expect;
+  if (pub_.keep_from > 0) request["keep_from"] = pub_.keep_from;
   if (pub_.ttl) request["ttl_us"] = pub_.ttl->count();
   // Control characters take six letters in JSON, so large texts go as base64 too.
   if (payload.size() <= part_bytes / 4) {
@@ -277,7 +280,12 @@ Exit run_pub(const Arguments& arguments, const Config& config, Report& report) {
   Signals signals{SIGINT, SIGTERM};
   auto client = Client::open(config, arguments.join_given, signals);
   if (!client) return report.error(client.error());
-  const PubArguments& pub = arguments.pub;
+  PubArguments pub = arguments.pub;
+  // Without a key, all events of this run go to one partition, so that they keep their order.
+  const std::uint32_t partitions = pub.queue.is_null() ? count_partitions(**client, pub.topic) : 0;
+  if (partitions > 0)
+    pub.topic = boato::partition(
+        pub.topic, pub.key.empty() ? std::to_string(std::random_device{}()) : pub.key, partitions);
   const bool needs_roster = pub.wait_subs > 0 || !(pub.to.empty() && pub.any.empty() && pub.members.empty());
   if ((*client)->is_guest() && needs_roster) {
     if (const Exit member = become_member(pub, **client, report); member != Exit::done) {
@@ -285,13 +293,13 @@ Exit run_pub(const Arguments& arguments, const Config& config, Report& report) {
       return member;
     }
   }
-  if (arguments.pub.wait_subs > 0) {
-    if (const Exit waited = wait_for_subscribers(arguments.pub, **client, report); waited != Exit::done) {
+  if (pub.wait_subs > 0) {
+    if (const Exit waited = wait_for_subscribers(pub, **client, report); waited != Exit::done) {
       static_cast<void>((*client)->leave(report));
       return waited;
     }
   }
-  const Exit exit = publish_all(arguments.pub, **client, signals, report);
+  const Exit exit = publish_all(pub, **client, signals, report);
   const Exit left = (*client)->leave(report);
   return exit != Exit::done ? exit : left;
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "node/cli/ask.hpp"
 #include "node/cli/client.hpp"
 #include "node/commands/commands.hpp"
 #include "node/format/event_format.hpp"
@@ -194,6 +195,17 @@ Result<void> commit_to_group(Printer& printer, Client& client, bool last) {
   return {};
 }
 
+// Replaces each partitioned name by its partitions.
+std::vector<std::string> with_partitions(Client& client, const std::vector<std::string>& patterns) {
+  std::vector<std::string> names;
+  for (const std::string& pattern : patterns) {
+    const std::uint32_t count = count_partitions(client, pattern);
+    if (count == 0) names.push_back(pattern);
+    for (std::uint32_t i = 0; i < count; ++i) names.push_back(pattern + '/' + std::to_string(i));
+  }
+  return names;
+}
+
 }  // namespace
 
 Exit run_sub(const Arguments& arguments, const Config& config, Report& report) {
@@ -209,7 +221,7 @@ Exit run_sub(const Arguments& arguments, const Config& config, Report& report) {
   if (!client) return report.error(client.error());
 
   Printer printer{arguments, std::move(*format), report};
-  for (const std::string& pattern : arguments.sub.patterns) {
+  for (const std::string& pattern : with_partitions(**client, arguments.sub.patterns)) {
     Json request{{"do", "sub"}, {"pattern", pattern}};
     if (!arguments.sub.where.empty()) request["where"] = arguments.sub.where;
     if (arguments.sub.from != "now") request["from"] = arguments.sub.from;

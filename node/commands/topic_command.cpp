@@ -5,6 +5,7 @@
 #include "node/util/text.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace boato {
 namespace {
@@ -92,6 +93,23 @@ void print_created(const Json& item, Report& report) {
   report.out.write(table(rows));
 }
 
+void print_partitions(const Json& item, Report& report) {
+  auto rows = contract_rows(item);
+  rows.push_back({"partitions", count(item, "partitions")});
+  for (const Json& part : item.value("parts", Json::array())) {
+    std::string text =
+        part.contains("order") ? "sequence numbers up to " + count(part["order"], "number") : "";
+    if (part.value("keeps", false))
+      text += (text.empty() ? "" : ", ") + count(part, "kept") + " events stored here";
+    const char* separator = text.empty() ? "replicas " : ", replicas ";
+    for (const Json& replica : part.value("replicas", Json::array()))
+      if (replica.is_string())
+        text += std::exchange(separator, " ") + replica.get<std::string>().substr(0, 12);
+    rows.push_back({printable(part.value("topic", "")), text.empty() ? "no replicas" : text});
+  }
+  report.out.write(table(rows));
+}
+
 void print_recovery(const Json& item, Report& report) {
   std::vector<std::vector<std::string>> rows{{"topic", printable(item.value("topic", ""))}};
   add_replicas(item, rows);
@@ -117,6 +135,7 @@ Json topic_request(const TopicArguments& topic) {
   if (action == "forget") request["forget"] = topic.cursor;
   if (action == "create" || action == "update")
     request.update(Json{{action, true}, {"contract", topic.contract}});
+  if (topic.partitions) request["partitions"] = *topic.partitions;
   if (action == "recover")
     request.update(Json{{"recover", true}, {"from", topic.survivor}, {"force", topic.force}});
   if (action == "export" || action == "import") {
@@ -217,7 +236,8 @@ Exit run_topic(const Arguments& arguments, const Config& config, Report& report)
                                 std::ranges::all_of(items->front().value("stores", Json::array()), answers)));
   };
   const Asked asked = ask_once(
-      arguments, config, report, request, transfers ? arguments.topic.within + answer_within : answer_within,
+      arguments, config, report, request,
+      transfers || arguments.topic.partitions ? arguments.topic.within + answer_within : answer_within,
       finds ? std::function<bool(const Result<std::vector<Json>>&)>{enough} : nullptr,
       std::chrono::seconds{action == "info" ? 3 : 1});
   if (asked.failed) return *asked.failed;
@@ -229,6 +249,8 @@ Exit run_topic(const Arguments& arguments, const Config& config, Report& report)
     for (const Json& each : asked.items) report.out.line(to_line(each));
   } else if (action == "ls") {
     print_list(asked.items, report);
+  } else if (item.contains("partitions")) {
+    print_partitions(item, report);
   } else if (action == "info") {
     print_one(item, report);
   } else if (declares) {

@@ -6,6 +6,7 @@
 
 #include "node/format/item_json.hpp"
 #include "node/server/declaration.hpp"
+#include "node/server/partitions.hpp"
 #include "node/server/request_fields.hpp"
 #include "node/server/topic_lookup.hpp"
 #include "node/util/text.hpp"
@@ -92,9 +93,13 @@ Result<Json> without_item(const Result<void>& result) {
   return Json{};
 }
 
-}  // namespace
+Result<Json> info_request(Hub& hub, const std::string& name) {
+  const auto info = lookup_topic(hub.peer(), name);
+  if (!info) return Error{Errc::no_such, "there is no topic " + printable(name)};
+  return to_json(*info);
+}
 
-std::optional<Result<Json>> administer_topic(Hub& hub, const Json& request) {
+std::optional<Result<Json>> administer_one(Hub& hub, const Json& request) {
   const std::string name = text_in(request, "topic");
   if (flag_in(request, "create")) return create_request(hub, name, request);
   if (flag_in(request, "update")) return update_request(hub, name, request);
@@ -108,6 +113,17 @@ std::optional<Result<Json>> administer_topic(Hub& hub, const Json& request) {
   if (const std::string cursor = text_in(request, "forget"); !cursor.empty())
     return without_item(hub.peer().forget(name, cursor));
   return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<Result<Json>> administer_topic(Hub& hub, const Json& request) {
+  const auto for_partition = [&](const Json& own) {
+    auto changed = administer_one(hub, own);
+    return changed ? std::move(*changed) : info_request(hub, text_in(own, "topic"));
+  };
+  if (auto item = administer_partitions(hub, request, for_partition)) return item;
+  return administer_one(hub, request);
 }
 
 Result<Json> leave_overlay(Hub& hub, const Json& request) {

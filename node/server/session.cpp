@@ -121,7 +121,8 @@ void Session::on_request(Id id, const Json& request) {
   if (verb == "respond") return replies_.on_respond(id, request);
   if (verb == "status") return answer(id, status_json(hub_), true);
   if (verb == "net") return answer(id, network_json(hub_), true);
-  if (verb == "unsub" || verb == "pause" || verb == "commit") return on_subscription_request(id, request);
+  if (verb == "unsub" || verb == "pause" || verb == "commit" || verb == "seek")
+    return on_subscription_request(id, request);
   if (verb == "topics") {
     for (const TopicInfo& info : hub_.peer().topics()) answer(id, to_json(info), false);
     return answer_done(id);
@@ -182,6 +183,10 @@ void Session::on_subscription_request(Id id, const Json& request) {
   if (verb == "unsub") {
     answer_done(found->first);
     end_subscription(found->first);
+  } else if (verb == "seek") {
+    const auto to = request.contains("to") ? parse_start(text_in(request, "to"))
+                                           : Error{Errc::bad_config, "'seek' needs 'to'"};
+    if (const auto moved = to ? subscription.seek(*to) : to.error(); !moved) return refuse(id, moved.error());
   } else if (flag_in(request, "on")) {
     subscription.pause();
     readable_.remove(subscription.poll_fd());
@@ -245,6 +250,7 @@ void Session::on_pub(Id id, const Json& request, const Result<void>& checked) {
   what.ttl = Duration{static_cast<std::int64_t>(number_in(request, "ttl_us"))};
   what.copies = static_cast<std::uint32_t>(std::min<std::uint64_t>(number_in(request, "copies"), 1'000'000));
   if (request.contains("expect")) what.expect = number_in(request, "expect");
+  what.keep_from = number_in(request, "keep_from");
   const auto level = level_from(text_in(request, "receipt"));
   if (!level)
     return refuse(id, Error{Errc::bad_config, "'receipt' must be accepted, stored, ordered or all"},
@@ -273,6 +279,7 @@ bool Session::publish(Publish& what) {
   options.copies = what.copies;
   options.expect = what.expect;
   if (what.put) return queues_.put(what.id, *what.put, what.payload, std::move(options));
+  options.keep_from = what.keep_from;
   options.on_receipt = [mailbox = mailbox_, id = what.id, name = what.topic,
                         from = std::chrono::steady_clock::now()](const Result<Receipt>& receipt) {
     const auto took = std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - from);

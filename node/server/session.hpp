@@ -67,6 +67,7 @@ class Session {
     std::uint32_t copies = 0;
     std::optional<std::uint64_t> expect{};
     std::optional<QueueRequests::Put> put{};  // it is for a queue
+    std::uint64_t keep_from = 0;
   };
   struct Subscribed {
     Subscription subscription;

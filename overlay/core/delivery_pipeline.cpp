@@ -35,7 +35,9 @@ void note_committed(Time now, TopicState& topic, const NumberedRun& run) {
        topic.replication->holder->take_checkpoints(run.stream, std::max(run.first, run.last()))) {
     if (run.refused() || event.seq < run.first) continue;
     const std::uint64_t number = run.number + event.seq.raw() - run.first.raw();
-    topic.telling->trimmer.raise(now, {run.generation, number, std::min(event.keep_from, number)});
+    // A higher floor was meant for an earlier log, whose checkpoint has got a new number.
+    if (event.keep_from <= number)
+      topic.telling->trimmer.raise(now, {run.generation, number, event.keep_from});
   }
 }
 

@@ -172,7 +172,9 @@ TEST_F(Checkpoints, ACheckpointDeletesOnlyTheEventsBelowIt) {
   ASSERT_EQ(lab.at(1).gaps.size(), 1U);
   EXPECT_EQ(lab.at(1).gaps[0].first, Seq{4});
   EXPECT_EQ(lab.at(1).gaps[0].last, Seq{15});
-  put(2, 1, 1'000'000);
+  put(2, 1, last + 2);
+  EXPECT_EQ(kept(0), 17U);
+  put(2, 1, last + 1);
   EXPECT_EQ(kept(0), 1U);
 }
 

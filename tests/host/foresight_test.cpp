@@ -71,7 +71,7 @@ class Schedule {
     options.optimistic = true;
     options.queue_bytes_max = queue_bytes_;
     const auto state = std::make_shared<SubscriptionState>("t", options, SubscriptionState::Handler{});
-    state->set_owner({[] {}, [] {}, [] {}, {}});
+    state->set_owner({[] {}, [] {}, [] {}, {}, {}});
     DropTable drops;
     Feed feed{state, false, drops};
     std::array<std::uint64_t, publishers> come{}, decided{};

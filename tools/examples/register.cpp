@@ -2,6 +2,7 @@
 // A register X with a replica in every process: each may write it, and all agree on what it is.
 //   example-register                          the first one; prints the address for the others
 //   example-register 127.0.0.1:40123          another replica, which has all that was written before
+//   example-register [ADDRESS] --checkpoints  keeps X in its topic, so that a replica may come at any time
 //   example-register [ADDRESS] --order fifo   without one order for all, to see replicas that differ for good
 // Lines on stdin:  write VALUE  -> "X = VALUE at version N", once this replica has executed it
 //                  read [N]     -> the same; waits until this replica has version N, as another one may have
@@ -40,14 +41,8 @@ struct Register {
 // As it should be: a state machine, whose operations are the values.
 class Replicated : public Register {
  public:
-  explicit Replicated(boato::Peer& peer)
-      : machine_{boato::Machine::start(peer, "register/x",
-                                       {.apply =
-                                            [this](const boato::Event& operation) {
-                                              x_ = operation.text();
-                                              return std::string{};
-                                            }},
-                                       patience)} {}
+  Replicated(boato::Peer& peer, bool checkpoints)
+      : machine_{boato::Machine::start(peer, "register/x", options(checkpoints), patience)} {}
   [[nodiscard]] const boato::Result<boato::Machine>& started() const { return machine_; }
 
   boato::Result<Seen> write(const std::string& value) override {
@@ -65,6 +60,19 @@ class Replicated : public Register {
   }
 
  private:
+  boato::Machine::Options options(bool checkpoints) {
+    boato::Machine::Options made;
+    made.apply = [this](const boato::Event& operation) {
+      x_ = operation.text();
+      return std::string{};
+    };
+    made.snapshot = [this] { return x_; };
+    made.restore = [this](std::string_view state) { x_ = state; };
+    // Without checkpoints, a new replica needs every write, and the topic keeps them for ten minutes.
+    if (checkpoints) made.contract.hold = boato::Hold::checkpoint;
+    return made;
+  }
+
   std::string x_ = "0";
   boato::Result<boato::Machine> machine_;
 };
@@ -116,11 +124,16 @@ class Loose : public Register {
 
 int main(int argc, char** argv) {
   boato::Options options;
-  bool total = true;
+  bool total = true, checkpoints = false;
   for (int i = 1; i < argc; ++i) {
     const std::string word = argv[i], order = word == "--order" && i + 1 < argc ? argv[++i] : "";
+    if (word == "--checkpoints") {
+      checkpoints = true;
+      continue;
+    }
     if (word.starts_with("-") && order != "total" && order != "fifo")
-      return std::fputs("usage: example-register [ADDRESS] [--order total|fifo]\n", stderr), 2;
+      return std::fputs("usage: example-register [ADDRESS] [--order total|fifo] [--checkpoints]\n", stderr),
+             2;
     if (order.empty()) options.join = {word};
     total = order.empty() ? total : order == "total";
   }
@@ -129,7 +142,7 @@ int main(int argc, char** argv) {
   if (auto ready = peer->ready(patience); !ready) return give_up(ready.error());
   std::unique_ptr<Register> x;
   if (total) {
-    auto replicated = std::make_unique<Replicated>(*peer);
+    auto replicated = std::make_unique<Replicated>(*peer, checkpoints);
     if (!replicated->started()) return give_up(replicated->started().error());
     x = std::move(replicated);
   } else {

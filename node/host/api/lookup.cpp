@@ -25,6 +25,24 @@ std::optional<TopicInfo> find_topic(const Peer& peer, std::string_view name) {
   return impl.common->inbox.call([&] { return impl.host->inspector().topic(name); }).value_or(std::nullopt);
 }
 
+bool is_known_name(const Peer& peer, std::string_view name) {
+  const PeerImpl& impl = PeerAccess::impl(peer);
+  return impl.common->inbox.call([&] { return matches_known_topic(impl.host->core(), name); })
+      .value_or(false);
+}
+
+void fetch_record(const Peer& peer, std::string_view name, Duration within) {
+  if (!is_topic_name(name)) return;
+  const auto request = std::make_shared<TopicRequest>();
+  request->name = name;
+  request->within = within;
+  request->find_only = true;
+  const auto& common = PeerAccess::impl(peer).common;
+  if (common->inbox.post(
+          [common, request] { common->host->topics().open(common->host->now(), request, common); }))
+    static_cast<void>(request->answer.take());
+}
+
 Result<void> check_no_lookalike(const Peer& peer, std::string_view pattern) {
   const PeerImpl& impl = PeerAccess::impl(peer);
   for (const std::string& other : {composed(pattern), decomposed(pattern)}) {

@@ -16,4 +16,9 @@ namespace boato {
 // does. The two forms look the same, but would be different topics. Errors: bad_name.
 [[nodiscard]] Result<void> check_no_lookalike(const Peer& peer, std::string_view pattern);
 
+// Whether this peer knows a topic of this name, or a prefix topic above it.
+[[nodiscard]] bool is_known_name(const Peer& peer, std::string_view name);
+// Asks the neighbours for a topic's record, and opens nothing.
+void fetch_record(const Peer& peer, std::string_view name, Duration within);
+
 }  // namespace boato

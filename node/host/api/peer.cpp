@@ -5,6 +5,7 @@
 #include "node/host/api/lookup.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/queue_opening.hpp"
+#include "node/host/api/subscribing.hpp"
 #include "node/host/api/system_topics.hpp"
 #include "node/host/api/validation.hpp"
 #include "node/host/base/clock.hpp"
@@ -32,6 +33,19 @@ Result<std::shared_ptr<TopicHandle>> request_topic(const PeerImpl& peer,
   const bool posted = peer.common->inbox.post(
       [common = peer.common, request] { common->host->topics().open(common->host->now(), request, common); });
   return posted ? request->answer.take() : closed_error;
+}
+
+std::shared_ptr<TopicRequest> request_for_existing(std::string_view name, Duration within) {
+  auto request = std::make_shared<TopicRequest>();
+  request->name = std::string{name};
+  request->within = within;
+  request->existing = true;
+  return request;
+}
+
+Result<Topic> topic_from(Result<std::shared_ptr<TopicHandle>> handle) {
+  if (!handle) return handle.error();
+  return TopicAccess::make(std::move(*handle));
 }
 
 // History belongs to one carrier, so a pattern can read it only within a prefix topic.
@@ -87,9 +101,9 @@ Result<void> check_declaration(const std::string& name, const Contract& contract
     return open_error(Errc::bad_name, name);
   if (const auto allowed = check_not_reserved(name); !allowed) return allowed.error();
   if (!wire::is_contract(contract))
-    return Error{Errc::too_large,
-                 "the contract of " + name +
-                     " is out of range: a topic has at most 9 replicas, and a domain is a topic name"};
+    return Error{Errc::too_large, "the contract of " + name +
+                                      " is out of range: a topic has at most 9 replicas, a note has at most "
+                                      "2 KiB, and a domain is a topic name"};
   if (contract.domain.empty() && !TopicManager::is_supported(contract))
     return open_error(Errc::not_allowed, name);
   return {};
@@ -205,6 +219,21 @@ Result<Topic> open_any_topic(Peer& peer, std::string_view name, std::optional<Co
   return TopicAccess::make(std::move(*handle));
 }
 
+Result<Topic> Peer::find_topic(std::string_view name, Duration within) {
+  return topic_from(request_topic(*impl_, request_for_existing(name, within)));
+}
+
+void Peer::find_topic(std::string_view name, std::function<void(Result<Topic>)> found, Duration within) {
+  const auto request = request_for_existing(name, within);
+  request->on_answer = [delivery = impl_->common->delivery, found](TopicRequest& answered) {
+    delivery->post([found, topic = topic_from(answered.answer.take())] { found(topic); });
+  };
+  const bool posted = impl_->common->inbox.post([common = impl_->common, request] {
+    common->host->topics().open(common->host->now(), request, common);
+  });
+  if (!posted) found(closed_error);
+}
+
 Result<void> Peer::remove_topic(std::string_view name) {
   auto lookup = std::make_shared<TopicRequest>();
   lookup->name = std::string{name};
@@ -264,45 +293,8 @@ Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions 
   if (options.durable.size() > 255 || !is_utf8(options.durable))
     return Error{Errc::bad_name,
                  "the name of a durable subscription must be UTF-8 without NUL, of at most 255 bytes"};
-  const bool polled = !handler;
-  const auto state =
-      std::make_shared<SubscriptionState>(std::string{pattern}, std::move(options), std::move(handler));
-  if (polled && state->poll_fd() < 0)
-    return Error{Errc::too_large,
-                 "the process has run out of file descriptors for subscriptions (ulimit -n)"};
-  // Weak: the state is what its owner's callbacks speak of.
-  const std::weak_ptr<SubscriptionState> weak{state};
-  const auto on_loop = [common = impl_->common, weak](auto act) {
-    common->inbox.post([common, weak, act] {
-      if (const auto self = weak.lock()) act(*common->host, self.get());
-    });
-  };
-  SubscriptionState::Owner owner;
-  owner.drained = [on_loop] {
-    on_loop([](Host& host, const SubscriptionState* s) { host.topics().refill(s); });
-  };
-  owner.resumed = [on_loop] {
-    on_loop([](Host& host, const SubscriptionState* s) { host.topics().schedule(s); });
-  };
-  owner.cancelled = [on_loop, audit = hold_audit_topic(*this, pattern)] {
-    if (audit) audit->cancel();
-    on_loop([](Host& host, const SubscriptionState* s) { host.topics().unsubscribe(host.now(), s); });
-  };
-  owner.save = [common = impl_->common, weak](Duration within, bool forget) -> Result<void> {
-    const auto answer = std::make_shared<Answer<Result<void>>>();
-    const bool posted = common->inbox.post([common, weak, within, forget, answer] {
-      const auto self = weak.lock();
-      common->host->topics().save(common->host->now(), self.get(), within, forget, answer);
-    });
-    return posted ? answer->take() : closed_error;
-  };
-  state->set_owner(std::move(owner));
-  const auto done = impl_->common->inbox.call([&]() -> Result<void> {
-    return impl_->host->topics().subscribe(impl_->host->now(), state, std::move(filter));
-  });
-  if (!done) return closed_error;
-  if (!*done) return done->error();
-  return SubscriptionAccess::make(state);
+  return start_subscription(impl_->common, pattern, std::move(options), std::move(handler), std::move(filter),
+                            hold_audit_topic(*this, pattern));
 }
 
 Result<void> Peer::forget(std::string_view topic, std::string_view durable, Duration within) {

@@ -42,6 +42,11 @@ Result<void> Subscription::commit(const EventId& upto, Duration within) {
   return state_->commit(upto, within);
 }
 
+Result<void> Subscription::seek(Start to, Duration within) {
+  if (!state_) return Error{Errc::closed, "this subscription was moved from, or never initialised"};
+  return state_->seek(to, within);
+}
+
 void Subscription::pause() {
   if (state_) state_->pause();
 }

@@ -125,33 +125,35 @@ std::optional<Error> encode(const TopicHandle& topic, const PublishOptions& opti
   return std::nullopt;
 }
 
-Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes payload,
-                            const PublishOptions& options, bool wait, std::optional<Bytes> target = {},
-                            std::size_t envelope_bytes = 0) {
+std::optional<Error> check_publishing(const std::shared_ptr<TopicHandle>& handle, std::size_t payload_bytes,
+                                      const PublishOptions& options, std::size_t envelope_bytes = 0) {
   if (!handle) return Error{Errc::closed, "this topic handle is empty"};
-  PeerCommon& peer = *handle->peer;
+  const PeerCommon& peer = *handle->peer;
   if (handle->gone) return Error{Errc::closed, handle->name + " is closed for publishing"};
   if (handle->name.ends_with('#'))
     return Error{Errc::bad_name, handle->name + " is a prefix topic: publish to a name under it"};
-  if (payload.size() > peer.payload_max + envelope_bytes)
-    return too_large("the payload", payload.size(), peer.payload_max, " (limits.payload_max)");
+  if (payload_bytes > peer.payload_max + envelope_bytes)
+    return too_large("the payload", payload_bytes, peer.payload_max, " (limits.payload_max)");
   if (options.ttl < Duration{0}) return Error{Errc::bad_config, "the time to live must not be negative"};
-  if (auto error = not_offered(options, handle->contract(), handle->replicas)) return std::move(*error);
-  const bool total = wire::is_total(handle->contract().order);
+  if (auto error = not_offered(options, handle->contract(), handle->replicas)) return error;
   const bool decided = wire::is_decided(handle->contract());
   // Known beforehand, so the event need not exist: nobody could say what became of it.
   if (decided && options.on_minority == OnMinority::refuse)
-    if (auto minority = handle->receipts->minority()) return std::move(*minority);
+    if (auto minority = handle->receipts->minority()) return minority;
+  return std::nullopt;
+}
 
-  Encoded room;
+wire::EventView event_with(Bytes payload, const PublishOptions& options) {
   wire::EventView event;
   event.time_us = wall_now_us();
   if (options.ttl.count() > 0)
     event.expiry_us = event.time_us + static_cast<std::uint64_t>(options.ttl.count());
   event.payload = payload;
-  if (auto error = encode(*handle, options, room, target, event)) return std::move(*error);
+  return event;
+}
 
-  const std::size_t size = wire::BatchBuilder::event_bytes(event);
+std::optional<Error> reserve_room(PeerCommon& peer, std::size_t size, const PublishOptions& options,
+                                  bool wait) {
   // A peer sends its own events from the cache. One that does not fit would hold up its stream.
   if (size + wire::batch_header_bytes > peer.cache_bytes_max)
     return too_large("the event", size + wire::batch_header_bytes, peer.cache_bytes_max,
@@ -166,16 +168,13 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
     peer.refused_full.fetch_add(1, std::memory_order_relaxed);
     return Error{Errc::would_block};
   }
-  const auto seq = handle->outbox->add(event);
-  if (!seq) {
-    hub.release(size);
-    return Error{seq.error(), handle->name + " is closed for publishing"};
-  }
+  return std::nullopt;
+}
 
-  if (wire::Target chosen; options.to.kind() == Target::Kind::any &&
-                           wire::parse_target(wire::target_of(event), chosen) && chosen.count() > 0)
-    handle->receipts->note_recipient(*seq, chosen.key(0));
-
+Publication publication_of(const std::shared_ptr<TopicHandle>& handle, Seq seq,
+                           const PublishOptions& options) {
+  PeerCommon& peer = *handle->peer;
+  const bool total = wire::is_total(handle->contract().order);
   ReceiptLevel level = options.receipt;
   if (level == ReceiptLevel::by_contract)
     level = total                                                       ? ReceiptLevel::ordered
@@ -184,7 +183,7 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
   std::uint32_t copies = options.copies > 0 ? options.copies : ReceiptBook::stored;
   if (level == ReceiptLevel::all) copies = total ? ReceiptBook::all_ordered : ReceiptBook::all;
   if (level == ReceiptLevel::ordered) copies = ReceiptBook::ordered;
-  Publication publication = TopicAccess::publication(handle, *seq, level, copies);
+  Publication publication = TopicAccess::publication(handle, seq, level, copies);
   if (options.on_receipt) {
     if (level == ReceiptLevel::accepted) {
       Receipt receipt;
@@ -193,10 +192,88 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
       peer.delivery->post(
           [callback = options.on_receipt, result = Result<Receipt>{receipt}] { callback(result); });
     } else {
-      handle->receipts->when(*seq, copies, options.on_receipt);
+      handle->receipts->when(seq, copies, options.on_receipt);
     }
   }
   return publication;
+}
+
+Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes payload,
+                            const PublishOptions& options, bool wait, std::optional<Bytes> target = {},
+                            std::size_t envelope_bytes = 0) {
+  if (auto error = check_publishing(handle, payload.size(), options, envelope_bytes))
+    return std::move(*error);
+  Encoded room;
+  wire::EventView event = event_with(payload, options);
+  if (auto error = encode(*handle, options, room, target, event)) return std::move(*error);
+  const std::size_t size = wire::BatchBuilder::event_bytes(event);
+  if (auto error = reserve_room(*handle->peer, size, options, wait)) return std::move(*error);
+  const auto seq = handle->outbox->add(event);
+  if (!seq) {
+    handle->peer->outboxes->release(size);
+    return Error{seq.error(), handle->name + " is closed for publishing"};
+  }
+  if (wire::Target chosen; options.to.kind() == Target::Kind::any &&
+                           wire::parse_target(wire::target_of(event), chosen) && chosen.count() > 0)
+    handle->receipts->note_recipient(*seq, chosen.key(0));
+  return publication_of(handle, *seq, options);
+}
+
+// A leader numbers whole batches, unless they reach beyond the longest run. So the batch waits until few
+// enough of this peer's events before it lack a number.
+Result<Seq> add_within_one_run(TopicHandle& topic, std::span<const wire::EventView> events, Duration within) {
+  constexpr std::uint64_t run_events = SequencerConfig{}.run_events;
+  const auto deadline = std::chrono::steady_clock::now() + bounded(within);
+  for (Seq ordered;;) {
+    const auto last = topic.outbox->add_batch(events, Seq{ordered.raw() + run_events});
+    if (last) return *last;
+    if (last.error() == Errc::closed) return Error{Errc::closed, topic.name + " is closed for publishing"};
+    if (ordered > Seq{} && std::chrono::steady_clock::now() >= deadline) return Error{Errc::would_block};
+    ordered = Seq{topic.outbox->last().raw() - run_events / 2};
+    const auto receipt =
+        topic.receipts->wait(ordered, ReceiptBook::ordered,
+                             std::chrono::ceil<Duration>(deadline - std::chrono::steady_clock::now()));
+    if (receipt || receipt.error().code == Errc::expect_failed) continue;
+    return receipt.error().code == Errc::timeout ? Error{Errc::would_block} : receipt.error();
+  }
+}
+
+Result<Publication> publish_batch(const std::shared_ptr<TopicHandle>& handle,
+                                  std::span<const BatchEvent> events, const PublishOptions& options) {
+  constexpr std::size_t overhead_max = std::size_t{32} << 10;  // what a frame has beyond the payload limit
+  std::size_t payload_bytes = 0, size = 0;
+  for (const BatchEvent& event : events) payload_bytes += event.payload.size();
+  if (auto error = check_publishing(handle, payload_bytes, options)) return std::move(*error);
+  if (!wire::is_total(handle->contract().order) || options.expect ||
+      options.to.kind() != Target::Kind::everyone)
+    return Error{Errc::not_allowed,
+                 "publish_all needs a topic with total order, and takes no expect and no target"};
+  if (events.empty() || events.size() > wire::batch_events_max)
+    return Error{events.empty() ? Errc::not_allowed : Errc::too_large, "publish_all takes 1 to 256 events"};
+
+  std::vector<wire::EventView> views;
+  std::vector<std::vector<std::byte>> encoded;  // the extras and attributes of the views
+  for (const BatchEvent& event : events) {
+    PublishOptions own;
+    own.attributes = event.attributes.empty() ? options.attributes : event.attributes;
+    own.key = event.key.empty() ? options.key : event.key;
+    own.content_type = event.content_type.empty() ? options.content_type : event.content_type;
+    if (&event == &events.back()) own.keep_from = options.keep_from;
+    Encoded room;
+    wire::EventView& view = views.emplace_back(event_with(event.payload, options));
+    if (auto error = encode(*handle, own, room, Bytes{}, view)) return std::move(*error);
+    view.ext = encoded.emplace_back(view.ext.begin(), view.ext.end());
+    view.attributes = encoded.emplace_back(view.attributes.begin(), view.attributes.end());
+    size += wire::BatchBuilder::event_bytes(view);
+  }
+  PeerCommon& peer = *handle->peer;
+  if (size > peer.payload_max + overhead_max)
+    return too_large("the batch", size, peer.payload_max + overhead_max, " (limits.payload_max)");
+  if (auto error = reserve_room(peer, size, options, true)) return std::move(*error);
+  const auto last = add_within_one_run(*handle, views, options.room_within);
+  if (last) return publication_of(handle, *last, options);
+  peer.outboxes->release(size);
+  return last.error();
 }
 
 Result<Publication> audited(const std::shared_ptr<TopicHandle>& handle, Result<Publication> result) {
@@ -241,6 +318,10 @@ Result<Publication> Topic::publish(Bytes payload, const PublishOptions& options)
 
 Result<Publication> Topic::try_publish(Bytes payload, const PublishOptions& options) {
   return audited(handle_, boato::publish(current(handle_), payload, options, false));
+}
+
+Result<Publication> Topic::publish_all(std::span<const BatchEvent> events, const PublishOptions& options) {
+  return audited(handle_, publish_batch(current(handle_), events, options));
 }
 
 const std::string& Topic::name() const {

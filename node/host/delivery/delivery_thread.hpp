@@ -32,6 +32,7 @@ class DeliveryThread : public std::enable_shared_from_this<DeliveryThread> {
   void post_log(Task line);
   void schedule(std::span<const std::shared_ptr<SubscriptionState>> subscriptions);
 
+  [[nodiscard]] bool has_executor() const { return static_cast<bool>(executor_); }
   // Whether the calling thread is in a handler or callback of this peer.
   [[nodiscard]] bool in_own_handler() const;
 

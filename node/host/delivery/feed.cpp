@@ -29,6 +29,13 @@ void Feed::end_past(TopicTag topic_tag, Order order) {
   newest_.each([&](SharedBatch* batch, std::uint32_t index) { take(topic_tag, order, batch, index, 1); });
 }
 
+void Feed::restart(Start from) {
+  newest_.each([](SharedBatch*, std::uint32_t) {});
+  streams_.clear();
+  past_over_ = held_up = false;
+  subscription_->restart(from);
+}
+
 void Feed::foresee(SharedBatch* batch, std::uint32_t index, std::uint32_t count) {
   if (!filter_ && !batch->aimed && takes_all_of(*batch)) return foresight_->come(batch, index, count);
   for (std::uint32_t i = index; i < index + count; ++i)

@@ -56,6 +56,8 @@ class Feed {
   void deliver(TopicTag topic, Order order, SharedBatch* batch, std::uint32_t index, std::uint32_t count);
   // Of a total order: hands out the newest event of each key, if nothing else of the past was asked for.
   void end_past(TopicTag topic, Order order);
+  // Discards everything that the subscription has not handed out, because it continues elsewhere.
+  void restart(Start from);
   // All that the turn has brought is delivered.
   void end_turn() {
     if (foresight_) foresight_->show(!lags());

@@ -23,6 +23,9 @@ class ItemSource {
   virtual Result<void> commit(const std::optional<EventId>& /*upto*/, Duration /*within*/) {
     return Error{Errc::not_allowed, "only a durable subscription or a consumer group can commit"};
   }
+  virtual Result<void> seek(Start /*to*/, Duration /*within*/) {
+    return Error{Errc::not_allowed, "only a subscription to a topic can seek"};
+  }
   virtual void pause() = 0;
   virtual void resume() = 0;
   virtual void cancel() = 0;

@@ -197,8 +197,9 @@ bool SubscriptionState::save_before(Entry& entry, std::unique_lock<std::mutex>& 
   lock.unlock();
   const bool saved = owner_.save(patience, false).has_value();
   lock.lock();
-  if (!saved) current_ = std::move(entry);
-  return saved;
+  if (saved || outdated_) return true;  // run() discards an outdated entry
+  current_ = std::move(entry);
+  return false;
 }
 
 bool SubscriptionState::begin_refill() {
@@ -222,6 +223,36 @@ bool SubscriptionState::wake() {
   }
   if (scheduled_ || paused_ || !has_items()) return false;
   return scheduled_ = true;
+}
+
+void SubscriptionState::restart(Start from) {
+  std::vector<Entry> entries;
+  std::lock_guard lock{mutex_};
+  options_.from = from;
+  entries.push_back(std::exchange(current_, Entry{}));
+  while (!queue_.empty()) entries.push_back(queue_.pop());
+  for (Entry& entry : entries) {
+    const Status* status = entry.item ? std::get_if<Status>(entry.item.get()) : nullptr;
+    if (status && status->kind != Status::Kind::live && status->kind != Status::Kind::lagging) {
+      queue_.push(std::move(entry));
+      continue;
+    }
+    bytes_ -= std::min(bytes_, entry.bytes);
+    if (entry.batch) BatchHome::drop(entry.batch);
+  }
+  gaps_.clear();
+  unsaved_.clear();
+  taken_ = {};
+  told_drained_ = lagging_ = false;
+  outdated_ = running_ != std::thread::id{};
+  show();
+}
+
+Result<void> SubscriptionState::seek(Start to, Duration within) {
+  Result<void> result = owner_.seek(to, within);
+  std::unique_lock lock{mutex_};
+  changed_.wait(lock, [this] { return !outdated_ || running_ == std::this_thread::get_id(); });
+  return result;
 }
 
 void SubscriptionState::close() {
@@ -284,7 +315,7 @@ void SubscriptionState::hand_out(Entry& entry) {
   Item item{EventAccess::make(entry.batch, entry.index)};
   Event& event = *std::get_if<Event>(&item);
   while (entry.count > 0 && !cancelled_.load(std::memory_order_relaxed) &&
-         !paused_.load(std::memory_order_relaxed)) {
+         !paused_.load(std::memory_order_relaxed) && !outdated_.load(std::memory_order_relaxed)) {
     if (const std::uint32_t over = entry.batch->over(entry.index, entry.count); over > 0) [[unlikely]] {
       handler_(gap_of(*entry.batch, entry.index, over, Gap::Reason::expired));
       entry.index += over;
@@ -317,18 +348,22 @@ bool SubscriptionState::run() {
       changed_.notify_all();
       return true;
     }
-    if (durable() && entry.batch) taken_.open(run_of(*entry.batch, entry.index, entry.count));
+    if (durable() && entry.batch && !outdated_) taken_.open(run_of(*entry.batch, entry.index, entry.count));
     lock.unlock();
     const std::uint32_t from = entry.index;
     if (entry.silent)
       entry.count = 0;
     else
       hand_out(entry);
-    const std::optional<TakenBook::Run> handed = handed_of(entry, from);
+    std::optional<TakenBook::Run> handed = handed_of(entry, from);
     SharedBatch* done = entry.count == 0 || cancelled_ ? std::exchange(entry.batch, nullptr) : nullptr;
     if (done) BatchHome::drop(done);
     lock.lock();
     running_ = {};
+    if (outdated_.exchange(false)) {
+      handed.reset();
+      if (entry.batch) BatchHome::drop(std::exchange(entry.batch, nullptr));
+    }
     if (handed) taken_.hand(*handed);
     if (handed && options_.commit == Commit::after) taken_.take(*handed);
     bool drained = false;

@@ -51,6 +51,7 @@ class SubscriptionState final : public ItemSource {
     std::function<void()> cancelled;  // the loop forgets it
     // What was taken: waits until a quorum keeps it. Or the whole cursor: until no replica has it.
     std::function<Result<void>(Duration, bool forget)> save;
+    std::function<Result<void>(Start, Duration)> seek;
   };
   void set_owner(Owner owner);
 
@@ -74,6 +75,8 @@ class SubscriptionState final : public ItemSource {
   [[nodiscard]] bool begin_refill();  // true if there is room to catch up
   // After a turn that put something in: true if it has to be scheduled on the delivery thread.
   [[nodiscard]] bool wake();
+  // Discards the events and gaps that wait, and forgets what was taken.
+  void restart(Start from);
   void close();  // the peer ends; what is queued can still be taken
   // What was asked for is not to be had: the handler is told `topic_refused`, poll() answers with the error.
   void refuse(const std::string& topic, Error why);
@@ -87,6 +90,7 @@ class SubscriptionState final : public ItemSource {
   [[nodiscard]] int poll_fd() const override { return event_fd_; }
   Result<void> commit(const std::optional<EventId>& upto, Duration within) override;
   Result<void> forget(Duration within) { return owner_.save(within, true); }
+  Result<void> seek(Start to, Duration within) override;
   void pause() override;
   void resume() override;
   void cancel() override;
@@ -116,7 +120,7 @@ class SubscriptionState final : public ItemSource {
   static Gap refused(const SharedBatch& batch, std::uint32_t index);
 
   const std::string pattern_;
-  const SubscribeOptions options_;
+  SubscribeOptions options_;  // only `from` changes, and only the loop thread reads it
   const Handler handler_;
   Owner owner_;
   int event_fd_ = -1;
@@ -134,6 +138,7 @@ class SubscriptionState final : public ItemSource {
   bool keeps_all_ = false;  // loop thread
   bool scheduled_ = false, closed_ = false, shown_ = false, told_drained_ = false;
   std::atomic<bool> cancelled_{false}, paused_{false}, lagging_{false};
+  std::atomic<bool> outdated_{false};  // the entry in the handler is from before a seek
 };
 
 }  // namespace boato

@@ -124,6 +124,36 @@ Result<Seq, Errc> Outbox::add(const wire::EventView& event) {
   return put(lock, event, target);
 }
 
+Result<Seq, Errc> Outbox::add_batch(std::span<const wire::EventView> events, Seq last_max) {
+  std::unique_lock lock{mutex_};
+  if (closed_) return Errc::closed;
+  if (last_ + events.size() > last_max.raw()) return Errc::would_block;
+  Entry entry;
+  Batch& batch = entry.batch;
+  for (const wire::EventView& event : events) batch.reserved += wire::BatchBuilder::event_bytes(event);
+  entry.fresh = SlabPool::make(wire::batch_header_bytes + batch.reserved);
+  batch.builder = wire::BatchBuilder{SlabRef{entry.fresh}};
+  for (const wire::EventView& event : events) {
+    const bool added = batch.builder.add(event);
+    BOATO_CHECK(added);
+  }
+  batch.first = Seq{last_ + 1};
+  batch.count = batch.builder.count();
+  if (open_.batch.count > 0) full_.push(std::exchange(open_, Entry{}));
+  full_.push(std::move(entry));
+  waiting_ += events.size();
+  const Seq last{last_ += events.size()};
+  const bool mark = !std::exchange(marked_, true);
+  lock.unlock();
+  if (mark) hub_->mark(shared_from_this());
+  return last;
+}
+
+Seq Outbox::last() {
+  std::lock_guard lock{mutex_};
+  return Seq{last_};
+}
+
 Seq Outbox::add_again(const wire::EventView& event) {
   const Bytes target = wire::target_of(event);
   std::unique_lock lock{mutex_};

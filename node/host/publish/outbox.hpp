@@ -93,7 +93,11 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   // Any thread. The event's number; the room for it has been reserved in the hub, and goes back when the loop
   // takes it. Errors: closed.
   Result<Seq, Errc> add(const wire::EventView& event);
-  // The same for what was accepted before the outbox was closed.
+  // Adds the events as a batch of their own, and returns the last number. Errors: closed; would_block if that
+  // number would be above `last_max`.
+  Result<Seq, Errc> add_batch(std::span<const wire::EventView> events, Seq last_max);
+  [[nodiscard]] Seq last();
+  // As add(), for what was accepted before the outbox was closed.
   Seq add_again(const wire::EventView& event);
 
   struct Batch {

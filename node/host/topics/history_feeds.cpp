@@ -40,15 +40,63 @@ Error history_reader_error(Errc code, const std::string& name, const TopicRecord
 
 }  // namespace
 
+PastStart HistoryFeeds::start_of(const Feed& feed, Start from) const {
+  const SubscribeOptions& options = feed.subscription().options();
+  PastStart start = history_start_of(from);
+  start.minority = options.from_minority;
+  const TopicRecord* record = core_.directory().find(feed.topic);
+  if (!options.durable.empty() || !record || !wire::is_decided(record->contract)) return start;
+  // If replicas commit the events, only a reader of all committed events can find the newest one per key.
+  if (start.kind == PastKind::last) start.kind = PastKind::beginning;
+  if (start.kind == PastKind::now) start.kind = PastKind::events;  // the last 0 events
+  return start;
+}
+
+Result<void> HistoryFeeds::check_seek(Time now, const SubscriptionState* subscription, Start to) {
+  const Feed* feed = subscriptions_.find_feed(subscription);
+  if (!feed) return Error{Errc::closed, "the subscription is cancelled"};
+  if (feed->wildcard() || feed->optimistic())
+    return Error{Errc::not_allowed, "a live pattern subscription or an optimistic one cannot seek"};
+  const std::string& name = subscription->pattern();
+  const auto topic = feed->opened ? core_.topic(feed->topic) : std::nullopt;
+  if (!topic || !topic->ready)
+    return Error{Errc::would_block, "the subscription to " + name + " is not ready"};
+  if (auto stored = check_cursor_stored(subscription); !stored) return stored;
+  // A trial reader has no cursor, and no reader without one starts now in a total order.
+  PastStart start = start_of(*feed, to);
+  if (start.kind == PastKind::now) start.kind = PastKind::events;
+  const auto trial = core_.open_reader(now, feed->topic, start);
+  if (!trial) return history_reader_error(trial.error(), name, core_.directory().find(feed->topic));
+  core_.close_reader(now, feed->topic, *trial);
+  if (!subscription->durable()) return {};
+  if (feed->reader == ReaderId{})
+    return history_reader_error(Errc::not_allowed, name, core_.directory().find(feed->topic));
+  if (topic->replicas_reachable == topic->replicas.size()) return {};
+  return Error{Errc::no_quorum,
+               "a durable subscription can seek only while all replicas of " + name + " are reachable"};
+}
+
+Result<void> HistoryFeeds::seek(Time now, const SubscriptionState* subscription, Start to) {
+  Feed* feed = subscriptions_.find_feed(subscription);
+  const Route* route = feed && feed->opened ? subscriptions_.find_route(feed->topic) : nullptr;
+  if (!route) return Error{Errc::closed, "the subscription is cancelled, or its topic was removed"};
+  close_reader(now, *feed);
+  feed->restart(to);
+  return open_reader(now, *route, *feed);
+}
+
+Result<void> HistoryFeeds::check_cursor_stored(const SubscriptionState* subscription) const {
+  const Feed* feed = subscriptions_.find_feed(subscription);
+  if (!feed) return Error{Errc::closed, "the subscription is cancelled"};
+  if (core_.reader_ready(feed->topic, feed->reader)) return {};
+  return Error{Errc::would_block, "too few replicas confirmed in time that they stored the cursor"};
+}
+
 Result<void> HistoryFeeds::open_reader(Time now, const Route& route, Feed& feed) {
   const SubscribeOptions& options = feed.subscription().options();
   const std::string& name = feed.subscription().pattern();
-  PastStart start = history_start_of(options.from);
-  start.minority = options.from_minority;
-  // If replicas commit the events, only a reader of all committed events can find the newest one per key.
+  const PastStart start = start_of(feed, options.from);
   const TopicRecord* record = core_.directory().find(route.tag);
-  if (start.kind == PastKind::last && options.durable.empty() && record && wire::is_decided(record->contract))
-    start.kind = PastKind::beginning;
   const auto filter = subscriptions_.domain_filter(route, feed);
   // The carrier stores the cursors of a whole domain. The prefix separates equally named cursors of different
   // topics.

@@ -24,6 +24,13 @@ class HistoryFeeds {
   // Call this before the feed is destroyed, even if it has no reader.
   void close_reader(Time now, Feed& feed);
 
+  // Whether seek() would succeed. would_block: the topic or the cursor is not ready yet.
+  Result<void> check_seek(Time now, const SubscriptionState* subscription, Start to);
+  // Gives the subscription a new reader. A durable one must have deleted its cursor before.
+  Result<void> seek(Time now, const SubscriptionState* subscription, Start to);
+  // would_block until a quorum has the position of a durable subscription.
+  [[nodiscard]] Result<void> check_cursor_stored(const SubscriptionState* subscription) const;
+
   // Saves the cursor of a durable subscription, and answers when a quorum has stored it. With `forget`,
   // deletes the cursor instead, and answers when all replicas have deleted it.
   void save_cursor(Time now, const SubscriptionState* subscription, Duration within, bool forget,
@@ -49,6 +56,7 @@ class HistoryFeeds {
     std::shared_ptr<Answer<Result<void>>> answer;
   };
 
+  [[nodiscard]] PastStart start_of(const Feed& feed, Start from) const;
   void report_progress(Time now, Feed& feed);
   void update_backpressure(Time now, Feed& feed);
 

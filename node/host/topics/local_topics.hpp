@@ -49,6 +49,16 @@ class LocalTopics {
   void schedule(const SubscriptionState* subscription);
   // Lets a lagging subscription catch up after its queue has drained.
   void refill(const SubscriptionState* subscription);
+  // See HistoryFeeds for these three.
+  Result<void> check_seek(Time now, const SubscriptionState* subscription, Start to) {
+    return history_.check_seek(now, subscription, to);
+  }
+  Result<void> seek(Time now, const SubscriptionState* subscription, Start to) {
+    return history_.seek(now, subscription, to);
+  }
+  [[nodiscard]] Result<void> check_cursor_stored(const SubscriptionState* subscription) const {
+    return history_.check_cursor_stored(subscription);
+  }
   // See HistoryFeeds::save_cursor.
   void save(Time now, const SubscriptionState* subscription, Duration within, bool forget,
             std::shared_ptr<Answer<Result<void>>> answer) {

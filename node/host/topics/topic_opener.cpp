@@ -3,6 +3,7 @@
 
 #include "node/host/topics/topic_errors.hpp"
 #include "node/util/units.hpp"
+#include "overlay/base/prefix.hpp"
 #include "overlay/base/system_topics.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/interest/topic_interest.hpp"
@@ -114,18 +115,28 @@ bool TopicOpener::process_pending(Time now) {
   }
   for (PendingOpen& pending : std::exchange(pending_, {})) {
     const bool finished = pending.feed ? advance_feed(now, pending) : advance_request(now, pending);
-    if (!finished) pending_.push_back(std::move(pending));
+    if (!finished)
+      pending_.push_back(std::move(pending));
+    else if (pending.request && pending.request->on_answer)
+      pending.request->on_answer(*pending.request);
   }
   return has_work;
 }
 
 void TopicOpener::fail_all(const Error& error) {
-  for (const PendingOpen& pending : pending_)
-    if (pending.request) pending.request->answer.give(error);
+  for (const PendingOpen& pending : pending_) {
+    if (!pending.request) continue;
+    pending.request->answer.give(error);
+    if (const auto on_answer = std::exchange(pending.request->on_answer, {})) on_answer(*pending.request);
+  }
 }
 
 bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
   TopicRequest& request = *pending.request;
+  if (request.existing && !is_topic_name(pending.name) && !is_prefix_name(pending.name)) {
+    request.answer.give(open_error(Errc::bad_name, pending.name));
+    return true;
+  }
   if (!pending.tag) {
     if (awaits_discovery(now, pending, core_.domains().carrier(pending.name))) return false;
     if (!request.contract && !request.removes && is_missing_group(pending)) {
@@ -138,6 +149,10 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
         request.answer.give(std::shared_ptr<TopicHandle>{});
       else
         request.answer.give(open_error(Errc::no_such, pending.name));
+      return true;
+    }
+    if (request.existing && !core_.domains().carrier(pending.name)) {
+      request.answer.give(Error{Errc::no_such, "there is no topic " + pending.name + ": see boato topic ls"});
       return true;
     }
     const TopicRecord* known = core_.directory().find(pending.name);

@@ -12,6 +12,7 @@
 #include "node/host/topics/last_value_feeds.hpp"
 #include "node/host/topics/prefix_mover.hpp"
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -29,8 +30,10 @@ struct TopicRequest {
   Duration within{};
   bool find_only = false;  // opens nothing: the answer is null if the name has a carrier, and else an error
   bool removes = false;    // with find_only: a removal follows
+  bool existing = false;   // an unknown name is an error
   bool declared = false;   // set before the answer: this request has created the declaration
   Answer<Result<std::shared_ptr<TopicHandle>>> answer;
+  std::function<void(TopicRequest&)> on_answer;  // optional; runs on the loop thread when the answer is there
 };
 
 class TopicOpener {

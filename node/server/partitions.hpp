@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+// A partitioned topic NAME is the topics NAME/0 to NAME/K-1. The note of each starts with "partitions=K".
+#pragma once
+
+#include "node/server/hub.hpp"
+#include "node/util/json.hpp"
+
+#include <functional>
+#include <optional>
+
+namespace boato {
+
+// Carries out a `topic` request for one topic. An item of null means that the answer has none.
+using TopicAction = std::function<Result<Json>(const Json& request)>;
+
+// Answers a `topic` request that creates, counts or concerns partitions. Nothing: it is about a plain topic.
+[[nodiscard]] std::optional<Result<Json>> administer_partitions(Hub& hub, const Json& request,
+                                                                const TopicAction& action);
+
+}  // namespace boato
