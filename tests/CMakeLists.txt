@@ -19,7 +19,7 @@ if(BOATO_BUILD_TESTS)
   boato_script_test(owed house readings/judge_test.py)
   boato_script_test(acknowledged house powercut/judge_test.py)
   boato_script_test(accounted house walk/checker_test.py)
-  boato_test(link
+  boato_test(link SHORT
     link/blake2b_test.cpp
     link/crypto_test.cpp
     link/flows_test.cpp
@@ -40,7 +40,7 @@ if(BOATO_BUILD_TESTS)
     wire/statement_test.cpp
     wire/target_test.cpp
   )
-  boato_test(membership
+  boato_test(membership SHORT
     membership/contract_test.cpp
     membership/dialer_test.cpp
     membership/directory_test.cpp
@@ -160,7 +160,7 @@ if(BOATO_BUILD_TESTS)
       endforeach()
     endif()
   endif()
-  boato_test(multicast
+  boato_test(multicast SHORT
     multicast/allocation_test.cpp
     multicast/behind_test.cpp
     multicast/bulk_test.cpp
@@ -177,7 +177,7 @@ if(BOATO_BUILD_TESTS)
     multicast/waiting_repairs_test.cpp
   )
 
-  boato_test(core
+  boato_test(core SHORT
     core/amendments_test.cpp
     core/checkpoint_test.cpp
     core/genesis_test.cpp
@@ -232,6 +232,8 @@ if(BOATO_BUILD_TESTS)
     store/store_test.cpp
     LINK boato_store PkgConfig::sqlite
   )
+
+  boato_optimise(membership/world.cpp)
 
   # Each of these files defines a file-local name that another file of its folder also defines.
   boato_unit(boato_test_host second host/limits_test.cpp host/ordered_test.cpp host/strangers_test.cpp)

@@ -44,6 +44,8 @@ function(boato_test room)
   if(arg_SHORT AND BOATO_QUICK_SANITIZE)
     target_compile_options(${target} PRIVATE -O0)
     target_precompile_headers(${target} REUSE_FROM boato_short_test_pch)
+    # The linker keeps the first copy of an inline function, and the library's copy is optimised.
+    target_link_options(${target} PRIVATE $<TARGET_FILE:boato>)
   else()
     target_precompile_headers(${target} REUSE_FROM boato_test_pch)
   endif()
@@ -57,6 +59,13 @@ function(boato_test room)
   endif()
   gtest_discover_tests(${target} TEST_PREFIX "${room}." DISCOVERY_TIMEOUT 120
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} PROPERTIES LABELS ${room} TIMEOUT 900)
+endfunction()
+
+# boato_optimise(<source>...): these sources of SHORT tests compute much, so each is compiled alone and optimised.
+function(boato_optimise)
+  if(BOATO_QUICK_SANITIZE)
+    set_source_files_properties(${ARGN} PROPERTIES COMPILE_OPTIONS -O1 SKIP_PRECOMPILE_HEADERS ON)
+  endif()
 endfunction()
 
 # boato_script_test(<name> <label> <script> [<argument>...]): runs a script of this folder; it passes if it exits 0.
