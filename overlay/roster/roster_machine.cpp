@@ -8,6 +8,18 @@
 #include <utility>
 
 namespace boato {
+namespace {
+
+// A dead relay has swallowed the news that was sent through it, perhaps that of its own death. Members of a
+// small roster therefore keep comparing for a few rounds.
+bool follows_a_death(Time now, const Roster& roster, const RosterConfig& config) {
+  constexpr int rounds = 4;
+  return roster.size() < config.rush_members && std::ranges::any_of(roster.gone(), [&](const Gone& gone) {
+           return gone.accusers.size() > 0 && now < gone.since + rounds * config.digest_after_news;
+         });
+}
+
+}  // namespace
 
 RosterMachine::RosterMachine(const RosterConfig& config, const TopicId& topic, const Self& self,
                              RecordPool& records, SlabPool& slabs, const LinkTable& links, Rng rng)
@@ -69,6 +81,9 @@ void RosterMachine::on_link_down(Time now, const LinkInfo& link, CloseReason why
 void RosterMachine::on_dial_failed(Time now, const PeerId& peer, Effects& fx) {
   if (phase_ != Phase::joining && phase_ != Phase::ready) return;
   if (phase_ == Phase::ready) on_neighbour_failed(now, peer, fx);
+  if (const Suspect* suspect = roster_.find_suspect(peer);
+      suspect && suspect->accusers.size() >= accusers_needed(peer) && roster_.size() < config_.rush_members)
+    on_unreachable(now, peer, fx);
   for (Contact& contact : contacts_) {
     if (contact.record->id != peer || contact.state != Contact::State::dialling) continue;
     contact.state = Contact::State::failed;
@@ -189,6 +204,7 @@ void RosterMachine::on_deadline(Time now, Effects& fx) {
   if (now >= digest_at_) {
     // The reconciler compares all topics now and then; what is being looked for goes on from here.
     digest_at_ = reach_outs_.empty() ? never : now + rng_.jitter(config_.digest_every);
+    if (follows_a_death(now, roster_, config_)) digest_at_ = now + rng_.jitter(config_.digest_after_news);
     const LinkId link = mesh_.empty() ? any_member_link(LinkId{}) : mesh_[rng_.below(mesh_.size())];
     if (link != LinkId{} && links_.find(link)) send_digest(link, fx);
     if (!reach_outs_.empty()) reach_out(now, fx);

@@ -178,10 +178,11 @@ void RosterMachine::hear(Time now, const AccusationRef& accusation, Source sourc
   if (suspect) fx.count(Counter::suspicions);
   if (!suspect) suspect = roster_.find_suspect(accused);  // hearsay may have been faster than the news
   if (!suspect) return;
-  if (source == Source::spread && suspect->accusers.size() >= accusers_needed(accused))
-    condemned_.push_back(accused);
-  else
-    suspicions_at_ = std::min(suspicions_at_, suspect->gone_at);
+  const bool enough = suspect->accusers.size() >= accusers_needed(accused);
+  if (enough && source == Source::spread) return condemned_.push_back(accused);
+  suspicions_at_ = std::min(suspicions_at_, suspect->gone_at);
+  // Old accusations need a failed dial of our own, or time. A small roster can afford the dial.
+  if (enough && record->dialable && roster_.size() < config_.rush_members) fx.dial(dial_member(*record));
 }
 
 void RosterMachine::hear_batch(Time now, Source source, LinkId from, Effects& fx) {
@@ -261,6 +262,8 @@ void RosterMachine::bury_condemned(Time now, Effects& fx) {
   dead.erase(std::unique(dead.begin(), dead.end()), dead.end());
   roster_.remove(now, dead);
   if (ghost_at_ == never) ghost_at_ = now + rng_.jitter(config_.ghost_every);
+  if (roster_.size() < config_.rush_members)
+    digest_at_ = std::min(digest_at_, now + rng_.jitter(config_.digest_after_news));
   fx.count(Counter::members_gone, dead.size());
   for (const PeerId& peer : dead) change(RosterChange::Kind::left, peer);
 }

@@ -417,6 +417,22 @@ TEST(Suspicion, LearntByComparingItNeedsNoWaitIfTheOwnDialFailsToo) {
   EXPECT_EQ(lab.who_miss(9), 9U);
 }
 
+TEST(Suspicion, InASmallRosterAMissedDeathIsKnownWithinSeconds) {
+  Whole lab{6};
+  lab.next_compare = never;
+  lab[3].self.addresses.push_back(Address{.port = 1});
+  lab.call(3, [&](RosterMachine& m, Effects& fx) { m.set_own(lab.now, {}, fx); });
+  lab.pass(seconds{60});
+  lab[0].alive = false;
+  lab.crash(3);
+  lab.pass(seconds{1});
+  lab[0].alive = true;
+
+  lab.pass(seconds{8});
+
+  EXPECT_EQ(lab.who_miss(3), 5U);
+}
+
 TEST(Suspicion, WhoMissedTheLastEntryOfADeadMemberLearnsOfItsDeathToo) {
   Whole lab{10};
   lab[0].alive = false;  // away for a moment
@@ -440,7 +456,7 @@ TEST(Suspicion, AnAccuserThatDiedSinceHasItsVoice) {
   lab[9].alive = lab[0].alive = false;
   for (std::size_t i = 0; i < 9; ++i) lab.cut(i, 9);
   for (std::size_t i : {1, 2, 3}) lab.unreachable(i, 9);
-  lab.pass(seconds{1});
+  lab.pass(seconds{7});  // it also misses the comparisons that follow a death
   lab[0].alive = true;
   for (std::size_t i : {1, 2, 3}) lab.crash(i);
   lab.pass(milliseconds{400});
