@@ -14,7 +14,11 @@ namespace {
 
 // After the neighbours have answered, gossip gets this long to carry the contact further.
 constexpr Duration contact_spreads_within = std::chrono::milliseconds{100};
-constexpr Duration removal_check_every = std::chrono::milliseconds{250};
+constexpr Duration record_check_every = std::chrono::milliseconds{250};
+// Joining takes seconds if the contacts are dead. A contact can be found before it has joined.
+constexpr Duration announce_after = std::chrono::milliseconds{200};
+constexpr Duration replace_topic_after = std::chrono::seconds{4};
+constexpr Duration contacts_redialled_after = std::chrono::seconds{25};  // longer than a dial takes
 constexpr std::size_t listed_members_max = 1024;
 
 void append_short_text(std::vector<std::byte>& out, std::string_view text) {
@@ -46,13 +50,42 @@ void ResponderTable::remove(Time now, std::uint64_t id) {
 
 void ResponderTable::step(Time now) {
   if (!starting_ && now < check_at_) return;
-  check_at_ = now + removal_check_every;
+  check_at_ = now + record_check_every;
   starting_ = false;
   for (auto& [topic, membership] : memberships_) {
-    if (membership.tag != TopicTag{} && !core_.directory().find(membership.tag))
-      membership = {Stage::looking_up, {}, never, std::move(membership.responders)};
+    if (membership.tag != TopicTag{}) check_record(now, topic, membership);
     advance(now, topic, membership);
     starting_ |= membership.stage != Stage::ready;
+  }
+}
+
+bool ResponderTable::is_findable(TopicTag tag) const {
+  const TopicRecord* record = core_.directory().find(tag);
+  const Roster* roster = core_.roster(tag);
+  return record && roster && std::ranges::any_of(record->contacts, [&](const TopicContact& contact) {
+           return outbox_.find(contact.peer) && roster->find(contact.peer);
+         });
+}
+
+// A record keeps the eight contacts that started last, even dead ones, and then has no room for an older
+// peer. That peer removes the topic if it can dial none of them. All responders then meet in a new one.
+void ResponderTable::check_record(Time now, const std::string& topic, Membership& membership) {
+  const TopicRecord* record = core_.directory().find(membership.tag);
+  const auto is_tried = [&](const TopicContact& c) {
+    return outbox_.find(c.peer) || core_.dial_failed(c.peer);
+  };
+  if (!record) {
+    membership = {Stage::looking_up, {}, never, never, std::move(membership.responders)};
+  } else if (membership.stage == Stage::joining || is_findable(membership.tag)) {
+    membership.hidden_since = never;
+  } else if (membership.hidden_since == never || now >= membership.hidden_since + contacts_redialled_after) {
+    membership.hidden_since = now;
+    for (const TopicContact& contact : std::vector{record->contacts})
+      core_.dial_member(now, contact.statement);
+    core_.announce_contact(now, membership.tag);
+  } else if (now >= membership.hidden_since + replace_topic_after &&
+             std::ranges::all_of(record->contacts, is_tried)) {
+    static_cast<void>(core_.remove_topic(now, topic));
   }
 }
 
@@ -62,19 +95,21 @@ void ResponderTable::advance(Time now, const std::string& topic, Membership& mem
     const auto tag = core_.open_topic(now, topic, std::nullopt, Use::subscribe);
     if (!tag) return report(membership, tag.error());
     membership.tag = *tag;
+    membership.due = now + announce_after;
     stage = Stage::joining;
   }
-  if (stage == Stage::joining && core_.topic_ready(membership.tag)) {
+  if (stage == Stage::joining && (core_.topic_ready(membership.tag) || now >= membership.due)) {
     core_.announce_contact(now, membership.tag);
+    membership.due = never;
     stage = Stage::announcing;
   }
   // The lookup follows the announcement on the same links, so its answers confirm that.
-  if (stage == Stage::announcing && core_.look_up(now, topic)) {
-    membership.ready_at = core_.links().size() == 0 ? now : now + contact_spreads_within;
+  if (stage == Stage::announcing && is_findable(membership.tag) && core_.look_up(now, topic)) {
+    membership.due = core_.links().size() == 0 ? now : now + contact_spreads_within;
     stage = Stage::spreading;
   }
-  if (stage == Stage::spreading && now >= membership.ready_at) {
-    membership.ready_at = never;
+  if (stage == Stage::spreading && now >= membership.due) {
+    membership.due = never;
     stage = Stage::ready;
   }
   if (stage == Stage::ready) report(membership, {});
@@ -88,7 +123,7 @@ void ResponderTable::report(const Membership& membership, Result<void, Errc> res
 Time ResponderTable::next_deadline() const {
   Time soonest = never;
   if (starting_)
-    for (const auto& [topic, membership] : memberships_) soonest = std::min(soonest, membership.ready_at);
+    for (const auto& [topic, membership] : memberships_) soonest = std::min(soonest, membership.due);
   return soonest;
 }
 

@@ -62,8 +62,9 @@ class ResponderTable {
   enum class Stage : std::uint8_t { looking_up, joining, announcing, spreading, ready };
   struct Membership {
     Stage stage = Stage::looking_up;
-    TopicTag tag;  // zero while the topic is not open
-    Time ready_at = never;
+    TopicTag tag;               // zero while the topic is not open
+    Time due = never;           // ends the stages `joining` and `spreading`
+    Time hidden_since = never;  // requesters cannot find this peer through the contacts
     std::vector<std::uint64_t> responders;
   };
   struct Responder {
@@ -77,6 +78,8 @@ class ResponderTable {
   };
 
   void advance(Time now, const std::string& topic, Membership& membership);
+  [[nodiscard]] bool is_findable(TopicTag tag) const;
+  void check_record(Time now, const std::string& topic, Membership& membership);
   void report(const Membership& membership, Result<void, Errc> result);
   void reply(const RequestTicket& ticket, TopicTag topic, wire::RequestOutcome outcome, Bytes body = {});
 
@@ -89,7 +92,7 @@ class ResponderTable {
   std::vector<IncomingRequest> incoming_;
   std::vector<std::pair<std::uint64_t, Result<void, Errc>>> started_;
   bool starting_ = false;  // some membership or responder is not ready
-  Time check_at_{};        // whether a topic was removed
+  Time check_at_{};        // of the directory records
 };
 
 }  // namespace boato

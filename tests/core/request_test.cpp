@@ -130,6 +130,21 @@ TEST_F(Requests, NoRespondersComesWithinRoundTrips) {
   }
 }
 
+TEST_F(Requests, DeadContactsNeitherDelayNorHideAResponder) {
+  respond(1, 1, "work");
+  lab_.kill(1);
+  const Time began = lab_.now();
+  respond(2, 2, "work");
+  EXPECT_LT(lab_.now() - began, 1s);
+  EXPECT_THAT(ask(0, "work").replies, testing::ElementsAre("2"));
+
+  for (std::size_t i = 3; i < 3 + contacts_max; ++i) respond(i, i, "work");
+  for (std::size_t i = 3; i < 3 + contacts_max; ++i) lab_.kill(i);
+  const Time killed = lab_.now();
+  run_until([&] { return lab_.now() > killed + 8s; });
+  EXPECT_THAT(ask(11, "work").replies, testing::ElementsAre("2"));
+}
+
 TEST_F(Requests, EachGroupRepliesOnceAndSharesTheWork) {
   for (std::uint64_t id = 1; id <= 3; ++id) respond(id, id, "work", "g");
   for (int i = 0; i < 30; ++i) ASSERT_EQ(ask(0, "work").replies.size(), 1U);

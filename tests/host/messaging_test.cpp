@@ -55,6 +55,7 @@ TEST(RequestReply, ARequestCarriesItsContentAndIsAnsweredOnce) {
     second_answer.set_value(code(request.reply({})));
   });
   ASSERT_TRUE(responder);
+  EXPECT_EQ(code(a.find_topic("boato/request/calc")), Errc::not_allowed);
   const RequestOptions options{.publish = {.attributes = {{"n", std::int64_t{7}}}, .key = "k"},
                                .within = patience};
 

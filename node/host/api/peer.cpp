@@ -220,10 +220,13 @@ Result<Topic> open_any_topic(Peer& peer, std::string_view name, std::optional<Co
 }
 
 Result<Topic> Peer::find_topic(std::string_view name, Duration within) {
+  if (const auto allowed = check_not_reserved(name); !allowed) return allowed.error();
   return topic_from(request_topic(*impl_, request_for_existing(name, within)));
 }
 
 void Peer::find_topic(std::string_view name, std::function<void(Result<Topic>)> found, Duration within) {
+  if (const auto allowed = check_not_reserved(name); !allowed)
+    return impl_->common->delivery->post([found, error = allowed.error()] { found(error); });
   const auto request = request_for_existing(name, within);
   request->on_answer = [delivery = impl_->common->delivery, found](TopicRequest& answered) {
     delivery->post([found, topic = topic_from(answered.answer.take())] { found(topic); });
