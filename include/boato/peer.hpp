@@ -263,7 +263,7 @@ class Peer {
   Result<Topic> topic(std::string_view name, std::optional<Contract> contract = {},
                       Duration within = std::chrono::seconds{5});
   // Opens an existing topic, and never creates one. It asks the neighbours about a name that it does not
-  // know. Errors: no_such, bad_name, timeout, closed.
+  // know. Errors: no_such, bad_name, not_allowed (a reserved name), timeout, closed.
   Result<Topic> find_topic(std::string_view name, Duration within = std::chrono::seconds{5});
   // The same without waiting. `found` runs exactly once: on the delivery thread, or at once if the peer is
   // closed.

@@ -12,7 +12,7 @@ namespace {
 
 using testing::ElementsAre;
 
-const Contract checkpointed{.order = Order::total, .hold = Hold::checkpoint};
+Contract checkpointed() { return {.order = Order::total, .hold = Hold::checkpoint}; }
 
 // Each event holds its own number.
 void append_numbers(Topic& topic, std::uint64_t first, std::uint64_t last, std::uint64_t keep_from = 0) {
@@ -34,7 +34,7 @@ TEST(Log, IsReadInPagesAndKnowsItsBoundsInMemoryAndOnDisk) {
   for (const Durability durability : {Durability::memory, Durability::disk}) {
     const TempFolder folder;
     Peer a = started({.data_dir = folder / "a"});
-    Contract contract = checkpointed;
+    Contract contract = checkpointed();
     contract.durability = durability;
     Topic topic = opened(a, "t", contract);
     EXPECT_EQ(topic.bounds({}, patience)->last, 0U);
@@ -64,7 +64,7 @@ TEST(Log, IsReadInPagesAndKnowsItsBoundsInMemoryAndOnDisk) {
 
 TEST(Log, RefusesWhatItsContractDoesNotOffer) {
   Peer a = started();
-  Topic plain = opened(a, "plain"), held = opened(a, "held", checkpointed);
+  Topic plain = opened(a, "plain"), held = opened(a, "held", checkpointed());
 
   EXPECT_EQ(code(a.topic("fifo", Contract{.hold = Hold::checkpoint})), Errc::not_allowed);
   EXPECT_EQ(code(a.topic("long", Contract{.note = std::string(2049, 'n')})), Errc::too_large);
@@ -78,7 +78,7 @@ TEST(Log, RefusesWhatItsContractDoesNotOffer) {
 
 TEST(Log, FindTopicCreatesNothing) {
   Peer a = started();
-  opened(a, "t", checkpointed);
+  opened(a, "t", checkpointed());
   Peer b = joined(a);
   std::promise<Result<Topic>> known, unknown;
 
@@ -87,17 +87,18 @@ TEST(Log, FindTopicCreatesNothing) {
   b.find_topic(
       "u", [&](Result<Topic> topic) { unknown.set_value(std::move(topic)); }, patience);
 
-  EXPECT_EQ(known.get_future().get()->contract(), checkpointed);
+  EXPECT_EQ(known.get_future().get()->contract(), checkpointed());
   EXPECT_EQ(code(unknown.get_future().get()), Errc::no_such);
   EXPECT_EQ(code(b.find_topic("u", patience)), Errc::no_such);
   EXPECT_EQ(code(b.find_topic("u/+")), Errc::bad_name);
+  EXPECT_EQ(code(b.find_topic("boato/queue/q")), Errc::not_allowed);
   EXPECT_EQ(b.topics().size(), 1U);
 }
 
 // While the leader is held, more events wait than one run can have.
 TEST(Log, ABatchGetsAdjacentNumbers) {
   Peer a = started();
-  opened(a, "t", checkpointed);
+  opened(a, "t", checkpointed());
   Peer b = joined(a), c = joined(a);
   Topic batches = opened(b, "t"), singles = opened(c, "t");
   const std::vector<BatchEvent> batch(250, BatchEvent{bytes("b"), "key"});
@@ -148,7 +149,7 @@ struct Text {
       state = text;
       ++restores;
     };
-    options.contract = checkpointed;
+    options.contract = checkpointed();
     options.compare_every = 16;
     options.checkpoint_bytes = 4000;
     return std::move(*Machine::start(peer, "text", std::move(options), patience));
