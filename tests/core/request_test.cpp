@@ -81,7 +81,7 @@ class Requests : public testing::Test {
     services_[peer]->requester().start(lab_.now(), {id, name, event(peer, payload), replies, 5s});
     return calls_[id];
   }
-  const Call& finish(const Call& call) {
+  const Call& finish(Call& call) {
     run_until([&] { return call.end.has_value(); });
     return call;
   }
@@ -157,7 +157,7 @@ TEST_F(Requests, EachGroupRepliesOnceAndSharesTheWork) {
 TEST_F(Requests, AnotherResponderGetsWhatOneDeclinesOrDiesWith) {
   behaviour_ = {{1, Outcome::working}, {2, Outcome::declined}};
   respond(1, 1, "work");
-  const Call& call = start(0, "work");
+  Call& call = start(0, "work");
   run_until([&] { return handled_[1] == 1; });
   respond(2, 2, "work");
   respond(3, 3, "work");
