@@ -48,6 +48,7 @@ target_sources(boato PRIVATE
   membership/membership.cpp
   membership/neighbors.cpp
   membership/redialer.cpp
+  membership/spare_contact.cpp
   membership/splicing.cpp
   membership/topic_record.cpp
   membership/views.cpp

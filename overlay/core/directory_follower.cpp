@@ -2,6 +2,7 @@
 #include "overlay/core/directory_follower.hpp"
 
 #include "overlay/core/topic_state.hpp"
+#include "overlay/membership/spare_contact.hpp"
 
 #include <string>
 #include <vector>
@@ -49,8 +50,7 @@ void DirectoryFollower::open_if_replica(Time now, const TopicRecord& record) {
 void DirectoryFollower::on_contacts(Time now, TopicState& topic, const TopicRecord& record) {
   if (topic.outside) rosters_.find_entry(now, topic);
   if (!topic.started) return;
-  for (const TopicContact& contact : record.contacts)
-    topic.roster.on_contact(now, contact.statement, peer_.fx);
+  for (const Bytes entry : contact_entries(record)) topic.roster.on_contact(now, entry, peer_.fx);
   rosters_.apply_roster_changes(now, topic);
   topics_.reschedule(now, topic);
 }

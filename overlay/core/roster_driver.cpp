@@ -5,6 +5,7 @@
 #include "overlay/core/topic_state.hpp"
 #include "overlay/interest/covers.hpp"
 #include "overlay/interest/predicate.hpp"
+#include "overlay/membership/spare_contact.hpp"
 #include "overlay/roster/member_dial.hpp"
 
 #include <algorithm>
@@ -43,9 +44,8 @@ void RosterDriver::join(Time now, TopicState& topic) {
     topic.multicast.take_all(now);
   else if (topic.wants_events())
     topic.multicast.expect_events(now);
-  std::vector<Bytes> contacts;
-  if (const TopicRecord* record = peer_.directory.find(topic.tag))
-    for (const TopicContact& contact : record->contacts) contacts.emplace_back(contact.statement);
+  const TopicRecord* record = peer_.directory.find(topic.tag);
+  const std::vector<Bytes> contacts = record ? contact_entries(*record) : std::vector<Bytes>{};
   topic.roster.start(now, own_entry(topic), contacts, peer_.fx);
   topic.multicast.on_interest(now);
   apply_roster_changes(now, topic);
@@ -69,16 +69,23 @@ void RosterDriver::find_entry(Time now, TopicState& topic) {
     if (!link || std::ranges::count(record->farewells, link->peer, &TopicContact::peer) == 0) return;
     topic.multicast.set_entry(now, std::nullopt, peer_.fx);  // that member has left the topic
   }
-  for (const TopicContact& contact : record->contacts)
-    if (const LinkInfo* link = peer_.links.find(contact.peer)) {
-      topic.multicast.set_entry(now, link->id, peer_.fx);
-      return delivery_.notify_ready(now, topic);
-    }
+  // The spare contact is used last, because it is not withdrawn when it leaves.
+  const std::vector<Bytes> contacts = contact_entries(*record);
+  const LinkInfo* entry = nullptr;
+  for (const Bytes contact : contacts) {
+    const LinkInfo* link = peer_.links.find(issuer_of(contact));
+    if (link) entry = link;
+    if (link && contact.data() != spare_contact(*record).data()) break;
+  }
+  if (entry) {
+    topic.multicast.set_entry(now, entry->id, peer_.fx);
+    return delivery_.notify_ready(now, topic);
+  }
   std::size_t dials = 0;
-  for (const TopicContact& contact : record->contacts)
-    if (const DialWish wish = dial_member(contact.statement); contact.peer != peer_.self.id &&
-                                                              (wish.relayable || !wish.addresses.empty()) &&
-                                                              dials++ < entry_dials_max)
+  for (const Bytes contact : contacts)
+    if (const DialWish wish = dial_member(contact); issuer_of(contact) != peer_.self.id &&
+                                                    (wish.relayable || !wish.addresses.empty()) &&
+                                                    dials++ < entry_dials_max)
       peer_.fx.dial(wish);
 }
 
@@ -151,14 +158,26 @@ void RosterDriver::on_addresses_changed(Time now) {
   for (const auto& topic : topics_.all()) {
     const TopicRecord* record =
         topic->started && topic->own_roster ? peer_.directory.find(topic->tag) : nullptr;
-    if (record && std::ranges::count(record->contacts, peer_.self.id, &TopicContact::peer) > 0)
+    if (record && std::ranges::count(contact_entries(*record), peer_.self.id, issuer_of) > 0)
       announce_contact(now, *topic);
   }
 }
 
 void RosterDriver::announce_contact(Time now, const TopicState& topic) {
-  peer_.directory.announce_contact(now, topic.tag, topic.roster.own_statement(), peer_.active_links(),
-                                   peer_.fx);
+  const Bytes own = topic.roster.own_statement();
+  peer_.directory.announce_contact(now, topic.tag, own, peer_.active_links(), peer_.fx);
+  const TopicRecord* record = peer_.directory.find(topic.tag);
+  if (!record) return;
+  // An outdated entry of this peer does not lead to it.
+  const auto leads_here = [&](Bytes entry) {
+    const PeerId contact = issuer_of(entry);
+    return contact == peer_.self.id ? std::ranges::equal(entry, own)
+                                    : topic.roster.roster().find(contact) != nullptr;
+  };
+  if (record->contacts.size() < contacts_max || std::ranges::any_of(contact_entries(*record), leads_here))
+    return;
+  if (const auto spare = sign_spare_contact(peer_.self, *record, own); !spare.empty())
+    peer_.directory.configure(now, topic.tag, spare, peer_.active_links(), peer_.fx);
 }
 
 // Guests are not offered as contacts, so a topic can lose all of its contacts and still have members. The

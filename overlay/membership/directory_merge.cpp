@@ -5,6 +5,7 @@
 #include "overlay/base/text.hpp"
 #include "overlay/membership/amendments.hpp"
 #include "overlay/membership/directory.hpp"
+#include "overlay/membership/spare_contact.hpp"
 #include "overlay/wire/contract.hpp"
 #include "overlay/wire/records.hpp"
 
@@ -223,6 +224,8 @@ Directory::Merge Directory::merge_extension(TopicRecord& record, const wire::Sta
   kept.insert(replaces ? kept.erase(at) : at, std::move(fresh));
   if (kept.size() > extensions_max) kept.pop_back();
   ++declarations_revision_;
+  if (statement.type == wire::StatementType{spare_contact_extension})
+    tell(record.tag, DirectoryChange::Kind::contacts);
   if (understood && !record.understood() && record.alive())
     tell(record.tag, DirectoryChange::Kind::conflict_lost);
   return Merge::changed;

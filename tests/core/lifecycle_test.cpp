@@ -116,6 +116,30 @@ TEST(Lifecycle, MembersMeetAlthoughTheOnlyContactIsLinkedAndNoMemberAnyMore) {
   EXPECT_EQ(times(lab.at(1), "x"), 1U);
 }
 
+TEST(Lifecycle, OlderMembersMeetBehindAFullListOfDeadContacts) {
+  Lab lab{overlay_size + contacts_max};
+  lab.pass(seconds{5});
+  TopicTag tag;
+  for (std::size_t i = overlay_size; i < overlay_size + contacts_max; ++i) {
+    lab.kill(i);
+    lab.restart(i, 0);  // it is younger than the first peers now
+    lab.pass(seconds{2});
+    tag = lab.open(i, Use::subscribe);
+    lab.pass(seconds{2});
+  }
+  for (std::size_t i = overlay_size; i < overlay_size + contacts_max; ++i) lab.kill(i);
+  ASSERT_EQ(lab.at(1).core->directory().find(tag)->contacts.size(), contacts_max);
+
+  lab.open(1, Use::subscribe);
+  lab.pass(seconds{15});
+  lab.open(2, Use::publish);
+  lab.pass(seconds{15});
+  lab.publish(2, tag, "x");
+  lab.pass(seconds{1});
+
+  EXPECT_EQ(times(lab.at(1), "x"), 1U);
+}
+
 TEST(Lifecycle, APublisherThatSubscribesWhileItJoinsGetsItsOwnLaterEvents) {
   Lab lab{overlay_size};
   lab.pass(seconds{5});
