@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the tests of queues share. With BOATO_FULL_SIZE=1 they use the sizes and pauses of the acceptance runs."""
+"""What the tests of queues share. With BOATO_FULL=1 they use the sizes and pauses of the acceptance runs."""
 import os
 import sys
 
 import lab
 from hosts import ClusterTest
 
-FULL_SIZE = os.environ.get("BOATO_FULL_SIZE") == "1"
+FULL_SIZE = os.environ.get("BOATO_FULL") == "1"
 WORKER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "queue_worker.py")
 
 

@@ -143,7 +143,7 @@ class Relays(topology.NetworkTest):
         middle.machine.silence()
         put.process.stdin.write(b"during\n")
         put.process.stdin.close()
-        time.sleep(10 if os.environ.get("BOATO_FULL_SIZE") == "1" else 1)
+        time.sleep(10 if os.environ.get("BOATO_FULL") == "1" else 1)
         self.assertEqual(self.done(keeper.run("queue", "poll", "q")).text, "1\n")
         middle.machine.unsilence()
 
