@@ -398,7 +398,7 @@ Result<std::vector<Item>> SubscriptionState::poll(Duration within, std::size_t i
     std::unique_lock lock{mutex_};
     if (options_.commit == Commit::after) taken_.take_all();  // those of the last call
     items = std::exchange(unsaved_, {});
-    if (items.empty())
+    if (items.empty() && within > Duration{0})
       changed_.wait_until(lock, deadline,
                           [&] { return cancelled_ || closed_ || refused_ || (has_items() && !paused_); });
     if (cancelled_) return Error{Errc::closed, "the subscription is cancelled"};

@@ -128,7 +128,8 @@ Result<std::vector<Item>> GroupFeed::poll(Duration within, std::size_t items_max
   Lock lock{mutex_};
   progress_at_ = commit_ == Commit::manual && !handed_.empty() ? progress_at_ : Clock::now();
   if (commit_ == Commit::after) acknowledge(handed_.size());
-  changed_.wait_for(lock, bounded(within), [this] { return has_items() || cancelled_ || closed_; });
+  if (within > Duration{0})
+    changed_.wait_for(lock, bounded(within), [this] { return has_items() || cancelled_ || closed_; });
   if (cancelled_) return Error{Errc::closed, "the subscription is cancelled"};
   if (closed_ && !has_items()) return *closed_;
   std::vector<Item> items;
