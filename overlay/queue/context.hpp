@@ -43,6 +43,7 @@ struct Context {
   TopicTag tag;
   std::string topic;
 
+  // NOLINTNEXTLINE(modernize-use-nodiscard): a duty is repeated if the log does not show it
   std::optional<Seq> publish(const Operation& operation, std::uint64_t keep_from = 0) const {
     return port.publish(tag, encode(operation), keep_from);
   }

@@ -100,13 +100,13 @@ void read_fields(Reader& in, Salvage& salvage) {
 void write_fields(Writer& out, const Bound& bound) { out.number(bound.missed); }
 void read_fields(Reader& in, Bound& bound) { bound.missed = in.number(); }
 
-template <std::size_t index = 0>
+template <std::size_t Index = 0>
 Operation read_operation(std::uint64_t kind, Reader& in) {
-  if constexpr (index == std::variant_size_v<Operation>) {
+  if constexpr (Index == std::variant_size_v<Operation>) {
     return {};
   } else {
-    if (kind != index) return read_operation<index + 1>(kind, in);
-    std::variant_alternative_t<index, Operation> operation;
+    if (kind != Index) return read_operation<Index + 1>(kind, in);
+    std::variant_alternative_t<Index, Operation> operation;
     read_fields(in, operation);
     if (!in.done()) return {};
     return operation;

@@ -24,7 +24,8 @@ class Logs(lab.LabTest):
         return self.done("topic", "info", topic, "--json", node=node).objects()[0]
 
     def history(self, topic, *args, node="a"):
-        return self.done("sub", topic, "--exit-at-end", "-W", "60s", *(args or ("--from", "beginning")), node=node).text.split()
+        return self.done("sub", topic, "--exit-at-end", "-W", "60s", *(args or ("--from", "beginning")),
+                         node=node).text.split()
 
     def three_nodes(self):
         first = self.lab.node("a", "--data-dir", "a")
@@ -125,7 +126,8 @@ class Logs(lab.LabTest):
         self.done("pub", "orders", "x")
 
         self.assertEqual(sub.wait(), 0)
-        self.assertEqual(sorted(line for line in sub.lines() if not line.endswith(" ")), ["orders/0 ana", "orders/0 ana", "orders/1 eva", "orders/2 rui"])
+        self.assertEqual(sorted(line for line in sub.lines() if not line.endswith(" ")),
+                         ["orders/0 ana", "orders/0 ana", "orders/1 eva", "orders/2 rui"])
         self.assertEqual(len(self.history("orders")), 5)
         info = self.info("orders")
         self.assertEqual([part["topic"] for part in info["parts"]], [f"orders/{i}" for i in range(4)])

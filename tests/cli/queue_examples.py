@@ -65,11 +65,13 @@ class Examples(QueueTest):
 
     def test_the_six_uses(self):
         a, _, _ = self.cluster()
-        script = lab.Process(self.lab, "six", [SIX_USES], env={**a.env, "PATH": lab.BIN + os.pathsep + os.environ["PATH"]})
+        script = lab.Process(self.lab, "six", [SIX_USES],
+                             env={**a.env, "PATH": lab.BIN + os.pathsep + os.environ["PATH"]})
         self.assertEqual(script.wait(), 0, script.err())
-        self.assertEqual(script.lines(), ["work queue: 1 2 3 4 5 6", "workflow: packed shoes", "fan-out to shop: sale on Monday",
-                                          "fan-out to warehouse: sale on Monday", "by topic: page not found",
-                                          "by content: slow query", "invocation: 144"])
+        self.assertEqual(script.lines(), [
+            "work queue: 1 2 3 4 5 6", "workflow: packed shoes", "fan-out to shop: sale on Monday",
+            "fan-out to warehouse: sale on Monday", "by topic: page not found", "by content: slow query",
+            "invocation: 144"])
 
     def test_fan_out_reaches_a_durable_subscriber_that_was_away(self):
         hosts = self.cluster()

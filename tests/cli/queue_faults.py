@@ -56,7 +56,8 @@ class Workers(QueueTest):
         workers = [worker(*stage) for stage in stages]
         for _ in range(10):
             victim = dice.randrange(len(workers))
-            until(lambda: workers[victim].said("got") or self.info(hosts[0], stages[victim][0])["depth"] == 0, "it works")
+            until(lambda: workers[victim].said("got") or self.info(hosts[0], stages[victim][0])["depth"] == 0,
+                  "it works")
             workers[victim].kill()
             workers[victim] = worker(*stages[victim])
 
@@ -137,7 +138,8 @@ class Nodes(QueueTest):
         self.assertEqual(self.get(c, "q", "--ack")["payload"], "waiting")
         self.ok(b, "nack", "q", lease)
         self.assertEqual(self.get(b, "q", "--ack")["payload"], "leased")
-        self.assertTrue(self.done(self.queue(c, "put", "q", "again", "--once", "k", "--json")).objects()[0]["duplicate"])
+        self.assertTrue(self.done(self.queue(c, "put", "q", "again", "--once", "k",
+                                             "--json")).objects()[0]["duplicate"])
         info = self.info(a, "q")
         self.assertEqual((info["depth"], info["delayed"], info["acked"]), (1, 1, 152))
 

@@ -49,7 +49,8 @@ def main():
                 continue
             acks[1 + count] = item["payload"]
             if args.next:
-                send(id=1 + count, do="pub", queue=args.next, payload=item["payload"], ack=item["lease"], ack_queue=args.queue)
+                send(id=1 + count, do="pub", queue=args.next, payload=item["payload"], ack=item["lease"],
+                     ack_queue=args.queue)
             else:
                 send(id=1 + count, do="queue", action="ack", queue=args.queue, leases=[item["lease"]])
         else:

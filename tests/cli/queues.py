@@ -28,7 +28,8 @@ class Verbs(QueueTest):
 
         self.assertEqual(watcher.wait(), 0)
         second, third = watcher.objects("event")
-        self.assertEqual((second["topic"], second["payload"], second["key"], second["type"], second["attrs"], second["tries"]),
+        self.assertEqual((second["topic"], second["payload"], second["key"], second["type"], second["attrs"],
+                          second["tries"]),
                          ("q", "second", "key", "text/plain", {"n": 7}, 1))
         self.assertEqual(third["payload"], "third")
         self.need_exit(self.queue(a, "get", "q", "-W", "0s"), 6, "0 of 1")
@@ -132,7 +133,8 @@ class Verbs(QueueTest):
         payload = os.urandom(1 << 20)
         self.ok(a, "put", "q", "--once", "k", "--type", "application/vnd.boato.queue", stdin=payload)
         self.ok(b, "nack", "q", self.get(b, "q")["lease"])
-        taken = self.done(self.lab.run("queue", "get", "dead", "--ack", "--format", "%p", "-W", "60s", "--join", a.address))
+        taken = self.done(self.lab.run("queue", "get", "dead", "--ack", "--format", "%p", "-W", "60s", "--join",
+                                       a.address))
         self.assertTrue(taken.out == payload)
         self.need_exit(self.queue(a, "put", "q", stdin=payload + b"x"), 4, "1048576")
 
@@ -174,14 +176,16 @@ class Declarations(QueueTest):
         a = Host(self, "a", disk=False)
         self.ok(a, "create", "q")
         for code, word, *args in [(2, "queue name", "create", "a/#"), (2, "lease", "create", "r", "--lease", "5"),
-                                  (2, "10ms", "create", "r", "--lease", "0s"), (2, "--tries", "create", "r", "--tries", "-1"),
+                                  (2, "10ms", "create", "r", "--lease", "0s"),
+                                  (2, "--tries", "create", "r", "--tries", "-1"),
                                   (2, "4294967295", "create", "r", "--tries", "4294967296"),
                                   (2, "own dead-letter", "create", "r", "--dead-letter", "r"),
                                   (2, "needs a pattern", "create", "r", "-w", "a = 1"),
                                   (2, "bound to", "create", "r", "--bind", "boato/#"),
                                   (4, "no history", "create", "r", "--bind", "t", "--from", "beginning"),
                                   (2, "--once is empty", "put", "q", "x", "--once", ""),
-                                  (2, "hexadecimal", "ack", "q", "17"), (2, "--at-once", "watch", "q", "--at-once", "0")]:
+                                  (2, "hexadecimal", "ack", "q", "17"),
+                                  (2, "--at-once", "watch", "q", "--at-once", "0")]:
             with self.subTest(args=args):
                 self.need_exit(self.queue(a, *args), code, word)
         self.assertEqual(self.ok(a, "ls", "--json").count("\n"), 1)
@@ -200,7 +204,8 @@ class Declarations(QueueTest):
         status = self.done(a.run("status", "--json")).objects()[0]
 
         row, = status["queues"]
-        self.assertEqual([row[key] for key in ("queue", "depth", "leases", "redeliveries", "dead_letters")], ["q", 2, 1, 1, 1])
+        self.assertEqual([row[key] for key in ("queue", "depth", "leases", "redeliveries", "dead_letters")],
+                         ["q", 2, 1, 1, 1])
         self.assertGreater(row["oldest_age_us"], 0)
         for name, value in (("depth", 2), ("leases", 1), ("redeliveries_total", 1), ("dead_letters_total", 1)):
             self.assertEqual(status["counters"][f"boato_queue_{name}{{queue=q}}"], value)
@@ -220,12 +225,14 @@ class Bindings(QueueTest):
         for host, topic, level in ((a, "logs/web/error", "error"), (b, "logs/web/info", "info"),
                                    (c, "logs/db/error", "fatal"), (a, "logs/db/info", "error")):
             sent[topic] = numbered(250, topic)
-            self.done(self.lab.run("pub", topic, "--lines", "-a", f"level={level}", env=host.env, stdin=as_lines(sent[topic])))
+            self.done(self.lab.run("pub", topic, "--lines", "-a", f"level={level}", env=host.env,
+                                   stdin=as_lines(sent[topic])))
 
         for queue, topics in (("by-topic", ["logs/web/error", "logs/db/error"]),
                               ("by-content", ["logs/web/error", "logs/db/info"]), ("all", list(sent))):
             with self.subTest(queue):
-                self.assertCountEqual(self.drain(b, queue, 250 * len(topics)), [text for t in topics for text in sent[t]])
+                self.assertCountEqual(self.drain(b, queue, 250 * len(topics)),
+                                      [text for t in topics for text in sent[t]])
 
     def test_a_binding_resumes_in_a_disk_topic_after_all_its_replicas_were_down(self):
         a = Host(self, "a")
@@ -262,7 +269,8 @@ class ConsumerGroups(QueueTest):
         until(lambda: sum(len(payloads(member)) for member in members) >= 600, "the group has all events")
         self.assertCountEqual(payloads(other), numbered(600))
         self.assertTrue(all(payloads(member) for member in members))
-        events = sorted((event for member in members for event in member.objects("event")), key=lambda e: e["received_us"])
+        events = sorted((event for member in members for event in member.objects("event")),
+                        key=lambda e: e["received_us"])
         for key in range(20):
             self.assertEqual([e["payload"] for e in events if e["key"] == f"k{key}"], numbered(600)[key::20])
 
@@ -272,7 +280,8 @@ class ConsumerGroups(QueueTest):
         self.publish(a, "t", 1, 4)
 
         def read(host, group, count):
-            return self.done(host.run("sub", "t", "--group", group, "--from", "beginning", "-C", str(count), "-W", "60s")).text
+            return self.done(host.run("sub", "t", "--group", group, "--from", "beginning", "-C", str(count), "-W",
+                                      "60s")).text
 
         self.assertEqual(read(b, "g", 3), "0\n1\n2\n")
         self.done(a.run("pub", "t", "4", "-k", "k0"))

@@ -87,7 +87,7 @@ TEST_F(Genesis, TheLargestOneFitsIntoAStatement) {
                           .hold = Hold::checkpoint,
                           .note = std::string(wire::note_bytes_max, '\0')};
   std::array<PeerId, wire::voters_max> ids{};
-  for (std::uint8_t i = 0; i < ids.size(); ++i) ids[i].raw[0] = i;
+  for (std::size_t i = 0; i < ids.size(); ++i) ids[i].raw[0] = static_cast<std::uint8_t>(i);
   wire::AddressList addresses;
   while (!addresses.full()) addresses.push_back({});
   const FirstReplicas replicas{wire::ReplicaSet{ids}, std::vector<Incarnation>(ids.size()),

@@ -147,7 +147,8 @@ class Relays(topology.NetworkTest):
         self.assertEqual(self.done(keeper.run("queue", "poll", "q")).text, "1\n")
         middle.machine.unsilence()
 
-        self.assertEqual(self.done(keeper.run("queue", "get", "q", "-C", "2", "--ack", "-W", "50s")).text, "before\nduring\n")
+        self.assertEqual(self.done(keeper.run("queue", "get", "q", "-C", "2", "--ack", "-W", "50s")).text,
+                         "before\nduring\n")
 
     def test_a_line_of_five_segments(self):
         nodes = self.line(6)

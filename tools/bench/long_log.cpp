@@ -19,7 +19,7 @@
 namespace {
 
 using Clock = std::chrono::steady_clock;
-constexpr std::chrono::minutes patience{10};
+constexpr std::chrono::minutes log_patience{10};
 constexpr std::uint64_t batch_events = 100;
 
 template <class T>
@@ -32,8 +32,8 @@ void publish(boato::Topic& topic, std::uint64_t events) {
   const std::vector<std::byte> payload(1024);
   const std::vector<boato::BatchEvent> batch(batch_events, boato::BatchEvent{.payload = payload});
   for (std::uint64_t sent = batch_events; sent <= events; sent += batch_events) {
-    const boato::Publication last = checked(topic.publish_all(batch, {.room_within = patience}));
-    if (sent + batch_events > events) checked(last.wait(patience));
+    const boato::Publication last = checked(topic.publish_all(batch, {.room_within = log_patience}));
+    if (sent + batch_events > events) checked(last.wait(log_patience));
   }
 }
 
@@ -56,13 +56,13 @@ void measure(const std::filesystem::path& folder, std::uint64_t events) {
 
   publish(topic, events);
   report("publish");
-  const std::uint64_t last = checked(topic.bounds({}, patience)).last;
+  const std::uint64_t last = checked(topic.bounds({}, log_patience)).last;
   for (const std::uint64_t number : {std::uint64_t{1}, last / 2, last}) {
-    if (checked(topic.read(number, 1, patience)).next != number + 1)
+    if (checked(topic.read(number, 1, log_patience)).next != number + 1)
       throw std::runtime_error{"a wrong event"};
     report("read number " + std::to_string(number));
   }
-  checked(checked(topic.publish({}, {.keep_from = last + 1})).wait(patience));
+  checked(checked(topic.publish({}, {.keep_from = last + 1})).wait(log_patience));
   while (peer.topics().at(0).kept > 1) std::this_thread::sleep_for(std::chrono::milliseconds{10});
   report("trim");
   publish(topic, events / 4);

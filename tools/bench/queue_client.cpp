@@ -58,14 +58,14 @@ std::string with_queue(const QueueWork& work, Use use) {
 }  // namespace
 
 void await_start() {
-  std::cout << "{\"ready\":true}" << std::endl;
+  std::cout << "{\"ready\":true}\n" << std::flush;
   std::string line;
   std::getline(std::cin, line);
 }
 
 void report_done() {
   const std::chrono::duration<double> now = std::chrono::steady_clock::now().time_since_epoch();
-  std::cout << "{\"done_s\":" << std::fixed << now.count() << '}' << std::endl;
+  std::cout << "{\"done_s\":" << std::fixed << now.count() << "}\n" << std::flush;
 }
 
 std::string produce_boato(const QueueWork& work) {

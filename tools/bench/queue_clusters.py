@@ -38,7 +38,7 @@ def until(what: str, condition: Callable[[], object], within: float = 180) -> No
 
 class Cluster:
     name = ""
-    storages = ("disk", "memory")
+    storages: tuple[str, ...] = ("disk", "memory")
 
     def __init__(self, binaries: str, folder: str) -> None:
         self.binaries, self.folder = binaries, os.path.join(folder, self.name)
@@ -68,7 +68,8 @@ class Cluster:
         with open(log, "ab") as output:
             self.processes.append(subprocess.Popen(
                 command, env={"PATH": os.environ["PATH"], "HOME": self.folder, "LANG": "C.UTF-8", **variables},
-                stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True, preexec_fn=end_with_parent))
+                stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True,
+                preexec_fn=end_with_parent))
 
         def started() -> bool:
             with open(log, encoding="utf-8", errors="replace") as output:
@@ -91,8 +92,10 @@ class Boato(Cluster):
     def start(self) -> None:
         for index in range(3):
             seed = ["--join", self.address(0)] if index else []
-            self.launch([os.path.join(self.binaries, "boato"), "node", "--name", f"n{index}", "--listen", self.address(index),
-                         "--data-dir", os.path.join(self.folder, str(index)), *seed], "ready name=", XDG_RUNTIME_DIR=self.folder)
+            self.launch([os.path.join(self.binaries, "boato"), "node", "--name", f"n{index}", "--listen",
+                         self.address(index),
+                         "--data-dir", os.path.join(self.folder, str(index)), *seed], "ready name=",
+                        XDG_RUNTIME_DIR=self.folder)
 
     def peak_memory(self) -> int:
         """Of the largest node, in bytes."""
@@ -131,12 +134,15 @@ class RabbitMq(Cluster):
         members = "".join(f"cluster_formation.classic_config.nodes.{i + 1} = n{i}@localhost\n" for i in range(3))
         plugins = self.write("plugins", "[].\n")
         for index, port in enumerate(ports):
-            config = self.write(f"{index}.conf", f"listeners.tcp.1 = {self.address(index)}\ndistribution.listener.interface = "
+            config = self.write(f"{index}.conf",
+                                f"listeners.tcp.1 = {self.address(index)}\ndistribution.listener.interface = "
                                 f"127.0.0.1\ncluster_formation.peer_discovery_backend = classic_config\n{members}"
                                 "cluster_formation.discovery_retry_limit = 1\n")
             data = os.path.join(self.folder, str(index))
             # Schedulers that wait busily would take the processors from the other nodes on this host.
-            self.launch([RABBITMQ], "completed with", RABBITMQ_NODENAME=f"n{index}@localhost", RABBITMQ_CONFIG_FILE=config,
-                        RABBITMQ_DIST_PORT=str(port), ERL_EPMD_PORT=str(epmd), RABBITMQ_MNESIA_BASE=data, RABBITMQ_LOG_BASE=data,
+            self.launch([RABBITMQ], "completed with", RABBITMQ_NODENAME=f"n{index}@localhost",
+                        RABBITMQ_CONFIG_FILE=config,
+                        RABBITMQ_DIST_PORT=str(port), ERL_EPMD_PORT=str(epmd), RABBITMQ_MNESIA_BASE=data,
+                        RABBITMQ_LOG_BASE=data,
                         RABBITMQ_ENABLED_PLUGINS_FILE=plugins, RABBITMQ_CONF_ENV_FILE=os.devnull,
                         RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="-start_epmd false +sbwt none +sbwtdcpu none +sbwtdio none")

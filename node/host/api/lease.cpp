@@ -31,7 +31,7 @@ void submit_settle(LeaseState* lease, queue::Action action, Duration duration, L
     QueueRequest request = SettleRequest{action, lease->id, duration, std::move(done)};
     if (lease->queue->submit(std::move(request))) return;
     // NOLINTNEXTLINE(bugprone-use-after-move): a refused request is not moved from
-    done = std::move(std::get<SettleRequest>(request).done);
+    if (auto* refused = std::get_if<SettleRequest>(&request)) done = std::move(refused->done);
     refusal = lease->queue->closed_error();
   }
   if (done) done(*refusal);
