@@ -152,6 +152,7 @@ void NumberedReader::keep(StreamTag tag, Seq first, Given given) {
   if (given.last <= sources_[tag].done) return;
   const auto [at, fresh] = given_.try_emplace({tag, first}, given);
   if (!fresh && at->second.last >= given.last) return;
+  served_ = true;  // a replica that lacks the next event gives the same later ones again and again
   if (!fresh) given_bytes_ -= at->second.bytes.size();
   given_bytes_ += given.bytes.size();
   at->second = std::move(given);
@@ -237,6 +238,24 @@ bool NumberedReader::serve(Time now, TopicSlot slot, const StreamSet& streams, c
     fx.drop(DropReason::lost, context_.tag, {}, run.count);
     tell_gap(run.count, GapReason::lost, fx);
     pass(run.count);
+    begun_ = true;
+    // The requests covered the stream's next runs too, up to the first that a replica gave.
+    const bool asked_ahead = sources_[run.stream].key && given_bytes_ < context_.config.cached_bytes;
+    const auto index = streams.find(run.stream);
+    for (std::size_t i = 0; asked_ahead && i < runs_.size() && i + 1 < context_.config.runs_asked; ++i) {
+      const NumberedRun& later = runs_[i];
+      if (later.stream != run.stream) continue;
+      bool exists =
+          std::any_of(given_.lower_bound({run.stream, Seq{}}), given_.upper_bound({run.stream, later.last()}),
+                      [](const auto& entry) { return !entry.second.bytes.empty(); });
+      if (index)
+        cache.each(slot, *index, {later.first, later.last()}, [&](const CachedBatch&) {
+          exists = true;
+          return false;
+        });
+      if (exists || later.number > past_) break;
+      expire(run.stream, {later.first, later.last()});
+    }
     return true;
   }
   out.index = static_cast<std::uint16_t>(run.first.raw() - first.raw());
@@ -390,7 +409,6 @@ bool NumberedReader::on(Time now, const LinkInfo& from, const wire::PastGive& gi
                         Effects& fx) {
   if (!context_.set.has(from.peer)) return true;
   if (!read_spans(give.spans, spans_)) return false;
-  served_ |= !spans_.empty();
   for (const StreamSpan& s : spans_)
     expire(wire::stream_tag(*context_.self.crypto, context_.topic, s.publisher, s.incarnation),
            {next(s.from), s.upto});
@@ -405,7 +423,6 @@ bool NumberedReader::on(Time now, const LinkInfo& from, const wire::PastGive& gi
     fx.count(Counter::events_pulled, batch->count);
     keep(wire::stream_tag(*context_.self.crypto, context_.topic, batch->publisher, batch->incarnation),
          batch->first, {batch->last(), body});
-    served_ = true;
   }
   if ((give.flags & wire::past_last) != 0 && asked_ == from.id) {
     asked_.reset();

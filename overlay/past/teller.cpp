@@ -18,8 +18,36 @@ constexpr std::size_t left_out_max = 128;  // spans of one message
 }  // namespace
 
 // One question of a reader at a time; what is refused is asked again.
+namespace {
+
+// A hole below the frontier was lost with an earlier log (Holder::give_up). Its events may have numbers all
+// the same, and a reader would wait a minute for each run of them.
+void add_given_up(StreamSpan span, Seq frontier, ReadAnswer& answer) {
+  span.upto = std::min(span.upto, frontier);
+  const auto first = std::ranges::find_if(answer.batches, [&](const EventRef& bytes) {
+    const auto batch = wire::parse_batch(bytes.bytes(), wire::payload_bytes_limit);
+    return batch && batch->publisher == span.publisher && batch->incarnation == span.incarnation &&
+           batch->last() > span.from;
+  });
+  if (first != answer.batches.end())
+    span.upto = std::min(span.upto, Seq{wire::first_of(first->bytes()).raw() - 1});
+  else if (answer.more)
+    return;
+  if (span.from < span.upto) answer.expired.push_back({0, span});
+}
+
+}  // namespace
+
 void PastTeller::read(ReadWish wish, const KeptStreams& kept, Effects& fx) {
-  if (context_.read_memory) return on_read(wish, context_.read_memory(wish), kept, fx);
+  if (context_.read_memory) {
+    ReadAnswer answer = context_.read_memory(wish);
+    for (const StreamSpan& span : wish.seeks_number() ? std::span<const StreamSpan>{} : wish.ranges) {
+      const KeptStream* stream = kept.find(
+          wire::stream_tag(*context_.self.crypto, context_.topic, span.publisher, span.incarnation));
+      if (stream) add_given_up(span, stream->stored.frontier(), answer);
+    }
+    return on_read(wish, answer, kept, fx);
+  }
   const std::pair reader{wish.to, wish.reader};
   if (reading_.size() >= context_.config.reads_max || std::ranges::find(reading_, reader) != reading_.end()) {
     fx.count(Counter::pulls_put_off);
