@@ -19,19 +19,24 @@ std::optional<std::uint64_t> Backlog::take(const MessageTable& messages) {
     if (!number) break;
     cursor_ = *number + 1;
     if (delayed_.contains(*number)) continue;
-    const std::uint64_t key = messages.find(*number).value_or(Stored{}).key;
-    if (key == 0 || busy_.try_emplace(key, *number).second || BOATO_MUTANT(mutant::busy_key_is_leased))
-      return number;
-    parked_.emplace(key, *number);
+    if (claim_key(messages.find(*number).value_or(Stored{}).key, *number)) return number;
   }
   return std::nullopt;
 }
 
-void Backlog::end_delay(std::uint64_t number, std::uint64_t position) {
+bool Backlog::claim_key(std::uint64_t key, std::uint64_t number) {
+  if (key == 0 || busy_.try_emplace(key, number).first->second == number ||
+      BOATO_MUTANT(mutant::busy_key_is_leased))
+    return true;
+  parked_.emplace(key, number);
+  return false;
+}
+
+void Backlog::end_delay(std::uint64_t number, std::uint64_t position, std::uint64_t key) {
   const auto at = delayed_.find(number);
   if (at == delayed_.end() || at->second.position != position) return;
   delayed_.erase(at);
-  if (number < cursor_) returned_.insert(number);
+  if (number < cursor_ && claim_key(key, number)) returned_.insert(number);
 }
 
 void Backlog::remove(std::uint64_t number, std::uint64_t key) {

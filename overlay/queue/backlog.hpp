@@ -29,7 +29,7 @@ class Backlog {
   // For a new message, or one that was taken.
   void delay(std::uint64_t number, const Countdown& countdown) { delayed_[number] = countdown; }
   // Has no effect unless the delay began at `position`.
-  void end_delay(std::uint64_t number, std::uint64_t position);
+  void end_delay(std::uint64_t number, std::uint64_t position, std::uint64_t key);
   // The message is settled. The next one of its key may go.
   void remove(std::uint64_t number, std::uint64_t key);
 
@@ -42,10 +42,13 @@ class Backlog {
   void read(Reader& in);
 
  private:
+  // False: another message of the key is unsettled, and this one waits behind it.
+  bool claim_key(std::uint64_t key, std::uint64_t number);
+
   std::uint64_t cursor_ = 0;  // messages from this number on were never looked at
   std::set<std::uint64_t> returned_;
   std::map<std::uint64_t, Countdown> delayed_;
-  std::map<std::uint64_t, std::uint64_t> busy_;               // by key: its oldest unsettled message
+  std::map<std::uint64_t, std::uint64_t> busy_;               // by key: the message whose turn it is
   std::set<std::pair<std::uint64_t, std::uint64_t>> parked_;  // key and number
 };
 

@@ -75,10 +75,26 @@ std::optional<Seq> Client::publish(const Operation& operation, std::vector<Reque
   return seq;
 }
 
+// The places in a log whose declaration has lost say nothing about the winner's.
+void Client::follow_log(Time now) {
+  const std::uint64_t id = context_.log_id();
+  if (std::exchange(log_id_, id) == id) return;
+  if (!ordered_.empty()) conclude({next(decided_upto_), ordered_upto_}, false);
+  ordered_.clear();
+  outcomes_.clear();
+  blind_.clear();
+  known_ = {};
+  stale_since_ = never;
+  keeper_.switch_keeper(now);
+}
+
 void Client::on_ordered(Time now, const OrderedNotice& ordered) {
   if (ordered.refused || ordered.last <= ordered_upto_) return;
+  follow_log(now);
+  OrderedNotice& run = ordered_.emplace_back(ordered);
+  run.first = std::max(ordered.first, next(ordered_upto_));
+  run.number += run.first.raw() - ordered.first.raw();
   ordered_upto_ = ordered.last;
-  ordered_.push_back(ordered);
   watch(now);
   decide();
   due_ = now;
@@ -89,6 +105,11 @@ void Client::on_update(Time now, const PeerId& from, const EventRef& body) {
   if (!update) return;
   due_ = now;
   if (!keeper_.accept(now, from, *update)) return;
+  // The leases and outcomes of an earlier generation are void.
+  if (update->place.generation < known_.generation) {
+    stale_since_ = std::min(stale_since_, now);
+    return;
+  }
   for (const Grant& grant : update->grants) {
     last_lease_ = grant.lease;
     output_.grants.push_back({grant, body});
@@ -162,7 +183,7 @@ void Client::conclude(SeqRange events, bool known) {
 void Client::check_progress(Time now) {
   const bool waits = !in_flight_.empty() || !ordered_.empty() || stale_since_ != never;
   waiting_since_ = waits && keeper_.established() ? std::min(waiting_since_, now) : never;
-  if (waiting_since_ == never || now - waiting_since_ < context_.config.silence_max) return;
+  if (waiting_since_ == never || !context_.is_overdue(now - waiting_since_, 6)) return;
   waiting_since_ = never;
   keeper_.switch_keeper(now);
   if (!finished_) publish_settle();
@@ -177,8 +198,9 @@ void Client::run(Time now) {
     due_ = never;
     return;
   }
+  follow_log(now);
   check_progress(now);
-  keeper_.run(now, {0, false, last_lease_, known_});
+  keeper_.run(now, {log_id_, 0, false, last_lease_, known_});
   if (!finished_) next_.settle.want = new_want();
   const bool gathered = next_.leases > 0 || !next_.requests.empty() || next_.settle.want;
   if (gathered && (finished_ || last_settle_ <= decided_upto_)) publish_settle();

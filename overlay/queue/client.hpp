@@ -80,6 +80,7 @@ class Client {
   [[nodiscard]] std::optional<Settle::Want> new_want() const;
   void publish_settle();
   std::optional<Seq> publish(const Operation& operation, std::vector<Request> requests);
+  void follow_log(Time now);
   void decide();
   void conclude(SeqRange events, bool known);
   void check_progress(Time now);
@@ -98,6 +99,7 @@ class Client {
   std::multimap<Seq, Outcome> outcomes_;
 
   // From the keepers.
+  std::uint64_t log_id_ = context_.log_id();
   LogPlace known_;
   std::deque<std::pair<std::uint64_t, std::uint64_t>> blind_;  // numbers whose outcomes were skipped
   LeaseId last_lease_ = 0;

@@ -13,15 +13,19 @@ class ConsumerWatch {
  public:
   explicit ConsumerWatch(const Context& context) : context_{context} {}
 
+  // A lease for a consumer without a link counts as no try, unless the consumer links again.
+  void on_grants(const State& state, const Changes& changes);
   void run(Time now, const State& state, Duration delay);
   // The keeper may have been cut off. Consumers get time to link to it again.
   void restart(Time now);
 
  private:
+  [[nodiscard]] bool is_linked(const StreamKey& consumer) const;
   [[nodiscard]] bool is_present(const StreamKey& consumer) const;
 
   const Context& context_;
   std::map<StreamKey, Duty> absent_;
+  std::map<StreamKey, LeaseId> unseen_from_;
   Time check_at_{};
 };
 

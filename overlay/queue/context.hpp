@@ -31,7 +31,8 @@ struct Config {
   Duration gone_after = std::chrono::seconds{1};  // without a link and a roster entry
   Duration once_for = std::chrono::minutes{10};
   Duration salvage_after = std::chrono::seconds{10};
-  std::uint64_t checkpoint_bytes = std::uint64_t{4} << 20;  // what a checkpoint must free at least
+  std::uint64_t checkpoint_bytes = std::uint64_t{4} << 20;         // what a checkpoint must free at least
+  std::uint64_t eager_checkpoint_bytes = std::uint64_t{64} << 10;  // in an idle or nearly full queue
   std::size_t checkpoint_part_bytes = std::size_t{256} << 10;
   std::size_t state_entries_max = 1'000'000;
 };
@@ -43,6 +44,23 @@ struct Context {
   TopicTag tag;
   std::string topic;
 
+  // Identifies the declaration. Peers that declare a queue at the same time have two logs until one wins.
+  [[nodiscard]] std::uint64_t log_id() const {
+    const TopicRecord* record = core.directory().find(tag);
+    return record ? get_be<std::uint64_t>(view(record->genesis_hash).data()) : 0;
+  }
+  // To the slowest linked replica.
+  [[nodiscard]] Duration round_trip() const {
+    Duration slowest{};
+    if (const TopicRecord* record = core.directory().find(tag))
+      for (const PeerId& replica : record->replicas.voters())
+        if (const LinkInfo* link = core.links().find(replica)) slowest = std::max(slowest, link->rtt);
+    return slowest;
+  }
+  // Whether the wait for something that takes so many round trips has been too long.
+  [[nodiscard]] bool is_overdue(Duration waited, int round_trips) const {
+    return waited > config.silence_max && waited > config.silence_max + round_trips * round_trip();
+  }
   // NOLINTNEXTLINE(modernize-use-nodiscard): a duty is repeated if the log does not show it
   std::optional<Seq> publish(const Operation& operation, std::uint64_t keep_from = 0) const {
     return port.publish(tag, encode(operation), keep_from);

@@ -18,6 +18,11 @@ class Duty {
   }
   // This keeper has done it, and repeats it only if the log shows no effect for a long time.
   void done(Time now) { since_ = now + std::chrono::seconds{5}; }
+  // The same, for a duty whose effect only counts once the progress is another than this.
+  void done(Time now, std::uint64_t progress) {
+    done(now);
+    progress_ = progress;
+  }
   // There is nothing to do.
   void rest() { since_ = never; }
 

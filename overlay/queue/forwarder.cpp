@@ -5,6 +5,7 @@ namespace boato::queue {
 namespace {
 
 constexpr std::size_t forward_bytes_max = std::size_t{1} << 20;
+constexpr Duration forward_again_after = std::chrono::seconds{10};
 constexpr Duration missing_target_warning = std::chrono::seconds{5};
 
 }  // namespace
@@ -38,8 +39,10 @@ void Forwarder::serve(Time now, const std::string& name, const Outboxes::Outbox&
                          "messages wait for the queue " + name + ": create it", outbox.entries.size());
     return;
   }
-  // A target that was removed and created again has none of the events in flight.
-  if (target.tag != client->context().tag)
+  // A target that was removed and created again has none of the events in flight. Nor may one that serves
+  // and has confirmed nothing for long.
+  if (!client->current()) target.stalled.rest();
+  if (target.tag != client->context().tag || target.stalled.is_due(now, outbox.first, forward_again_after))
     target = {.duty = target.duty, .tag = client->context().tag, .origin = target.origin};
   client->watch(now);
   confirm(name, *client, target);
@@ -63,10 +66,13 @@ void Forwarder::send(Time now, const Outboxes::Outbox& outbox, const Client& cli
   if (!settings) return;
   const std::uint64_t room = room_in(*settings, client.figures());
   const std::string source = name_of(context_.topic);
+  // The states of two queues can have the same origin.
+  const std::uint64_t origin_id = mix(target.origin ^ context_.tag.raw()) | 1;
   target.next = std::max(target.next, outbox.first);
   for (; target.next - outbox.first < outbox.entries.size(); ++target.next) {
     if (target.bytes >= forward_bytes_max || target.in_flight.size() >= room) return;
     const Forward& forward = outbox.entries[target.next - outbox.first];
+    if (forward.at.position == 0) continue;
     std::optional<Message> message = payloads_.find(now, forward.at, forward.number);
     if (!message) return;
     Buffer letter;
@@ -79,7 +85,7 @@ void Forwarder::send(Time now, const Outboxes::Outbox& outbox, const Client& cli
     }
     // The earlier entries are in the target, or precede this one in the same stream.
     const auto seq =
-        client.context().publish(Put{.message = *message, .origin = {target.origin, 1, target.next}});
+        client.context().publish(Put{.message = *message, .origin = {origin_id, 1, target.next}});
     if (!seq) return;
     target.in_flight.push_back({*seq, target.next, message->event.size()});
     target.bytes += message->event.size();

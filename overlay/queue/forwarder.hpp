@@ -30,11 +30,11 @@ class Forwarder {
     std::size_t bytes = 0;
   };
   struct Target {
-    Duty duty;
-    TopicTag tag;
+    Duty duty{}, stalled{};
+    TopicTag tag{};
     std::uint64_t origin = 0;
     std::uint64_t next = 0;  // the first entry that this keeper has not sent
-    std::deque<Sent> in_flight;
+    std::deque<Sent> in_flight{};
     std::size_t bytes = 0;
     bool warned = false;
   };

@@ -29,7 +29,7 @@ void Intake::run(Time now, const State& state, std::uint64_t room, Duration dela
     sent_bytes_ -= bytes;
   }
   if (entries_.empty() || room == 0) return duty_.rest();
-  if (duty_.is_due(now, done_, intake_resend_after)) {
+  if (duty_.is_due(now, done_, delay + intake_resend_after)) {
     resend();
     duty_.rest();
   }

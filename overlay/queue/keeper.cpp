@@ -34,6 +34,7 @@ void Keeper::on_delivery(Time now, const Delivery& delivery) {
     changes_.clear();
     if (!follower_.on_event(event, changes_)) continue;
     sessions_.on_applied(stream, state(), changes_);
+    if (serving_) consumers_.on_grants(state(), changes_);
     if (timers_origin_) timers_.on_changes(now, state(), changes_);
     if (serving_ && state().settings().dead_letter.empty()) discarded_ += changes_.dead.size();
     if (observer_) observer_(context_, state(), event, changes_);
@@ -57,7 +58,7 @@ void Keeper::on_stored(const StoredEvents& answer) {
 }
 
 void Keeper::on_hello(Time now, const StreamKey& client, const Hello& hello) {
-  if (serving())
+  if (serving() && hello.log_id == log_id_)
     sessions_.on_hello(now, client, hello, state());
   else
     sessions_.decline(now, client.publisher, hello.session);
@@ -88,10 +89,19 @@ void Keeper::open_reader(Time now) {
   forwarder_.reset();
   intake_.resend();
   timers_origin_.reset();
+  if (std::exchange(proposed_salvage_, false) && state().salvaged_at() >= from)
+    context_.port.warn("queue.salvaged", context_.topic,
+                       "the replicas have lost a part of the log: messages before this number are lost, and "
+                       "later ones may be delivered again",
+                       from);
 }
 
 // The reader gets a moment to deliver the first event of a new generation itself.
-void Keeper::follow_generation(Time now, std::uint64_t generation) {
+void Keeper::follow_log(Time now, std::uint64_t generation) {
+  if (const std::uint64_t id = context_.log_id(); std::exchange(log_id_, id) != id)
+    follower_ = LogFollower{state().settings(), generation};
+  // Only a reader can tell whether the other replicas lack the event too.
+  if (payloads_.take_starved()) follower_.start_over();
   if (new_generation_.is_due(now, generation, context_.config.stagger)) follower_.on_generation(generation);
 }
 
@@ -119,16 +129,23 @@ void Keeper::ask_for_state(Time now) {
   if (stuck_since_ == never || now - stuck_since_ < context_.config.salvage_after + 5 * delay_) return;
   if (applied_at_ <= stuck_since_) return;  // the request is not even committed
   stuck_since_ = never;
-  context_.publish(Salvage{follower_.after_hole()});
-  context_.port.warn("queue.salvaged", context_.topic,
-                     "the replicas have lost a part of the log: messages before this number are lost, and "
-                     "later ones may be delivered again",
-                     follower_.after_hole());
+  proposed_salvage_ = context_.publish(Salvage{follower_.after_hole()}).has_value();
+}
+
+void Keeper::give_up_lost(Time now) {
+  const std::optional<Lost> lost = follower_.loss();
+  if (!lost) return loss_.rest();
+  if (!loss_.is_due(now, lost->last, delay_) || !context_.publish(*lost)) return;
+  loss_.done(now);
+  context_.port.warn("queue.lost", context_.topic,
+                     "the replicas have lost so many events of the log: the messages in them are given up",
+                     lost->last - lost->first + 1);
 }
 
 void Keeper::do_duties(Time now, const Figures& current) {
   if (Due due = timers_.take_due(now - delay_, state()); !due.timeouts.empty())
     context_.publish(std::move(due));
+  give_up_lost(now);
   consumers_.run(now, state(), delay_);
   forwarder_.run(now, state(), delay_);
   intake_.run(now, state(), room_in(state().settings(), current), delay_);
@@ -140,8 +157,11 @@ void Keeper::do_duties(Time now, const Figures& current) {
 }
 
 void Keeper::run(Time now, const ReplicaStanding& standing) {
-  delay_ = context_.config.stagger * static_cast<int>(standing.rank);
-  follow_generation(now, standing.generation);
+  // The effect of another keeper's duty takes about two round trips to arrive.
+  delay_ = standing.rank == 0
+               ? Duration{}
+               : (context_.config.stagger + 2 * context_.round_trip()) * static_cast<int>(standing.rank);
+  follow_log(now, standing.generation);
   if (follower_.read_from()) open_reader(now);
   const bool connected = !standing.minority && context_.port.open(now, context_.topic) == context_.tag;
   set_serving(now, connected && follower_.current() && !lags(now, standing));

@@ -49,10 +49,11 @@ class Keeper {
 
  private:
   void open_reader(Time now);
-  void follow_generation(Time now, std::uint64_t generation);
+  void follow_log(Time now, std::uint64_t generation);
   [[nodiscard]] bool lags(Time now, const ReplicaStanding& standing);
   void set_serving(Time now, bool serving);
   void ask_for_state(Time now);
+  void give_up_lost(Time now);
   void do_duties(Time now, const Figures& current);
 
   const Context context_;
@@ -66,12 +67,13 @@ class Keeper {
   Intake intake_{context_};
   Trimmer trimmer_{context_, payloads_};
 
+  std::uint64_t log_id_ = context_.log_id();
   ReaderId reader_{};
   Changes changes_;
   Duration delay_{};  // of this keeper's duties
   Time due_{}, applied_at_{}, stuck_since_ = never;
-  Duty lag_, new_generation_, want_checkpoint_;
-  bool serving_ = false;
+  Duty lag_, new_generation_, want_checkpoint_, loss_;
+  bool serving_ = false, proposed_salvage_ = false;
   std::optional<std::uint64_t> timers_origin_;  // of the state that the timers run for
   Figures announced_;                           // as all clients were last told
   std::uint64_t discarded_ = 0;                 // dead messages that are not in the operator's log yet

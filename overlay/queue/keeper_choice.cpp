@@ -21,7 +21,7 @@ std::optional<PeerId> KeeperChoice::choose() const {
 void KeeperChoice::run(Time now, Hello known) {
   if (keeper_) {
     const bool linked = *keeper_ == context_.core.self().id || context_.core.links().find(*keeper_);
-    if (!linked || now - heard_ > context_.config.silence_max) switch_keeper(now);
+    if (!linked || context_.is_overdue(now - heard_, 2)) switch_keeper(now);
   }
   if (now < hello_at_) return;
   known.starts = !keeper_;

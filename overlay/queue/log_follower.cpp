@@ -10,16 +10,26 @@ void LogFollower::continue_from(State state) {
   parts_.clear();
 }
 
-void LogFollower::on_reading() {
-  reader_start_ = std::exchange(read_from_, std::nullopt).value_or(1);
-  seen_ = reader_start_ - 1;
+void LogFollower::start_over() {
+  continue_from(State{state_.settings()});
+  holes_.clear();
+  harmless_holes_ = 0;
 }
 
-// A reader that started at a later number does not show where the new generation begins.
+void LogFollower::on_reading() { seen_ = std::exchange(read_from_, std::nullopt).value_or(1) - 1; }
+
+std::optional<Lost> LogFollower::loss() {
+  for (; harmless_holes_ < holes_.size(); ++harmless_holes_)
+    if (const auto [first, last] = holes_[harmless_holes_]; state_.needs(first, last))
+      return Lost{state_.origin(), first, last};
+  return std::nullopt;
+}
+
+// A running reader does not show where the new generation begins: it skips events that it has delivered.
 void LogFollower::on_generation(std::uint64_t generation) {
   if (generation <= checked_generation_) return;
   checked_generation_ = generation;
-  if (read_from_.value_or(reader_start_) > 1) start_over();
+  if (read_from_ || seen_ > 0) start_over();
 }
 
 bool LogFollower::on_event(const LogEvent& event, Changes& changes) {
@@ -31,14 +41,20 @@ bool LogFollower::on_event(const LogEvent& event, Changes& changes) {
     start_over();
     return false;
   }
-  if (std::exchange(seen_, number) + 1 != number) {
+  if (number > seen_ + 1) {
+    // A live reader also skips events while it is cut off, so only a new one can tell what the replicas lack.
+    if (live_) {
+      start_over();
+      return false;
+    }
     searching_ = true;
-    after_hole_ = number;
+    holes_.push_back({seen_ + 1, number - 1});
   }
+  seen_ = number;
 
   const Operation operation = decode(event.bytes);
   if (const auto* salvage = std::get_if<Salvage>(&operation); salvage && salvage->from <= number) {
-    if (searching_ ? salvage->from >= after_hole_ : number > state_.salvaged_at()) {
+    if (searching_ ? salvage->from >= after_hole() : state_.accepts(*salvage, event.place)) {
       continue_from(State::salvaged(state_.settings(), salvage->from, number));
       return false;
     }
@@ -48,7 +64,7 @@ bool LogFollower::on_event(const LogEvent& event, Changes& changes) {
     return true;
   }
   if (const auto* checkpoint = std::get_if<Checkpoint>(&operation))
-    if (checkpoint->version < number && checkpoint->version + 1 >= after_hole_)
+    if (state_.accepts(*checkpoint, event.place) && checkpoint->version + 1 >= after_hole())
       collect(event.stream, *checkpoint);
   return false;
 }

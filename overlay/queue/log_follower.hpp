@@ -17,8 +17,11 @@ class LogFollower {
   bool on_event(const LogEvent& event, Changes& changes);
   // The reader has delivered all that was committed when it began.
   void on_live() { live_ = !read_from_; }
-  // The log has a generation that the reader has not delivered. Its numbers may have restarted.
+  // The log has a new generation, which may lack or replace events that the state has applied.
   void on_generation(std::uint64_t generation);
+
+  // Drops the state, and has the whole log read again.
+  void start_over();
 
   // Set when a new reader must start at this number. Events are ignored until on_reading().
   [[nodiscard]] std::optional<std::uint64_t> read_from() const { return read_from_; }
@@ -29,26 +32,32 @@ class LogFollower {
   // The whole log was read, and no checkpoint covers its last hole.
   [[nodiscard]] bool stuck() const { return live_ && searching_; }
   // The first event behind that hole.
-  [[nodiscard]] std::uint64_t after_hole() const { return after_hole_; }
+  [[nodiscard]] std::uint64_t after_hole() const { return holes_.empty() ? 1 : holes_.back().last + 1; }
+  // A hole in which the state needs events. It only has a meaning while the state is current.
+  [[nodiscard]] std::optional<Lost> loss();
   [[nodiscard]] std::uint64_t last_seen() const { return seen_; }
   [[nodiscard]] const State& state() const { return state_; }
 
  private:
+  struct Hole {
+    std::uint64_t first = 0, last = 0;
+  };
   struct Parts {
     std::uint64_t version = 0, next = 0;
     Buffer bytes;
   };
 
   void continue_from(State state);
-  void start_over() { continue_from(State{state_.settings()}); }
   void collect(const StreamKey& keeper, const Checkpoint& checkpoint);
 
   State state_;
   std::optional<std::uint64_t> read_from_ = 1;
-  std::uint64_t reader_start_ = 1, seen_ = 0, after_hole_ = 0;
+  std::uint64_t seen_ = 0;
+  std::vector<Hole> holes_;  // rising
   std::uint64_t checked_generation_;
   LogPlace void_from_;  // events of earlier generations are void from this number on
   bool searching_ = false, live_ = false;
+  std::size_t harmless_holes_ = 0;    // the state needs nothing in so many of the first holes
   std::map<StreamKey, Parts> parts_;  // by the keeper that publishes them
 };
 

@@ -77,11 +77,12 @@ void MessageTable::erase(std::uint64_t number) {
   runs_.erase(at);
 }
 
-void MessageTable::move(std::uint64_t number, const Location& to) {
+void MessageTable::move(std::uint64_t number, const Location& to, std::uint64_t bytes) {
   std::optional<Stored> message = find(number);
   if (!message) return;
   erase(number);
   message->at = to;
+  message->bytes = bytes;
   insert_moved(number, *message);
 }
 

@@ -42,7 +42,7 @@ class MessageTable {
   void add(const Stored& message);
   // The message must exist.
   void erase(std::uint64_t number);
-  void move(std::uint64_t number, const Location& to);
+  void move(std::uint64_t number, const Location& to, std::uint64_t bytes);
 
   [[nodiscard]] std::optional<Stored> find(std::uint64_t number) const;
   // The lowest number that is at least `from`.

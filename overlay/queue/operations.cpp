@@ -66,8 +66,11 @@ void read_fields(Reader& in, Due& due) {
   for (Timeout& timeout : due.timeouts) timeout = {in.choice(Timeout::Kind::once), in.number(), in.number()};
 }
 
-void write_fields(Writer& out, const Gone& gone) { out.stream(gone.consumer); }
-void read_fields(Reader& in, Gone& gone) { gone.consumer = in.stream(); }
+void write_fields(Writer& out, const Gone& gone) {
+  out.stream(gone.consumer);
+  out.number(gone.unseen_from);
+}
+void read_fields(Reader& in, Gone& gone) { gone = {in.stream(), in.number()}; }
 
 void write_fields(Writer& out, const Forwarded& forwarded) {
   out.text(forwarded.target);
@@ -82,11 +85,13 @@ void write_fields(Writer& out, const Move& move) {
 void read_fields(Reader& in, Move& move) { move = {in.number(), in.number(), Message::read(in)}; }
 
 void write_fields(Writer& out, const Checkpoint& checkpoint) {
-  out.numbers(checkpoint.version, checkpoint.trimmed_bytes, checkpoint.part, checkpoint.parts);
+  out.numbers(checkpoint.generation, checkpoint.version, checkpoint.trimmed_bytes, checkpoint.part,
+              checkpoint.parts);
   out.blob(checkpoint.bytes);
 }
 void read_fields(Reader& in, Checkpoint& checkpoint) {
-  in.numbers(checkpoint.version, checkpoint.trimmed_bytes, checkpoint.part, checkpoint.parts);
+  in.numbers(checkpoint.generation, checkpoint.version, checkpoint.trimmed_bytes, checkpoint.part,
+             checkpoint.parts);
   checkpoint.bytes = in.blob();
   in.require(checkpoint.part < checkpoint.parts);
 }
@@ -99,6 +104,9 @@ void read_fields(Reader& in, Salvage& salvage) {
 
 void write_fields(Writer& out, const Bound& bound) { out.number(bound.missed); }
 void read_fields(Reader& in, Bound& bound) { bound.missed = in.number(); }
+
+void write_fields(Writer& out, const Lost& lost) { out.numbers(lost.origin, lost.first, lost.last); }
+void read_fields(Reader& in, Lost& lost) { in.numbers(lost.origin, lost.first, lost.last); }
 
 template <std::size_t Index = 0>
 Operation read_operation(std::uint64_t kind, Reader& in) {

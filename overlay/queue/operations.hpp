@@ -84,6 +84,7 @@ struct Due {
 
 struct Gone {
   StreamKey consumer;
+  LeaseId unseen_from = 0;  // its leases from here on were granted after it had stopped; 0: none
 };
 
 // The target queue has the entries of its outbox up to `upto`.
@@ -98,9 +99,10 @@ struct Move {
   Message message;
 };
 
-// One part of a snapshot of the state after event `version`.
+// One part of a snapshot of the state after event `version`. It is void if its number is of another
+// generation than that event's, because the log may have lost or replaced the event.
 struct Checkpoint {
-  std::uint64_t version = 0;
+  std::uint64_t generation = 0, version = 0;
   std::uint64_t trimmed_bytes = 0;  // the log's size before `keep_from`
   std::uint64_t part = 0, parts = 0;
   Bytes bytes;
@@ -109,6 +111,7 @@ struct Checkpoint {
 struct WantCheckpoint {};
 
 // The log has a hole that no checkpoint covers. All keepers start with an empty state at `from`.
+// It is void if such a checkpoint precedes it after all.
 struct Salvage {
   std::uint64_t from = 0;
 };
@@ -118,9 +121,14 @@ struct Bound {
   std::uint64_t missed = 0;
 };
 
+// No replica has the events from `first` to `last` any more. The messages in them are given up.
+struct Lost {
+  std::uint64_t origin = 0, first = 0, last = 0;
+};
+
 // The index is the operation's first byte. std::monostate: malformed or unknown, and without effect.
 using Operation = std::variant<std::monostate, Put, Settle, AckAndPut, Due, Gone, Forwarded, Move, Checkpoint,
-                               WantCheckpoint, Salvage, Bound>;
+                               WantCheckpoint, Salvage, Bound, Lost>;
 
 [[nodiscard]] Buffer encode(const Operation& operation);
 // `event` is a whole event of the log. The result points into it.

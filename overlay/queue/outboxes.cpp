@@ -14,16 +14,35 @@ void Outboxes::add(std::string_view target, const Forward& forward) {
   auto at = outboxes_.find(target);
   if (at == outboxes_.end()) at = outboxes_.emplace(target, Outbox{}).first;
   at->second.entries.push_back(forward);
-  offsets_.emplace(forward.at.position, forward.at.offset);
+  if (forward.at.position != 0) offsets_.emplace(forward.at.position, forward.at.offset);
 }
 
 void Outboxes::remove_upto(std::string_view target, std::uint64_t upto) {
-  const auto at = outboxes_.find(target);
-  if (at == outboxes_.end()) return;
-  for (Outbox& outbox = at->second; !outbox.entries.empty() && outbox.first <= upto; ++outbox.first) {
-    offsets_.erase(offsets_.find(outbox.entries.front().at.position));
-    outbox.entries.pop_front();
+  if (const auto at = outboxes_.find(target); at != outboxes_.end()) remove_upto(at->second, upto);
+}
+
+void Outboxes::remove_upto(Outbox& outbox, std::uint64_t upto) {
+  for (; !outbox.entries.empty(); outbox.entries.pop_front(), ++outbox.first) {
+    const std::uint64_t position = outbox.entries.front().at.position;
+    if (position == 0) continue;
+    if (outbox.first > upto) return;
+    offsets_.erase(offsets_.find(position));
   }
+}
+
+std::size_t Outboxes::give_up(std::uint64_t first, std::uint64_t last) {
+  const auto lost = [&](std::uint64_t position) { return first <= position && position <= last; };
+  for (auto& [target, outbox] : outboxes_) {
+    for (Forward& forward : outbox.entries)
+      if (lost(forward.at.position)) forward = {};
+    remove_upto(outbox, 0);
+  }
+  return std::erase_if(offsets_, [&](const auto& entry) { return lost(entry.first); });
+}
+
+bool Outboxes::has_entry_in(std::uint64_t first, std::uint64_t last) const {
+  const auto at = offsets_.lower_bound(first);
+  return at != offsets_.end() && at->first <= last;
 }
 
 std::optional<Location> Outboxes::oldest() const {

@@ -16,7 +16,7 @@ enum class Cause : std::uint8_t { none, expired, nacked, gone, ttl };
 [[nodiscard]] std::string_view to_string(Cause cause);
 
 struct Forward {
-  Location at;
+  Location at;               // position 0: it was given up, and only keeps its number
   std::uint64_t number = 0;  // of the message in this queue
   std::uint64_t tries = 0;
   Cause cause = Cause::none;  // none: it is no dead letter
@@ -31,6 +31,9 @@ class Outboxes {
 
   void add(std::string_view target, const Forward& forward);
   void remove_upto(std::string_view target, std::uint64_t upto);
+  // Gives up the entries at these positions, and returns their count.
+  std::size_t give_up(std::uint64_t first, std::uint64_t last);
+  [[nodiscard]] bool has_entry_in(std::uint64_t first, std::uint64_t last) const;
 
   [[nodiscard]] const std::map<std::string, Outbox, std::less<>>& all() const { return outboxes_; }
   [[nodiscard]] std::size_t size() const { return offsets_.size(); }
@@ -41,6 +44,8 @@ class Outboxes {
   void read(Reader& in);
 
  private:
+  void remove_upto(Outbox& outbox, std::uint64_t upto);
+
   std::map<std::string, Outbox, std::less<>> outboxes_;
   std::multimap<std::uint64_t, std::uint64_t> offsets_;  // of all entries, by position
 };

@@ -16,9 +16,11 @@ constexpr Duration read_retry = std::chrono::milliseconds{250};
 std::optional<Message> Payloads::find(Time now, const Location& at, std::uint64_t number) {
   const auto found = batches_.lower_bound({at.stream, at.seq});
   if (found == batches_.end() || found->first.first != at.stream || found->second.first > at.seq) {
+    note_miss(now, {at.stream, at.seq});
     request(now, {at.stream, at.seq});
     return std::nullopt;
   }
+  if (miss_.first != never && miss_.key == Key{at.stream, at.seq}) miss_ = {};
   Batch& batch = found->second;
   if (batch.events.empty())
     for (Bytes rest = wire::events_of(batch.bytes.bytes()); !rest.empty();
@@ -30,6 +32,16 @@ std::optional<Message> Payloads::find(Time now, const Location& at, std::uint64_
     message->number = number;
   }
   return message;
+}
+
+void Payloads::note_miss(Time now, const Key& key) {
+  const Duration patience = context_.config.salvage_after;
+  if (miss_.first == never || now - miss_.last > patience) miss_ = {key, now, now};
+  if (miss_.key != key) return;
+  miss_.last = now;
+  if (now - miss_.first < patience) return;
+  starved_ = true;
+  miss_ = {};
 }
 
 void Payloads::request(Time now, const Key& key) {

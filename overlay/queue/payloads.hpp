@@ -23,6 +23,8 @@ class Payloads {
   void on_read(const StoredEvents& answer);
   // Evicts the oldest batches down to the limit, or all of them.
   void trim(bool all);
+  // True once, when the store has lacked one event for long.
+  [[nodiscard]] bool take_starved() { return std::exchange(starved_, false); }
 
  private:
   using Key = std::pair<StreamKey, Seq>;
@@ -32,6 +34,12 @@ class Payloads {
     std::vector<Bytes> events;  // filled on first use
   };
 
+  struct Miss {
+    Key key;
+    Time first = never, last = never;
+  };
+
+  void note_miss(Time now, const Key& key);
   void request(Time now, const Key& key);
 
   const Context& context_;
@@ -39,6 +47,8 @@ class Payloads {
   std::deque<Key> order_;
   std::size_t bytes_ = 0;
   std::map<StreamKey, Time> requests_;  // no other read of the stream starts before that time
+  Miss miss_;                           // one event that is being waited for
+  bool starved_ = false;
 };
 
 }  // namespace boato::queue

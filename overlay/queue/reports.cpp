@@ -5,7 +5,7 @@ namespace boato::queue {
 
 Buffer encode(const Hello& hello) {
   Buffer buffer;
-  Writer{buffer}.numbers(hello.session, hello.starts, hello.last_lease, hello.known.generation,
+  Writer{buffer}.numbers(hello.log_id, hello.session, hello.starts, hello.last_lease, hello.known.generation,
                          hello.known.number);
   return buffer;
 }
@@ -13,7 +13,7 @@ Buffer encode(const Hello& hello) {
 // Both decoders ignore further bytes, which a later release may add.
 std::optional<Hello> decode_hello(Bytes bytes) {
   Reader in{bytes};
-  const Hello hello{in.number(), in.flag(), in.number(), {in.number(), in.number()}};
+  const Hello hello{in.number(), in.number(), in.flag(), in.number(), {in.number(), in.number()}};
   if (!in.ok()) return std::nullopt;
   return hello;
 }

@@ -30,7 +30,7 @@ struct Outcome {
 // Since the queue was created.
 struct Totals {
   std::uint64_t put = 0, acked = 0, redelivered = 0, dead = 0;
-  std::uint64_t missed = 0;  // events that the binding could not get
+  std::uint64_t missed = 0;  // events that the binding could not get, and messages that all replicas lost
 
   void write(Writer& out) const { out.numbers(put, acked, redelivered, dead, missed); }
   void read(Reader& in) { in.numbers(put, acked, redelivered, dead, missed); }
@@ -48,7 +48,7 @@ struct Figures {
 
 // Starts a session, and is repeated to keep it. The keeper answers each with an Update.
 struct Hello {
-  std::uint64_t session = 0;
+  std::uint64_t log_id = 0, session = 0;
   bool starts = false;
   LeaseId last_lease = 0;  // the client has all its leases up to this one
   LogPlace known;          // and the outcomes of its events up to here

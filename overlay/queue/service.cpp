@@ -27,6 +27,9 @@ bool Service::on_notice(const TopicNotice& notice) {
     if (keepers_.erase(notice.topic) > 0) check_replicas_at_ = {};
     clients_.erase(notice.topic);
   }
+  if (const auto at = keepers_.find(notice.topic);
+      notice.kind == TopicNotice::Kind::renumbered && at != keepers_.end())
+    at->second->wake();
   Keeper* keeper = reader_of(notice.topic, notice.reader);
   if (keeper && notice.kind == TopicNotice::Kind::live) keeper->on_live();
   return keeper != nullptr;

@@ -38,15 +38,13 @@ void Sessions::on_applied(const StreamKey& publisher, const State& state, const 
 }
 
 void Sessions::on_hello(Time now, const StreamKey& client, const Hello& hello, const State& state) {
-  if (!hello.starts) {
-    const auto known = sessions_.find(client);
-    if (known == sessions_.end() || known->second.id != hello.session)
-      return decline(now, client.publisher, hello.session);
+  if (const auto known = sessions_.find(client);
+      known != sessions_.end() && known->second.id == hello.session) {
     known->second.heard = now;
     known->second.changed = true;
     return;
   }
-  if (sessions_.size() >= sessions_max) return decline(now, client.publisher, hello.session);
+  if (!hello.starts || sessions_.size() >= sessions_max) return decline(now, client.publisher, hello.session);
   Session& session = sessions_[client] = {};
   session.id = hello.session;
   session.heard = now;
@@ -85,7 +83,10 @@ bool Sessions::flush(Time now, const State& state, const Figures& figures) {
     Session& session = at->second;
     const bool starved =
         session.starved_since != never && now - session.starved_since > context_.config.silence_max;
-    if (starved || now - session.heard > 2 * context_.config.silence_max) {
+    // A restarted client numbers its sessions from 1 again, and must not take this one for its own.
+    const LinkInfo* link = context_.core.links().find(client.publisher);
+    const bool restarted = link && link->incarnation != client.incarnation;
+    if (starved || restarted || now - session.heard > 2 * context_.config.silence_max) {
       if (starved) decline(now, client.publisher, session.id);
       at = sessions_.erase(at);
       continue;

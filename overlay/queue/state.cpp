@@ -82,8 +82,8 @@ void State::on(const Step& step, const Put& put) {
   if (put.once != OnceKey{})
     once_keys_.add(put.once,
                    {number, {step.at.stream.publisher, step.at.stream.incarnation.raw(), step.at.seq.raw()}});
-  messages_.add({step.at, log_bytes_ - step.at.offset, step.time_us,
-                 settings_.keyed && !delayed ? key_of(put.message) : 0});
+  messages_.add(
+      {step.at, log_bytes_ - step.at.offset, step.time_us, settings_.keyed ? key_of(put.message) : 0});
   ++totals_.put;
   if (delayed) {
     backlog_.delay(number, {number, step.time_us, put.delay});
@@ -115,6 +115,7 @@ void State::settle_lease(const Step& step, LeaseId id, const Settle::Entry& entr
     case Action::release: return requeue(step, leases_.end(id), Cause::none);
     case Action::detach: return leases_.detach(id);
     case Action::extend:
+      if (entry.duration == Duration{0}) return;  // it only asks whether the lease is current
       leases_.extend(id, entry.duration);
       step.changes.extensions.emplace_back(id, entry.duration);
   }
@@ -132,12 +133,14 @@ void State::on(const Step& step, const Due& due) {
 }
 
 void State::on(const Step& step, const Move& move) {
-  if (move.origin == origin_) messages_.move(move.number, step.at);
+  if (move.origin == origin_) messages_.move(move.number, step.at, log_bytes_ - step.at.offset);
 }
 
 void State::time_out(const Step& step, const Timeout& timeout) {
   switch (timeout.kind) {
-    case Timeout::Kind::delay: return backlog_.end_delay(timeout.subject, timeout.stamp);
+    case Timeout::Kind::delay:
+      return backlog_.end_delay(timeout.subject, timeout.stamp,
+                                messages_.find(timeout.subject).value_or(Stored{}).key);
     case Timeout::Kind::once: return once_keys_.forget_upto(timeout.subject);
     case Timeout::Kind::lease: {
       const LeaseEntry* lease = leases_.find(timeout.subject);
@@ -160,7 +163,10 @@ void State::time_out(const Step& step, const Timeout& timeout) {
 }
 
 void State::on(const Step& step, const Gone& gone) {
-  for (const LeaseId id : leases_.held_by(gone.consumer)) requeue(step, leases_.end(id), Cause::gone);
+  for (const LeaseId id : leases_.held_by(gone.consumer)) {
+    const bool unseen = epoch_of(id) == epoch_of(gone.unseen_from) && id >= gone.unseen_from;
+    requeue(step, leases_.end(id), unseen ? Cause::none : Cause::gone);
+  }
   leases_.want(gone.consumer, {});
 }
 
@@ -168,10 +174,17 @@ void State::on(const Step&, const Forwarded& forwarded) {
   if (forwarded.origin == origin_) outboxes_.remove_upto(forwarded.target, forwarded.upto);
 }
 
+bool State::accepts(const Checkpoint& checkpoint, LogPlace at) const {
+  return checkpoint.generation == at.generation && checkpoint.version < at.number &&
+         checkpoint.version >= std::max(checkpoint_version_, salvaged_at_);
+}
+
+bool State::accepts(const Salvage& salvage, LogPlace at) const {
+  return at.number > salvaged_at_ && (checkpoint_version_ == 0 || checkpoint_version_ + 1 < salvage.from);
+}
+
 void State::on(const Step& step, const Checkpoint& checkpoint) {
-  if (checkpoint.part + 1 < checkpoint.parts || checkpoint.version >= step.at.position ||
-      checkpoint.version < std::max(checkpoint_version_, salvaged_at_))
-    return;
+  if (checkpoint.part + 1 < checkpoint.parts || !accepts(checkpoint, step.event.place)) return;
   checkpoint_version_ = checkpoint.version;
   trimmed_bytes_ = checkpoint.trimmed_bytes;
 }
@@ -179,6 +192,26 @@ void State::on(const Step& step, const Checkpoint& checkpoint) {
 void State::on(const Step&, const Bound& bound) {
   bound_ = true;
   totals_.missed += bound.missed;
+}
+
+std::optional<std::uint64_t> State::first_message_in(std::uint64_t first, std::uint64_t last) const {
+  const std::optional<std::uint64_t> number = messages_.next_in_log(first);
+  const std::optional<Stored> message = messages_.find(number.value_or(0));
+  return message && message->at.position <= last ? number : std::nullopt;
+}
+
+bool State::needs(std::uint64_t first, std::uint64_t last) const {
+  return first_message_in(first, last) || outboxes_.has_entry_in(first, last);
+}
+
+void State::on(const Step&, const Lost& lost) {
+  if (lost.origin != origin_) return;
+  for (; const auto number = first_message_in(lost.first, lost.last); ++totals_.missed) remove(*number);
+  std::vector<LeaseId> ended;
+  for (const auto& [id, lease] : leases_.all())
+    if (!leased_.contains(lease.number)) ended.push_back(id);
+  for (const LeaseId id : ended) leases_.end(id);
+  totals_.missed += outboxes_.give_up(lost.first, lost.last);
 }
 
 void State::acknowledge(LeaseId id) {
@@ -255,7 +288,8 @@ Location State::keep_from() const {
 
 std::size_t State::entries() const {
   return messages_.entries() + backlog_.entries() + 2 * leases_.all().size() + 2 * outboxes_.size() +
-         origins_.entries() + 2 * once_keys_.size() + tries_.size() + mortal_.size();
+         leases_.consumers().size() + origins_.entries() + 2 * once_keys_.size() + tries_.size() +
+         mortal_.size();
 }
 
 Buffer State::snapshot() const {
@@ -299,7 +333,8 @@ std::optional<State> State::restore(Settings settings, Bytes snapshot) {
     s.mortal_.emplace(countdown.position, countdown);
   }
   for (auto left = in.count(); left > 0; --left) s.leased_.insert({in.number(), in.flag()});
-  if (!in.done() || s.messages_.next(s.place_.number + 1)) return std::nullopt;
+  if (!in.done() || s.place_.number > UINT64_MAX / 2 || s.messages_.next(s.place_.number + 1))
+    return std::nullopt;
   return s;
 }
 

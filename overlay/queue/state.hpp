@@ -67,6 +67,11 @@ class State {
   [[nodiscard]] std::uint64_t log_bytes() const { return log_bytes_; }
   [[nodiscard]] std::uint64_t trimmed_bytes() const { return trimmed_bytes_; }
   [[nodiscard]] std::uint64_t checkpoint_version() const { return checkpoint_version_; }
+  // Whether the checkpoint at that place, or the Salvage, has an effect.
+  [[nodiscard]] bool accepts(const Checkpoint& checkpoint, LogPlace at) const;
+  [[nodiscard]] bool accepts(const Salvage& salvage, LogPlace at) const;
+  // Whether a message or an outbox entry lies in these events.
+  [[nodiscard]] bool needs(std::uint64_t first, std::uint64_t last) const;
   [[nodiscard]] bool checkpoint_wanted() const { return checkpoint_wanted_at_ > checkpoint_version_; }
   // The number of table entries. One takes about 100 bytes of memory, and 25 in a snapshot.
   [[nodiscard]] std::size_t entries() const;
@@ -92,11 +97,14 @@ class State {
   void on(const Step& step, const Checkpoint& checkpoint);
   void on(const Step& step, WantCheckpoint) { checkpoint_wanted_at_ = step.at.position; }
   void on(const Step& step, const Bound& bound);
+  void on(const Step& step, const Lost& lost);
 
   void begin_epoch(const Step& step);
   [[nodiscard]] bool admits(const Step& step, const Put& put) const;
   void settle_lease(const Step& step, LeaseId id, const Settle::Entry& entry);
   void time_out(const Step& step, const Timeout& timeout);
+  // Empty if no message lies in these events.
+  [[nodiscard]] std::optional<std::uint64_t> first_message_in(std::uint64_t first, std::uint64_t last) const;
   void acknowledge(LeaseId id);
   // `cause` is none if the lease does not count as a try.
   void requeue(const Step& step, const LeaseEntry& lease, Cause cause, Duration delay = {});

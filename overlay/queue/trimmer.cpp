@@ -10,7 +10,8 @@ constexpr std::size_t move_bytes_max = std::size_t{512} << 10;
 }  // namespace
 
 void Trimmer::run(Time now, const State& state, Duration delay, bool eager) {
-  const std::uint64_t least = context_.config.checkpoint_bytes / (eager ? 64 : 1);
+  const std::uint64_t least =
+      eager ? context_.config.eager_checkpoint_bytes : context_.config.checkpoint_bytes;
   const Location keep_from = state.keep_from();
   const std::uint64_t freed = keep_from.offset - std::min(keep_from.offset, state.trimmed_bytes());
   if (!state.checkpoint_wanted() && freed < std::max(least, 4 * snapshot_bytes_per_entry * state.entries())) {
@@ -26,9 +27,8 @@ void Trimmer::run(Time now, const State& state, Duration delay, bool eager) {
   if (state.log_bytes() - keep_from.offset <= allowed + context_.config.checkpoint_bytes ||
       (forward && forward->position == keep_from.position))
     move_.rest();
-  else if (move_.is_due(now, keep_from.position, delay) &&
-           move_old_messages(now, state, state.log_bytes() - allowed))
-    move_.done(now);
+  else if (move_.is_due(now, std::max(keep_from.position, moved_upto_), 5 * delay))
+    move_old_messages(now, state, state.log_bytes() - allowed);
 }
 
 void Trimmer::publish_checkpoint(const State& state, const Location& keep_from) {
@@ -37,13 +37,17 @@ void Trimmer::publish_checkpoint(const State& state, const Location& keep_from) 
   const std::size_t parts = (snapshot.size() + size - 1) / size;
   for (std::size_t part = 0; part < parts; ++part) {
     const Bytes rest = Bytes{snapshot}.subspan(part * size);
-    const Checkpoint checkpoint{state.place().number, keep_from.offset, part, parts,
+    const Checkpoint checkpoint{state.place().generation,
+                                state.place().number,
+                                keep_from.offset,
+                                part,
+                                parts,
                                 rest.first(std::min(size, rest.size()))};
     if (!context_.publish(checkpoint, part + 1 == parts ? keep_from.position : 0)) return;
   }
 }
 
-bool Trimmer::move_old_messages(Time now, const State& state, std::uint64_t before_offset) {
+void Trimmer::move_old_messages(Time now, const State& state, std::uint64_t before_offset) {
   std::size_t bytes = 0;
   for (std::uint64_t position = 0; bytes < move_bytes_max;) {
     const std::uint64_t number = state.messages().next_in_log(position).value_or(0);
@@ -52,9 +56,11 @@ bool Trimmer::move_old_messages(Time now, const State& state, std::uint64_t befo
     const std::optional<Message> message = payloads_.find(now, stored->at, number);
     if (!message || !context_.publish(Move{state.origin(), number, *message})) break;
     bytes += stored->bytes;
-    position = stored->at.position + 1;
+    moved_upto_ = stored->at.position;
+    position = moved_upto_ + 1;
   }
-  return bytes > 0;
+  // The next round waits until the log has all of these copies.
+  if (bytes > 0) move_.done(now, moved_upto_);
 }
 
 }  // namespace boato::queue

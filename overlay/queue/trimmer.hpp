@@ -18,12 +18,13 @@ class Trimmer {
 
  private:
   void publish_checkpoint(const State& state, const Location& keep_from);
-  // Copies messages that lie before this size of the log. False: their payloads are being read.
-  bool move_old_messages(Time now, const State& state, std::uint64_t before_offset);
+  // Copies messages that lie before this size of the log. Their payloads may have to be read first.
+  void move_old_messages(Time now, const State& state, std::uint64_t before_offset);
 
   const Context& context_;
   Payloads& payloads_;
   Duty checkpoint_, move_;
+  std::uint64_t moved_upto_ = 0;  // the position of the last original that this keeper has copied
 };
 
 }  // namespace boato::queue
