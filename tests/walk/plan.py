@@ -21,6 +21,9 @@ NEVER_DECLARED = "w/free"
 MANAGED = ("w/t1", "w/t2", "w/t3")
 TOPICS = (CONFIGURED, NEVER_DECLARED) + MANAGED
 PATTERN = "w/#"
+PASSING_QUEUE = "passing"  # the only queue that the walk removes
+QUEUES = {"in-memory": "memory", "on-disk": "disk", PASSING_QUEUE: "memory"}
+GROUP_TOPIC = "grouped"
 CLOCKS = (-3600, -90, 90, 3600)
 NODES_MAX = 6
 
@@ -33,7 +36,7 @@ class Plan:
         self.wrong_clock_share = rng.choice((0, 0, 0.3))
         self.machines, self.up, self.down, self.actions = {}, [], [], []
         self.declared, self.marks, self.now = {}, 1, 0.0
-        self.may_lose_folder = True
+        self.may_lose_folder, self.queues = True, []
 
         first = [self.new_machine() for _ in range(rng.choice((1, 3, 3, 3, 4)))]
         for name in rng.sample(first, len(first)):
@@ -43,10 +46,11 @@ class Plan:
         weights = {self.publish: 45, self.subscribe: 10, self.read: 4, self.create: 9, self.remove: 2,
                    self.start_any: 7, self.grow: 1.5 if len(first) > 1 else 5, self.term: 1.5 * faults,
                    self.kill: 1.5 * faults, self.restart: 2 * faults, self.roll: 0.7 * faults,
-                   self.shrink: 0.7 * faults, self.pause: 2 * faults, self.update: 1.5}
+                   self.shrink: 0.7 * faults, self.pause: 2 * faults, self.update: 1.5,
+                   self.create_queue: 7, self.remove_queue: 1, self.put: 14, self.take: 10}
         while self.now < seconds:
             rng.choices(list(weights), list(weights.values()))[0]()
-            self.now += rng.expovariate(1 / 0.07)
+            self.now += rng.expovariate(1 / 0.055)
         self.partitions(seconds)
         self.actions.sort(key=lambda action: action.at)
 
@@ -153,6 +157,30 @@ class Plan:
         self.add("publish", topic=rng.choice(TOPICS), count=rng.choice((1, 1, 3, 8)), **place,
                  asked=rng.choice(("",) * 7 + ("accepted", "stored", "all")),
                  clock=self.clock() if place["guest"] else 0)
+
+    def create_queue(self):
+        queue = self.rng.choice([name for name in QUEUES if name not in self.queues] or list(QUEUES))
+        self.queues.append(queue)
+        self.add("queues.create", node=self.rng.choice(self.up), queue=queue)
+
+    def remove_queue(self):
+        if PASSING_QUEUE in self.queues:
+            self.queues = [name for name in self.queues if name != PASSING_QUEUE]
+            self.add("queues.remove", node=self.rng.choice(self.up))
+
+    def some_queue(self):
+        return self.rng.choice(sorted(set(self.queues)) * 2 + [GROUP_TOPIC])
+
+    def put(self):
+        rng, queue = self.rng, self.some_queue()
+        how = {"count": rng.choice((1, 3, 8))}
+        if queue != GROUP_TOPIC and rng.random() < 0.3:
+            how = rng.choice(({"once": "x"}, {"once": "y"}, {"delayed": True}))
+        self.add("queues.put", queue=queue, **self.place(), **how)
+
+    def take(self):
+        self.add("queues.take", queue=self.some_queue(), **self.place(),
+                 how=self.rng.choice(("ack", "ack", "watch", "later", "nack", "drop")))
 
     def subscribe(self):
         self.add("subscribe", pattern=self.rng.choice(TOPICS * 2 + (PATTERN,)), **self.place())

@@ -107,6 +107,33 @@ class Ending:
 
 
 @dataclass
+class Put:
+    """A message for a queue, or an event for the consumer group. No two have the same payload."""
+    topic: str
+    payload: str
+    once: str = ""
+    answer: str = "unknown"  # receipt, refused or unknown
+    receipt: dict = field(default_factory=dict)
+
+
+@dataclass
+class Take:
+    """One run of a consumer, with the command that settles its message."""
+    topic: str
+    began: float
+    ended: float = NEVER
+    messages: list = field(default_factory=list)  # (payload, lease)
+    ack: str = "none"  # done, unknown, or none: not sent, or fenced
+
+
+@dataclass
+class QueueEnding:
+    replicas: tuple = ()  # before a recovery
+    trouble: str = ""
+    recovered: bool = False
+
+
+@dataclass
 class Record:
     nodes: list = field(default_factory=list)
     changes: list = field(default_factory=list)
@@ -116,6 +143,10 @@ class Record:
     endings: dict = field(default_factory=dict)
     troubles: list = field(default_factory=list)  # nodes that did not start or stop
     cuts: list = field(default_factory=list)  # (from, until) of partitions
+    queue_changes: list = field(default_factory=list)
+    puts: list = field(default_factory=list)
+    takes: list = field(default_factory=list)
+    queue_endings: dict = field(default_factory=dict)
 
     def is_cut(self, since, until=None):
         """True if the network was partitioned at that time, or at some time in between."""

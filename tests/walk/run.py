@@ -3,7 +3,8 @@
 """The operator's walk: ordinary actions on real nodes, with no pauses to let things settle.
 
 A seed fixes the actions and their times. The interleaving of the processes differs between runs.
-After the actions, all nodes run again and each topic is used once more. checker.py then judges the record.
+After the actions, all nodes run again and each topic and queue is used once more.
+checker.py and queue_checker.py then judge the record.
 BOATO_BIN names the folder with the programs. The exit code is 0 if all seeds pass.
 """
 import argparse
@@ -19,11 +20,14 @@ import time
 import traceback
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
+from operator import attrgetter
 
 import checker
 import sites
 from cluster import Child, Cluster, lab, retention
-from plan import TOPICS, Plan
+from plan import GROUP_TOPIC, QUEUES, TOPICS, Plan
+from queue_actions import QueueActions
+from queue_checker import Queue, check_queues
 from record import NEVER, Change, Ending, Event, Reader, Run
 
 NODE_VERBS = ("start", "term", "kill", "shrink", "leave", "pause")
@@ -38,7 +42,8 @@ class Walk:
         self.log, self.now = self.cluster.log, self.cluster.now
         self.serial, self.errors, self.threads, self.following = itertools.count(1), [], [], []
         self.partitioning = threading.Lock()
-        self.topic_locks = {topic: threading.Lock() for topic in TOPICS}
+        self.topic_locks = {topic: threading.Lock() for topic in (*TOPICS, *QUEUES)}
+        self.queues = QueueActions(self)
 
     def guarded(self, function, *args, **named):
         try:
@@ -63,7 +68,7 @@ class Walk:
                 if action.verb in NODE_VERBS:
                     queues[action.args["node"]].submit(self.guarded, self.operate, action.verb, **action.args)
                 else:
-                    self.background(getattr(self, action.verb), **action.args)
+                    self.background(attrgetter(action.verb)(self), **action.args)
         finally:
             self.cluster.healing.set()
             for queue in queues.values():
@@ -320,12 +325,14 @@ class Walk:
             return [fault for fault in checker.check(self.record) if fault.rule != "unusable"]
         for topic in TOPICS:
             self.background(self.examine, topic, nodes)
+        for queue in (*QUEUES, GROUP_TOPIC):
+            self.background(self.queues.examine, queue, nodes)
         self.join()
         for node in nodes:
             for item in (node.ask(node.run, "topics") or [[]])[0]:
                 if item.get("topic") in self.record.endings and self.record.endings[item["topic"]].trouble:
                     self.log(f"state at {node.run.name}: {json.dumps(item)}")
-        return self.judge(nodes)
+        return self.judge(nodes) + check_queues(self.record)
 
     def transcript(self):
         lines = list(self.cluster.lines)
@@ -371,9 +378,11 @@ def walk(seed, options, site):
         print("\n".join(transcript + one.errors))
     for fault in faults:
         print(f"seed {seed}: FAULT {fault.rule} {fault.topic}: {fault.text}")
+    owed = sum(put.answer == "receipt" and Queue(one.record, put.topic).is_safe() for put in one.record.puts)
     answers = Counter(event.answer for event in one.record.events)
     print(f"seed {seed}: {'FAILED' if failed else 'passed'} in {seconds:.0f} s; {len(one.record.nodes)} starts, "
-          f"{answers['receipt']} receipts, {answers['refused']} refused, {answers['unknown']} unknown")
+          f"{answers['receipt']} receipts, {answers['refused']} refused, {answers['unknown']} unknown; "
+          f"{sum(put.answer == 'receipt' for put in one.record.puts)} messages put, {owed} of them owed")
     if failed:
         print(f"replay: BOATO_BIN={lab.BIN} {os.path.abspath(__file__)} --seed {seed} --seconds {options.seconds:g}")
     if options.keep:
