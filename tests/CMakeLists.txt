@@ -19,6 +19,7 @@ if(BOATO_BUILD_TESTS)
   boato_script_test(owed house readings/judge_test.py)
   boato_script_test(acknowledged house powercut/judge_test.py)
   boato_script_test(accounted house walk/checker_test.py)
+  boato_script_test(queues house walk/queue_checker_test.py)
   boato_test(link SHORT
     link/blake2b_test.cpp
     link/crypto_test.cpp
@@ -132,6 +133,12 @@ if(BOATO_BUILD_TESTS)
     order/uniform_test.cpp
   )
 
+  boato_test(queue SHORT
+    queue/formats_test.cpp
+    queue/log_follower_test.cpp
+    queue/rules_test.cpp
+  )
+
   boato_test(sim
     sim/baselines_test.cpp
     sim/crew_test.cpp
@@ -152,7 +159,7 @@ if(BOATO_BUILD_TESTS)
     )
     # tools/check runs this sample of quick faults from different parts of the core.
     if(TARGET boato_test_planted)
-      foreach(fault IN ITEMS 124 145 146 182 201 206 223 402 453 561)
+      foreach(fault IN ITEMS 124 145 146 182 201 206 223 402 453 561 1801 1802 1803 1804 1805 1806 1807)
         add_test(NAME mutants.${fault} COMMAND boato_test_planted --gtest_filter=Faults/Planted.IsFound/${fault})
         # The expression also fails the test if the filter matches no fault.
         set_tests_properties(mutants.${fault} PROPERTIES
@@ -323,6 +330,7 @@ boato_fuzz(statement fuzz/statement.cpp)
 boato_fuzz(interest_index fuzz/interest_index.cpp)
 boato_fuzz(payload fuzz/payload.cpp)
 boato_fuzz(predicate fuzz/predicate.cpp)
+boato_fuzz(queue fuzz/queue.cpp)
 boato_fuzz(wire fuzz/wire.cpp)
 boato_fuzz(export_file fuzz/export_file.cpp LINK boato_host)
 boato_fuzz(configuration fuzz/configuration.cpp LINK boato_program)

@@ -33,6 +33,16 @@ set(sim_sources
   sim/oracles/ghost_judge.cpp
   sim/oracles/happened_before.cpp
   sim/oracles/number_judge.cpp
+  sim/queues/queue_feed.cpp
+  sim/queues/queue_ledger.cpp
+  sim/queues/queue_operator.cpp
+  sim/queues/queue_oracle.cpp
+  sim/queues/queue_outlet.cpp
+  sim/queues/queue_plan.cpp
+  sim/queues/queue_play.cpp
+  sim/queues/queue_process.cpp
+  sim/queues/queue_user.cpp
+  sim/queues/test_message.cpp
   sim/runner/measure.cpp
   sim/runner/opening.cpp
   sim/runner/report.cpp

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Real peers in simulated worlds. A failure prints the command that replays it.
+#include "tools/sim/campaign/swarm_play.hpp"
+#include "tools/sim/queues/queue_play.hpp"
 #include "tools/sim/runner/run.hpp"
 
 #include <gtest/gtest.h>
 
 #include <fstream>
+#include <map>
 #include <sstream>
 #include <string>
 
@@ -218,6 +221,28 @@ TEST(NatWorlds, NothingIsLostBehindSaturatedRelays) {
                              << "replay: boato-sim swarm --disks --outbound 100 --seeds 1 --from " << seed;
 }
 
+TEST(Queues, TheSceneHoldsAndUsesEveryMechanism) {
+  const Report report = play_queues(queue_scene(), {.seed = 1});
+
+  EXPECT_TRUE(report.good()) << to_text(report);
+  std::map<std::string, std::uint64_t> counts{report.notes.begin(), report.notes.end()};
+  EXPECT_EQ(counts["strict_queues"], 2U);
+  for (const char* name : {"acks", "checkpoints", "dead", "fenced", "forwards", "moves", "refusals",
+                           "restores", "trimmed_queues"})
+    EXPECT_GT(counts[name], 0U) << name;
+}
+
+// The replicas keep requesting the lost events (docs/limitations.md), so this world is not quiet at rest.
+TEST(Queues, AQueueDrainsAlthoughAllReplicasHaveLostManyRunsOfOneStream) {
+  SwarmOptions swarm;
+  swarm.peers_min = 4;
+  swarm.peers_max = 12;
+
+  const Report report = play_queues(with_queues(swarm_scenario(163, swarm), 163), {.seed = 163});
+
+  for (const Violation& violation : report.violations) EXPECT_EQ(violation.rule, "storm") << violation.what;
+}
+
 // tests/sim/regressions.txt: seeds that once found something, each with a line on what it was.
 TEST(Regressions, EverySeedThatOnceFailedHolds) {
   std::ifstream in{"tests/sim/regressions.txt"};
@@ -235,7 +260,12 @@ TEST(Regressions, EverySeedThatOnceFailedHolds) {
     if (kind == "targets:") scenario = with_targets(std::move(scenario), seed);
     if (kind == "total:" || kind == "domains:") scenario = with_total(std::move(scenario), seed);
     if (kind == "domains:") scenario = with_domains(std::move(scenario), seed);
-    const Report report = play(scenario, seed);
+    SwarmOptions swarm;
+    swarm.peers_min = least;
+    swarm.peers_max = most;
+    const Report report = kind == "queues:"
+                              ? play_queues(with_queues(swarm_scenario(seed, swarm), seed), {.seed = seed})
+                              : play(scenario, seed);
     EXPECT_TRUE(report.good()) << line << "\n" << to_text(report);
     ++played;
   }

@@ -57,7 +57,7 @@ FOLDERS = {
     "overlay/multicast": ["base", "tree", "repair", "selective", "."],
     "node/host": ["base", "delivery", "publish", "config", "net", "storage", "topics", "queues", "requests", "inspect", ".", "api"],
     "node": ["format", "config", "server", "cli", "commands", "."],
-    "tools/sim": ["engine", "oracles", "metrics", "baselines", "world", "runner", "campaign", "mutation", "."],
+    "tools/sim": ["engine", "oracles", "metrics", "baselines", "world", "runner", "queues", "campaign", "mutation", "."],
 }
 
 # In these folders a header and its source count as one file, so classes that call each other form a loop.

@@ -2,7 +2,7 @@
 #include "tools/sim/campaign/swarm_play.hpp"
 
 #include "tools/sim/campaign/crew.hpp"
-#include "tools/sim/runner/run.hpp"
+#include "tools/sim/queues/queue_play.hpp"
 
 #include <algorithm>
 #include <array>
@@ -23,29 +23,26 @@ unsigned draw_outbound(std::uint64_t seed) {
   return rng.chance(0.25) ? shares[rng.below(shares.size())] : 0;
 }
 
-// What a child returns: a verdict of one line ("-" = all held), the deliveries, then the text to show.
+// What a child returns: a verdict of one line ("-" = all held), a line with the deliveries and further
+// counts, then the text to show.
 std::string play_one(std::uint64_t seed, const SwarmOptions& options) {
   RunOptions run_options;
   run_options.seed = seed;
   if (options.trace) run_options.trace = [](const std::string& line) { std::cout << line << "\n"; };
-  Scenario scenario = draw_scenario(seed, options.peers_min, options.peers_max);
-  if (const unsigned outbound = options.outbound.value_or(draw_outbound(seed)); outbound > 0)
-    scenario = with_nats(std::move(scenario), seed, outbound / 100.0);
-  if (options.causal) scenario = with_causes(std::move(scenario), seed);
-  if (options.targets) scenario = with_targets(std::move(scenario), seed);
-  if (options.disks) scenario = with_disks(std::move(scenario), seed);
-  if (options.total) scenario = with_total(std::move(scenario), seed);
-  if (options.uniform) scenario = with_uniform(std::move(scenario), seed);
-  if (options.domains) scenario = with_domains(std::move(scenario), seed);
-  if (options.show) std::cout << to_text(scenario) << "\n";
-  const Report report = Run{scenario, run_options}.finish();
+  const Scenario scenario = swarm_scenario(seed, options);
+  const auto queues = options.queues ? std::optional{with_queues(scenario, seed)} : std::nullopt;
+  if (options.show) std::cout << (queues ? to_text(*queues) : to_text(scenario)) << "\n";
+  const Report report = queues ? play_queues(*queues, run_options) : Run{scenario, run_options}.finish();
   std::cout.flush();  // a child ends without it
   std::ostringstream out;
   out << (report.good()               ? "-"
           : report.violations.empty() ? "gate"
                                       : report.violations.front().rule)
       << "\n"
-      << static_cast<std::uint64_t>(report.figures.get("deliveries")) << "\n";
+      << static_cast<std::uint64_t>(report.figures.get("deliveries"));
+  if (queues)
+    for (const auto& [name, count] : report.notes) out << " " << name << " " << count;
+  out << "\n";
   if (options.json) {
     out << to_json(report) << "\n";
   } else if (!report.good()) {
@@ -58,24 +55,46 @@ std::string play_one(std::uint64_t seed, const SwarmOptions& options) {
 
 }  // namespace
 
+Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
+  Scenario scenario = draw_scenario(seed, options.peers_min, options.peers_max);
+  if (const unsigned outbound = options.outbound.value_or(draw_outbound(seed)); outbound > 0)
+    scenario = with_nats(std::move(scenario), seed, outbound / 100.0);
+  if (options.causal) scenario = with_causes(std::move(scenario), seed);
+  if (options.targets) scenario = with_targets(std::move(scenario), seed);
+  if (options.disks) scenario = with_disks(std::move(scenario), seed);
+  if (options.total) scenario = with_total(std::move(scenario), seed);
+  if (options.uniform) scenario = with_uniform(std::move(scenario), seed);
+  if (options.domains) scenario = with_domains(std::move(scenario), seed);
+  return scenario;
+}
+
 std::string replay_of(const SwarmOptions& o, std::uint64_t seed) {
   return std::string{"boato-sim swarm"} + (o.disks ? " --disks" : "") + (o.causal ? " --causal" : "") +
          (o.total ? " --total" : "") + (o.uniform ? " --uniform" : "") + (o.targets ? " --targets" : "") +
-         (o.domains ? " --domains" : "") + (o.outbound ? " --outbound " + std::to_string(*o.outbound) : "") +
-         " --seeds 1 --from " + std::to_string(seed) + " --peers " + std::to_string(o.peers_min) + "-" +
-         std::to_string(o.peers_max);
+         (o.domains ? " --domains" : "") + (o.queues ? " --queues" : "") +
+         (o.outbound ? " --outbound " + std::to_string(*o.outbound) : "") + " --seeds 1 --from " +
+         std::to_string(seed) + " --peers " + std::to_string(o.peers_min) + "-" + std::to_string(o.peers_max);
 }
 
 bool play_swarm(const SwarmOptions& o) {
   std::uint64_t failed = 0, deliveries = 0;
   std::map<std::string, std::uint64_t> by_judge;
+  std::map<std::string, std::pair<std::uint64_t, std::uint64_t>> counts;  // the sum, and the worlds with any
   const auto done = [&](std::uint64_t seed, const Outcome& outcome) {
     std::istringstream said{outcome.said};
     std::string judge = outcome.late ? "never ends" : "invariant", shown;
     if (outcome.ended) {
       std::uint64_t delivered = 0;
       std::getline(said, judge);
-      said >> delivered >> std::ws;
+      std::string line;
+      std::getline(said, line);
+      std::istringstream words{line};
+      words >> delivered;
+      std::uint64_t count = 0;
+      for (std::string name; words >> name >> count;) {
+        counts[name].first += count;
+        counts[name].second += count > 0 ? 1 : 0;
+      }
       deliveries += delivered;
     }
     std::getline(said, shown, '\0');
@@ -97,6 +116,8 @@ bool play_swarm(const SwarmOptions& o) {
         o.from, o.seeds, o.jobs, most, [&](std::uint64_t seed) { return play_one(seed, o); }, done);
   if (!o.json) {
     std::cout << o.seeds << " seeds, " << failed << " failed, " << deliveries << " deliveries checked\n";
+    for (const auto& [name, count] : counts)
+      std::cout << "  " << name << ": " << count.first << " in " << count.second << " worlds\n";
     for (const auto& [judge, times] : by_judge) std::cout << "  " << times << " by " << judge << "\n";
   }
   return failed == 0;

@@ -2,6 +2,8 @@
 // Plays a swarm: one drawn world per seed, side by side, and tells what was broken and how to see it again.
 #pragma once
 
+#include "tools/sim/runner/scenario.hpp"
+
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -17,6 +19,7 @@ struct SwarmOptions {
   bool total = false;                // see with_total
   bool uniform = false;              // see with_uniform
   bool domains = false;              // see with_domains
+  bool queues = false;               // see with_queues
   std::optional<unsigned> outbound;  // percent of the peers; see with_nats
   std::uint32_t peers_min = 8, peers_max = 24;
   unsigned jobs = 1;
@@ -26,6 +29,8 @@ struct SwarmOptions {
   std::function<void(const std::string&)> progress;  // now and then
 };
 
+// The network and the faults of a seed, with the topics that the options ask for.
+[[nodiscard]] Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options);
 // The command that plays one seed again.
 [[nodiscard]] std::string replay_of(const SwarmOptions& options, std::uint64_t seed);
 // False: some seed failed. What comes out goes to stdout, in the order of the seeds. A lone seed

@@ -4,7 +4,7 @@
 #include "overlay/base/mutant.hpp"
 #include "tools/sim/campaign/crew.hpp"
 #include "tools/sim/mutation/fault_scenes.hpp"
-#include "tools/sim/runner/run.hpp"
+#include "tools/sim/queues/queue_play.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -31,7 +31,8 @@ std::string judge(const PlantedFault& fault, std::uint64_t seed) {
   RunOptions options;
   options.seed = seed;
   options.stop_at_violation = true;
-  const Report report = Run{world_of(fault, seed), options}.finish();
+  const Report report = fault.scene == "queues" ? play_queues(queue_scene(), options)
+                                                : Run{world_of(fault, seed), options}.finish();
   if (!report.violations.empty())
     return report.violations.front().rule + "\n" + report.violations.front().what;
   for (const GateResult& gate : report.gates)
@@ -173,6 +174,13 @@ const std::vector<PlantedFault>& planted_faults() {
       {509, "sequencer", "announces events that only one replica holds", "uniform", 1},
       {561, "uniform", "delivers events that no quorum holds", "uniform", 1},
       {563, "uniform", "a missed commit notice is not requested", "uniform-joiners", 0},
+      {1801, "queue", "an expired lease stays valid", "queues", 1},
+      {1802, "queue", "a checkpoint releases what is not forwarded", "queues", 1},
+      {1803, "queue", "a snapshot omits the returned messages", "queues", 1},
+      {1804, "queue", "a forwarded message is taken twice", "queues", 1},
+      {1805, "queue", "an expiry from before an extension counts", "queues", 1},
+      {1806, "queue", "two messages of one key are leased together", "queues", 1},
+      {1807, "queue", "a new keeper repeats the client's leases", "queues", 1},
   };
   return faults;
 }

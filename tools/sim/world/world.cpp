@@ -54,6 +54,7 @@ class World::Sink {
   }
   void on_deliver(Delivery&& d) {
     mark(2, d.topic.raw(), std::uint64_t{d.index} << 32 | std::uint64_t{d.count} << 8 | d.hops);
+    if (application_) return application_->on_delivery(w_.local(w_.peers_[peer_]), d);
     if (w_.ghost_.is_glimpse(d.topic, d.order, d.reader)) return w_.ghost_.glimpsed(peer_, d);
     const Ghost::Heard heard = w_.ghost_.delivered(
         w_.now_, peer_, d, [core = w_.peers_[peer_].core.get()](const wire::EventView& event) {
@@ -84,6 +85,7 @@ class World::Sink {
   }
   void on_gap(const GapNotice& gap) {
     mark(3, gap.first.raw(), gap.last.raw());
+    if (application_) return;
     if (gap.reason == GapReason::not_for_you) return w_.ghost_.not_for(w_.now_, peer_, gap);
     if (w_.ghost_.is_glimpse(gap.topic, gap.order, gap.reader)) return;
     const std::size_t topic = w_.topic_at(gap.topic);
@@ -98,6 +100,7 @@ class World::Sink {
   }
   void on_notice(TopicNotice&& n) {
     mark(4, n.topic.raw(), static_cast<std::uint64_t>(n.kind));
+    if (application_) return application_->on_notice(n);
     if (n.kind == TopicNotice::Kind::opened) w_.pattern_opened(peer_, n.topic);
     if (n.kind == TopicNotice::Kind::untaken)
       w_.at(w_.now_, [&w = w_, peer = peer_, topic = n.topic, seq = Seq{n.number}] {
@@ -134,6 +137,7 @@ class World::Sink {
   }
   void on_ordered(const OrderedNotice& o) {
     mark(10, o.first.raw(), o.number);
+    if (application_) return application_->on_ordered(w_.local(w_.peers_[peer_]), o);
     w_.ghost_.ordered(w_.now_, peer_, w_.peers_[peer_].self.incarnation, o);
     if (w_.options_.trace)
       say("ordered " + std::to_string(o.first.raw()) + ".." + std::to_string(o.last.raw()) + " as " +
@@ -194,6 +198,7 @@ class World::Sink {
   }
   World& w_;
   std::uint32_t peer_;
+  Application* application_ = w_.peers_[peer_].application.get();
 };
 
 World::World(WorldOptions options)
@@ -222,6 +227,7 @@ void World::watch(const Watched& what) {
 
 World::~World() {
   for (SimPeer& peer : peers_) {
+    peer.application.reset();
     peer.core.reset();
     peer.inputs.clear();
   }
@@ -374,7 +380,7 @@ void World::on_timer(std::uint32_t peer) {
   if (!p.core || p.paused || p.armed != now_) return;  // an older appointment
   p.armed = never;
   const Time t = local(p);
-  if (p.core->next_deadline() > t) return arm(peer);
+  if (deadline_of(p) > t) return arm(peer);
   p.wakes_here = p.last_wake == now_ ? p.wakes_here + 1 : 0;
   p.last_wake = now_;
   if (p.wakes_here > wakes_at_once_max) {
@@ -385,21 +391,29 @@ void World::on_timer(std::uint32_t peer) {
     heap_.plan(p.armed, Happening::timer, peer);
     return;
   }
-  p.core->on_deadline(t);
+  if (p.core->next_deadline() <= t) p.core->on_deadline(t);
   settle(peer);
 }
 
 void World::settle(std::uint32_t peer) {
   SimPeer& p = peers_[peer];
   if (p.core->has_effects()) p.core->drain(Sink{*this, peer});
+  if (p.application && p.application->next_deadline() <= local(p)) {
+    p.application->run(local(p));
+    if (p.core->has_effects()) p.core->drain(Sink{*this, peer});
+  }
   ++steps_;
   if (options_.check_every != 0 && steps_ % options_.check_every == 0) p.core->check_invariants();
   arm(peer);
 }
 
+Time World::deadline_of(const SimPeer& peer) {
+  return std::min(peer.core->next_deadline(), peer.application ? peer.application->next_deadline() : never);
+}
+
 void World::arm(std::uint32_t peer) {
   SimPeer& p = peers_[peer];
-  const Time at = world_time(p, p.core->next_deadline());
+  const Time at = world_time(p, deadline_of(p));
   if (at >= p.armed || at == never) return;
   p.armed = at;
   heap_.plan(at, Happening::timer, peer);

@@ -21,6 +21,7 @@
 #include "tools/sim/metrics/latencies.hpp"
 #include "tools/sim/metrics/reunion.hpp"
 #include "tools/sim/oracles/ghost.hpp"
+#include "tools/sim/world/application.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -112,6 +113,13 @@ class World final : public TransportHost, public BaselineHost {
   // So many events in a row, now, by a publisher that runs. Nothing if there is none.
   void publish_at_once(std::uint64_t events);
 
+  // Every process that starts from now on runs an application of its own. The world must have no topics.
+  using MakeApplication = std::function<std::unique_ptr<Application>(std::uint32_t peer)>;
+  void run_on_peers(MakeApplication make) { make_application_ = std::move(make); }
+  [[nodiscard]] SlabPool& slabs() { return slabs_; }
+  [[nodiscard]] bool traces() const { return static_cast<bool>(options_.trace); }
+  void say(std::uint32_t peer, const std::string& what);  // adds a line to the trace
+
   // --- faults
   void start(std::uint32_t peer);
   void crash(std::uint32_t peer, bool silent);  // its process dies; silent: with its machine
@@ -149,6 +157,9 @@ class World final : public TransportHost, public BaselineHost {
   [[nodiscard]] bool publishes(std::uint32_t peer) const;
   [[nodiscard]] bool wants(std::uint32_t peer, std::uint32_t topic) const;  // opened it, by name
   [[nodiscard]] bool has_store(std::uint32_t peer) const { return peers_[peer].disk.has_value(); }
+  [[nodiscard]] bool disk_was_wiped(std::uint32_t peer) const {
+    return has_store(peer) && peers_[peer].disk->wiped();
+  }
   [[nodiscard]] std::uint64_t acked_events() const { return acked_events_; }  // said to be held by a quorum
   [[nodiscard]] std::size_t waiting_peak() const { return transport_->waiting_peak(); }
   [[nodiscard]] std::size_t slab_bytes() const { return slabs_.live_bytes(); }
@@ -225,6 +236,7 @@ class World final : public TransportHost, public BaselineHost {
     std::vector<std::byte> attributes;
     std::int32_t says = -1;  // nothing
     std::unique_ptr<PeerCore> core;
+    std::unique_ptr<Application> application;
     std::vector<Want> wants;
     std::vector<std::uint32_t> replays;  // topics
     std::vector<Address> seeds;
@@ -390,7 +402,7 @@ class World final : public TransportHost, public BaselineHost {
   [[nodiscard]] std::string about_last_frame() const;
   void end_storm();
   void mix(std::uint64_t a, std::uint64_t b);
-  void say(std::uint32_t peer, const std::string& what);
+  [[nodiscard]] static Time deadline_of(const SimPeer& peer);
 
   WorldOptions options_;
   Rng rng_;
@@ -421,6 +433,7 @@ class World final : public TransportHost, public BaselineHost {
   Histogram rejoined_;
   std::deque<SimPeer> peers_;
   std::vector<std::pair<std::uint64_t, std::uint32_t>> by_place_;
+  MakeApplication make_application_;
   std::vector<SimTopic> topics_;
   std::vector<PublisherState> publishers_;
   std::vector<std::function<void()>> actions_;

@@ -69,6 +69,7 @@ void World::start(std::uint32_t peer) {
   p.self.started_us = wall_us(p) - static_cast<std::uint64_t>(p.base.time_since_epoch().count());
   p.core = std::make_unique<PeerCore>(options_.core, p.self, slabs_, records_, rng_.fork("core"));
   if (p.disk) p.core->recover(local(p), p.disk->state());
+  if (make_application_) p.application = make_application_(peer);
   mix(0, p.self.incarnation.raw());
   if (options_.trace) say(peer, "starts");
 
@@ -99,6 +100,8 @@ bool World::name_more_seeds(std::uint32_t peer) {
 
 void World::end(std::uint32_t peer, bool silent) {
   SimPeer& p = peers_[peer];
+  if (p.application) p.application->on_end();
+  p.application.reset();
   remember_held(peer);
   transport_->ended(now_, peer, silent);
   ghost_.ended(now_, peer);
@@ -127,6 +130,7 @@ void World::leave(std::uint32_t peer) {
   if (p.paused) resume(peer);
   p.leaving = p.departed = true;
   ghost_.ended(now_, peer);
+  if (p.application) p.application->finish(local(p));
   p.core->leave(local(p));
   settle(peer);
   const std::uint64_t start = p.starts;

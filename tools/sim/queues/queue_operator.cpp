@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/sim/queues/queue_operator.hpp"
+
+namespace boato::sim {
+namespace {
+
+constexpr Duration look_every = std::chrono::seconds{1};
+constexpr Duration probe_every = std::chrono::seconds{15};
+constexpr Duration repair_after = std::chrono::seconds{30};  // without progress
+
+}  // namespace
+
+QueueOperator::QueueOperator(World& world, const QueuePlan& plan, QueueOracle& oracle, Rng rng)
+    : world_{world}, plan_{plan}, oracle_{oracle}, rng_{rng}, watches_(plan.queues.size()) {
+  world.run_on_peers([this](std::uint32_t peer) {
+    auto process =
+        std::make_unique<QueueProcess>(world_, peer, plan_, oracle_, rng_.fork("process"), [this, peer] {
+          // The ending peer's record may be the newest one.
+          processes_.erase(peer);
+          note_lost_majorities();
+        });
+    processes_[peer] = process.get();
+    note_lost_majorities();
+    return process;
+  });
+  world.at(Time{QueuePlan::create_at}, [this] { look(); });
+  for (const ReplicaRestart& restart : plan.restarts)
+    world.at(Time{restart.at}, [this, restart] { restart_replica(restart); });
+  world.at(Time{plan.scenario.duration + plan.scenario.quiet}, [this] {
+    for (std::size_t queue = 0; queue < watches_.size(); ++queue) judge_end(queue);
+    oracle_.judge_end();
+  });
+}
+
+const TopicRecord* QueueOperator::record_at(std::uint32_t peer, std::size_t queue) const {
+  if (!world_.up(peer)) return nullptr;
+  return world_.core(peer).directory().find(queue::topic_of(plan_.queues[queue].name));
+}
+
+const TopicRecord* QueueOperator::any_record(std::size_t queue) const {
+  for (const auto& [peer, process] : processes_)
+    if (const TopicRecord* record = record_at(peer, queue)) return record;
+  return nullptr;
+}
+
+std::optional<std::uint32_t> QueueOperator::running(const PeerId& id) const {
+  const std::uint32_t peer = world_.peer_of(id);
+  if (!processes_.contains(peer) || world_.id(peer) != id || world_.departed(peer)) return std::nullopt;
+  return peer;
+}
+
+bool QueueOperator::has_copy(const PeerId& replica, std::size_t queue, TopicTag tag) const {
+  const QueueSpec& spec = plan_.queues[queue];
+  const std::uint32_t peer = world_.peer_of(replica);
+  if (world_.id(peer) != replica || world_.departed(peer)) return false;
+  if (spec.durability == Durability::disk && !world_.disk_was_wiped(peer)) return true;
+  return running(replica) && world_.core(peer).has_seat(tag) &&
+         std::ranges::none_of(world_.core(peer).recoveries(), [&](const Recovery& recovery) {
+           return recovery.topic == queue::topic_of(spec.name) && recovery.reachable > recovery.replicas / 2;
+         });
+}
+
+// A log that has not begun needs all its replicas.
+void QueueOperator::excuse_without_majority(std::size_t queue, const Replicas& replicas) {
+  const auto copies = std::ranges::count_if(
+      replicas.set.voters(), [&](const PeerId& replica) { return has_copy(replica, queue, replicas.tag); });
+  const bool begun = oracle_.progress_at(queue) != Time{};
+  if (static_cast<std::size_t>(copies) < (begun ? replicas.set.quorum() : replicas.set.size()))
+    oracle_.excuse(queue);
+}
+
+void QueueOperator::note_lost_majorities() {
+  for (std::size_t queue = 0; queue < watches_.size(); ++queue) {
+    std::optional<Replicas>& last = watches_[queue].replicas;
+    if (last && !any_record(queue)) excuse_without_majority(queue, *last);
+    for (std::uint32_t peer = 0; peer < world_.peers() && !oracle_.excused(queue); ++peer)
+      if (const TopicRecord* record = record_at(peer, queue))
+        excuse_without_majority(queue, last.emplace(Replicas{record->tag, record->replicas}));
+  }
+}
+
+void QueueOperator::create(std::size_t queue) {
+  const QueueSpec& spec = plan_.queues[queue];
+  std::vector<std::uint32_t> creators;
+  for (const auto& [peer, process] : processes_)
+    if (!world_.is_paused(peer) && !world_.departed(peer) && world_.core(peer).settled())
+      creators.push_back(peer);
+  rng_.shuffle(std::span{creators});
+  creators.resize(std::min<std::size_t>(creators.size(), spec.contested ? 2 : 1));
+  if (creators.size() > 1) oracle_.excuse(queue);
+  for (const std::uint32_t peer : creators)
+    processes_.at(peer)->command([this, peer, queue, &spec](Time now) {
+      const Contract contract = queue::contract_of(spec.settings, spec.durability, spec.replicas);
+      if (world_.core(peer).open_topic(now, queue::topic_of(spec.name), contract, Use::publish))
+        watches_[queue].created = true;
+    });
+}
+
+void QueueOperator::restart_replica(const ReplicaRestart& restart) {
+  const TopicRecord* record = any_record(restart.queue);
+  if (!record) return;
+  const auto peer = running(record->replicas.voters()[rng_.below(record->replicas.size())]);
+  if (!peer) return;
+  world_.crash(*peer, rng_.chance(0.3));
+  world_.at(world_.now() + restart.down_for, [this, peer] {
+    if (world_.crashed(*peer)) world_.start(*peer);
+  });
+}
+
+// Replicas in memory that all run again must found a new log by themselves.
+void QueueOperator::repair(std::size_t queue) {
+  Watch& watch = watches_[queue];
+  const Time since = std::max({oracle_.progress_at(queue), watch.repaired_at, Time{plan_.scenario.duration}});
+  if (!oracle_.excused(queue) || world_.now() - since < repair_after) return;
+  const TopicRecord* record = any_record(queue);
+  if (!record) {
+    watch = {.repaired_at = world_.now(), .probes = {}};
+    return;
+  }
+  const bool disk = record->contract.durability == Durability::disk;
+  std::optional<std::uint32_t> survivor;
+  bool all_present = true;
+  for (const PeerId& replica : record->replicas.voters()) {
+    const std::optional<std::uint32_t> peer = running(replica);
+    const bool present = peer && !(disk && world_.disk_was_wiped(*peer));
+    if (present) survivor = peer;
+    all_present = all_present && present;
+  }
+  if (all_present) return;
+  watch.repaired_at = world_.now();
+  oracle_.count(survivor ? "recoveries" : "removals");
+  const auto other =
+      std::ranges::find_if(processes_, [&](const auto& entry) { return record_at(entry.first, queue); });
+  const std::uint32_t peer = survivor.value_or(other->first);
+  processes_.at(peer)->command([&core = world_.core(peer), name = record->name, survivor](Time now) {
+    static_cast<void>(survivor ? core.recover_topic(now, name, core.self().id)
+                               : core.remove_topic(now, name));
+  });
+}
+
+std::string QueueOperator::why_not_drained(std::size_t queue) const {
+  const TopicRecord* record = any_record(queue);
+  if (!record) return "no peer knows the queue";
+  std::string why = "no replica runs";
+  for (const PeerId& replica : record->replicas.voters()) {
+    const std::optional<std::uint32_t> peer = running(replica);
+    if (!peer) continue;
+    const std::string name = "peer " + std::to_string(*peer);
+    queue::Keeper* keeper = processes_.at(*peer)->keeper(queue);
+    if (!keeper || !keeper->serving()) return name + " does not serve";
+    const queue::Figures figures = keeper->state().figures(0);
+    if (figures.depth() + figures.forwarding > 0 || !keeper->intake().empty())
+      return name + " has " + std::to_string(figures.waiting) + " waiting, " +
+             std::to_string(figures.leased) + " leased, " + std::to_string(figures.delayed) + " delayed, " +
+             std::to_string(figures.forwarding) + " to forward and " +
+             std::to_string(keeper->intake().added() - keeper->intake().done()) + " to feed";
+    why.clear();
+  }
+  return why;
+}
+
+std::optional<std::uint32_t> QueueOperator::probe(std::size_t queue) {
+  std::optional<std::uint32_t> lacking;
+  for (const auto& [peer, process] : processes_) {
+    Probes& probes = watches_[queue].probes[peer];
+    if (std::ranges::any_of(probes.ids, [&](MessageId id) { return oracle_.went_through(queue, id); }))
+      continue;
+    lacking = peer;
+    if (world_.now() < probes.next_at) continue;
+    probes.next_at = world_.now() + probe_every;
+    process->probe(queue, probes.ids.emplace_back(oracle_.new_id()));
+  }
+  return lacking;
+}
+
+void QueueOperator::look() {
+  bool done = world_.now() > Time{plan_.scenario.duration};
+  for (std::size_t queue = 0; queue < watches_.size(); ++queue) {
+    if (!watches_[queue].created) create(queue);
+    if (world_.now() <= Time{plan_.scenario.duration}) continue;
+    if (!probe(queue) && why_not_drained(queue).empty()) continue;
+    done = false;
+    repair(queue);
+  }
+  for (const auto& [peer, process] : processes_) process->set_resting(done);
+  world_.at(world_.now() + look_every, [this] { look(); });
+}
+
+void QueueOperator::judge_end(std::size_t queue) {
+  if (const std::string why = why_not_drained(queue); !why.empty())
+    return oracle_.complain(queue, "drain", why);
+  if (const auto peer = probe(queue))
+    return oracle_.complain(queue, "drain", "no message of peer " + std::to_string(*peer) + " goes through");
+  const TopicRecord& record = *any_record(queue);
+  std::set<std::pair<std::uint64_t, queue::LogPlace>> ends;
+  bool trimmed = true;
+  for (const PeerId& replica : record.replicas.voters()) {
+    const std::optional<std::uint32_t> peer = running(replica);
+    if (!peer) continue;
+    const queue::State& state = processes_.at(*peer)->keeper(queue)->state();
+    ends.emplace(state.origin(), state.place());
+    if (state.figures(0).log_bytes > 2 * plan_.config.checkpoint_bytes)
+      oracle_.complain(queue, "drain", "the log of the empty queue stays long");
+    trimmed = trimmed &&
+              world_.core(*peer).topic(record.tag).value_or(TopicView{}).kept_events < state.place().number;
+  }
+  if (ends.size() > 1) oracle_.complain(queue, "snapshot", "the keepers end in different states");
+  if (trimmed) oracle_.count("trimmed_queues");
+}
+
+}  // namespace boato::sim
