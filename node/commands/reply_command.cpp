@@ -105,7 +105,7 @@ Exit Replier::run(Signals& signals) {
     for (const JobPool::Finished& job : jobs_.collect()) answer(job.id, job.output);
     start_jobs();
     report_.out.flush();
-    if (at_count(answered_) && unconfirmed_.empty()) return Exit::done;
+    if (at_count(answered_) && unconfirmed_.empty()) return client_.leave(report_, std::chrono::seconds{30});
     if (std::chrono::steady_clock::now() >= until)
       return exit_at_time_limit(limits, answered_, "requests", report_);
     if (const auto end = wait_or_end(client_, signals, report_, until, jobs_.fd())) return *end;

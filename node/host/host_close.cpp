@@ -46,7 +46,7 @@ void Host::step_close() {
       const std::uint64_t operations = queues_->unordered_operations();
       if (operations > 0 && now_ < operations_by_) return;
       const std::uint64_t unsent = topics_->unsent_events() - std::min(topics_->unsent_events(), operations);
-      if (unsent > 0 && !over) return;
+      if ((unsent > 0 || !requests_->flushed()) && !over) return;
       if ((core_->should_stay(now_) || core_->saves()) && !over) return;
       report_.unsent = unsent;
       report_.unstored += unsent;

@@ -40,6 +40,7 @@ class DirectOutbox {
   }
   // Call it once in each loop iteration, before the links are written.
   void flush(Time now);
+  [[nodiscard]] bool empty() const { return backlogs_.empty(); }
   [[nodiscard]] Time next_deadline() const { return retry_at_; }
 
  private:

@@ -6,17 +6,19 @@
 namespace boato {
 
 bool RequestService::on_message(Time now, const DirectMessage& message) {
-  const auto from = outbox_.sender_of(message);
-  if (!from) return true;
   const Bytes frame = message.body.bytes();
   Bytes body;
   const auto shared_body = [&] {
     return message.body.part(static_cast<std::uint32_t>(frame.size() - body.size()),
                              static_cast<std::uint32_t>(body.size()));
   };
-  if (wire::Reply reply; wire::decode(frame, reply, &body))
-    requester_.on(now, *from, reply, shared_body());
-  else if (wire::Request request; wire::decode(frame, request, &body))
+  if (wire::Reply reply; wire::decode(frame, reply, &body)) {
+    requester_.on(now, message.from, reply, shared_body());
+    return true;
+  }
+  const auto from = outbox_.sender_of(message);
+  if (!from) return true;
+  if (wire::Request request; wire::decode(frame, request, &body))
     responders_.on(*from, message.topic, request, shared_body());
   else if (wire::RequestProbe probe; wire::decode(frame, probe))
     responders_.on(*from, message.topic, probe);

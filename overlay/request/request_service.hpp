@@ -21,6 +21,8 @@ class RequestService {
   // Call it in every loop iteration, after the other calls. The core may have effects afterwards.
   void step(Time now);
   [[nodiscard]] Time next_deadline() const;
+  // False while messages wait for room on a link.
+  [[nodiscard]] bool flushed() const { return outbox_.empty(); }
 
  private:
   DirectOutbox outbox_;

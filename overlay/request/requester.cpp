@@ -115,12 +115,14 @@ void Requester::on(Time now, const LinkedPeer& from, TopicTag topic, const wire:
       survey.on(now, from, list, body);
 }
 
-void Requester::on(Time now, const LinkedPeer& from, const wire::Reply& reply, const EventRef& body) {
+void Requester::on(Time now, const PeerId& from, const wire::Reply& reply, const EventRef& body) {
   using enum wire::RequestOutcome;
   const auto found = open_.find(reply.request);
   if (found == open_.end() || reply.outcome == working) return;
   Open& open = found->second;
-  const auto at = std::ranges::find(open.attempts, ResponderRef{from, reply.responder}, &Attempt::responder);
+  const auto at = std::ranges::find_if(open.attempts, [&](const Attempt& attempt) {
+    return attempt.responder.peer.id == from && attempt.responder.id == reply.responder;
+  });
   if (at == open.attempts.end()) return;
   const Attempt attempt = std::move(*at);
   open.attempts.erase(at);
@@ -129,7 +131,7 @@ void Requester::on(Time now, const LinkedPeer& from, const wire::Reply& reply, c
     open.busy.push_back(attempt.responder);
     open.resume_at = std::min(open.resume_at, now + request_busy_pause);
   } else if (reply.outcome != unknown) {
-    open.excluded.emplace_back(from.id, reply.responder);
+    open.excluded.emplace_back(from, reply.responder);
     if (reply.outcome == answered || reply.outcome == failed)
       on_answer(open, attempt, reply.outcome, body);
     else

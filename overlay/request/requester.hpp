@@ -48,7 +48,8 @@ class Requester {
 
   void start(Time now, OutgoingRequest request);
   void on(Time now, const LinkedPeer& from, TopicTag topic, const wire::ResponderList& list, Bytes body);
-  void on(Time now, const LinkedPeer& from, const wire::Reply& reply, const EventRef& body);
+  // A reply counts even if its link has ended since: a responder may exit right after it has replied.
+  void on(Time now, const PeerId& from, const wire::Reply& reply, const EventRef& body);
   void step(Time now);
   [[nodiscard]] Time next_deadline() const;
   [[nodiscard]] std::vector<RequestProgress> take_progress() { return std::exchange(progress_, {}); }

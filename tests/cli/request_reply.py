@@ -4,6 +4,8 @@
 import collections
 import os
 import pathlib
+import signal
+import time
 
 import lab
 from control import Control
@@ -108,6 +110,23 @@ class RequestReply(lab.LabTest):
         payload = os.urandom((1 << 20) - 1) + b"\n"
         self.assertEqual(self.req(A, "echo", "-k", "k", stdin=payload).out, payload)
         self.assertEqual((once.wait(), once.objects("request")[0]["key"]), (0, "k"))
+
+    def test_a_responder_that_exits_sends_all_its_replies_first(self):
+        """The requesting node is stopped while the replies are made, so they exceed what the link takes."""
+        gate, made = pathlib.Path(self.lab.path("gate")), pathlib.Path(self.lab.path("made"))
+        script = f"echo >>{made}; until [ -e {gate} ]; do sleep 0.02; done; head -c 900000 /dev/zero; echo >>{made}"
+        responder = self.reply(self.guest, "large", "sh", "-c", script, options=("-C", "12", "--jobs", "12"))
+        requests = [self.start_req(A, "large", "x") for _ in range(12)]
+        lab.until(lambda: made.exists() and len(made.read_text()) == 12, "all jobs run")
+        os.kill(self.a.pid, signal.SIGSTOP)
+        try:
+            gate.touch()
+            lab.until(lambda: len(made.read_text()) == 24, "all replies are made")
+            time.sleep(0.5)
+        finally:
+            os.kill(self.a.pid, signal.SIGCONT)
+        self.assertEqual([request.wait() for request in requests], [0] * 12)
+        self.assertEqual(responder.wait(), 0)
 
     def test_words_stay_words(self):
         script = 'printf "%s|" "$REQUEST_TOPIC" "$(cat)" "$@"'

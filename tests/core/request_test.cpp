@@ -130,6 +130,20 @@ TEST_F(Requests, NoRespondersComesWithinRoundTrips) {
   }
 }
 
+TEST_F(Requests, AReplyCountsWhenItArrivesTogetherWithTheEndOfItsLink) {
+  respond(1, 1, "once");
+  ASSERT_EQ(ask(0, "once").error(), Errc{});
+  Call& call = start(0, "once");
+  for (const std::size_t peer : {0U, 1U}) {
+    step(peer);
+    lab_.pass(20ms);
+  }
+  ASSERT_EQ(handled_[1], 2U);
+  lab_.kill(1);
+  lab_.pass(20ms);
+  EXPECT_THAT(finish(call).replies, testing::ElementsAre("1"));
+}
+
 TEST_F(Requests, DeadContactsNeitherDelayNorHideAResponder) {
   respond(1, 1, "work");
   lab_.kill(1);

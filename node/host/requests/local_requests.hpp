@@ -42,6 +42,7 @@ class LocalRequests {
   }
   void step(Time now);
   [[nodiscard]] Time next_deadline() const { return service_.next_deadline(); }
+  [[nodiscard]] bool flushed() const { return service_.flushed(); }
   // Ends all requests with `closed`. Only the destructor may follow.
   void close();
 
