@@ -66,7 +66,9 @@ class LostMajority(Cluster):
         replica, other = (a, b) if a.info("t")["replicas"] == [a.id] else (b, a)
         replica.node.stop()
 
-        self.need_exit(other.run("sub", "t", "--from", "beginning", "--exit-at-end", "-W", "1s"), 6, "timed out")
+        read = other.run("sub", "t", "--from", "beginning", "--exit-at-end", "-W", "1s")
+        # The node reports a lost quorum after a second too, so either cause may come first.
+        self.need_exit(read, *((3, "0 are reachable") if read.code == 3 else (6, "timed out")))
 
     def test_a_survivor_exports_and_recovers(self):
         a, b, c = self.cluster()

@@ -95,7 +95,7 @@ class Store(store_lab.StoreTest):
                                      (good[:-33], 1 << 36, "digest does not match"), (good[:at], at, "ends too early"),
                                      (good + b"x", len(good) + 1, "digest does not match"),
                                      (good[:at] + b"two" + good[at + 3:], len(good), "invalid signature"),
-                                     (good.replace(b"topic-1", b"topic-2"), len(good), "newer version")):
+                                     (good.replace(b"topic-1", b"topic-9"), len(good), "newer version")):
             bad.write_bytes(content)
             os.truncate(bad, size)
             self.need_exit(self.lab.run("topic", "import", "bad", "copy"), 2, words, "nothing was published")
