@@ -6,7 +6,7 @@ namespace {
 
 constexpr Duration busy_tick = std::chrono::milliseconds{50}, idle_tick = std::chrono::seconds{1};
 constexpr Duration link_poll = std::chrono::milliseconds{2};
-constexpr Duration idle_after = std::chrono::seconds{5};
+constexpr Duration idle_after = std::chrono::seconds{5}, stalled_after = std::chrono::seconds{2};
 
 }  // namespace
 
@@ -120,6 +120,14 @@ void Keeper::set_serving(Time now, bool serving) {
   timers_.restart_leases(now, state());
 }
 
+// Voters that have lost their log recover it only when an event waits for a number. Clients publish none
+// before a keeper serves them, so the keeper publishes an operation without effect.
+void Keeper::wake_voters(Time now, bool waits_for_log) {
+  if (!waits_for_log) return stalled_.rest();
+  if (stalled_.is_due(now, follower_.last_seen(), stalled_after + delay_) && context_.publish(Due{}))
+    stalled_.done(now);
+}
+
 // Another keeper may still have the state in memory. If none has, the events behind the hole are replayed.
 void Keeper::ask_for_state(Time now) {
   if (want_checkpoint_.is_due(now, 0, delay_) && context_.publish(WantCheckpoint{})) {
@@ -165,6 +173,7 @@ void Keeper::run(Time now, const ReplicaStanding& standing) {
   if (follower_.read_from()) open_reader(now);
   const bool connected = !standing.minority && context_.port.open(now, context_.topic) == context_.tag;
   set_serving(now, connected && follower_.current() && !lags(now, standing));
+  wake_voters(now, connected && !follower_.current() && !follower_.stuck());
   if (connected && follower_.stuck()) {
     ask_for_state(now);
   } else {

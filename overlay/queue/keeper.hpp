@@ -52,6 +52,7 @@ class Keeper {
   void follow_log(Time now, std::uint64_t generation);
   [[nodiscard]] bool lags(Time now, const ReplicaStanding& standing);
   void set_serving(Time now, bool serving);
+  void wake_voters(Time now, bool waits_for_log);
   void ask_for_state(Time now);
   void give_up_lost(Time now);
   void do_duties(Time now, const Figures& current);
@@ -72,7 +73,7 @@ class Keeper {
   Changes changes_;
   Duration delay_{};  // of this keeper's duties
   Time due_{}, applied_at_{}, stuck_since_ = never;
-  Duty lag_, new_generation_, want_checkpoint_, loss_;
+  Duty lag_, new_generation_, want_checkpoint_, loss_, stalled_;
   bool serving_ = false, proposed_salvage_ = false;
   std::optional<std::uint64_t> timers_origin_;  // of the state that the timers run for
   Figures announced_;                           // as all clients were last told

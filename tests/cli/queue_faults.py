@@ -166,6 +166,19 @@ class Nodes(QueueTest):
         self.ok(a, "put", "q", "after")
         watcher.need(lambda: "after" in watcher.lines(), "a message of the new log")
 
+    def test_a_memory_queue_goes_on_when_all_replicas_stop_and_one_never_returns(self):
+        a, b, _ = hosts = self.cluster("--set", "replicas.replace_after=1s")
+        self.ok(a, "create", "q")
+        self.assertEqual(len(self.info(a, "q")["replicas"]), 3)
+        for host in hosts:
+            until(lambda: host.run("queue", "ls", "--json").objects(), "every node knows the queue")
+        for host in hosts:
+            host.node.stop()
+        a.start()
+        b.start()
+        self.put(a, "q", ["after"])
+        self.assertEqual(self.drain(b, "q", 1), ["after"])
+
     def test_without_a_quorum_a_put_is_refused_and_the_queue_returns_with_it(self):
         a, b, c = self.cluster()
         self.ok(a, "create", "q", "--durable")
