@@ -35,7 +35,8 @@ std::optional<Binding::Source> Binding::subscribe(Time now, const std::string& p
       {.drained = [&topics = topics_, raw = source.subscription.get()] { topics.refill(raw); },
        .resumed = {},
        .cancelled = {},
-       .save = {}});
+       .save = {},
+       .seek = {}});
   if (!topics_.subscribe(now, source.subscription, std::move(filter))) return std::nullopt;
   return source;
 }
