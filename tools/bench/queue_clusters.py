@@ -28,7 +28,7 @@ def free_ports(count: int) -> list[int]:
     return ports
 
 
-def until(what: str, condition: Callable[[], object], within: float = 180) -> None:
+def until(what: str, condition: Callable[[], object], within: float = 90) -> None:
     deadline = time.monotonic() + within
     while not condition():
         if time.monotonic() > deadline:
@@ -62,6 +62,10 @@ class Cluster:
             file.write(text)
         return path
 
+    def output(self, process: int) -> str:
+        with open(os.path.join(self.folder, f"{process}.log"), encoding="utf-8", errors="replace") as log:
+            return log.read()
+
     def launch(self, command: list[str], ready: str = "", **variables: str) -> None:
         """Starts a server in a process group of its own, and waits until its output has `ready`."""
         log = self.write(f"{len(self.processes)}.log", "")
@@ -72,8 +76,7 @@ class Cluster:
                 preexec_fn=end_with_parent))
 
         def started() -> bool:
-            with open(log, encoding="utf-8", errors="replace") as output:
-                text = output.read()
+            text = self.output(len(self.processes) - 1)
             if self.processes[-1].poll() is not None:
                 raise Failed(f"{command[0]} has exited: {text[-500:]}")
             return ready in text
@@ -118,7 +121,8 @@ class JetStream(Cluster):
             config = self.write(f"{index}.conf", f'server_name: n{index}\nlisten: "{self.address(index)}"\n'
                                 f'jetstream {{ store_dir: "{self.folder}/{index}", max_mem: 2G, max_file: 8G }}\n'
                                 f'cluster {{ name: c, listen: "127.0.0.1:{port}", routes: [{routes}] }}\n')
-            self.launch(["nats-server", "-c", config], "Server is ready" if index < 2 else "metadata leader")
+            self.launch(["nats-server", "-c", config], "Server is ready")
+        until("jetstream elects a leader", lambda: any("metadata leader" in self.output(i) for i in range(3)), 30)
 
 
 class RabbitMq(Cluster):
