@@ -24,7 +24,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using Ask = std::function<bool(const std::string& payload)>;  // true if the echo has come
 
-constexpr std::chrono::seconds patience{10};
+constexpr std::chrono::seconds request_patience{10};
 
 int complain(const std::string& why) {
   std::fprintf(stderr, "boato-bench-request: %s\n", why.c_str());
@@ -60,13 +60,13 @@ int run_boato(bool responds, const std::string& address, std::size_t bytes, doub
   (responds ? options.listen : options.join) = {address};
   auto peer = boato::Peer::start(options);
   if (!peer) return complain(peer.error().detail);
-  if (const auto ready = peer->ready(patience); !ready) return complain(ready.error().detail);
+  if (const auto ready = peer->ready(request_patience); !ready) return complain(ready.error().detail);
   if (responds) {
     const auto responder = peer->respond(
         "echo", [](boato::Request request) { static_cast<void>(request.reply(request.event().payload())); });
     return responder ? serve(peer->addresses().front()) : complain(responder.error().detail);
   }
-  const boato::RequestOptions once{.within = patience};
+  const boato::RequestOptions once{.within = request_patience};
   return measure(
       [&](const std::string& payload) {
         const auto replies = peer->request("echo", boato::bytes(payload), once);
@@ -102,7 +102,7 @@ int run_nats(bool responds, const std::string& address, std::size_t bytes, doubl
         natsMsg* reply = nullptr;
         if (natsConnection_Request(&reply, connection, "echo", payload.data(),
                                    static_cast<int>(payload.size()),
-                                   std::chrono::milliseconds{patience}.count()) != NATS_OK)
+                                   std::chrono::milliseconds{request_patience}.count()) != NATS_OK)
           return false;
         const bool echoed =
             std::string_view{natsMsg_GetData(reply),

@@ -87,8 +87,8 @@ def check_planted(files, errors):
     if table not in files:
         return
     core = "\n".join(read(f) for f in files if f.startswith("overlay/") and f.endswith((".hpp", ".cpp")))
-    constants = "overlay/core/mutants.hpp"
-    numbers = dict(re.findall(r"inline constexpr int (\w+) = (\d+);", read(constants))) if constants in files else {}
+    constants = "\n".join(read(f) for f in files if f.startswith("overlay/") and f.endswith("/mutants.hpp"))
+    numbers = dict(re.findall(r"inline constexpr int (\w+) = (\d+);", constants))
     planted = set(re.findall(r"BOATO_MUTANT\((\d+)\)", core))
     planted |= {numbers.get(name) for name in re.findall(r"BOATO_MUTANT\(\s*mutant::(\w+)\)", core)}
     rows = set(re.findall(r"^ *\{(\d+), \"", read(table), re.M))

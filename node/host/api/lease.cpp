@@ -31,10 +31,11 @@ void submit_settle(LeaseState* lease, queue::Action action, Duration duration, L
     QueueRequest request = SettleRequest{action, lease->id, duration, std::move(done)};
     if (lease->queue->submit(std::move(request))) return;
     // NOLINTNEXTLINE(bugprone-use-after-move): a refused request is not moved from
-    if (auto* refused = std::get_if<SettleRequest>(&request)) done = std::move(refused->done);
-    refusal = lease->queue->closed_error();
+    const auto* refused = std::get_if<SettleRequest>(&request);
+    if (refused && refused->done) refused->done(lease->queue->closed_error());
+  } else if (done) {
+    done(*refusal);
   }
-  if (done) done(*refusal);
 }
 
 void submit_ack_and_put(LeaseState* lease, const Queue& next, Bytes payload, const PublishOptions& options,
