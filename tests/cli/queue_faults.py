@@ -144,12 +144,13 @@ class Nodes(QueueTest):
         self.assertEqual((info["depth"], info["delayed"], info["acked"]), (1, 1, 152))
 
     def test_a_memory_queue_survives_growth_and_a_rolling_restart(self):
-        a = Host(self, "a")
+        quick = "--set", "replicas.grow_after=500ms"
+        a = Host(self, "a", *quick)
         self.ok(a, "create", "q")
         texts = numbered(120, "x" * 50000)
         self.put(a, "q", texts)
         self.ok(a, "watch", "q", "--ack", "-C", "100")
-        hosts = [a, Host(self, "b", join=a), Host(self, "c", join=a)]
+        hosts = [a, Host(self, "b", *quick, join=a), Host(self, "c", *quick, join=a)]
         until(lambda: len(self.info(a, "q")["replicas"]) == 3, "the queue has grown")
         for host in hosts:
             host.restart()
