@@ -2,7 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Work queues while workers and nodes are killed, restarted and added, on real processes."""
 import collections
+import os
 import random
+import signal
 import time
 
 import lab
@@ -179,6 +181,20 @@ class Nodes(QueueTest):
         b.start()
         self.put(a, "q", ["after"])
         self.assertEqual(self.drain(b, "q", 1), ["after"])
+
+    def test_a_put_that_had_to_be_sent_again_is_not_called_a_duplicate(self):
+        a, *others = self.cluster()
+        self.ok(a, "create", "q", "--durable")
+        self.ok(a, "put", "q", "first")
+        for host in others:
+            os.kill(host.node.pid, signal.SIGSTOP)
+        try:
+            put = self.start(a, "queue", "put", "q", "delayed", "--json", "-W", "60s")
+            time.sleep(2.5)
+        finally:
+            for host in others:
+                os.kill(host.node.pid, signal.SIGCONT)
+        self.assertEqual((put.wait(), put.objects("receipt")[0]["duplicate"]), (0, False))
 
     def test_without_a_quorum_a_put_is_refused_and_the_queue_returns_with_it(self):
         a, b, c = self.cluster()

@@ -4,6 +4,7 @@
 #include "node/host/topics/topic_errors.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/peer_core.hpp"
+#include "overlay/queue/settings.hpp"
 
 namespace boato {
 
@@ -92,8 +93,9 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
                              "events of " + to_text(notice.peer) + " are dropped: " + *route->name +
                                  " has too many streams (limits.streams_max)");
       break;
-    case Kind::resent:
-      if (const TopicHandle* handle = handles_.find(notice.topic))
+    case Kind::resent:  // in a queue, Receipt::duplicate means that the put has added no message
+      if (const TopicHandle* handle = handles_.find(notice.topic);
+          handle && !handle->name.starts_with(queue::topic_prefix))
         handle->receipts->on_resent(Seq{notice.number});
       break;
     case Kind::no_room: pump_.on_no_room(notice); break;
