@@ -46,6 +46,7 @@ class Groups(lab.LabTest):
         self.need_exit(self.group(at(a), "leave", "g"), 4, "not a member")
         self.done(at(b), "leave", "g")
         self.assertEqual((leaver.wait(), leaver.lines()), (0, ["one"]))
+        stayer.need(stayer.lines, "the first message")  # FIFO order does not hold between two senders
         self.done(at(b), "send", "g", "++")
         stayer.need(lambda: stayer.lines() == ["one", "++"], "both messages")
         self.done(at(b), "destroy", "g")
