@@ -69,6 +69,7 @@ set(sim_program_sources
 )
 set(bench_program_sources
   bench/boato_bench.cpp
+  bench/disk_receipts.cpp
   bench/harness.cpp
 )
 # boato-bench-order: a member of an ordered topic, for tools/bench/order_compare.
@@ -189,10 +190,15 @@ endif()
 # bench-peers: the same work on other systems, as far as their libraries are installed.
 pkg_check_modules(bench_zmq IMPORTED_TARGET libzmq)
 pkg_check_modules(bench_nats IMPORTED_TARGET libnats)
-add_executable(bench-peers bench/peers_bench.cpp bench/harness.cpp)
+add_executable(bench-peers bench/peers_bench.cpp bench/harness.cpp bench/zenoh_system.cpp)
 target_include_directories(bench-peers PRIVATE ${PROJECT_SOURCE_DIR})
 target_compile_features(bench-peers PRIVATE cxx_std_20)
 target_link_libraries(bench-peers PRIVATE boato_warnings PkgConfig::sodium)
+find_package(zenohc QUIET HINTS ${PROJECT_SOURCE_DIR}/build/zenoh)
+if(zenohc_FOUND)
+  target_compile_definitions(bench-peers PRIVATE BENCH_ZENOH)
+  target_link_libraries(bench-peers PRIVATE zenohc::lib)
+endif()
 if(bench_zmq_FOUND)
   target_compile_definitions(bench-peers PRIVATE BENCH_ZMQ)
   target_link_libraries(bench-peers PRIVATE PkgConfig::bench_zmq)

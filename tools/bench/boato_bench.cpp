@@ -3,6 +3,7 @@
 // by default.
 #include <boato/boato.hpp>
 
+#include "tools/bench/disk_receipts.hpp"
 #include "tools/bench/harness.hpp"
 
 #include <algorithm>
@@ -22,8 +23,9 @@ constexpr const char* usage =
     "  boato-bench latency [options]   latency at 10,000 events/s\n"
     "  boato-bench relay [options]     pub over a direct link and through a relay, five times; the median "
     "ratio\n"
+    "  boato-bench receipt [options]   receipts of three disk replicas in $TMPDIR, one at a time\n"
     "  boato-bench table               pub and fanout at 16 B to 64 KiB, and latency\n\n"
-    "  --payload BYTES   --subscribers N   --seconds S   --rate EVENTS_PER_S   --json\n\n"
+    "  --payload BYTES   --subscribers N   --topics N   --seconds S   --rate EVENTS_PER_S   --json\n\n"
     "  boato-bench pub --payload 1024 --json\n"
     "  boato-bench fanout --subscribers 4 --seconds 5\n";
 
@@ -41,7 +43,7 @@ bench::System boato_system(bool relayed = false) {
     static auto peer = boato::Peer::start(options);
     static std::atomic<bool> told = false, done = false;
     if (!peer || !peer->ready(std::chrono::seconds{20})) return;
-    static auto sub = peer->subscribe("bench", {}, [&](const boato::Item& item) {
+    static auto sub = peer->subscribe("bench/+", {}, [&](const boato::Item& item) {
       if (const auto* event = std::get_if<boato::Event>(&item)) {
         if (sink.take(event->payload())) done = true;
       } else if (const auto* status = std::get_if<boato::Status>(&item)) {
@@ -65,15 +67,20 @@ bench::System boato_system(bool relayed = false) {
       std::fprintf(stderr, "boato-bench: %s\n", peer.error().detail.c_str());
       return false;
     }
-    auto topic = peer->topic("bench");
-    if (!topic) return false;
+    std::vector<boato::Topic> topics;
+    while (topics.size() < sending.work.topics) {
+      auto topic = peer->topic(bench::topic_name(topics.size()));
+      if (!topic) return false;
+      topics.push_back(std::move(*topic));
+    }
     announce((relay ? *relay : *peer).addresses().front());
-    if (!all_ready() || !topic->wait_members(sending.work.subscribers, std::chrono::seconds{20}))
-      return false;
+    if (!all_ready()) return false;
+    for (boato::Topic& topic : topics)
+      if (!topic.wait_members(sending.work.subscribers, std::chrono::seconds{20})) return false;
     const boato::PublishOptions options{.receipt = boato::ReceiptLevel::accepted,
                                         .room_within = std::chrono::seconds{30}};
     const bool sent = sending.run(
-        [&](std::span<const std::byte> payload) { return topic->publish(payload, options).has_value(); });
+        [&](std::span<const std::byte> payload) { return topics[sending.topic()].publish(payload, options).has_value(); });
     // Links stay up until every subscriber has had the time to get the rest: close waits for that.
     const auto report = peer->close(std::chrono::seconds{30});
     return sent && report && report->unsent == 0;
@@ -117,6 +124,7 @@ int main(int argc, char** argv) {
   if (command.empty() || !bench::parse(argc, argv, 2, arguments)) return std::fputs(usage, stderr), 2;
   if (command == "pub" || command == "fanout" || command == "latency")
     return run(arguments.work, arguments.json);
+  if (command == "receipt") return bench::compare_disk_receipts(arguments.work, arguments.json);
   if (command == "relay") return compare_relayed(arguments.work, arguments.json);
   if (command == "table") {
     int code = 0;

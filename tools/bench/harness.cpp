@@ -46,7 +46,7 @@ void write_line(int fd, const std::string& line) {
 void child_main(const System& system, const Work& work, int in, int out) {
   std::string address;
   if (!read_line(in, address, 60000)) _exit(1);
-  Sink sink{work.rate > 0};
+  Sink sink{work};
   system.subscribe(address, sink, [&] { write_line(out, "ready"); });
   write_line(out, sink.report());
   std::string stay;
@@ -66,17 +66,20 @@ bool Sink::take(std::span<const std::byte> payload) {
   if (payload.size() < 16 || done_) return done_;
   std::uint64_t field[2];
   std::memcpy(field, payload.data(), sizeof field);
-  const bool timed = latency_ || count_ == 0 || field[1] == closing;
+  const bool timed = latency_ || count_ == 0;
   const std::uint64_t now = timed ? now_ns() : 0;
   if (field[1] == closing) {
     announced_ = field[0];
-    last_ns_ = now;
-    return done_ = true;
+    closed_ = true;
+  } else {
+    if (count_++ == 0) first_ns_ = now;
+    if (latency_)
+      waits_ns_.push_back(static_cast<std::uint32_t>(std::min<std::uint64_t>(now - field[0], 0xffffffff)));
   }
-  if (count_++ == 0) first_ns_ = now;
-  if (latency_)
-    waits_ns_.push_back(static_cast<std::uint32_t>(std::min<std::uint64_t>(now - field[0], 0xffffffff)));
-  return false;
+  // The closing payload can overtake the events of other topics.
+  done_ = closed_ && (in_order_ || count_ >= announced_);
+  if (done_) last_ns_ = now_ns();
+  return done_;
 }
 
 std::string Sink::report() {
@@ -215,6 +218,8 @@ bool parse(int argc, char** argv, int from, Arguments& out) {
       out.work.payload = static_cast<std::size_t>(value);
     } else if (flag == "--subscribers" && number && value >= 1 && value <= 64) {
       out.work.subscribers = static_cast<unsigned>(value);
+    } else if (flag == "--topics" && number && value >= 1 && value <= 10000) {
+      out.work.topics = static_cast<unsigned>(value);
     } else if (flag == "--seconds" && number && value > 0) {
       out.work.seconds = value;
     } else if (flag == "--rate" && number) {
@@ -224,6 +229,7 @@ bool parse(int argc, char** argv, int from, Arguments& out) {
           stderr,
           "bench: %s: invalid option or value\n"
           "  --payload BYTES (16 or more, default 64)   --subscribers N (1 to 64, default 1)\n"
+          "  --topics N (1 to 10000, default 1)\n"
           "  --seconds S (default 3)   --rate EVENTS_PER_S (default 0: as fast as possible)   --json\n",
           flag.c_str());
       return false;

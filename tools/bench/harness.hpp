@@ -17,6 +17,7 @@ namespace bench {
 struct Work {
   std::size_t payload = 64;  // bytes, at least 16
   unsigned subscribers = 1;
+  unsigned topics = 1;  // the publisher uses them in turn
   double seconds = 3;  // of publishing
   double rate = 0;     // events per second; 0 = as fast as the system takes them
 };
@@ -32,18 +33,19 @@ struct Outcome {
 };
 
 [[nodiscard]] std::uint64_t now_ns();
+[[nodiscard]] inline std::string topic_name(std::size_t index) { return "bench/" + std::to_string(index); }
 
 // Counts what a subscriber receives.
 class Sink {
  public:
-  explicit Sink(bool latency) : latency_{latency} {}
+  explicit Sink(const Work& work) : latency_{work.rate > 0}, in_order_{work.topics == 1} {}
   // True: that was the end of the work.
   bool take(std::span<const std::byte> payload);
   [[nodiscard]] std::string report();
   [[nodiscard]] bool done() const { return done_; }
 
  private:
-  bool latency_, done_ = false;
+  bool latency_, in_order_, closed_ = false, done_ = false;
   std::uint64_t count_ = 0, announced_ = 0, first_ns_ = 0, last_ns_ = 0;
   std::vector<std::uint32_t> waits_ns_;
 };
@@ -54,6 +56,7 @@ struct Sending {
   Work work;
   std::uint64_t sent = 0;
   bool run(const std::function<bool(std::span<const std::byte>)>& send);
+  [[nodiscard]] std::size_t topic() const { return sent % work.topics; }  // of the payload being sent
 };
 
 struct System {
@@ -69,7 +72,7 @@ struct System {
 [[nodiscard]] Outcome run(const System& system, const Work& work);
 void print(const Outcome& outcome, bool json);
 
-// Parses --payload --subscribers --seconds --rate --json; false: usage was printed.
+// Parses --payload --subscribers --topics --seconds --rate --json; false: usage was printed.
 struct Arguments {
   Work work;
   bool json = false;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The same work on other systems, for tools/bench/compare: ZeroMQ PUB/SUB plain and with CURVE, NATS core,
-// and a bare TCP loop that seals 16 KiB records with ChaCha20-Poly1305 (what the encryption alone leaves).
+// zenoh, and a bare TCP loop that seals 16 KiB records with ChaCha20-Poly1305 (what the encryption alone leaves).
 #include "tools/bench/harness.hpp"
+#include "tools/bench/zenoh_system.hpp"
 
 #include <sodium.h>
 
@@ -98,14 +99,29 @@ bench::System zmq_system(bool curve) {
 #endif
 
 #ifdef BENCH_NATS
-bench::System nats_system() {
+// `tls` is a folder with certificates, or empty for plain TCP.
+natsStatus connect_nats(natsConnection** connection, const std::string& address, const std::string& tls) {
+  natsOptions* options = nullptr;
+  natsOptions_Create(&options);
+  natsOptions_SetURL(options, address.c_str());
+  if (!tls.empty()) {
+    natsOptions_SetSecure(options, true);
+    natsOptions_LoadCATrustedCertificates(options, (tls + "/ca.pem").c_str());
+    natsOptions_SetExpectedHostname(options, "localhost");
+  }
+  const natsStatus status = natsConnection_Connect(connection, options);
+  natsOptions_Destroy(options);
+  return status;
+}
+
+bench::System nats_system(const std::string& tls) {
   bench::System system;
-  system.name = "nats";
-  system.subscribe = [](const std::string& address, bench::Sink& sink, const std::function<void()>& ready) {
+  system.name = tls.empty() ? "nats" : "nats-tls";
+  system.subscribe = [tls](const std::string& address, bench::Sink& sink, const std::function<void()>& ready) {
     natsConnection* connection = nullptr;
     natsSubscription* subscription = nullptr;
-    if (natsConnection_ConnectTo(&connection, address.c_str()) != NATS_OK) return;
-    if (natsConnection_SubscribeSync(&subscription, connection, "bench") != NATS_OK) return;
+    if (connect_nats(&connection, address, tls) != NATS_OK) return;
+    if (natsConnection_SubscribeSync(&subscription, connection, "bench.*") != NATS_OK) return;
     natsSubscription_SetPendingLimits(subscription, -1, -1);
     natsConnection_Flush(connection);
     ready();
@@ -117,23 +133,26 @@ bench::System nats_system() {
       if (done) break;
     }
   };
-  system.publish = [](bench::Sending& sending, const std::function<void(std::string)>& announce,
+  system.publish = [tls](bench::Sending& sending, const std::function<void(std::string)>& announce,
                       const std::function<bool()>& all_ready) {
-    const std::string port = std::to_string(20000 + getpid() % 20000);
+    const std::string port = std::to_string(20000 + getpid() % 10000);
+    const std::string certificate = "--tlscert=" + tls + "/cert.pem", key = "--tlskey=" + tls + "/key.pem";
+    std::vector<std::string> subjects;
+    while (subjects.size() < sending.work.topics) subjects.push_back("bench." + std::to_string(subjects.size()));
     const pid_t server = fork();
     if (server == 0) {
-      execlp("nats-server", "nats-server", "-a", "127.0.0.1", "-p", port.c_str(), "-l", "/dev/null", nullptr);
+      execlp("nats-server", "nats-server", "-a", "127.0.0.1", "-p", port.c_str(), "-l", "/dev/null", tls.empty() ? nullptr : "--tls", certificate.c_str(), key.c_str(), nullptr);
       _exit(127);
     }
     const std::string address = "nats://127.0.0.1:" + port;
     natsConnection* connection = nullptr;
-    for (int i = 0; i < 100 && natsConnection_ConnectTo(&connection, address.c_str()) != NATS_OK; ++i)
+    for (int i = 0; i < 100 && connect_nats(&connection, address, tls) != NATS_OK; ++i)
       std::this_thread::sleep_for(std::chrono::milliseconds{50});
     bool sent = false;
     if (connection) {
       announce(address);
       sent = all_ready() && sending.run([&](std::span<const std::byte> payload) {
-        return natsConnection_Publish(connection, "bench", payload.data(),
+        return natsConnection_Publish(connection, subjects[sending.topic()].c_str(), payload.data(),
                                       static_cast<int>(payload.size())) == NATS_OK;
       });
       natsConnection_FlushTimeout(connection, 30000);
@@ -290,13 +309,18 @@ int main(int argc, char** argv) {
   if (!bench::parse(argc, argv, 2, arguments)) return 2;
   signal(SIGPIPE, SIG_IGN);
   if (sodium_init() < 0) return 1;
+  [[maybe_unused]] const char* tls = std::getenv("BENCH_TLS");  // the folder of certificates
   std::vector<bench::System> systems{raw_system()};
 #ifdef BENCH_ZMQ
   systems.push_back(zmq_system(false));
   systems.push_back(zmq_system(true));
 #endif
 #ifdef BENCH_NATS
-  systems.push_back(nats_system());
+  systems.push_back(nats_system(""));
+  if (tls) systems.push_back(nats_system(tls));
+#endif
+#ifdef BENCH_ZENOH
+  if (tls) systems.push_back(bench::zenoh_system(tls));
 #endif
   for (const bench::System& system : systems)
     if (system.name == name) {
