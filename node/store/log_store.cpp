@@ -30,7 +30,7 @@ LogStore::LogStore(LogStoreOptions options)
       reserve_{reserve_path(options_.folder), options_.vfs, options_.limits.reserve} {}
 
 LogStore::~LogStore() {
-  if (settle() && mark_.unsynced()) mark_.sync();
+  if (settle() && mark_.unsynced() > 0) mark_.sync();
 }
 
 Result<std::unique_ptr<LogStore>> LogStore::open(LogStoreOptions options) {
@@ -75,8 +75,9 @@ std::optional<Error> LogStore::prepare() {
   if (mark && mark->commit > book_.store.commits)
     return lost("its mark file records " + std::to_string(mark->commit) + " commits, but the database has " +
                 std::to_string(book_.store.commits));
-  // The mark stands before anything is answered.
-  if (!mark_.write({book_.store.incarnation, book_.store.commits, book_.store.arrivals}) || !mark_.sync())
+  // The mark stands before anything is answered. A killed process may have left its newest slot unsynced.
+  if ((mark && !mark_.sync()) ||
+      !mark_.write({book_.store.incarnation, book_.store.commits, book_.store.arrivals}) || !mark_.sync())
     return unreadable("the mark file cannot be written");
   if (fits_reserve(device_space())) reserve_.take();
   look_at_space();
@@ -213,10 +214,10 @@ bool LogStore::end_commit() {
 
 bool LogStore::settle() {
   if (fenced_ || !mark_due_) return !fenced_;
-  // The mark of the commit before is synced now, that of this one with the next.
   const MarkSlot mark{book_.store.incarnation, book_.store.commits, book_.store.arrivals};
-  if (mark_.unsynced() && !mark_.sync()) return fence("the mark file cannot be written"), false;
   mark_due_ = !mark_.write(mark);
+  if (!mark_due_ && mark_.unsynced() >= 2 && !mark_.sync())
+    return fence("the mark file cannot be written"), false;
   if (!mark_due_) return true;
   if (!mark_.out_of_space()) return fence("the mark file cannot be written"), false;
   // A copy-on-write file system needs space even to overwrite a block.
@@ -234,7 +235,7 @@ bool LogStore::idle() {
     }
   }
   if (scarce() && !fenced_) look_at_space();
-  if (settle() && mark_.unsynced() && !mark_.sync()) fence("the mark file cannot be synced");
+  if (settle() && mark_.unsynced() > 0 && !mark_.sync()) fence("the mark file cannot be synced");
   return !fenced_;
 }
 

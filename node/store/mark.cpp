@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace boato {
 namespace {
@@ -55,15 +56,20 @@ std::optional<MarkSlot> read_mark(RawFile& file) {
   return newest;
 }
 
-std::optional<MarkSlot> MarkFile::read() { return read_mark(file_); }
+std::optional<MarkSlot> MarkFile::read() {
+  const auto newest = read_mark(file_);
+  Slot first{};
+  slot_ = newest && file_.read(0, first) && first == encode(*newest) ? 1 : 0;
+  return newest;
+}
 
 bool MarkFile::write(const MarkSlot& slot) {
-  unsynced_ = true;
-  return file_.write(slot.commit % 2 * slot_gap, encode(slot));
+  ++unsynced_;
+  return file_.write(slot_ * slot_gap, encode(slot));
 }
 
 bool MarkFile::sync() {
-  unsynced_ = false;
+  if (std::exchange(unsynced_, 0) > 0) slot_ = 1 - slot_;
   return file_.sync();
 }
 

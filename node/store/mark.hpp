@@ -3,12 +3,12 @@
 // ends its log at the first frame that does not check, and silently drops every later, synced commit; that
 // reads like an older database. A database behind its mark has lost something, whatever it says itself.
 //
-//   slot (64 bytes, at 0 and at 4096; a commit writes slot commit % 2, so one always stands):
+//   slot (64 bytes, at 0 and at 4096; writes go to one slot until it is synced, so the other always stands):
 //   | "boatomrk" | incarnation u64 | commit u64 | arrivals u64 | BLAKE2b-256 of the 32 bytes before |
 //
-// Written after each commit and synced after the next, or when the writer falls idle; so after a power cut it
-// is at most two commits behind the database, and never ahead of what the device has acknowledged. The other
-// voters remember what we answered for since.
+// Written after each commit and synced after every second, or when the writer falls idle; so after a power
+// cut it is at most two commits behind the database, and never ahead of what the device has acknowledged. The
+// other voters remember what we answered for since.
 #pragma once
 
 #include "node/store/raw_file.hpp"
@@ -34,13 +34,14 @@ class MarkFile {
   [[nodiscard]] std::optional<MarkSlot> read();
   bool write(const MarkSlot& slot);
   bool sync();
-  [[nodiscard]] bool unsynced() const { return unsynced_; }
+  [[nodiscard]] unsigned unsynced() const { return unsynced_; }  // writes since the last sync
   [[nodiscard]] bool out_of_space() const { return file_.out_of_space(); }
   [[nodiscard]] bool is_open() const { return file_.is_open(); }
 
  private:
   RawFile file_;
-  bool unsynced_ = false;
+  unsigned unsynced_ = 0;
+  std::uint64_t slot_ = 0;  // the one that is written next
 };
 
 // Of a mark file that is only looked at.

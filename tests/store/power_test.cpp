@@ -53,6 +53,23 @@ void play(std::uint64_t seed) {
   }
 }
 
+TEST(PowerCut, TheMarkIsAtMostTwoCommitsBehindTheAnswers) {
+  for (std::uint64_t seed = 0; seed < 40; ++seed) {
+    Lab lab;
+    Model model{seed};
+    Rng dice{seed};
+    lab.start();
+    for (std::uint64_t i = 0; i < seed % 8; ++i) ASSERT_TRUE(model.work(lab));
+    const std::uint64_t commits = 1 + lab.store->counts().commits;
+    lab.disk.cut(dice);
+    lab.store.reset();
+    lab.disk.heal();
+    const auto mark = MarkFile{lab.file("events.mark"), lab.disk.vfs()}.read();
+    ASSERT_TRUE(mark) << seed;
+    EXPECT_GE(mark->commit + 2, commits) << seed;
+  }
+}
+
 TEST(PowerCut, WhatWasAcknowledgedIsThereAndNothingIsWrongOrTwice) { for_seeds(60, play); }
 
 }  // namespace
