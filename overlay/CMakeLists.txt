@@ -32,9 +32,11 @@ target_sources(boato PRIVATE
   link/link.cpp
   link/noise.cpp
   link/openssl.cpp
+  link/prepared_signature.cpp
   link/send_queue.cpp
   link/sodium.cpp
   link/toy_crypto.cpp
+  link/wide_aes.cpp
   membership/amendments.cpp
   membership/dialer.cpp
   membership/directory.cpp

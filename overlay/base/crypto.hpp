@@ -53,6 +53,9 @@ struct Crypto {
   // plain/cipher).
   void (*seal)(const Key32& key, std::uint64_t nonce, Bytes ad, Bytes plain, std::byte* out);
   bool (*open)(const Key32& key, std::uint64_t nonce, Bytes ad, Bytes cipher, std::byte* out);
+
+  // The same table with AES-256-GCM as seal and open, and a big-endian counter. Null without hardware for it.
+  const Crypto* aes = nullptr;
 };
 
 inline constexpr std::size_t seal_tag_bytes = 16;

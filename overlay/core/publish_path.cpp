@@ -59,21 +59,19 @@ bool PublishPath::publish(Time now, TopicState& topic, wire::BatchBuilder& batch
 bool PublishPath::send(Time now, TopicState& topic, const EventRef& bytes, bool deliver_locally) {
   Effects& fx = peer_.fx;
   const StreamTag own = topic.multicast.own_tag();
-  const auto view = wire::parse_batch(bytes.bytes(), peer_.config.multicast.payload_max);
-  BOATO_CHECK(view.has_value());
-  const Arrived* arrived = topic.multicast.publish(now, *view, bytes, peer_.membership.mass_death(now), fx);
+  const wire::BatchView view = wire::view_of(bytes.bytes());
+  const Arrived* arrived = topic.multicast.publish(now, view, bytes, peer_.membership.mass_death(now), fx);
   if (!arrived) {
     fx.tell({TopicNotice::Kind::refused, topic.application_topic().tag, peer_.self.id, 0,
              "another process has started with this peer's identity: give each its own data folder"});
     manager_.destroy(now, topic.application_topic());
     return false;
   }
-  topic.next_own = next(view->last());
+  topic.next_own = next(view.last());
 
-  topic.delivery.published(now, own, view->last());
-  if (topic.replication) topic.replication->settling.published(now, view->first, view->last(), bytes);
-  if (topic.replica())
-    topic.replication->holder->keep(now, own, *view, bytes, storage_.journal_of(topic), fx);
+  topic.delivery.published(now, own, view.last());
+  if (topic.replication) topic.replication->settling.published(now, view.first, view.last(), bytes);
+  if (topic.replica()) topic.replication->holder->keep(now, own, view, bytes, storage_.journal_of(topic), fx);
   if (deliver_locally) delivery_.on_batch(now, topic, *arrived);
   topics_.reschedule(now, topic);
   return true;

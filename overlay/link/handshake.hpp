@@ -47,6 +47,7 @@ class Handshake {
   // to_send().)
   [[nodiscard]] bool done() const { return noise_ && noise_->done(); }
   [[nodiscard]] PeerHello hello() const;
+  [[nodiscard]] std::uint64_t common_features() const { return features_ & peer_.features; }
   void split(NoiseKey& from_initiator, NoiseKey& from_responder) const {
     noise_->split(from_initiator, from_responder);
   }

@@ -61,6 +61,10 @@ void Link::start_records() {
     handshake_->split(tx_.key(), rx_.key());
   else
     handshake_->split(rx_.key(), tx_.key());
+  if (crypto_->aes && (handshake_->common_features() & feature_aes_gcm) != 0) {
+    tx_.use(*crypto_->aes);
+    rx_.use(*crypto_->aes);
+  }
   peer_id_ = handshake_->hello().id;
   up_ = confirm_waits_ = !initiator;
 }

@@ -13,6 +13,9 @@ namespace boato {
 
 class KnockFilter;
 
+// Bits of LinkSetup::features. Records use AES-256-GCM if both ends set this one, which needs Crypto::aes.
+inline constexpr std::uint64_t feature_aes_gcm = 1;
+
 struct LinkLimits {
   std::size_t control_frame_bytes_max = std::size_t{64} << 10;
   std::size_t data_frame_bytes_max =

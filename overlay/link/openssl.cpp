@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // ChaCha20-Poly1305 by libcrypto: the same bytes as libsodium's. On processors with AVX2 and AVX-512 it has
 // vector code for both halves, which libsodium 1.0.18 has for the cipher only. Everything else of the table
-// stays libsodium's.
+// stays libsodium's. Crypto::aes is libcrypto's too, except for what wide_aes.hpp does faster.
 #include "overlay/link/sodium.hpp"
 
 #include <cstring>
@@ -9,9 +9,11 @@
 #ifdef BOATO_OPENSSL
 
 #include "overlay/base/check.hpp"
+#include "overlay/link/wide_aes.hpp"
 
 #include <openssl/err.h>
 #include <openssl/evp.h>
+#include <sodium.h>
 
 #include <array>
 #include <memory>
@@ -24,14 +26,28 @@ struct FreeContext {
 };
 using Context = std::unique_ptr<EVP_CIPHER_CTX, FreeContext>;
 
+enum class Aead : std::uint8_t { chacha, aes };
+
+const EVP_CIPHER* cipher_of(Aead aead) {
+  return aead == Aead::aes ? EVP_aes_256_gcm() : EVP_chacha20_poly1305();
+}
+
+std::array<unsigned char, 12> nonce_of(Aead aead, std::uint64_t counter) {
+  std::array<unsigned char, 12> nonce{};
+  for (std::size_t i = 0; i < 8; ++i)
+    nonce[aead == Aead::aes ? 11 - i : 4 + i] = static_cast<unsigned char>(counter >> (8 * i));
+  return nonce;
+}
+
 // A context that is set up once per thread and direction: a new one costs more than a small record.
+template <Aead Which>
 EVP_CIPHER_CTX* context(int encrypt) {
   thread_local std::array<Context, 2> contexts;
   Context& slot = contexts[static_cast<std::size_t>(encrypt)];
   if (!slot) {
     slot.reset(EVP_CIPHER_CTX_new());
-    BOATO_CHECK(slot && EVP_CipherInit_ex(slot.get(), EVP_chacha20_poly1305(), nullptr, nullptr, nullptr,
-                                          encrypt) == 1);
+    BOATO_CHECK(slot &&
+                EVP_CipherInit_ex(slot.get(), cipher_of(Which), nullptr, nullptr, nullptr, encrypt) == 1);
   }
   return slot.get();
 }
@@ -39,18 +55,19 @@ EVP_CIPHER_CTX* context(int encrypt) {
 const unsigned char* in(const std::byte* b) { return reinterpret_cast<const unsigned char*>(b); }
 unsigned char* out(std::byte* b) { return reinterpret_cast<unsigned char*>(b); }
 
-void start(EVP_CIPHER_CTX* ctx, const Key32& key, std::uint64_t counter, Bytes ad) {
-  std::array<unsigned char, 12> nonce{};
-  for (std::size_t i = 0; i < 8; ++i) nonce[4 + i] = static_cast<unsigned char>(counter >> (8 * i));
+void start(EVP_CIPHER_CTX* ctx, const Key32& key, const std::array<unsigned char, 12>& nonce, Bytes ad) {
   BOATO_CHECK(EVP_CipherInit_ex(ctx, nullptr, nullptr, key.data(), nonce.data(), -1) == 1);
   int written = 0;
   if (!ad.empty())
     BOATO_CHECK(EVP_CipherUpdate(ctx, nullptr, &written, in(ad.data()), static_cast<int>(ad.size())) == 1);
 }
 
+template <Aead Which>
 void seal(const Key32& key, std::uint64_t counter, Bytes ad, Bytes plain, std::byte* cipher) {
-  EVP_CIPHER_CTX* ctx = context(1);
-  start(ctx, key, counter, ad);
+  const auto nonce = nonce_of(Which, counter);
+  if (Which == Aead::aes && wide_aes_takes(plain.size())) return wide_aes_seal(key, nonce, ad, plain, cipher);
+  EVP_CIPHER_CTX* ctx = context<Which>(1);
+  start(ctx, key, nonce, ad);
   int written = 0;
   if (!plain.empty())
     BOATO_CHECK(
@@ -60,13 +77,16 @@ void seal(const Key32& key, std::uint64_t counter, Bytes ad, Bytes plain, std::b
               1);
 }
 
+template <Aead Which>
 bool open(const Key32& key, std::uint64_t counter, Bytes ad, Bytes cipher, std::byte* plain) {
   if (cipher.size() < seal_tag_bytes) return false;
   const std::size_t size = cipher.size() - seal_tag_bytes;
+  const auto nonce = nonce_of(Which, counter);
+  if (Which == Aead::aes && wide_aes_takes(size)) return wide_aes_open(key, nonce, ad, cipher, plain);
   std::array<unsigned char, seal_tag_bytes> tag{};
   std::memcpy(tag.data(), cipher.data() + size, tag.size());
-  EVP_CIPHER_CTX* ctx = context(0);
-  start(ctx, key, counter, ad);
+  EVP_CIPHER_CTX* ctx = context<Which>(0);
+  start(ctx, key, nonce, ad);
   int written = 0;
   BOATO_CHECK(EVP_CIPHER_CTX_ctrl(ctx, EVP_CTRL_AEAD_SET_TAG, seal_tag_bytes, tag.data()) == 1);
   if (size > 0 && EVP_CipherUpdate(ctx, out(plain), &written, in(cipher.data()), static_cast<int>(size)) != 1)
@@ -77,18 +97,21 @@ bool open(const Key32& key, std::uint64_t counter, Bytes ad, Bytes cipher, std::
 }
 
 // Whether libcrypto seals as libsodium does. A FIPS configuration, for example, has no ChaCha20-Poly1305.
-bool openssl_works() {
+bool openssl_works(Aead aead) {
   const Key32 key{1};
   const std::array<unsigned char, 12> nonce{};
   const std::array<std::byte, 300> plain{};
   std::array<std::byte, plain.size() + seal_tag_bytes> expected{}, sealed{};
-  sodium_crypto().seal(key, 0, {}, plain, expected.data());
+  if (aead == Aead::chacha)
+    sodium_crypto().seal(key, 0, {}, plain, expected.data());
+  else
+    crypto_aead_aes256gcm_encrypt(out(expected.data()), nullptr, in(plain.data()), plain.size(), nullptr, 0,
+                                  nullptr, nonce.data(), key.data());
   const Context ctx{EVP_CIPHER_CTX_new()};
   unsigned char* const tag = out(sealed.data()) + plain.size();
   int written = 0;
   const bool done =
-      ctx &&
-      EVP_CipherInit_ex(ctx.get(), EVP_chacha20_poly1305(), nullptr, key.data(), nonce.data(), 1) == 1 &&
+      ctx && EVP_CipherInit_ex(ctx.get(), cipher_of(aead), nullptr, key.data(), nonce.data(), 1) == 1 &&
       EVP_CipherUpdate(ctx.get(), out(sealed.data()), &written, in(plain.data()),
                        static_cast<int>(plain.size())) == 1 &&
       EVP_CipherFinal_ex(ctx.get(), tag, &written) == 1 &&
@@ -99,9 +122,15 @@ bool openssl_works() {
 
 Crypto make() {
   Crypto table = sodium_crypto();
-  if (!openssl_works()) return table;
-  table.seal = seal;
-  table.open = open;
+  if (crypto_aead_aes256gcm_is_available() != 0 && openssl_works(Aead::aes)) {
+    static Crypto aes = table;
+    aes.seal = seal<Aead::aes>;
+    aes.open = open<Aead::aes>;
+    table.aes = &aes;
+  }
+  if (!openssl_works(Aead::chacha)) return table;
+  table.seal = seal<Aead::chacha>;
+  table.open = open<Aead::chacha>;
   return table;
 }
 

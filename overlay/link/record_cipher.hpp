@@ -30,6 +30,7 @@ class RecordCipher {
   RecordCipher(const Crypto& crypto, std::uint64_t rekey_every)
       : crypto_{&crypto}, rekey_every_{rekey_every} {}
   [[nodiscard]] NoiseKey& key() { return key_; }
+  void use(const Crypto& crypto) { crypto_ = &crypto; }  // before the first record
 
   // Seals `plain` bytes at out + 2 in place and puts the length before them; returns the record's bytes,
   // length included.

@@ -19,13 +19,12 @@ constexpr std::size_t untaken_batches = 64;  // handed out again in one turn
 }  // namespace
 
 void Multicast::taken(const Duty& duty, Effects& fx) {
-  const auto batch = wire::parse_batch(duty.batch.bytes(), context_.config.payload_max);
-  if (!batch || batch->publisher != context_.self.id || batch->incarnation != context_.self.incarnation)
-    return;
-  std::size_t i = own_from(batch->first);
-  if (i > 0 && own_[i - 1].last >= batch->first) --i;
-  for (; i < own_.size() && own_[i].first <= batch->last(); ++i) {
-    const Seq first = std::max(own_[i].first, batch->first), last = std::min(own_[i].last, batch->last());
+  const wire::BatchView batch = wire::view_of(duty.batch.bytes());
+  if (batch.publisher != context_.self.id || batch.incarnation != context_.self.incarnation) return;
+  std::size_t i = own_from(batch.first);
+  if (i > 0 && own_[i - 1].last >= batch.first) --i;
+  for (; i < own_.size() && own_[i].first <= batch.last(); ++i) {
+    const Seq first = std::max(own_[i].first, batch.first), last = std::min(own_[i].last, batch.last());
     const std::uint32_t holders = own_[i].holders + (std::exchange(own_[i].hearsay, false) ? 0 : 1);
     if (first == own_[i].first && last == own_[i].last) own_[i].holders = holders;
     if (counts_taken()) fx.taken({context_.tag, first, last, holders});

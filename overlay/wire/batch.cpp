@@ -54,7 +54,7 @@ bool EventCursor::next(EventView& event) {
   return true;
 }
 
-Result<BatchView, Errc> parse_batch(Bytes bytes, std::size_t payload_max) {
+static Result<BatchView, Errc> parse_header(Bytes bytes) {
   ByteReader in{bytes};
   BatchView batch;
   const auto format = in.be<std::uint8_t>();
@@ -78,7 +78,19 @@ Result<BatchView, Errc> parse_batch(Bytes bytes, std::size_t payload_max) {
   if (!in.ok() || batch.first.raw() <= batch.before ||
       batch.first.raw() > ~std::uint64_t{0} - batch.count - batch.after)
     return Errc::bad_name;
+  return batch;
+}
 
+BatchView view_of(Bytes batch) {
+  const auto view = parse_header(batch);
+  BOATO_CHECK(view.has_value());
+  return *view;
+}
+
+Result<BatchView, Errc> parse_batch(Bytes bytes, std::size_t payload_max) {
+  const auto parsed = parse_header(bytes);
+  if (!parsed) return parsed;
+  const BatchView& batch = *parsed;
   std::size_t at = 0;
   for (std::uint16_t i = 0; i < batch.count; ++i) {
     if (batch.events.size() - at < event_header_bytes) return Errc::bad_name;
@@ -177,7 +189,7 @@ BatchBuilder BatchBuilder::with_ext(Bytes ext, SlabRef slab, std::uint32_t begin
   return copy;
 }
 
-void BatchBuilder::sign(const Stamp& stamp) {
+void BatchBuilder::sign(const Stamp& stamp, const std::function<void(Bytes, Signature&)>& signer) {
   BOATO_CHECK(count_ > 0);
   divisible_ = stamp.divisible && count_ > 1;
   BatchView batch;
@@ -192,7 +204,11 @@ void BatchBuilder::sign(const Stamp& stamp) {
     root = signed_root(*stamp.crypto, batch);
   else
     root.root = *root_;
-  stamp.crypto->sign(*stamp.secret, what_is_signed(*stamp.network, *stamp.topic, root), batch.signature);
+  const auto message = what_is_signed(*stamp.network, *stamp.topic, root);
+  if (signer)
+    signer(message, batch.signature);
+  else
+    stamp.crypto->sign(*stamp.secret, message, batch.signature);
   ByteWriter out{{slab_.data() + begin_, batch_header_bytes}};
   write_header(batch, out);
   BOATO_CHECK(out.ok() && out.left() == 0);

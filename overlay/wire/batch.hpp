@@ -25,6 +25,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 
@@ -73,6 +74,7 @@ struct EventView {
 [[nodiscard]] Result<BatchView, Errc> parse_batch(Bytes bytes, std::size_t payload_max = payload_bytes_max);
 
 // Of a batch that parses.
+[[nodiscard]] BatchView view_of(Bytes batch);  // reads only the header
 [[nodiscard]] Seq first_of(Bytes batch);
 [[nodiscard]] Bytes events_of(Bytes batch);
 // Whether it has the event `seq` of the stream that `other`, a batch too, belongs to.
@@ -135,7 +137,8 @@ class BatchBuilder {
   };
   // Writes header and signature in front of the events; nothing may be added any more. Touches no reference
   // counts, so any thread that has the builder to itself may do it.
-  void sign(const Stamp& stamp);
+  // `signer` replaces Crypto::sign, if it is given.
+  void sign(const Stamp& stamp, const std::function<void(Bytes, Signature&)>& signer = {});
   [[nodiscard]] bool is_signed() const { return signed_; }
   // Signs unless that has been done, or anew if it is to be divisible and is not; the builder is empty
   // afterwards.

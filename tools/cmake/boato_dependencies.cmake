@@ -15,6 +15,9 @@ if(BOATO_OPENSSL)
   find_package(OpenSSL 3 COMPONENTS Crypto)
   set(BOATO_WITH_OPENSSL ${OPENSSL_FOUND})
 endif()
+# Only the header is needed: the library is loaded at run time, if the host has it.
+find_path(BOATO_IPSEC_MB_INCLUDE_DIR intel-ipsec-mb.h)
+mark_as_advanced(BOATO_IPSEC_MB_INCLUDE_DIR)
 
 if(BOATO_BUILD_NODE)
   find_package(Threads REQUIRED)
