@@ -5,6 +5,7 @@
 set(host_sources
   host/api/administration.cpp
   host/api/aiming.cpp
+  host/api/control_frames.cpp
   host/api/event.cpp
   host/api/group.cpp
   host/api/lease.cpp
@@ -28,6 +29,7 @@ set(host_sources
   host/base/addresses.cpp
   host/base/drop_table.cpp
   host/base/durable_files.cpp
+  host/base/loop_lender.cpp
   host/config/admission.cpp
   host/config/identity_file.cpp
   host/config/key_print.cpp
@@ -62,6 +64,7 @@ set(host_sources
   host/net/network_dial.cpp
   host/net/own_addresses.cpp
   host/net/seed_list.cpp
+  host/publish/lone_events.cpp
   host/publish/outbox.cpp
   host/publish/receipts.cpp
   host/publish/refusal_log.cpp
@@ -171,10 +174,13 @@ set(program_sources
   format/start_text.cpp
   main.cpp
   server/admin_requests.cpp
+  server/client_connection.cpp
+  server/client_loop.cpp
   server/control_path.cpp
   server/control_server.cpp
   server/declaration.cpp
   server/domain_contract.cpp
+  server/frame_publisher.cpp
   server/group_memberships.cpp
   server/group_requests.cpp
   server/hub.cpp
@@ -182,12 +188,13 @@ set(program_sources
   server/node_status.cpp
   server/partitions.cpp
   server/payload_parts.cpp
+  server/publish_request.cpp
   server/queue_requests.cpp
   server/reply_requests.cpp
   server/request_schema.cpp
-  server/serve.cpp
   server/session.cpp
   server/topic_lookup.cpp
+  server/worker_pool.cpp
   util/log.cpp
   util/signals.cpp
   util/text.cpp
@@ -218,6 +225,7 @@ if(host_sources)
   endif()
   boato_unity(boato_host)
   boato_unit(boato_host api host/api host/base util)
+  boato_unit(boato_host frames host/api/control_frames.cpp)
   boato_unit(boato_host io host/config host/delivery host/net host/storage)
   boato_unit(boato_host node_host host/inspect host/publish host/requests)
   boato_precompile(boato_host)
@@ -232,7 +240,7 @@ if(program_sources AND TARGET boato_host)
   pkg_check_modules(microhttpd REQUIRED IMPORTED_TARGET libmicrohttpd>=0.9.75)
   add_library(boato_program_needs INTERFACE)
   target_include_directories(boato_program_needs INTERFACE ${PROJECT_SOURCE_DIR})
-  target_link_libraries(boato_program_needs INTERFACE boato_host boato_store boato_warnings CLI11::CLI11 spdlog::spdlog
+  target_link_libraries(boato_program_needs INTERFACE boato_host boato_store boato_warnings PkgConfig::uv CLI11::CLI11 spdlog::spdlog
     nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus PkgConfig::microhttpd PkgConfig::sodium)
   # The package has the parser as a shared library; its header compiles all of it unless told so.
   target_compile_definitions(boato_program_needs INTERFACE TOML_HEADER_ONLY=0)

@@ -23,6 +23,7 @@ if(BOATO_BUILD_TESTS)
   boato_test(link SHORT
     link/blake2b_test.cpp
     link/crypto_test.cpp
+    link/fast_paths_test.cpp
     link/flows_test.cpp
     link/handshake_test.cpp
     link/noise_test.cpp
@@ -208,6 +209,7 @@ if(BOATO_BUILD_TESTS)
     host/lifecycle_test.cpp
     host/limits_test.cpp
     host/log_test.cpp
+    host/loop_lender_test.cpp
     host/messaging_test.cpp
     host/order_test.cpp
     host/ordered_test.cpp
@@ -265,6 +267,7 @@ if(BOATO_BUILD_TESTS)
       boato_script_test(doctor cli cli/doctor.py)
     endif()
     boato_script_test(nodes cli cli/nodes.py)
+    boato_script_test(frames cli cli/frames.py)
     boato_script_test(inputs cli cli/inputs.py)
     boato_script_test(status cli cli/status.py)
     boato_script_test(problems cli cli/problems.py)

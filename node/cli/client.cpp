@@ -2,8 +2,8 @@
 #include "node/cli/client.hpp"
 
 #include "node/format/item_json.hpp"
+#include "node/server/client_connection.hpp"
 #include "node/server/control_path.hpp"
-#include "node/server/serve.hpp"
 #include "node/util/join_texts.hpp"
 #include "node/util/text.hpp"
 
@@ -105,7 +105,20 @@ std::int64_t Client::request(Json request) {
   return last_id_;
 }
 
+void Client::send_in_frame(std::int64_t id, std::string_view request, std::string_view payload) {
+  constexpr std::size_t frame_bytes = std::size_t{32} << 10;
+  if (frame_.size() == 0 || frame_.size() >= frame_bytes) frame_.begin_publish(id, request);
+  frame_.add_payload(payload);
+}
+
+std::size_t Client::answer_size() const {
+  const std::string_view input = std::string_view{input_}.substr(taken_);
+  if (!input.starts_with(frame_marker)) return input.find('\n') + 1;
+  return frame_size(input) <= input.size() ? frame_size(input) : 0;
+}
+
 Client::Wake Client::wait(ClientTime until, int input_fd, bool watch_stdout) {
+  frame_.end();
   while (true) {
     while (sent_ < output_.size()) {
       const ssize_t took =
@@ -116,7 +129,7 @@ Client::Wake Client::wait(ClientTime until, int input_fd, bool watch_stdout) {
       sent_ += static_cast<std::size_t>(took);
     }
     if (sent_ == output_.size() || sent_ > (std::size_t{1} << 20)) output_.erase(0, std::exchange(sent_, 0));
-    if (input_.find('\n', taken_) != std::string::npos) return Wake::answers;
+    if (answer_size() > 0) return Wake::answers;
     if (ended_) return Wake::closed;
 
     std::array<pollfd, 4> polled{
@@ -128,7 +141,7 @@ Client::Wake Client::wait(ClientTime until, int input_fd, bool watch_stdout) {
     if (polled[1].revents != 0 && ready > 0) return Wake::signal;
     if (ready > 0 && (polled[3].revents & POLLERR) != 0) return Wake::reader_gone;
     if (ready > 0 && (polled[0].revents & (POLLIN | POLLHUP | POLLERR)) != 0) {
-      std::array<char, 65536> buffer{};
+      std::array<char, 65536> buffer;
       const ssize_t got = ::recv(socket_.get(), buffer.data(), buffer.size(), MSG_DONTWAIT);
       if (got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR)) ended_ = true;
       if (got > 0) {
@@ -143,10 +156,11 @@ Client::Wake Client::wait(ClientTime until, int input_fd, bool watch_stdout) {
 }
 
 std::optional<Reply> Client::take() {
-  const std::size_t end = input_.find('\n', taken_);
-  if (end == std::string::npos) return std::nullopt;
-  Json json = Json::parse(std::string_view{input_}.substr(taken_, end - taken_), nullptr, false);
-  taken_ = end + 1;
+  const std::string_view text = std::string_view{input_}.substr(taken_, answer_size());
+  if (text.empty()) return std::nullopt;
+  taken_ += text.size();
+  if (text.starts_with(frame_marker)) return Reply{.frame = text};
+  Json json = Json::parse(text, nullptr, false);
   Reply answer;
   if (!json.is_object()) return answer;  // a stranger on our socket: an answer to nobody
   answer.id = json.value("id", std::int64_t{0});

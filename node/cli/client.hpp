@@ -8,6 +8,7 @@
 #include "node/cli/guest_state.hpp"
 #include "node/config/config.hpp"
 #include "node/format/report.hpp"
+#include "node/host/api/control_frames.hpp"
 #include "node/server/hub.hpp"
 #include "node/util/exit_code.hpp"
 #include "node/util/file_handle.hpp"
@@ -29,7 +30,8 @@ using ClientTime = std::chrono::steady_clock::time_point;
 struct Reply {
   std::int64_t id = 0;
   bool done = false;
-  Json item{};  // null if the answer has none
+  Json item{};               // null if the answer has none
+  std::string_view frame{};  // instead of all the above; valid until the next wait()
 };
 
 class Client {
@@ -46,7 +48,14 @@ class Client {
 
   std::int64_t request(Json request);  // gives it the next id, and queues it
   [[nodiscard]] std::int64_t next_id() { return ++last_id_; }
-  void send(const Json& request) { (output_ += to_line(request)) += '\n'; }
+  void send(const Json& request) {
+    frame_.end();
+    (output_ += to_line(request)) += '\n';
+  }
+  // Asks the node to use binary frames. False: it is too old for them.
+  [[nodiscard]] bool use_frames() { return ask(Json{{"do", "frames"}}, join_within).has_value(); }
+  // Adds a payload to a frame. `id` is the next id, and `request` is the same for all of them.
+  void send_in_frame(std::int64_t id, std::string_view request, std::string_view payload);
   [[nodiscard]] std::size_t unsent() const { return output_.size() - sent_; }
 
   enum class Wake : std::uint8_t { answers, input, time_over, signal, reader_gone, closed };
@@ -66,10 +75,12 @@ class Client {
   Result<void> become_guest(const Config& config, const std::vector<std::string>& join);
 
   Result<CloseReport> close_guest(Duration within);
+  [[nodiscard]] std::size_t answer_size() const;  // of the next line or frame; 0: it is incomplete
 
   Signals& signals_;
   FileHandle socket_;
   std::string output_, input_;
+  FrameWriter frame_{output_};
   std::size_t sent_ = 0, taken_ = 0;
   std::int64_t last_id_ = 0;
   bool ended_ = false;

@@ -2,9 +2,11 @@
 #include "node/cli/ask.hpp"
 #include "node/cli/client.hpp"
 #include "node/cli/payload_source.hpp"
+#include "node/cli/publish_window.hpp"
 #include "node/commands/commands.hpp"
 #include "node/format/item_json.hpp"
 #include "node/format/progress.hpp"
+#include "node/format/start_text.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
 
@@ -12,7 +14,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <map>
 #include <random>
 
 namespace boato {
@@ -21,39 +22,39 @@ namespace {
 // One run of `boato pub`.
 class Publisher {
  public:
-  static constexpr std::size_t outstanding_max = 1000;
   static constexpr std::size_t unsent_max = std::size_t{1} << 20;
   static constexpr std::size_t part_bytes = std::size_t{384}
                                             << 10;  // base64 and the rest stay below 1 MiB a line
 
   Publisher(const PubArguments& pub, Client& client, Report& report)
-      : pub_{pub}, client_{client}, report_{report}, progress_{report, "published"} {}
+      : pub_{pub}, client_{client}, report_{report}, progress_{report, "published"} {
+    // Frames have no room for the details of a receipt.
+    if (pub.lines && pub.queue.is_null() && !report.json() && client.use_frames())
+      framed_ = to_line(fields());
+  }
 
-  void publish(std::string payload);
+  void publish(std::string_view payload, ClientTime now);
   void refuse(const Error& error, Json item = {});
   void on_answer(const Reply& answer);
   void on_time(ClientTime now);  // gives up what waited too long
-  [[nodiscard]] bool has_room() const {
-    return outstanding_.size() < outstanding_max && client_.unsent() < unsent_max;
-  }
-  [[nodiscard]] bool idle() const { return outstanding_.empty(); }
+  [[nodiscard]] bool has_room() const { return window_.has_room() && client_.unsent() < unsent_max; }
+  [[nodiscard]] bool idle() { return window_.oldest() == nullptr; }
   [[nodiscard]] bool stopped() const {
     return stopped_;
   }  // an answer says that no further event would get through
-  [[nodiscard]] ClientTime next_deadline() const {
-    return outstanding_.empty() ? ClientTime::max() : outstanding_.begin()->second.until;
+  [[nodiscard]] ClientTime next_deadline() {
+    return idle() ? ClientTime::max() : window_.oldest()->sent + pub_.within;
   }
   [[nodiscard]] Exit exit() const { return exit_; }
   void give_up();  // nothing more will be heard
   void end() { progress_.end(); }
 
  private:
-  struct Outstanding {
-    ClientTime until{};
-    std::string event;  // its id, once it is accepted
-  };
+  [[nodiscard]] Json fields() const;
+  void on_run(std::string_view frame);
+  void on_receipt(const std::optional<EventId>& event, bool only_accepted);
   void send(std::int64_t id, std::string_view payload);
-  void unknown(const std::string& event, const std::optional<Error>& cause = {});
+  void unknown(const std::optional<EventId>& accepted, const std::optional<Error>& cause = {});
   void worsen(Exit exit) {
     if (exit_ == Exit::done) exit_ = exit;
   }
@@ -62,26 +63,21 @@ class Publisher {
   Client& client_;
   Report& report_;
   Progress progress_;
-  std::map<std::int64_t, Outstanding> outstanding_;
+  PublishWindow window_{pub_.within};
+  std::string framed_;  // the request of all frames; empty: the node gets lines
   Exit exit_ = Exit::done;
   bool stopped_ = false;
 };
 
-void Publisher::publish(std::string payload) {
+void Publisher::publish(std::string_view payload, ClientTime now) {
   const std::int64_t id = client_.next_id();
-  outstanding_.emplace(id, Outstanding{std::chrono::steady_clock::now() + pub_.within, {}});
-  send(id, payload);
+  window_.add(id, now);
+  if (framed_.empty() || payload.size() > part_bytes) return send(id, payload);
+  client_.send_in_frame(id, framed_, payload);
 }
 
-void Publisher::send(std::int64_t id, std::string_view payload) {
-  while (payload.size() > part_bytes) {
-    client_.send(Json{{"id", id},
-                      {"do", "pub"},
-                      {"more", true},
-                      {"payload_b64", to_base64(payload.substr(0, part_bytes))}});
-    payload.remove_prefix(part_bytes);
-  }
-  Json request{{"id", id}, {"do", "pub"}};
+Json Publisher::fields() const {
+  Json request = Json::object();
   if (pub_.queue.is_null())
     request["topic"] = pub_.topic;
   else
@@ -97,6 +93,19 @@ void Publisher::send(std::int64_t id, std::string_view payload) {
   if (pub_.expect) request["expect"] = *pub_.expect;
   if (pub_.keep_from > 0) request["keep_from"] = pub_.keep_from;
   if (pub_.ttl) request["ttl_us"] = pub_.ttl->count();
+  return request;
+}
+
+void Publisher::send(std::int64_t id, std::string_view payload) {
+  while (payload.size() > part_bytes) {
+    client_.send(Json{{"id", id},
+                      {"do", "pub"},
+                      {"more", true},
+                      {"payload_b64", to_base64(payload.substr(0, part_bytes))}});
+    payload.remove_prefix(part_bytes);
+  }
+  Json request{{"id", id}, {"do", "pub"}};
+  request.update(fields());
   // Control characters take six letters in JSON, so large texts go as base64 too.
   if (payload.size() <= part_bytes / 4) {
     put_payload(request, payload);
@@ -119,36 +128,58 @@ void Publisher::refuse(const Error& error, Json item) {
 }
 
 void Publisher::on_answer(const Reply& answer) {
-  const auto found = outstanding_.find(answer.id);
+  if (!answer.frame.empty()) return on_run(answer.frame);
+  PublishWindow::Entry* found = window_.find(answer.id);
   const std::string t = answer.item.is_object() ? answer.item.value("t", "") : "";
   if (answer.id == 0 && t == "error") {  // to nobody: the connection itself
     worsen(report_.error(error_of(answer.item)));
     stopped_ = true;
   }
-  if (found == outstanding_.end()) return;
-  if (t == "accepted") found->second.event = answer.item.value("id", "");
+  if (!found) return;
+  if (t == "accepted") found->event = parse_event_id(answer.item.value("id", ""));
   if (t == "unknown") {
-    unknown(found->second.event, error_of(answer.item));
+    unknown(found->event, error_of(answer.item));
     stopped_ = true;
   }
   if (t == "refused" || t == "error") {
     Json item = answer.item;
-    if (!found->second.event.empty()) item["id"] = found->second.event;
+    if (found->event) item["id"] = to_text(*found->event);
     refuse(error_of(answer.item), std::move(item));
   }
   if (t == "receipt" && report_.json()) report_.out.line(to_line(answer.item));
-  const bool copied = pub_.receipt == "stored" || pub_.copies > 0;
-  if (t == "receipt" && copied && answer.item.value("level", "") == "accepted") {
-    worsen(Exit::time_over);
-    report_.say("event " + answer.item.value("id", "") +
-                " is stored only at its publisher: " + printable(pub_.topic) + " has no other members");
+  if (t == "receipt") {
+    on_receipt(found->event, answer.item.value("level", "") == "accepted");
+    progress_.add(1);
   }
-  if (t == "receipt") progress_.add(1);
-  if (answer.done) outstanding_.erase(found);
+  if (answer.done) window_.close(*found, std::chrono::steady_clock::now());
+}
+
+void Publisher::on_run(std::string_view frame) {
+  const auto run = read_run_frame(frame);
+  if (!run) return;
+  const bool receipts = frame_kind(frame) == FrameKind::receipts;
+  const auto now = std::chrono::steady_clock::now();
+  for (std::uint64_t i = 0; i < run->count; ++i) {
+    PublishWindow::Entry* entry = window_.find(run->id + static_cast<std::int64_t>(i));
+    if (!entry) continue;
+    entry->event = EventId{run->first.publisher, run->first.incarnation, run->first.seq + i};
+    if (!receipts) continue;
+    on_receipt(entry->event, run->level == ReceiptLevel::accepted);
+    window_.close(*entry, now);
+  }
+  if (receipts) progress_.add(run->count);
+}
+
+void Publisher::on_receipt(const std::optional<EventId>& event, bool only_accepted) {
+  if (!only_accepted || (pub_.receipt != "stored" && pub_.copies == 0)) return;
+  worsen(Exit::time_over);
+  report_.say("event " + (event ? to_text(*event) : "") +
+              " is stored only at its publisher: " + printable(pub_.topic) + " has no other members");
 }
 
 // `cause`: why the node stopped waiting. Without one, the time of -W has passed.
-void Publisher::unknown(const std::string& event, const std::optional<Error>& cause) {
+void Publisher::unknown(const std::optional<EventId>& accepted, const std::optional<Error>& cause) {
+  const std::string event = accepted ? to_text(*accepted) : "";
   worsen(Exit::time_over);
   const std::string detail = event.empty()
                                  ? "not accepted within " + to_text(pub_.within)
@@ -164,16 +195,13 @@ void Publisher::unknown(const std::string& event, const std::optional<Error>& ca
 }
 
 void Publisher::on_time(ClientTime now) {
-  while (!outstanding_.empty() && outstanding_.begin()->second.until <= now) {
-    unknown(outstanding_.begin()->second.event);
-    outstanding_.erase(outstanding_.begin());
+  while (!idle() && next_deadline() <= now) {
+    unknown(window_.oldest()->event);
+    window_.close(*window_.oldest(), now);
   }
 }
 
-void Publisher::give_up() {
-  for (const auto& [id, waiting] : outstanding_) unknown(waiting.event);
-  outstanding_.clear();
-}
+void Publisher::give_up() { on_time(ClientTime::max()); }
 
 Exit wait_for_subscribers(const PubArguments& pub, Client& client, const Report& report) {
   const auto wanted = pub.wait_subs + (client.is_guest() ? 1U : 0U);  // a guest's own subscription counts too
@@ -236,7 +264,7 @@ Exit publish_all(const PubArguments& pub, Client& client, Signals& signals, Repo
     while (publisher.has_room() && now >= next && !source.ended() && !hungry) {
       if (auto payload = source.next()) {
         if (*payload)
-          publisher.publish(std::move(**payload));
+          publisher.publish(**payload, now);
         else
           publisher.refuse(payload->error());
         if (pub.rate > 0)

@@ -42,6 +42,9 @@ class Printer {
 
  private:
   void on_event(std::int64_t id, const Json& item);
+  void on_events(std::string_view frame);
+  void count_event(std::int64_t id, std::uint64_t number);
+  void write(const std::string& text);
   void on_gap(std::int64_t id, const Json& item);
   void on_rollback(std::int64_t id, const Json& item);
   [[nodiscard]] std::uint64_t decided() const {
@@ -70,6 +73,7 @@ class Printer {
 };
 
 void Printer::on_answer(const Reply& answer) {
+  if (!failed_ && !answer.frame.empty()) return on_events(answer.frame);
   if (failed_ || complete() || !answer.item.is_object()) return;
   const std::string t = answer.item.value("t", "");
   if (t == "event") on_event(answer.id, answer.item);
@@ -95,16 +99,42 @@ std::map<std::int64_t, Json> Printer::take_printed(bool last) {
   return taken;
 }
 
-void Printer::on_event(std::int64_t id, const Json& item) {
+void Printer::count_event(std::int64_t id, std::uint64_t number) {
   ++events_;
-  if (arguments_.sub.optimistic && item.value("number", std::uint64_t{0}) == 0) ++undecided_[id];
-  note(id, item, "seq");
+  if (arguments_.sub.optimistic && number == 0) ++undecided_[id];
   if (!arguments_.sub.group.empty()) ++group_printed_[id];
+}
+
+// What strangers publish must not steer the terminal.
+void Printer::write(const std::string& text) {
+  report_.out.write(terminal_ ? printable(text, Lines::keep) : text);
+}
+
+void Printer::on_event(std::int64_t id, const Json& item) {
+  count_event(id, item.value("number", std::uint64_t{0}));
+  note(id, item, "seq");
   if (report_.json()) return report_.out.line(to_line(item));
   std::string text;
   format_.print(item, text);
-  // What strangers publish must not steer the terminal.
-  report_.out.write(terminal_ ? printable(text, Lines::keep) : text);
+  write(text);
+}
+
+void Printer::on_events(std::string_view frame) {
+  const auto read = read_events_frame(frame);
+  if (!read) {
+    failed_ = report_.error(Error{Errc::internal, "the node has sent a malformed frame"});
+    return;
+  }
+  std::string text;
+  for (const FramedEvent& event : read->events) {
+    if (complete()) break;
+    count_event(read->subscription, event.number);
+    if (!arguments_.sub.durable.empty())
+      printed_[{read->subscription,
+                to_text(event.id.publisher) + ':' + std::to_string(event.id.incarnation)}] = event.id.seq;
+    format_.print(event, text);
+  }
+  write(text);
 }
 
 void Printer::on_gap(std::int64_t id, const Json& item) {
@@ -220,6 +250,7 @@ Exit run_sub(const Arguments& arguments, const Config& config, Report& report) {
   auto client = Client::open(config, arguments.join_given, signals);
   if (!client) return report.error(client.error());
 
+  if (!report.json() && format->prints_frames()) static_cast<void>((*client)->use_frames());
   Printer printer{arguments, std::move(*format), report};
   for (const std::string& pattern : with_partitions(**client, arguments.sub.patterns)) {
     Json request{{"do", "sub"}, {"pattern", pattern}};

@@ -4,6 +4,7 @@
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
 
+#include <algorithm>
 #include <optional>
 
 namespace boato {
@@ -70,6 +71,28 @@ Result<EventFormat> EventFormat::parse(std::string_view text) {
   }
   flush();
   return format;
+}
+
+bool EventFormat::prints_frames() const {
+  return std::ranges::none_of(pieces_, [](const Piece& piece) {
+    return piece.code == 'a' || piece.code == 'l' || piece.code == 'r';
+  });
+}
+
+void EventFormat::print(const FramedEvent& event, std::string& out) const {
+  for (const Piece& piece : pieces_) {
+    switch (piece.code) {
+      case 't': out += event.topic; break;
+      case 'p': out += event.payload; break;
+      case 'k': out += event.key; break;
+      case 'n': out += std::to_string(event.number); break;
+      case 's': out += std::to_string(event.id.seq); break;
+      case 'P': out += to_text(event.id.publisher); break;
+      case 'i': out += to_text(event.id); break;
+      case 'T': out += to_text(WallTime{Duration{static_cast<std::int64_t>(event.time_us)}}); break;
+      default: out += piece.text;
+    }
+  }
 }
 
 void EventFormat::print(const Json& event, std::string& out) const {

@@ -5,6 +5,7 @@
 
 #include <boato/result.hpp>
 
+#include "node/host/api/control_frames.hpp"
 #include "node/util/json.hpp"
 
 #include <string>
@@ -19,6 +20,9 @@ class EventFormat {
   static Result<EventFormat> parse(std::string_view text);
   // Appends the event, an object of t "event".
   void print(const Json& event, std::string& out) const;
+  // Whether the format needs only what the next function prints: no attribute, and nothing of a queue.
+  [[nodiscard]] bool prints_frames() const;
+  void print(const FramedEvent& event, std::string& out) const;
 
  private:
   struct Piece {

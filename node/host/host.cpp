@@ -174,6 +174,7 @@ Result<void> Host::start() {
 
   LinkSetup setup;
   setup.crypto = self_.crypto;
+  setup.features = self_.crypto->aes ? feature_aes_gcm : 0;
   setup.identity = &parts_.identity;
   setup.network = self_.network;
   setup.network_key = parts_.network_key;
@@ -243,7 +244,6 @@ void Host::note_drop(const Drop& drop) {
 }
 
 void Host::open_handles() {
-  const auto turn_of = [](auto* handle) { static_cast<Host*>(handle->data)->turn(); };
   uv_async_init(&loop_, &async_, [](uv_async_t* async) {
     Host& host = *static_cast<Host*>(async->data);
     host.now_ = monotonic_now();
@@ -251,12 +251,7 @@ void Host::open_handles() {
   });
   uv_timer_init(&loop_, &timer_);
   uv_timer_init(&loop_, &tick_timer_);
-  uv_prepare_init(&loop_, &prepare_);
-  uv_check_init(&loop_, &check_);
-  async_.data = timer_.data = tick_timer_.data = prepare_.data = check_.data = this;
-  // After timers and before the loop sleeps; and after sockets and tasks.
-  uv_prepare_start(&prepare_, turn_of);
-  uv_check_start(&check_, turn_of);
+  async_.data = timer_.data = tick_timer_.data = this;
   uv_timer_start(
       &tick_timer_, [](uv_timer_t* t) { static_cast<Host*>(t->data)->tick(); }, tick_ms, tick_ms);
   common_->inbox.open(&async_);
@@ -267,7 +262,13 @@ void Host::run() {
   core_->start(now_, seeds_->addresses());
   log_->line(now_, LinkId{}, "node.ready", {.peer = &self_.id});
   note_joined();
-  uv_run(&loop_, UV_RUN_DEFAULT);
+  const auto turns = [this] {
+    turn();
+    turn();  // the end of a turn can leave work for its earlier steps
+    return phase_ != Phase::ended;
+  };
+  // An executor is the application's code. It may need a lock that the publishing thread holds.
+  common_->loop.run(loop_, async_, turns, !common_->delivery->has_executor());
   end();
 }
 

@@ -110,8 +110,6 @@ class Host {
   uv_loop_t loop_{};
   uv_async_t async_{};
   uv_timer_t timer_{}, tick_timer_{};
-  uv_prepare_t prepare_{};
-  uv_check_t check_{};
   bool loop_open_ = false;
 
   std::vector<Address> addresses_;  // where we can be dialled

@@ -67,7 +67,6 @@ void Host::step_close() {
       network_->flush(now_);
       if ((!network_->empty() || !catalog_current()) && now_ < phase_by_) return;
       phase_ = Phase::ended;
-      uv_stop(&loop_);
       return;
   }
 }
@@ -92,8 +91,7 @@ void Host::end() {
   common_->home->close();
 
   for (auto* handle : {reinterpret_cast<uv_handle_t*>(&async_), reinterpret_cast<uv_handle_t*>(&timer_),
-                       reinterpret_cast<uv_handle_t*>(&tick_timer_),
-                       reinterpret_cast<uv_handle_t*>(&prepare_), reinterpret_cast<uv_handle_t*>(&check_)})
+                       reinterpret_cast<uv_handle_t*>(&tick_timer_)})
     uv_close(handle, nullptr);
   uv_run(&loop_, UV_RUN_DEFAULT);  // until the last handle is gone
   uv_loop_close(&loop_);

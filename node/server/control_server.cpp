@@ -2,7 +2,6 @@
 #include "node/server/control_server.hpp"
 
 #include "node/server/control_path.hpp"
-#include "node/server/serve.hpp"
 #include "node/util/json.hpp"
 
 #include <poll.h>
@@ -13,9 +12,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstring>
-#include <system_error>
 
 namespace boato {
 namespace {
@@ -39,6 +38,13 @@ Result<void> clear_socket_path(const std::string& path, const sockaddr_un& addre
 
 constexpr const char* no_descriptors = "the node has run out of file descriptors (ulimit -n)";
 
+bool has_descriptors_for_a_client() {
+  std::array<FileHandle, ClientLoop::descriptors_per_client> probes;
+  return std::ranges::all_of(probes, [](FileHandle& probe) {
+    return static_cast<bool>(probe = FileHandle{::eventfd(0, EFD_CLOEXEC)});
+  });
+}
+
 void turn_away(const FileHandle& client, const std::string& reason) {
   pollfd request{client.get(), POLLIN, 0};
   ::poll(&request, 1, 100);  // a client whose request cannot be sent would not read the reason
@@ -50,7 +56,7 @@ void turn_away(const FileHandle& client, const std::string& reason) {
 }  // namespace
 
 Result<std::unique_ptr<ControlServer>> ControlServer::start(const std::string& name, Hub& hub) {
-  std::unique_ptr<ControlServer> server{new ControlServer{hub}};
+  std::unique_ptr<ControlServer> server{new ControlServer};
   const auto path = control_path(name, true);
   if (!path) return path.error();
   sockaddr_un address{};
@@ -62,26 +68,24 @@ Result<std::unique_ptr<ControlServer>> ControlServer::start(const std::string& n
   std::memcpy(address.sun_path, path->data(), path->size());
   if (const auto cleared = clear_socket_path(*path, address, name); !cleared) return cleared.error();
   server->listener_ = FileHandle{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
-  server->stop_ = FileHandle{::eventfd(0, EFD_CLOEXEC)};
   server->spare_ = FileHandle{::eventfd(0, EFD_CLOEXEC)};
-  if (!server->listener_ || !server->stop_ ||
+  if (!server->listener_ ||
       ::bind(server->listener_.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
     return Error{Errc::bad_config, "cannot create the control socket " + *path + ": " + std::strerror(errno)};
   }
   server->path_ = *path;
   ::lstat(path->c_str(), &server->socket_file_);
-  if (::chmod(path->c_str(), 0600) != 0 || ::listen(server->listener_.get(), 2 * clients_max) != 0) {
+  if (::chmod(path->c_str(), 0600) != 0 || ::listen(server->listener_.get(), clients_max) != 0) {
     return Error{Errc::bad_config, "cannot open the control socket " + *path + ": " + std::strerror(errno)};
   }
-  server->acceptor_ = std::thread{[raw = server.get()] { raw->accept_clients(); }};
+  server->loop_ = ClientLoop::start(hub, server->listener_.get(),
+                                    [raw = server.get()](ClientLoop& loop) { raw->accept_client(loop); });
+  if (!server->loop_) return Error{Errc::bad_config, no_descriptors};
   return server;
 }
 
 ControlServer::~ControlServer() {
-  const std::uint64_t one = 1;
-  if (stop_) static_cast<void>(!::write(stop_.get(), &one, sizeof one));
-  if (acceptor_.joinable()) acceptor_.join();
-  for (Client& client : clients_) client.thread.join();
+  loop_.reset();
   remove_socket();
 }
 
@@ -96,58 +100,23 @@ void ControlServer::remove_socket() const {
 void ControlServer::refuse_for_descriptors() {
   spare_.close();
   FileHandle client{::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC)};
-  pollfd stop{stop_.get(), POLLIN, 0};
   if (client)
     turn_away(client, no_descriptors);
   else
-    ::poll(&stop, 1, 100);  // the connection stays in the queue: rest instead of spinning
+    ::poll(nullptr, 0, 10);  // the connection stays in the queue: rest instead of spinning
   client.close();
   spare_ = FileHandle{::eventfd(0, EFD_CLOEXEC)};
 }
 
-void ControlServer::accept_clients() {
-  while (true) {
-    pollfd polled[2] = {{listener_.get(), POLLIN, 0}, {stop_.get(), POLLIN, 0}};
-    if (::poll(polled, 2, -1) < 0 && errno != EINTR) return;
-    if (polled[1].revents != 0) return;
-    reap();
-    FileHandle client{::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC)};
-    if (!client) {
-      if (errno == EMFILE || errno == ENFILE) refuse_for_descriptors();
-      continue;
-    }
-    if (!same_user(client.get())) continue;
-    if (!FileHandle{::eventfd(0, EFD_CLOEXEC)}) {  // the session needs a descriptor too
-      turn_away(client, no_descriptors);
-      continue;
-    }
-    if (clients_.size() >= clients_max + std::min(hub_.requesters().load(), requesters_max)) {
-      turn_away(client, "the node has reached its limit of 64 clients");
-      continue;
-    }
-    Client& added = clients_.emplace_back();
-    try {
-      added.thread = std::thread{[this, &added, fd = client.get()] {
-        serve(FileHandle{fd}, hub_, stop_.get());
-        added.ended = true;
-      }};
-      static_cast<void>(client.release());
-    } catch (const std::system_error&) {
-      clients_.pop_back();
-      turn_away(client, "the node cannot start another thread (ulimit -u, ulimit -v)");
-    }
-  }
-}
-
-void ControlServer::reap() {
-  for (auto client = clients_.begin(); client != clients_.end();) {
-    if (!client->ended) {
-      ++client;
-      continue;
-    }
-    client->thread.join();
-    client = clients_.erase(client);
-  }
+void ControlServer::accept_client(ClientLoop& loop) {
+  FileHandle client{::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC)};
+  if (!client && (errno == EMFILE || errno == ENFILE)) return refuse_for_descriptors();
+  if (!client || !same_user(client.get())) return;
+  const bool full = loop.clients() >= clients_max;
+  if (!full && has_descriptors_for_a_client()) return loop.add(std::move(client));
+  loop.run_on_worker([refused = std::make_shared<FileHandle>(std::move(client)), full] {
+    turn_away(*refused, full ? "the node has reached its limit of 2048 clients" : no_descriptors);
+  });
 }
 
 }  // namespace boato

@@ -48,8 +48,6 @@ class Hub {
   [[nodiscard]] std::size_t subscriptions() const;
 
   [[nodiscard]] GroupMemberships& groups() { return groups_; }
-  // The number of clients that have sent a `req`.
-  [[nodiscard]] std::atomic<std::size_t>& requesters() { return requesters_; }
 
   // Asks the program to end, as TERM would.
   void ask_to_end();
@@ -65,7 +63,6 @@ class Hub {
   bool closed_network_ = false;
   std::uint64_t payload_max_ = 0;
   std::atomic<bool> joined_{false};
-  std::atomic<std::size_t> requesters_{0};
   GroupMemberships groups_;
   std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
   mutable std::mutex mutex_;

@@ -11,10 +11,6 @@
 
 namespace boato {
 
-ReplyRequests::~ReplyRequests() {
-  if (has_asked_) --hub_.requesters();
-}
-
 void ReplyRequests::on_payload(std::int64_t id, const Json& request, const Result<std::string>& payload) {
   const bool replies = text_in(request, "do") == "reply";
   const Result<void> result = replies   ? reply(request, payload)
@@ -38,7 +34,6 @@ Result<void> ReplyRequests::ask(std::int64_t id, const Json& request, const std:
   if (flag_in(request, "all")) options.replies = RequestOptions::all;
   if (request.contains("within_us"))
     options.within = Duration{static_cast<Duration::rep>(number_in(request, "within_us"))};
-  if (!std::exchange(has_asked_, true)) ++hub_.requesters();
   return hub_.peer().request(
       text_in(request, "topic"), bytes(payload), options,
       [send = send_, id](const Event& reply) { send(id, to_json(reply), false); },

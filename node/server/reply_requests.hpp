@@ -16,7 +16,6 @@ namespace boato {
 class ReplyRequests {
  public:
   ReplyRequests(Hub& hub, SendAnswer send) : hub_{hub}, send_{std::move(send)} {}
-  ~ReplyRequests();
   ReplyRequests(const ReplyRequests&) = delete;
   ReplyRequests& operator=(const ReplyRequests&) = delete;
 
@@ -33,7 +32,6 @@ class ReplyRequests {
 
   Hub& hub_;
   SendAnswer send_;
-  bool has_asked_ = false;
   std::mutex mutex_;
   std::map<std::uint64_t, Request> open_;  // guarded by mutex_, as is the number
   std::uint64_t last_number_ = 0;

@@ -148,6 +148,7 @@ const std::vector<Verb>& verbs() {
        {{"payload", "payload_b64", "fail", "decline"}}},
       {"status"},
       {"net"},
+      {"frames"},
       {"peers"},
       {"topology", {{"within_us", micros}, {"topic"}, {"publisher"}}, {}, {{"publisher", "topic"}}},
       {"trace", {{"within_us", micros}, {"topic"}, {"event"}}},

@@ -8,6 +8,8 @@
 
 namespace boato {
 
+inline constexpr std::size_t request_depth_max = 64, request_members_max = 1024;
+
 // Removes the fields whose value is null, which count as absent. Errors: bad_config, which names an unknown
 // verb, an unknown field, a field of the wrong type, or two fields that exclude each other.
 [[nodiscard]] Result<void> check_request(Json& request);

@@ -22,57 +22,11 @@
 namespace boato {
 namespace {
 
-constexpr std::size_t items_per_poll = 16;
-constexpr std::size_t request_depth_max = 64, request_members_max = 1024;
 constexpr std::size_t waiting_requests_max = 16384;
-
-std::optional<ReceiptLevel> level_from(const std::string& word) {
-  if (word.empty()) return ReceiptLevel::by_contract;
-  if (word == "accepted") return ReceiptLevel::accepted;
-  if (word == "stored") return ReceiptLevel::stored;
-  if (word == "ordered") return ReceiptLevel::ordered;
-  if (word == "all") return ReceiptLevel::all;
-  return std::nullopt;
-}
 
 Error out_of_descriptors() {
   return {Errc::too_large,
           "the node has no file descriptor left for a subscription: raise its limit (ulimit -n)"};
-}
-
-// The field `name`, or else the decoded field `name`_b64.
-Result<std::string> bytes_in(const Json& request, const std::string& name) {
-  const std::string encoded = text_in(request, (name + "_b64").c_str());
-  if (encoded.empty()) return text_in(request, name.c_str());
-  if (auto decoded = from_base64(encoded)) return std::move(*decoded);
-  return Error{Errc::bad_config, name + "_b64 is not base64"};
-}
-
-// Whom an event is for. `to` is how the id of one member begins.
-Result<Target> target_of(const Topic& topic, const std::string& to, const std::string& any,
-                         const std::string& members) {
-  if (any == "random") return Target::any(Pick::random, members);
-  if (any == "nearest") return Target::any(Pick::nearest, members);
-  if (any == "least-loaded") return Target::any(Pick::least_loaded, members);
-  if (!any.empty()) return Error{Errc::bad_config, "'any' must be random, nearest or least-loaded"};
-  if (!members.empty()) return Target::members(members);
-  if (to.empty()) return Target::everyone();
-  if (PeerId whole; from_text(to, whole)) return Target::peer(whole);
-  constexpr std::size_t letters_min = 8;
-  std::optional<PeerId> found;
-  bool several = false;
-  for (const Member& member : to.size() < letters_min ? std::vector<Member>{} : topic.members()) {
-    if (!to_text(member.id).starts_with(to)) continue;
-    several = found.has_value();
-    found = member.id;
-  }
-  if (several)
-    return Error{Errc::bad_name, "several member ids begin with " + printable(to) + ": give a longer prefix"};
-  if (!found)
-    return Error{Errc::no_such, "no member of " + printable(topic.name()) + " has an id that begins with " +
-                                    printable(to) + " (give at least 8 characters): 'boato peers --topic " +
-                                    printable(topic.name()) + "' lists them"};
-  return Target::peer(*found);
 }
 
 }  // namespace
@@ -119,6 +73,10 @@ void Session::on_request(Id id, const Json& request) {
   if (verb == "queue") return queues_.on_request(id, request);
   if (verb == "group") return groups_.on_request(id, request);
   if (verb == "respond") return replies_.on_respond(id, request);
+  if (verb == "frames") {
+    frames_ = true;
+    return answer(id, Json{{"t", "frames"}, {"version", 1}}, true);
+  }
   if (verb == "status") return answer(id, status_json(hub_), true);
   if (verb == "net") return answer(id, network_json(hub_), true);
   if (verb == "unsub" || verb == "pause" || verb == "commit" || verb == "seek")
@@ -235,76 +193,25 @@ void Session::on_pub(Id id, const Json& request, const Result<void>& checked) {
   if (text_in(request, "do") != "pub") return replies_.on_payload(id, request, *payload);
   if (!*payload) audit_refusal(hub_.peer(), text_in(request, "topic"), payload->error());
   if (!*payload) return refuse(id, payload->error(), "refused");
-  auto key = bytes_in(request, "key");
-  if (!key) return refuse(id, key.error(), "refused");
-  Publish what;
-  what.id = id;
-  what.topic = text_in(request, "topic");
-  what.payload = std::move(**payload);
-  what.key = std::move(*key);
-  what.type = text_in(request, "type");
-  what.attributes = request.value("attrs", Json::object());
-  what.to = text_in(request, "to");
-  what.any = text_in(request, "any");
-  what.members = text_in(request, "members");
-  what.ttl = Duration{static_cast<std::int64_t>(number_in(request, "ttl_us"))};
-  what.copies = static_cast<std::uint32_t>(std::min<std::uint64_t>(number_in(request, "copies"), 1'000'000));
-  if (request.contains("expect")) what.expect = number_in(request, "expect");
-  what.keep_from = number_in(request, "keep_from");
-  const auto level = level_from(text_in(request, "receipt"));
-  if (!level)
-    return refuse(id, Error{Errc::bad_config, "'receipt' must be accepted, stored, ordered or all"},
-                  "refused");
-  what.level = *level;
+  auto parsed = PublishRequest::parse(hub_, request);
+  if (!parsed) return answer(id, refusal_json(parsed.error(), text_in(request, "topic")), true);
+  Publish what{id, std::move(*parsed), std::move(**payload)};
   if (request.contains("queue")) what.put = QueueRequests::put_in(request);
   if (!publish(what)) stalled_ = std::move(what);
 }
 
 bool Session::publish(Publish& what) {
-  const auto refused = [&](const Error& error, bool audited = false) {
-    if (!audited) audit_refusal(hub_.peer(), what.topic, error);
-    Json item = to_json(error, "refused");
-    item["topic"] = what.topic;
-    answer(what.id, item, true);
-    return true;
-  };
-  auto attributes = attributes_from(what.attributes);
-  if (!attributes) return refused(attributes.error());
-  PublishOptions options;
-  options.attributes = attributes->list;
-  options.key = what.key;
-  options.content_type = what.type;
-  options.ttl = what.ttl;
-  options.receipt = what.level;
-  options.copies = what.copies;
-  options.expect = what.expect;
-  if (what.put) return queues_.put(what.id, *what.put, what.payload, std::move(options));
-  options.keep_from = what.keep_from;
-  options.on_receipt = [mailbox = mailbox_, id = what.id, name = what.topic,
-                        from = std::chrono::steady_clock::now()](const Result<Receipt>& receipt) {
-    const auto took = std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - from);
-    Json item = receipt ? to_json(*receipt, name, took)
-                        : to_json(receipt.error(),
-                                  receipt.error().code == Errc::expect_failed ? "refused" : "unknown");
-    item["topic"] = name;
-    mailbox->put(envelope(id, to_line(item), true));
-  };
-  auto topic = hub_.topic(what.topic, std::nullopt);
-  if (!topic) return refused(topic.error());
-  const auto target = target_of(**topic, what.to, what.any, what.members);
-  if (!target) return refused(target.error());
-  options.to = *target;
-  auto sent = (*topic)->try_publish(bytes(what.payload), options);
-  if (!sent && sent.error().code == Errc::closed) {
-    // The topic was removed meanwhile; to publish creates it anew.
-    hub_.forget(what.topic);
-    topic = hub_.topic(what.topic, std::nullopt);
-    if (!topic) return refused(topic.error());
-    sent = (*topic)->try_publish(bytes(what.payload), options);
-  }
+  if (what.put) return queues_.put(what.id, *what.put, what.payload, what.request->options());
+  const std::string& topic = what.request->topic();
+  const auto sent = what.request->try_publish(
+      what.payload, [mailbox = mailbox_, id = what.id, topic,
+                     from = std::chrono::steady_clock::now()](const Result<Receipt>& receipt) {
+        const auto took = std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - from);
+        mailbox->put(envelope(id, to_line(outcome_json(receipt, topic, took)), true));
+      });
   if (!sent && sent.error().code == Errc::would_block) return false;
-  if (!sent) return refused(sent.error(), true);
-  answer(what.id, Json{{"t", "accepted"}, {"id", to_text(sent->id())}, {"topic", what.topic}}, false);
+  if (!sent) return answer(what.id, refusal_json(sent.error(), topic), true), true;
+  answer(what.id, Json{{"t", "accepted"}, {"id", to_text(sent->id())}, {"topic", topic}}, false);
   return true;
 }
 
@@ -431,8 +338,7 @@ void Session::hand_out(Id id, const Item& item) {
     return answer(id, json, false);
   }
   Json json = std::visit([](const auto& held) { return to_json(held); }, item);
-  if (const auto* event = std::get_if<Event>(&item)) {
-    if (auto& uncommitted = subscriptions_.at(id).uncommitted) uncommitted->push_back(event->id());
+  if (std::holds_alternative<Event>(item)) {
     // With time_us, the publisher's clock, this gives the delivery time where the clocks agree.
     const auto now = std::chrono::system_clock::now().time_since_epoch();
     json["received_us"] = std::chrono::duration_cast<Duration>(now).count();
@@ -450,6 +356,7 @@ void Session::turn() {
     mailbox_->lines.clear();
   }
   if (stalled_ && publish(*stalled_)) stalled_.reset();
+  frame_publisher_.turn();
   // Each check is a call to the peer's thread, so many waiting requests are checked less often.
   const auto now = std::chrono::steady_clock::now();
   const auto pause = std::chrono::microseconds{200} * static_cast<int>(waiting_.size());
@@ -471,20 +378,34 @@ void Session::turn() {
 }
 
 void Session::poll_subscription(Id id) {
+  Subscribed& subscribed = subscriptions_.at(id);
+  const std::size_t items_per_poll = frames_ && !subscribed.uncommitted ? 64 : 16;
   while (!full()) {
-    const auto items = subscriptions_.at(id).subscription.poll(Duration{0}, items_per_poll);
+    const auto items = subscribed.subscription.poll(Duration{0}, items_per_poll);
     if (!items) {
       refuse(id, items.error());
       return end_subscription(id);
     }
-    for (const Item& item : *items) hand_out(id, item);
+    FrameWriter frame{output_};
+    for (const Item& item : *items) {
+      const auto* event = std::get_if<Event>(&item);
+      if (event && subscribed.uncommitted) subscribed.uncommitted->push_back(event->id());
+      if (event && frames_) {
+        if (frame.size() == 0) frame.begin_events(id);
+        frame.add_event(*event);
+      } else {
+        frame.end();
+        hand_out(id, item);
+      }
+    }
+    frame.end();
     if (items->size() < items_per_poll) return;
   }
 }
 
 int Session::timeout_ms() const {
-  if (stalled_) return 2;
-  return unready_.empty() && waiting_.empty() && !groups_.polls() ? -1 : 20;
+  if (stalled()) return 2;
+  return unready_.empty() && waiting_.empty() && !groups_.polls() && frame_publisher_.idle() ? -1 : 20;
 }
 
 void Session::wake_fds(std::vector<int>& fds) const {

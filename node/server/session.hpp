@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 // One client of a peer: its requests in, answers out, as lines of JSON. A request is {"id":1,"do":"pub",...};
 // each answer is {"id":1,"item":{...}}, the last one to a request has "done":true. The items are those of
-// --json. Knows requests and the public API; does not know sockets (serve.hpp).
+// --json. Knows requests and the public API; does not know sockets (client_connection.hpp).
 // docs/control.md lists the requests.
 #pragma once
 
 #include <boato/peer.hpp>
 
+#include "node/server/frame_publisher.hpp"
 #include "node/server/group_requests.hpp"
 #include "node/server/hub.hpp"
 #include "node/server/mailbox.hpp"
 #include "node/server/payload_parts.hpp"
+#include "node/server/publish_request.hpp"
 #include "node/server/queue_requests.hpp"
 #include "node/server/ready_set.hpp"
 #include "node/server/reply_requests.hpp"
@@ -42,15 +44,18 @@ class Session {
   Session& operator=(const Session&) = delete;
 
   void on_line(std::string_view line);
+  [[nodiscard]] bool takes_frames() const { return frames_; }
+  [[nodiscard]] Result<void> on_frame(std::string_view frame) { return frame_publisher_.on_frame(frame); }
   // Receipts into the output, items of subscriptions as far as there is room, and what waits tried again.
   void turn();
 
   [[nodiscard]] std::string& output() { return output_; }
+  [[nodiscard]] const std::string& output() const { return output_; }
   [[nodiscard]] bool full() const { return output_.size() >= output_bytes_max; }
   // The connection must end, because the client has broken a limit.
   [[nodiscard]] bool broken() const { return parts_.overrun(); }
   // An accepted request comes first: while a publish waits for room no further request is read.
-  [[nodiscard]] bool stalled() const { return stalled_.has_value(); }
+  [[nodiscard]] bool stalled() const { return stalled_ || frame_publisher_.stalled(); }
   // When turn() wants to be called though nothing is readable; -1: not at all.
   [[nodiscard]] int timeout_ms() const;
   // Descriptors that are readable when turn() has something to do.
@@ -60,14 +65,9 @@ class Session {
   using Id = std::int64_t;
   struct Publish {
     Id id = 0;
-    std::string topic, payload, key, type, to, any, members;
-    Json attributes;
-    Duration ttl{};
-    ReceiptLevel level = ReceiptLevel::by_contract;
-    std::uint32_t copies = 0;
-    std::optional<std::uint64_t> expect{};
+    std::unique_ptr<PublishRequest> request;
+    std::string payload;
     std::optional<QueueRequests::Put> put{};  // it is for a queue
-    std::uint64_t keep_from = 0;
   };
   struct Subscribed {
     Subscription subscription;
@@ -108,6 +108,8 @@ class Session {
   PayloadParts parts_;
   QueueRequests queues_{hub_.peer(), mailbox_};
   std::optional<Publish> stalled_;
+  bool frames_ = false;
+  FramePublisher frame_publisher_{hub_, mailbox_, output_};
   std::map<Id, Subscribed> subscriptions_;
   std::set<Id> unready_;  // wildcards that have not been told `ready` as a whole
   ReadySet readable_;     // the subscriptions that are not paused

@@ -93,7 +93,7 @@ class Descriptors(lab.LabTest):
         resource.prlimit(node.pid, resource.RLIMIT_NOFILE, limits)
         self.assertEqual(self.lab.run("pub", "t", "x").code, 0)
 
-    def test_a_limited_address_space_serves_every_client_or_says_why_not(self):
+    def test_a_limited_address_space_serves_every_client(self):
         node = self.lab.node("a", enter=["prlimit", f"--as={512 << 20}"])
 
         def new_client():
@@ -104,7 +104,7 @@ class Descriptors(lab.LabTest):
         self.assertEqual([new_client() for _ in range(60)], [None] * 60)
         in_use = int(pathlib.Path(f"/proc/{node.pid}/statm").read_text().split()[0]) * resource.getpagesize()
         resource.prlimit(node.pid, resource.RLIMIT_AS, (in_use + (512 << 10), 512 << 20))
-        self.assertIn("cannot start another thread", new_client()["detail"])
+        self.assertIsNone(new_client())
         resource.prlimit(node.pid, resource.RLIMIT_AS, (512 << 20, 512 << 20))
         self.assertEqual(self.lab.run("pub", "t", "x").code, 0)
 

@@ -6,6 +6,7 @@ import hashlib
 import json
 import os
 import random
+import resource
 import signal
 import socket
 import stat
@@ -467,10 +468,12 @@ class Control(lab.LabTest):
             pass
         self.assertEqual(self.lab.run("status").code, 0)
 
-    def test_the_sixty_fifth_client_is_told_to_come_back(self):
-        connections = [self.connect() for _ in range(64)]
-        for connection, answers in connections:
-            self.ask(connection, answers, id=1, do="status")
+    def test_the_client_beyond_the_limit_is_told_to_come_back(self):
+        resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+        connections = []
+        for _ in range(2048):
+            connections.append(self.connect())
+            self.assertEqual(self.ask(*connections[-1], id=1, do="peers"), [])
         _, answers = self.connect()
         self.assertEqual(json.loads(answers.readline())["item"]["code"], "would_block")
         connections[0][1].close()

@@ -37,7 +37,7 @@ class RequestReply(lab.LabTest):
         return self.lab.start(f"req-{len(self.lab.processes)}", "req", *args, *PATIENT, *where)
 
     def test_rr1_concurrent_requests_get_their_own_replies(self):
-        """No reply comes before all requests have started, which takes more than the node's 64 clients."""
+        """No reply comes before all requests have started."""
         gate = pathlib.Path(self.lab.path("gate"))
         self.reply(B, "calc/square", "sh", "-c", f"until [ -e {gate} ]; do sleep 0.1; done; awk '{{print $1*$1}}'",
                    options=("--jobs", "4"))

@@ -13,12 +13,12 @@
 namespace boato {
 namespace {
 
-// These requests end the process, use files, or wait for as long as the client likes.
+// These requests change the format, end the process, use files, or wait for as long as the client likes.
 bool leaves_the_test(const std::string& line) {
   const auto request = parse_json(line, 64, 1024);
   if (!request || !request->is_object()) return false;
   const std::string verb = text_in(*request, "do");
-  return verb == "close" || verb == "leave" || !text_in(*request, "file").empty() ||
+  return verb == "frames" || verb == "close" || verb == "leave" || !text_in(*request, "file").empty() ||
          number_in(*request, "within_us") > 10'000;
 }
 
@@ -49,6 +49,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   std::istringstream requests{std::string{reinterpret_cast<const char*>(data), size}};
   for (std::string line; std::getline(requests, line) && !session.stalled() && !session.broken();) {
     if (!leaves_the_test(line)) session.on_line(line);
+    if (line.size() >= frame_head_bytes) static_cast<void>(read_publish_frame(line));
     session.turn();
   }
   std::istringstream answers{session.output()};

@@ -101,27 +101,42 @@ TEST(Outboxes, WhoPublishesLeavesSigningToTheLoopWhenLittleWaits) {
   while (lab.outbox->take(batch, lab.slabs)) EXPECT_FALSE(batch.builder.is_signed());
 }
 
-TEST(Outboxes, WhoPublishesSeldomSignsWhileTheLoopWakesUp) {
+TEST(Outboxes, ALoneEventIsSignedWithThePreparedSignature) {
   SigningLab lab;
   lab.hub->release(1000);
   Outbox::Batch batch;
-  std::uint64_t ahead = 0, slabs = 0;
+  PreparedSignature prepared;
+  std::uint64_t slabs = 0;
   const std::byte* last = nullptr;
-  for (std::uint64_t i = 1; i <= 10; ++i) {
-    const auto until = std::chrono::steady_clock::now() + std::chrono::microseconds{100};
-    while (std::chrono::steady_clock::now() < until) {
-    }  // a publisher with other things to do
-    ASSERT_TRUE(lab.outbox->add({}));
+  for (std::uint8_t i = 1; i <= 10; ++i) {
+    prepared.prepare(Hash64{i});
+    ASSERT_TRUE(lab.outbox->add_lone({}, prepared));
+    EXPECT_FALSE(prepared.ready());
     EXPECT_TRUE(lab.marked());
     ASSERT_TRUE(lab.outbox->take(batch, lab.slabs));
     EXPECT_EQ(batch.first, Seq{i});
-    ahead += batch.builder.is_signed();
+    ASSERT_TRUE(batch.builder.is_signed());
     slabs += last != batch.builder.slab().data();
     last = batch.builder.slab().data();
+    const EventRef bytes = batch.builder.finish({});
+    EXPECT_TRUE(
+        wire::signature_holds(sodium_crypto(), lab.self.network, lab.topic, wire::view_of(bytes.bytes())));
     EXPECT_FALSE(lab.outbox->take(batch, lab.slabs));
   }
-  EXPECT_GE(ahead, 7U);
   EXPECT_EQ(slabs, 1U) << "a batch begins where the last one ended";
+}
+
+TEST(Outboxes, ALoneEventJoinsTheEventsThatWait) {
+  SigningLab lab;
+  PreparedSignature prepared;
+  prepared.prepare(Hash64{1});
+  ASSERT_TRUE(lab.outbox->add({}));
+  ASSERT_TRUE(lab.outbox->add_lone({}, prepared));
+
+  Outbox::Batch batch;
+  ASSERT_TRUE(lab.outbox->take(batch, lab.slabs));
+  EXPECT_EQ(batch.count, 2);
+  EXPECT_TRUE(prepared.ready());
 }
 
 TEST(Outboxes, NothingOvertakesBatchesThatAreBeingSigned) {
@@ -164,9 +179,10 @@ TEST(Outboxes, DroppingTakesBatchesAlongThatAreBeingSigned) {
 TEST(Outboxes, AnEventRightBehindALoneOneCostsNoSlab) {
   SigningLab lab;
   std::vector<Outbox::Batch> cached;
-  for (int round = 0; round < 100; ++round) {
-    std::this_thread::sleep_for(std::chrono::microseconds{100});  // at least: the first is a lone one
-    ASSERT_TRUE(lab.outbox->add({}));
+  PreparedSignature prepared;
+  for (std::uint8_t round = 1; round <= 100; ++round) {
+    prepared.prepare(Hash64{round});
+    ASSERT_TRUE(lab.outbox->add_lone({}, prepared));
     ASSERT_TRUE(lab.outbox->add({}));
     ASSERT_TRUE(lab.marked());
     for (Outbox::Batch batch; lab.outbox->take(batch, lab.slabs);) cached.push_back(std::move(batch));

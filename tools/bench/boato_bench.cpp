@@ -79,8 +79,9 @@ bench::System boato_system(bool relayed = false) {
       if (!topic.wait_members(sending.work.subscribers, std::chrono::seconds{20})) return false;
     const boato::PublishOptions options{.receipt = boato::ReceiptLevel::accepted,
                                         .room_within = std::chrono::seconds{30}};
-    const bool sent = sending.run(
-        [&](std::span<const std::byte> payload) { return topics[sending.topic()].publish(payload, options).has_value(); });
+    const bool sent = sending.run([&](std::span<const std::byte> payload) {
+      return topics[sending.topic()].publish(payload, options).has_value();
+    });
     // Links stay up until every subscriber has had the time to get the rest: close waits for that.
     const auto report = peer->close(std::chrono::seconds{30});
     return sent && report && report->unsent == 0;

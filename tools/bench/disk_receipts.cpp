@@ -35,8 +35,9 @@ std::optional<double> append_and_sync_us(const std::string& folder, const Work& 
   const int file = ::open((folder + "/plain").c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   if (file < 0) return std::nullopt;
   const std::vector<std::byte> payload(work.payload);
-  const auto median = median_us(
-      work.seconds, [&] { return ::write(file, payload.data(), payload.size()) > 0 && ::fdatasync(file) == 0; });
+  const auto median = median_us(work.seconds, [&] {
+    return ::write(file, payload.data(), payload.size()) > 0 && ::fdatasync(file) == 0;
+  });
   ::close(file);
   return median;
 }
@@ -78,10 +79,12 @@ int compare_disk_receipts(const Work& work, bool json) {
   const auto fifo = receipt_us(folder + "/fifo", work, boato::Order::fifo, 3);
   const auto total = receipt_us(folder + "/total", work, boato::Order::total, 3);
   std::filesystem::remove_all(folder, error);
-  if (!sync || !one || !fifo || !total) return std::fputs("boato-bench: a write or a receipt failed\n", stderr), 7;
-  std::printf(json ? "{\"sync_us\":%.1f,\"one_us\":%.1f,\"fifo_us\":%.1f,\"total_us\":%.1f,\"complete\":true}\n"
-                   : "median us: write and sync %.1f; one replica %.1f; three %.1f; three, ordered %.1f\n",
-              *sync, *one, *fifo, *total);
+  if (!sync || !one || !fifo || !total)
+    return std::fputs("boato-bench: a write or a receipt failed\n", stderr), 7;
+  std::printf(
+      json ? "{\"sync_us\":%.1f,\"one_us\":%.1f,\"fifo_us\":%.1f,\"total_us\":%.1f,\"complete\":true}\n"
+           : "median us: write and sync %.1f; one replica %.1f; three %.1f; three, ordered %.1f\n",
+      *sync, *one, *fifo, *total);
   return 0;
 }
 

@@ -18,8 +18,8 @@ struct Work {
   std::size_t payload = 64;  // bytes, at least 16
   unsigned subscribers = 1;
   unsigned topics = 1;  // the publisher uses them in turn
-  double seconds = 3;  // of publishing
-  double rate = 0;     // events per second; 0 = as fast as the system takes them
+  double seconds = 3;   // of publishing
+  double rate = 0;      // events per second; 0 = as fast as the system takes them
 };
 
 struct Outcome {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The same work on other systems, for tools/bench/compare: ZeroMQ PUB/SUB plain and with CURVE, NATS core,
-// zenoh, and a bare TCP loop that seals 16 KiB records with ChaCha20-Poly1305 (what the encryption alone leaves).
+// zenoh, and a bare TCP loop that seals 16 KiB records with ChaCha20-Poly1305 (what the encryption alone
+// leaves).
 #include "tools/bench/harness.hpp"
 #include "tools/bench/zenoh_system.hpp"
 
@@ -117,7 +118,8 @@ natsStatus connect_nats(natsConnection** connection, const std::string& address,
 bench::System nats_system(const std::string& tls) {
   bench::System system;
   system.name = tls.empty() ? "nats" : "nats-tls";
-  system.subscribe = [tls](const std::string& address, bench::Sink& sink, const std::function<void()>& ready) {
+  system.subscribe = [tls](const std::string& address, bench::Sink& sink,
+                           const std::function<void()>& ready) {
     natsConnection* connection = nullptr;
     natsSubscription* subscription = nullptr;
     if (connect_nats(&connection, address, tls) != NATS_OK) return;
@@ -134,14 +136,16 @@ bench::System nats_system(const std::string& tls) {
     }
   };
   system.publish = [tls](bench::Sending& sending, const std::function<void(std::string)>& announce,
-                      const std::function<bool()>& all_ready) {
+                         const std::function<bool()>& all_ready) {
     const std::string port = std::to_string(20000 + getpid() % 10000);
     const std::string certificate = "--tlscert=" + tls + "/cert.pem", key = "--tlskey=" + tls + "/key.pem";
     std::vector<std::string> subjects;
-    while (subjects.size() < sending.work.topics) subjects.push_back("bench." + std::to_string(subjects.size()));
+    while (subjects.size() < sending.work.topics)
+      subjects.push_back("bench." + std::to_string(subjects.size()));
     const pid_t server = fork();
     if (server == 0) {
-      execlp("nats-server", "nats-server", "-a", "127.0.0.1", "-p", port.c_str(), "-l", "/dev/null", tls.empty() ? nullptr : "--tls", certificate.c_str(), key.c_str(), nullptr);
+      execlp("nats-server", "nats-server", "-a", "127.0.0.1", "-p", port.c_str(), "-l", "/dev/null",
+             tls.empty() ? nullptr : "--tls", certificate.c_str(), key.c_str(), nullptr);
       _exit(127);
     }
     const std::string address = "nats://127.0.0.1:" + port;

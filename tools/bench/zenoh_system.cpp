@@ -15,12 +15,13 @@ namespace {
 bool open_session(z_owned_session_t& session, const std::string& tls, const std::string& listen,
                   const std::string& connect) {
   const std::string text =
-      "{mode:'peer',scouting:{multicast:{enabled:false},gossip:{enabled:false}},listen:{endpoints:[" + listen +
-      "]},connect:{endpoints:[" + connect +
+      "{mode:'peer',scouting:{multicast:{enabled:false},gossip:{enabled:false}},listen:{endpoints:[" +
+      listen + "]},connect:{endpoints:[" + connect +
       "]},transport:{shared_memory:{enabled:false},link:{tls:{root_ca_certificate:'" + tls +
       "/ca.pem',listen_private_key:'" + tls + "/key.pem',listen_certificate:'" + tls + "/cert.pem'}}}}";
   z_owned_config_t config;
-  return zc_config_from_str(&config, text.c_str()) == Z_OK && z_open(&session, z_move(config), nullptr) == Z_OK;
+  return zc_config_from_str(&config, text.c_str()) == Z_OK &&
+         z_open(&session, z_move(config), nullptr) == Z_OK;
 }
 
 struct Receiver {

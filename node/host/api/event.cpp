@@ -29,24 +29,24 @@ EventId Event::id() const {
 
 WallTime Event::time() const {
   if (!shared_) return {};
-  return WallTime{Duration{static_cast<std::int64_t>(shared_->view(index_).time_us)}};
+  return WallTime{Duration{static_cast<std::int64_t>(get_be<std::uint64_t>(shared_->events[index_]))}};
 }
 
 std::uint64_t Event::number() const { return shared_ ? shared_->shown_number_of(index_) : 0; }
 
 std::string_view Event::key() const {
   wire::EventExt ext;
-  if (!shared_ || !wire::decode_ext(shared_->view(index_).ext, ext)) return {};
+  if (!shared_ || shared_->plain || !wire::decode_ext(shared_->view(index_).ext, ext)) return {};
   return boato::text(ext.key);
 }
 
 std::string_view Event::content_type() const {
   wire::EventExt ext;
-  if (!shared_ || !wire::decode_ext(shared_->view(index_).ext, ext)) return {};
+  if (!shared_ || shared_->plain || !wire::decode_ext(shared_->view(index_).ext, ext)) return {};
   return ext.content_type;
 }
 
-Bytes Event::payload() const { return shared_ ? shared_->view(index_).payload : Bytes{}; }
+Bytes Event::payload() const { return shared_ ? shared_->payload(index_) : Bytes{}; }
 
 std::string_view Event::text() const { return boato::text(payload()); }
 

@@ -4,6 +4,7 @@
 #include "node/host/api/aiming.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/host.hpp"
+#include "node/host/publish/lone_events.hpp"
 #include "node/host/publish/receivers.hpp"
 #include "node/host/publish/verdict_book.hpp"
 #include "node/host/topics/peer_common.hpp"
@@ -198,6 +199,16 @@ Publication publication_of(const std::shared_ptr<TopicHandle>& handle, Seq seq,
   return publication;
 }
 
+// At a low rate the publishing thread sends the event itself, and then prepares the next signature.
+Result<Seq, Errc> send_or_queue(TopicHandle& topic, const wire::EventView& event) {
+  LoneEvents& lone = LoneEvents::of_this_thread();
+  if (!lone.is_lone(event.time_us)) return topic.outbox->add(event);
+  const auto seq = topic.outbox->add_lone(event, lone.signature());
+  if (!topic.peer->loop.borrow()) topic.peer->inbox.wake();
+  lone.prepare_next();
+  return seq;
+}
+
 Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes payload,
                             const PublishOptions& options, bool wait, std::optional<Bytes> target = {},
                             std::size_t envelope_bytes = 0) {
@@ -208,7 +219,7 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
   if (auto error = encode(*handle, options, room, target, event)) return std::move(*error);
   const std::size_t size = wire::BatchBuilder::event_bytes(event);
   if (auto error = reserve_room(*handle->peer, size, options, wait)) return std::move(*error);
-  const auto seq = handle->outbox->add(event);
+  const auto seq = send_or_queue(*handle, event);
   if (!seq) {
     handle->peer->outboxes->release(size);
     return Error{seq.error(), handle->name + " is closed for publishing"};

@@ -59,9 +59,10 @@ void DeliveryThread::post(Task callback) {
     executor_([self = shared_from_this(), task = std::move(callback)] { self->call(task); });
     return;
   }
-  std::lock_guard lock{mutex_};
+  std::unique_lock lock{mutex_};
   if (has_ended_) return;
   tasks_.push_back(std::move(callback));
+  lock.unlock();
   work_.notify_one();
 }
 
@@ -83,9 +84,10 @@ void DeliveryThread::schedule(std::span<const std::shared_ptr<SubscriptionState>
     }
     return;
   }
-  std::lock_guard lock{mutex_};
+  std::unique_lock lock{mutex_};
   if (has_ended_) return;
   ready_.insert(ready_.end(), subscriptions.begin(), subscriptions.end());
+  lock.unlock();  // the woken thread would block on it
   work_.notify_one();
 }
 

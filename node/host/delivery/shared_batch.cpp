@@ -114,22 +114,21 @@ Event BatchHome::lend_event(const EventRef& memory, Bytes event,
 SharedBatch* BatchHome::lend(const EventRef& bytes, const std::shared_ptr<const std::string>& topic,
                              std::uint8_t hops) {
   SharedBatch* batch = take_idle();
-  const auto parsed = wire::parse_batch(bytes.bytes(), wire::payload_bytes_limit);
-  BOATO_CHECK(parsed.has_value());  // the core delivers what it has parsed
+  const wire::BatchView parsed = wire::view_of(bytes.bytes());  // the core delivers what it has parsed
   payloads_.begin();
   batch->home = shared_from_this();
   batch->bytes = bytes;
   batch->topic = topic;
-  batch->publisher = parsed->publisher;
-  batch->incarnation = parsed->incarnation.raw();
-  batch->first = parsed->first.raw();
+  batch->publisher = parsed.publisher;
+  batch->incarnation = parsed.incarnation.raw();
+  batch->first = parsed.first.raw();
   batch->hops = hops;
   batch->number = batch->numbered = 0;
   batch->uncounted = false;
   batch->plain = true;
   batch->mortal = batch->aimed = batch->named = false;
-  const std::byte* at = parsed->events.data();
-  for (std::uint16_t i = 0; i < parsed->count; ++i) {
+  const std::byte* at = parsed.events.data();
+  for (std::uint16_t i = 0; i < parsed.count; ++i) {
     batch->events.push_back(at);
     if (get_be<std::uint64_t>(at + 8) != 0) batch->mortal = true;
     if ((number_at(at, 16) & wire::event_for_some) != 0) batch->aimed = true;
@@ -139,9 +138,9 @@ SharedBatch* BatchHome::lend(const EventRef& bytes, const std::shared_ptr<const 
     at += event_size(at);
   }
   if (batch->named) {
-    batch->topics.resize(parsed->count);
-    batch->former.assign(parsed->count, false);
-    for (std::uint32_t i = 0; i < parsed->count; ++i) batch->topics[i] = wire::topic_of(batch->view(i));
+    batch->topics.resize(parsed.count);
+    batch->former.assign(parsed.count, false);
+    for (std::uint32_t i = 0; i < parsed.count; ++i) batch->topics[i] = wire::topic_of(batch->view(i));
   }
   batch->refs.store(1, std::memory_order_relaxed);
   lent_bytes_.fetch_add(bytes.size(), std::memory_order_relaxed);

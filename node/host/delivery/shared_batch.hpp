@@ -70,6 +70,12 @@ struct SharedBatch {
   // False: this event must not be handed out. Call before making an Event of it.
   [[nodiscard]] bool look_through(std::uint32_t index);
   [[nodiscard]] wire::EventView view(std::uint32_t index) const;
+  [[nodiscard]] Bytes payload(std::uint32_t index) const {
+    const std::byte* event = events[index];
+    const std::size_t before =
+        std::size_t{get_be<std::uint32_t>(event + 20)} + get_be<std::uint32_t>(event + 24);
+    return {event + wire::event_header_bytes + before, get_be<std::uint32_t>(event + 28)};
+  }
   // What the event takes of a subscription's queue.
   [[nodiscard]] std::size_t cost(std::uint32_t index, std::uint32_t count) const;
 };

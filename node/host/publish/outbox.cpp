@@ -5,7 +5,6 @@
 #include "overlay/wire/target.hpp"
 
 #include <algorithm>
-#include <thread>
 
 namespace boato {
 
@@ -67,12 +66,12 @@ SlabRef OutboxHub::take_spare(std::size_t bytes, Slab*& fresh) {
   return SlabRef{fresh};
 }
 
-void OutboxHub::mark(std::shared_ptr<Outbox> outbox) {
+void OutboxHub::mark(std::shared_ptr<Outbox> outbox, bool wake) {
   {
     std::lock_guard lock{mutex_};
     marked_.push_back(std::move(outbox));
   }
-  inbox_.wake();
+  if (wake) inbox_.wake();
 }
 
 void OutboxHub::refill(SlabPool& slabs) {
@@ -124,6 +123,13 @@ Result<Seq, Errc> Outbox::add(const wire::EventView& event) {
   return put(lock, event, target);
 }
 
+Result<Seq, Errc> Outbox::add_lone(const wire::EventView& event, PreparedSignature& prepared) {
+  const Bytes target = wire::target_of(event);
+  std::unique_lock lock{mutex_};
+  if (closed_) return Errc::closed;
+  return put(lock, event, target, &prepared);
+}
+
 Result<Seq, Errc> Outbox::add_batch(std::span<const wire::EventView> events, Seq last_max) {
   std::unique_lock lock{mutex_};
   if (closed_) return Errc::closed;
@@ -160,7 +166,8 @@ Seq Outbox::add_again(const wire::EventView& event) {
   return put(lock, event, target);
 }
 
-Seq Outbox::put(std::unique_lock<std::mutex>& lock, const wire::EventView& event, Bytes target) {
+Seq Outbox::put(std::unique_lock<std::mutex>& lock, const wire::EventView& event, Bytes target,
+                PreparedSignature* lone) {
   const std::size_t bytes = wire::BatchBuilder::event_bytes(event);
   Batch& open = open_.batch;
   const bool goes_on = std::ranges::equal(target, target_);
@@ -178,35 +185,16 @@ Seq Outbox::put(std::unique_lock<std::mutex>& lock, const wire::EventView& event
   ++waiting_;
   const Seq seq{++last_};
   const bool mark = !std::exchange(marked_, true);
-  const bool after_pause = mark && lone();
-  if (may_sign_ && !signing_ && full_.size() >= signed_at_once && hub_->much_waits()) sign_some(lock);
+  if (may_sign_ && !signing_ && lone && lone->ready() && waiting_ == 1) {
+    Entry entry = std::exchange(open_, Entry{});
+    entry.ahead = true;
+    sign(lock, std::span{&entry, 1}, lone);
+  } else if (may_sign_ && !signing_ && full_.size() >= signed_at_once && hub_->much_waits()) {
+    sign_some(lock);
+  }
   lock.unlock();
-  if (mark) hub_->mark(shared_from_this());
-  if (after_pause) sign_ahead();
+  if (mark) hub_->mark(shared_from_this(), !lone);
   return seq;
-}
-
-bool Outbox::lone() {
-  if (!may_sign_) return false;
-  const auto now = std::chrono::steady_clock::now();
-  const bool pause = last_ - marked_by_ <= 2 && now - marked_at_ >= lone_after;
-  pauses_ = pause ? pauses_ + 1 : 0;
-  marked_by_ = last_;
-  marked_at_ = now;
-  return pauses_ > 2;
-}
-
-// Waking the loop takes about as long as a signature, so at low rates the event leaves sooner. A publisher
-// that goes on at once must not wait for signatures of single events: see lone().
-void Outbox::sign_ahead() {
-  std::unique_lock lock{mutex_};
-  if (signing_ || !signed_.empty() || !full_.empty() || open_.batch.count == 0)
-    return;  // the loop was quicker
-  Entry entry = std::exchange(open_, Entry{});
-  entry.ahead = true;
-  ahead_ = true;
-  sign(lock, std::span{&entry, 1});
-  ahead_ = false;
 }
 
 // The oldest full batches, with the lock released meanwhile.
@@ -216,7 +204,7 @@ void Outbox::sign_some(std::unique_lock<std::mutex>& lock) {
   sign(lock, some);
 }
 
-void Outbox::sign(std::unique_lock<std::mutex>& lock, std::span<Entry> entries) {
+void Outbox::sign(std::unique_lock<std::mutex>& lock, std::span<Entry> entries, PreparedSignature* prepared) {
   signing_ = true;
   lock.unlock();
   std::array<wire::BatchBuilder*, signed_at_once> builders;
@@ -226,10 +214,13 @@ void Outbox::sign(std::unique_lock<std::mutex>& lock, std::span<Entry> entries) 
   const Self& self = *signer_.self;
   const bool divisible = divisible_.load(std::memory_order_relaxed);
   if (!divisible) wire::BatchBuilder::hash(*self.crypto, std::span{builders}.first(count));
+  std::function<void(Bytes, Signature&)> signer;
+  if (prepared) signer = [&](Bytes message, Signature& out) { prepared->sign(*self.secret, message, out); };
   for (Entry& entry : entries)
     if (entry.batch.count > 0)
       entry.batch.builder.sign({self.crypto, self.secret, &self.network, &signer_.topic, self.id,
-                                self.incarnation, entry.batch.first, divisible});
+                                self.incarnation, entry.batch.first, divisible},
+                               signer);
   lock.lock();
   for (Entry& entry : entries) signed_.push(std::move(entry));
   signing_ = false;
@@ -244,12 +235,6 @@ void Outbox::adopt(Entry& entry, SlabPool& slabs) {
 bool Outbox::take(Batch& batch, SlabPool& slabs) {
   batch = Batch{};
   std::unique_lock lock{mutex_};
-  // What is signed ahead is there in a moment: going to sleep would take longer.
-  for (int i = 0; i < 64 && ahead_; ++i) {
-    lock.unlock();
-    std::this_thread::yield();
-    lock.lock();
-  }
   while (!signed_.empty() || (!signing_ && !full_.empty())) {
     Entry entry = signed_.empty() ? full_.pop() : signed_.pop();
     adopt(entry, slabs);

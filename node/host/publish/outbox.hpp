@@ -3,8 +3,7 @@
 // straight into the batch that will travel, numbers it under the same lock, and wakes the loop at most once;
 // the loop takes whatever batch is there, full or not, so batches grow with the load and an idle publisher
 // never waits. What waits is bounded for the peer as a whole: beyond it publishing is refused. When much
-// waits, the thread that publishes hashes and signs some of its batches itself: the loop is behind then. It
-// also signs a lone event after a pause, while the loop that it has woken is still on its way.
+// waits, the thread that publishes hashes and signs some of its batches itself: the loop is behind then.
 #pragma once
 
 #include <boato/result.hpp>
@@ -13,6 +12,7 @@
 #include "node/host/base/inbox.hpp"
 #include "overlay/base/slab.hpp"
 #include "overlay/effects/self.hpp"
+#include "overlay/link/prepared_signature.hpp"
 #include "overlay/wire/batch.hpp"
 
 #include <array>
@@ -49,7 +49,7 @@ class OutboxHub {
   // A slab of one of Outbox's two sizes. `fresh` is set when it came from the heap and must be adopted by the
   // loop thread.
   SlabRef take_spare(std::size_t bytes, Slab*& fresh);
-  void mark(std::shared_ptr<Outbox> outbox);  // it has gone from empty to not empty
+  void mark(std::shared_ptr<Outbox> outbox, bool wake = true);  // it has gone from empty to not empty
 
   // --- loop thread
   void refill(SlabPool& slabs);
@@ -93,6 +93,9 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   // Any thread. The event's number; the room for it has been reserved in the hub, and goes back when the loop
   // takes it. Errors: closed.
   Result<Seq, Errc> add(const wire::EventView& event);
+  // As add(), but the caller has to run or wake the loop. An event that is alone in the outbox is signed with
+  // `prepared`, if that is ready.
+  Result<Seq, Errc> add_lone(const wire::EventView& event, PreparedSignature& prepared);
   // Adds the events as a batch of their own, and returns the last number. Errors: closed; would_block if that
   // number would be above `last_max`.
   Result<Seq, Errc> add_batch(std::span<const wire::EventView> events, Seq last_max);
@@ -132,14 +135,12 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   };
   static constexpr std::size_t signed_at_once = 8;  // as many as are hashed at once
   static void adopt(Entry& entry, SlabPool& slabs);
-  Seq put(std::unique_lock<std::mutex>& lock, const wire::EventView& event, Bytes target);
+  Seq put(std::unique_lock<std::mutex>& lock, const wire::EventView& event, Bytes target,
+          PreparedSignature* lone = nullptr);
   void begin(std::size_t bytes, bool aimed);
-  static constexpr auto lone_after = std::chrono::microseconds{50};
-  void sign(std::unique_lock<std::mutex>& lock, std::span<Entry> entries);
+  void sign(std::unique_lock<std::mutex>& lock, std::span<Entry> entries,
+            PreparedSignature* prepared = nullptr);
   void sign_some(std::unique_lock<std::mutex>& lock);
-  // Whether the event that has just marked the outbox, and two before it, came alone.
-  [[nodiscard]] bool lone();
-  void sign_ahead();
   void use_rest(const wire::BatchBuilder& taken);
 
   std::shared_ptr<OutboxHub> hub_;
@@ -156,16 +157,12 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   std::uint32_t rest_from_ = 0;
   bool starts_small_ = false;
   bool signing_ = false;    // some thread has batches that belong between signed_ and full_
-  bool ahead_ = false;      // it is a lone event, there in a moment
   bool awaited_ = false;    // by the loop
   std::uint64_t last_ = 0;  // number of the newest event
   std::uint64_t waiting_ = 0;
   bool may_sign_ = signer_.self != nullptr;
   bool marked_ = false;
   bool closed_ = false;
-  std::uint64_t marked_by_ = 0;  // the event that marked the outbox last, and when
-  std::chrono::steady_clock::time_point marked_at_{};
-  std::uint32_t pauses_ = 0;  // in a row
 };
 
 }  // namespace boato

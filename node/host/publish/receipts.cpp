@@ -211,15 +211,16 @@ void ReceiptBook::close(const std::string& reason) {
 }
 
 Result<Receipt> ReceiptBook::wait(Seq seq, std::uint32_t copies, Duration within) {
-  const auto deadline = std::chrono::steady_clock::now() + bounded(within);
   std::unique_lock lock{mutex_};
-  ++waiting_;
-  std::optional<Result<Receipt>> receipt;
-  changed_.wait_until(lock, deadline, [&] {
-    receipt = answer(seq, copies);
-    return receipt || closed_ || minority_;
-  });
-  --waiting_;
+  std::optional<Result<Receipt>> receipt = answer(seq, copies);
+  if (!receipt && within > Duration{0}) {
+    ++waiting_;
+    changed_.wait_for(lock, bounded(within), [&] {
+      receipt = answer(seq, copies);
+      return receipt || closed_ || minority_;
+    });
+    --waiting_;
+  }
   if (receipt) return *receipt;
   if (minority_) return *minority_;
   if (closed_) return *closed_;

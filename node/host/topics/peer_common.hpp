@@ -7,6 +7,7 @@
 #include <boato/topic.hpp>
 
 #include "node/host/base/inbox.hpp"
+#include "node/host/base/loop_lender.hpp"
 #include "node/host/delivery/delivery_thread.hpp"
 #include "node/host/delivery/shared_batch.hpp"
 #include "node/host/publish/outbox.hpp"
@@ -32,6 +33,7 @@ struct PeerCommon : std::enable_shared_from_this<PeerCommon> {
   std::size_t cache_bytes_max = SIZE_MAX;
   std::size_t subscriptions_max = SIZE_MAX;
   Inbox inbox;
+  LoopLender loop;
   RefusalLog refusals{inbox};
   std::shared_ptr<OutboxHub> outboxes;
   std::shared_ptr<DeliveryThread> delivery;

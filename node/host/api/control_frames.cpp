@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/api/control_frames.hpp"
+
+#include "overlay/base/bytes.hpp"
+#include "overlay/base/check.hpp"
+#include "overlay/wire/attributes.hpp"
+#include "overlay/wire/cursor.hpp"
+#include "overlay/wire/packer.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace boato {
+namespace {
+
+constexpr std::uint64_t frame_id_max = std::uint64_t{1} << 62;
+constexpr std::size_t publish_fields = 3, run_fields = 7, events_fields = 2, event_fields = 10;
+
+// Reads the fields of one array.
+class FieldReader {
+ public:
+  FieldReader(Bytes input, std::size_t fields) : in_{input} {
+    std::uint32_t count = 0;
+    ok_ = in_.array(count) && count == fields;
+  }
+  std::uint64_t number() {
+    std::uint64_t value = 0;
+    in_.uint(value);
+    return value;
+  }
+  std::int64_t id() {
+    const std::uint64_t value = number();
+    ok_ = ok_ && value > 0 && value <= frame_id_max;
+    return static_cast<std::int64_t>(value);
+  }
+  std::string_view bin() {
+    Bytes value;
+    in_.bin(value);
+    return text(value);
+  }
+  EventId event_id() {
+    EventId id;
+    const std::string_view publisher = bin();
+    ok_ = ok_ && publisher.size() == id.publisher.raw.size();
+    if (ok_) std::ranges::copy(publisher, id.publisher.raw.begin());
+    id.incarnation = number();
+    id.seq = number();
+    return id;
+  }
+  bool is(FrameKind kind) { return number() == static_cast<std::uint64_t>(kind); }
+  [[nodiscard]] bool ok() const { return ok_ && in_.ok(); }
+  [[nodiscard]] Bytes rest() const { return in_.rest(); }
+
+ private:
+  wire::Cursor in_;
+  bool ok_ = false;
+};
+
+Bytes body_of(std::string_view frame) { return bytes(frame.substr(frame_head_bytes)); }
+
+void pack_event_id(wire::Packer& packer, const EventId& id) {
+  packer.bin(std::as_bytes(std::span{id.publisher.raw}));
+  packer.uint(id.incarnation);
+  packer.uint(id.seq);
+}
+
+void pack_head(wire::Packer& packer, std::size_t fields, FrameKind kind, std::int64_t id) {
+  packer.array(fields);
+  packer.uint(static_cast<std::uint64_t>(kind));
+  packer.uint(static_cast<std::uint64_t>(id));
+}
+
+}  // namespace
+
+std::size_t frame_size(std::string_view input) {
+  if (input.size() < frame_head_bytes) return 0;
+  return frame_head_bytes + get_be<std::uint32_t>(bytes(input).data() + 1);
+}
+
+FrameKind frame_kind(std::string_view frame) {
+  wire::Cursor in{body_of(frame)};
+  std::uint32_t fields = 0;
+  std::uint64_t kind = 0;
+  const bool known =
+      in.array(fields) && in.uint(kind) && kind <= static_cast<std::uint64_t>(FrameKind::events);
+  return known ? static_cast<FrameKind>(kind) : FrameKind::none;
+}
+
+template <class Write>
+void FrameWriter::pack(std::size_t bytes_max, const Write& write) {
+  const std::size_t before = out_.size();
+  out_.resize(before + bytes_max);
+  wire::Packer packer{std::as_writable_bytes(std::span{out_}).subspan(before)};
+  write(packer);
+  BOATO_CHECK(!packer.overflow());
+  out_.resize(before + packer.used());
+}
+
+void FrameWriter::begin() {
+  end();
+  begin_ = out_.size();
+  out_.append(frame_head_bytes, frame_marker);
+}
+
+void FrameWriter::end() {
+  if (!begin_) return;
+  put_be(reinterpret_cast<std::byte*>(&out_[*begin_ + 1]),
+         static_cast<std::uint32_t>(size() - frame_head_bytes));
+  begin_.reset();
+}
+
+void FrameWriter::begin_publish(std::int64_t id, std::string_view request) {
+  begin();
+  pack(16 + request.size(), [&](wire::Packer& packer) {
+    pack_head(packer, publish_fields, FrameKind::publish, id);
+    packer.bin(bytes(request));
+  });
+}
+
+void FrameWriter::add_payload(std::string_view payload) {
+  pack(5 + payload.size(), [&](wire::Packer& packer) { packer.bin(bytes(payload)); });
+}
+
+void FrameWriter::begin_events(std::int64_t subscription) {
+  begin();
+  pack(16, [&](wire::Packer& packer) { pack_head(packer, events_fields, FrameKind::events, subscription); });
+}
+
+void FrameWriter::add_event(const Event& event) {
+  std::array<std::byte, wire::attribute_bytes_max> room;
+  const auto encoded =
+      event.attributes().empty() ? std::size_t{0} : wire::encode_attributes(event.attributes(), room);
+  BOATO_CHECK(encoded.has_value());  // they were decoded from the same form
+  const std::array<Bytes, 4> parts{bytes(event.key()), bytes(event.content_type()),
+                                   Bytes{room}.first(*encoded), event.payload()};
+  std::size_t size = 100 + event.topic().size();
+  for (const Bytes part : parts) size += part.size();
+  pack(size, [&](wire::Packer& packer) {
+    packer.array(event_fields);
+    packer.bin(bytes(event.topic()));
+    pack_event_id(packer, event.id());
+    packer.uint(event.number());
+    packer.uint(static_cast<std::uint64_t>(event.time().time_since_epoch().count()));
+    for (const Bytes part : parts) packer.bin(part);
+  });
+}
+
+void FrameWriter::write_run(FrameKind kind, const AnswerRun& run) {
+  begin();
+  pack(80, [&](wire::Packer& packer) {
+    pack_head(packer, run_fields, kind, run.id);
+    packer.uint(run.count);
+    pack_event_id(packer, run.first);
+    packer.uint(static_cast<std::uint64_t>(run.level));
+  });
+  end();
+}
+
+std::optional<PublishFrame> read_publish_frame(std::string_view frame) {
+  FieldReader in{body_of(frame), publish_fields};
+  if (!in.is(FrameKind::publish)) return std::nullopt;
+  PublishFrame result{in.id(), in.bin()};
+  while (in.ok() && !in.rest().empty()) result.payloads.push_back(in.bin());
+  return in.ok() && !result.payloads.empty() ? std::optional{std::move(result)} : std::nullopt;
+}
+
+std::optional<AnswerRun> read_run_frame(std::string_view frame) {
+  FieldReader in{body_of(frame), run_fields};
+  in.number();
+  const AnswerRun run{in.id(), in.number(), in.event_id(), static_cast<ReceiptLevel>(in.number())};
+  return in.ok() ? std::optional{run} : std::nullopt;
+}
+
+std::optional<EventsFrame> read_events_frame(std::string_view frame) {
+  FieldReader in{body_of(frame), events_fields};
+  if (!in.is(FrameKind::events)) return std::nullopt;
+  EventsFrame result{in.id()};
+  while (in.ok() && !in.rest().empty()) {
+    in = FieldReader{in.rest(), event_fields};
+    result.events.push_back(
+        {in.bin(), in.event_id(), in.number(), in.number(), in.bin(), in.bin(), in.bin(), in.bin()});
+  }
+  return in.ok() ? std::optional{std::move(result)} : std::nullopt;
+}
+
+}  // namespace boato
