@@ -23,11 +23,12 @@ IMB_MGR* load_wide_aes() {
   if (!__builtin_cpu_supports("avx512f") || !__builtin_cpu_supports("vpclmulqdq")) return nullptr;
   void* library = ::dlopen("libIPSec_MB.so.1", RTLD_NOW | RTLD_LOCAL);
   if (!library) return nullptr;
-  auto* version = symbol_in<decltype(imb_get_version)>(library, "imb_get_version");
+  auto* loaded_version = symbol_in<decltype(imb_get_version)>(library, "imb_get_version");
   auto* allocate = symbol_in<decltype(alloc_mb_mgr)>(library, "alloc_mb_mgr");
   auto* initialise = symbol_in<decltype(init_mb_mgr_auto)>(library, "init_mb_mgr_auto");
   // The layout of its table of functions differs between minor versions.
-  if (!version || !allocate || !initialise || version() >> 8 != IMB_VERSION_NUM >> 8) return nullptr;
+  if (!loaded_version || !allocate || !initialise || loaded_version() >> 8 != IMB_VERSION_NUM >> 8)
+    return nullptr;
   IMB_MGR* manager = allocate(0);
   if (manager) initialise(manager, nullptr);
   return manager && manager->imb_errno == 0 ? manager : nullptr;

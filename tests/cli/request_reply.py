@@ -42,7 +42,7 @@ class RequestReply(lab.LabTest):
         self.reply(B, "calc/square", "sh", "-c", f"until [ -e {gate} ]; do sleep 0.1; done; awk '{{print $1*$1}}'",
                    options=("--jobs", "4"))
         requests = [self.start_req(A, "calc/square", str(n)) for n in range(1000 if FULL else 80)]
-        lab.until(lambda: len(os.listdir(f"/proc/{self.a.pid}/task")) > len(requests), "the node holds all requests")
+        lab.until(lambda: len(os.listdir(f"/proc/{self.a.pid}/fd")) > 4 * len(requests), "four descriptors per client")
         gate.touch()
         for n, request in enumerate(requests):
             self.assertEqual((request.wait(), request.out()), (0, f"{n * n}\n"), request.err())
