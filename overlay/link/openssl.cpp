@@ -62,10 +62,36 @@ void start(EVP_CIPHER_CTX* ctx, const Key32& key, const std::array<unsigned char
     BOATO_CHECK(EVP_CipherUpdate(ctx, nullptr, &written, in(ad.data()), static_cast<int>(ad.size())) == 1);
 }
 
+void sodium_seal(Aead aead, const Key32& key, std::uint64_t counter, Bytes ad, Bytes plain,
+                 std::byte* cipher) {
+  if (aead == Aead::chacha) return sodium_crypto().seal(key, counter, ad, plain, cipher);
+  crypto_aead_aes256gcm_encrypt(out(cipher), nullptr, in(plain.data()), plain.size(), in(ad.data()),
+                                ad.size(), nullptr, nonce_of(aead, counter).data(), key.data());
+}
+
+bool sodium_open(Aead aead, const Key32& key, std::uint64_t counter, Bytes ad, Bytes cipher,
+                 std::byte* plain) {
+  if (aead == Aead::chacha) return sodium_crypto().open(key, counter, ad, cipher, plain);
+  return crypto_aead_aes256gcm_decrypt(out(plain), nullptr, nullptr, in(cipher.data()), cipher.size(),
+                                       in(ad.data()), ad.size(), nonce_of(aead, counter).data(),
+                                       key.data()) == 0;
+}
+
+bool openssl_works(Aead aead);
+
+// libsodium is as fast on small records, and an idle peer then does not pay the 2 MiB of libcrypto's set-up.
+template <Aead Which>
+bool openssl_takes(std::size_t bytes) {
+  if (bytes < 2048) return false;
+  static const bool works = openssl_works(Which);
+  return works;
+}
+
 template <Aead Which>
 void seal(const Key32& key, std::uint64_t counter, Bytes ad, Bytes plain, std::byte* cipher) {
   const auto nonce = nonce_of(Which, counter);
   if (Which == Aead::aes && wide_aes_takes(plain.size())) return wide_aes_seal(key, nonce, ad, plain, cipher);
+  if (!openssl_takes<Which>(plain.size())) return sodium_seal(Which, key, counter, ad, plain, cipher);
   EVP_CIPHER_CTX* ctx = context<Which>(1);
   start(ctx, key, nonce, ad);
   int written = 0;
@@ -83,6 +109,7 @@ bool open(const Key32& key, std::uint64_t counter, Bytes ad, Bytes cipher, std::
   const std::size_t size = cipher.size() - seal_tag_bytes;
   const auto nonce = nonce_of(Which, counter);
   if (Which == Aead::aes && wide_aes_takes(size)) return wide_aes_open(key, nonce, ad, cipher, plain);
+  if (!openssl_takes<Which>(size)) return sodium_open(Which, key, counter, ad, cipher, plain);
   std::array<unsigned char, seal_tag_bytes> tag{};
   std::memcpy(tag.data(), cipher.data() + size, tag.size());
   EVP_CIPHER_CTX* ctx = context<Which>(0);
@@ -98,15 +125,12 @@ bool open(const Key32& key, std::uint64_t counter, Bytes ad, Bytes cipher, std::
 
 // Whether libcrypto seals as libsodium does. A FIPS configuration, for example, has no ChaCha20-Poly1305.
 bool openssl_works(Aead aead) {
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);  // a static Peer still sends while the process exits
   const Key32 key{1};
   const std::array<unsigned char, 12> nonce{};
   const std::array<std::byte, 300> plain{};
   std::array<std::byte, plain.size() + seal_tag_bytes> expected{}, sealed{};
-  if (aead == Aead::chacha)
-    sodium_crypto().seal(key, 0, {}, plain, expected.data());
-  else
-    crypto_aead_aes256gcm_encrypt(out(expected.data()), nullptr, in(plain.data()), plain.size(), nullptr, 0,
-                                  nullptr, nonce.data(), key.data());
+  sodium_seal(aead, key, 0, {}, plain, expected.data());
   const Context ctx{EVP_CIPHER_CTX_new()};
   unsigned char* const tag = out(sealed.data()) + plain.size();
   int written = 0;
@@ -122,13 +146,12 @@ bool openssl_works(Aead aead) {
 
 Crypto make() {
   Crypto table = sodium_crypto();
-  if (crypto_aead_aes256gcm_is_available() != 0 && openssl_works(Aead::aes)) {
+  if (crypto_aead_aes256gcm_is_available() != 0) {
     static Crypto aes = table;
     aes.seal = seal<Aead::aes>;
     aes.open = open<Aead::aes>;
     table.aes = &aes;
   }
-  if (!openssl_works(Aead::chacha)) return table;
   table.seal = seal<Aead::chacha>;
   table.open = open<Aead::chacha>;
   return table;

@@ -32,7 +32,7 @@ TEST(AesGcm, SealsAsLibsodiumDoesAndRefusesForgeries) {
   const std::array<unsigned char, 12> nonce{0, 0, 0, 0, 1, 2, 3, 4, 5, 6, 7, 8};
   constexpr std::uint64_t counter = 0x0102030405060708;
   const auto raw = [](lab::Buffer& buffer) { return reinterpret_cast<unsigned char*>(buffer.data()); };
-  for (const std::size_t size : {1U, 16U, 17U, 1000U, 8191U, 8192U, 8193U, 16368U}) {
+  for (const std::size_t size : {1U, 16U, 17U, 1000U, 2048U, 8191U, 8192U, 8193U, 16368U}) {
     lab::Buffer plain = lab::pattern(size), ad = lab::pattern(size % 3 + 1), expected(size + 16),
                 opened(size);
     crypto_aead_aes256gcm_encrypt(raw(expected), nullptr, raw(plain), size, raw(ad), ad.size(), nullptr,
