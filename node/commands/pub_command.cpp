@@ -33,7 +33,7 @@ class Publisher {
       framed_ = to_line(fields());
   }
 
-  void publish(std::string_view payload, ClientTime now);
+  void publish(std::string_view payload);
   void refuse(const Error& error, Json item = {});
   void on_answer(const Reply& answer);
   void on_time(ClientTime now);  // gives up what waited too long
@@ -69,9 +69,9 @@ class Publisher {
   bool stopped_ = false;
 };
 
-void Publisher::publish(std::string_view payload, ClientTime now) {
+void Publisher::publish(std::string_view payload) {
   const std::int64_t id = client_.next_id();
-  window_.add(id, now);
+  window_.add(id, std::chrono::steady_clock::now());
   if (framed_.empty() || payload.size() > part_bytes) return send(id, payload);
   client_.send_in_frame(id, framed_, payload);
 }
@@ -264,7 +264,7 @@ Exit publish_all(const PubArguments& pub, Client& client, Signals& signals, Repo
     while (publisher.has_room() && now >= next && !source.ended() && !hungry) {
       if (auto payload = source.next()) {
         if (*payload)
-          publisher.publish(**payload, now);
+          publisher.publish(**payload);
         else
           publisher.refuse(payload->error());
         if (pub.rate > 0)

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/api/control_frames.hpp"
 
+#include "node/host/delivery/shared_batch.hpp"
 #include "overlay/base/bytes.hpp"
 #include "overlay/base/check.hpp"
-#include "overlay/wire/attributes.hpp"
 #include "overlay/wire/cursor.hpp"
 #include "overlay/wire/packer.hpp"
 
@@ -127,12 +127,12 @@ void FrameWriter::begin_events(std::int64_t subscription) {
 }
 
 void FrameWriter::add_event(const Event& event) {
-  std::array<std::byte, wire::attribute_bytes_max> room;
-  const auto encoded =
-      event.attributes().empty() ? std::size_t{0} : wire::encode_attributes(event.attributes(), room);
-  BOATO_CHECK(encoded.has_value());  // they were decoded from the same form
-  const std::array<Bytes, 4> parts{bytes(event.key()), bytes(event.content_type()),
-                                   Bytes{room}.first(*encoded), event.payload()};
+  // The attributes travel as their publisher encoded them.
+  const Bytes attributes = event.attributes().empty()
+                               ? Bytes{}
+                               : EventAccess::batch(event)->view(EventAccess::index(event)).attributes;
+  const std::array<Bytes, 4> parts{bytes(event.key()), bytes(event.content_type()), attributes,
+                                   event.payload()};
   std::size_t size = 100 + event.topic().size();
   for (const Bytes part : parts) size += part.size();
   pack(size, [&](wire::Packer& packer) {
