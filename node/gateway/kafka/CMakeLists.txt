@@ -1,0 +1,25 @@
+# SPDX-License-Identifier: Apache-2.0
+pkg_check_modules(kafka_codecs REQUIRED IMPORTED_TARGET GLOBAL zlib liblz4 libzstd snappy libisal)
+
+boato_gateway(kafka
+  SOURCES
+    appender.cpp
+    brokers.cpp
+    catalog.cpp
+    compression.cpp
+    consumer_group.cpp
+    fetch.cpp
+    group_api.cpp
+    group_store.cpp
+    log_api.cpp
+    log_reads.cpp
+    log_tail.cpp
+    mapping.cpp
+    partition.cpp
+    records.cpp
+    requests.cpp
+    sequences.cpp
+    service.cpp
+    session.cpp
+    topic_api.cpp
+  LINK PkgConfig::kafka_codecs)

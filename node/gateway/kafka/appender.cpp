@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/gateway/kafka/appender.hpp"
+
+#include "node/gateway/kafka/log_reads.hpp"
+
+namespace boato::gateway::kafka {
+namespace {
+
+constexpr auto receipt_within = std::chrono::seconds{10};
+constexpr std::size_t producers_max = 4096;
+
+Code write_error_code(Errc error, bool published) {
+  switch (error) {
+    case Errc::no_quorum:
+      return published ? Code::not_enough_replicas_after_append : Code::not_enough_replicas;
+    case Errc::timeout:
+    case Errc::would_block: return Code::request_timed_out;
+    case Errc::no_such: return Code::unknown_topic_or_partition;
+    case Errc::bad_name: return Code::invalid_topic;
+    case Errc::too_large: return Code::message_too_large;
+    case Errc::not_allowed: return Code::topic_authorization_failed;
+    case Errc::disk_full: return Code::storage_error;
+    default: return Code::not_leader_or_follower;
+  }
+}
+
+}  // namespace
+
+std::vector<Appended> Appender::append(PartitionLog& log, const std::vector<Append>& batches) {
+  std::vector<Appended> results(batches.size());
+  failure_ = {};
+  auto topic = log.open();
+  if (!topic) fail(topic.error(), false);
+  for (std::size_t i = 0; i < batches.size(); ++i) {
+    Appended& result = results[i];
+    result.refusal = batch_.open(batches[i].batch, limits_.request_max);
+    if (result.refusal.code != Code::none) continue;
+    result.count = batch_.stamp().count;
+    if (batch_.stamp().id >= 0)
+      producers_.try_emplace(batch_.stamp().id, Producer{Sequences{batch_.stamp()}});
+    if (failure_.code == Code::none) append_one(*topic, batches[i], result);
+  }
+  await_receipts();
+  for (Appended& result : results)
+    if (result.refusal.code == Code::none && result.stored < result.count) result.refusal = failure_;
+  if (producers_.size() > producers_max) producers_.clear();
+  batch_.release();
+  return results;
+}
+
+void Appender::append_one(Topic& topic, const Append& append, Appended& result) {
+  if (batch_.largest() + envelope_bytes_max > limits_.payload_max) {
+    result.refusal = {Code::message_too_large, "a record is larger than limits.payload_max"};
+    return;
+  }
+  if (batch_.stamp().id >= 0) check_sequence(topic, append.origin, result);
+  if (result.refusal.code == Code::none && failure_.code == Code::none) publish_records(topic, result);
+}
+
+void Appender::check_sequence(const Topic& topic, const Origin& origin, Appended& result) {
+  const ProducerStamp& stamp = batch_.stamp();
+  Producer& producer = producers_.at(stamp.id);
+  if (producer.checked == origin && producer.sequences.expects(stamp)) return;
+  await_receipts();
+  if (failure_.code != Code::none) return;
+  if (in_doubt_) {
+    const auto receipt = in_doubt_->wait(receipt_within);
+    if (!receipt && (receipt.error().code == Errc::timeout || receipt.error().code == Errc::no_quorum))
+      return fail(receipt.error(), false);
+    in_doubt_.reset();
+  }
+  auto found = find_sequences(topic, stamp);
+  if (!found) return fail(found.error(), false);
+  if (*found && ((*found)->reaches(stamp) || !producer.sequences.reaches(stamp)))
+    producer.sequences = std::move(**found);
+  producer.checked = origin;
+  const Sequences::Verdict verdict = producer.sequences.judge(stamp);
+  result.refusal.code = verdict.code;
+  result.offset = verdict.offset;
+  result.stored = verdict.written;
+}
+
+void Appender::publish_records(Topic& topic, Appended& result) {
+  ProducerStamp stamp = batch_.stamp();
+  if (stamp.id >= 0) stamp.sequence = sequence_after(stamp.sequence, result.stored);
+  for (std::int32_t i = 0; i < result.count; ++i) {
+    const Record record = batch_.next();
+    if (i < result.stored || chunk_.add(record)) continue;
+    if (!publish_chunk(topic, stamp, result)) return;
+    chunk_.add(record);
+  }
+  if (!chunk_.events().empty()) publish_chunk(topic, stamp, result);
+}
+
+bool Appender::publish_chunk(Topic& topic, ProducerStamp& stamp, Appended& result) {
+  stamp.count = static_cast<std::int32_t>(chunk_.events().size());
+  if (stamp.id >= 0) chunk_.stamp(stamp);
+  auto publication = topic.publish_all(chunk_.events(), {.receipt = ReceiptLevel::ordered});
+  chunk_.clear();
+  if (!publication) {
+    fail(publication.error(), false);
+    return false;
+  }
+  unconfirmed_.push_back({std::move(*publication), stamp, &result});
+  if (stamp.id >= 0) producers_.at(stamp.id).sequences.published(stamp);
+  stamp.sequence = sequence_after(stamp.sequence, stamp.count);
+  return true;
+}
+
+void Appender::await_receipts() {
+  bool failed = false;
+  for (const auto& [publication, stamp, result] : unconfirmed_) {
+    Producer* producer = stamp.id >= 0 ? &producers_.at(stamp.id) : nullptr;
+    if (!failed) {
+      const auto receipt = publication.wait(receipt_within);
+      if (receipt) {
+        const std::int64_t offset = static_cast<std::int64_t>(receipt->number) - stamp.count;
+        if (producer) producer->sequences.note(stamp, offset);
+        // A client counts on from the first offset, so it gets none if another publisher came between.
+        if (result->stored == 0) result->offset = offset;
+        if (result->offset + result->stored != offset) result->offset = -1;
+        result->stored += stamp.count;
+        continue;
+      }
+      fail(receipt.error(), true);
+      failed = true;
+    }
+    in_doubt_ = publication;
+    if (!producer) continue;
+    producer->sequences.withdraw(stamp);
+    producer->checked.reset();
+  }
+  unconfirmed_.clear();
+}
+
+void Appender::fail(const Error& error, bool published) {
+  failure_ = {write_error_code(error.code, published), error.detail};
+}
+
+}  // namespace boato::gateway::kafka

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+// Publishes the batches of one partition in order, and waits for their receipts. One worker thread at a time
+// uses it.
+#pragma once
+
+#include "node/gateway/kafka/catalog.hpp"
+#include "node/gateway/kafka/mapping.hpp"
+#include "node/gateway/kafka/sequences.hpp"
+
+namespace boato::gateway::kafka {
+
+struct BatchLimits {
+  std::size_t payload_max = 0;
+  std::size_t request_max = 0;  // also of a decompressed batch
+};
+
+// While it stays the same, a producer has not written through another node.
+struct Origin {
+  std::uint64_t connection = 0, roster = 0;
+  bool operator==(const Origin&) const = default;
+};
+
+struct Append {
+  std::string_view batch;
+  Origin origin;
+};
+
+struct Appended {
+  Refusal refusal{};
+  std::int64_t offset = -1;  // of the first record; -1 if the records are not adjacent
+  std::int32_t stored = 0;   // records that are in the log
+  std::int32_t count = 0;    // records in the batch, if it is well-formed
+};
+
+class Appender {
+ public:
+  explicit Appender(const BatchLimits& limits) : limits_{limits}, chunk_{limits.payload_max} {}
+
+  [[nodiscard]] std::vector<Appended> append(PartitionLog& log, const std::vector<Append>& batches);
+
+ private:
+  struct Producer {
+    Sequences sequences;
+    std::optional<Origin> checked{};  // empty: the log must be searched before the next batch
+  };
+  struct Unconfirmed {
+    Publication publication;
+    ProducerStamp stamp;
+    Appended* result;
+  };
+
+  void append_one(Topic& topic, const Append& append, Appended& result);
+  void check_sequence(const Topic& topic, const Origin& origin, Appended& result);
+  void publish_records(Topic& topic, Appended& result);
+  bool publish_chunk(Topic& topic, ProducerStamp& stamp, Appended& result);
+  void await_receipts();
+  void fail(const Error& error, bool published);
+
+  BatchLimits limits_;
+  BatchReader batch_;
+  EventChunk chunk_;
+  std::map<std::int64_t, Producer> producers_;
+  std::vector<Unconfirmed> unconfirmed_;
+  std::optional<Publication> in_doubt_;  // the last one without a receipt; the peer still tries to commit it
+  Refusal failure_;  // it also refuses the later batches of the call, so that none overtakes the failed one
+};
+
+}  // namespace boato::gateway::kafka

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+// The live Kafka gateways, and which of them leads a partition or coordinates a group.
+#pragma once
+
+#include <boato/topic.hpp>
+
+namespace boato::gateway::kafka {
+
+struct Broker {
+  std::int32_t id = -1;
+  std::string host{};  // empty: it has no listener of the kind that the client uses
+  std::int32_t port = -1;
+};
+
+class Brokers {
+ public:
+  // `tls` selects the listeners. `own_address` stands in until the roster has this peer's attributes.
+  Brokers(const std::vector<Member>& gateways, const PeerId& self, bool tls, std::string_view own_address);
+
+  // Those that the client can connect to.
+  [[nodiscard]] std::vector<Broker> listed() const;
+  [[nodiscard]] std::int32_t own_id() const { return brokers_.front().id; }
+  // One of listed().
+  [[nodiscard]] std::int32_t leader(std::string_view topic, std::int32_t index) const;
+  // It does not depend on the kind of listener.
+  [[nodiscard]] const Broker& coordinator(std::string_view group) const;
+
+ private:
+  [[nodiscard]] const Broker& choose(std::string_view name, bool listed_only) const;
+
+  std::vector<Broker> brokers_;  // this one comes first
+};
+
+}  // namespace boato::gateway::kafka

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/gateway/kafka/consumer_group.hpp"
+
+#include <utility>
+
+namespace boato::gateway::kafka {
+namespace {
+
+constexpr std::size_t group_members_max = 4096, member_protocols_max = 32;
+constexpr std::int32_t session_ms_min = 1000, session_ms_max = 30 * 60 * 1000;
+
+}  // namespace
+
+const std::string* ConsumerGroup::GroupMember::metadata(std::string_view protocol) const {
+  for (const auto& [name, data] : protocols)
+    if (name == protocol) return &data;
+  return nullptr;
+}
+
+void ConsumerGroup::join(const JoinGroupRequest& request, std::string new_id, Time now, OnJoined done) {
+  const Sender& sender = request.sender;
+  const bool known = !sender.member.empty();
+  if (request.session_ms < session_ms_min || request.session_ms > session_ms_max)
+    return done({Code::invalid_session_timeout});
+  if (const Code code = known ? identify(sender) : Code::none; code != Code::none) return done({code});
+  if (!is_compatible(request)) return done({Code::inconsistent_group_protocol});
+  if (const auto former = find_instance(sender.instance); !known && former != members_.end())
+    remove(former, Code::fenced_instance_id);
+  if (!known && members_.size() >= group_members_max) return done({Code::group_max_size_reached});
+
+  GroupMember& member = members_[known ? std::string{sender.member} : std::move(new_id)];
+  if (member.on_joined) member.on_joined({Code::rebalance_in_progress});
+  member.on_joined = std::move(done);
+  member.instance = sender.instance;
+  member.session = std::chrono::milliseconds{request.session_ms};
+  member.rebalance = std::chrono::milliseconds{std::max(request.rebalance_ms, 0)};
+  member.protocols.clear();
+  for (const NamedBlob& protocol : request.protocols)
+    member.protocols.emplace_back(protocol.name, protocol.data);
+  protocol_type_ = request.protocol_type;
+  rebalance(now);
+}
+
+// All members must share a protocol.
+bool ConsumerGroup::is_compatible(const JoinGroupRequest& request) const {
+  if (request.protocol_type.empty() || request.protocols.size() > member_protocols_max) return false;
+  return std::ranges::any_of(request.protocols, [&](const NamedBlob& protocol) {
+    return std::ranges::all_of(members_, [&](const auto& entry) {
+      return entry.first == request.sender.member ||
+             (request.protocol_type == protocol_type_ && entry.second.metadata(protocol.name));
+    });
+  });
+}
+
+void ConsumerGroup::rebalance(Time now) {
+  if (state_ == State::joining || state_ == State::storing) return;
+  state_ = State::joining;
+  phase_began_ = now;
+  for (auto& [id, member] : members_) {
+    if (!member.on_synced) continue;
+    member.heard = now;
+    std::exchange(member.on_synced, nullptr)(Code::rebalance_in_progress, {});
+  }
+}
+
+bool ConsumerGroup::take_generation_request() {
+  if (state_ != State::joining || members_.empty() ||
+      !std::ranges::all_of(members_, [](const auto& entry) { return entry.second.on_joined != nullptr; }))
+    return false;
+  state_ = State::storing;
+  return true;
+}
+
+// Each member votes for its first protocol that all members have.
+std::string ConsumerGroup::choose_protocol() const {
+  std::map<std::string_view, std::size_t> support, votes;
+  for (const auto& [name, data] : members_.begin()->second.protocols)
+    support[name] = static_cast<std::size_t>(
+        std::ranges::count_if(members_, [wanted = std::string_view{name}](const auto& entry) {
+          return entry.second.metadata(wanted) != nullptr;
+        }));
+  std::string_view best;
+  std::size_t most = 0;
+  for (const auto& [id, member] : members_) {
+    for (const auto& [name, data] : member.protocols) {
+      if (support[name] < members_.size()) continue;
+      if (++votes[name] > most) {
+        most = votes[name];
+        best = name;
+      }
+      break;
+    }
+  }
+  return std::string{best};
+}
+
+void ConsumerGroup::begin_generation(std::int32_t generation, Time now) {
+  generation_ = generation;
+  state_ = members_.empty() ? State::stable : State::syncing;
+  phase_began_ = now;
+  if (members_.empty()) return;
+  if (!members_.contains(leader_)) leader_ = members_.begin()->first;
+  const std::string protocol = choose_protocol();
+  for (auto& [id, member] : members_) {
+    Joined joined{Code::none, generation_, protocol, leader_, id};
+    if (id == leader_)
+      for (const auto& [other_id, other] : members_)
+        joined.members.push_back({other_id, other.instance, *other.metadata(protocol)});
+    member.heard = now;
+    member.assignment.clear();
+    std::exchange(member.on_joined, nullptr)(joined);
+  }
+}
+
+void ConsumerGroup::sync(const SyncGroupRequest& request, Time now, OnSynced done) {
+  if (const Code code = heartbeat(request.sender, now); code != Code::none) return done(code, {});
+  GroupMember& sender = members_.find(request.sender.member)->second;
+  if (state_ == State::stable) return done(Code::none, sender.assignment);
+  if (sender.on_synced) sender.on_synced(Code::rebalance_in_progress, {});
+  sender.on_synced = std::move(done);
+  if (request.sender.member != leader_) return;
+  for (const NamedBlob& assignment : request.assignments)
+    if (const auto at = members_.find(assignment.name); at != members_.end())
+      at->second.assignment = assignment.data;
+  state_ = State::stable;
+  for (auto& [id, member] : members_) {
+    if (!member.on_synced) continue;
+    member.heard = now;
+    std::exchange(member.on_synced, nullptr)(Code::none, member.assignment);
+  }
+}
+
+ConsumerGroup::Members::iterator ConsumerGroup::find_instance(std::string_view instance) {
+  if (instance.empty()) return members_.end();
+  return std::ranges::find_if(members_, [&](const auto& entry) { return entry.second.instance == instance; });
+}
+
+Code ConsumerGroup::identify(const Sender& sender) {
+  if (const auto holder = find_instance(sender.instance);
+      holder != members_.end() && holder->first != sender.member)
+    return Code::fenced_instance_id;
+  return members_.contains(sender.member) ? Code::none : Code::unknown_member_id;
+}
+
+Code ConsumerGroup::check_generation(const Sender& sender, Time now) {
+  if (const Code code = identify(sender); code != Code::none) return code;
+  if (sender.generation != generation_) return Code::illegal_generation;
+  members_.find(sender.member)->second.heard = now;
+  return Code::none;
+}
+
+Code ConsumerGroup::heartbeat(const Sender& sender, Time now) {
+  if (const Code code = check_generation(sender, now); code != Code::none) return code;
+  return state_ == State::joining || state_ == State::storing ? Code::rebalance_in_progress : Code::none;
+}
+
+// A member commits before it joins again. A client without membership may commit only for an empty group.
+Code ConsumerGroup::may_commit(const Sender& sender, Time now) {
+  if (sender.generation < 0 && members_.empty()) return Code::none;
+  if (const Code code = check_generation(sender, now); code != Code::none) return code;
+  return state_ == State::storing || state_ == State::syncing ? Code::rebalance_in_progress : Code::none;
+}
+
+Code ConsumerGroup::leave(const Sender& sender, Time now) {
+  const bool by_instance = sender.member.empty();
+  if (const Code code = by_instance ? Code::none : identify(sender); code != Code::none) return code;
+  const auto member = by_instance ? find_instance(sender.instance) : members_.find(sender.member);
+  if (member == members_.end()) return Code::unknown_member_id;
+  remove(member, Code::unknown_member_id);
+  rebalance(now);
+  return Code::none;
+}
+
+ConsumerGroup::Members::iterator ConsumerGroup::remove(Members::iterator member, Code code) {
+  if (member->second.on_joined) member->second.on_joined({code});
+  if (member->second.on_synced) member->second.on_synced(code, {});
+  return members_.erase(member);
+}
+
+void ConsumerGroup::expire(Time now) {
+  const std::size_t before = members_.size();
+  for (auto at = members_.begin(); at != members_.end();) {
+    const GroupMember& member = at->second;
+    const bool awaited = state_ == State::joining || (state_ == State::syncing && at->first == leader_);
+    const bool late =
+        now > member.heard + member.session || (awaited && now > phase_began_ + member.rebalance);
+    at = late && !member.on_joined && !member.on_synced ? remove(at, Code::unknown_member_id) : std::next(at);
+  }
+  if (members_.size() < before) rebalance(now);
+}
+
+void ConsumerGroup::dissolve(Code code) {
+  while (!members_.empty()) remove(members_.begin(), code);
+}
+
+std::size_t ConsumerGroup::memory() const {
+  std::size_t size = sizeof *this + protocol_type_.size();
+  for (const auto& [id, member] : members_) {
+    size += sizeof member + id.size() + member.instance.size() + member.assignment.size();
+    for (const auto& [name, data] : member.protocols) size += name.size() + data.size();
+  }
+  return size;
+}
+
+}  // namespace boato::gateway::kafka

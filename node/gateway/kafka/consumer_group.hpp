@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+// The members of one consumer group and its rebalances. It does no I/O.
+#pragma once
+
+#include "node/gateway/kafka/requests.hpp"
+
+#include <chrono>
+#include <functional>
+#include <map>
+
+namespace boato::gateway::kafka {
+
+struct Joined {
+  struct Entry {
+    std::string_view member, instance, metadata;
+  };
+  Code code = Code::none;
+  std::int32_t generation = -1;
+  std::string_view protocol{}, leader{}, member{};
+  std::vector<Entry> members{};  // only the leader gets them
+};
+
+// Its callbacks must not call the group.
+class ConsumerGroup {
+ public:
+  using Time = std::chrono::steady_clock::time_point;
+  using OnJoined = std::function<void(const Joined&)>;
+  using OnSynced = std::function<void(Code, std::string_view assignment)>;
+
+  // A new member gets `new_id`.
+  void join(const JoinGroupRequest& request, std::string new_id, Time now, OnJoined done);
+  void sync(const SyncGroupRequest& request, Time now, OnSynced done);
+  [[nodiscard]] Code heartbeat(const Sender& sender, Time now);
+  [[nodiscard]] Code leave(const Sender& sender, Time now);
+  [[nodiscard]] Code may_commit(const Sender& sender, Time now);
+  // Removes the members whose session or rebalance timeout has passed.
+  void expire(Time now);
+  // Removes all members, and answers those that wait.
+  void dissolve(Code code);
+
+  // True once in a rebalance, when all members have joined. The owner then stores a new generation, and calls
+  // begin_generation(). If that has failed, it dissolves the group first.
+  [[nodiscard]] bool take_generation_request();
+  void begin_generation(std::int32_t generation, Time now);
+
+  [[nodiscard]] bool unused() const { return members_.empty() && state_ != State::storing; }
+  [[nodiscard]] std::size_t memory() const;
+
+ private:
+  enum class State : std::uint8_t { stable, joining, storing, syncing };
+  struct GroupMember {
+    std::string instance, assignment;
+    std::vector<std::pair<std::string, std::string>> protocols;  // names and metadata, by preference
+    std::chrono::milliseconds session{}, rebalance{};
+    Time heard;
+    OnJoined on_joined;
+    OnSynced on_synced;
+
+    [[nodiscard]] const std::string* metadata(std::string_view protocol) const;
+  };
+  using Members = std::map<std::string, GroupMember, std::less<>>;
+
+  [[nodiscard]] Members::iterator find_instance(std::string_view instance);
+  [[nodiscard]] Code identify(const Sender& sender);
+  [[nodiscard]] Code check_generation(const Sender& sender, Time now);
+  [[nodiscard]] bool is_compatible(const JoinGroupRequest& request) const;
+  [[nodiscard]] std::string choose_protocol() const;
+  Members::iterator remove(Members::iterator member, Code code);
+  void rebalance(Time now);
+
+  State state_ = State::stable;
+  std::int32_t generation_ = 0;
+  std::string protocol_type_, leader_;
+  Members members_;
+  Time phase_began_;
+};
+
+}  // namespace boato::gateway::kafka

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/gateway/kafka/log_reads.hpp"
+
+#include "node/gateway/kafka/mapping.hpp"
+
+#include <random>
+
+namespace boato::gateway::kafka {
+namespace {
+
+constexpr std::uint64_t look_back_records = 65536;
+constexpr std::size_t scan_page_bytes = std::size_t{4} << 20;
+constexpr auto scan_within = std::chrono::seconds{20}, clock_skew_max = std::chrono::seconds{60};
+constexpr int producer_random_bits = 31;
+
+// Calls `visit` for the events with the numbers `first` to `last`, until it returns false.
+template <class F>
+Result<void> scan_log(const Topic& topic, std::uint64_t first, std::uint64_t last, const F& visit) {
+  const auto deadline = std::chrono::steady_clock::now() + scan_within;
+  while (first <= last) {
+    if (std::chrono::steady_clock::now() > deadline)
+      return Error{Errc::timeout, "the log is too long to search"};
+    const auto page = topic.read(first, scan_page_bytes);
+    if (!page) return page.error();
+    if (!std::ranges::all_of(page->events, visit) || page->end) break;
+    first = page->next;
+  }
+  return {};
+}
+
+std::uint64_t number_before(std::uint64_t number, std::uint64_t distance, std::uint64_t lowest) {
+  return std::max(number - std::min(number, distance), lowest);
+}
+
+}  // namespace
+
+Code read_error_code(const Error& error) {
+  switch (error.code) {
+    case Errc::no_such:
+    case Errc::bad_name: return Code::unknown_topic_or_partition;
+    case Errc::not_allowed: return Code::topic_authorization_failed;
+    default: return Code::not_leader_or_follower;
+  }
+}
+
+Fetched read_history(PartitionLog& log, std::int64_t offset, std::size_t bytes_max) {
+  if (offset < 0) return {Code::offset_out_of_range};
+  const auto topic = log.open();
+  if (!topic) return {read_error_code(topic.error())};
+  const std::uint64_t number = static_cast<std::uint64_t>(offset) + 1;
+  auto page = topic->read(number, bytes_max);
+  if (!page) return {Code::not_leader_or_follower};
+  if (page->events.empty() || page->events.front().number() != number) {
+    const auto bounds = topic->bounds();
+    if (!bounds) return {Code::not_leader_or_follower};
+    if (number < bounds->first || number > bounds->last + 1) return {Code::offset_out_of_range};
+  }
+  return {Code::none, std::move(page->events), !page->end};
+}
+
+// The replicas index the time of the commit, which is usually a little later than a record's timestamp. The
+// search therefore starts shortly before the first commit at that time.
+TimedOffset find_offset(PartitionLog& log, std::int64_t time) {
+  constexpr std::int64_t latest = -1, earliest = -2, time_max = INT64_MAX / 2000;
+  if (time < earliest) return {Code::unsupported_version};
+  const auto topic = log.open();
+  if (!topic) return {read_error_code(topic.error())};
+  std::optional<WallTime> committed;
+  if (time >= 0) committed = WallTime{std::chrono::milliseconds{std::min(time, time_max)}};
+  const auto bounds = topic->bounds(committed);
+  if (!bounds) return {Code::not_leader_or_follower};
+  if (time < 0)
+    return {Code::none, static_cast<std::int64_t>(time == latest ? bounds->last : bounds->first - 1)};
+  TimedOffset found;
+  const std::uint64_t first = number_before(bounds->at_time, look_back_records, bounds->first);
+  const auto scanned = scan_log(*topic, first, bounds->last, [&](const Event& event) {
+    if (time_of(event) >= time) found = {Code::none, offset_of(event), time_of(event)};
+    return found.offset < 0;
+  });
+  return scanned ? found : TimedOffset{Code::not_leader_or_follower};
+}
+
+std::int64_t new_producer_id() {
+  const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+  return (now.time_since_epoch().count() & UINT32_MAX) << producer_random_bits |
+         (std::random_device{}() & INT32_MAX);
+}
+
+Result<std::optional<Sequences>> find_sequences(const Topic& topic, const ProducerStamp& batch) {
+  const std::chrono::seconds created{batch.id >> producer_random_bits};
+  const auto bounds = topic.bounds(WallTime{std::max(created, clock_skew_max) - clock_skew_max});
+  if (!bounds) return bounds.error();
+  std::optional<Sequences> found;
+  for (std::uint64_t records = look_back_records / 64; records <= look_back_records; records *= 8) {
+    found.reset();
+    const std::uint64_t first = number_before(bounds->last + 1, records, bounds->at_time);
+    const auto scanned = scan_log(topic, first, bounds->last, [&](const Event& event) {
+      if (const auto stamp = stamp_of(event); stamp && stamp->id == batch.id)
+        (found ? *found : found.emplace(*stamp)).note(*stamp, offset_of(event));
+      return true;
+    });
+    if (!scanned) return scanned.error();
+    if (first == bounds->at_time || (found && found->reaches(batch))) break;
+  }
+  return found;
+}
+
+}  // namespace boato::gateway::kafka

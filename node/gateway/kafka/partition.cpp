@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/gateway/kafka/partition.hpp"
+
+namespace boato::gateway::kafka {
+namespace {
+
+constexpr int appender_sweeps = 150, tail_sweeps = 10;
+
+}  // namespace
+
+void Partition::append(const Append& append, std::function<void(const Appended&)> done) {
+  queued_.push_back(append);
+  queued_answers_.push_back(std::move(done));
+  if (!std::exchange(publishing_, true)) loop_.defer([self = shared_from_this()] { self->publish_queued(); });
+}
+
+void Partition::publish_queued() {
+  publishing_ = !queued_.empty();
+  if (!publishing_) return;
+  loop_.work([log = log_, appender = appender_,
+              batches = std::exchange(queued_, {})] { return appender->append(*log, batches); },
+             [self = shared_from_this(),
+              answers = std::exchange(queued_answers_, {})](const std::vector<Appended>& results) {
+               const bool exists = results.back().refusal.code != Code::unknown_topic_or_partition;
+               self->appends_wanted_ = exists ? appender_sweeps : 0;
+               for (std::size_t i = 0; i < results.size(); ++i) {
+                 if (results[i].offset >= 0) self->acknowledged_end_ = results[i].offset + results[i].stored;
+                 answers[i](results[i]);
+               }
+               self->publish_queued();
+             });
+}
+
+void Partition::follow(std::function<void(Code)> done) {
+  if (tail_ && tail_->broken()) unfollow();
+  tail_wanted_ = tail_sweeps;
+  if (tail_) return done(Code::none);
+  followers_.push_back(std::move(done));
+  if (followers_.size() > 1) return;
+  acknowledged_end_ = 0;  // it may be that of a removed topic
+  const auto wake = loop_.here([weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->wake_watchers();
+  });
+  loop_.work(
+      [log = log_, budget = budget_, wake]() -> Result<Following> {
+        const auto topic = log->open();
+        if (!topic) return topic.error();
+        const auto bounds = topic->bounds();
+        if (!bounds) return Errc::timeout;
+        const auto tail = std::make_shared<LogTail>(static_cast<std::int64_t>(bounds->last), budget);
+        auto subscription = log->peer().subscribe(topic->name(), {.from = Start::number(bounds->last + 1)},
+                                                  [tail, wake](const Item& item) {
+                                                    if (tail->add(item)) wake();
+                                                  });
+        if (!subscription) return subscription.error();
+        return Following{tail, std::make_shared<Subscription>(std::move(*subscription))};
+      },
+      [self = shared_from_this()](const Result<Following>& following) { self->on_followed(following); });
+}
+
+void Partition::on_followed(const Result<Following>& following) {
+  if (following) {
+    tail_ = following->tail;
+    subscription_ = following->subscription;
+    tail_->woken();
+  } else {
+    tail_wanted_ = 0;
+  }
+  for (const auto& done : std::exchange(followers_, {}))
+    done(following ? Code::none : read_error_code(following.error()));
+}
+
+void Partition::watch(const std::shared_ptr<Loop::Task>& task) {
+  if (watchers_.size() == watchers_.capacity())
+    std::erase_if(watchers_, [](const auto& watcher) { return watcher.expired(); });
+  watchers_.push_back(task);
+}
+
+void Partition::wake_watchers() {
+  if (!tail_) return;
+  tail_->woken();
+  if (tail_->broken()) unfollow();
+  for (const auto& watcher : std::vector{watchers_})
+    if (const auto task = watcher.lock()) (*task)();
+}
+
+// Cancelling waits for the subscription's handler.
+void Partition::unfollow() {
+  tail_.reset();
+  loop_.work(
+      [subscription = std::exchange(subscription_, nullptr)] {
+        subscription->cancel();
+        return true;
+      },
+      [](bool) {});
+}
+
+void Partition::read(std::int64_t offset, std::size_t bytes_max, std::function<void(Fetched)> done) {
+  loop_.work([log = log_, offset, bytes_max] { return read_history(*log, offset, bytes_max); },
+             std::move(done));
+}
+
+void Partition::find(std::int64_t time, std::function<void(const TimedOffset&)> done) {
+  loop_.work([log = log_, time] { return find_offset(*log, time); }, std::move(done));
+}
+
+bool Partition::sweep() {
+  std::erase_if(watchers_, [](const auto& watcher) { return watcher.expired(); });
+  if (appends_wanted_ > 0) --appends_wanted_;
+  if (tail_wanted_ > 0 && watchers_.empty()) --tail_wanted_;
+  if (tail_) tail_->age();
+  if (tail_ && tail_wanted_ == 0) unfollow();
+  return !tail_ && followers_.empty() && !publishing_ && appends_wanted_ == 0;
+}
+
+}  // namespace boato::gateway::kafka

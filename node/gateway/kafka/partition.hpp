@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+// A partition that clients use at this node. It passes their requests to worker threads. Loop thread only.
+#pragma once
+
+#include "node/gateway/common/loop.hpp"
+#include "node/gateway/kafka/appender.hpp"
+#include "node/gateway/kafka/log_tail.hpp"
+
+namespace boato::gateway::kafka {
+
+class Partition : public std::enable_shared_from_this<Partition> {
+ public:
+  Partition(Loop& loop, std::shared_ptr<PartitionLog> log, const BatchLimits& limits,
+            std::shared_ptr<TailBudget> budget)
+      : loop_{loop},
+        log_{std::move(log)},
+        budget_{std::move(budget)},
+        appender_{std::make_shared<Appender>(limits)} {}
+
+  // Batches are published in the order of the calls. `done` must keep the batch's memory alive.
+  void append(const Append& append, std::function<void(const Appended&)> done);
+
+  // Subscribes to the partition unless it has done so. `done` may run at once.
+  void follow(std::function<void(Code)> done);
+  // Null unless follow() has succeeded.
+  [[nodiscard]] const LogTail* tail() const { return tail_.get(); }
+  // The offset behind the newest record that this node knows of. It needs a tail, which may lag behind it.
+  [[nodiscard]] std::int64_t end() const { return std::max(tail_->end(), acknowledged_end_); }
+  // The task runs whenever the tail changes, for as long as it exists.
+  void watch(const std::shared_ptr<Loop::Task>& task);
+  void read(std::int64_t offset, std::size_t bytes_max, std::function<void(Fetched)> done);
+  void find(std::int64_t time, std::function<void(const TimedOffset&)> done);
+
+  // Call it every few seconds. It frees what has not been used for a while. True: nothing is left.
+  [[nodiscard]] bool sweep();
+
+ private:
+  struct Following {
+    std::shared_ptr<LogTail> tail;
+    std::shared_ptr<Subscription> subscription;
+  };
+
+  void publish_queued();
+  void on_followed(const Result<Following>& following);
+  void wake_watchers();
+  void unfollow();
+
+  Loop& loop_;
+  const std::shared_ptr<PartitionLog> log_;
+  const std::shared_ptr<TailBudget> budget_;
+  const std::shared_ptr<Appender> appender_;
+  std::vector<Append> queued_;
+  std::vector<std::function<void(const Appended&)>> queued_answers_;
+  bool publishing_ = false;
+  std::int64_t acknowledged_end_ = 0;
+  std::shared_ptr<LogTail> tail_;
+  std::shared_ptr<Subscription> subscription_;
+  std::vector<std::function<void(Code)>> followers_;
+  std::vector<std::weak_ptr<Loop::Task>> watchers_;
+  int appends_wanted_ = 0, tail_wanted_ = 0;  // for so many more sweeps
+};
+
+}  // namespace boato::gateway::kafka

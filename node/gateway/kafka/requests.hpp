@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+// The requests that the gateway understands. All strings are views into the request's frame.
+#pragma once
+
+#include "node/gateway/kafka/wire.hpp"
+
+#include <array>
+#include <variant>
+
+namespace boato::gateway::kafka {
+
+enum class Api : std::int16_t {
+  produce = 0,
+  fetch = 1,
+  list_offsets = 2,
+  metadata = 3,
+  offset_commit = 8,
+  offset_fetch = 9,
+  find_coordinator = 10,
+  join_group = 11,
+  heartbeat = 12,
+  leave_group = 13,
+  sync_group = 14,
+  sasl_handshake = 17,
+  api_versions = 18,
+  create_topics = 19,
+  delete_topics = 20,
+  init_producer_id = 22,
+  sasl_authenticate = 36,
+};
+
+struct RequestHeader {
+  Api api{};
+  std::int16_t version = 0;
+  std::int32_t correlation = 0;
+  std::string_view client_id;
+};
+
+struct ApiVersionsRequest {};
+struct SaslHandshakeRequest {
+  std::string_view mechanism;
+};
+struct SaslAuthenticateRequest {
+  std::string_view token;
+};
+
+struct MetadataRequest {
+  std::vector<std::string_view> topics;
+  bool all = false, may_create = true;
+};
+struct NewTopic {
+  std::string_view name;
+  std::int32_t partitions = -1;
+  std::int16_t replicas = -1;
+  bool assigned = false;
+  std::vector<std::pair<std::string_view, std::string_view>> configs{};
+};
+struct CreateTopicsRequest {
+  std::vector<NewTopic> topics;
+  bool validate_only = false;
+};
+struct DeleteTopicsRequest {
+  std::vector<std::string_view> topics;
+};
+
+struct PartitionName {
+  std::string_view topic;
+  std::int32_t index = 0;
+};
+struct ProduceRequest {
+  struct Part : PartitionName {
+    std::string_view records;
+  };
+  bool transactional = false;
+  std::int16_t acks = 0;
+  std::vector<Part> parts;
+};
+struct InitProducerIdRequest {
+  bool transactional = false;
+};
+struct FetchRequest {
+  struct Part : PartitionName {
+    std::int64_t offset = 0;
+    std::int32_t bytes_max = 0;
+  };
+  std::int32_t wait_ms = 0, bytes_min = 0, bytes_max = INT32_MAX, session = 0;
+  std::vector<Part> parts;
+};
+struct ListOffsetsRequest {
+  struct Part : PartitionName {
+    std::int64_t time = 0;
+  };
+  std::vector<Part> parts;
+};
+
+struct FindCoordinatorRequest {
+  std::string_view key;
+  bool for_group = true;
+};
+// Who sends a group request. `instance` is empty unless the member is static.
+struct Sender {
+  std::string_view group, member, instance;
+  std::int32_t generation = -1;
+};
+struct NamedBlob {
+  std::string_view name, data;
+};
+struct JoinGroupRequest {
+  Sender sender;
+  std::int32_t session_ms = 0, rebalance_ms = 0;
+  std::string_view protocol_type;
+  std::vector<NamedBlob> protocols;
+};
+struct SyncGroupRequest {
+  Sender sender;
+  std::vector<NamedBlob> assignments;
+};
+struct HeartbeatRequest {
+  Sender sender;
+};
+struct LeaveGroupRequest {
+  std::string_view group;
+  std::vector<Sender> members;
+};
+struct OffsetCommitRequest {
+  struct Part : PartitionName {
+    std::int64_t offset = 0;
+    std::string_view metadata;
+  };
+  Sender sender;
+  std::vector<Part> parts;
+};
+struct OffsetFetchRequest {
+  std::string_view group;
+  std::vector<PartitionName> parts;
+  bool all = false;
+};
+
+using RequestBody =
+    std::variant<ApiVersionsRequest, SaslHandshakeRequest, SaslAuthenticateRequest, MetadataRequest,
+                 CreateTopicsRequest, DeleteTopicsRequest, ProduceRequest, InitProducerIdRequest,
+                 FetchRequest, ListOffsetsRequest, FindCoordinatorRequest, JoinGroupRequest, SyncGroupRequest,
+                 HeartbeatRequest, LeaveGroupRequest, OffsetCommitRequest, OffsetFetchRequest>;
+
+// `frame` has no length prefix. The result is empty, or says why the request cannot be answered.
+[[nodiscard]] std::string decode_request(std::string_view frame, RequestHeader& header, RequestBody& body);
+
+// The body of the response. A version that is too new gets UNSUPPORTED_VERSION in the layout of version 0.
+[[nodiscard]] std::string api_versions_response(std::int16_t version);
+
+}  // namespace boato::gateway::kafka

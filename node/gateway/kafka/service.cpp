@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+// The Kafka gateway: it passes each request to the class that answers it.
+#include "node/gateway/kafka/group_api.hpp"
+#include "node/gateway/kafka/log_api.hpp"
+#include "node/gateway/kafka/session.hpp"
+#include "node/gateway/kafka/topic_api.hpp"
+#include "node/gateway/protocols.hpp"
+
+namespace boato::gateway {
+namespace kafka {
+namespace {
+
+BatchLimits batch_limits(const Settings& settings) {
+  const std::size_t payload_max = settings.number("limits.payload_max");
+  return {payload_max, std::max(std::size_t{16} << 20, 2 * payload_max)};
+}
+
+class KafkaService : public Service {
+ public:
+  KafkaService(Context& context, std::unique_ptr<Table> table)
+      : limits_{batch_limits(context.settings)},
+        pipelined_bytes_max_{context.settings.number("gateway.client_bytes_max")},
+        table_{std::move(table)},
+        store_{*table_},
+        topics_{context, *table_, store_},
+        logs_{context, limits_},
+        groups_{context, *table_, store_},
+        roster_checks_{context.loop.every(std::chrono::milliseconds{250}, [this] { check_roster(); })} {}
+
+  [[nodiscard]] std::shared_ptr<Session> accept(std::shared_ptr<Client> client,
+                                                std::string_view listener) override {
+    return std::make_shared<KafkaSession>(
+        std::move(client),
+        KafkaSession::Setup{++connections_, listener == "tls_listen", limits_.request_max,
+                            pipelined_bytes_max_, [this](const CallPtr& call) { serve(call); }});
+  }
+  [[nodiscard]] bool idle() const override { return logs_.idle() && table_->idle(); }
+
+ private:
+  void serve(const CallPtr& call) {
+    const RequestBody& body = call->body;
+    switch (call->header.api) {
+      case Api::produce: return logs_.produce(call, std::get<ProduceRequest>(body), roster_changes_);
+      case Api::init_producer_id:
+        return LogApi::init_producer_id(call, std::get<InitProducerIdRequest>(body));
+      case Api::fetch: return logs_.fetch(call, std::get<FetchRequest>(body));
+      case Api::list_offsets: return logs_.list_offsets(call, std::get<ListOffsetsRequest>(body));
+      case Api::metadata: return topics_.metadata(call, std::get<MetadataRequest>(body));
+      case Api::create_topics: return topics_.create_topics(call, std::get<CreateTopicsRequest>(body));
+      case Api::delete_topics: return topics_.delete_topics(call, std::get<DeleteTopicsRequest>(body));
+      case Api::find_coordinator:
+        return GroupApi::find_coordinator(call, std::get<FindCoordinatorRequest>(body),
+                                          topics_.brokers(*call));
+      case Api::join_group: return groups_.join(call, std::get<JoinGroupRequest>(body));
+      case Api::sync_group: return groups_.sync(call, std::get<SyncGroupRequest>(body));
+      case Api::heartbeat: return groups_.heartbeat(call, std::get<HeartbeatRequest>(body));
+      case Api::leave_group: return groups_.leave(call, std::get<LeaveGroupRequest>(body));
+      case Api::offset_commit: return groups_.commit(call, std::get<OffsetCommitRequest>(body));
+      case Api::offset_fetch: return groups_.fetch_offsets(call, std::get<OffsetFetchRequest>(body));
+      case Api::api_versions:
+      case Api::sasl_handshake:
+      case Api::sasl_authenticate: return;  // the session answers these
+    }
+  }
+
+  void check_roster() {
+    if (std::ranges::equal(roster_, table_->gateways(), {}, {}, &Member::id)) return;
+    roster_.clear();
+    for (const Member& gateway : table_->gateways()) roster_.push_back(gateway.id);
+    ++roster_changes_;
+  }
+
+  const BatchLimits limits_;
+  const std::size_t pipelined_bytes_max_;
+  const std::unique_ptr<Table> table_;
+  GroupStore store_;
+  TopicApi topics_;
+  LogApi logs_;
+  GroupApi groups_;
+  std::vector<PeerId> roster_;
+  std::uint64_t connections_ = 0, roster_changes_ = 0;
+  Loop::Handle roster_checks_;
+};
+
+}  // namespace
+}  // namespace kafka
+
+Result<std::unique_ptr<Service>> make_kafka_service(Context& context) {
+  const std::uint64_t partitions = context.settings.number("kafka.partitions");
+  if (partitions < 1 || partitions > kafka::partitions_max)
+    return Error{Errc::bad_config, "kafka.partitions must be between 1 and 1024"};
+  auto table = Table::open(context, "kafka");
+  if (!table) return table.error();
+  return std::unique_ptr<Service>{std::make_unique<kafka::KafkaService>(context, std::move(*table))};
+}
+
+}  // namespace boato::gateway

@@ -1,0 +1,124 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""The Kafka gateway with killed nodes, and with login, TLS and rights."""
+import subprocess
+import threading
+
+from kafka import errors
+from kafka.protocol.admin import SaslHandShakeRequest
+from kafka.protocol.commit import OffsetFetchRequest
+from kafka.protocol.metadata import MetadataRequest
+from kafka_lab import PATIENCE, Cluster, KafkaTest, Process, address, batch, main, until
+
+
+class Kill(KafkaTest):
+    def setUp(self):
+        self.cluster = Cluster("kafka")
+        self.addCleanup(self.cluster.close)
+
+    def start_kcat(self, name, *args, **more):
+        words = ["kcat", "-b", address(*self.cluster.nodes), "-X", "topic.metadata.refresh.interval.ms=200", *args]
+        return Process(self.cluster.lab, name, words, **more)
+
+    def feed(self, process, stop):
+        """Writes numbered lines until `stop` is set, and returns their count."""
+        count = 0
+        with process.process.stdin as pipe:
+            while not stop.wait(0.01):
+                pipe.write(b"".join(b"%d\n" % n for n in range(count, count + 300)))
+                count += 300
+        return count
+
+    def test_no_acknowledged_record_is_lost_with_its_leader(self):
+        nodes = self.cluster.nodes
+        self.create(nodes[0], "ledger")
+        wire = self.wire(nodes[0])
+        victim = next(node for node in nodes if node.port == wire.leader_port("ledger"))
+        survivor, last = (node for node in nodes if node is not victim)
+        group = next(name for name in (f"group{n}" for n in range(1000)) if wire.coordinator_port(name) == victim.port)
+        wire = self.wire(survivor)
+
+        def committed():
+            return wire.ask(OffsetFetchRequest[1](group, [("ledger", [0])])).topics[0][1][0][1]
+        consumer = self.start_kcat("consumer", "-G", group, "-u", "-X", "auto.offset.reset=earliest", "-X",
+                                   "auto.commit.interval.ms=100", "-X", "heartbeat.interval.ms=200", "ledger")
+        producer = self.start_kcat("producer", "-P", "-t", "ledger", "-X", "enable.idempotence=true", stdin=subprocess.PIPE)
+        stop, fed = threading.Event(), []
+        feeder = threading.Thread(target=lambda: fed.append(self.feed(producer, stop)))
+        feeder.start()
+        self.addCleanup(stop.set)
+        before = until(lambda: max(committed(), 0), "an offset is committed")
+        victim.kill()
+        stop.set()
+        feeder.join()
+        self.assertEqual(producer.wait(), 0, producer.err())
+        self.assertGreaterEqual(until(lambda: max(committed(), 0), "the table answers"), before)
+
+        # Only a batch that the dead leader had in flight may be stored twice.
+        sent = [str(n) for n in range(fed[0])]
+        log = self.kcat(survivor, "-C", "-t", "ledger", "-e").split()
+        self.assertEqual(list(dict.fromkeys(log)), sent)
+        until(lambda: committed() == len(log), "the group has a new coordinator, and has read everything")
+        self.assertEqual(set(consumer.lines()), set(sent))
+
+        last.kill()
+        self.assertIn(wire.produce("ledger", batch([b"no quorum"]))[0], (7, 19, 20))
+
+
+class Login(KafkaTest):
+    @classmethod
+    def setUpClass(cls):
+        users = {"ann": ("secret", "shop.*", "shop.*"), "bob": ("hidden", "shop.*", "bob.*"), "meter": (None, "*", "*")}
+        cls.cluster = Cluster("kafka", users=users)
+        cls.addClassCleanup(cls.cluster.close)
+        cls.a, cls.b, cls.c = cls.cluster.nodes
+
+    def as_user(self, node, name, password, *args, **more):
+        settings = ("security.protocol=SASL_SSL", "sasl.mechanism=PLAIN", f"sasl.username={name}",
+                    f"sasl.password={password}", f"ssl.ca.location={self.cluster.ca}")
+        return self.kcat(address(node, listener="kafka_tls"), *(f"-X{s}" for s in settings), *args, **more)
+
+    @staticmethod
+    def plain(name, password):
+        return {"security_protocol": "SASL_PLAINTEXT", "sasl_mechanism": "PLAIN", "sasl_plain_username": name,
+                "sasl_plain_password": password}
+
+    def test_passwords_with_and_without_tls(self):
+        self.as_user(self.a, "ann", "secret", "-P", "-t", "shop.orders", stdin="shoes")
+        self.assertEqual(self.read(self.b, "shop.orders", 1, **self.plain("bob", "hidden"))[0].value, b"shoes")
+        self.assertIn("password is wrong", self.as_user(self.c, "ann", "hidden", "-C", "-t", "shop.orders", "-m", "1", code=1))
+
+    def test_a_certificate_names_the_user(self):
+        certificate, key = self.cluster.certificate("meter")
+        tls = {"bootstrap_servers": address(self.a, listener="kafka_tls"), "security_protocol": "SSL",
+               "ssl_cafile": self.cluster.ca, "ssl_certfile": certificate, "ssl_keyfile": key}
+        self.assertEqual(self.producer(self.a, **tls).send("readings", b"17").get(PATIENCE).offset, 0)
+        self.assertNotIn("readings", self.as_user(self.b, "ann", "secret", "-L"))
+
+    def test_rights(self):
+        self.as_user(self.a, "ann", "secret", "-P", "-t", "shop.stock", stdin="12")
+        bob = self.wire(self.b)
+        bob.ask(SaslHandShakeRequest[1]("PLAIN"))
+        bob.send_raw(36, 0, b"\0\0\0\x0b\0bob\0hidden")
+        self.assertEqual(bob.receive_raw()[:2], b"\0\0")
+        topics = bob.ask(MetadataRequest[1](["bob.notes", "other", "shop.new", "shop.stock"])).topics
+        self.assertEqual([topic[0] for topic in topics], [0, 29, 3, 0])
+        self.assertEqual((bob.produce("shop.stock", batch([b"0"])), bob.fetch("shop.stock", 0)), ((29, -1), (0, [b"12"])))
+        self.assertEqual((bob.produce("bob.notes", batch([b"x"])), bob.fetch("bob.notes", 0)), ((0, 0), (29, [])))
+        self.assertEqual(bob.ask(OffsetFetchRequest[1]("g", [("bob.notes", [0])])).topics[0][1][0][3], 29)
+        admin = self.admin(self.c, **self.plain("bob", "hidden"))
+        self.assertRaises(errors.TopicAuthorizationFailedError, admin.delete_topics, ["shop.stock"])
+
+    def test_nothing_is_served_before_the_login(self):
+        wire = self.wire(self.a)
+        wire.send(MetadataRequest[1](None))
+        self.assertTrue(wire.is_closed())
+        wire = self.wire(self.a)
+        wire.socket.sendall(b"\0\1\0\0")
+        self.assertTrue(wire.is_closed())
+        answer = self.wire(self.a).ask(SaslHandShakeRequest[1]("SCRAM-SHA-256"))
+        self.assertEqual((answer.error_code, answer.enabled_mechanisms), (33, ["PLAIN"]))
+
+
+if __name__ == "__main__":
+    main()
