@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/gateway/amqp/catalog.hpp"
+
+#include <algorithm>
+#include <random>
+
+namespace boato::gateway::amqp {
+
+std::uint64_t random_id() {
+  std::random_device device;
+  return std::uint64_t{device()} << 32 | device() | std::uint64_t{1} << 63;
+}
+
+Catalog::Catalog(Context& context, std::unique_ptr<Table> table)
+    : table_{std::move(table)},
+      self_{context.peer.id(), random_id()},
+      exchanges_{{"amq.direct", {1, ExchangeType::direct, true}},
+                 {"amq.fanout", {2, ExchangeType::fanout, true}},
+                 {"amq.topic", {3, ExchangeType::topic, true}},
+                 {"amq.headers", {4, ExchangeType::headers, true}},
+                 {"amq.match", {5, ExchangeType::headers, true}}} {
+  table_->each({}, [this](const std::string& key, const TableEntry& entry) { on_change(key, &entry); });
+  table_->watch([this](const std::string& key, const TableEntry* entry) { on_change(key, entry); });
+}
+
+void Catalog::on_change(const std::string& key, const TableEntry* entry) {
+  if (key.starts_with(binding_kind)) return entry ? routes_.add(key) : routes_.remove(key);
+  if (key.starts_with(exchange_kind)) {
+    exchanges_.erase(key.substr(1));
+    if (entry) exchanges_.emplace(key.substr(1), decode_exchange(entry->value));
+  } else if (key.starts_with(queue_kind)) {
+    const std::string name = key.substr(1);
+    queues_.erase(name);
+    if (entry) queues_.emplace(name, decode_queue(name, entry->value));
+  }
+}
+
+const ExchangeRecord* Catalog::exchange(std::string_view name) const {
+  const auto at = exchanges_.find(name);
+  return at == exchanges_.end() ? nullptr : &at->second;
+}
+
+const QueueRecord* Catalog::queue(std::string_view name) const {
+  const auto at = queues_.find(name);
+  return at == queues_.end() ? nullptr : &at->second;
+}
+
+bool Catalog::is_current(const Binding& binding) const {
+  const ExchangeRecord* source = exchange(binding.exchange);
+  const QueueRecord* target = queue(binding.queue);
+  return source && target && source->id == binding.exchange_id && target->id == binding.queue_id;
+}
+
+void Catalog::refresh(const Reply<>& reply) {
+  table_->refresh([this, reply, begun = Clock::now()](const Result<void>& refreshed) {
+    if (!refreshed) return reply(Refusal{AMQP_RESOURCE_ERROR, refusal_for(refreshed.error()).text});
+    refreshed_ = begun;
+    reply({});
+  });
+}
+
+bool Catalog::is_fresh() const { return refreshed_ && Clock::now() - *refreshed_ < std::chrono::seconds{1}; }
+
+void Catalog::write(const std::vector<TableChange>& changes, const Reply<bool>& reply) {
+  const auto done = [reply](const Result<std::uint64_t>& written) {
+    if (written || written.error().code == Errc::expect_failed) return reply(written.has_value());
+    reply(refusal_for(written.error()));
+  };
+  table_->write(changes, done, Table::Visible::everywhere);
+}
+
+TableChange Catalog::erasure(const std::string& key) const {
+  const TableEntry* entry = table_->find(key);
+  return {key, std::nullopt, entry ? entry->version : 0};
+}
+
+bool Catalog::is_live(const Owner& owner) const {
+  if (owner.peer == self_.peer) return owner.run == self_.run;
+  return std::ranges::count(table_->gateways(), owner.peer, &Member::id) > 0;
+}
+
+bool Catalog::is_gone(const Owner& owner) {
+  constexpr auto grace = std::chrono::seconds{5};
+  const bool live = is_live(owner);
+  if (live || owner.peer == self_.peer) {
+    absences_.erase(owner.run);
+    return !live;
+  }
+  const auto now = Clock::now();
+  std::erase_if(absences_, [&](const auto& entry) { return now - entry.second.last_noticed > grace; });
+  Absence& absence = absences_.try_emplace(owner.run, Absence{now, now}).first->second;
+  absence.last_noticed = now;
+  return now - absence.since > grace;
+}
+
+}  // namespace boato::gateway::amqp

@@ -1,0 +1,353 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/gateway/amqp/channel.hpp"
+
+namespace boato::gateway::amqp {
+namespace {
+
+using Right = Link::Right;
+using Verdict = Consumers::Verdict;
+
+constexpr std::size_t consumers_max = 65536;
+
+std::uint32_t as_count(std::uint64_t count) {
+  return static_cast<std::uint32_t>(std::min<std::uint64_t>(count, UINT32_MAX));
+}
+Verdict refusal_verdict(amqp_boolean_t requeue) { return requeue != 0 ? Verdict::requeue : Verdict::reject; }
+Refusal not_offered(const std::string& what) { return {AMQP_NOT_IMPLEMENTED, what + " not offered"}; }
+
+}  // namespace
+
+Channel::Channel(Link& link, std::uint16_t number)
+    : link_{link},
+      broker_{link.broker},
+      number_{number},
+      publisher_{
+          std::make_shared<Publisher>(ChannelPort{link, number, [this](const Refusal& why) { fail(why); }})},
+      consumers_{
+          std::make_shared<Consumers>(ChannelPort{link, number, [this](const Refusal& why) { fail(why); }})} {
+}
+
+void Channel::stop() {
+  state_ = State::closed;
+  publisher_->stop();
+  consumers_->stop();
+  hold_.reset();
+}
+
+void Channel::fail(const Refusal& why) {
+  if (state_ != State::open) return;
+  stop();
+  state_ = State::closing;
+  if (amqp_constant_is_hard_error(why.code) != 0) return link_.fail(why, method_);
+  const std::string text = reply_text(why);
+  link_.send(
+      number_, AMQP_CHANNEL_CLOSE_METHOD,
+      amqp_channel_close_t{static_cast<std::uint16_t>(why.code), raw(text),
+                           static_cast<std::uint16_t>(method_ >> 16), static_cast<std::uint16_t>(method_)});
+}
+
+template <class T>
+bool Channel::passes(const Outcome<T>& outcome) {
+  if (!outcome) fail(outcome.error());
+  return outcome.has_value();
+}
+
+void Channel::begin(const std::function<void(Channel&)>& step) {
+  hold_ = link_.hold();
+  link_.after_pending(while_alive(this, [step](Channel& self) {
+    if (self.state_ == State::open) step(self);
+  }));
+}
+
+template <class T, class Then>
+Reply<T> Channel::step(Then then) {
+  return while_alive(this, [then](Channel& self, const Outcome<T>& outcome) {
+    if (self.state_ != State::open || !self.passes(outcome)) return;
+    if constexpr (std::is_void_v<T>)
+      then(self);
+    else
+      then(self, *outcome);
+  });
+}
+
+template <class Fields>
+void Channel::answer(amqp_method_number_t id, const Fields& fields, bool nowait) {
+  if (!nowait) link_.send(number_, id, fields);
+  hold_.reset();
+}
+
+template <class Fields>
+Reply<> Channel::answer_when_done(amqp_method_number_t id, bool nowait) {
+  return step<void>([id, nowait](Channel& self) { self.answer(id, Fields{}, nowait); });
+}
+
+std::optional<std::string> Channel::queue_name(amqp_bytes_t given, Right right) {
+  std::string name = given.len == 0 ? last_queue_ : copy(given);
+  if (!passes(name.empty() ? Refusal{AMQP_NOT_FOUND, "no previously declared queue"}
+                           : link_.check_queue(right, name)))
+    return std::nullopt;
+  return name;
+}
+
+void Channel::with_store(const std::string& name,
+                         const std::function<void(Channel&, const StorePtr&)>& then) {
+  begin([name, then](Channel& self) {
+    self.broker_.admin.open(name, self.link_.id, self.step<StorePtr>(then));
+  });
+}
+
+void Channel::on_content(const Frame& frame) {
+  if (state_ == State::open) publisher_->on_content(frame);
+}
+
+// After this side has closed the channel, only the close methods count.
+void Channel::on_method(const Method& method) {
+  if (state_ != State::open) {
+    if (method.id == AMQP_CHANNEL_CLOSE_METHOD)
+      link_.send(number_, AMQP_CHANNEL_CLOSE_OK_METHOD, amqp_channel_close_ok_t{});
+    if (method.id == AMQP_CHANNEL_CLOSE_OK_METHOD) state_ = State::closed;
+    return;
+  }
+  method_ = method.id;
+  if (publisher_->expects_content()) return fail({AMQP_UNEXPECTED_FRAME, "a method interrupts a message"});
+  dispatch(method);
+}
+
+void Channel::dispatch(const Method& method) {
+  switch (method.id) {
+    case AMQP_BASIC_PUBLISH_METHOD: return publisher_->on_publish(method.as<amqp_basic_publish_t>());
+    case AMQP_BASIC_ACK_METHOD: {
+      const auto& ack = method.as<amqp_basic_ack_t>();
+      return settle(ack.delivery_tag, ack.multiple != 0, Verdict::ack);
+    }
+    case AMQP_BASIC_NACK_METHOD: {
+      const auto& nack = method.as<amqp_basic_nack_t>();
+      return settle(nack.delivery_tag, nack.multiple != 0, refusal_verdict(nack.requeue));
+    }
+    case AMQP_BASIC_REJECT_METHOD: {
+      const auto& reject = method.as<amqp_basic_reject_t>();
+      return settle(reject.delivery_tag, false, refusal_verdict(reject.requeue));
+    }
+    case AMQP_BASIC_QOS_METHOD: return set_qos(method.as<amqp_basic_qos_t>());
+    case AMQP_BASIC_CONSUME_METHOD: return consume(method.as<amqp_basic_consume_t>());
+    case AMQP_BASIC_CANCEL_METHOD: return cancel(method.as<amqp_basic_cancel_t>());
+    case AMQP_BASIC_CANCEL_OK_METHOD: return;
+    case AMQP_BASIC_GET_METHOD: return get(method.as<amqp_basic_get_t>());
+    case AMQP_BASIC_RECOVER_METHOD: return recover(method.as<amqp_basic_recover_t>().requeue != 0, false);
+    case AMQP_BASIC_RECOVER_ASYNC_METHOD:
+      return recover(method.as<amqp_basic_recover_async_t>().requeue != 0, true);
+    case AMQP_EXCHANGE_DECLARE_METHOD: return declare_exchange(method.as<amqp_exchange_declare_t>());
+    case AMQP_EXCHANGE_DELETE_METHOD: return delete_exchange(method.as<amqp_exchange_delete_t>());
+    case AMQP_QUEUE_DECLARE_METHOD: return declare_queue(method.as<amqp_queue_declare_t>());
+    case AMQP_QUEUE_BIND_METHOD: return bind(method.as<amqp_queue_bind_t>());
+    case AMQP_QUEUE_UNBIND_METHOD: return unbind(method.as<amqp_queue_unbind_t>());
+    case AMQP_QUEUE_PURGE_METHOD: return purge(method.as<amqp_queue_purge_t>());
+    case AMQP_QUEUE_DELETE_METHOD: return delete_queue(method.as<amqp_queue_delete_t>());
+    case AMQP_CONFIRM_SELECT_METHOD:
+      publisher_->select_confirms();
+      return answer(AMQP_CONFIRM_SELECT_OK_METHOD, amqp_confirm_select_ok_t{},
+                    method.as<amqp_confirm_select_t>().nowait != 0);
+    case AMQP_ACCESS_REQUEST_METHOD:
+      return answer(AMQP_ACCESS_REQUEST_OK_METHOD, amqp_access_request_ok_t{1});
+    case AMQP_CHANNEL_FLOW_METHOD:
+      if (method.as<amqp_channel_flow_t>().active == 0)
+        return fail(not_offered("channel.flow with active=false is"));
+      return answer(AMQP_CHANNEL_FLOW_OK_METHOD, amqp_channel_flow_ok_t{1});
+    case AMQP_CHANNEL_CLOSE_METHOD: return close();
+    case AMQP_CHANNEL_OPEN_METHOD: return fail({AMQP_CHANNEL_ERROR, "the channel is open already"});
+    case AMQP_EXCHANGE_BIND_METHOD:
+    case AMQP_EXCHANGE_UNBIND_METHOD: return fail(not_offered("bindings between exchanges are"));
+    case AMQP_TX_SELECT_METHOD:
+    case AMQP_TX_COMMIT_METHOD:
+    case AMQP_TX_ROLLBACK_METHOD: return fail(not_offered("transactions are"));
+    default: return fail({AMQP_COMMAND_INVALID, std::string{"unexpected "} + amqp_method_name(method.id)});
+  }
+}
+
+void Channel::close() {
+  wind_down();
+  begin([](Channel& self) {
+    self.stop();
+    self.answer(AMQP_CHANNEL_CLOSE_OK_METHOD, amqp_channel_close_ok_t{});
+  });
+}
+
+void Channel::declare_exchange(const amqp_exchange_declare_t& declare) {
+  if (!passes(link_.check_exchange(Right::any, view(declare.exchange)))) return;
+  std::optional<ExchangeRecord> wanted;
+  if (declare.passive == 0) {
+    const auto read = read_exchange(declare);
+    if (!passes(read)) return;
+    wanted = *read;
+  }
+  const Reply<> reply =
+      answer_when_done<amqp_exchange_declare_ok_t>(AMQP_EXCHANGE_DECLARE_OK_METHOD, declare.nowait != 0);
+  begin([=, name = copy(declare.exchange)](Channel& self) {
+    self.broker_.exchanges.declare(name, wanted, reply);
+  });
+}
+
+void Channel::delete_exchange(const amqp_exchange_delete_t& request) {
+  if (!passes(link_.check_exchange(Right::both, view(request.exchange)))) return;
+  const Reply<> reply =
+      answer_when_done<amqp_exchange_delete_ok_t>(AMQP_EXCHANGE_DELETE_OK_METHOD, request.nowait != 0);
+  begin([reply, name = copy(request.exchange), if_unused = request.if_unused != 0](Channel& self) {
+    self.broker_.exchanges.remove(name, if_unused, reply);
+  });
+}
+
+void Channel::declare_queue(const amqp_queue_declare_t& declare) {
+  const auto describe = [nowait = declare.nowait != 0](Channel& self, const StorePtr& store) {
+    self.describe_queue(store, nowait);
+  };
+  if (declare.passive != 0) {
+    if (const auto name = queue_name(declare.queue, Right::any)) with_store(*name, describe);
+    return;
+  }
+  const auto arguments = read_queue_arguments(declare.arguments);
+  if (!passes(arguments)) return;
+  QueueRecord wanted{copy(declare.queue), 0, declare.durable != 0, declare.auto_delete != 0, *arguments};
+  if (wanted.name.starts_with(reserved_prefix))
+    return fail({AMQP_ACCESS_REFUSED, named("the queue name", wanted.name) + " is reserved"});
+  if (declare.exclusive != 0 || (wanted.name.empty() && !wanted.durable))
+    wanted.owner = broker_.catalog.self();
+  if (declare.exclusive != 0) wanted.exclusive_to = link_.id;
+  if (wanted.name.empty()) wanted.name = link_.name_stem + std::to_string(random_id());
+  if (!passes(link_.check_queue(Right::any, wanted.name))) return;
+  if (!arguments->dead_letter.empty() && !passes(link_.check_queue(Right::write, arguments->dead_letter)))
+    return;
+  if (arguments->dead_letter == wanted.name)
+    return fail({AMQP_PRECONDITION_FAILED, "a queue cannot be its own dead-letter queue"});
+  begin([=](Channel& self) {
+    self.broker_.admin.declare(wanted, self.link_.id, self.step<StorePtr>(describe));
+  });
+}
+
+void Channel::describe_queue(const StorePtr& store, bool nowait) {
+  last_queue_ = store->record().name;
+  if (nowait) return hold_.reset();
+  store->count(step<std::uint64_t>([](Channel& self, std::uint64_t waiting) {
+    const std::string& name = self.last_queue_;
+    self.answer(
+        AMQP_QUEUE_DECLARE_OK_METHOD,
+        amqp_queue_declare_ok_t{raw(name), as_count(waiting), as_count(self.broker_.census.count(name))});
+  }));
+}
+
+template <class Fields>
+std::optional<Binding> Channel::read_binding(const Fields& fields) {
+  const auto name = queue_name(fields.queue, Right::write);
+  if (!name || !passes(link_.check_exchange(Right::read, view(fields.exchange)))) return std::nullopt;
+  const bool implied_key = fields.queue.len == 0 && fields.routing_key.len == 0;
+  Binding binding{.exchange = copy(fields.exchange),
+                  .queue = *name,
+                  .key = implied_key ? *name : copy(fields.routing_key)};
+  for (const amqp_table_entry_t& argument : entries_of(fields.arguments))
+    binding.arguments[copy(argument.key)] = comparable(argument.value);
+  return binding;
+}
+
+void Channel::bind(const amqp_queue_bind_t& request) {
+  const std::optional<Binding> binding = read_binding(request);
+  if (!binding) return;
+  const Reply<> reply =
+      answer_when_done<amqp_queue_bind_ok_t>(AMQP_QUEUE_BIND_OK_METHOD, request.nowait != 0);
+  const auto found = step<QueueRecord>([=](Channel& self, const QueueRecord& queue) {
+    if (self.passes(self.broker_.admin.check_owner(queue, self.link_.id)))
+      self.broker_.exchanges.bind(*binding, queue, reply);
+  });
+  begin([=](Channel& self) { self.broker_.queues.find(binding->queue, found); });
+}
+
+void Channel::unbind(const amqp_queue_unbind_t& request) {
+  const std::optional<Binding> binding = read_binding(request);
+  if (!binding) return;
+  const QueueRecord* queue = broker_.catalog.queue(binding->queue);
+  if (queue && !passes(broker_.admin.check_owner(*queue, link_.id))) return;
+  const Reply<> reply = answer_when_done<amqp_queue_unbind_ok_t>(AMQP_QUEUE_UNBIND_OK_METHOD, false);
+  begin([=](Channel& self) { self.broker_.exchanges.unbind(*binding, reply); });
+}
+
+void Channel::purge(const amqp_queue_purge_t& request) {
+  const auto reply = step<std::uint64_t>([nowait = request.nowait != 0](Channel& self, std::uint64_t count) {
+    self.answer(AMQP_QUEUE_PURGE_OK_METHOD, amqp_queue_purge_ok_t{as_count(count)}, nowait);
+  });
+  if (const auto name = queue_name(request.queue, Right::read))
+    with_store(*name, [reply](Channel&, const StorePtr& store) { store->purge(reply); });
+}
+
+void Channel::delete_queue(const amqp_queue_delete_t& request) {
+  const auto reply = step<std::uint64_t>([nowait = request.nowait != 0](Channel& self, std::uint64_t count) {
+    self.answer(AMQP_QUEUE_DELETE_OK_METHOD, amqp_queue_delete_ok_t{as_count(count)}, nowait);
+  });
+  const QueueAdmin::Conditions conditions{request.if_unused != 0, request.if_empty != 0};
+  if (const auto name = queue_name(request.queue, Right::both))
+    begin([=](Channel& self) { self.broker_.admin.remove(*name, self.link_.id, conditions, reply); });
+}
+
+void Channel::set_qos(const amqp_basic_qos_t& qos) {
+  if (qos.prefetch_size != 0) return fail(not_offered("prefetch_size is"));
+  consumers_->set_prefetch(qos.prefetch_count, qos.global != 0);
+  answer(AMQP_BASIC_QOS_OK_METHOD, amqp_basic_qos_ok_t{});
+}
+
+// A client that subscribes in an endless loop is stopped by a missing answer. Its consumers go on working.
+void Channel::consume(const amqp_basic_consume_t& request) {
+  const auto name = queue_name(request.queue, Right::read);
+  if (!name) return;
+  if (request.arguments.num_entries > 0)
+    return fail({AMQP_PRECONDITION_FAILED,
+                 named("the consumer argument", view(request.arguments.entries->key)) + " is not offered"});
+  const Subscribe wanted{
+      *name,
+      request.consumer_tag.len > 0 ? copy(request.consumer_tag) : "amq.ctag-" + std::to_string(random_id()),
+      request.no_ack != 0, request.exclusive != 0, request.nowait != 0};
+  if (consumers_->size() < consumers_max) return subscribe(wanted);
+  if (wanted.nowait || held_back_)
+    return fail({AMQP_RESOURCE_ERROR, "a channel has at most 65,536 consumers"});
+  held_back_ = wanted;
+}
+
+void Channel::subscribe(const Subscribe& request) {
+  if (consumers_->has(request.tag))
+    return fail({AMQP_NOT_ALLOWED, named("attempt to reuse consumer tag", request.tag)});
+  with_store(request.queue, [request](Channel& self, const StorePtr& store) {
+    const auto counted = [request, store, weak = self.weak_from_this(),
+                          &broker = self.broker_](const Outcome<>& added) {
+      const auto channel = weak.lock();
+      if (!channel || channel->state_ != State::open)
+        return added ? broker.admin.end_consumer(store->record(), nullptr) : void();
+      if (!channel->passes(added)) return;
+      channel->consumers_->add(request.tag, store, request.no_ack);
+      channel->answer(AMQP_BASIC_CONSUME_OK_METHOD, amqp_basic_consume_ok_t{raw(request.tag)},
+                      request.nowait);
+    };
+    self.broker_.census.add(store->record(), request.exclusive, counted);
+  });
+}
+
+void Channel::cancel(const amqp_basic_cancel_t& request) {
+  const std::string tag = copy(request.consumer_tag);
+  consumers_->cancel(tag);
+  begin([tag, nowait = request.nowait != 0](Channel& self) {
+    self.answer(AMQP_BASIC_CANCEL_OK_METHOD, amqp_basic_cancel_ok_t{raw(tag)}, nowait);
+    if (self.held_back_ && self.consumers_->size() < consumers_max)
+      self.subscribe(*std::exchange(self.held_back_, std::nullopt));
+  });
+}
+
+void Channel::get(const amqp_basic_get_t& request) {
+  const auto reply = step<Taken>([no_ack = request.no_ack != 0](Channel& self, const Taken& taken) {
+    self.consumers_->hand_over(taken, no_ack, [&self] { self.hold_.reset(); });
+  });
+  if (const auto name = queue_name(request.queue, Right::read))
+    with_store(*name, [reply](Channel&, const StorePtr& store) { store->get(reply); });
+}
+
+void Channel::recover(bool requeue, bool nowait) {
+  if (!requeue) return fail(not_offered("basic.recover with requeue=false is"));
+  settle(0, true, Verdict::requeue);
+  answer(AMQP_BASIC_RECOVER_OK_METHOD, amqp_basic_recover_ok_t{}, nowait);
+}
+
+}  // namespace boato::gateway::amqp

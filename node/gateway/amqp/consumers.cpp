@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/gateway/amqp/consumers.hpp"
+
+namespace boato::gateway::amqp {
+
+void Consumers::set_prefetch(std::uint16_t count, bool whole_channel) {
+  (whole_channel ? channel_prefetch_ : consumer_prefetch_) = count;
+  wake();
+}
+
+void Consumers::add(const std::string& tag, const StorePtr& store, bool no_ack) {
+  std::unique_ptr<Feed>& feed = feeds_[store.get()];
+  if (!feed)
+    feed = std::make_unique<Feed>(
+        store, port_.link.broker.limits.buffered_max, [this] { wake(); },
+        [this, key = store.get()] { revoke(key); });
+  feed->add(consumers_[tag] =
+                std::make_shared<Consumer>(Consumer{tag, store, no_ack, no_ack ? 0U : consumer_prefetch_}));
+  feed->adjust(channel_prefetch_);
+  wake();
+}
+
+void Consumers::cancel(const std::string& tag) {
+  const auto entry = consumers_.extract(tag);
+  if (!entry) return;
+  const ConsumerPtr& consumer = entry.mapped();
+  const auto feed = feeds_.find(consumer->store.get());
+  feed->second->remove(consumer);
+  if (feed->second->empty()) {
+    feed->second->close(port_.link.pending_done());
+    feeds_.erase(feed);
+  }
+  port_.link.broker.admin.end_consumer(consumer->store->record(), port_.link.pending());
+  wake();
+}
+
+// A client that does not understand a cancellation would wait for ever, so its channel is closed.
+void Consumers::revoke(const QueueStore* store) {
+  std::vector<std::string> tags;
+  for (const auto& [tag, consumer] : consumers_)
+    if (consumer->store.get() == store) tags.push_back(tag);
+  if (tags.empty()) return;
+  if (!port_.link.hears_cancel)
+    return port_.fail({AMQP_NOT_FOUND, named("queue", store->record().name) + " was deleted"});
+  for (const std::string& tag : tags) {
+    cancel(tag);
+    port_.link.send(port_.number, AMQP_BASIC_CANCEL_METHOD, amqp_basic_cancel_t{raw(tag), 1});
+  }
+}
+
+void Consumers::check_rights() {
+  for (const auto& [store, feed] : feeds_)
+    if (const auto allowed = port_.link.check_queue(Link::Right::read, store->record().name); !allowed)
+      return port_.fail(allowed.error());
+}
+
+void Consumers::wake() {
+  if (feeds_.empty() || std::exchange(pump_due_, true)) return;
+  port_.link.broker.context.loop.defer(while_alive(this, [](Consumers& self) { self.pump(); }));
+}
+
+void Consumers::pump() {
+  pump_due_ = false;
+  const Link& link = port_.link;
+  for (std::size_t idle = 0; idle < feeds_.size() && settling_bytes_ < link.broker.limits.buffered_max &&
+                             !link.client().congested();) {
+    auto turn = feeds_.upper_bound(last_served_);
+    if (turn == feeds_.end()) turn = feeds_.begin();
+    last_served_ = turn->first;
+    idle = serve(*turn->second) ? 0 : idle + 1;
+  }
+  for (const auto& [store, feed] : feeds_) {
+    feed->adjust(channel_prefetch_);
+    feed->throttle();
+  }
+}
+
+bool Consumers::serve(Feed& feed) {
+  const bool has_room = unacked_.empty() || port_.link.unacked_bytes < port_.link.broker.limits.held_max;
+  auto turn = feed.next(has_room && (channel_prefetch_ == 0 || unacked_.size() < channel_prefetch_));
+  if (!turn.first) return false;
+  const auto send = [this, name = turn.second->tag](std::uint64_t tag, bool redelivered,
+                                                    const Message& message) {
+    port_.link.send(port_.number, AMQP_BASIC_DELIVER_METHOD,
+                    amqp_basic_deliver_t{raw(name), tag, redelivered ? 1 : 0, raw(message.exchange),
+                                         raw(message.routing_key)},
+                    &message);
+  };
+  const bool no_ack = turn.second->no_ack;
+  deliver({std::move(turn.first), std::move(turn.second)}, no_ack, send, [] {});
+  return true;
+}
+
+void Consumers::hand_over(const Taken& taken, bool no_ack, const std::function<void()>& sent) {
+  const auto send_empty = [this, sent] {
+    port_.link.send(port_.number, AMQP_BASIC_GET_EMPTY_METHOD, amqp_basic_get_empty_t{raw("")});
+    sent();
+  };
+  if (!taken.delivery) return send_empty();
+  const auto waiting = static_cast<std::uint32_t>(std::min<std::uint64_t>(taken.waiting, UINT32_MAX));
+  const auto send = [this, sent, waiting](std::uint64_t tag, bool redelivered, const Message& message) {
+    port_.link.send(port_.number, AMQP_BASIC_GET_OK_METHOD,
+                    amqp_basic_get_ok_t{tag, redelivered ? 1 : 0, raw(message.exchange),
+                                        raw(message.routing_key), waiting},
+                    &message);
+    sent();
+  };
+  deliver({taken.delivery, nullptr}, no_ack, send, send_empty);
+}
+
+// A message without acknowledgement is settled first. It is not sent if its lease has passed to another
+// consumer.
+void Consumers::deliver(Unacked unacked, bool no_ack, const Send& send,
+                        const std::function<void()>& on_lost) {
+  Counts& counts = port_.link.broker.context.counts;
+  Delivery& delivery = *unacked.delivery;
+  if (!no_ack) {
+    ++counts.messages_out;
+    port_.link.unacked_bytes += delivery.size();
+    unacked_.emplace_hint(unacked_.end(), ++last_tag_, std::move(unacked));
+    return send(last_tag_, delivery.redelivered(), delivery.message());
+  }
+  const auto message = std::make_shared<const Message>(delivery.message());
+  settling_bytes_ += message->size();
+  delivery.ack([weak = weak_from_this(), &counts, send, on_lost, message,
+                redelivered = delivery.redelivered(),
+                work = port_.link.pending()](const Result<void>& acked) {
+    const bool fenced = !acked && acked.error().code == Errc::fenced;
+    const auto self = weak.lock();
+    if (!self || self->stopped_) {
+      if (!fenced) ++counts.drops["closed"];
+      return;
+    }
+    self->settling_bytes_ -= message->size();
+    self->wake();
+    if (fenced) return on_lost();
+    ++counts.messages_out;
+    send(++self->last_tag_, redelivered, *message);
+  });
+}
+
+Outcome<> Consumers::settle(std::uint64_t tag, bool multiple, Verdict verdict) {
+  const bool all = multiple && tag == 0;
+  const auto last = unacked_.find(tag);
+  if (!all && last == unacked_.end())
+    return Refusal{AMQP_PRECONDITION_FAILED, "unknown delivery tag " + std::to_string(tag)};
+  const auto end = all ? unacked_.end() : std::next(last);
+  const Done done = port_.link.pending_done();
+  for (auto at = multiple ? unacked_.begin() : last; at != end; at = unacked_.erase(at))
+    settle(at->second, verdict, done);
+  wake();
+  return {};
+}
+
+// A rejected message is acknowledged once the dead-letter queue has it.
+void Consumers::settle(const Unacked& unacked, Verdict verdict, const Done& done) {
+  const DeliveryPtr& delivery = unacked.delivery;
+  port_.link.unacked_bytes -= delivery->size();
+  if (const ConsumerPtr& consumer = unacked.consumer; consumer && !consumer->cancelled) {
+    --consumer->unacked;
+    feeds_[consumer->store.get()]->line_up(consumer);
+  }
+  if (verdict == Verdict::requeue) return delivery->requeue({}, done);
+  if (verdict == Verdict::ack || delivery->queue().arguments.dead_letter.empty()) return delivery->ack(done);
+  // The callback is copied to the peer's threads, and the delivery must be destroyed on this one.
+  const auto slot = std::make_shared<DeliveryPtr>(delivery);
+  port_.link.broker.queues.bury(
+      delivery->queue(), delivery->message(), "rejected", [slot, done](const Result<void>& buried) {
+        const DeliveryPtr rejected = std::move(*slot);
+        buried ? rejected->ack(done) : rejected->requeue(std::chrono::seconds{1}, done);
+      });
+}
+
+void Consumers::cancel_all() {
+  while (!consumers_.empty()) cancel(std::string{consumers_.begin()->first});
+  static_cast<void>(settle(0, true, Verdict::requeue));
+}
+
+void Consumers::stop() {
+  stopped_ = true;
+  cancel_all();
+}
+
+}  // namespace boato::gateway::amqp

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+// The consuming side of a channel: its consumers, and the deliveries that await an acknowledgement.
+#pragma once
+
+#include "node/gateway/amqp/feed.hpp"
+#include "node/gateway/amqp/link.hpp"
+
+namespace boato::gateway::amqp {
+
+class Consumers : public std::enable_shared_from_this<Consumers> {
+ public:
+  enum class Verdict : std::uint8_t { ack, requeue, reject };
+
+  explicit Consumers(ChannelPort port) : port_{std::move(port)} {}
+
+  // A limit for each later consumer, or for the whole channel.
+  void set_prefetch(std::uint16_t count, bool whole_channel);
+  [[nodiscard]] bool has(const std::string& tag) const { return consumers_.contains(tag); }
+  [[nodiscard]] std::size_t size() const { return consumers_.size(); }
+  // The census has counted the consumer. Deliveries begin after this call has returned.
+  void add(const std::string& tag, const StorePtr& store, bool no_ack);
+  void cancel(const std::string& tag);
+  // Answers basic.get. It calls `sent` afterwards.
+  void hand_over(const Taken& taken, bool no_ack, const std::function<void()>& sent);
+  // With `multiple`, the tag 0 stands for all.
+  Outcome<> settle(std::uint64_t tag, bool multiple, Verdict verdict);
+
+  // There may be room for more deliveries.
+  void wake();
+  // Cancels the consumers whose user has lost the right to read.
+  void check_rights();
+  // Ends all consumers and requeues the unacknowledged messages. Those that were settled in advance are still
+  // sent.
+  void cancel_all();
+  // The same, and nothing more is sent.
+  void stop();
+
+ private:
+  struct Unacked {
+    DeliveryPtr delivery;
+    ConsumerPtr consumer;  // null after basic.get
+  };
+  // Sends a message with its delivery tag.
+  using Send = std::function<void(std::uint64_t tag, bool redelivered, const Message& message)>;
+
+  void pump();
+  bool serve(Feed& feed);
+  void deliver(Unacked unacked, bool no_ack, const Send& send, const std::function<void()>& on_lost);
+  void settle(const Unacked& unacked, Verdict verdict, const Done& done);
+  void revoke(const QueueStore* store);
+
+  const ChannelPort port_;
+  std::map<std::string, ConsumerPtr> consumers_;
+  std::map<const QueueStore*, std::unique_ptr<Feed>> feeds_;
+  const QueueStore* last_served_ = nullptr;
+  std::map<std::uint64_t, Unacked> unacked_;
+  std::uint64_t last_tag_ = 0;
+  std::size_t settling_bytes_ = 0;  // of messages that are settled before they are sent
+  std::uint16_t consumer_prefetch_ = 0, channel_prefetch_ = 0;
+  bool pump_due_ = false, stopped_ = false;
+};
+
+}  // namespace boato::gateway::amqp

@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/gateway/amqp/local_queue.hpp"
+
+namespace boato::gateway::amqp {
+namespace {
+
+std::size_t footprint(const Message& message) {
+  constexpr std::size_t overhead = 256;
+  return message.size() + overhead;
+}
+
+}  // namespace
+
+class LocalQueue::Outlet final : public Tap {
+ public:
+  Outlet(std::shared_ptr<LocalQueue> store, TapOptions given)
+      : options{std::move(given)}, store_{std::move(store)} {}
+
+  void set_paused(bool paused) override {
+    paused_ = paused;
+    store_->schedule();
+  }
+  [[nodiscard]] bool has_room() const { return !paused_ && unsettled < options.window; }
+
+  const TapOptions options;
+  std::uint32_t unsettled = 0;
+
+ private:
+  const std::shared_ptr<LocalQueue> store_;
+  bool paused_ = false;
+};
+
+// It takes the first waiting message.
+class LocalQueue::Held final : public Delivery {
+ public:
+  Held(std::shared_ptr<LocalQueue> store, std::weak_ptr<Outlet> outlet)
+      : store_{std::move(store)},
+        outlet_{std::move(outlet)},
+        entry_{store_->waiting_.extract(store_->waiting_.begin())},
+        size_{entry_.mapped().message.size()},
+        redelivered_{entry_.mapped().tries > 0} {}
+  ~Held() override {
+    if (entry_) store_->give_back(take());
+  }
+
+  [[nodiscard]] const QueueRecord& queue() const override { return store_->record(); }
+  [[nodiscard]] Message message() const override { return entry_.mapped().message; }
+  [[nodiscard]] std::size_t size() const override { return size_; }
+  [[nodiscard]] bool redelivered() const override { return redelivered_; }
+  void ack(const Done& done) override {
+    store_->forget(take().mapped());
+    done({});
+  }
+  void requeue(Duration, const Done& done) override {
+    ++entry_.mapped().tries;
+    release(done);
+  }
+  void release(const Done& done) override {
+    store_->give_back(take());
+    done({});
+  }
+
+ private:
+  Entries::node_type take() {
+    if (const auto outlet = outlet_.lock()) --outlet->unsettled;
+    store_->schedule();
+    return std::exchange(entry_, {});
+  }
+
+  const std::shared_ptr<LocalQueue> store_;
+  const std::weak_ptr<Outlet> outlet_;
+  Entries::node_type entry_;
+  const std::size_t size_;
+  const bool redelivered_;
+};
+
+Result<void> LocalQueue::put(const Message& message, const Done& done) {
+  const std::size_t size = footprint(message);
+  if (unsettled_ >= record().arguments.max_length.value_or(UINT64_MAX) || bytes_ >= host_.bytes_max / 4 ||
+      *host_.bytes >= host_.bytes_max)
+    return Error{Errc::queue_full, named("queue", record().name) + " is full"};
+  Entry& entry = waiting_.emplace_hint(waiting_.end(), ++arrivals_, Entry{message})->second;
+  // A consumer that is ready still gets a message whose time to live is 0.
+  if (const auto ttl = ttl_of(message))
+    entry.expires = std::chrono::steady_clock::now() + std::max<Duration>(*ttl, std::chrono::milliseconds{5});
+  ++unsettled_;
+  bytes_ += size;
+  *host_.bytes += size;
+  schedule();
+  done({});
+  return {};
+}
+
+void LocalQueue::forget(const Entry& entry) {
+  --unsettled_;
+  bytes_ -= footprint(entry.message);
+  *host_.bytes -= footprint(entry.message);
+}
+
+void LocalQueue::bury(Entry entry, std::string_view reason) {
+  forget(entry);
+  host_.on_dead(record(), std::move(entry.message), reason);
+}
+
+void LocalQueue::give_back(Entries::node_type entry) {
+  if (closed_) return forget(entry.mapped());
+  if (entry.mapped().tries > record().arguments.delivery_limit.value_or(UINT64_MAX))
+    return bury(std::move(entry.mapped()), "delivery_limit");
+  waiting_.insert(std::move(entry));
+}
+
+// Only the first message expires, as in RabbitMQ.
+void LocalQueue::expire() {
+  const TimePoint now = std::chrono::steady_clock::now();
+  while (!waiting_.empty() && waiting_.begin()->second.expires <= now)
+    bury(std::move(waiting_.extract(waiting_.begin()).mapped()), "expired");
+}
+
+void LocalQueue::schedule() {
+  if (std::exchange(scheduled_, true)) return;
+  host_.loop.defer([weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->dispatch();
+  });
+}
+
+void LocalQueue::dispatch() {
+  scheduled_ = false;
+  std::erase_if(outlets_, [](const auto& outlet) { return outlet.expired(); });
+  if (closed_)
+    for (const auto& weak : std::exchange(outlets_, {}))
+      if (const auto outlet = weak.lock()) outlet->options.on_deleted();
+  expire();
+  for (std::size_t refused = 0; !waiting_.empty() && refused < outlets_.size();) {
+    const auto outlet = outlets_.front().lock();
+    outlets_.pop_front();
+    outlets_.emplace_back(outlet);
+    const bool ready = outlet && outlet->has_room();
+    refused = ready ? 0 : refused + 1;
+    if (!ready) continue;
+    ++outlet->unsettled;
+    outlet->options.on_delivery(std::make_shared<Held>(shared_from_this(), outlet));
+    expire();
+  }
+  expiry_.reset();
+  if (waiting_.empty() || waiting_.begin()->second.expires == TimePoint::max()) return;
+  const auto left = std::chrono::ceil<std::chrono::milliseconds>(waiting_.begin()->second.expires -
+                                                                 std::chrono::steady_clock::now());
+  expiry_ = host_.loop.after(std::max<Duration>(left, Duration{0}), [this] { schedule(); });
+}
+
+std::shared_ptr<Tap> LocalQueue::tap(const TapOptions& options) {
+  auto outlet = std::make_shared<Outlet>(shared_from_this(), options);
+  outlets_.emplace_back(outlet);
+  schedule();
+  return outlet;
+}
+
+void LocalQueue::get(const Reply<Taken>& reply) {
+  expire();
+  schedule();
+  if (waiting_.empty()) return reply(Taken{});
+  reply(Taken{std::make_shared<Held>(shared_from_this(), std::weak_ptr<Outlet>{}), waiting_.size()});
+}
+
+void LocalQueue::count(const Reply<std::uint64_t>& reply) {
+  expire();
+  reply(std::uint64_t{waiting_.size()});
+}
+
+void LocalQueue::purge(const Reply<std::uint64_t>& reply) {
+  const Entries purged = std::exchange(waiting_, {});
+  for (const auto& [arrival, entry] : purged) forget(entry);
+  reply(std::uint64_t{purged.size()});
+}
+
+void LocalQueue::close() {
+  closed_ = true;
+  purge([](const auto&) {});
+  schedule();
+}
+
+}  // namespace boato::gateway::amqp

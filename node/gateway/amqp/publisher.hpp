@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// The publishing side of a channel: it assembles messages, routes them, puts them into their queues, and
+// confirms them.
+#pragma once
+
+#include "node/gateway/amqp/link.hpp"
+
+namespace boato::gateway::amqp {
+
+class Publisher : public std::enable_shared_from_this<Publisher> {
+ public:
+  explicit Publisher(ChannelPort port) : port_{std::move(port)} {}
+
+  void on_publish(const amqp_basic_publish_t& publish);
+  // A header or a body frame.
+  void on_content(const Frame& frame);
+  [[nodiscard]] bool expects_content() const { return stage_ == Stage::header || stage_ == Stage::body; }
+  void select_confirms() { confirming_ = true; }
+  // Sends the confirms that are due.
+  void flush();
+  // The channel closes. Puts that were accepted go on.
+  void stop();
+
+ private:
+  enum class Stage : std::uint8_t { idle, header, body, routing, stopped };
+  struct Confirm {
+    std::size_t open = 1;  // puts, and one for the routing
+    bool failed = false;
+  };
+
+  Outcome<> on_header(std::string_view payload);
+  void complete();
+  [[nodiscard]] Outcome<std::vector<std::string>> match();
+  void route(bool refreshed);
+  void put_all();
+  void finish();
+  void on_receipt(std::uint64_t tag, const Result<void>& receipt);
+
+  const ChannelPort port_;
+  Stage stage_ = Stage::idle;
+  // The current message. The connection is held while it waits.
+  Message message_;
+  std::size_t body_size_ = 0;
+  bool mandatory_ = false;
+  std::uint64_t tag_ = 0;             // 0: it is not confirmed
+  std::vector<std::string> targets_;  // the queues that lack it
+  Link::Hold hold_;
+  Loop::Handle retry_;
+
+  bool confirming_ = false, flush_due_ = false;
+  std::deque<Confirm> confirms_;
+  std::uint64_t confirmed_ = 0;  // the tag before the first of confirms_
+};
+
+}  // namespace boato::gateway::amqp

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+// Finds queues by name, keeps their stores open, and puts messages into them wherever they are.
+#pragma once
+
+#include "node/gateway/amqp/catalog.hpp"
+#include "node/gateway/amqp/courier.hpp"
+#include "node/gateway/amqp/local_queue.hpp"
+
+#include <set>
+
+namespace boato::gateway::amqp {
+
+class Queues {
+ public:
+  Queues(Context& context, Catalog& catalog);
+  Result<void> join() { return courier_.join(); }
+
+  // Finds the queue in the table or among the native queues, and opens its store if this gateway can have
+  // one.
+  void find(const std::string& name, const Reply<QueueRecord>& reply);
+  // Null unless it is open. A local queue of another gateway has none.
+  [[nodiscard]] StorePtr store(std::string_view name);
+  // Keeps a boato queue open as the store of its name.
+  StorePtr keep(const Queue& queue);
+  // put() can reach the queue without a find().
+  [[nodiscard]] bool is_ready(std::string_view name);
+  // A find() has recently shown that no native queue has this name.
+  [[nodiscard]] bool is_missing(const std::string& name) const {
+    return name.starts_with(reserved_prefix) || missing_.contains(name);
+  }
+
+  // As QueueStore::put.
+  Result<void> put(std::string_view name, const Message& message, const Done& done);
+  // Puts the message into the dead-letter queue. It is discarded if there is none, or if that is full.
+  void bury(const QueueRecord& queue, Message message, std::string_view reason, const Done& done);
+  void on_second();
+
+ private:
+  [[nodiscard]] const QueueRecord* remote(std::string_view name) const;
+  void open(const std::string& name, const Reply<QueueRecord>& reply);
+  void on_change(const std::string& name);
+  Result<void> receive(std::string_view name, std::uint64_t id, const Message& message);
+
+  Context& context_;
+  Catalog& catalog_;
+  Courier courier_;
+  LocalQueueHost host_;
+  std::map<std::string, StorePtr, std::less<>> stores_;
+  std::set<std::string> missing_;
+};
+
+}  // namespace boato::gateway::amqp

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+// The entries of the table "boato/amqp/state". The first letter of a key is its kind. Numbers are big-endian,
+// and strings have a 32-bit length. A reader ignores what follows the fields that it knows.
+#pragma once
+
+#include "node/gateway/amqp/codec.hpp"
+
+#include <map>
+
+namespace boato::gateway::amqp {
+
+// "x" NAME, "q" NAME and "i" NAME. The last one marks a queue that was created only as a dead-letter target.
+constexpr char exchange_kind = 'x', queue_kind = 'q', implied_kind = 'i';
+// "b" and the binding, without a value; "c", the queue's name and a peer ID.
+constexpr char binding_kind = 'b', consumers_kind = 'c';
+constexpr std::string_view reserved_prefix = "amq.";
+
+// One run of one gateway.
+struct Owner {
+  PeerId peer{};
+  std::uint64_t run = 0;
+  bool operator==(const Owner&) const = default;
+};
+
+enum class ExchangeType : std::uint8_t { direct, fanout, topic, headers };
+
+struct ExchangeRecord {
+  std::uint64_t id = 0;  // random; bindings refer to it, so they do not pass to a later exchange of this name
+  ExchangeType type{};
+  bool durable = false, auto_delete = false, internal = false;
+};
+
+struct QueueArguments {
+  std::optional<std::uint64_t> ttl_ms{}, max_length{}, delivery_limit{};
+  std::string dead_letter{};  // the name of a queue
+  bool operator==(const QueueArguments&) const = default;
+};
+
+struct QueueRecord {
+  std::string name{};
+  std::uint64_t id = 0;  // random; 0: a native queue without an entry
+  bool durable = false, auto_delete = false;
+  QueueArguments arguments{};
+  std::optional<Owner> owner{};    // of a local queue, which is in the memory of one gateway
+  std::uint64_t exclusive_to = 0;  // a connection of the owner; 0: none
+};
+
+struct Binding {
+  std::uint64_t exchange_id = 0, queue_id = 0;
+  std::string exchange{}, queue{}, key{};
+  std::map<std::string, std::string> arguments{};  // the values are comparable()
+};
+
+// The consumers of one queue at one gateway.
+struct ConsumersRecord {
+  Owner owner{};
+  std::uint32_t count = 0;
+  bool exclusive = false;
+};
+
+[[nodiscard]] std::string encode(const ExchangeRecord& exchange);
+[[nodiscard]] std::string encode(const QueueRecord& queue);
+[[nodiscard]] std::string encode(const ConsumersRecord& consumers);
+[[nodiscard]] std::string key_of(const Binding& binding);
+[[nodiscard]] std::string consumers_prefix(std::string_view queue);
+
+[[nodiscard]] ExchangeRecord decode_exchange(std::string_view value);
+[[nodiscard]] QueueRecord decode_queue(std::string_view name, std::string_view value);
+[[nodiscard]] ConsumersRecord decode_consumers(std::string_view value);
+[[nodiscard]] Binding decode_binding(std::string_view key);
+
+[[nodiscard]] Outcome<ExchangeRecord> read_exchange(const amqp_exchange_declare_t& declare);
+[[nodiscard]] Outcome<QueueArguments> read_queue_arguments(const amqp_table_t& table);
+// Times to live are cut to ten years.
+[[nodiscard]] Duration ttl_from_ms(std::uint64_t milliseconds);
+
+}  // namespace boato::gateway::amqp

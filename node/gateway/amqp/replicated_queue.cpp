@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/gateway/amqp/replicated_queue.hpp"
+
+#include <atomic>
+
+namespace boato::gateway::amqp {
+namespace {
+
+class SubscriptionTap final : public Tap {
+ public:
+  void set_paused(bool paused) override { paused ? subscription.pause() : subscription.resume(); }
+
+  Subscription subscription;
+  TapOptions options;
+  std::function<DeliveryPtr(Lease)> adopt;
+};
+
+Outcome<std::uint64_t> as_outcome(const Result<std::uint64_t>& count) {
+  return count ? Outcome<std::uint64_t>{*count} : refusal_for(count.error());
+}
+
+// Acknowledges as many messages as wait now, unless consumers take them first. It waits.
+Result<std::uint64_t> drain(Queue queue) {
+  struct Progress {
+    std::atomic<std::uint64_t> taken{0}, answered{0}, acked{0};
+  };
+  auto waiting = queue.poll();
+  if (!waiting || *waiting == 0) return waiting;
+  const auto progress = std::make_shared<Progress>();
+  const auto discard = [progress](Lease lease) {
+    ++progress->taken;
+    lease.ack([progress](const Result<void>& acked) {
+      if (acked) ++progress->acked;
+      ++progress->answered;
+    });
+  };
+  const auto consumer = queue.notify(discard, {.at_once = 1024, .count = *waiting});
+  if (!consumer) return consumer.error();
+  for (int quiet_polls = 0; progress->answered < *waiting && quiet_polls < 20;) {
+    std::this_thread::sleep_for(std::chrono::milliseconds{5});
+    auto left = queue.poll();
+    if (!left) return left;
+    quiet_polls = *left == 0 && progress->answered == progress->taken ? quiet_polls + 1 : 0;
+  }
+  return progress->acked.load();
+}
+
+}  // namespace
+
+class ReplicatedQueue::Leased final : public Delivery {
+ public:
+  Leased(std::shared_ptr<ReplicatedQueue> store, Lease lease)
+      : store_{std::move(store)},
+        event_{lease.event()},
+        redelivered_{lease.tries() > 1},
+        lease_{store_->leases_.insert(store_->leases_.end(), std::move(lease))} {}
+  ~Leased() override {
+    if (lease_) take().release();
+  }
+
+  [[nodiscard]] const QueueRecord& queue() const override { return store_->record(); }
+  [[nodiscard]] Message message() const override { return message_of(event_, queue().name); }
+  [[nodiscard]] std::size_t size() const override { return event_.payload().size(); }
+  [[nodiscard]] bool redelivered() const override { return redelivered_; }
+  void ack(const Done& done) override { take().ack(store_->loop_.here(done)); }
+  void requeue(Duration delay, const Done& done) override { take().nack(delay, store_->loop_.here(done)); }
+  void release(const Done& done) override { take().release(store_->loop_.here(done)); }
+
+ private:
+  Lease take() {
+    Lease lease = std::move(**lease_);
+    store_->leases_.erase(*std::exchange(lease_, std::nullopt));
+    return lease;
+  }
+
+  const std::shared_ptr<ReplicatedQueue> store_;
+  const Event event_;
+  const bool redelivered_;
+  std::optional<std::list<Lease>::iterator> lease_;
+};
+
+DeliveryPtr ReplicatedQueue::adopt(Lease lease) {
+  if (!extensions_) extensions_ = loop_.every(queue_.options().lease / 3, [this] { extend_leases(); });
+  return std::make_shared<Leased>(shared_from_this(), std::move(lease));
+}
+
+void ReplicatedQueue::extend_leases() {
+  for (Lease& lease : leases_) lease.extend(queue_.options().lease, Lease::Done{});
+  if (leases_.empty()) extensions_.reset();
+}
+
+Result<void> ReplicatedQueue::put(const Message& message, const Done& done) {
+  EventForm event{message};
+  PutOptions options{std::move(event.options())};
+  // For boato, a time to live of 0 is none.
+  if (const auto ttl = ttl_of(message)) options.publish.ttl = std::max(*ttl, Duration{1});
+  options.publish.on_receipt = [mailbox = loop_.mailbox(), done](const Result<Receipt>& receipt) {
+    mailbox->post([done, result = receipt ? Result<void>{} : receipt.error()] { done(result); });
+  };
+  const auto put = queue_.try_put(event.payload(), options);
+  return put ? Result<void>{} : put.error();
+}
+
+// The peer's threads hold only weak pointers, so the store and the tap are destroyed on the loop thread.
+std::shared_ptr<Tap> ReplicatedQueue::tap(const TapOptions& options) {
+  auto tap = std::make_shared<SubscriptionTap>();
+  tap->options = options;
+  tap->adopt = [self = shared_from_this()](Lease lease) { return self->adopt(std::move(lease)); };
+  const std::weak_ptr<SubscriptionTap> weak = tap;
+  const auto on_lease = [weak, mailbox = loop_.mailbox()](Lease lease) {
+    mailbox->post([weak, held = std::make_shared<Lease>(std::move(lease))] {
+      const auto live = weak.lock();
+      live ? live->options.on_delivery(live->adopt(std::move(*held))) : held->release();
+    });
+  };
+  const auto on_closed = loop_.here([weak] {
+    if (const auto live = weak.lock()) live->options.on_deleted();
+  });
+  const auto on_status = [on_closed](const Status& status) {
+    if (status.kind == Status::Kind::closed) on_closed();
+  };
+  auto subscription = queue_.notify(on_lease, {.at_once = options.window, .on_status = on_status});
+  if (subscription)
+    tap->subscription = std::move(*subscription);
+  else
+    on_closed();
+  return tap;
+}
+
+void ReplicatedQueue::get(const Reply<Taken>& reply) {
+  struct Got {
+    std::optional<Lease> lease;
+    std::uint64_t waiting = 0;
+  };
+  const auto take_one = [queue = queue_]() mutable -> Result<Got> {
+    for (;;) {
+      const auto waiting = queue.poll();
+      if (!waiting) return waiting.error();
+      if (*waiting == 0) return Got{};
+      auto lease = queue.get(Duration{0});
+      if (lease) return Got{std::move(*lease), *waiting - 1};
+      if (lease.error().code != Errc::timeout) return lease.error();
+      if (queue.options().keyed) return Got{};  // its messages may wait for their keys
+    }
+  };
+  loop_.work(take_one, [weak = weak_from_this(), reply](Result<Got> got) {
+    if (!got) return reply(refusal_for(got.error()));
+    const auto self = weak.lock();
+    if (got->lease && !self) got->lease->release();
+    reply(Taken{got->lease && self ? self->adopt(std::move(*got->lease)) : nullptr, got->waiting});
+  });
+}
+
+void ReplicatedQueue::count(const Reply<std::uint64_t>& reply) {
+  loop_.work([queue = queue_] { return as_outcome(queue.poll()); }, reply);
+}
+
+void ReplicatedQueue::purge(const Reply<std::uint64_t>& reply) {
+  loop_.work([queue = queue_] { return as_outcome(drain(queue)); }, reply);
+}
+
+}  // namespace boato::gateway::amqp

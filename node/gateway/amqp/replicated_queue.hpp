@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+// An AMQP queue that is a boato queue. It extends the leases of its deliveries until they are settled.
+#pragma once
+
+#include <boato/queue.hpp>
+
+#include "node/gateway/amqp/store.hpp"
+#include "node/gateway/common/loop.hpp"
+
+#include <list>
+
+namespace boato::gateway::amqp {
+
+class ReplicatedQueue final : public QueueStore, public std::enable_shared_from_this<ReplicatedQueue> {
+ public:
+  ReplicatedQueue(Loop& loop, QueueRecord record, Queue queue)
+      : QueueStore{std::move(record)}, loop_{loop}, queue_{std::move(queue)} {}
+
+  [[nodiscard]] bool is_deleted() const override { return queue_.closed().has_value(); }
+  Result<void> put(const Message& message, const Done& done) override;
+  [[nodiscard]] std::shared_ptr<Tap> tap(const TapOptions& options) override;
+  void get(const Reply<Taken>& reply) override;
+  void count(const Reply<std::uint64_t>& reply) override;
+  void purge(const Reply<std::uint64_t>& reply) override;
+
+ private:
+  class Leased;
+
+  DeliveryPtr adopt(Lease lease);
+  void extend_leases();
+
+  Loop& loop_;
+  Queue queue_;
+  std::list<Lease> leases_;  // unsettled
+  Loop::Handle extensions_;
+};
+
+}  // namespace boato::gateway::amqp

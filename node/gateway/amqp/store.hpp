@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+// A queue as the channels of this gateway use it, whether it is replicated or local.
+#pragma once
+
+#include "node/gateway/amqp/message.hpp"
+#include "node/gateway/amqp/records.hpp"
+
+#include <algorithm>
+#include <memory>
+
+namespace boato::gateway::amqp {
+
+// It runs on the loop thread, possibly before the call that was given it returns.
+using Done = std::function<void(const Result<void>&)>;
+
+// A message that is reserved for one channel. It is settled at most once. If it is destroyed unsettled, it
+// goes back to its queue as if it had not been delivered.
+class Delivery {
+ public:
+  virtual ~Delivery() = default;
+
+  [[nodiscard]] virtual const QueueRecord& queue() const = 0;
+  [[nodiscard]] virtual Message message() const = 0;
+  [[nodiscard]] virtual std::size_t size() const = 0;
+  [[nodiscard]] virtual bool redelivered() const = 0;
+
+  virtual void ack(const Done& done) = 0;
+  // Gives back a message that a client has seen.
+  virtual void requeue(Duration delay, const Done& done) = 0;
+  // Gives back a message that no client has seen.
+  virtual void release(const Done& done) = 0;
+};
+using DeliveryPtr = std::shared_ptr<Delivery>;
+
+// A flow of deliveries. It ends when it is destroyed.
+class Tap {
+ public:
+  virtual ~Tap() = default;
+  virtual void set_paused(bool paused) = 0;
+};
+
+struct TapOptions {
+  std::uint32_t window = 1;  // the most unsettled deliveries
+  // Neither runs inside a call of the store.
+  std::function<void(DeliveryPtr)> on_delivery;
+  std::function<void()> on_deleted;
+};
+
+struct Taken {
+  DeliveryPtr delivery;  // null: the queue is empty
+  std::uint64_t waiting = 0;
+};
+
+class QueueStore {
+ public:
+  explicit QueueStore(QueueRecord record) : record_{std::move(record)} {}
+  virtual ~QueueStore() = default;
+
+  [[nodiscard]] const QueueRecord& record() const { return record_; }
+  [[nodiscard]] virtual bool is_deleted() const = 0;
+  // `done` runs unless the call fails. After would_block the caller may try again.
+  virtual Result<void> put(const Message& message, const Done& done) = 0;
+  [[nodiscard]] virtual std::shared_ptr<Tap> tap(const TapOptions& options) = 0;
+  virtual void get(const Reply<Taken>& reply) = 0;
+  // These two concern the messages that wait for a consumer.
+  virtual void count(const Reply<std::uint64_t>& reply) = 0;
+  virtual void purge(const Reply<std::uint64_t>& reply) = 0;
+
+ protected:
+  [[nodiscard]] std::optional<Duration> ttl_of(const Message& message) const {
+    if (!record_.arguments.ttl_ms) return message.ttl;
+    return std::min(ttl_from_ms(*record_.arguments.ttl_ms), message.ttl.value_or(Duration::max()));
+  }
+
+ private:
+  const QueueRecord record_;
+};
+using StorePtr = std::shared_ptr<QueueStore>;
+
+}  // namespace boato::gateway::amqp
