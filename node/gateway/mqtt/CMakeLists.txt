@@ -1,0 +1,35 @@
+# SPDX-License-Identifier: Apache-2.0
+find_library(BOATO_WSLAY wslay REQUIRED)
+find_library(BOATO_HTTP_PARSER http_parser REQUIRED)
+
+boato_gateway(mqtt
+  SOURCES
+    client_handler.cpp
+    decode.cpp
+    encode.cpp
+    events.cpp
+    feed.cpp
+    filter_tree.cpp
+    interest.cpp
+    kept_log.cpp
+    live_feed.cpp
+    message.cpp
+    names.cpp
+    outbox.cpp
+    outlets.cpp
+    publisher.cpp
+    reaper.cpp
+    record.cpp
+    record_store.cpp
+    registry.cpp
+    retained.cpp
+    router.cpp
+    service.cpp
+    share_queues.cpp
+    shares.cpp
+    subscriber.cpp
+    subscribing.cpp
+    upgrade.cpp
+    websocket.cpp
+    wire.cpp
+  LINK OpenSSL::Crypto ${BOATO_WSLAY} ${BOATO_HTTP_PARSER})

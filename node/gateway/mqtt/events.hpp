@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+// Maps messages to boato events and back.
+#pragma once
+
+#include <boato/topic.hpp>
+
+#include "node/gateway/mqtt/message.hpp"
+
+namespace boato::gateway::mqtt {
+
+constexpr std::string_view live_topic = "mqtt/live", kept_topic = "mqtt/kept";
+
+[[nodiscard]] inline bool is_gateway_topic(std::string_view topic) {
+  return topic == live_topic || topic == kept_topic;
+}
+
+// It does not wait. The receipt is the contract's if there is a callback. Errors: those of
+// Topic::try_publish.
+[[nodiscard]] Result<void> publish_event(Topic& topic, const Message& message,
+                                         std::function<void(const Result<Receipt>&)> on_receipt);
+
+// Null if the event has no valid MQTT name.
+[[nodiscard]] MessagePtr message_of(const Event& event);
+
+}  // namespace boato::gateway::mqtt

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/gateway/mqtt/feed.hpp"
+
+namespace boato::gateway::mqtt {
+
+Result<Subscription> subscribe_ready(Peer& peer, std::string_view topic, const std::string& where) {
+  auto subscription = peer.subscribe(topic, {.where = where});
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{2};
+  while (subscription && std::chrono::steady_clock::now() < deadline) {
+    const auto items = subscription->poll(std::chrono::milliseconds{200}, 1);
+    if (!items) return items.error();
+    const auto* status = items->empty() ? nullptr : std::get_if<Status>(&items->front());
+    if (status != nullptr && status->kind == Status::Kind::ready) break;
+  }
+  return subscription;
+}
+
+Feed::Feed(Loop& loop, Subscription subscription, std::function<void(const Item&)> handler)
+    : subscription_{std::move(subscription)},
+      handler_{std::move(handler)},
+      watch_{loop.watch(subscription_.poll_fd(), [this] { poll(); })} {}
+
+bool Feed::poll() {
+  const auto items = subscription_.poll(Duration{0}, 1024);
+  if (!items) {
+    watch_.reset();
+    return false;
+  }
+  for (const Item& item : *items) handler_(item);
+  return !items->empty();
+}
+
+}  // namespace boato::gateway::mqtt

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/gateway/mqtt/kept_log.hpp"
+
+#include "node/gateway/common/table.hpp"
+#include "node/gateway/mqtt/events.hpp"
+
+namespace boato::gateway::mqtt {
+
+Result<KeptLog::Opened> KeptLog::open_topic(Peer& peer, const Contract& contract) {
+  auto topic = find_or_declare(peer, kept_topic, contract);
+  if (!topic) return topic.error();
+  const auto bounds = topic->bounds({}, std::chrono::seconds{3});
+  if (!bounds) return bounds.error();
+  auto subscription = peer.subscribe(kept_topic, {.from = Start::number(bounds->last + 1)});
+  if (!subscription) return subscription.error();
+  return Opened{std::move(*topic), std::move(*subscription), bounds->last};
+}
+
+void KeptLog::open(Done done) {
+  if (feed_) return done ? done({}) : void();
+  if (done) waiting_.push_back(std::move(done));
+  if (std::exchange(opening_, true)) return;
+  const Settings& settings = context_.settings;
+  const Contract contract{.order = Order::total,
+                          .durability = settings.durability(),
+                          .retain_for = settings.duration("mqtt.retain_for"),
+                          .retain_bytes = settings.number("mqtt.retain_bytes")};
+  context_.loop.work([&peer = context_.peer, contract] { return open_topic(peer, contract); },
+                     [this](Result<Opened> opened) {
+                       opening_ = false;
+                       if (opened) {
+                         topic_ = std::move(opened->topic);
+                         handled_ = committed_ = opened->last;
+                         feed_ = std::make_unique<Feed>(context_.loop, std::move(opened->subscription),
+                                                        [this](const Item& item) { on_item(item); });
+                       } else {
+                         context_.log("warn", "mqtt.open",
+                                      std::string{kept_topic} + ": " + opened.error().detail);
+                       }
+                       for (const Done& waiter : std::exchange(waiting_, {}))
+                         waiter(opened ? Result<void>{} : opened.error());
+                     });
+}
+
+void KeptLog::on_committed(std::uint64_t number) {
+  committed_ = std::max(committed_, number);
+  if (feed_ && number > handled_) feed_->poll();
+}
+
+void KeptLog::read(std::uint64_t first, std::function<void(Result<LogPage>)> done) {
+  constexpr std::size_t page_bytes = std::size_t{256} << 10;
+  context_.loop.work([topic = topic_, first] { return topic.read(first, page_bytes); }, std::move(done));
+}
+
+void KeptLog::on_item(const Item& item) {
+  handler_(item);
+  if (const auto* event = std::get_if<Event>(&item)) handled_ = event->number();
+  if (const auto* gap = std::get_if<Gap>(&item)) handled_ = std::max(handled_, gap->last);
+}
+
+}  // namespace boato::gateway::mqtt

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+// The ordered topic mqtt/kept, which holds the messages with QoS 1 and 2. The first use creates it.
+#pragma once
+
+#include "node/gateway/common/service.hpp"
+#include "node/gateway/mqtt/feed.hpp"
+
+#include <algorithm>
+
+namespace boato::gateway::mqtt {
+
+class KeptLog {
+ public:
+  using Done = std::function<void(const Result<void>&)>;
+
+  // The handler gets all events and gaps after the topic was opened.
+  KeptLog(Context& context, std::function<void(const Item&)> handler)
+      : context_{context}, handler_{std::move(handler)} {}
+
+  // `done` may run at once, and may be empty.
+  void open(Done done);
+  // Null until it is open.
+  [[nodiscard]] Topic* topic() { return feed_ ? &topic_ : nullptr; }
+  // Calls the handler for what has arrived, so that local subscribers get a message before its publisher's
+  // ack.
+  void on_committed(std::uint64_t number);
+  // It must be open.
+  void read(std::uint64_t first, std::function<void(Result<LogPage>)> done);
+
+  [[nodiscard]] std::uint64_t handled() const { return handled_; }
+  // The highest number that this node knows to be committed.
+  [[nodiscard]] std::uint64_t latest() const { return std::max(handled_, committed_); }
+
+ private:
+  struct Opened {
+    Topic topic;
+    Subscription subscription;
+    std::uint64_t last = 0;
+  };
+  [[nodiscard]] static Result<Opened> open_topic(Peer& peer, const Contract& contract);
+  void on_item(const Item& item);
+
+  Context& context_;
+  std::function<void(const Item&)> handler_;
+  Topic topic_;
+  std::unique_ptr<Feed> feed_;
+  std::vector<Done> waiting_;
+  bool opening_ = false;
+  std::uint64_t handled_ = 0, committed_ = 0;
+};
+
+}  // namespace boato::gateway::mqtt

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/gateway/mqtt/names.hpp"
+
+#include <algorithm>
+
+namespace boato::gateway::mqtt {
+namespace {
+
+constexpr int filter_levels_max = 256;
+
+bool is_wildcard(char letter) { return letter == '+' || letter == '#'; }
+
+}  // namespace
+
+std::string_view take_level(Levels& levels) {
+  const std::string_view text = *levels;
+  const std::size_t slash = text.find('/');
+  levels = slash == std::string_view::npos ? Levels{} : text.substr(slash + 1);
+  return text.substr(0, slash);
+}
+
+bool is_name(std::string_view text) { return !text.empty() && std::ranges::none_of(text, is_wildcard); }
+
+bool is_filter(std::string_view text) {
+  Levels levels = text;
+  if (is_shared(text)) {
+    take_level(levels);
+    if (!is_name(take_level(levels))) return false;
+  }
+  if (!levels || levels->empty()) return false;
+  for (int count = 0; levels; ++count) {
+    const std::string_view level = take_level(levels);
+    const bool valid = level == "#" ? !levels : level == "+" || level.empty() || is_name(level);
+    if (!valid || count == filter_levels_max) return false;
+  }
+  return true;
+}
+
+std::string_view plain_filter(std::string_view filter) {
+  if (!is_shared(filter)) return filter;
+  return filter.substr(filter.find('/', filter.find('/') + 1) + 1);
+}
+
+bool matches(std::string_view filter, std::string_view name) {
+  if (name.starts_with('$') && !filter.starts_with('$')) return false;
+  Levels wanted = filter, given = name;
+  while (wanted) {
+    const std::string_view level = take_level(wanted);
+    if (level == "#") return true;
+    if (!given || (take_level(given) != level && level != "+")) return false;
+  }
+  return !given;
+}
+
+std::string_view literal_prefix(std::string_view filter) {
+  const std::size_t wildcard = filter.find_first_of("+#");
+  // "a/#" also matches "a".
+  const bool takes_parent = wildcard != std::string_view::npos && wildcard > 0 && filter[wildcard] == '#';
+  return filter.substr(0, takes_parent ? wildcard - 1 : wildcard);
+}
+
+}  // namespace boato::gateway::mqtt

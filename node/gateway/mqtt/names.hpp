@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+// Topic names and topic filters.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+namespace boato::gateway::mqtt {
+
+// What is left of a name or filter. It is empty after the last level, which may itself be an empty string.
+using Levels = std::optional<std::string_view>;
+// Removes the first level and returns it.
+std::string_view take_level(Levels& levels);
+
+[[nodiscard]] bool is_name(std::string_view text);
+// It also checks the form "$share/GROUP/FILTER". A filter has at most 256 levels.
+[[nodiscard]] bool is_filter(std::string_view text);
+[[nodiscard]] inline bool is_shared(std::string_view filter) { return filter.starts_with("$share/"); }
+// The filter without "$share/GROUP/".
+[[nodiscard]] std::string_view plain_filter(std::string_view filter);
+[[nodiscard]] bool matches(std::string_view filter, std::string_view name);
+// The text with which all matching names begin.
+[[nodiscard]] std::string_view literal_prefix(std::string_view filter);
+
+}  // namespace boato::gateway::mqtt

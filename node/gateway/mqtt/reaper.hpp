@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+// Looks after the sessions without a connection: it publishes delayed wills, and erases expired sessions.
+// A session is the duty of its last gateway, or of the live gateway with the lowest ID if that one is gone.
+#pragma once
+
+#include "node/gateway/mqtt/registry.hpp"
+
+namespace boato::gateway::mqtt {
+
+class Reaper {
+ public:
+  Reaper(Broker& broker, const Registry& registry);
+
+  // It must be called each second.
+  void sweep();
+
+ private:
+  struct Summary {
+    PeerId owner;
+    bool online = false, writing = false;
+    WallTime due;
+  };
+  [[nodiscard]] bool has_failed(const PeerId& gateway);
+  void reap(const std::string& client);
+
+  Broker& broker_;
+  const Registry& registry_;
+  std::map<std::string, Summary> summaries_;
+  std::map<PeerId, std::chrono::steady_clock::time_point> missing_since_;
+  Loop::Handle next_due_;
+};
+
+}  // namespace boato::gateway::mqtt

@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/gateway/mqtt/registry.hpp"
+
+#include <algorithm>
+
+namespace boato::gateway::mqtt {
+namespace {
+
+constexpr Fault session_taken{Reason::taken_over, "another connection has taken over the session"};
+constexpr Fault session_unavailable{Reason::unavailable,
+                                    "the session cannot be read or saved; too few nodes are reachable"};
+constexpr auto handover_within = std::chrono::seconds{1};
+
+// The time in microseconds, or more than the former stamp. The last byte tells gateways apart.
+std::uint64_t next_stamp(std::uint64_t former, const PeerId& owner) {
+  const auto now = static_cast<std::uint64_t>(wall_now().time_since_epoch().count());
+  return std::max(now, (former >> 8) + 1) << 8 | owner.raw[0];
+}
+
+}  // namespace
+
+// The entry "h/CLIENT" asks the gateway that has the stamp in its value to close and save that session.
+Registry::Registry(Broker& broker)
+    : broker_{broker}, checks_user_{!broker.context.settings.text("gateway.users_file").empty()} {
+  broker_.records.watch(
+      [this](const std::string& client, const Record* record) { on_record(client, record); });
+  broker_.table.watch([this](const std::string& key, const TableEntry* entry) {
+    const auto at =
+        entry != nullptr && key.starts_with("h/") ? sessions_.find(key.substr(2)) : sessions_.end();
+    if (at != sessions_.end() && std::to_string(at->second->record.stamp) == entry->value)
+      evict(key.substr(2));
+  });
+}
+
+bool Registry::is_alive(const PeerId& gateway) const {
+  return gateway == broker_.context.peer.id() ||
+         std::ranges::count(broker_.table.gateways(), gateway, &Member::id) > 0;
+}
+
+void Registry::open(Request request) {
+  broker_.kept.open({});
+  if ((request.clean_start && !checks_user_) || has(request.client)) return claim(std::move(request));
+  if (request.clean_start) return broker_.retained.after_publications([this, request] { claim(request); });
+  broker_.table.refresh([this, request = std::move(request)](const Result<void>& refreshed) {
+    if (!refreshed) return request.wire->refuse(session_unavailable);
+    ask_owner(request);
+  });
+}
+
+void Registry::ask_owner(Request request) {
+  const std::optional<Record> former = broker_.records.find(request.client);
+  if (!former || former->offline_since || former->owner == broker_.context.peer.id() ||
+      !is_alive(former->owner) || (checks_user_ && former->user != request.record.user))
+    return claim(std::move(request));
+  const std::string client = request.client;
+  broker_.table.write({{"h/" + client, std::to_string(former->stamp)}});
+  broker_.table.write({{"h/" + client}});
+  handovers_.emplace(
+      client, Handover{std::move(request), broker_.context.loop.after(
+                                               handover_within, [this, client] { end_handovers(client); })});
+}
+
+void Registry::end_handovers(const std::string& client) {
+  std::vector<Request> requests;
+  const auto [first, last] = handovers_.equal_range(client);
+  for (auto at = first; at != last; ++at) requests.push_back(std::move(at->second.request));
+  handovers_.erase(first, last);
+  for (Request& request : requests) claim(std::move(request));
+}
+
+void Registry::claim(Request request) {
+  if (request.wire->client().closed()) return;
+  if (const auto former = checks_user_ ? broker_.records.find(request.client) : std::nullopt;
+      former && former->user != request.record.user && wall_now() < former->expires_at())
+    return request.wire->refuse({Reason::not_authorized, "the client ID belongs to another user"});
+  const auto session =
+      std::make_shared<OpenSession>(OpenSession{request.client, request.record, request.wire});
+  std::optional<Record> former = take_former(request, *session);
+  Record& record = session->record;
+  record.owner = broker_.context.peer.id();
+  record.stamp = next_stamp(former ? former->stamp : 0, record.owner);
+  Record state = session->resumed ? std::move(*former) : Record{};
+  if (!session->publisher) session->publisher = std::make_shared<Publisher>(broker_, state.received);
+  session->subscriber = std::make_shared<Subscriber>(broker_, request.wire, request.client, state);
+  sessions_[request.client] = session;
+  if (!request.clean_start) return finish_claim(session, request);
+  save(*session);
+  request.done(session);
+}
+
+// Ends the former connection, and publishes its will unless the session goes on within the will's delay.
+std::optional<Record> Registry::take_former(const Request& request, OpenSession& session) {
+  evict(request.client);
+  const auto closing = sessions_.find(request.client);
+  std::optional<Record> former =
+      closing != sessions_.end() ? closing->second->record : broker_.records.find(request.client);
+  if (!former) return former;
+  // A live gateway publishes the will itself when it sees the new record.
+  if (!former->offline_since && request.clean_start && former->owner != broker_.context.peer.id() &&
+      is_alive(former->owner))
+    return former;
+  if (!former->offline_since) former->abandon();
+  session.resumed = !request.clean_start && wall_now() < former->expires_at();
+  if (session.resumed && closing != sessions_.end()) session.publisher = closing->second->publisher;
+  if (former->will && (!session.resumed || wall_now() >= former->will_at()))
+    std::make_shared<Publisher>(broker_, std::vector<std::uint16_t>{})->publish_will(*former->will);
+  return former;
+}
+
+// The CONNACK of a resumed session waits until its subscriptions miss nothing.
+void Registry::finish_claim(const std::shared_ptr<OpenSession>& session, const Request& request) {
+  const auto then =
+      [weak = std::weak_ptr{session}](std::function<void(const std::shared_ptr<OpenSession>&)> step) {
+        return [weak, step = std::move(step)](const Result<void>& outcome) {
+          const auto claimed = weak.lock();
+          if (!claimed || claimed->wire->client().closed()) return;
+          if (outcome) return step(claimed);
+          claimed->wire->refuse(session_unavailable);
+        };
+      };
+  const auto join = then([done = request.done](const std::shared_ptr<OpenSession>& claimed) {
+    claimed->subscriber->join_shares([](const Result<void>&) {});  // a group that fails tries again by itself
+    done(claimed);
+  });
+  const auto await_live =
+      then([this, join](const std::shared_ptr<OpenSession>&) { broker_.live.when_ready(join); });
+  save(*session,
+       then([this, await_live](const std::shared_ptr<OpenSession>&) { broker_.kept.open(await_live); }));
+}
+
+void Registry::save(const OpenSession& session, RecordStore::Done done) {
+  Record record = session.record;
+  session.subscriber->save(record);
+  if (record.expiry == 0) {
+    record.deliveries.clear();
+    record.scans.clear();
+    std::erase_if(record.filters, [](const Filter& filter) { return !is_shared(filter.text); });
+  }
+  broker_.records.save(session.client, std::move(record), std::move(done));
+}
+
+void Registry::evict(const std::string& client) {
+  const auto at = sessions_.find(client);
+  if (at == sessions_.end()) return;
+  const std::shared_ptr<Wire> wire = at->second->wire;
+  wire->refuse(wire->accepted() ? session_taken : Fault{Reason::busy, session_taken.text});
+  close(client, *wire);
+}
+
+void Registry::close(const std::string& client, const Wire& wire) {
+  const auto at = sessions_.find(client);
+  if (at == sessions_.end() || at->second->wire.get() != &wire || !at->second->subscriber) return;
+  const std::shared_ptr<OpenSession> session = at->second;
+  Record& record = session->record;
+  record.offline_since = wall_now();
+  if (const std::size_t left_out = record.expiry == 0 ? 0 : session->subscriber->save(record); left_out > 0)
+    broker_.context.counts.drops["not_saved"] += left_out;
+  session->subscriber.reset();
+  session->publisher->on_progress({});
+  if (!wire.accepted()) record.will.reset();
+  if (record.will_at() == record.offline_since)
+    session->publisher->publish_will(*std::exchange(record.will, nullptr));
+  session->publisher->on_progress([this, weak = std::weak_ptr{session}] { finish_close(weak.lock()); });
+  finish_close(session);
+}
+
+// Which QoS 2 messages were received is known only when all have their receipts.
+void Registry::finish_close(const std::shared_ptr<OpenSession>& session) {
+  const auto at = session ? sessions_.find(session->client) : sessions_.end();
+  if (at == sessions_.end() || at->second != session || !session->publisher->idle()) return;
+  sessions_.erase(at);
+  session->record.received = session->publisher->received();
+  broker_.records.save(session->client, session->record);
+}
+
+void Registry::on_record(const std::string& client, const Record* record) {
+  if (const auto at = sessions_.find(client); at != sessions_.end() && at->second->subscriber) {
+    OpenSession& session = *at->second;
+    if (record != nullptr && record->stamp > session.record.stamp) {
+      session.record.expiry = 0;
+      evict(client);
+    } else if ((record == nullptr || record->offline_since || record->stamp < session.record.stamp) &&
+               !broker_.records.is_saving(client)) {
+      save(session);  // another gateway has taken this one for dead
+    }
+  }
+  if (record == nullptr || record->offline_since) end_handovers(client);
+}
+
+void Registry::on_gap(std::uint64_t first) {
+  for (const auto& [client, session] : sessions_)
+    if (session->subscriber) session->subscriber->on_gap(first);
+}
+
+void Registry::on_second() {
+  for (const auto& [client, session] : sessions_) {
+    if (!session->subscriber) continue;
+    session->subscriber->advance();
+    if (session->record.expiry > 0 && session->subscriber->take_changed()) save(*session);
+  }
+}
+
+}  // namespace boato::gateway::mqtt

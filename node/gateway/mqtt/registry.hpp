@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+// The sessions of the clients that are connected to this gateway: it opens, saves, hands over and closes
+// them.
+#pragma once
+
+#include "node/gateway/mqtt/broker.hpp"
+#include "node/gateway/mqtt/publisher.hpp"
+#include "node/gateway/mqtt/subscriber.hpp"
+
+#include <list>
+
+namespace boato::gateway::mqtt {
+
+struct OpenSession {
+  std::string client;
+  Record record;  // without what the subscriber holds, until the session is closed
+  std::shared_ptr<Wire> wire;
+  std::shared_ptr<Publisher> publisher{};
+  std::shared_ptr<Subscriber> subscriber{};  // null: it is closed, and waits for its publisher
+  bool resumed = false;
+};
+
+class Registry {
+ public:
+  struct Request {
+    std::string client;
+    bool clean_start = false;
+    Record record;  // with the user, the expiry and the will
+    std::shared_ptr<Wire> wire;
+    // It may run at once. If the session cannot be opened, the wire is refused instead.
+    std::function<void(const std::shared_ptr<OpenSession>&)> done;
+  };
+
+  explicit Registry(Broker& broker);
+
+  void open(Request request);
+  // It publishes the will, or leaves it in the record if it is delayed. It does nothing if another wire has
+  // the session.
+  void close(const std::string& client, const Wire& wire);
+  void save(const OpenSession& session, RecordStore::Done done = {});
+
+  [[nodiscard]] bool has(const std::string& client) const { return sessions_.contains(client); }
+  [[nodiscard]] bool idle() const { return sessions_.empty(); }
+  [[nodiscard]] bool is_alive(const PeerId& gateway) const;
+  void on_gap(std::uint64_t first);
+  void on_second();
+
+ private:
+  struct Handover {
+    Request request;
+    Loop::Handle timeout{};
+  };
+  void ask_owner(Request request);
+  void end_handovers(const std::string& client);
+  void claim(Request request);
+  [[nodiscard]] std::optional<Record> take_former(const Request& request, OpenSession& session);
+  void finish_claim(const std::shared_ptr<OpenSession>& session, const Request& request);
+  void evict(const std::string& client);
+  void finish_close(const std::shared_ptr<OpenSession>& session);
+  void on_record(const std::string& client, const Record* record);
+
+  Broker& broker_;
+  const bool checks_user_;
+  std::map<std::string, std::shared_ptr<OpenSession>> sessions_;
+  std::multimap<std::string, Handover> handovers_;
+};
+
+}  // namespace boato::gateway::mqtt

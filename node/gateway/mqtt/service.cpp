@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+// The MQTT gateway: it owns the shared parts, and gives each connection a handler.
+#include "node/gateway/mqtt/client_handler.hpp"
+#include "node/gateway/mqtt/events.hpp"
+#include "node/gateway/mqtt/reaper.hpp"
+#include "node/gateway/mqtt/websocket.hpp"
+#include "node/gateway/protocols.hpp"
+
+namespace boato::gateway::mqtt {
+namespace {
+
+class MqttService final : public Service {
+ public:
+  MqttService(Context& context, std::unique_ptr<Table> table, Topic live)
+      : table_{std::move(table)},
+        broker_{context, *table_, std::move(live), [this](const Item& item) { on_kept(item); }},
+        seconds_{context.loop.every(std::chrono::seconds{1}, [this] { on_second(); })} {}
+
+  // It waits for the peer.
+  Result<void> subscribe_to_native_topics() {
+    for (const std::string& pattern : broker_.outlets.native_patterns()) {
+      auto subscription = broker_.context.peer.subscribe(pattern);
+      if (!subscription) return Error{Errc::bad_config, "mqtt.native: " + subscription.error().detail};
+      natives_.push_back(std::make_unique<Feed>(
+          broker_.context.loop, std::move(*subscription), [this, &pattern](const Item& item) {
+            // Patterns may overlap. An event counts for the first one only.
+            const auto* event = std::get_if<Event>(&item);
+            if (event == nullptr || broker_.outlets.native_pattern(event->topic()) == &pattern)
+              broker_.router.on_item(item);
+          }));
+    }
+    return {};
+  }
+
+  [[nodiscard]] std::shared_ptr<Session> accept(std::shared_ptr<Client> client,
+                                                std::string_view listener) override {
+    if (listener != "ws_listen")
+      return std::make_shared<ClientHandler>(broker_, registry_, std::move(client));
+    auto socket = std::make_shared<WebSocket>(broker_.context.loop, std::move(client));
+    socket->carry(std::make_shared<ClientHandler>(broker_, registry_, socket));
+    return socket;
+  }
+
+  [[nodiscard]] bool idle() const override {
+    return broker_.unfinished_messages == 0 && registry_.idle() && broker_.records.idle();
+  }
+
+ private:
+  void on_kept(const Item& item) {
+    if (const auto* event = std::get_if<Event>(&item)) broker_.router.on_kept(*event);
+    if (const auto* gap = std::get_if<Gap>(&item)) registry_.on_gap(gap->first);
+  }
+
+  void on_second() {
+    if (!registry_.idle()) broker_.kept.open({});
+    broker_.outlets.on_second();
+    broker_.shares.on_second();
+    broker_.retained.delete_expired();
+    registry_.on_second();
+    reaper_.sweep();
+  }
+
+  std::unique_ptr<Table> table_;
+  Broker broker_;
+  Registry registry_{broker_};
+  Reaper reaper_{broker_, registry_};
+  std::vector<std::unique_ptr<Feed>> natives_;
+  Loop::Handle seconds_;
+};
+
+}  // namespace
+}  // namespace boato::gateway::mqtt
+
+namespace boato::gateway {
+
+Result<std::unique_ptr<Service>> make_mqtt_service(Context& context) {
+  auto live = context.peer.topic(mqtt::live_topic);
+  if (!live) return live.error();
+  auto table = Table::open(context, "mqtt");
+  if (!table) return table.error();
+  auto service = std::make_unique<mqtt::MqttService>(context, std::move(*table), std::move(*live));
+  if (const auto subscribed = service->subscribe_to_native_topics(); !subscribed) return subscribed.error();
+  return std::unique_ptr<Service>{std::move(service)};
+}
+
+}  // namespace boato::gateway

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/gateway/mqtt/shares.hpp"
+
+#include "node/gateway/mqtt/events.hpp"
+#include "node/gateway/mqtt/subscriber.hpp"
+
+#include <algorithm>
+
+namespace boato::gateway::mqtt {
+namespace {
+
+constexpr std::uint32_t leases_max = 256;  // of one group at one gateway
+
+}  // namespace
+
+void Shares::join(const Route& route, Done done) {
+  std::shared_ptr<Group>& group = groups_[route.filter.text];
+  if (!group) {
+    group = std::make_shared<Group>();
+    group->filter = route.filter.text;
+  }
+  if (std::ranges::count(group->members, &route) == 0) group->members.push_back(&route);
+  if (queues_.is_current(group->filter, group->queue)) return done({});
+  group->joining.push_back(std::move(done));
+  open(group);
+}
+
+void Shares::leave(const Route& route) {
+  const auto at = groups_.find(route.filter.text);
+  if (at == groups_.end()) return;
+  std::erase(at->second->members, &route);
+  if (at->second->members.empty()) groups_.erase(at);
+}
+
+void Shares::on_second() {
+  for (const auto& [filter, group] : groups_)
+    if (!queues_.is_current(filter, group->queue)) open(group);
+}
+
+void Shares::open(const std::shared_ptr<Group>& group) {
+  if (std::exchange(group->opening, true)) return;
+  queues_.open(group->filter, [this, weak = std::weak_ptr{group}](const Result<Queue>& queue) {
+    const auto opening = weak.lock();
+    if (opening && queue) consume(weak, *queue);
+    if (opening && !queue) on_opened(*opening, queue.error());
+  });
+}
+
+void Shares::consume(const std::weak_ptr<Group>& weak, const Queue& queue) {
+  const auto hand_over = context_.loop.here([weak](const std::shared_ptr<Lease>& lease) {
+    if (const auto group = weak.lock()) on_lease(*group, lease);
+  });
+  context_.loop.work(
+      [consumed = queue, hand_over]() mutable {
+        return consumed.notify(
+            [hand_over](Lease lease) { hand_over(std::make_shared<Lease>(std::move(lease))); }, leases_max);
+      },
+      [weak, name = queue.name()](Result<Subscription> consumer) {
+        const auto group = weak.lock();
+        if (!group) return;
+        if (!consumer) return on_opened(*group, consumer.error());
+        group->consumer = std::move(*consumer);
+        group->queue = name;
+        on_opened(*group, {});
+      });
+}
+
+void Shares::on_opened(Group& group, const Result<void>& outcome) {
+  group.opening = false;
+  for (const Done& done : std::exchange(group.joining, {})) done(outcome);
+}
+
+// The queue's predicate takes more names than the filter does.
+void Shares::on_lease(Group& group, const std::shared_ptr<Lease>& lease) {
+  MessagePtr message = is_gateway_topic(lease->event().topic()) ? message_of(lease->event()) : nullptr;
+  if (!message || !matches(plain_filter(group.filter), message->name)) return lease->ack(Lease::Done{});
+  group.waiting.emplace_back(std::move(message), lease);
+  distribute(group);
+}
+
+void Shares::distribute(const std::string& filter) {
+  if (const auto at = groups_.find(filter); at != groups_.end()) distribute(*at->second);
+}
+
+void Shares::distribute(Group& group) {
+  for (std::size_t declined = 0; !group.waiting.empty() && declined < group.members.size();) {
+    const Route& route = *group.members[group.turn++ % group.members.size()];
+    const auto& [message, lease] = group.waiting.front();
+    const bool taken = route.subscriber->offer_leased(message, route, lease);
+    if (taken) group.waiting.pop_front();
+    declined = taken ? 0 : declined + 1;
+  }
+}
+
+}  // namespace boato::gateway::mqtt

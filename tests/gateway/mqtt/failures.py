@@ -1,0 +1,114 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Nodes that are killed, and logins that are refused."""
+import ssl
+import subprocess
+import unittest
+
+import raw
+from raw import PUBACK, Cluster, Raw, until
+
+
+class Case(unittest.TestCase):
+    def connect(self, node, client=None, version=5, wrap=None, **more):
+        connection = Raw(node.ports["mqtt_tls"] if wrap else node.port, version, wrap)
+        self.addCleanup(connection.close)
+        return connection.connect(client, **more)
+
+
+class Kills(Case):
+    def resume(self, node, client):
+        """It tries again while the node has no quorum."""
+        def attempt():
+            connection = self.connect(node, client, clean=False, session_expiry=600)
+            return connection.connack.reason == 0 and connection
+        connection = until(attempt, "the session resumes")
+        self.assertEqual(connection.connack.present, 1)
+        return connection
+
+    def test_nothing_acknowledged_is_lost(self):
+        cluster = Cluster("mqtt")
+        self.addCleanup(cluster.close)
+        a, b, c = cluster.nodes
+        watcher = self.connect(c)
+        watcher.subscribe("will", 1)
+        reader, worker = (self.connect(a, name, session_expiry=600) for name in ("reader", "worker"))
+        publisher = self.connect(a, will=dict(name="will", payload="gone", qos=1))
+        reader.subscribe("load/+", 1)
+        worker.subscribe("$share/g/load/+", 1)
+        publisher.publish("state", "kept", 1, retain=True)
+
+        # The node dies with 100 messages on their way in, and others on their way out.
+        acknowledged, read, worked = set(), set(), set()
+        for first in range(1, 1001, 100):
+            publisher.send(*(publisher.publish_packet("load/x", str(id), 1, id) for id in range(first, first + 100)))
+            if first > 1:
+                acknowledged |= {publisher.expect(PUBACK).id for _ in range(100)}
+                read |= {int(reader.message().payload) for _ in range(60)}
+                worked |= {int(worker.message().payload) for _ in range(60)}
+        a.kill()
+        for client, got in ((self.resume(b, "reader"), read), (self.resume(c, "worker"), worked)):
+            while not acknowledged <= got:
+                got.add(int(client.message().payload))
+        self.assertEqual((len(acknowledged), watcher.message().payload), (900, b"gone"))
+        self.assertEqual(self.connect(b).publish("load/x", "0", 1), 0)
+
+        # One node of three acknowledges nothing, and goes on with QoS 0.
+        b.kill()
+        publisher = self.connect(c)
+        publisher.send(publisher.publish_packet("load/x", "0", 1))
+        self.assertEqual(publisher.ending(), 0x89)
+        client = self.connect(c)
+        client.subscribe("live")
+        self.connect(c).publish("live", "still")
+        self.assertEqual(client.message().payload, b"still")
+
+        # Retained messages and sessions survive the loss of all nodes.
+        c.kill()
+        for index in range(3):
+            cluster.restart(index)
+        reader = self.resume(cluster.nodes[0], "reader")
+        reader.subscribe("state")
+        until(lambda: reader.message().payload == b"kept", "the retained message")
+
+
+class Logins(Case):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = Cluster("mqtt", size=1, users={"ana": ("secret", "home/*", "home/ana/*"), "sensor": ("", "*", "home/sensor")})
+        cls.addClassCleanup(cls.cluster.close)
+        cls.node = cls.cluster.nodes[0]
+
+    def sensor(self, client=None):
+        context = ssl.create_default_context(cafile=self.cluster.ca)
+        context.load_cert_chain(*self.cluster.certificate("sensor"))
+        return self.connect(self.node, client, wrap=lambda plain: context.wrap_socket(plain, server_hostname="localhost"))
+
+    def test_wrong_login(self):
+        for version, login, reason in ((5, ("ana", "wrong"), 0x86), (4, ("nobody", "secret"), 4), (5, (), 0x86)):
+            client = self.connect(self.node, version=version, login=login)
+            self.assertEqual((client.connack.reason, client.read()), (reason, None))
+
+    def test_rights(self):
+        login = ("ana", "secret")
+        watcher, ana = self.sensor(), self.connect(self.node, "ana", login=login, session_expiry=60)
+        watcher.subscribe("#", 1)
+        self.assertEqual([ana.subscribe(text) for text in ("#", "work/+", "$share/g/work", "home/#")], [0x87, 0x87, 0x87, 0])
+        self.assertEqual([ana.publish(name, "x", qos) for name, qos in (("home/bo", 1), ("home/bo", 2), ("home/ana/x", 1))], [0x87, 0x87, 0])
+        self.assertEqual(watcher.message().name, "home/ana/x")
+        self.assertEqual(self.sensor("ana").connack.reason, 0x87)
+        old = self.connect(self.node, version=4, login=login)
+        old.send(old.publish_packet("home/bo", qos=1))
+        self.assertIsNone(old.ending())
+        self.assertEqual(self.connect(self.node, login=login, will=dict(name="home/bo", payload="")).connack.reason, 0x87)
+
+    def test_password_over_tls(self):
+        watcher = self.sensor()
+        watcher.subscribe("home/ana/tls", 1)
+        subprocess.run(["mosquitto_pub", "-h", "127.0.0.1", "-p", str(self.node.ports["mqtt_tls"]), "--cafile", self.cluster.ca,
+                        "-u", "ana", "-P", "secret", "-q", "1", "-t", "home/ana/tls", "-m", "hello"], check=True, timeout=raw.TIMEOUT)
+        self.assertEqual(watcher.message().payload, b"hello")
+
+
+if __name__ == "__main__":
+    raw.main()

@@ -1,0 +1,65 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Many connections and many names. The regular check does not run it. Use an optimised build."""
+import resource
+import time
+import unittest
+
+import raw
+from raw import PUBACK, SUBACK, Cluster, Raw
+
+CONNECTIONS, NAMES, BATCH = 5000, 100000, 1000
+
+
+def resident_bytes(node):
+    with open(f"/proc/{node.pid}/statm") as file:
+        return int(file.read().split()[1]) * resource.getpagesize()
+
+
+class Scale(unittest.TestCase):
+    def setUp(self):
+        resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+        cluster = Cluster("mqtt")
+        self.addCleanup(cluster.close)
+        self.nodes = cluster.nodes
+
+    def connect(self, node, **more):
+        client = Raw(node.port)
+        self.addCleanup(client.close)
+        return client.connect(**more)
+
+    def test_idle_connections(self):
+        """Each has a subscription and a will."""
+        node, publisher = self.nodes[0], self.connect(self.nodes[0])
+        publisher.publish("first", "x", 1, retain=True)
+        before, clients = resident_bytes(node), []
+        for number in range(CONNECTIONS):
+            clients.append(self.connect(node, will=dict(name=f"device/{number}/state", payload="offline")))
+            clients[-1].subscribe(f"device/{number}/command", 1)
+        publisher.publish("last", "x", 1, retain=True)
+        each = (resident_bytes(node) - before) / CONNECTIONS
+        print(f"{each / 1024:.1f} KiB for each of {CONNECTIONS} connections")
+        self.assertLessEqual(each, 16 * 1024)
+        self.connect(self.nodes[1]).publish("device/4321/command", "on")
+        self.assertEqual(clients[4321].message().payload, b"on")
+
+    def test_names(self):
+        """Each name has a subscription of its own, and a retained message."""
+        a, b, c = self.nodes
+        batches = [[f"site/{first // BATCH}/sensor/{number}" for number in range(first, first + BATCH)] for first in range(0, NAMES, BATCH)]
+        publisher, began = self.connect(a), time.monotonic()
+        for names in batches:
+            client = self.connect(b)
+            client.send(client.subscribe_packet([(name, 1) for name in names]))
+            self.assertEqual(client.expect(SUBACK).payload, b"\1" * BATCH)
+            publisher.send(*(publisher.publish_packet(name, name, 1, id, retain=True) for id, name in enumerate(names, 1)))
+            self.assertEqual({publisher.expect(PUBACK).reason for _ in names}, {0})
+            self.assertEqual([client.message().name for _ in names], names)
+        late = self.connect(c)
+        late.subscribe("site/#", 1)
+        self.assertEqual({late.message().name for _ in range(NAMES)}, {name for names in batches for name in names})
+        print(f"{NAMES} names in {time.monotonic() - began:.1f} s; MiB per node:", *(resident_bytes(node) >> 20 for node in self.nodes))
+
+
+if __name__ == "__main__":
+    raw.main()
