@@ -61,6 +61,7 @@ struct LinkInfo {
   Address remote{};                // as in LinkUp
   std::uint8_t relays = 0;         // between the two ends; 0: the link is direct
   bool hidden = false;             // the other end says that it accepts no connections
+  bool awaited = false;            // it is about to lag, and publishers wait for it
 };
 
 class LinkTable {

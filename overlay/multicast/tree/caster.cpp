@@ -235,6 +235,7 @@ bool Caster::has_room() const {
   std::size_t full = 0, waiting = 0;
   for (const WarmLink& warm : warm_.all()) {
     const LinkInfo* link = context_.links.find(warm.link);
+    if (link && link->awaited) return false;
     if (!link || link->lagging || link->backlog >= context_.config.link_full_bytes ||
         !ledger_.may_send(warm.link))
       ++full;
