@@ -7,6 +7,8 @@ target_sources(boato PRIVATE
   base/ranges.cpp
   base/slab.cpp
   base/text.cpp
+  access/access_table.cpp
+  access/rights.cpp
   wire/attributes.cpp
   wire/batch.cpp
   wire/cause_namer.cpp
@@ -37,6 +39,7 @@ target_sources(boato PRIVATE
   link/sodium.cpp
   link/toy_crypto.cpp
   link/wide_aes.cpp
+  membership/administration.cpp
   membership/amendments.cpp
   membership/dialer.cpp
   membership/directory.cpp
@@ -160,6 +163,8 @@ target_sources(boato PRIVATE
   multicast/tree/caster.cpp
   multicast/tree/fingers.cpp
   multicast/vouching.cpp
+  core/access_checks.cpp
+  core/access_gossip.cpp
   core/address_checks.cpp
   core/anti_entropy.cpp
   core/delivery_pipeline.cpp
@@ -189,6 +194,7 @@ target_sources(boato PRIVATE
   core/replica_storage.cpp
   core/roster_driver.cpp
   core/sequencer_driver.cpp
+  core/stragglers.cpp
   core/stream_refusals.cpp
   core/stream_ends.cpp
   core/stream_retirer.cpp
@@ -197,6 +203,7 @@ target_sources(boato PRIVATE
   core/topic_table.cpp
   core/topic_timers.cpp
   core/view_exchange.cpp
+  core/vital_signs.cpp
   core/voter_queries.cpp
   request/direct_outbox.cpp
   request/last_value_service.cpp
@@ -234,7 +241,7 @@ target_sources(boato PRIVATE
 boato_unity(boato)
 boato_unit(boato overlay_core peer_core.cpp)
 boato_unit(boato multicast multicast)
-boato_unit(boato stream_replica effects replica stream)
+boato_unit(boato stream_replica access effects replica stream)
 # These files define a file-local name that another file of their folder also defines.
 boato_unit(boato overlay_base link/sodium.cpp wire/attributes.cpp wire/statement.cpp)
 boato_unit(boato stream_replica link/toy_crypto.cpp membership/dialer.cpp membership/directory_merge.cpp)

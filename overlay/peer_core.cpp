@@ -37,6 +37,7 @@ void PeerCore::prepare_effects() {
     finish_step(last_step_);
   }
   while (relays_->carry_out(last_step_)) apply_link_events(last_step_);
+  access_.ban_forgers(last_step_);
   links_.emit_granted_dials();
   storage_.flush_disk(last_step_);
 }
@@ -107,9 +108,14 @@ void PeerCore::on_link_up(Time now, const LinkUp& up) {
 }
 
 void PeerCore::add_link(Time now, const LinkUp& up) {
+  if (!access_.admit(now, up)) {
+    links_.refuse(now, up);
+    return finish_step(now);
+  }
   identities_.before_link_up(now, up);
   const auto link = links_.on_link_up(now, up);
   if (!link) return;
+  access_.on_link_up(*link);
   introductions_.on_link_up(*link);
   anti_entropy_.on_link_up(*link);
   views_.on_link_up(*link);
@@ -158,6 +164,7 @@ void PeerCore::on_deadline(Time now) {
   storage_.on_deadline(now);
   relays_->on_deadline(now);
   links_.reassign_overdue(now);
+  links_.release_stragglers(now);
   router_.process_waiting_repairs(now);
   timers_.run_due(now, router_.repairs());
   anti_entropy_.on_deadline(now);

@@ -14,6 +14,7 @@
 #include "overlay/core/local_replicas.hpp"
 #include "overlay/core/readiness.hpp"
 #include "overlay/core/topic_timers.hpp"
+#include "overlay/core/vital_signs.hpp"
 #include "overlay/multicast/selective/addressee.hpp"
 #include "overlay/relay/status.hpp"
 
@@ -45,6 +46,7 @@ class PeerCore {
   void recover(Time now, std::vector<StoredTopic> stored) { storage_.recover(now, std::move(stored)); }
   // Gives relayed links the network keys and limits of the host's links, and a secret random seed for their
   // handshakes. Without this call they have no network key, and their secrets derive from the identity.
+  // `setup` must outlive the core. Its keys may change.
   void secure_relayed_links(const LinkSetup& setup, const Key32& entropy);
   void start(Time now, std::span<const Address> seeds);
   void add_seeds(Time now, std::span<const Address> seeds);  // for names that were resolved after start()
@@ -91,6 +93,16 @@ class PeerCore {
   [[nodiscard]] AddressChecks& address_checks() { return checks_; }
   [[nodiscard]] std::vector<UnreachableMember> unreachable(Time now) const {
     return unreachable_members(now, peer_, topics_);
+  }
+
+  // --- Access control
+
+  // Merges a signed rule, and spreads it if it is new.
+  AccessTable::Merge add_rule(Bytes statement) { return access_.add(statement); }
+  [[nodiscard]] const AccessTable& access() const { return peer_.access; }
+  // For batches that arrive outside the topic's multicast.
+  [[nodiscard]] bool may_publish(const TopicRecord& topic, const wire::BatchView& batch) const {
+    return boato::may_publish(last_step_, peer_, topic, batch);
   }
 
   // --- Topics and subscriptions
@@ -181,8 +193,8 @@ class PeerCore {
   bool publish(Time now, TopicTag topic, wire::BatchBuilder& batch, Seq first);
   // The last number of this peer's stream. It is not 0 in a topic that was released and opened again.
   [[nodiscard]] Seq last_published(TopicTag topic) const;
-  // Backpressure: false while more than half of the topic's first-hop links are full, or too many events
-  // await a quorum. Ask again after the next drain.
+  // Backpressure: false while more than half of the topic's first-hop links are full, one is about to lag,
+  // or too many events await a quorum. Ask again after the next drain.
   [[nodiscard]] bool has_room(TopicTag topic) const { return publisher_.has_room(topic); }
   // Whether the topic's batches are signed as divisible now (wire::BatchBuilder::Stamp). A host that signs
   // ahead must do the same. Divisible batches need no hash().
@@ -234,6 +246,7 @@ class PeerCore {
   // The relays of a link, nearest first. Empty if the link is direct.
   [[nodiscard]] std::vector<PeerId> relays_of(LinkId link) const;
   [[nodiscard]] RelayLoad relay_load() const;
+  [[nodiscard]] VitalSigns signs() const { return vital_signs(topics_); }
   [[nodiscard]] const Membership& membership() const { return peer_.membership; }
   [[nodiscard]] const Directory& directory() const { return peer_.directory; }
   [[nodiscard]] const EventCache& cache() const { return peer_.cache; }
@@ -315,10 +328,11 @@ class PeerCore {
   LinkManager links_{peer_, *relays_, topics_, rosters_};
   DirectMessages direct_{peer_, topics_};
   LocalReplicas local_replicas_{peer_, topics_, storage_};
+  AccessGossip access_{peer_};
   FrameRouter router_{peer_,          topics_,     storage_,        replicas_,     readers_,
                       delivery_,      rosters_,    reconfigurator_, handover_,     views_,
                       introductions_, identities_, checks_,         anti_entropy_, names_,
-                      leases_,        links_,      *relays_,        direct_};
+                      leases_,        links_,      *relays_,        direct_,       access_};
   Addressee addressee_;
   Time last_step_{};
   Time expected_deadline_ = never;  // a much later on_deadline means that the process was suspended

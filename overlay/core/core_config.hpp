@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "overlay/access/access_table.hpp"
 #include "overlay/membership/config.hpp"
 #include "overlay/membership/dialer.hpp"
 #include "overlay/membership/directory.hpp"
@@ -51,6 +52,7 @@ struct CoreConfig {
   Duration slept_least = std::chrono::seconds{1};  // so late comes no deadline in a process that runs
   LinkBudgetConfig links;
   RelayConfig relay;
+  AccessConfig access;
 };
 
 }  // namespace boato

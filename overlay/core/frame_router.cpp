@@ -197,6 +197,8 @@ void FrameRouter::on_cast(Incoming& f) {
   if (!topic) return decline_cast(f, m.topic, m.number);
   if ((f.from.flags & wire::flag_guest) != 0) topic->guest_cast_at = f.now;
   const EventRef batch = peer_.body_of(f.frame, f.in);
+  if (!admit(f.now, f.from, *topic, batch.bytes(), BatchRoute::multicast))
+    return peer_.casts.declined(f.from.id, m.number, peer_.fx);
   retirer_.make_room(f.now, *topic);
   if constexpr (std::is_same_v<M, wire::Cast>)
     on_batch(f.now, f.from, *topic,
@@ -208,9 +210,24 @@ void FrameRouter::on_cast(Incoming& f) {
 void FrameRouter::on_repair(Time now, const LinkInfo& from, const wire::Repair& message,
                             const EventRef& batch) {
   TopicState* topic = find_started(from, message.topic);
-  if (!topic || !delivery_.restore_evicted(now, from, *topic, batch)) return;
+  if (!topic || !admit(now, from, *topic, batch.bytes(), BatchRoute::stored) ||
+      !delivery_.restore_evicted(now, from, *topic, batch))
+    return;
   retirer_.make_room(now, *topic);
   on_batch(now, from, *topic, topic->multicast.on(now, from, message, batch, peer_.fx));
+}
+
+// A repair counts against the rate only if the publisher sends it. Others have already accepted what they
+// send.
+bool FrameRouter::admit(Time now, const LinkInfo& from, const TopicState& topic, Bytes batch,
+                        BatchRoute route) {
+  if (!admit_batch(now, peer_, from, topic, batch, route)) return false;
+  const auto header = wire::parse_header(batch);
+  if (!header || topic.numbers || (route == BatchRoute::stored && header->publisher != from.peer) ||
+      rates_.admit(now, header->publisher, header->count, batch.size()))
+    return true;
+  peer_.fx.drop(DropReason::over_rate, topic.tag, header->publisher, header->count);
+  return false;
 }
 
 // `arrived` is null if the batch had no new events.
@@ -331,6 +348,10 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::shared_identity: return to<wire::SharedIdentity>(identities_, f);
     case Kind::address_check: return to<wire::AddressCheck>(checks_, f);
     case Kind::address_verdict: return to<wire::AddressVerdict>(checks_, f);
+
+    case Kind::access_digest: return to<wire::AccessDigest>(access_, f);
+    case Kind::access_fetch: return to<wire::AccessFetch>(access_, f);
+    case Kind::access_rules: return to<wire::AccessRules>(access_, f);
 
     case Kind::neighbor: return to_membership<wire::Neighbor>(f);
     case Kind::accept: return to_membership<wire::Accept>(f);

@@ -2,6 +2,9 @@
 // Decodes frames and passes each message to the machine or class that handles it.
 #pragma once
 
+#include "overlay/access/publisher_rates.hpp"
+#include "overlay/core/access_checks.hpp"
+#include "overlay/core/access_gossip.hpp"
 #include "overlay/core/address_checks.hpp"
 #include "overlay/core/anti_entropy.hpp"
 #include "overlay/core/direct_messages.hpp"
@@ -27,7 +30,7 @@ class FrameRouter {
               Reconfigurator& reconfigurator, Handover& handover, ViewExchange& views,
               Introductions& introductions, IdentityWatch& identities, AddressChecks& checks,
               AntiEntropy& anti_entropy, NameLookup& names, LeaseKeeper& leases, LinkManager& links,
-              RelayDriver& relays, DirectMessages& direct)
+              RelayDriver& relays, DirectMessages& direct, AccessGossip& access)
       : peer_{peer},
         topics_{topics},
         storage_{storage},
@@ -46,6 +49,7 @@ class FrameRouter {
         links_{links},
         relays_{relays},
         direct_{direct},
+        access_{access},
         history_{peer, topics, storage, readers},
         farewell_{peer.self, peer.slabs} {}
 
@@ -90,6 +94,9 @@ class FrameRouter {
   void on_taken(Incoming& f);
   void on_vouch(Incoming& f);
   void on_repair(Time now, const LinkInfo& from, const wire::Repair& message, const EventRef& batch);
+  // Checks the publisher's rights and rate.
+  [[nodiscard]] bool admit(Time now, const LinkInfo& from, const TopicState& topic, Bytes batch,
+                           BatchRoute route);
   void on_batch(Time now, const LinkInfo& from, TopicState& topic, const Arrived* arrived);
   void repeat_farewell(const Incoming& f, TopicTag tag);
   void decline_mesh(const Incoming& f, TopicTag tag);
@@ -115,9 +122,11 @@ class FrameRouter {
   LinkManager& links_;
   RelayDriver& relays_;
   DirectMessages& direct_;
+  AccessGossip& access_;
   HistoryRouter history_;
   Farewell farewell_;
   WaitingRepairs repairs_;
+  PublisherRates rates_{peer_.config.access};
   StreamRetirer retirer_{peer_};
   StreamRefusals refusals_{peer_, topics_};
 };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/history_router.hpp"
 
+#include "overlay/core/access_checks.hpp"
 #include "overlay/core/topic_state.hpp"
 
 namespace boato {
@@ -42,9 +43,9 @@ void HistoryRouter::on(Time now, const LinkInfo& from, const wire::Trimmed& mess
 
 // A replica that has not caught up cannot tell a reader where streams begin. It does answer a state transfer,
 // which merges the answers of a quorum.
-void HistoryRouter::on(const LinkInfo& from, const wire::PastAsk& message) {
+void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastAsk& message) {
   TopicState* topic = find_served(from, message.topic);
-  if (!topic) return;
+  if (!topic || !admit_reader(now, peer_, from, *topic)) return;
   send_floor(from, *topic);
   const bool state_transfer = message.reader == wire::heir_reader;
   if (state_transfer) topic->telling->cursors.tell_heir(from, peer_.fx);
@@ -52,9 +53,9 @@ void HistoryRouter::on(const LinkInfo& from, const wire::PastAsk& message) {
     topic->telling->teller.on(from, message, topic->replication->holder->kept(), peer_.fx);
 }
 
-void HistoryRouter::on(const LinkInfo& from, const wire::PastRead& message) {
+void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastRead& message) {
   TopicState* topic = find_served(from, message.topic);
-  if (!topic) return;
+  if (!topic || !admit_reader(now, peer_, from, *topic)) return;
   send_floor(from, *topic);
   if (!topic->telling->teller.on(from, message, topic->replication->holder->kept(), peer_.fx))
     peer_.reject_malformed(from);
@@ -62,7 +63,8 @@ void HistoryRouter::on(const LinkInfo& from, const wire::PastRead& message) {
 
 void HistoryRouter::on(Time now, const LinkInfo& from, const wire::CursorAsk& message) {
   TopicState* topic = find_served(from, message.topic);
-  if (!topic || !topic->on_disk()) return;
+  if (!topic || !topic->on_disk() || !admit_reader(now, peer_, from, *topic)) return;
+  if (message.verb == wire::CursorVerb::drop && !admit_administrator(now, peer_, from, *topic)) return;
   // A replica that has not caught up may have an old position.
   if (message.verb == wire::CursorVerb::look && !topic->replication->is_whole()) return;
   if (!topic->telling->cursors.on(now, from, message, storage_.disk_journal(), peer_.fx))
@@ -101,6 +103,8 @@ void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastTell& mes
 }
 
 void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastGive& message, const EventRef& body) {
+  const TopicState* topic = topics_.find(message.topic);
+  if (topic && !admit_batch(now, peer_, from, *topic, body.bytes(), BatchRoute::stored)) return;
   route_answer(now, from, message, body);
 }
 
@@ -108,7 +112,7 @@ void HistoryRouter::on(Time now, const LinkInfo& from, const wire::CursorTell& m
   TopicState* topic = find_open(from, message.topic);
   if (!topic) return;
   if (message.reader == wire::heir_reader) {
-    if (topic->telling && topic->on_disk() &&
+    if (topic->telling && topic->on_disk() && admit_replica(peer_, from, *topic) &&
         !topic->telling->cursors.inherit(now, message, storage_.disk_journal()))
       peer_.reject_malformed(from);
     return;

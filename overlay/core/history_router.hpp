@@ -14,8 +14,8 @@ class HistoryRouter {
       : peer_{peer}, topics_{topics}, storage_{storage}, readers_{readers} {}
 
   // Requests to this peer as a replica.
-  void on(const LinkInfo& from, const wire::PastAsk& message);
-  void on(const LinkInfo& from, const wire::PastRead& message);
+  void on(Time now, const LinkInfo& from, const wire::PastAsk& message);
+  void on(Time now, const LinkInfo& from, const wire::PastRead& message);
   void on(Time now, const LinkInfo& from, const wire::CursorAsk& message);
   void on(Time now, const LinkInfo& from, const wire::Trimmed& message);
   // Answers to this peer's requests.

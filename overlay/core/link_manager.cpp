@@ -73,6 +73,19 @@ std::optional<LinkInfo> LinkManager::on_link_up(Time now, const LinkUp& up) {
   return link;
 }
 
+void LinkManager::refuse(Time now, const LinkUp& up) {
+  peer_.fx.close(up.link, CloseReason::denied);
+  peer_.fx.drop(DropReason::not_allowed, {}, up.peer);
+  if (peer_.links.find(up.peer)) return;
+  const LinkInfo link = peer_.links.add(up, now);
+  peer_.dialer.on_link_up(now, link);
+  relays_.on_link_up(now, link);
+  peer_.links.remove(link.id);
+  relays_.on_link_down(now, link, CloseReason::denied);
+  if (up.dialed) on_dial_failed(now, {up.peer, up.addresses});
+  peer_.dialer.on_link_down(now, link, CloseReason::denied);
+}
+
 void LinkManager::report_link_up(Time now, TopicState& topic, const LinkInfo& link) {
   if (topic.started) {
     if (topic.own_roster) topic.roster.on_link_up(now, link, peer_.fx);
@@ -103,6 +116,7 @@ bool LinkManager::on_link_down(Time now, LinkId id, CloseReason why) {
 void LinkManager::remove_link(Time now, const LinkInfo& link, CloseReason why) {
   peer_.fx.count(Counter::links_down);
   peer_.links.remove(link.id);
+  stragglers_.on_link_down(link.id);
   std::vector<Duty> duties;
   peer_.casts.on_link_down(link.id, duties);
   peer_.dialer.on_link_down(now, link, why);
@@ -164,6 +178,7 @@ void LinkManager::on_backlog(Time now, LinkId id, const LinkBacklog& backlog) {
     peer_.casts.on_lag_ended(id);
     for (const auto& topic : topics_.all()) topic->multicast.on_lag_ended(now, id, peer_.fx);
   }
+  stragglers_.on_backlog(now, *link);
 }
 
 void LinkManager::report_deaths(Time now) {
@@ -229,8 +244,8 @@ void LinkManager::emit_granted_dials() {
 }
 
 Time LinkManager::next_deadline() const {
-  return std::min(
-      {next_sweep_, peer_.leaving ? never : peer_.dialer.next_deadline(), peer_.casts.next_deadline()});
+  return std::min({next_sweep_, peer_.leaving ? never : peer_.dialer.next_deadline(),
+                   peer_.casts.next_deadline(), stragglers_.next_deadline()});
 }
 
 // Tells the failure detector which links the topics use, and closes links that have been unused for a while.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "overlay/core/roster_driver.hpp"
+#include "overlay/core/stragglers.hpp"
 
 #include <optional>
 #include <vector>
@@ -19,6 +20,8 @@ class LinkManager {
   void start(Time now) { next_sweep_ = now + peer_.config.sweep_every; }
   // Empty: the link was closed because it is a duplicate or leads to this peer itself.
   std::optional<LinkInfo> on_link_up(Time now, const LinkUp& up);
+  // Closes a new link to a denied peer. The machines see only a failed dial.
+  void refuse(Time now, const LinkUp& up);
   // False: the link is unknown, because it has already lost to another link to the same peer.
   bool on_link_down(Time now, LinkId id, CloseReason why);
   void on_dial_failed(Time now, const DialWish& dial);
@@ -29,6 +32,7 @@ class LinkManager {
   // Forwards batches to other members after their first recipient has failed.
   void reassign_declined(Time now, std::vector<Duty>& duties);
   void reassign_overdue(Time now);
+  void release_stragglers(Time now) { stragglers_.on_deadline(now); }
 
   // Queues the dials that the machines have requested, and grants as many as the dialer's pace allows.
   void pace_dials(Time now);
@@ -51,6 +55,7 @@ class LinkManager {
   RelayDriver& relays_;
   TopicTable& topics_;
   RosterDriver& rosters_;
+  Stragglers stragglers_{peer_.config.multicast, peer_.links};
   Time next_sweep_ = never;
   std::vector<DialWish> granted_;
   // Scratch space, kept to avoid allocations.

@@ -19,7 +19,12 @@ PeerContext::PeerContext(const CoreConfig& limits, const Self& identity, SlabPoo
       cache{config.cache},
       casts{config.multicast},
       holds{config.hold_bytes_max, 0},
-      reconciler{config.multicast, rng.fork("reconciler")} {}
+      reconciler{config.multicast, rng.fork("reconciler")} {
+  if (access.has_authority())
+    directory.restrict_to([this](Time now, const PeerId& issuer, std::string_view name) {
+      return access.allows(now, issuer, Right::administer, name);
+    });
+}
 
 void PeerContext::reject_malformed(const LinkInfo& from) {
   fx.refuse(DropReason::malformed, from.id, from.peer);

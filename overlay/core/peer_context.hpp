@@ -79,6 +79,7 @@ class PeerContext {
   CastLedger casts;
   HoldBudget holds;
   Reconciler reconciler;
+  AccessTable access{config.access, self};
   std::uint64_t replicas_opened = 0;
   bool leaving = false;
   bool handing_over = false;  // the peer gives up its replicas, and takes no new ones

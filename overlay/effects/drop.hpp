@@ -37,7 +37,11 @@ namespace boato {
   X(subscription_full) /* events that a full subscription gave up or could not fetch again */ \
   X(topic_closed)      /* own events of a topic that was removed or refused meanwhile */ \
   X(bad_event)         /* events whose publisher signed what is no event */ \
-  X(store_refused)     /* events that the store of a replica had no room for, holds other bytes of, or came after it failed */
+  X(store_refused)     /* events that the store of a replica had no room for, holds other bytes of, or came after it failed */ \
+  X(not_allowed)       /* events, statements and requests of a peer that is denied, or lacks the grant */ \
+  X(over_rate)         /* events of a publisher that exceeds its rate: repair fetches them later */ \
+  X(unconfirmed)       /* events that only one member has spoken of, and that nobody could supply */ \
+  X(rules_full)        /* access rules that the table has no room for */
 // clang-format on
 
 enum class DropReason : std::uint8_t {

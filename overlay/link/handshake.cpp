@@ -73,7 +73,8 @@ Handshake::Handshake(const LinkSetup& setup, bool initiator, const Key32& epheme
     return;
   }
   const Preface preface = make_preface(network_key_.has_value());
-  noise_.emplace(start(preface, network_key_));
+  peer_.previous_key = setup.dial_with_previous && previous_key_;
+  noise_.emplace(start(preface, peer_.previous_key ? previous_key_ : network_key_));
   buffer_.assign(preface.begin(), preface.end());
   out_ = preface.size();
   const bool written = write_message(false);
@@ -158,7 +159,8 @@ CloseReason Handshake::on_knock(Bytes message, Time now) {
     const auto used = noise_->read_tokens(message);
     return used && noise_->read_payload(message.subspan(*used), ignored.data());
   };
-  if (!read(network_key_) && !(previous_key_ && network_key_ && read(previous_key_)))
+  peer_.previous_key = !read(network_key_);
+  if (peer_.previous_key && !(previous_key_ && network_key_ && read(previous_key_)))
     return CloseReason::handshake_failed;
   if (network_key_ && knocks_ && knocks_->seen(noise_->remote_ephemeral(), now))
     return CloseReason::handshake_failed;

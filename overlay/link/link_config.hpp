@@ -39,6 +39,7 @@ struct LinkSetup {
   NetworkId network{};
   std::optional<Key32> network_key{};   // none: an open network
   std::optional<Key32> previous_key{};  // still accepted from diallers while keys are rotated
+  bool dial_with_previous = false;      // for a peer that does not have network_key yet
   std::uint64_t features = 0;
   Bytes peer_record{};  // our statement, for the peer at the other end; at most peer_record_bytes_max
   LinkLimits limits{};
@@ -54,6 +55,7 @@ struct PeerHello {
   std::array<std::uint8_t, 16> link_tag{};  // the same at both ends, different for each link
   Bytes record{};
   bool we_dialed = false;
+  bool previous_key = false;  // the link rests on LinkSetup::previous_key
 };
 
 struct LinkCounters {

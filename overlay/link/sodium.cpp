@@ -40,7 +40,10 @@ void sign(const SignSecret& secret, Bytes message, Signature& signature) {
   crypto_sign_ed25519_detached(signature.data(), nullptr, in(message), message.size(), secret.data());
 }
 
+thread_local std::uint64_t verifications = 0;
+
 bool verify(const PeerId& id, Bytes message, const Signature& signature) {
+  ++verifications;
   return crypto_sign_ed25519_verify_detached(signature.data(), in(message), message.size(), id.raw.data()) ==
          0;
 }
@@ -83,6 +86,8 @@ Crypto make() {
 }
 
 }  // namespace
+
+std::uint64_t verifications_on_this_thread() { return verifications; }
 
 const Crypto& sodium_crypto() {
   static const Crypto table = make();

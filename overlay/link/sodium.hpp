@@ -12,4 +12,7 @@ namespace boato {
 // sodium_crypto().
 [[nodiscard]] const Crypto& fast_crypto();
 
+// The number of signatures that this thread has verified with either table.
+[[nodiscard]] std::uint64_t verifications_on_this_thread();
+
 }  // namespace boato

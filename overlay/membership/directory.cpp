@@ -219,6 +219,8 @@ void Directory::merge_push(Time now, const LinkInfo& from, const wire::TopicPush
   packed_.clear();  // what changed
   bool whole = false;
   Merge worst = Merge::same;
+  // Records outlive their issuers' grants, so a peer that is joining accepts those of unknown names.
+  const bool joining = !compared_ && !at(m.topic);
   for (std::size_t n = 0; in.left() > 0 && worst != Merge::forged; ++n) {
     wire::StatementView statement;
     if (n == statements_max || !wire::parse_statement(in.rest(), statement)) {
@@ -230,8 +232,12 @@ void Directory::merge_push(Time now, const LinkInfo& from, const wire::TopicPush
     static_cast<void>(in.bytes(statement.whole.size()));
     TopicRecord* record = at(m.topic);
     Merge merged = Merge::same;
-    if (statement.type == wire::StatementType::topic_genesis) {
-      whole = true;
+    whole = whole || statement.type == wire::StatementType::topic_genesis;
+    if (const auto name =
+            may_administer_ ? administered_by(*self_.crypto, *this, record, statement) : std::nullopt;
+        name && !(joining && (record || !find(*name))) && !may_administer_(now, statement.issuer, *name)) {
+      fx.drop(DropReason::not_allowed, m.topic, statement.issuer);
+    } else if (statement.type == wire::StatementType::topic_genesis) {
       merged = merge_genesis(statement, m.topic);
       if (merged == Merge::changed && !record && at(m.topic)->implicit) leases_.grant(now, m.topic, lease);
       if (merged == Merge::refused) report_full(statement, m.topic, fx);

@@ -16,6 +16,7 @@
 #include "overlay/effects/effects.hpp"
 #include "overlay/effects/link_table.hpp"
 #include "overlay/effects/self.hpp"
+#include "overlay/membership/administration.hpp"
 #include "overlay/membership/genesis.hpp"
 #include "overlay/membership/leases.hpp"
 #include "overlay/membership/topic_record.hpp"
@@ -73,6 +74,9 @@ class Directory {
   using Active = std::span<const LinkId>;  // the overlay's neighbours at this moment
 
   Directory(const DirectoryConfig& config, const Self& self, Rng rng);
+
+  // From now on, other peers' declarations, updates, recoveries and removals need this right.
+  void restrict_to(AdministerCheck check) { may_administer_ = std::move(check); }
 
   // Returns the topic of this name. Without a contract, an unknown name becomes an implicit topic. With a
   // contract, an unknown name or an implicit topic becomes a declared one.
@@ -199,6 +203,7 @@ class Directory {
   std::vector<Creator> creators_;                      // by place
   std::multimap<std::string, const TopicRecord*, std::less<>> by_name_;
   Leases leases_;
+  AdministerCheck may_administer_;  // empty: every peer may
   std::vector<Spread> spreads_;
   std::vector<Fetch> fetches_;
   std::vector<LinkId> known_active_;  // sorted

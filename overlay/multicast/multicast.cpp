@@ -153,7 +153,7 @@ Multicast::Came Multicast::take_in(Time now, const LinkInfo& from, const EventRe
   }
   const bool partly = vouched(place.index);
   if (context_.streams[place.index].sparse()) moved_.push_back({place.index});
-  if (place.heard.raw() > 0 && !partly && started_) puller_.wanted(now, place.index, place.heard, from.id);
+  if (place.heard.raw() > 0 && !partly && started_) puller_.rumoured(now, place.index, place.heard, from.id);
   context_.streams.account(now, place.index, run, arrived_.fresh);
   if (arrived_.fresh.empty() && !arrived_.fresh.refused &&
       !BOATO_MUTANT(207)) {  // 207: duplicates are delivered

@@ -22,6 +22,7 @@ void Multicast::note_frontiers(Time now, const LinkInfo& from, Bytes streams, Ef
   if (!taking_ || !context_.reliable) return;
   HaveReader reader{streams};
   bool heard = false;
+  const bool replica = context_.replicas && context_.replicas->has(from.peer);
   std::vector<Tombstone> retired;
   while (reader.next(have_entry_)) {
     if (have_entry_.tag == own_tag_) {  // what others claim of it is nothing that we could miss
@@ -42,10 +43,19 @@ void Multicast::note_frontiers(Time now, const LinkInfo& from, Bytes streams, Ef
       mesh_.knows(from.id, *index, have_entry_.upto);
       if (context_.streams[*index].sparse()) voucher_.hear(now, *index, highest);
       if (!vouched(*index) && started_ && !context_.streams[*index].accounted(SeqRange{Seq{1}, highest}) &&
-          highest.raw() > 0)
-        puller_.wanted(now, *index, highest, from.id);
-    } else if (started_ && highest.raw() > 0) {
-      heard |= context_.streams.hear(have_entry_.tag, highest);
+          highest.raw() > 0) {
+        if (replica || context_.streams[*index].key().publisher == from.peer)
+          puller_.wanted(now, *index, highest, from.id);
+        else
+          puller_.claimed(now, *index, highest, from);
+      }
+    } else if (started_ && highest.raw() > 0 && context_.streams.hear(have_entry_.tag, highest)) {
+      heard = true;
+      Hearsay& hearsay = context_.streams.find_heard(have_entry_.tag)->hearsay;
+      hearsay.claim(ring_place(from.peer), highest);
+      if (replica || have_entry_.tag ==
+                         wire::stream_tag(*context_.self.crypto, context_.id, from.peer, from.incarnation))
+        hearsay.prove(highest);
     }
   }
   if (heard) puller_.on_heard(now, from.id);
@@ -63,7 +73,10 @@ bool Multicast::may_be_retired(const StreamKey& key, SeqRange run) {
   const KeptStream* kept = context_.kept ? context_.kept->find(tag) : nullptr;
   if (streams.find(tag) || streams.retired().find(tag) || (kept && !kept->stored.accounted(run)))
     return false;
-  if (StreamSet::Heard* heard = streams.find_heard(tag)) heard->in_vain = context_.config.give_up_after;
+  if (StreamSet::Heard* heard = streams.find_heard(tag)) {
+    heard->in_vain = context_.config.give_up_after;
+    heard->hearsay.prove(heard->upto);  // a signed batch has shown that the stream exists
+  }
   return true;
 }
 

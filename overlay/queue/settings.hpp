@@ -4,6 +4,7 @@
 
 #include <boato/types.hpp>
 
+#include "overlay/base/system_topics.hpp"
 #include "overlay/effects/past.hpp"
 
 #include <optional>
@@ -12,7 +13,7 @@
 
 namespace boato::queue {
 
-inline constexpr std::string_view topic_prefix = "boato/queue/";
+inline constexpr std::string_view topic_prefix = queue_topics;
 
 [[nodiscard]] inline std::string topic_of(std::string_view queue) {
   return std::string{topic_prefix}.append(queue);

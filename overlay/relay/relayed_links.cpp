@@ -40,7 +40,7 @@ struct RelayedLinks::Sink {
 RelayedLinks::~RelayedLinks() { wipe(entropy_.data(), entropy_.size()); }
 
 void RelayedLinks::secure(const LinkSetup& setup, const Key32& entropy) {
-  setup_ = std::make_unique<LinkSetup>(setup);
+  setup_ = &setup;
   entropy_ = entropy;
 }
 
@@ -63,7 +63,8 @@ RelayedLinks::End* RelayedLinks::find(LinkId id) {
 
 LinkId RelayedLinks::add(Time now, LegId leg, const wire::Path& path, Link::Role role) {
   const Self& self = context_.self;
-  if (!identity_) {
+  LinkSetup setup = setup_ ? *setup_ : LinkSetup{};
+  if (!setup.identity && !identity_) {
     identity_ = std::make_unique<Identity>();
     identity_->id = self.id;
     identity_->secret = *self.secret;
@@ -72,9 +73,8 @@ LinkId RelayedLinks::add(Time now, LegId leg, const wire::Path& path, Link::Role
     self.crypto->dh_public(identity_->link_secret, identity_->link_public);
   }
   const std::vector<std::byte> record = sign_peer_record(self, self.addresses, 1);
-  LinkSetup setup = setup_ ? *setup_ : LinkSetup{};
   setup.crypto = self.crypto;
-  setup.identity = identity_.get();
+  if (!setup.identity) setup.identity = identity_.get();
   setup.network = self.network;
   setup.slabs = &context_.slabs;
   const LinkInfo* carrier = context_.links.find(leg.carrier);
@@ -92,7 +92,10 @@ LinkId RelayedLinks::add(Time now, LegId leg, const wire::Path& path, Link::Role
   end.peer = role == Link::Role::initiator ? path[path.size() - 1] : path[0];
   end.relays.assign(path.begin() + 1, path.end() - 1);
   if (role == Link::Role::responder) std::ranges::reverse(end.relays);
+  setup.dial_with_previous = previous_key_at_.contains(end.peer);
   end.link = std::make_unique<Link>(setup, role, next_secret(), now, end.peer);
+  for (std::optional<Key32>* key : {&setup.network_key, &setup.previous_key})
+    if (*key) wipe((*key)->data(), sizeof(Key32));
   by_leg_[leg] = id;
   mark(id, end);
   return id;
@@ -188,6 +191,13 @@ void RelayedLinks::close(Time now, LinkId id, CloseReason why) {
 
 void RelayedLinks::remove(Time now, LinkId id, CloseReason why) {
   End& end = *find(id);
+  // While the network key is rotated, a failed handshake makes the next dial use the other key.
+  const bool failed =
+      !end.link->up() && end.link->role() == Link::Role::initiator && why != CloseReason::duplicate;
+  if (!setup_ || !setup_->previous_key)
+    previous_key_at_.clear();
+  else if (failed && previous_key_at_.erase(end.peer) == 0)
+    previous_key_at_.insert(end.peer);
   report_down(id, end, why);
   circuits_.close(now, end.leg);
   by_leg_.erase(end.leg);

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 namespace boato {
@@ -81,8 +82,9 @@ class RelayedLinks {
 
   RelayContext& context_;
   CircuitSwitch& circuits_;
-  std::unique_ptr<LinkSetup> setup_;  // made on first use, like the identity
-  std::unique_ptr<Identity> identity_;
+  const LinkSetup* setup_ = nullptr;    // the host's
+  std::unique_ptr<Identity> identity_;  // made on first use, unless the host has given one
+  std::set<PeerId> previous_key_at_;    // the peers that have refused the current network key
   Key32 entropy_{};
   std::uint64_t secrets_ = 0;
   std::map<LinkId, End> ends_;

@@ -85,7 +85,7 @@ void LastValueService::on_value(const PeerId& from, std::uint64_t query, Bytes b
   const TopicRecord* topic = core_.directory().find(at->second.topic);
   const auto parsed = wire::parse_batch(batch, wire::payload_bytes_limit);
   const Self& self = core_.self();
-  if (topic && parsed && store_.has_news(topic->tag, *parsed) &&
+  if (topic && parsed && store_.has_news(topic->tag, *parsed) && core_.may_publish(*topic, *parsed) &&
       wire::signature_holds(*self.crypto, self.network, topic->id, *parsed))
     store_.add(topic->tag, *parsed, batch);
 }

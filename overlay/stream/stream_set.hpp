@@ -11,6 +11,7 @@
 #include <boato/result.hpp>
 
 #include "overlay/base/crypto.hpp"
+#include "overlay/stream/hearsay.hpp"
 #include "overlay/stream/retired_streams.hpp"
 #include "overlay/stream/stream.hpp"
 
@@ -25,7 +26,7 @@ namespace boato {
 struct StreamSetConfig {
   std::size_t streams_max = 65'536;  // x 150 B = 10 MiB a topic
   std::size_t unnamed_max = 16'384;  // of them known by tag only: what false start positions can take up
-  std::size_t heard_max = 4'096;     // x 32 B: tags a neighbour told of, no batch seen yet
+  std::size_t heard_max = 4'096;     // x 56 B: tags a neighbour told of, no batch seen yet
   // So many finished streams stay in the set after their events have expired. A member that was away for
   // longer than the retention learns from them that it has missed events.
   std::size_t expired_kept = 256;
@@ -98,6 +99,7 @@ class StreamSet {
     Seq upto;
     Time again{};         // for whoever asks: not before then, ...
     Duration in_vain{0};  // ... which makes so long in all
+    Hearsay hearsay{};
   };
   [[nodiscard]] std::span<const Heard> heard() const { return heard_; }  // by rising tag
   [[nodiscard]] Heard* find_heard(StreamTag tag);

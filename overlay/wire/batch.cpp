@@ -54,7 +54,7 @@ bool EventCursor::next(EventView& event) {
   return true;
 }
 
-static Result<BatchView, Errc> parse_header(Bytes bytes) {
+Result<BatchView, Errc> parse_header(Bytes bytes) {
   ByteReader in{bytes};
   BatchView batch;
   const auto format = in.be<std::uint8_t>();

@@ -81,6 +81,9 @@ struct EventView {
 [[nodiscard]] bool holds(Bytes batch, Bytes other, Seq seq);
 // Of the event that the bytes begin with, which parse.
 [[nodiscard]] std::size_t event_bytes(Bytes events);
+// Checks only the header. The events may be malformed.
+[[nodiscard]] Result<BatchView, Errc> parse_header(Bytes bytes);
+
 // The first batch_header_bytes of a batch.
 void write_header(const BatchView& batch, ByteWriter& out);
 

@@ -111,6 +111,10 @@ enum class Kind : std::uint8_t {
   address_check = 146,
   address_verdict = 147,
   known_generation = 148,  // sequencer: the highest log generation that a member knows
+  // access control
+  access_digest = 152,
+  access_fetch = 153,
+  access_rules = 154,
 };
 
 // CIRCUIT_OPEN, CIRCUIT_DATA or CIRCUIT_CLOSE. Circuits have their own flow control and cannot repair a lost

@@ -23,6 +23,7 @@ enum PeerFlags : std::uint32_t {
   flag_circuits = 512,     // accepts relayed links
   flag_relay = 1024,       // carries circuits for other peers
   flag_introduces = 2048,  // understands the messages of address_messages.hpp
+  flag_access = 4096,      // understands the messages of access_messages.hpp
 };
 
 // Statement type 1. Travels in the handshake's identity payload.

@@ -23,7 +23,8 @@ enum class StatementType : std::uint8_t {
   topic_tombstone = 7,
   topic_update = 8,
   topic_recovery = 9,
-  topic_note = 10
+  topic_note = 10,
+  access_rule = 17
 };
 
 inline constexpr std::size_t statement_header_bytes = 52;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "overlay/base/rng.hpp"
+#include "overlay/wire/access_messages.hpp"
 #include "overlay/wire/codec.hpp"
 #include "overlay/wire/direct_message.hpp"
 #include "overlay/wire/directory_messages.hpp"
@@ -22,7 +23,7 @@ using AllMessages =
                Neighbor, Accept, Refuse, Disconnect, Shuffle, ShuffleReply, Join, Samples, Walk, Splice,
                SpliceAnswer, Ping, Pong, Probe, ProbeResult, RosterJoin, RosterWelcome, RosterFetch,
                RosterPage, RosterRanges, RosterWant, RosterGather, RosterSpread, CastTo, News, Vouch, Vouched,
-               Offer, Retired, NoRoom, ViewAsk, ViewTell, Direct>;
+               Offer, Retired, NoRoom, ViewAsk, ViewTell, Direct, AccessDigest, AccessFetch, AccessRules>;
 
 // f.operator()<M>() for each.
 template <class F>

@@ -70,15 +70,18 @@ void Puller::ask_heard(Time now, const WarmLinks& warm, Effects& fx) {
 }
 
 // The stream stays without a name, and counts as had: so our frontiers agree with those of the others.
-void Puller::give_up_heard(Time now, Effects& fx, std::vector<Lost>& lost) {
+void Puller::give_up_heard(Time now, const WarmLinks& warm, Effects& fx, std::vector<Lost>& lost) {
   if (BOATO_MUTANT(216)) return;  // asks for ever
   StreamSet& streams = context_.streams;
   const std::size_t before = lost.size();
   for (std::size_t i = streams.heard().size(); i-- > 0;) {
     if (streams.heard()[i].in_vain < context_.config.give_up_after) continue;
     const StreamTag tag = streams.heard()[i].tag;
-    const Seq upto = streams.take_heard(tag);
+    const Seq upto = reportable(streams.heard()[i].hearsay, streams.heard()[i].upto, warm);
+    const Seq claimed = streams.take_heard(tag);
     if (streams.find(tag)) continue;  // it has a place by now, and a hole if anything is missing
+    if (upto < claimed) fx.drop(DropReason::unconfirmed, context_.tag, {}, claimed.raw() - upto.raw());
+    if (upto == Seq{}) continue;
     if (const auto index = streams.start_at(now, tag, Seq{}))
       lost.push_back({*index, {Seq{1}, upto}, Lost::Why::in_vain});
     else

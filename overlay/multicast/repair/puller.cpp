@@ -42,16 +42,29 @@ Duration Puller::wait_for(Time now, LinkId link) const {
 void Puller::learn_spread(Duration late) { spread_ = std::max(late, spread_ - (spread_ - late) / 8); }
 
 void Puller::wanted(Time now, StreamIndex stream, Seq upto, LinkId from) {
-  if (BOATO_MUTANT(205)) return;  // holes are never asked for
+  if (Hole* hole = extend(now, stream, upto, from)) hole->hearsay.prove(upto);
+}
+
+void Puller::claimed(Time now, StreamIndex stream, Seq upto, const LinkInfo& from) {
+  if (Hole* hole = extend(now, stream, upto, from.id)) hole->hearsay.claim(ring_place(from.peer), upto);
+}
+
+// The only other member is believed, because nobody could confirm its word.
+Seq Puller::reportable(const Hearsay& hearsay, Seq claimed, const WarmLinks& warm) {
+  return warm.all().size() <= 1 ? claimed : std::min(claimed, hearsay.confirmed());
+}
+
+Puller::Hole* Puller::extend(Time now, StreamIndex stream, Seq upto, LinkId from) {
+  if (BOATO_MUTANT(205)) return nullptr;  // holes are never asked for
   if (Hole* hole = find(stream)) {
     hole->target = std::max(hole->target, upto);
     hole->source = from;
     if (context_.centralised && hole->attempts == 0)
       hole->due = std::min(hole->due, now + rng_.jitter(wait_for(now, from)));
-    return;
+    return hole;
   }
   const Stream& s = context_.streams[stream];
-  if (s.accounted(SeqRange{Seq{1}, upto})) return;
+  if (s.accounted(SeqRange{Seq{1}, upto})) return nullptr;
   holes_.push_back({.stream = stream,
                     .target = upto,
                     .snapshot = upto,
@@ -60,6 +73,7 @@ void Puller::wanted(Time now, StreamIndex stream, Seq upto, LinkId from) {
                     .oldest = s.frontier(),
                     .source = from,
                     .looked = now});
+  return &holes_.back();
 }
 
 void Puller::on_progress(Time now, StreamIndex stream) {
@@ -240,7 +254,7 @@ void Puller::excuse(Time now, Hole& hole, bool alone) const {
 void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effects& fx,
                          std::vector<Lost>& lost) {
   if (heard_due_ <= now) {
-    give_up_heard(now, fx, lost);
+    give_up_heard(now, warm, fx, lost);
     ask_heard(now, warm, fx);
   }
   const Duration patience =
@@ -268,7 +282,14 @@ void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effe
     } else if (hole.hopeless > s.frontier()) {
       give_up(hole.hopeless, Lost::Why::in_vain);
     } else if (hole.since + patience <= now) {
+      const Seq known = std::max(
+          s.highest(), context_.reliable ? reportable(hole.hearsay, hole.target, warm) : hole.target);
+      if (known < hole.target)
+        fx.drop(DropReason::unconfirmed, context_.tag, s.key().publisher, hole.target.raw() - known.raw());
+      hole.target = std::min(hole.target, known);
+      hole.snapshot = std::min(hole.snapshot, known);
       give_up(hole.target, Lost::Why::in_vain);
+      if (hole.target <= s.frontier()) holes_.erase(holes_.begin() + static_cast<std::ptrdiff_t>(i--));
     } else if (context_.reliable) {
       ask(now, hole, mesh, warm, fx);
     } else {

@@ -25,6 +25,12 @@ class Puller {
 
   // Someone (`from`) has the stream up to `upto`: what is missing below will be asked for.
   void wanted(Time now, StreamIndex stream, Seq upto, LinkId from);
+  // The same on the word of one member. Unless another one agrees, no gap is reported for these events.
+  void claimed(Time now, StreamIndex stream, Seq upto, const LinkInfo& from);
+  // The same without a witness.
+  void rumoured(Time now, StreamIndex stream, Seq upto, LinkId from) {
+    static_cast<void>(extend(now, stream, upto, from));
+  }
   // The stream has moved: its entry ends when nothing is missing.
   void on_progress(Time now, StreamIndex stream);
   // `link` was asked and its answer is here, which ended with something new or not: it is asked on at once
@@ -91,15 +97,18 @@ class Puller {
     Time looked{};          // at its last deadline
     Duration excused{0};    // since `oldest`: time in which nobody could be asked
     Duration deferred{0};   // since `oldest`: time in which a member was too busy to answer
+    Hearsay hearsay{};
   };
   Hole* find(StreamIndex stream);
+  Hole* extend(Time now, StreamIndex stream, Seq upto, LinkId from);  // null: nothing is missing
+  [[nodiscard]] static Seq reportable(const Hearsay& hearsay, Seq claimed, const WarmLinks& warm);
   void ask(Time now, Hole& hole, const Mesh& mesh, const WarmLinks& warm, Effects& fx);
   void consider_replicas();  // as candidates_, those that we have a link to
   void consider_warm(const WarmLinks& warm);
   void excuse(Time now, Hole& hole, bool alone) const;
   void ask_heard(Time now, const WarmLinks& warm, Effects& fx);
   [[nodiscard]] LinkId whom_for_heard(const WarmLinks& warm, bool widen);
-  void give_up_heard(Time now, Effects& fx, std::vector<Lost>& lost);
+  void give_up_heard(Time now, const WarmLinks& warm, Effects& fx, std::vector<Lost>& lost);
   void name_by_roster(std::span<Lost> lost) const;
   void look_further(const PeerId& publisher, std::uint32_t attempts, Effects& fx);
   [[nodiscard]] Duration wait_for(Time now, LinkId link) const;

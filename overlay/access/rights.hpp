@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a grant permits.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace boato {
+
+enum class Right : std::uint8_t { publish, subscribe, administer };
+
+// Whether the granted pattern matches the name, or every name that the wanted pattern matches. Unlike in a
+// subscription, a wildcard also matches the first level "boato".
+[[nodiscard]] bool pattern_covers(std::string_view granted, std::string_view wanted);
+
+struct Rights {
+  std::array<std::vector<std::string>, 3> patterns;  // by Right
+  std::uint64_t expires_us = 0;
+
+  [[nodiscard]] const std::vector<std::string>& of(Right right) const {
+    return patterns.at(static_cast<std::size_t>(right));
+  }
+  // It ignores the expiry.
+  [[nodiscard]] bool covers(Right right, std::string_view wanted) const;
+};
+
+}  // namespace boato
