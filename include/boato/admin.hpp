@@ -52,4 +52,7 @@ struct HandedOver {
 // closed.
 [[nodiscard]] Result<std::vector<HandedOver>> hand_over(Peer& peer, Duration within);
 
+// Whether Options::log also gets lines of level "debug": dials, members, drops and leader turns.
+void set_debug_log(Peer& peer, bool enabled);
+
 }  // namespace boato

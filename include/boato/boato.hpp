@@ -2,6 +2,7 @@
 // Everything a program that embeds a peer may include. Std only.
 #pragma once
 
+#include <boato/access.hpp>
 #include <boato/admin.hpp>
 #include <boato/event.hpp>
 #include <boato/group.hpp>

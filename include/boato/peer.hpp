@@ -45,7 +45,7 @@ struct Options {
       deliver_on{};  // run handlers here, e.g. on a GUI thread; must keep order
   std::function<void(std::string_view json_line)> log{};  // default: none; the library never writes to stderr
   std::vector<std::pair<std::string, std::string>>
-      set{};  // any key of the configuration's [limits] and [network] tables
+      set{};  // any key of the configuration's [limits], [network] and [access] tables
 };
 
 // What was accepted and nobody else holds. Unreliable events count only if they never left this peer.
@@ -95,6 +95,7 @@ struct Topology {
     Duration rtt{0};
     std::vector<std::string> addresses;
     bool relayed = false;  // its bytes travel through other peers
+    std::string name{};    // of the peer; only of a direct link in Peer::topology()
   };
   // How the peer came by an event that a survey asked for.
   enum class Way : std::uint8_t {
@@ -163,7 +164,7 @@ struct Metric {
 // none of it. Reasons (names only grow; of overlay/effects/drop.hpp, which says what each counts): malformed,
 // forged, unknown_kind, no_topic, unwanted, stale, streams_full, window, hops, undeliverable, put_off, late,
 // hold_full, evicted, lost, roster_full, directory_full, views_full, link_lagging, queue_full, too_large,
-// subscription_full, topic_closed, bad_event, store_refused.
+// subscription_full, topic_closed, bad_event, store_refused, not_allowed, over_rate, unconfirmed, rules_full.
 struct Dropped {
   std::string reason;          // "link_lagging"
   std::string topic;           // empty: none, or one that this peer has not heard of

@@ -2,6 +2,7 @@
 #include "node/host/host.hpp"
 
 #include "node/host/base/clock.hpp"
+#include "node/host/inspect/health_metrics.hpp"
 #include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/link/sodium.hpp"
@@ -42,6 +43,7 @@ struct Host::Effects {
   void on_deliver(Delivery&& delivery) const { host.deliveries_.emplace_back(std::move(delivery)); }
   void on_gap(const GapNotice& gap) const { host.deliveries_.emplace_back(gap); }
   void on_notice(TopicNotice&& notice) const {
+    host.state_log_->on_notice(host.now_, notice);
     // Subscribers get the events of the former contract before they are told of the new one.
     if (notice.kind == TopicNotice::Kind::moved) dispatch_until(notice.deliveries_before);
     if (notice.reader != ReaderId{} || notice.kind == TopicNotice::Kind::live)
@@ -60,6 +62,7 @@ struct Host::Effects {
   void on_persist(Persist&& batch) const { host.store_->persist(std::move(batch)); }
   void on_read(const ReadWish& wish) const { host.store_->read(wish); }
   void on_dial(const DialWish& wish) const {
+    host.state_log_->on_dial(host.now_, wish);
     host.seeds_->on_dial(host.now_, wish);
     host.network_->dial(host.now_, wish);
   }
@@ -95,19 +98,22 @@ struct Host::Effects {
   }
 };
 
+NetworkId network_id(const Crypto& crypto, std::string_view name) {
+  return NetworkId{crypto.hash(personal("boato/1 network"), std::array{bytes(name)}).raw};
+}
+
 Host::Host(HostParts parts) : parts_{std::move(parts)}, common_{parts_.common} {
   const Crypto& crypto = fast_crypto();
   common_->host = this;
-  const std::array<Bytes, 1> name{bytes(parts_.options.network)};
-  const Digest network = crypto.hash(personal("boato/1 network"), name);
-  self_.network.raw = network.raw;
-  self_.id = parts_.identity.id;
-  self_.incarnation = parts_.identity.incarnation;
+  const Identity& identity = parts_.secrets->identity;
+  self_.network = network_id(crypto, parts_.options.network);
+  self_.id = identity.id;
+  self_.incarnation = identity.incarnation;
   self_.name = common_->name;
   self_.attributes = parts_.attributes;
   self_.crypto = &crypto;
-  self_.secret = &parts_.identity.secret;
-  self_.flags = wire::flag_lifecycle | wire::flag_introduces;
+  self_.secret = &identity.secret;
+  self_.flags = wire::flag_lifecycle | wire::flag_introduces | wire::flag_access;
   self_.started_us = wall_now_us() - static_cast<std::uint64_t>(monotonic_now().time_since_epoch().count());
   if (parts_.options.role == Role::guest) self_.flags |= wire::flag_guest;
   if (parts_.options.listen.empty()) self_.flags |= wire::flag_no_inbound;
@@ -172,13 +178,16 @@ Result<void> Host::start() {
     catalog_ = std::make_unique<CatalogKeeper>(loop_, *log_, parts_.catalog_path, std::move(*catalog));
   }
 
-  LinkSetup setup;
+  access_ =
+      std::make_unique<AccessKeeper>(*core_, parts_.settings, common_->rights, *log_, parts_.access_path);
+  if (auto loaded = access_->load(); !loaded) return loaded;
+  state_log_ = std::make_unique<StateLog>(now_, *core_, *log_);
+
+  LinkSetup& setup = parts_.secrets->link;
   setup.crypto = self_.crypto;
   setup.features = self_.crypto->aes ? feature_aes_gcm : 0;
-  setup.identity = &parts_.identity;
+  setup.identity = &parts_.secrets->identity;
   setup.network = self_.network;
-  setup.network_key = parts_.network_key;
-  setup.previous_key = parts_.previous_key;
   setup.limits = parts_.settings.link;
   setup.slabs = &common_->home->slabs();
   setup.knocks = knocks_.get();
@@ -186,7 +195,7 @@ Result<void> Host::start() {
   network_ = std::make_unique<Network>(Network::Parts{&loop_, &parts_.settings, core_.get(), log_.get(),
                                                       [this] { now_ = monotonic_now(), carry_out(); },
                                                       entropy, [this](const Drop& drop) { note_drop(drop); }},
-                                       std::move(setup));
+                                       setup);
   topics_ = std::make_unique<LocalTopics>(*common_, *core_, *log_, drops_);
   queues_ = std::make_unique<LocalQueues>(common_, *core_, *topics_, *log_, parts_.options.memory_max,
                                           [this](TopicTag tag) { return lacks_room(tag); });
@@ -221,11 +230,37 @@ Result<void> Host::open_network(bool remembers_peers) {
       std::make_unique<NetworkMonitor>(now_, settings, remembers_peers, *core_, *network_, *seeds_, *log_);
   if (!settings.discover) return {};
 
-  std::vector<Key32> keys{beacon_key(*self_.crypto, self_.network, parts_.network_key)};
-  if (parts_.previous_key) keys.push_back(beacon_key(*self_.crypto, self_.network, parts_.previous_key));
-  discovery_ = std::make_unique<Discovery>(*core_, own_addresses_->facts(), std::move(keys));
+  start_discovery();
   discovering_until_ = now_ + std::chrono::seconds{1};
   return discovery_->check();
+}
+
+void Host::start_discovery() {
+  const LinkSetup& link = parts_.secrets->link;
+  std::vector<Key32> keys{beacon_key(*self_.crypto, self_.network, link.network_key)};
+  if (link.previous_key) keys.push_back(beacon_key(*self_.crypto, self_.network, link.previous_key));
+  discovery_ = std::make_unique<Discovery>(*core_, own_addresses_->facts(), std::move(keys));
+}
+
+Result<bool> Host::reload_network_keys() {
+  auto fresh = Secrets::make();
+  if (!fresh) return fresh.error();
+  if (const auto read = (*fresh)->read_network_keys(parts_.options.network_key_file); !read)
+    return read.error();
+  LinkSetup &link = parts_.secrets->link, &wanted = (*fresh)->link;
+  if (link.network_key == wanted.network_key && link.previous_key == wanted.previous_key) return false;
+  if (link.previous_key) wipe(link.previous_key->data(), link.previous_key->size());
+  link.network_key = wanted.network_key;
+  link.previous_key = wanted.previous_key;
+  network_->on_keys_changed();
+  if (discovery_) start_discovery();
+  return true;
+}
+
+std::vector<Metric> Host::metrics() {
+  std::vector<Metric> all = inspector_->metrics();
+  add_health_metrics(*core_, common_->timings, store_.get(), all);
+  return all;
 }
 
 void Host::advertise(const wire::AddressList& addresses) {
@@ -237,7 +272,20 @@ void Host::advertise(const wire::AddressList& addresses) {
 // A topic nobody has told us of has no name here: whoever makes tags up fills no rows with them.
 void Host::note_drop(const Drop& drop) {
   const TopicRecord* record = drop.topic == TopicTag{} ? nullptr : core_->directory().find(drop.topic);
-  drops_.add(drop.reason, record ? std::string_view{record->name} : std::string_view{}, drop.peer, drop.n);
+  const std::string_view topic = record ? std::string_view{record->name} : std::string_view{};
+  drops_.add(drop.reason, topic, drop.peer, drop.n);
+  const PeerId* peer = drop.peer == PeerId{} ? nullptr : &drop.peer;
+  log_->debug(now_, "drop", {.peer = peer, .topic = topic, .reason = to_string(drop.reason), .n = drop.n});
+  if (drop.reason == DropReason::forged)
+    log_->line(now_, LinkId{}, "peer.banned",
+               {.level = "warn", .peer = peer, .reason = "it sent a bad signature"});
+  if (drop.reason == DropReason::unconfirmed)
+    log_->line(now_, LinkId{}, "gap.unconfirmed",
+               {.level = "warn",
+                .peer = peer,
+                .topic = topic,
+                .reason = "only one member has spoken of these events, and nobody has them",
+                .n = drop.n});
   if (drop.reason == DropReason::forged && record)
     common_->refusals.add(record->name,
                           Error{Errc::not_allowed, "invalid signature in data from " + to_text(drop.peer)});
@@ -284,6 +332,7 @@ void Host::turn() {
   requests_->step(now_);
   if (topics_->publish(now_)) again_ = true;
   carry_out();
+  access_->update(now_);
   inspector_->collect_responses(now_);
   if (catalog_) catalog_->update(now_, *core_);
   // Writing tells the core how much waits, and links that break are told: both may answer.
@@ -366,6 +415,9 @@ void Host::tick() {
   }
   if (discovery_) discovery_->tick(now_);
   monitor_->tick(now_);
+  state_log_->tick(now_);
+  common_->timings.stored.trim(now_);
+  common_->timings.ordered.trim(now_);
   std::lock_guard lock{mutex_};
   if (!joined_) causes_ = seeds_->failures();
 }
@@ -380,6 +432,7 @@ void Host::note_joined() {
   const bool joined =
       !core_->membership().active().empty() || (alone && core_->joined() && now_ >= discovering_until_);
   if (!joined) return;
+  access_->update(now_);  // the first neighbour has sent this peer's grant
   std::lock_guard lock{mutex_};
   if (joined_) return;
   joined_ = true;

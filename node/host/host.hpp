@@ -7,11 +7,14 @@
 
 #include <boato/peer.hpp>
 
+#include "node/host/access/access_keeper.hpp"
 #include "node/host/base/drop_table.hpp"
+#include "node/host/config/secrets.hpp"
 #include "node/host/config/settings.hpp"
 #include "node/host/inspect/descriptor_watch.hpp"
 #include "node/host/inspect/host_inspector.hpp"
 #include "node/host/inspect/network_monitor.hpp"
+#include "node/host/inspect/state_log.hpp"
 #include "node/host/net/discovery.hpp"
 #include "node/host/net/network.hpp"
 #include "node/host/net/own_addresses.hpp"
@@ -39,17 +42,19 @@ namespace boato {
 struct HostParts {
   Options options;
   Settings settings;
-  Identity identity;
-  std::optional<Key32> network_key, previous_key;
+  Secrets::Owner secrets;
   std::vector<std::byte> attributes;  // encoded
   std::shared_ptr<PeerCommon> common;
   std::string store_folder;  // empty: this peer keeps nothing
   std::string catalog_path;  // empty: this peer remembers nothing
+  std::string access_path;   // the same
   bool restarted = false;    // its identity comes from an earlier run
 };
 
 // What a peer says of itself, as it travels. Errors: too_large, bad_name.
 [[nodiscard]] Result<void> encode_own(const std::vector<Attribute>& attributes, std::vector<std::byte>& out);
+
+[[nodiscard]] NetworkId network_id(const Crypto& crypto, std::string_view name);
 
 class Host {
  public:
@@ -73,6 +78,11 @@ class Host {
   [[nodiscard]] HostInspector& inspector() { return *inspector_; }
   [[nodiscard]] LocalRequests& requests() { return *requests_; }
   [[nodiscard]] const NetworkMonitor& monitor() const { return *monitor_; }
+  [[nodiscard]] AccessKeeper& access() { return *access_; }
+  [[nodiscard]] HostLog& log() { return *log_; }
+  [[nodiscard]] const Settings& settings() const { return parts_.settings; }
+  [[nodiscard]] std::vector<Metric> metrics();
+  Result<bool> reload_network_keys();
   void start_address_check();
   Result<void> set_attribute(const Attribute& attribute);
   // Whether the data folder has every declaration and removal that this peer knows.
@@ -92,6 +102,7 @@ class Host {
   void note_drop(const Drop& drop);
   void open_handles();
   Result<void> open_network(bool remembers_peers);
+  void start_discovery();
   void advertise(const wire::AddressList& addresses);
   void turn();       // the end of what a callback began
   void carry_out();  // effects, until there are none
@@ -120,6 +131,8 @@ class Host {
   std::unique_ptr<KnockFilter> knocks_;
   std::unique_ptr<PeerCore> core_;
   std::unique_ptr<HostLog> log_;
+  std::unique_ptr<AccessKeeper> access_;
+  std::unique_ptr<StateLog> state_log_;
   std::unique_ptr<Network> network_;
   std::unique_ptr<LocalTopics> topics_;
   std::unique_ptr<LocalQueues> queues_;

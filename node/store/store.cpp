@@ -187,6 +187,7 @@ void Store::write_loop() {
 
 // Retries while the store is locked or has no space at all. Answers keep their order, so nothing overtakes.
 bool Store::commit(const std::vector<Persist>& group, std::vector<Persisted>& answers) {
+  const auto start = std::chrono::steady_clock::now();
   while (!log_->commit(group, answers)) {
     if (!log_->checkpoint()) return false;  // a restarted WAL needs no new space
     std::unique_lock lock{mutex_};
@@ -197,6 +198,8 @@ bool Store::commit(const std::vector<Persist>& group, std::vector<Persisted>& an
       return false;
     }
   }
+  const std::lock_guard lock{mutex_};
+  view_.commit_time.add(std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - start));
   return true;
 }
 

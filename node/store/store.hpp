@@ -7,6 +7,7 @@
 
 #include "node/store/log_reader.hpp"
 #include "node/store/log_store.hpp"
+#include "node/util/histogram.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -59,6 +60,7 @@ class Store {
     bool blocked = false;  // a commit waits for a lock or for space
     std::string why;       // it has failed or is blocked
     std::size_t waiting_bytes = 0;
+    Histogram commit_time;  // each commit ends with a sync
   };
   [[nodiscard]] View view() const;
   // The store refuses events, or will do so soon. It takes no lock.

@@ -121,6 +121,8 @@ Result<Contract> update_topic(Peer& peer, std::string_view topic, const Contract
   const PeerImpl& impl = PeerAccess::impl(peer);
   const auto info = find_topic(peer, topic);
   if (!info) return unknown_topic(topic);
+  if (const auto allowed = impl.common->rights.check(Right::administer, topic); !allowed)
+    return allowed.error();
   if (!info->contract.domain.empty()) return domain_error(*info);
   Contract contract = info->contract;
   contract.retain_for = change.retain_for.value_or(contract.retain_for);
@@ -180,6 +182,7 @@ Result<RecoveryPlan> plan_recovery(Peer& peer, std::string_view topic, std::stri
 
 Result<void> recover_topic(Peer& peer, const RecoveryPlan& plan, Duration within) {
   const PeerImpl& impl = PeerAccess::impl(peer);
+  if (auto allowed = impl.common->rights.check(Right::administer, plan.topic); !allowed) return allowed;
   const auto deadline = AdminClock::now() + bounded(within);
   const auto configuration = impl.common->inbox.call([&]() -> Result<std::uint64_t> {
     PeerCore& core = impl.host->core();
@@ -203,6 +206,11 @@ Result<void> recover_topic(Peer& peer, const RecoveryPlan& plan, Duration within
   }
   return Error{Errc::timeout,
                "the survivor has not taken over " + plan.topic + " yet: check that it runs this release"};
+}
+
+void set_debug_log(Peer& peer, bool enabled) {
+  const PeerImpl& impl = PeerAccess::impl(peer);
+  impl.common->inbox.call([&] { impl.host->log().set_debug(enabled); });
 }
 
 Result<std::vector<HandedOver>> hand_over(Peer& peer, Duration within) {

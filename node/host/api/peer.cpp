@@ -20,8 +20,6 @@
 
 #include <sodium.h>
 
-#include <filesystem>
-
 namespace boato {
 
 namespace {
@@ -63,27 +61,27 @@ Result<void> require_prefix_topic(const PeerImpl& peer, std::string_view pattern
                    request->name};
 }
 
-Result<void> read_keys(const Options& options, HostParts& parts) {
-  if (options.network_key_file.empty()) return {};
-  const auto key = read_key_file(options.network_key_file, "the network key file");
-  if (!key) return key.error();
-  parts.network_key = *key;
-  // While keys are rotated the one before is still accepted.
-  const std::string previous = options.network_key_file + ".previous";
-  std::error_code error;
-  if (!std::filesystem::exists(previous, error)) return {};
-  const auto before = read_key_file(previous, "the previous network key file");
-  if (!before) return before.error();
-  parts.previous_key = *before;
-  return {};
+// Declaring a topic again as it is needs no right.
+Result<void> check_may_declare(const Peer& peer, std::string_view name, Duration within) {
+  const PeerImpl& impl = PeerAccess::impl(peer);
+  const auto allowed = impl.common->rights.check(Right::administer, name);
+  if (allowed) return {};
+  fetch_record(peer, name, within);
+  const auto declared = impl.common->inbox.call([&] {
+    const TopicRecord* record = impl.host->core().directory().find(name);
+    return record && !record->implicit;
+  });
+  return declared.value_or(false) ? Result<void>{} : allowed;
 }
 
 Result<void> read_options(Options& options, HostParts& parts) {
-  if (sodium_init() < 0) return Error{Errc::internal, "libsodium cannot be initialised on this machine"};
+  auto secrets = Secrets::make();
+  if (!secrets) return secrets.error();
+  parts.secrets = std::move(*secrets);
   auto settings = read_settings(options);
   if (!settings) return settings.error();
   parts.settings = std::move(*settings);
-  if (auto read = read_keys(options, parts); !read) return read.error();
+  if (auto read = parts.secrets->read_network_keys(options.network_key_file); !read) return read.error();
   if (auto encoded = encode_own(options.attributes, parts.attributes); !encoded)
     return Error{Errc::bad_config, encoded.error().detail};
   return {};
@@ -144,17 +142,18 @@ Result<Peer> Peer::start(Options options) {
     const auto next = impl->folder.next_incarnation(incarnation.raw());
     if (!next) return next.error();
     incarnation = *next;
+    parts.access_path = impl->folder.path() + "/access";
     if (options.role == Role::full) {
       parts.store_folder = impl->folder.path() + "/store";
       parts.catalog_path = impl->folder.path() + "/catalog";
     }
   }
-  parts.identity = make_identity(fast_crypto(), seed, link_entropy, incarnation);
+  parts.secrets->identity = make_identity(fast_crypto(), seed, link_entropy, incarnation);
   sodium_memzero(seed.data(), seed.size());
   sodium_memzero(link_entropy.data(), link_entropy.size());
 
   auto common = std::make_shared<PeerCommon>();
-  common->id = parts.identity.id;
+  common->id = parts.secrets->identity.id;
   common->incarnation = incarnation;
   common->name = options.name.empty() ? to_text(common->id).substr(0, 8) : options.name;
   common->payload_max = parts.settings.core.payload_max;
@@ -162,6 +161,10 @@ Result<Peer> Peer::start(Options options) {
   common->cache_bytes_max = parts.settings.core.cache.bytes_max;
   common->subscriptions_max = parts.settings.subscriptions_max;
   common->outboxes = std::make_shared<OutboxHub>(common->inbox, parts.settings.outbox_bytes_max);
+  const AccessConfig& access = parts.settings.core.access;
+  if (access.publisher_events_per_s < AccessConfig{}.publisher_events_per_s ||
+      access.publisher_bytes_per_s < AccessConfig{}.publisher_bytes_per_s)
+    common->pace = std::make_unique<PublishPace>(access.publisher_events_per_s, access.publisher_bytes_per_s);
   common->delivery = std::make_shared<DeliveryThread>(options.deliver_on);
   if (parts.restarted) parts.settings.core.expect_guests_for = std::chrono::milliseconds{2500};
   parts.options = std::move(options);
@@ -208,6 +211,8 @@ Result<Topic> open_any_topic(Peer& peer, std::string_view name, std::optional<Co
   PeerImpl& impl = PeerAccess::impl(peer);
   if (!is_topic_name(name) && !is_prefix_name(name)) return open_error(Errc::bad_name, std::string{name});
   if (const auto distinct = check_no_lookalike(peer, name); !distinct) return distinct.error();
+  if (contract)
+    if (const auto allowed = check_may_declare(peer, name, within); !allowed) return allowed.error();
   auto request = std::make_shared<TopicRequest>();
   request->name = std::string{name};
   request->contract = std::move(contract);
@@ -238,6 +243,7 @@ void Peer::find_topic(std::string_view name, std::function<void(Result<Topic>)> 
 }
 
 Result<void> Peer::remove_topic(std::string_view name) {
+  if (auto allowed = impl_->common->rights.check(Right::administer, name); !allowed) return allowed;
   auto lookup = std::make_shared<TopicRequest>();
   lookup->name = std::string{name};
   lookup->within = std::chrono::seconds{5};
@@ -302,6 +308,7 @@ Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions 
 
 Result<void> Peer::forget(std::string_view topic, std::string_view durable, Duration within) {
   if (durable.empty()) return Error{Errc::bad_name, "the name of the durable subscription is empty"};
+  if (auto allowed = impl_->common->rights.check(Right::administer, topic); !allowed) return allowed;
   SubscribeOptions options;
   options.durable = durable;
   options.commit = Commit::manual;
@@ -324,8 +331,8 @@ std::vector<Topology> Peer::survey(Duration within, std::size_t peers_max, const
 }
 
 std::vector<Metric> Peer::metrics() const {
-  std::vector<Metric> metrics = impl_->common->inbox.call([&] { return impl_->host->inspector().metrics(); })
-                                    .value_or(std::vector<Metric>{});
+  std::vector<Metric> metrics =
+      impl_->common->inbox.call([&] { return impl_->host->metrics(); }).value_or(std::vector<Metric>{});
   add_queue_metrics(queues(), metrics);
   return metrics;
 }

@@ -187,9 +187,14 @@ Result<Queue> Peer::queue(std::string_view name, std::optional<QueueOptions> opt
   if (const auto valid = check_queue_name(name); !valid) return valid.error();
   if (options)
     if (const auto valid = check_queue_options(name, *options); !valid) return valid.error();
+  const OwnRights& rights = impl_->common->rights;
+  if (const auto allowed = rights.check(Right::publish, queue::topic_of(name)); !allowed)
+    return allowed.error();
   const auto existing = find_queue(*impl_, name, options ? Duration{0} : unknown_after, within);
   if (!existing && (!options || existing.error().code == Errc::closed)) return existing.error();
   if (!existing) {
+    if (const auto allowed = rights.check(Right::administer, queue::topic_of(name)); !allowed)
+      return allowed.error();
     if (const auto valid = check_history(*impl_, *options, within); !valid) return valid.error();
     if (!options->dead_letter.empty()) {
       const QueueOptions letters{

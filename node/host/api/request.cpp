@@ -44,6 +44,7 @@ Result<void> check_request_options(std::string_view name, const RequestOptions& 
 Result<OutgoingRequest> encode_request(PeerCommon& peer, std::string_view name, Bytes payload,
                                        const RequestOptions& options) {
   if (const auto valid = check_request_options(name, options); !valid) return valid.error();
+  if (const auto allowed = peer.rights.check(Right::publish, name); !allowed) return allowed.error();
   if (payload.size() > peer.payload_max)
     return Error{Errc::too_large, "the payload has " + std::to_string(payload.size()) + " bytes, at most " +
                                       std::to_string(peer.payload_max) + " are allowed (limits.payload_max)"};
@@ -153,6 +154,7 @@ Result<Subscription> Peer::respond(std::string_view pattern, std::function<void(
   if (const auto valid = check_responder(pattern, group); !valid) return valid.error();
   if (!handler) return Error{Errc::bad_config, "a responder needs a handler"};
   const std::shared_ptr<PeerCommon>& common = impl_->common;
+  if (const auto allowed = common->rights.check(Right::subscribe, pattern); !allowed) return allowed.error();
   const std::uint64_t id = ++common->last_request;
   const auto state = std::make_shared<ResponderState>(common->delivery, std::move(handler), [common, id] {
     common->inbox.post([common, id] { common->host->requests().remove_responder(common->host->now(), id); });

@@ -47,6 +47,7 @@ Result<Subscription> start_subscription(const std::shared_ptr<PeerCommon>& commo
                                         SubscribeOptions options, std::function<void(const Item&)> handler,
                                         std::optional<EventFilter> filter,
                                         std::shared_ptr<Subscription> companion) {
+  if (const auto allowed = common->rights.check(Right::subscribe, pattern); !allowed) return allowed.error();
   const bool polled = !handler;
   const auto state =
       std::make_shared<SubscriptionState>(std::string{pattern}, std::move(options), std::move(handler));

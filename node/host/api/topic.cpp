@@ -133,6 +133,7 @@ std::optional<Error> check_publishing(const std::shared_ptr<TopicHandle>& handle
   if (handle->gone) return Error{Errc::closed, handle->name + " is closed for publishing"};
   if (handle->name.ends_with('#'))
     return Error{Errc::bad_name, handle->name + " is a prefix topic: publish to a name under it"};
+  if (const auto allowed = peer.rights.check(Right::publish, handle->name); !allowed) return allowed.error();
   if (payload_bytes > peer.payload_max + envelope_bytes)
     return too_large("the payload", payload_bytes, peer.payload_max, " (limits.payload_max)");
   if (options.ttl < Duration{0}) return Error{Errc::bad_config, "the time to live must not be negative"};
@@ -154,15 +155,17 @@ wire::EventView event_with(Bytes payload, const PublishOptions& options) {
 }
 
 std::optional<Error> reserve_room(PeerCommon& peer, std::size_t size, const PublishOptions& options,
-                                  bool wait) {
+                                  bool wait, std::size_t events = 1) {
   // A peer sends its own events from the cache. One that does not fit would hold up its stream.
   if (size + wire::batch_header_bytes > peer.cache_bytes_max)
     return too_large("the event", size + wire::batch_header_bytes, peer.cache_bytes_max,
                      " (limits.cache_bytes_max; by default a quarter of memory_max)");
   OutboxHub& hub = *peer.outboxes;
   if (hub.closed()) return Error{Errc::closed, "the peer is closed"};
-  bool reserved = hub.reserve(size);
-  if (!reserved && wait)
+  const bool in_turn =
+      !peer.pace || peer.pace->wait(events, size, wait ? bounded(options.room_within) : Duration{0});
+  bool reserved = in_turn && hub.reserve(size);
+  if (!reserved && wait && in_turn)
     reserved = hub.reserve_until(size, std::chrono::steady_clock::now() + bounded(options.room_within));
   if (!reserved) {
     if (hub.closed()) return Error{Errc::closed, "the peer is closed"};
@@ -280,7 +283,7 @@ Result<Publication> publish_batch(const std::shared_ptr<TopicHandle>& handle,
   PeerCommon& peer = *handle->peer;
   if (size > peer.payload_max + overhead_max)
     return too_large("the batch", size, peer.payload_max + overhead_max, " (limits.payload_max)");
-  if (auto error = reserve_room(peer, size, options, true)) return std::move(*error);
+  if (auto error = reserve_room(peer, size, options, true, events.size())) return std::move(*error);
   const auto last = add_within_one_run(*handle, views, options.room_within);
   if (last) return publication_of(handle, *last, options);
   peer.outboxes->release(size);

@@ -42,6 +42,8 @@ class AdmissionGate {
   Entry enter(Time now, const Ip& ip);
   // Its first bytes have come: from here on it costs us work. False: close it.
   [[nodiscard]] bool begin(Time now, Ticket ticket);
+  // The handshake that begin() has admitted was refused before it cost any work.
+  void refund() { tokens_ += 1; }
   // It has authenticated itself, or is gone. `failed`: its handshake was refused.
   void leave(Time now, Ticket ticket, bool failed);
 

@@ -34,16 +34,18 @@ struct File {
   File& operator=(const File&) = delete;
 };
 
-Result<std::string> read_secret(const std::string& path, const char* what) {
+Result<std::string> read_secret(const std::string& path, const char* what,
+                                KeyReaders readers = KeyReaders::owner) {
   const File file{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
   if (file.fd < 0) return Error{Errc::bad_config, why(std::string{what} + " " + path + " cannot be read")};
   struct stat info {};
   if (::fstat(file.fd, &info) != 0) return Error{Errc::bad_config, why(path)};
   if (!S_ISREG(info.st_mode)) return Error{Errc::bad_config, path + " is not a file"};
-  if ((info.st_mode & 077) != 0)
+  const bool shared = readers == KeyReaders::group && (info.st_mode & 077) == S_IRGRP;
+  if ((info.st_mode & 077) != 0 && !shared)
     return Error{Errc::bad_config,
                  std::string{what} + " " + path + " is accessible to other users: chmod 600 '" + path + "'"};
-  if (info.st_uid != ::geteuid())
+  if (info.st_uid != ::geteuid() && !shared)
     return Error{Errc::bad_config, std::string{what} + " " + path +
                                        " belongs to another user: chown it, or use a file of your own"};
   std::array<char, 256> text{};
@@ -135,8 +137,8 @@ Result<Incarnation> DataFolder::next_incarnation(std::uint64_t wall_us) const {
   return Incarnation{next};
 }
 
-Result<Key32> read_key_file(const std::string& path, const char* what) {
-  const auto text = read_secret(path, what);
+Result<Key32> read_key_file(const std::string& path, const char* what, KeyReaders readers) {
+  const auto text = read_secret(path, what, readers);
   if (!text) return text.error();
   Key32 key{};
   if (text->size() != key.size() && (text->starts_with("\xff\xfe") || text->starts_with("\xfe\xff")))

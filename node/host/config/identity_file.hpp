@@ -42,7 +42,10 @@ class DataFolder {
 // Replaces a file atomically (mode 0600). It is on disk when this returns.
 [[nodiscard]] Result<void> replace_file(const std::string& path, std::string_view text);
 // 32 bytes, raw or as 64 hexadecimal digits. `what` names the file for people.
-[[nodiscard]] Result<Key32> read_key_file(const std::string& path, const char* what);
+// With KeyReaders::group, the file's group may read it, and it may belong to another user.
+enum class KeyReaders : std::uint8_t { owner, group };
+[[nodiscard]] Result<Key32> read_key_file(const std::string& path, const char* what,
+                                          KeyReaders readers = KeyReaders::owner);
 // Makes such a file (hexadecimal, 0600). Fails if it exists.
 [[nodiscard]] Result<void> write_key_file(const std::string& path, const Key32& key);
 

@@ -36,6 +36,10 @@ bool read_value(std::string_view text, Duration& value) {
   return duration.has_value();
 }
 
+bool read_value(std::string_view text, std::optional<PeerId>& value) {
+  return from_text(text, value.emplace());
+}
+
 bool read_value(std::string_view text, Rotation& value) {
   for (const Rotation rotation : {Rotation::by_load, Rotation::by_time, Rotation::sticky}) {
     if (text != to_string(rotation)) continue;
@@ -142,6 +146,22 @@ constexpr Key keys[]{
     key(
         "limits.relay_bytes_per_s", [](Settings& s) -> auto& { return s.core.relay.bytes_per_s; }),
     key(
+        "limits.publisher_events_per_s",
+        [](Settings& s) -> auto& { return s.core.access.publisher_events_per_s; }),
+    key(
+        "limits.publisher_bytes_per_s",
+        [](Settings& s) -> auto& { return s.core.access.publisher_bytes_per_s; }),
+    key(
+        "limits.verifications_per_s", [](Settings& s) -> auto& { return s.verifications_per_s; }),
+    key(
+        "limits.link_age_max", [](Settings& s) -> auto& { return s.link_age_max; }),
+    key(
+        "limits.link_bytes_max", [](Settings& s) -> auto& { return s.link_bytes_max; }),
+    key(
+        "access.authority", [](Settings& s) -> auto& { return s.core.access.authority; }),
+    key(
+        "access.local_check", [](Settings& s) -> auto& { return s.check_own_rights; }),
+    key(
         "network.relay", [](Settings& s) -> auto& { return s.core.relay.enabled; }),
     key(
         "network.discover", [](Settings& s) -> auto& { return s.discover; }),
@@ -167,6 +187,9 @@ std::vector<std::string> split_all(const std::vector<std::string>& lists) {
 Result<void> apply(Settings& settings, Options& options, const std::string& name, const std::string& value) {
   if (const auto* at = std::ranges::find(keys, std::string_view{name}, &Key::name); at != std::end(keys)) {
     if (at->set(settings, value)) return {};
+    if (name == "access.authority")
+      return Error{Errc::bad_config,
+                   "access.authority must be the id that 'boato access authority FILE' prints"};
     return Error{Errc::bad_config, name + " = '" + value +
                                        "' is not a valid value, or is out of range: durations need a unit "
                                        "(10ms, 5s, 2h), sizes may have one (64MiB)"};
@@ -200,6 +223,11 @@ Result<void> check_positive(const Settings& settings) {
       {"limits.active_max", membership.active_max},
       {"limits.dials_per_s", settings.core.dialer.fresh_per_second},
       {"limits.strangers_max", settings.admission.strangers_max},
+      {"limits.publisher_events_per_s", settings.core.access.publisher_events_per_s},
+      {"limits.publisher_bytes_per_s", settings.core.access.publisher_bytes_per_s},
+      {"limits.verifications_per_s", settings.verifications_per_s},
+      {"limits.link_age_max", static_cast<std::size_t>(settings.link_age_max.count())},
+      {"limits.link_bytes_max", settings.link_bytes_max},
       {"limits.read_bytes_max", settings.read_bytes_max}};
   for (const auto& [name, value] : limits)
     if (value == 0) return Error{Errc::bad_config, std::string{name} + " must not be 0"};

@@ -20,7 +20,8 @@ struct Settings {
   AdmissionLimits admission;
   std::vector<Endpoint> listen, join, advertise;
   bool discover = false;
-  bool open = false;  // listen beyond the loopback without a network key
+  bool open = false;             // listen beyond the loopback without a network key
+  bool check_own_rights = true;  // false: only the other peers refuse what this one may not do
   std::size_t links_max = 512;
   std::size_t outbox_bytes_max = std::size_t{8} << 20;
   std::size_t partial_bytes_max = std::size_t{64} << 20;
@@ -28,6 +29,10 @@ struct Settings {
   Duration connect_within = std::chrono::seconds{2};
   Duration flush_within = std::chrono::seconds{1};      // a link that ends
   std::size_t read_bytes_max = std::size_t{256} << 10;  // of one link per turn
+  std::size_t verifications_per_s =
+      50'000;  // signatures from one link; beyond it the link is read more slowly
+  Duration link_age_max = std::chrono::hours{24};
+  std::uint64_t link_bytes_max = std::uint64_t{1} << 40;
 };
 
 // Errors: bad_config (an unknown key names the nearest known one), not_allowed (see

@@ -74,6 +74,14 @@ void HostLog::line(Time now, LinkId about, std::string_view event, const LogFiel
   write(event, fields);
 }
 
+void HostLog::debug(Time now, std::string_view event, LogFields fields) {
+  constexpr unsigned debug_lines_per_s_max = 200;
+  if (!debug_) return;
+  if (now - debug_fold_.second >= std::chrono::seconds{1}) debug_fold_ = {now};
+  fields.level = "debug";
+  if (++debug_fold_.lines <= debug_lines_per_s_max) write(event, fields);
+}
+
 void HostLog::write(std::string_view event, const LogFields& fields) {
   if (!*sink_) return;
   std::string out = "{\"ts\":\"" + timestamp() + "\"";

@@ -34,6 +34,10 @@ class HostLog {
   void line(Time now, LinkId about, std::string_view event, const LogFields& fields = {});
   // A line about the peer itself, which the rate limit must not suppress.
   void write(std::string_view event, const LogFields& fields);
+  // It does nothing unless set_debug() has enabled it. Lines beyond 200 a second are left out.
+  void debug(Time now, std::string_view event, LogFields fields);
+  void set_debug(bool enabled) { debug_ = enabled; }
+  [[nodiscard]] bool debugs() const { return debug_; }
 
  private:
   static constexpr unsigned lines_per_s_max = 10;
@@ -46,6 +50,8 @@ class HostLog {
   std::shared_ptr<const Sink> sink_;
   std::shared_ptr<DeliveryThread> thread_;
   std::map<LinkId, Fold> folds_;
+  Fold debug_fold_;
+  bool debug_ = false;
 };
 
 // Text as the inside of a JSON string.

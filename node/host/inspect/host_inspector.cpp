@@ -36,7 +36,11 @@ OrderInfo to_order_info(const OrderView& view) {
 
 }  // namespace
 
-Topology HostInspector::topology() { return to_topology(core_.own_view(), addresses_); }
+Topology HostInspector::topology() {
+  Topology view = to_topology(core_.own_view(), addresses_);
+  for (Topology::Link& link : view.links) link.name = network_.name_of(link.peer);
+  return view;
+}
 
 void HostInspector::start_survey(Time now, Duration within, std::size_t peers_max, const SurveyTopic& topic,
                                  Survey::Done done) {
@@ -223,6 +227,7 @@ std::vector<Metric> HostInspector::metrics() const {
   add("boato_limit_hits_total", static_cast<double>(net.links_refused), {{"limit", "links"}});
   add("boato_limit_hits_total", static_cast<double>(net.refused_lagging), {{"limit", "link_queue"}});
   add("boato_limit_hits_total", static_cast<double>(net.dropped_oldest), {{"limit", "unreliable_queue"}});
+  add("boato_limit_hits_total", static_cast<double>(net.reads_paused), {{"limit", "verifications"}});
   add("boato_handshakes_refused_total", static_cast<double>(net.handshakes_refused));
   add("boato_strangers", static_cast<double>(network_.gate().strangers()));
   for (const Dropped& drop : drops())

@@ -13,6 +13,7 @@
 
 #include <memory>
 #include <span>
+#include <string>
 #include <vector>
 
 namespace boato {
@@ -60,6 +61,7 @@ struct Connection {
   Address remote, local;    // `local` is known from the greeting on
   bool other_host = false;  // also known from the greeting on
   PeerId peer{};
+  std::string name;                  // as the peer's record says
   AdmissionGate::Ticket ticket = 0;  // a stranger that came to us
   bool greeted = false;              // its first bytes have come
   std::uint64_t dial = 0;            // the dial it belongs to; 0 = none
@@ -67,6 +69,11 @@ struct Connection {
   bool dirty = false;                // has something to send
   bool refused = false;              // a frame was not queued since the last flush
   bool shut = false;                 // our side is closed, we wait for the other's
+  Time up_at{};
+  std::uint64_t key_print = 0;  // of the network key of its handshake (LinkRenewal)
+  Time retire_at = never;       // it is being replaced, and ends then at the latest
+  Time verified_until{};        // its signatures have used up its allowance until then
+  bool paused = false;          // it is not read, because that time is too far ahead
   LinkBacklog backlog_told;
   std::vector<std::byte> rest;  // sealed, not yet taken by the socket
   std::size_t rest_at = 0;

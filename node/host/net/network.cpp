@@ -4,6 +4,7 @@
 #include "node/host/base/clock.hpp"
 #include "node/host/net/interfaces.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/link/sodium.hpp"
 
 #include <sys/socket.h>
 #include <unistd.h>
@@ -40,9 +41,9 @@ struct Network::Sink {
   }
 };
 
-Network::Network(const Parts& parts, LinkSetup setup)
+Network::Network(const Parts& parts, LinkSetup& setup)
     : parts_{parts},
-      setup_{std::move(setup)},
+      setup_{setup},
       acceptor_{parts.loop, [this](int fd, const Address& from) { on_accept(fd, from); }},
       gate_{parts.settings->admission},
       in_(buffer_bytes),
@@ -53,6 +54,11 @@ Network::~Network() = default;
 Connection* Network::find(LinkId id) {
   const auto at = std::ranges::lower_bound(connections_, id, {}, [](const auto& c) { return c->id; });
   return at != connections_.end() && (*at)->id == id ? at->get() : nullptr;
+}
+
+std::string Network::name_of(const PeerId& peer) const {
+  const auto at = std::ranges::find(connections_, peer, [](const auto& c) { return c->peer; });
+  return at == connections_.end() ? std::string{} : (*at)->name;
 }
 
 Connection& Network::add(int fd, const Address& remote) {
@@ -74,6 +80,7 @@ void Network::make_link(Time now, Connection& c, Link::Role role, std::optional<
   c.local = local_address(c.socket.fd());
   c.other_host = !is_loopback(c.remote) && c.local.ip != c.remote.ip;
   setup_.peer_record = record_.get(c.other_host);
+  setup_.dial_with_previous = previous_key_at_.contains(c.remote);
   c.link = std::make_unique<Link>(setup_, role, parts_.entropy(), now, expected);
   c.stage = Connection::Stage::greeting;
   c.socket.watch(UV_READABLE);
@@ -140,6 +147,7 @@ void Network::on_readable(Time now, Connection& c) {
         return gone(now, c, CloseReason::full, "too many handshakes");
       }
     }
+    const std::uint64_t verified = verifications_on_this_thread();
     const CloseReason why = c.link->receive(Bytes{in_}.first(static_cast<std::size_t>(n)), now, sink);
     if (c.stage == Connection::Stage::gone) return;
     if (why != CloseReason::none && c.stage != Connection::Stage::ending) return gone(now, c, why);
@@ -148,8 +156,25 @@ void Network::on_readable(Time now, Connection& c) {
         return finish_check(now, c);
       mark(c);
     }
-    if (static_cast<std::size_t>(n) < room) return;  // dry, most likely: asking again costs a call
+    charge_verifications(now, c, verifications_on_this_thread() - verified);
+    if (static_cast<std::size_t>(n) < room || c.paused)
+      return;  // dry, most likely: asking again costs a call
   }
+}
+
+// A link may send a burst of two seconds. Beyond that, TCP slows its sender down.
+void Network::charge_verifications(Time now, Connection& c, std::uint64_t signatures) {
+  if (signatures == 0) return;
+  const auto cost_us =
+      static_cast<Duration::rep>(signatures * 1'000'000 / parts_.settings->verifications_per_s);
+  c.verified_until = std::max(c.verified_until, now - std::chrono::seconds{2}) + Duration{cost_us};
+  if (c.verified_until <= now || c.stage != Connection::Stage::up) return;
+  c.paused = true;
+  ++counts_.reads_paused;
+  parts_.log->line(
+      now, c.id, "limit.hit",
+      {.level = "warn", .peer = &c.peer, .reason = "this peer exceeds limits.verifications_per_s"});
+  mark(c);
 }
 
 void Network::mark(Connection& c) {
@@ -222,6 +247,9 @@ void Network::gone(Time now, Connection& c, CloseReason why, const std::string& 
     parts_.log->line(now, LinkId{}, "handshake.refused",
                      {.level = "warn", .address = to_text(c.remote), .reason = to_string(why)});
   }
+  // A wrong key costs no key exchange, so it must not use up the handshakes of members.
+  if (refused && c.ticket != 0 && setup_.network_key && c.link->counters().wire_bytes_out == 0)
+    gate_.refund();
   settle_stranger(now, c, refused);
   c.stage = Connection::Stage::gone;
   c.socket.close();
@@ -248,9 +276,12 @@ void Network::on_up(Time now, Connection& c, const PeerHello& hello) {
                       wire::decode_record(statement.body, record);
     if (!fine) return gone(now, c, CloseReason::protocol, "the peer record is malformed");
     up.flags = record.flags;
+    c.name = record.name.substr(0, 64);
     up.addresses = c.other_host ? without_loopback(record.addresses) : record.addresses;
   }
   c.stage = Connection::Stage::up;
+  c.up_at = now;
+  c.key_print = renewal_.key_print(hello.previous_key);
   ++links_up_;
   if (c.dial != 0) {
     dial_failures_.erase(c.remote);
@@ -281,11 +312,12 @@ bool Network::report(Time now) {
 
 void Network::flush_one(Time now, Connection& c) {
   if (!c.link || !c.socket.is_open()) return;
+  const int readable = c.paused ? 0 : UV_READABLE;
   switch (c.flush(out_)) {
     case Connection::Sent::broken: return gone(now, c, CloseReason::cut, "connection lost");
-    case Connection::Sent::waits: c.socket.watch(UV_READABLE | UV_WRITABLE); break;
+    case Connection::Sent::waits: c.socket.watch(readable | UV_WRITABLE); break;
     case Connection::Sent::all:
-      c.socket.watch(UV_READABLE);
+      c.socket.watch(readable);
       if (c.stage == Connection::Stage::ending && !std::exchange(c.shut, true))
         ::shutdown(c.socket.fd(), SHUT_WR);
       break;

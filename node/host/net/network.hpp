@@ -8,12 +8,14 @@
 #include "node/host/delivery/log.hpp"
 #include "node/host/net/acceptor.hpp"
 #include "node/host/net/connection.hpp"
+#include "node/host/net/link_renewal.hpp"
 #include "node/host/net/peer_record.hpp"
 #include "overlay/peer_core.hpp"
 
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,7 +25,7 @@ struct NetworkCounts {
   std::array<std::uint64_t, flows> bytes_in{}, bytes_out{};
   std::uint64_t wire_in = 0, wire_out = 0;
   std::uint64_t dropped_oldest = 0, refused_lagging = 0;
-  std::uint64_t handshakes_refused = 0, strangers_refused = 0, links_refused = 0;
+  std::uint64_t handshakes_refused = 0, strangers_refused = 0, links_refused = 0, reads_paused = 0;
 };
 
 // Why the last dial of an address failed.
@@ -45,7 +47,8 @@ class Network {
     std::function<Key32()> entropy;
     std::function<void(const Drop&)> dropped;
   };
-  Network(const Parts& parts, LinkSetup setup);
+  // `setup` must outlive the network.
+  Network(const Parts& parts, LinkSetup& setup);
   ~Network();
   Network(const Network&) = delete;
   Network& operator=(const Network&) = delete;
@@ -56,6 +59,7 @@ class Network {
   // A connection to one of these addresses must authenticate as the given peer.
   void expect(std::vector<std::pair<Address, PeerId>> peers) { expected_ = std::move(peers); }
   void forget_failures(const Address& address) { dial_failures_.erase(address); }
+  void on_keys_changed();
   // Ends the connections from an address that this host no longer has.
   void cut_from(Time now, const Address& local);
   // A test connection ends in the middle of its handshake. Until this time that is not reported.
@@ -81,6 +85,7 @@ class Network {
 
   // --- looking
   [[nodiscard]] std::size_t links() const { return links_up_; }
+  [[nodiscard]] std::string name_of(const PeerId& peer) const;  // empty without a connection
   [[nodiscard]] NetworkCounts counts();
   [[nodiscard]] std::size_t queued_bytes(Flow flow) const;
   [[nodiscard]] const std::map<Address, DialFailure>& dial_failures() const { return dial_failures_; }
@@ -95,6 +100,8 @@ class Network {
     std::size_t open = 0;     // connections
     std::size_t vacant = 0;   // addresses that refused, or at which another peer answered
     std::uint64_t check = 0;  // if not 0, the dial only tests an address for this check
+    bool renews = false;      // the core has not asked for it, and is not told of a failure
+    bool tried_both_keys = false;
   };
   struct Check {
     AddressChecks::Request request;
@@ -123,11 +130,15 @@ class Network {
   void settle_stranger(Time now, Connection& c, bool failed);
   void count(Connection& c);
   void flush_one(Time now, Connection& c);
+  void renew(Time now, Connection& c);
+  void charge_verifications(Time now, Connection& c, std::uint64_t signatures);
   void shed_partial_bytes(Time now);
   void remember(Time now, const Address& address, std::string cause, bool refused = false);
 
   Parts parts_;
-  LinkSetup setup_;
+  LinkSetup& setup_;
+  LinkRenewal renewal_{*parts_.settings, setup_};
+  std::set<Address> previous_key_at_;  // these have refused the current network key
   Acceptor acceptor_;
   AdmissionGate gate_;
   std::vector<std::unique_ptr<Connection>> connections_;  // by id

@@ -21,6 +21,8 @@ constexpr Duration next_address_after = std::chrono::milliseconds{250};  // RFC 
 // every second for long.
 constexpr unsigned quick_refusals_max = 12;
 constexpr Duration after_refusals = std::chrono::seconds{9};
+constexpr std::size_t remembered_keys_max = 4096;
+constexpr Duration renewal_within = std::chrono::seconds{3};
 
 }  // namespace
 
@@ -50,7 +52,7 @@ void Network::try_next(Time now, std::uint64_t dial) {
   }
   if (each.open > 0) return;
   each.wish.vacant = each.vacant > 0 && each.vacant == each.wish.addresses.size();
-  if (each.check == 0) failed_dials_.push_back(each.wish);
+  if (each.check == 0 && !each.renews) failed_dials_.push_back(each.wish);
   dials_.erase(at);
 }
 
@@ -124,6 +126,13 @@ void Network::on_attempt_failed(Time now, const Connection& c, bool greeting, Cl
   std::string text = cause.empty() ? std::string{to_string(why)} : cause;
   const bool refused = greeting && (why == CloseReason::cut || why == CloseReason::handshake_failed);
   const bool own_id = why == CloseReason::self || why == CloseReason::duplicate;
+  // While the network key is rotated, the peer may have only the other key.
+  if (refused && setup_.previous_key && !std::exchange(each.tried_both_keys, true)) {
+    if (previous_key_at_.size() >= remembered_keys_max) previous_key_at_.clear();
+    if (previous_key_at_.erase(c.remote) == 0) previous_key_at_.insert(c.remote);
+    each.untried.insert(each.untried.begin(), c.remote);
+    return try_next(now, c.dial);
+  }
   if (refused) text = "the peer refused the handshake: check that the network name and the network key match";
   if (why == CloseReason::wrong_peer) text = "a peer with a different id answered at this address";
   if (why == CloseReason::self) text = "this is the address of this peer";
@@ -147,7 +156,7 @@ void Network::remember(Time now, const Address& address, std::string cause, bool
     dial_failures_.erase(
         std::ranges::min_element(dial_failures_, {}, [](const auto& f) { return f.second.at; }));
   DialFailure& failure = dial_failures_[address];
-  failure = {std::move(cause), now, refused ? failure.refusals + 1 : 0};
+  failure = {std::move(cause), now, refused ? failure.refusals + (setup_.previous_key ? 2 : 1) : 0};
 }
 
 // The expected peer has proven its identity. Completing the handshake would replace the existing link.
@@ -179,6 +188,27 @@ void Network::answer_checks(Time now) {
   });
 }
 
+void Network::on_keys_changed() {
+  renewal_.on_keys_changed();
+  previous_key_at_.clear();
+  dial_failures_.clear();
+}
+
+// The new link replaces this one in the core. If there is none in time, the core dials when it needs the
+// peer.
+void Network::renew(Time now, Connection& c) {
+  c.retire_at = now + renewal_within;
+  parts_.log->debug(now, "link.renew", {.peer = &c.peer});
+  Dial dial{{c.peer, {}}, {}};
+  dial.renews = true;
+  if (c.link->role() == Link::Role::initiator)
+    dial.untried.push_back(c.remote);
+  else if (const LinkInfo* link = parts_.core->links().find(c.peer))
+    dial.untried.assign(link->addresses.begin(), link->addresses.end());
+  dials_.emplace(++last_dial_, std::move(dial));
+  try_next(now, last_dial_);
+}
+
 void Network::cut_from(Time now, const Address& local) {
   for (std::size_t i = 0; i < connections_.size(); ++i)  // grows when a dial goes on to its next address
     if (connections_[i]->local.ip == local.ip)
@@ -195,7 +225,14 @@ void Network::tick(Time now) {
     } else if (c.link && c.stage != Connection::Stage::ending && c.link->next_deadline() <= now) {
       const CloseReason why = c.link->on_deadline(now);
       if (why != CloseReason::none) gone(now, c, why);
+    } else if (c.stage == Connection::Stage::up && c.retire_at <= now) {
+      end(now, c, CloseReason::idle);
     } else if (c.stage == Connection::Stage::up) {
+      if (c.paused && c.verified_until <= now) {
+        c.paused = false;
+        mark(c);
+      }
+      if (c.retire_at == never && renewal_.take_turn(now, c)) renew(now, c);
       c.link->trim();
       if (c.backlog_told != LinkBacklog{}) mark(c);  // tells the core when a lagging link has caught up
     }

@@ -18,7 +18,7 @@ Result<void> start_result(const Result<void, Errc>& started) {
 }  // namespace
 
 LocalRequests::LocalRequests(std::shared_ptr<PeerCommon> peer, PeerCore& core, Rng rng)
-    : peer_{std::move(peer)}, service_{core, peer_->payload_max, rng} {}
+    : peer_{std::move(peer)}, access_{core.access()}, service_{core, peer_->payload_max, rng} {}
 
 void LocalRequests::request(Time now, OutgoingRequest request, Progress progress) {
   requests_.emplace(request.id,
@@ -46,6 +46,11 @@ Event LocalRequests::event_of(const EventRef& batch, const std::shared_ptr<const
 void LocalRequests::step(Time now) {
   service_.step(now);
   for (IncomingRequest& request : service_.responders().take_requests()) {
+    if (!access_.allows(now, request.ticket.requester.id, Right::publish, request.name)) {
+      answer(request.ticket, wire::RequestOutcome::failed,
+             bytes("the requester has no grant to publish to this name"));
+      continue;
+    }
     const Responder& responder = responders_.at(request.ticket.responder);  // tasks run before routing
     Event event = event_of(request.batch, std::make_shared<const std::string>(std::move(request.name)));
     responder.state->offer(RequestState::handle(std::make_shared<RequestState>(

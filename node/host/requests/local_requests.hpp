@@ -55,6 +55,7 @@ class LocalRequests {
   [[nodiscard]] Event event_of(const EventRef& batch, const std::shared_ptr<const std::string>& name) const;
 
   const std::shared_ptr<PeerCommon> peer_;
+  const AccessTable& access_;
   RequestService service_;
   std::unordered_map<std::uint64_t, Asking> requests_;
   std::unordered_map<std::uint64_t, Responder> responders_;

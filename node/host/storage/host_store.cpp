@@ -8,6 +8,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 
 namespace boato {
 namespace {
@@ -131,10 +132,23 @@ StoreStatus HostStore::status() const {
   return {State::ok, {}};
 }
 
+std::uint64_t HostStore::file_bytes() const {
+  std::uint64_t sum = 0;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at{folder_, error}, end; at != end; at.increment(error))
+    if (const std::uintmax_t size = at->file_size(error); !error) sum += size;
+  return sum;
+}
+
 void HostStore::tick(Time now, HostLog& log) {
   using State = StoreStatus::State;
   if (closed_) return;
   create(now);
+  if (const std::uint64_t rows = store_ ? store_->view().counts.quarantined : 0; rows > quarantined_)
+    log.write("store.quarantine",
+              {.level = "error",
+               .reason = "damaged rows were set aside, and are fetched from the other replicas",
+               .n = rows - std::exchange(quarantined_, rows)});
   const StoreStatus current = status();
   const State before = std::exchange(logged_, current.state);
   if (before == current.state) return;

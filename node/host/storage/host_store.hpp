@@ -51,6 +51,8 @@ class HostStore {
   // Logs changes of the status, and retries a creation that has failed.
   void tick(Time now, HostLog& log);
   [[nodiscard]] StoreStatus status() const;
+  [[nodiscard]] Histogram commit_time() const { return store_ ? store_->view().commit_time : Histogram{}; }
+  [[nodiscard]] std::uint64_t file_bytes() const;
   // True if the store refuses events, or if less than 256 MiB of further events would make it do so.
   [[nodiscard]] bool lacks_room() const { return !why_.empty() || (store_ && store_->scarce()); }
 
@@ -75,6 +77,7 @@ class HostStore {
   std::string why_;   // it has failed, or cannot be created
   Time create_at_{};  // the next attempt
   StoreStatus::State logged_ = StoreStatus::State::none;
+  std::uint64_t quarantined_ = 0;  // rows that were logged
   std::unique_ptr<Store> store_;
 };
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/topics/dispatcher.hpp"
 
+#include "node/host/base/clock.hpp"
 #include "node/host/topics/topic_errors.hpp"
 #include "overlay/base/system_topics.hpp"
 #include "overlay/base/text.hpp"
@@ -33,6 +34,10 @@ void Dispatcher::on_delivery(const Delivery& delivery) {
   const auto receives = [&](const auto& subscriber) { return subscriber_receives(subscriber, delivery); };
   if (!route || std::ranges::none_of(route->subscribers, receives)) return;
   SharedBatch* batch = share_batch(delivery.batch, *route, delivery.hops);
+  if (delivery.reader == ReaderId{} && delivery.index < batch->events.size()) {
+    const auto age = static_cast<Duration::rep>(wall_now_us() - batch->view(delivery.index).time_us);
+    common_.timings.delivery.add(Duration{age}, delivery.count);
+  }
   batch->number = delivery.number;
   batch->numbered = delivery.index;
   batch->uncounted = !wire::is_total(delivery.order);

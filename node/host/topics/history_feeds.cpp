@@ -61,6 +61,8 @@ Result<void> HistoryFeeds::check_seek(Time now, const SubscriptionState* subscri
   const auto topic = feed->opened ? core_.topic(feed->topic) : std::nullopt;
   if (!topic || !topic->ready)
     return Error{Errc::would_block, "the subscription to " + name + " is not ready"};
+  if (subscription->durable() && !core_.access().allows(now, core_.self().id, Right::administer, topic->name))
+    return Error{Errc::not_allowed, "moving a durable cursor needs a grant to administer " + topic->name};
   if (auto stored = check_cursor_stored(subscription); !stored) return stored;
   // A trial reader has no cursor, and no reader without one starts now in a total order.
   PastStart start = start_of(*feed, to);

@@ -6,13 +6,16 @@
 #include <boato/subscription.hpp>
 #include <boato/topic.hpp>
 
+#include "node/host/access/own_rights.hpp"
 #include "node/host/base/inbox.hpp"
 #include "node/host/base/loop_lender.hpp"
 #include "node/host/delivery/delivery_thread.hpp"
 #include "node/host/delivery/shared_batch.hpp"
 #include "node/host/publish/outbox.hpp"
+#include "node/host/publish/publish_pace.hpp"
 #include "node/host/publish/receipts.hpp"
 #include "node/host/publish/refusal_log.hpp"
+#include "node/host/publish/timings.hpp"
 
 #include <atomic>
 #include <forward_list>
@@ -35,6 +38,9 @@ struct PeerCommon : std::enable_shared_from_this<PeerCommon> {
   Inbox inbox;
   LoopLender loop;
   RefusalLog refusals{inbox};
+  OwnRights rights;
+  std::unique_ptr<PublishPace> pace;  // null unless a publisher's rate is limited below the default
+  Timings timings;
   std::shared_ptr<OutboxHub> outboxes;
   std::shared_ptr<DeliveryThread> delivery;
   std::shared_ptr<BatchHome> home = std::make_shared<BatchHome>();

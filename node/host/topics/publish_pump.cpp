@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/topics/publish_pump.hpp"
 
+#include "node/host/base/clock.hpp"
 #include "overlay/peer_core.hpp"
 #include "overlay/wire/attributes.hpp"
+#include "overlay/wire/contract.hpp"
 #include "overlay/wire/target.hpp"
 
 #include <algorithm>
@@ -66,12 +68,16 @@ void PublishPump::publish_batches(Time now, TopicTag tag) {
     core_.hash(unhashed_);
     unhashed_.clear();
   }
+  const TopicHandle* handle = handles_.find(tag);
+  const bool reliable = handle && handle->contract().reliability != Reliability::unreliable;
+  const bool total = handle && wire::is_total(handle->contract().order);
   for (Outbox::Batch& batch : batches_) {
     const std::uint16_t count = batch.count;
+    const Seq last{batch.first.raw() + count - 1};
+    if (reliable) (total ? common_.timings.ordered : common_.timings.stored).on_sent(now, tag, last, count);
     const bool published = core_.publish(now, tag, batch.builder, batch.first);
     common_.outboxes->release(batch.reserved);
     if (published) continue;
-    const TopicHandle* handle = handles_.find(tag);
     drops_.add(DropReason::topic_closed, handle ? std::string_view{handle->name} : std::string_view{},
                common_.id, count);
     log_.line(now, LinkId{}, "topic.conflict",
@@ -116,12 +122,15 @@ bool PublishPump::retry(const TopicHandle& handle, Seq seq) {
 }
 
 void PublishPump::on_acknowledged(const TakenNotice& notice) {
+  if (notice.stored() || notice.replicas == 0)
+    common_.timings.stored.on_receipt(monotonic_now(), notice.topic, notice.last);
   if (const TopicHandle* handle = handles_.find(notice.topic)) handle->receipts->on_taken(notice);
 }
 
 void PublishPump::on_ordered(const OrderedNotice& notice) {
   const TopicHandle* handle = handles_.find(notice.topic);
   if (!handle) return;
+  common_.timings.ordered.on_receipt(monotonic_now(), notice.topic, notice.last);
   handle->receipts->on_ordered(notice);
   if (notice.refused)
     common_.refusals.add(handle->name, Error{Errc::expect_failed, "the topic is at sequence number " +

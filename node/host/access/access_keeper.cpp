@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/access/access_keeper.hpp"
+
+#include "node/host/config/identity_file.hpp"
+
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+
+namespace boato {
+namespace {
+
+constexpr std::string_view access_file_header = "boato-access-1\n";
+
+}  // namespace
+
+Result<void> AccessKeeper::load() {
+  if (std::error_code error; !path_.empty() && std::filesystem::exists(path_, error)) {
+    std::ifstream file{path_, std::ios::binary};
+    const std::string content{std::istreambuf_iterator<char>{file}, {}};
+    const Error damaged{Errc::bad_config,
+                        path_ +
+                            " cannot be read, is damaged, or belongs to another network: if you "
+                            "remove it, this peer learns the access rules from its neighbours"};
+    if (!content.starts_with(access_file_header)) return damaged;
+    wire::StatementView statement;
+    for (Bytes rest = bytes(content).subspan(access_file_header.size()); !rest.empty();
+         rest = rest.subspan(statement.whole.size()))
+      if (!wire::parse_statement(rest, statement) ||
+          core_.add_rule(statement.whole) >= AccessTable::Merge::malformed)
+        return damaged;
+  }
+  digest_ = core_.access().digest();
+  denied_ = denied_peers();
+  share_own_rights();
+  return {};
+}
+
+std::set<PeerId> AccessKeeper::denied_peers() const {
+  std::set<PeerId> denied;
+  for (const auto& [place, rule] : core_.access().rules())
+    if (rule.verb == wire::AccessVerb::deny) denied.insert(rule.subject);
+  return denied;
+}
+
+void AccessKeeper::share_own_rights() {
+  if (!settings_.check_own_rights) return;
+  const AccessTable& table = core_.access();
+  const PeerId& self = core_.self().id;
+  const Rights* grant = table.grant_of(self);
+  own_.set({self, table.denied(self), table.has_authority(), grant ? std::optional{*grant} : std::nullopt});
+}
+
+// Rules change rarely, so the loop waits for the disk.
+void AccessKeeper::follow(Time now) {
+  digest_ = core_.access().digest();
+  share_own_rights();
+  const std::set<PeerId> before = std::exchange(denied_, denied_peers());
+  for (const PeerId& peer : denied_)
+    if (!before.contains(peer))
+      log_.line(
+          now, LinkId{}, "access.denied",
+          {.level = "warn", .peer = &peer, .reason = peer == core_.self().id ? "this peer is denied" : ""});
+  for (const PeerId& peer : before)
+    if (!denied_.contains(peer)) log_.line(now, LinkId{}, "access.allowed", {.peer = &peer});
+  if (path_.empty()) return;
+
+  std::string content{access_file_header};
+  for (const auto& [place, rule] : core_.access().rules()) content += text(rule.statement);
+  const auto written = replace_file(path_, content);
+  failure_ = written ? std::nullopt : std::optional{written.error()};
+  retry_at_ = now + std::chrono::seconds{5};
+  if (failure_) log_.write("access.write_failed", {.level = "error", .reason = failure_->detail});
+}
+
+}  // namespace boato

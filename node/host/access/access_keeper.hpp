@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+// Follows the core's access rules: it stores them in the data folder, logs them, and updates OwnRights.
+// The file is the line "boato-access-1" and the rules' statements. Loop thread only.
+#pragma once
+
+#include "node/host/access/own_rights.hpp"
+#include "node/host/config/settings.hpp"
+#include "node/host/delivery/log.hpp"
+#include "overlay/peer_core.hpp"
+
+#include <optional>
+#include <set>
+#include <string>
+
+namespace boato {
+
+class AccessKeeper {
+ public:
+  // `path` is empty for a peer without a data folder.
+  AccessKeeper(PeerCore& core, const Settings& settings, OwnRights& own, HostLog& log, std::string path)
+      : core_{core}, settings_{settings}, own_{own}, log_{log}, path_{std::move(path)} {}
+
+  // Call it before the core starts. Errors: bad_config.
+  [[nodiscard]] Result<void> load();
+  void update(Time now) {
+    if (core_.access().digest() != digest_ || (failure_ && now >= retry_at_)) follow(now);
+  }
+  // Why the file lacks a rule.
+  [[nodiscard]] const std::optional<Error>& failure() const { return failure_; }
+
+ private:
+  void follow(Time now);
+  void share_own_rights();
+  [[nodiscard]] std::set<PeerId> denied_peers() const;
+
+  PeerCore& core_;
+  const Settings& settings_;
+  OwnRights& own_;
+  HostLog& log_;
+  const std::string path_;
+  std::uint64_t digest_ = 0;
+  std::set<PeerId> denied_;  // as last logged
+  std::optional<Error> failure_;
+  Time retry_at_{};
+};
+
+}  // namespace boato

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+// The metrics of time, quorum, lag and storage. Loop thread only.
+#pragma once
+
+#include <boato/peer.hpp>
+
+#include "node/host/publish/timings.hpp"
+#include "node/host/storage/host_store.hpp"
+#include "overlay/peer_core.hpp"
+
+#include <vector>
+
+namespace boato {
+
+// `store` may be null.
+void add_health_metrics(PeerCore& core, const Timings& timings, const HostStore* store,
+                        std::vector<Metric>& out);
+
+}  // namespace boato
