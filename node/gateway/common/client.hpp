@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+// The interface between a connection and the protocol that is spoken on it. Loop thread only.
+#pragma once
+
+#include <boato/result.hpp>
+
+#include "node/gateway/common/users.hpp"
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace boato::gateway {
+
+// A client's connection, after TLS. Once it is closed, its functions do nothing. None of them calls the
+// session.
+class Client {
+ public:
+  // So much unconsumed input closes the connection of a client that has not logged in.
+  static constexpr std::size_t bytes_before_login_max = std::size_t{64} << 10;
+
+  virtual ~Client() = default;
+
+  // The bytes are sent at the end of the loop's iteration.
+  virtual void write(std::string_view data) = 0;
+  // True while gateway.client_bytes_max waits to be sent, or all clients together hold gateway.memory_max.
+  // The session must then send no further messages until Session::on_writable. The client is not read while
+  // far more than that waits.
+  [[nodiscard]] virtual bool congested() const = 0;
+  // Backpressure. When reading resumes, the session is offered the unconsumed bytes again.
+  virtual void set_reading(bool reading) = 0;
+  // Sends what was written, for at most 5 s, and closes. A reason is logged as a warning; an orderly end has
+  // none.
+  virtual void close(std::string_view reason = {}) = 0;
+  [[nodiscard]] virtual bool closed() const = 0;
+
+  // Checks a name and a password, or the client's certificate. `done` runs later on this thread, unless the
+  // connection has closed. Errors: not_allowed, would_block (too many logins wait).
+  virtual void log_in(std::string name, std::optional<std::string> password,
+                      std::function<void(const Result<void>&)> done) = 0;
+  // Logs in without a password, if there is no users file or the certificate names a user.
+  [[nodiscard]] virtual bool log_in_silently() = 0;
+  // It has no rights before the login. A reload of the users file changes it.
+  [[nodiscard]] virtual const User& user() const = 0;
+  // What the client calls itself, for `boato status`.
+  virtual void set_label(std::string label) = 0;
+  [[nodiscard]] virtual std::string local_address() const = 0;  // "host:port"
+};
+
+// One client's protocol state. The connection owns it until on_closed() has returned, so callbacks should
+// hold a weak pointer.
+class Session {
+ public:
+  virtual ~Session() = default;
+
+  // Returns how many of the bytes it has consumed. The rest is offered again when more has arrived. A session
+  // must close the connection as soon as a length exceeds its limit.
+  virtual std::size_t on_bytes(std::string_view input) = 0;
+  virtual void on_writable() {}  // the client is no longer congested
+  virtual void on_second() {}    // about once a second
+  virtual void on_closed() {}    // by either side; it is the last call
+};
+
+}  // namespace boato::gateway

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/gateway/common/presence.hpp"
+
+#include <algorithm>
+
+namespace boato::gateway {
+
+Result<std::unique_ptr<Presence>> Presence::join(Context& context, std::string_view protocol) {
+  std::unique_ptr<Presence> presence{new Presence{context}};
+  const std::string name = "boato/" + std::string{protocol} + "/gateways";
+  auto topic = context.peer.topic(name);
+  if (!topic) return topic.error();
+  presence->topic_ = std::move(*topic);
+  Presence* self = presence.get();
+  auto subscription =
+      context.peer.subscribe(name, {}, context.loop.here([self](const Item& item) { self->on_item(item); }));
+  if (!subscription) return subscription.error();
+  presence->subscription_ = std::move(*subscription);
+  presence->gateways_ = presence->topic_.members();
+  presence->seconds_ = context.loop.every(std::chrono::seconds{1}, [self] { self->read_members(); });
+  return presence;
+}
+
+void Presence::read_members() {
+  context_.loop.work([topic = topic_] { return topic.members(); },
+                     [this, number = ++reads_](std::vector<Member> members) {
+                       if (number < last_read_) return;
+                       last_read_ = number;
+                       std::erase_if(members, [](const Member& member) { return !member.receives; });
+                       gateways_ = std::move(members);
+                       std::erase_if(versions_, [&](const auto& entry) {
+                         return std::ranges::count(gateways_, entry.first, &Member::id) == 0;
+                       });
+                       release_waiters();
+                     });
+}
+
+void Presence::on_item(const Item& item) {
+  const auto* event = std::get_if<Event>(&item);
+  if (event == nullptr) return read_members();
+  if (event->id().publisher == context_.peer.id()) return;
+  versions_[event->id().publisher] = parse_count(event->text()).value_or(0);
+  release_waiters();
+  if (on_announcement_) on_announcement_();
+}
+
+// If it cannot be published, a writer waits for its full second.
+void Presence::announce(std::uint64_t version) {
+  static_cast<void>(topic_.try_publish(bytes(std::to_string(version)), {.receipt = ReceiptLevel::accepted}));
+}
+
+void Presence::await(std::uint64_t version, Loop::Task done) {
+  const auto at = waiters_.insert(waiters_.end(), {version, std::move(done)});
+  at->timeout = context_.loop.after(std::chrono::seconds{1}, [this, at] {
+    at->version = 0;
+    release_waiters();
+  });
+  release_waiters();
+}
+
+void Presence::release_waiters() {
+  if (waiters_.empty()) return;
+  std::uint64_t everywhere = UINT64_MAX;
+  for (const Member& gateway : gateways_)
+    if (gateway.id != context_.peer.id()) everywhere = std::min(everywhere, versions_[gateway.id]);
+  while (!waiters_.empty() && waiters_.front().version <= everywhere) {
+    const Loop::Task done = std::move(waiters_.front().done);
+    waiters_.pop_front();
+    done();
+  }
+}
+
+}  // namespace boato::gateway

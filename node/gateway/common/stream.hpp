@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+// A non-blocking socket, with or without TLS.
+#pragma once
+
+#include <boato/result.hpp>
+
+#include "node/gateway/common/settings.hpp"
+#include "node/util/file_handle.hpp"
+
+#include <memory>
+#include <span>
+#include <string>
+
+struct ssl_st;
+struct ssl_ctx_st;
+
+namespace boato::gateway {
+
+using TlsContext = std::shared_ptr<ssl_ctx_st>;
+// Null if no certificate is configured. Errors: bad_config.
+[[nodiscard]] Result<TlsContext> load_tls(const Settings& settings);
+
+class Stream {
+ public:
+  struct Outcome {
+    std::size_t size = 0;  // 0: it would block, or has ended
+    bool ended = false;
+    std::string error{};  // of TLS
+  };
+
+  // `tls` may be null.
+  Stream(FileHandle socket, const TlsContext& tls);
+
+  Outcome read(std::span<char> into);
+  Outcome write(std::string_view data);
+  // The peer reads all that was written, and then the end of the stream.
+  void finish_writing();
+  // TLS has decrypted input that read() has not returned, or has to write before it can read on.
+  [[nodiscard]] bool has_input() const;
+  [[nodiscard]] bool reads_need_writing() const;
+
+  [[nodiscard]] int fd() const { return socket_.get(); }
+  [[nodiscard]] bool encrypted() const { return tls_ != nullptr; }
+  // The common name of the client's verified certificate. Empty if there is none.
+  [[nodiscard]] std::string certified_name() const;
+
+ private:
+  Outcome tls_outcome(int result, std::size_t size);
+
+  FileHandle socket_;
+  std::shared_ptr<ssl_st> tls_;
+};
+
+}  // namespace boato::gateway

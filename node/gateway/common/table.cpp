@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/gateway/common/table.hpp"
+
+#include <algorithm>
+
+namespace boato::gateway {
+namespace {
+
+constexpr std::string_view write_done = "done";
+
+}  // namespace
+
+// The machine and its state. The machine's thread owns the state, and tells the loop of its changes.
+struct Table::Replica {
+  TableState state;
+  bool live = false;  // false: it is reading the log, and the loop will get the result as a whole
+  std::uint64_t version = 0;
+  std::function<void(const TableState::Applied&, std::uint64_t)> on_applied;
+  std::function<void(const TableEntries&, std::uint64_t)> on_restored;
+  std::optional<Machine> machine;
+};
+
+Result<Topic> find_or_declare(Peer& peer, std::string_view name, const Contract& contract) {
+  auto found = peer.find_topic(name);
+  if (found ? found->contract() != Contract{} : found.error().code != Errc::no_such) return found;
+  auto declared = peer.topic(name, contract);
+  return declared || declared.error().code != Errc::conflict ? declared : peer.find_topic(name);
+}
+
+Table::Table(Context& context, std::string topic, std::unique_ptr<Presence> presence)
+    : context_{context}, topic_{std::move(topic)}, presence_{std::move(presence)} {
+  presence_->on_announcement([this] {
+    announced_meanwhile_ = true;
+    connect();
+  });
+  seconds_ = context_.loop.every(std::chrono::seconds{1}, [this] { on_second(); });
+  connect();
+}
+
+Result<std::unique_ptr<Table>> Table::open(Context& context, std::string_view protocol) {
+  auto presence = Presence::join(context, protocol);
+  if (!presence) return presence.error();
+  return std::unique_ptr<Table>{
+      new Table{context, "boato/" + std::string{protocol} + "/state", std::move(*presence)}};
+}
+
+Table::Opened Table::open_replica(Peer& peer, const std::string& topic,
+                                  const std::optional<Contract>& contract, std::shared_ptr<Replica> replica) {
+  const auto found = contract ? find_or_declare(peer, topic, *contract) : peer.find_topic(topic);
+  if (found ? found->contract() == Contract{} : found.error().code == Errc::no_such)
+    return std::shared_ptr<Replica>{};
+  if (!found) return found.error();
+  Replica* own = replica.get();
+  Machine::Options options;
+  options.contract = found->contract();
+  options.apply = [own](const Event& operation) {
+    const TableState::Applied applied = own->state.apply(operation.text(), own->version = operation.number());
+    if (own->live && applied.done) own->on_applied(applied, own->version);
+    return applied.done ? std::string{write_done} : std::string{};
+  };
+  options.snapshot = [own] { return own->state.snapshot(); };
+  options.restore = [own](std::string_view snapshot) {
+    own->state.restore(snapshot);
+    if (own->live) own->on_restored(own->state.entries(), own->version);
+  };
+  auto machine = Machine::start(peer, topic, std::move(options));
+  if (!machine) return machine.error();
+  const auto go_live = [own] {
+    own->live = true;
+    own->on_restored(own->state.entries(), own->version);
+  };
+  // Without a quorum, what the reachable replicas have is better than nothing.
+  const auto bounds = found->bounds({}, std::chrono::seconds{2});
+  if (const auto read = machine->read(bounds ? bounds->last : 0, go_live, std::chrono::seconds{10}); !read)
+    return read.error();
+  replica->machine.emplace(std::move(*machine));
+  return replica;
+}
+
+void Table::connect() {
+  if (replica_ || std::exchange(connecting_, true)) return;
+  announced_meanwhile_ = false;
+  auto replica = std::make_shared<Replica>();
+  replica->on_applied = context_.loop.here([this](const TableState::Applied& applied, std::uint64_t version) {
+    on_changes(applied.changed);
+    if (applied.confirmed) presence_->announce(version);
+  });
+  replica->on_restored = context_.loop.here([this](const TableEntries& entries, std::uint64_t version) {
+    on_restored(entries);
+    presence_->announce(version);
+  });
+  std::optional<Contract> contract;
+  if (std::ranges::any_of(unsent_, &Write::creates))
+    contract = {
+        .order = Order::total, .durability = context_.settings.durability(), .hold = Hold::checkpoint};
+  context_.loop.work([&peer = context_.peer, topic = topic_, contract,
+                      replica] { return open_replica(peer, topic, contract, replica); },
+                     [this, asked = unsent_.size()](const Opened& opened) { on_opened(opened, asked); });
+}
+
+// A failure, or the absence of a table, answers only the requests that are older than the attempt.
+void Table::on_opened(const Opened& opened, std::size_t asked_before) {
+  connecting_ = false;
+  if (opened) replica_ = *opened;
+  const auto end = replica_ ? unsent_.end() : unsent_.begin() + static_cast<std::ptrdiff_t>(asked_before);
+  std::vector<Write> answered{std::make_move_iterator(unsent_.begin()), std::make_move_iterator(end)};
+  unsent_.erase(unsent_.begin(), end);
+  if (opened && !replica_) on_restored({});
+  for (Write& write : answered) {
+    if (replica_)
+      send(std::move(write));
+    else if (write.done)
+      write.done(opened && !write.creates ? Result<std::uint64_t>{0}
+                 : opened                 ? Error{Errc::no_such, topic_ + " was removed"}
+                                          : opened.error());
+  }
+  if (!unsent_.empty() || announced_meanwhile_) connect();
+}
+
+// A machine is fenced when its topic was removed or founded anew.
+void Table::on_second() {
+  if (replica_) {
+    const auto read = replica_->machine->read(
+        0, [] {}, Duration{0});
+    if (read || read.error().code == Errc::timeout) return;
+    context_.log("warn", "table.restarted", topic_ + ": " + read.error().detail);
+    replica_.reset();
+  }
+  connect();
+}
+
+void Table::write(const std::vector<TableChange>& changes, Done done, Visible visible) {
+  send({encode_table_write(changes, visible == Visible::everywhere), std::move(done), visible});
+}
+
+void Table::send(Write write) {
+  if (!replica_) {
+    unsent_.push_back(std::move(write));
+    return connect();
+  }
+  ++unanswered_;
+  const auto answer = [this, done = std::move(write.done),
+                       visible = write.visible](const Result<Machine::Done>& outcome) {
+    --unanswered_;
+    if (!done) return;
+    if (!outcome) return done(outcome.error());
+    if (outcome->result != write_done)
+      return done(Error{Errc::expect_failed, "another write of the table came first"});
+    if (visible == Visible::here) return done(outcome->version);
+    presence_->await(outcome->version, [done, version = outcome->version] { done(version); });
+  };
+  const auto later = context_.loop.here(answer);
+  if (const auto posted = replica_->machine->post(bytes(write.operation), later); !posted)
+    later(Result<Machine::Done>{posted.error()});
+}
+
+void Table::refresh(std::function<void(const Result<void>&)> done) {
+  refreshes_.push_back(std::move(done));
+  if (!refreshing_) send_refresh();
+}
+
+void Table::send_refresh() {
+  refreshing_ = true;
+  const auto answer = [this, waiting = std::exchange(refreshes_, {})](const Result<std::uint64_t>& written) {
+    for (const auto& done : waiting) done(written ? Result<void>{} : written.error());
+    refreshing_ = false;
+    if (!refreshes_.empty()) send_refresh();
+  };
+  send({encode_table_write({}, false), answer, Visible::here, false});
+}
+
+const TableEntry* Table::find(std::string_view key) const {
+  const auto at = entries_.find(key);
+  return at == entries_.end() ? nullptr : at->second.get();
+}
+
+void Table::on_changes(const TableEntries& changed) {
+  for (const auto& [key, entry] : changed) {
+    if (entry)
+      entries_[key] = entry;
+    else
+      entries_.erase(key);
+  }
+  for (const auto& [key, entry] : changed)
+    for (const Watcher& watcher : watchers_) watcher(key, entry.get());
+}
+
+void Table::on_restored(const TableEntries& entries) {
+  TableEntries changed;
+  for (const auto& [key, entry] : entries_)
+    if (!entries.contains(key)) changed[key] = nullptr;
+  for (const auto& [key, entry] : entries)
+    if (const TableEntry* old = find(key);
+        !old || old->version != entry->version || old->value != entry->value)
+      changed[key] = entry;
+  on_changes(changed);
+}
+
+}  // namespace boato::gateway

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/gateway/common/users.hpp"
+
+#include "node/util/file_text.hpp"
+#include "node/util/printable.hpp"
+#include "node/util/units.hpp"
+
+#include <sodium.h>
+
+#include <algorithm>
+#include <array>
+#include <sstream>
+
+namespace boato::gateway {
+namespace {
+
+bool glob_matches(std::string_view pattern, std::string_view name) {
+  std::size_t star = pattern.find('*');
+  if (star == std::string_view::npos) return pattern == name;
+  if (!name.starts_with(pattern.substr(0, star))) return false;
+  for (name.remove_prefix(star);;) {
+    pattern.remove_prefix(star + 1);
+    star = pattern.find('*');
+    if (star == std::string_view::npos) return name.ends_with(pattern);
+    const std::size_t at = name.find(pattern.substr(0, star));
+    if (at == std::string_view::npos) return false;
+    name.remove_prefix(at + star);
+  }
+}
+
+bool any_matches(const std::vector<std::string>& patterns, std::string_view name) {
+  return std::ranges::any_of(patterns,
+                             [&](const std::string& pattern) { return glob_matches(pattern, name); });
+}
+
+// The error names what is wrong with the line.
+Result<User> parse_user(std::istringstream& words, std::string name) {
+  User user{std::move(name), {}, {}, {}};
+  words >> user.hash;
+  if (user.hash != "-" && !user.hash.starts_with("$argon2id$"))
+    return Error{Errc::bad_config, "the second word must be the output of 'boato key password', or -"};
+  for (std::string word; words >> word;) {
+    const std::string right = word.substr(0, word.find('=') + 1);
+    if (right != "read=" && right != "write=")
+      return Error{Errc::bad_config, "'" + printable(word) + "' must begin with read= or write="};
+    for (std::string& pattern : parse_list(word.substr(right.size())))
+      (right == "read=" ? user.read : user.write).push_back(std::move(pattern));
+  }
+  return user;
+}
+
+}  // namespace
+
+bool User::may_read(std::string_view resource) const { return any_matches(read, resource); }
+bool User::may_write(std::string_view resource) const { return any_matches(write, resource); }
+
+bool User::has_password(std::string_view password) const {
+  return crypto_pwhash_str_verify(hash.c_str(), password.data(), password.size()) == 0;
+}
+
+Result<Users> read_users(const std::string& path) {
+  const auto content = read_file(path, std::size_t{64} << 20);
+  if (!content) return Error{Errc::bad_config, "gateway.users_file: " + content.error().detail};
+  Users users;
+  std::istringstream lines{content->starts_with("\xef\xbb\xbf") ? content->substr(3) : *content};
+  std::size_t number = 0;
+  for (std::string line; std::getline(lines, line);) {
+    const std::string place = printable(path) + ':' + std::to_string(++number) + ": ";
+    std::istringstream words{line};
+    std::string name;
+    if (!(words >> name) || name.starts_with('#')) continue;
+    auto user = parse_user(words, name);
+    if (!user) return Error{Errc::bad_config, place + user.error().detail};
+    if (!users.emplace(name, std::make_shared<const User>(std::move(*user))).second)
+      return Error{Errc::bad_config, place + "the user " + printable(name) + " is listed twice"};
+  }
+  return users;
+}
+
+Result<std::string> hash_password(std::string_view password) {
+  std::array<char, crypto_pwhash_STRBYTES> hash{};
+  if (sodium_init() < 0 ||
+      crypto_pwhash_str(hash.data(), password.data(), password.size(), crypto_pwhash_OPSLIMIT_INTERACTIVE,
+                        crypto_pwhash_MEMLIMIT_INTERACTIVE) != 0)
+    return Error{Errc::internal, "the password cannot be hashed: there is too little memory"};
+  return std::string{hash.data()};
+}
+
+}  // namespace boato::gateway
