@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: Apache-2.0
+ * The C API, in the shared library libboato_c (pkg-config: boato-c; CMake: boato::c). It needs C99.
+ *
+ * Functions return 0, or a code of enum boato_error. Any thread may call them, and the library never calls
+ * back. Strings are UTF-8. A timeout is in milliseconds. Every handle has a function that frees it and
+ * accepts NULL. A handle may outlive its peer, and then answers BOATO_CLOSED.
+ */
+#ifndef BOATO_BOATO_H
+#define BOATO_BOATO_H
+
+/* NOLINTBEGIN: this is C */
+#include <stddef.h>
+#include <stdint.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+enum boato_error {
+  BOATO_WOULD_BLOCK = 1,
+  BOATO_TIMEOUT, /* after a publish the outcome is unknown */
+  BOATO_CLOSED,
+  BOATO_UNREACHABLE,
+  BOATO_NO_QUORUM,
+  BOATO_EXPECT_FAILED,
+  BOATO_CONFLICT,
+  BOATO_NOT_ALLOWED,
+  BOATO_NO_SUCH,
+  BOATO_NO_RESPONDERS,
+  BOATO_TOO_LARGE,
+  BOATO_BAD_NAME,
+  BOATO_BAD_PREDICATE,
+  BOATO_BAD_CONFIG,
+  BOATO_DISK_FULL,
+  BOATO_FENCED,
+  BOATO_WRONG_THREAD,
+  BOATO_INTERNAL,
+  BOATO_QUEUE_FULL
+};
+
+typedef struct boato_peer boato_peer;
+typedef struct boato_topic boato_topic;
+typedef struct boato_queue boato_queue;
+typedef struct boato_subscription boato_subscription;
+typedef struct boato_publication boato_publication;
+
+/* A list of "name=value" strings that ends with NULL. NULL is an empty list. An unknown name is an error. */
+typedef const char* const* boato_options;
+
+/* It has no terminating NUL. */
+typedef struct boato_bytes {
+  const void* data;
+  size_t size;
+} boato_bytes;
+
+enum boato_type { BOATO_NIL, BOATO_BOOL, BOATO_INT, BOATO_REAL, BOATO_TEXT, BOATO_BYTES };
+
+typedef struct boato_attribute {
+  const char* name;
+  int type;          /* enum boato_type */
+  int64_t integer;   /* BOATO_BOOL and BOATO_INT */
+  double real;       /* BOATO_REAL */
+  boato_bytes bytes; /* BOATO_TEXT and BOATO_BYTES */
+} boato_attribute;
+
+/* Later releases append fields. Start with: boato_message message = BOATO_MESSAGE_INIT; */
+typedef struct boato_message {
+  size_t size; /* of this struct */
+  boato_bytes payload, key;
+  const char* content_type; /* may be NULL */
+  const boato_attribute* attributes;
+  size_t attribute_count;
+  int64_t ttl_ms; /* 0: as long as the topic retains */
+} boato_message;
+#define BOATO_MESSAGE_INIT \
+  { sizeof(boato_message), {NULL, 0}, {NULL, 0}, NULL, NULL, 0, 0 }
+
+enum boato_kind { BOATO_EVENT, BOATO_GAP, BOATO_STATUS };
+
+/* What a subscription, a queue or a request returns. Only the library makes items, and later releases append
+ * fields. All pointers are valid until boato_item_free. */
+typedef struct boato_item {
+  int kind; /* enum boato_kind */
+  const char* topic;
+  const char* publisher; /* a peer id, or "" */
+  uint64_t incarnation;
+  uint64_t seq;       /* in the publisher's stream; of a gap, the first missing one */
+  uint64_t number;    /* in the topic's total order; 0: it has none */
+  int64_t time_us;    /* by the publisher's clock */
+  uint64_t missing;   /* of a gap: how many events will not come */
+  uint32_t tries;     /* of a queue's message, this delivery included */
+  const char* state;  /* of a gap its reason, such as "lost"; of a status its kind, such as "no_quorum" */
+  const char* detail; /* of a status */
+  const boato_message* message; /* empty unless it is an event */
+} boato_item;
+
+const char* boato_version(void);
+/* Such as "no_quorum". */
+const char* boato_error_name(int error);
+/* The cause of this thread's last error, in a sentence. It is valid until the thread's next call. */
+const char* boato_error_detail(void);
+
+/* Starts a peer, and waits until it has joined. The options are node.name, node.data_dir, node.memory_max,
+ * guest (true or false), and the configuration keys of [network], [limits], [replicas] and [access]. */
+int boato_peer_start(boato_options options, int64_t timeout_ms, boato_peer** peer);
+const char* boato_peer_id(const boato_peer* peer);
+/* The first address that it listens on, or "". */
+const char* boato_peer_address(const boato_peer* peer);
+/* Waits until other peers hold what was published, and leaves. BOATO_TIMEOUT: some events were not
+ * acknowledged. */
+int boato_peer_close(boato_peer* peer, int64_t timeout_ms);
+void boato_peer_free(boato_peer* peer);
+
+/* With options, it declares the topic: reliability, order, durability, replicas, retain_for, retain_bytes and
+ * retain_count, with the values of the configuration file. */
+int boato_topic_open(boato_peer* peer, const char* name, boato_options options, int64_t timeout_ms,
+                     boato_topic** topic);
+/* Waits until so many other peers subscribe. */
+int boato_topic_wait_subscribers(boato_topic* topic, size_t count, int64_t timeout_ms);
+void boato_topic_free(boato_topic* topic);
+
+/* Waits only for room. `publication` may be NULL if the receipt is of no interest. */
+int boato_publish(boato_topic* topic, const boato_message* message, int64_t timeout_ms,
+                  boato_publication** publication);
+/* Waits for the receipt. `number` may be NULL; it gets the place in the total order, or 0. */
+int boato_publication_wait(boato_publication* publication, int64_t timeout_ms, uint64_t* number);
+void boato_publication_free(boato_publication* publication);
+
+/* The options are where, durable, group, commit (after or manual) and from (now, beginning, last or a
+ * number). For a name without wildcards it waits until no later event is missed. A pattern gives a status
+ * "ready" for each topic. */
+int boato_subscribe(boato_peer* peer, const char* pattern, boato_options options, int64_t timeout_ms,
+                    boato_subscription** subscription);
+/* Errors: BOATO_TIMEOUT (there is no item), BOATO_CLOSED. */
+int boato_next(boato_subscription* subscription, int64_t timeout_ms, boato_item** item);
+/* For event loops. After boato_next has returned BOATO_TIMEOUT, it becomes readable when there is an item. */
+int boato_subscription_fd(const boato_subscription* subscription);
+/* For durable subscriptions and groups: all items so far are processed. */
+int boato_commit(boato_subscription* subscription, int64_t timeout_ms);
+void boato_subscription_free(boato_subscription* subscription);
+/* It gives back a queue's message that was not settled, and declines a request that was not answered. */
+void boato_item_free(boato_item* item);
+
+/* With options, it creates the queue unless it exists: durability, replicas, lease, tries, dead_letter,
+ * depth. */
+int boato_queue_open(boato_peer* peer, const char* name, boato_options options, int64_t timeout_ms,
+                     boato_queue** queue);
+/* Like boato_publish. The receipt says that the message is in the queue. */
+int boato_queue_put(boato_queue* queue, const boato_message* message, int64_t timeout_ms,
+                    boato_publication** publication);
+int boato_queue_get(boato_queue* queue, int64_t timeout_ms, boato_item** item);
+void boato_queue_free(boato_queue* queue);
+/* For an item of boato_queue_get. BOATO_FENCED: its lease had expired. */
+int boato_ack(boato_item* item, int64_t timeout_ms);
+int boato_nack(boato_item* item, int64_t delay_ms, int64_t timeout_ms);
+int boato_extend(boato_item* item, int64_t by_ms, int64_t timeout_ms);
+
+int boato_request(boato_peer* peer, const char* name, const boato_message* message, int64_t timeout_ms,
+                  boato_item** reply);
+/* The subscription's items are requests. Responders with the same group share them; `group` may be NULL. */
+int boato_respond(boato_peer* peer, const char* pattern, const char* group, boato_subscription** requests);
+int boato_reply(boato_item* request, boato_bytes payload);
+/* The requester gets BOATO_NOT_ALLOWED with this reason. */
+int boato_fail(boato_item* request, const char* reason);
+
+#ifdef __cplusplus
+}
+#endif
+/* NOLINTEND */
+
+#endif
