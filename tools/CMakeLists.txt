@@ -98,6 +98,7 @@ set(bench_store_sources
 )
 set(topo_sources
   topo/graph.cpp
+  topo/layout.cpp
   topo/print.cpp
   topo/svg.cpp
   topo/tree.cpp

@@ -2,6 +2,7 @@
 #include "tools/topo/svg.hpp"
 
 #include "node/util/printable.hpp"
+#include "tools/topo/layout.hpp"
 #include "tools/topo/print.hpp"
 #include "tools/topo/tree.hpp"
 
@@ -9,32 +10,12 @@
 #include <array>
 #include <cmath>
 #include <cstdio>
-#include <numbers>
 
 namespace boato {
 namespace {
 
-constexpr double radius = 420;
-constexpr std::size_t named_max = 60;  // more names on the ring cannot be read
-
-struct Point {
-  double x = 0, y = 0;
-};
-
-// The place of a key on the ring, as a part of it: its id is base32, five bits a letter.
-double ring_part(const std::string& id) {
-  double part = 0, worth = 1.0 / 32;
-  for (std::size_t i = 0; i < id.size() && i < 10; ++i, worth /= 32) {
-    const char c = id[i];
-    part += worth * (c >= 'a' && c <= 'z' ? c - 'a' : c >= '2' && c <= '7' ? c - '2' + 26 : 0);
-  }
-  return part;
-}
-
-Point at(const std::string& id, double distance) {
-  const double turn = ring_part(id) * 2 * std::numbers::pi;
-  return {distance * std::sin(turn), -distance * std::cos(turn)};
-}
+constexpr double reach = 400;
+constexpr std::size_t named_max = 200;  // more names cannot be read
 
 template <class... Args>
 std::string format(const char* how, Args... args) {
@@ -59,10 +40,20 @@ std::string escaped(const std::string& raw) {
   return out;
 }
 
-std::string arc(const std::string& a, const std::string& b, const char* style) {
-  const Point p = at(a, radius), q = at(b, radius);
-  return format("<path d=\"M%.1f %.1fQ%.1f %.1f %.1f %.1f\" fill=\"none\" %s/>\n", p.x, p.y, (p.x + q.x) / 4,
-                (p.y + q.y) / 4, q.x, q.y, style);
+std::string edge(const Point& p, const Point& q, const char* style) {
+  return format("<path d=\"M%.1f %.1fL%.1f %.1f\" fill=\"none\" %s/>\n", p.x * reach, p.y * reach,
+                q.x * reach, q.y * reach, style);
+}
+
+// The name is drawn twice, because a white outline keeps it readable above the links.
+std::string label(const Point& p, double size, const std::string& name) {
+  std::string out;
+  for (const char* style :
+       {"stroke=\"#ffffff\" stroke-width=\"5\" stroke-linejoin=\"round\"", "fill=\"#222244\""})
+    out += format("<text x=\"%.1f\" y=\"%.1f\" font-size=\"%.0f\" text-anchor=\"middle\" %s>", p.x * reach,
+                  p.y * reach + 1.7 * size, size, style) +
+           escaped(name) + "</text>\n";
+  return out;
 }
 
 constexpr const char* finger_style = "stroke=\"#4477cc\" stroke-opacity=\"0.25\" stroke-dasharray=\"4 3\"";
@@ -108,9 +99,12 @@ std::string svg_text(const Graph& graph) {
       "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"-500 -500 1000 1020\" "
       "font-family=\"sans-serif\">\n"
       "<rect x=\"-500\" y=\"-500\" width=\"1000\" height=\"1020\" fill=\"#ffffff\"/>\n";
+  const std::map<std::string, Point> places = lay_out(graph);
+  const double size = std::clamp(110 / std::sqrt(static_cast<double>(graph.peers.size() + 1)), 6.0, 26.0);
+  out += format("<g stroke-width=\"%.1f\">\n", size / 10);
   const auto draw = [&](bool GraphLink::*role, const char* style) {
     for (const auto& [ends, link] : graph.links)
-      if (link.*role) out += arc(ends.first, ends.second, style);
+      if (link.*role) out += edge(places.at(ends.first), places.at(ends.second), style);
   };
   draw(&GraphLink::finger, finger_style);
   draw(&GraphLink::active, active_style);
@@ -118,21 +112,19 @@ std::string svg_text(const Graph& graph) {
   draw(&GraphLink::relayed, relayed_style);
   for (const auto& [id, peer] : graph.peers)
     if (graph.event && !peer.from.empty() && graph.peers.contains(peer.from))
-      out += arc(peer.from, id, peer.way == Way::repair ? repair_style : tree_style);
+      out += edge(places.at(peer.from), places.at(id), peer.way == Way::repair ? repair_style : tree_style);
+  out += "</g>\n";
   for (const auto& [id, peer] : graph.peers) {
-    const Point p = at(id, radius);
+    const Point& p = places.at(id);
     const bool source = graph.event && id == graph.event->publisher;
-    out += format("<circle cx=\"%.1f\" cy=\"%.1f\" r=\"%d\" fill=\"%s\" stroke=\"#222244\"><title>", p.x, p.y,
-                  source ? 7 : 4, fill(graph, peer));
+    out += format("<circle cx=\"%.1f\" cy=\"%.1f\" r=\"%.1f\" fill=\"%s\" stroke=\"#222244\"><title>",
+                  p.x * reach, p.y * reach, size * (source ? 0.75 : 0.5), fill(graph, peer));
     out += escaped(name_of(id, peer) + ' ' + id.substr(0, 12));
     if (graph.event) out += ": " + std::string{to_string(peer.way)};
     out += "</title></circle>\n";
-    if (graph.peers.size() > named_max) continue;
-    const Point label = at(id, radius + 14);
-    out += format("<text x=\"%.1f\" y=\"%.1f\" font-size=\"11\" text-anchor=\"%s\">", label.x, label.y + 4,
-                  label.x < 0 ? "end" : "start") +
-           escaped(name_of(id, peer)) + "</text>\n";
   }
+  if (graph.peers.size() <= named_max)
+    for (const auto& [id, peer] : graph.peers) out += label(places.at(id), size, name_of(id, peer));
   return out + legend(graph) + "</svg>\n";
 }
 
