@@ -3,6 +3,9 @@
 
 # boato::host: one peer on a libuv loop of its own; implements the public API.
 set(host_sources
+  host/access/access_keeper.cpp
+  host/access/own_rights.cpp
+  host/api/access.cpp
   host/api/administration.cpp
   host/api/aiming.cpp
   host/api/control_frames.cpp
@@ -33,6 +36,7 @@ set(host_sources
   host/config/admission.cpp
   host/config/identity_file.cpp
   host/config/key_print.cpp
+  host/config/secrets.cpp
   host/config/settings.cpp
   host/delivery/delivery_thread.cpp
   host/delivery/event_causes.cpp
@@ -48,9 +52,11 @@ set(host_sources
   host/host_close.cpp
   host/inspect/descriptor_watch.cpp
   host/inspect/event_tree.cpp
+  host/inspect/health_metrics.cpp
   host/inspect/host_inspector.cpp
   host/inspect/network_monitor.cpp
   host/inspect/replica_survey.cpp
+  host/inspect/state_log.cpp
   host/inspect/survey.cpp
   host/net/acceptor.cpp
   host/net/address_choice.cpp
@@ -141,6 +147,7 @@ set(program_sources
   cli/queue_parser.cpp
   cli/status_summary.cpp
   cli/store_rescue.cpp
+  commands/access_command.cpp
   commands/config_check.cpp
   commands/config_command.cpp
   commands/doctor_command.cpp
@@ -157,6 +164,7 @@ set(program_sources
   commands/req_command.cpp
   commands/set_command.cpp
   commands/sub_command.cpp
+  commands/top_command.cpp
   commands/topic_command.cpp
   commands/trace_command.cpp
   config/config.cpp
@@ -172,7 +180,11 @@ set(program_sources
   format/queue_json.cpp
   format/report.cpp
   format/start_text.cpp
+  http/http_routes.cpp
+  http/http_server.cpp
+  http/metrics_text.cpp
   main.cpp
+  server/access_requests.cpp
   server/admin_requests.cpp
   server/client_connection.cpp
   server/client_loop.cpp
@@ -181,17 +193,19 @@ set(program_sources
   server/declaration.cpp
   server/domain_contract.cpp
   server/frame_publisher.cpp
+  server/gateways.cpp
   server/group_memberships.cpp
   server/group_requests.cpp
   server/hub.cpp
-  server/metrics_server.cpp
   server/node_status.cpp
   server/partitions.cpp
   server/payload_parts.cpp
+  server/peer_names.cpp
   server/publish_request.cpp
   server/queue_requests.cpp
   server/reply_requests.cpp
   server/request_schema.cpp
+  server/service_notifier.cpp
   server/session.cpp
   server/topic_lookup.cpp
   server/worker_pool.cpp
@@ -227,12 +241,25 @@ if(host_sources)
   boato_unit(boato_host api host/api host/base util)
   boato_unit(boato_host frames host/api/control_frames.cpp)
   boato_unit(boato_host io host/config host/delivery host/net host/storage)
-  boato_unit(boato_host node_host host/inspect host/publish host/requests)
+  boato_unit(boato_host node_host host/access host/inspect host/publish host/requests)
   boato_precompile(boato_host)
   boato_quick_sanitize(boato_host -O0)
 endif()
 
-if(program_sources AND TARGET boato_host)
+if(BOATO_BUILD_C)
+  # Not named libboato: -lboato must keep finding the static C++ library.
+  add_library(boato_c SHARED c/api.cpp c/items.cpp c/options.cpp)
+  add_library(boato::c ALIAS boato_c)
+  set_target_properties(boato boato_host boato_store PROPERTIES POSITION_INDEPENDENT_CODE ON)
+  set_target_properties(boato_c PROPERTIES EXPORT_NAME c SOVERSION 1 VERSION 1.0.0)
+  target_include_directories(boato_c PRIVATE ${PROJECT_SOURCE_DIR}
+    PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
+  target_link_libraries(boato_c PRIVATE boato_host $<BUILD_INTERFACE:boato_warnings>)
+  target_link_options(boato_c PRIVATE LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/c/exports.map)
+  boato_unity(boato_c)
+endif()
+
+if(BOATO_BUILD_NODE)
   find_package(CLI11 REQUIRED)
   find_package(spdlog REQUIRED)
   find_package(nlohmann_json REQUIRED)
@@ -244,15 +271,17 @@ if(program_sources AND TARGET boato_host)
     nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus PkgConfig::microhttpd PkgConfig::sodium)
   # The package has the parser as a shared library; its header compiles all of it unless told so.
   target_compile_definitions(boato_program_needs INTERFACE TOML_HEADER_ONLY=0)
+  add_subdirectory(gateway)
+  add_subdirectory(page)
 endif()
 
 if(BOATO_BUILD_FUZZ AND TARGET boato_program_needs)
   # The fuzz targets have their own main(), and need the program without its command line.
-  list(FILTER program_sources INCLUDE REGEX "^(config|format|server|util)/|config_check")
+  list(FILTER program_sources INCLUDE REGEX "^(config|format|http|server|util)/|config_check")
   add_library(boato_program STATIC ${program_sources})
   target_link_libraries(boato_program PUBLIC boato_program_needs)
   boato_unity(boato_program)
-  boato_unit(boato_program node_server commands)
+  boato_unit(boato_program node_server commands http)
   boato_unit(boato_program node_format config util)
   boato_quick_sanitize(boato_program -O0)
 elseif(TARGET boato_program_needs)
@@ -264,5 +293,6 @@ elseif(TARGET boato_program_needs)
   boato_unit(boato_node node_server commands cli/store_rescue.cpp)
   boato_unit(boato_node node_cli config main.cpp commands/trace_command.cpp)
   boato_unit(boato_node node_format util commands/sub_command.cpp commands/look_commands.cpp)
+  boato_unit(boato_node node_format http commands/access_command.cpp commands/top_command.cpp)
   boato_precompile(boato_node <nlohmann/json.hpp>)
 endif()

@@ -5,6 +5,7 @@
 #include "node/cli/beside.hpp"
 #include "node/commands/commands.hpp"
 #include "node/host/base/process.hpp"
+#include "node/util/embedded.hpp"
 
 #include <signal.h>
 
@@ -22,7 +23,7 @@ Exit run_version(Report& report) {
 }
 
 using Command = Exit (*)(const Arguments&, const Config&, Report&);
-constexpr std::array<std::pair<std::string_view, Command>, 15> commands{{{"node", run_node},
+constexpr std::array<std::pair<std::string_view, Command>, 17> commands{{{"node", run_node},
                                                                          {"pub", run_pub},
                                                                          {"sub", run_sub},
                                                                          {"topic", run_topic},
@@ -36,10 +37,16 @@ constexpr std::array<std::pair<std::string_view, Command>, 15> commands{{{"node"
                                                                          {"peers", run_peers},
                                                                          {"topo", run_topo},
                                                                          {"trace", run_trace},
+                                                                         {"access", run_access},
+                                                                         {"top", run_top},
                                                                          {"doctor", run_doctor}}};
 
 Exit run_command(const Arguments& arguments, Report& report) {
   if (arguments.command == "version") return run_version(report);
+  if (arguments.command == "completion") {
+    report.out.write(embedded_file("boato.bash").value_or(""));
+    return Exit::done;
+  }
   if (arguments.command == "key") return run_key(arguments, report);
   if (arguments.command == "filter") return run_filter(arguments, report);
   if (arguments.command == "config") return run_config(arguments, report);

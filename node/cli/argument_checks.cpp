@@ -6,6 +6,7 @@
 #include "node/format/predicate_report.hpp"
 #include "node/format/report.hpp"
 #include "node/format/start_text.hpp"
+#include "node/server/control_path.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
 
@@ -213,7 +214,8 @@ std::optional<Exit> ArgumentParser::finish() {
     if (args_.command.empty()) {
       args_.command = name;
     } else {
-      args_.topic.action = args_.key.action = args_.filter.action = args_.config.action = name;
+      args_.topic.action = args_.access.action = args_.key.action = args_.filter.action =
+          args_.config.action = name;
     }
   }
   if (args_.command == "sub" && !args_.sub.where.empty()) {
@@ -250,11 +252,10 @@ std::optional<Exit> ArgumentParser::finish() {
                                          : "topo " + action + " takes no file"};
     } else if (of_tree && action != "tree") {
       checked = Error{Errc::bad_config, "--publisher and --svg apply only to topo tree"};
-    } else if (action == "tree" && args_.topo.publisher.find_first_not_of(
-                                       "abcdefghijklmnopqrstuvwxyz234567") != std::string::npos) {
-      checked = Error{Errc::bad_config,
-                      "--publisher must be a peer id or a prefix of one (a to z and 2 to 7), as printed by "
-                      "'boato peers'"};
+    } else if (!args_.topo.publisher.empty() && !is_node_name(args_.topo.publisher)) {
+      checked = Error{
+          Errc::bad_config,
+          "--publisher must be a node's name, a peer id or a prefix of one, as printed by 'boato peers'"};
     }
     if (!topo_within_.empty()) {
       const auto within = parse_duration(topo_within_);
@@ -273,6 +274,8 @@ std::optional<Exit> ArgumentParser::finish() {
   if (!data_dir_.empty()) flags.push_back({"node.data_dir", {{data_dir_}, "--data-dir"}});
   if (!node_attributes_.empty()) flags.push_back({"node.attributes", {node_attributes_, "--attr"}});
   if (!http_.empty()) flags.push_back({"http.listen", {{http_}, "--http"}});
+  for (const auto& [protocol, address] : gateways_)
+    if (!address.empty()) flags.push_back({protocol + ".listen", {{address}, "--" + protocol}});
   args_.join_given = !join_.empty();
   return std::nullopt;
 }

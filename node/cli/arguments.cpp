@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/arguments.hpp"
 
+#include "node/cli/access_parser.hpp"
 #include "node/cli/argument_parser.hpp"
 #include "node/cli/command_list.hpp"
 #include "node/cli/literal_words.hpp"
@@ -22,8 +23,6 @@
 
 namespace boato {
 namespace {
-
-constexpr std::string_view later_word = ": this version does not support this command";
 
 std::vector<std::string> option_names(const CLI::App* app) {
   std::vector<std::string> names;
@@ -102,7 +101,11 @@ void ArgumentParser::add_node() {
   app->add_option("--attr", node_attributes_, "attribute of this peer")
       ->type_name("name[:type]=value")
       ->allow_extra_args(false);
-  app->add_option("--http", http_, "serve /metrics, /healthz and /readyz on this address")->type_name("ADDR");
+  app->add_option("--http", http_, "serve the live page, /metrics, /healthz and /readyz on this address")
+      ->type_name("ADDR");
+  app->add_option("--kafka", gateways_["kafka"], "serve Kafka clients on this address")->type_name("ADDR");
+  app->add_option("--amqp", gateways_["amqp"], "serve AMQP 0-9-1 clients on this address")->type_name("ADDR");
+  app->add_option("--mqtt", gateways_["mqtt"], "serve MQTT clients on this address")->type_name("ADDR");
   add_number(app, "--ready-fd", args_.node.ready_fd,
              "also write the ready line to this file descriptor, then close it")
       ->type_name("N");
@@ -117,7 +120,8 @@ void ArgumentParser::add_pub() {
   app->add_option("-a,--attr", pub_attributes_, "attribute of the event; types: str i64 f64 bool hex nil")
       ->type_name("name[:type]=value")
       ->allow_extra_args(false);
-  app->add_option("--to", args_.pub.to, "send only to this subscriber: its peer id or a prefix of it")
+  app->add_option("--to", args_.pub.to,
+                  "send only to this subscriber: its name, its peer id or a prefix of that")
       ->type_name("PEER");
   app->add_option("--any", args_.pub.any, "send to one subscriber: random, nearest or least-loaded")
       ->type_name("WHICH");
@@ -272,6 +276,7 @@ void ArgumentParser::add_messaging() {
 
 void ArgumentParser::add_looking() {
   join_option(command("status"));
+  add_number(command("top"), "-C,--count", args_.top.count, "exit after this many screens")->type_name("N");
   command("leave")->add_option("-W,--within", topic_within_, "timeout (default 1h)")->type_name("TIME");
   command("set")
       ->add_option("ATTRIBUTE", set_attributes_,
@@ -292,7 +297,8 @@ void ArgumentParser::add_looking() {
   topo->add_option("FILE|TOPIC", args_.topo.files,
                    "diff: two files written by 'topo json'; tree: the topic whose newest event is shown");
   topo->add_option("--publisher", args_.topo.publisher,
-                   "tree: the publisher's peer id or a prefix of it; optional if the topic has one publisher")
+                   "tree: the publisher's name, its peer id or a prefix of that; optional if the topic has "
+                   "one publisher")
       ->type_name("KEY");
   topo->add_option("--svg", args_.topo.svg, "tree: also draw the tree into this SVG file")->type_name("FILE");
   topo->add_option("-W,--within", topo_within_, "how long to wait for the peers' answers (default 2s)")
@@ -311,6 +317,9 @@ void ArgumentParser::add_tools() {
         ->required();
     sub->add_flag("--identity", args_.key.identity, "use the identity in the data folder FILE");
   }
+  key->add_subcommand("password", "read a password from stdin, and print its hash for gateway.users_file");
+  add_access_actions(*command("access"), args_.access, [this](CLI::App* app) { join_option(app); });
+  command("completion")->add_option("SHELL", sink_, "bash")->required()->check(CLI::IsMember({"bash"}));
   CLI::App* filter = command("filter");
   filter->require_subcommand(1);
   for (const auto& [action, what] :
@@ -360,8 +369,6 @@ Exit ArgumentParser::wrong(const CLI::ParseError& error) {
   for (std::string& extra : extras) extra = unmarked(extra);
   if (at == &app_ && !extras.empty() && extras.front().substr(0, 1) != "-") {
     const std::string& word = extras.front();
-    if (is_later_command(word))
-      return refuse(Exit::refused, Errc::not_allowed, printable(word) + std::string{later_word});
     return refuse(Exit::usage, Errc::bad_config,
                   "there is no command " + printable(word) + did_you_mean(word, command_names()) +
                       " ('boato --help' lists them)");

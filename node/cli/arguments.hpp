@@ -112,6 +112,15 @@ struct KeyArguments {
   bool identity = false;
 };
 
+struct AccessArguments {
+  std::string action{}, peer{}, key_file{}, expires{};
+  std::vector<std::string> publish{}, subscribe{}, administer{};
+};
+
+struct TopArguments {
+  std::uint64_t count = 0;  // of screens; 0: no end
+};
+
 struct FilterArguments {
   std::string action{}, expression{};
   std::string events{};  // a file, or "-"; empty: none
@@ -144,6 +153,8 @@ struct Arguments {
   TopoArguments topo{};
   TraceArguments trace{};
   KeyArguments key{};
+  AccessArguments access{};
+  TopArguments top{};
   FilterArguments filter{};
   DoctorArguments doctor{};
   ConfigArguments config{};

@@ -29,15 +29,11 @@ int poll_timeout(ClientTime until) {
 
 Result<std::unique_ptr<Client>> Client::open(const Config& config, bool guest_only, Signals& signals) {
   std::unique_ptr<Client> client{new Client{signals}};
-  const std::string& name = config.text("node.name");
-  if (!guest_only) client->socket_ = connect_control(name);
-  if (client->socket_) return client;
-  if (config.list("network.join").empty()) {
-    const std::string which = name.empty() ? "no node of this user" : "no node named " + printable(name);
-    return Error{
-        Errc::closed,
-        which +
-            " answers on this host: start one with 'boato node', or join an overlay with --join HOST:PORT"};
+  if (!guest_only) {
+    auto socket = connect_control(config);
+    if (socket) client->socket_ = std::move(*socket);
+    if (socket) return client;
+    if (config.list("network.join").empty()) return socket.error();
   }
   if (const auto joined = client->become_guest(config, config.list("network.join")); !joined)
     return joined.error();

@@ -122,7 +122,18 @@ constexpr CommandText texts[] = {
      "  boato key new network.key            a network key for a closed overlay; copy it to every host\n"
      "  boato key new --identity DIR         an identity in a data folder\n"
      "  boato key show network.key           its fingerprint, to compare between hosts\n"
-     "  boato key show --identity DIR        the peer id"},
+     "  boato key show --identity DIR        the peer id\n"
+     "  boato key password < secret.txt      a hash for the users file of the gateways"},
+    {"access", "deny peers, and grant rights", "boato access deny edge-7",
+     "  boato access deny edge-7             by name or id; 'access allow' undoes it\n"
+     "  boato access ls\n"
+     "  boato access authority root.key      prints the value for access.authority\n"
+     "  boato access grant edge-7 --authority-key root.key --publish 'sensors/#' --expires 90d\n\n"
+     "A rule spreads to all peers, which keep it in their data folders. With an authority, every rule needs\n"
+     "--authority-key. In a grant, '#' also matches boato's own topics."},
+    {"top", "watch the local node in the terminal", "boato top",
+     "  boato top\n  boato top -C 2 > screens.txt\n\nIt shows problems, links, topics, queues and gateways "
+     "once a second."},
     {"filter", "check or explain a predicate", "boato filter check 'price > 100'",
      "  boato filter check \"price > 100 AND sym LIKE 'AC%'\"\n"
      "  boato filter explain \"room IN ('lab', 'hall') AND value > 30\"\n"
@@ -150,12 +161,12 @@ constexpr CommandText texts[] = {
      "  boato config default > ~/.config/boato/boato.toml\n"
      "  boato --config boato.toml config check\n"
      "  BOATO_LOG_LEVEL=debug boato config show"},
+    {"completion", "print the completion script for a shell", "boato completion bash",
+     "  source <(boato completion bash)"},
     {"sim", "simulate thousands of peers", "boato sim run churn --seed 1", ""},
     {"bench", "measure throughput and latency", "boato bench pub", ""},
     {"version", "print the version", "boato version", "  boato version\n  boato version --json"},
 };
-
-constexpr std::array<std::string_view, 2> later{"top", "completion"};
 
 }  // namespace
 
@@ -183,10 +194,6 @@ std::string command_list() {
     list += "  " + name + what + std::string{text.example} + '\n';
   }
   return list + "\nRun 'boato COMMAND --help' for details.\n";
-}
-
-bool is_later_command(std::string_view name) {
-  return std::find(later.begin(), later.end(), name) != later.end();
 }
 
 }  // namespace boato

@@ -20,7 +20,4 @@ struct CommandText {
 [[nodiscard]] std::vector<std::string> command_names();
 [[nodiscard]] std::string command_list();  // all, with one example each
 
-// Commands that the interface names and this version does not have.
-[[nodiscard]] bool is_later_command(std::string_view name);
-
 }  // namespace boato

@@ -155,4 +155,19 @@ std::string status_summary(const Json& status) {
          (problems.empty() ? "no warnings\n" : aligned(problems));
 }
 
+std::vector<std::vector<std::string>> gateway_rows(const Json& gateways) {
+  std::vector<std::vector<std::string>> rows{
+      {"GATEWAY", "CONNECTIONS", "MESSAGES IN", "MESSAGES OUT", "ADDRESSES"}};
+  for (const Json& gateway : gateways) {
+    std::vector<std::string>& row = rows.emplace_back(1, printable(gateway.value("protocol", "")));
+    for (const char* key : {"connections", "messages_in", "messages_out"})
+      row.push_back(std::to_string(gateway.value(key, std::uint64_t{0})));
+    row.emplace_back();
+    for (const Json& address : gateway.value("listen", Json::array()))
+      if (address.is_string())
+        row.back() += (row.back().empty() ? "" : " ") + printable(address.get<std::string>());
+  }
+  return rows;
+}
+
 }  // namespace boato

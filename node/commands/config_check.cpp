@@ -3,9 +3,9 @@
 
 #include "node/format/item_json.hpp"
 #include "node/host/api/validation.hpp"
+#include "node/http/http_server.hpp"
 #include "node/server/control_path.hpp"
 #include "node/server/domain_contract.hpp"
-#include "node/server/metrics_server.hpp"
 #include "node/util/text.hpp"
 
 #include <algorithm>

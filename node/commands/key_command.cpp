@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/commands/commands.hpp"
+#include "node/gateway/common/users.hpp"
 #include "node/host/config/identity_file.hpp"
 #include "node/host/config/key_print.hpp"
+#include "node/util/file_text.hpp"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 namespace boato {
 namespace {
@@ -46,14 +49,30 @@ Exit new_network_key(const std::string& file, Report& report) {
   return written ? print_network_key(key, report) : report.error(written.error());
 }
 
+Exit print_password_hash(Report& report) {
+  const char* typed = ::isatty(STDIN_FILENO) == 1 ? ::getpass("Password: ") : nullptr;
+  std::string password = typed != nullptr ? typed : text_from(STDIN_FILENO, 4096).value_or("");
+  if (password.starts_with("\xef\xbb\xbf")) password.erase(0, 3);
+  for (const char end : {'\n', '\r'})
+    if (password.ends_with(end)) password.pop_back();
+  if (password.empty() || password.find('\n') != std::string::npos)
+    return report.error(
+        Error{Errc::bad_config, "stdin must have one line with the password, of at most 4 KiB"});
+  const auto hash = gateway::hash_password(password);
+  if (!hash) return report.error(hash.error());
+  report.out.line(report.json() ? to_line(Json{{"t", "password"}, {"hash", *hash}}) : *hash);
+  return Exit::done;
+}
+
 }  // namespace
 
 Exit run_key(const Arguments& arguments, Report& report) {
   const KeyArguments& what = arguments.key;
+  if (what.action == "password") return print_password_hash(report);
   if (what.action == "new")
     return what.identity ? new_identity(what.file, report) : new_network_key(what.file, report);
   const auto key = what.identity ? read_key_file(what.file + "/identity", "the identity file")
-                                 : read_key_file(what.file, "the network key");
+                                 : read_key_file(what.file, "the network key", KeyReaders::group);
   if (!key) return report.error(key.error());
   return what.identity ? print_identity(*key, report) : print_network_key(*key, report);
 }

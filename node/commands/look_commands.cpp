@@ -36,7 +36,7 @@ std::string milliseconds(std::int64_t micros) {
 }
 
 void print_links(const std::vector<Json>& items, Report& report) {
-  std::vector<std::vector<std::string>> rows{{"PEER", "ROLES", "ROUND TRIP", "ADDRESSES"}};
+  std::vector<std::vector<std::string>> rows{{"PEER", "ROLES", "ROUND TRIP", "ADDRESSES", "NAME"}};
   for (const Json& item : items) {
     std::string roles;
     for (const char* role : {"active", "mesh", "finger", "relayed"}) {
@@ -44,7 +44,7 @@ void print_links(const std::vector<Json>& items, Report& report) {
     }
     rows.push_back({item.value("id", ""), roles.empty() ? "-" : roles,
                     milliseconds(item.value("rtt_us", std::int64_t{0})),
-                    list_words(item.value("addresses", Json::array()))});
+                    list_words(item.value("addresses", Json::array())), printable(item.value("name", ""))});
   }
   report.out.write(table(rows));
 }
@@ -59,14 +59,14 @@ std::string words_of(const Json& attributes) {
 }
 
 void print_members(const std::vector<Json>& items, Report& report) {
-  std::vector<std::vector<std::string>> rows{{"MEMBER", "FILTER", "ATTRIBUTES", ""}};
+  std::vector<std::vector<std::string>> rows{{"MEMBER", "FILTER", "ATTRIBUTES", "NAME", ""}};
   for (const Json& item : items) {
     const std::string interest = item.value("interest", "");
     rows.push_back({item.value("id", ""),
                     interest == "false"  ? "publishes only"
                     : interest == "true" ? "everything"
                                          : printable(interest),
-                    words_of(item.value("attrs", Json::object())),
+                    words_of(item.value("attrs", Json::object())), printable(item.value("name", "")),
                     item.value("self", false) ? "this peer" : ""});
   }
   report.out.write(table(rows));
@@ -75,6 +75,11 @@ void print_members(const std::vector<Json>& items, Report& report) {
 void print_queues(const Json& status, Report& report) {
   const Json queues = status.value("queues", Json::array());
   if (!queues.empty()) report.out.write('\n' + table(queue_rows(queues)));
+}
+
+void print_gateways(const Json& status, Report& report) {
+  const Json gateways = status.value("gateways", Json::array());
+  if (!gateways.empty()) report.out.write('\n' + table(gateway_rows(gateways)));
 }
 
 // The largest; --json has all.
@@ -87,7 +92,8 @@ void print_drops(const Json& drops, Report& report) {
     const bool other = drop.value("other", false);
     const std::string none = other ? "other" : "-";
     rows.push_back({to_line(drop.value("count", Json(0))), printable(drop.value("reason", "")),
-                    printable(drop.value("topic", none)), drop.value("peer", none).substr(0, 12)});
+                    printable(drop.value("topic", none)), drop.value("peer", none).substr(0, 12),
+                    printable(drop.value("peer_name", ""))});
   }
   report.out.write('\n' + table(rows));
   if (drops.size() > rows_max)
@@ -104,12 +110,13 @@ Exit run_status(const Arguments& arguments, const Config& config, Report& report
   } else if (!asked.items.empty() && !report.verbose() && ::isatty(STDOUT_FILENO) == 1) {
     report.out.write(status_summary(asked.items.front()));
     print_queues(asked.items.front(), report);
+    print_gateways(asked.items.front(), report);
     print_drops(asked.items.front().value("drops", Json::array()), report);
     report.out.line("\nRun 'boato status -v' for all fields and counters.");
   } else if (!asked.items.empty()) {
     std::vector<std::vector<std::string>> rows;
     for (const auto& [key, value] : asked.items.front().items()) {
-      if (key == "t" || key == "drops" || key == "queues") continue;
+      if (key == "t" || key == "drops" || key == "queues" || key == "gateways") continue;
       if (key == "counters") {
         for (const auto& [name, counter] : value.items()) rows.push_back({name, to_line(counter)});
       } else if (key == "problems" && !value.empty()) {
@@ -122,6 +129,7 @@ Exit run_status(const Arguments& arguments, const Config& config, Report& report
     }
     report.out.write(table(rows));
     print_queues(asked.items.front(), report);
+    print_gateways(asked.items.front(), report);
     print_drops(asked.items.front().value("drops", Json::array()), report);
   }
   report.out.flush();

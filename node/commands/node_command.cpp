@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 // `boato node`: one peer, its control socket, its log and its signals.
+#include <boato/access.hpp>
+#include <boato/admin.hpp>
+#include <boato/storage.hpp>
 #include <boato/version.hpp>
 
 #include "node/commands/commands.hpp"
 #include "node/commands/config_check.hpp"
 #include "node/format/item_json.hpp"
+#include "node/http/http_server.hpp"
 #include "node/server/control_path.hpp"
 #include "node/server/control_server.hpp"
 #include "node/server/declaration.hpp"
 #include "node/server/hub.hpp"
-#include "node/server/metrics_server.hpp"
 #include "node/server/node_status.hpp"
+#include "node/server/service_notifier.hpp"
 #include "node/util/join_texts.hpp"
 #include "node/util/log.hpp"
 #include "node/util/signals.hpp"
@@ -41,6 +45,12 @@ using Clock = std::chrono::steady_clock;
 constexpr std::string_view topic_of_all = "boato/all";
 constexpr std::size_t broadcast_shown_max = 1000;
 
+// The host's name, or else nothing.
+std::string system_node_name() {
+  std::array<char, 65> host{};
+  return ::gethostname(host.data(), host.size() - 1) == 0 && is_node_name(host.data()) ? host.data() : "";
+}
+
 class NodeRun {
  public:
   NodeRun(const Arguments& arguments, Config config, Report& report)
@@ -60,6 +70,8 @@ class NodeRun {
   void say_ready();
   void on_signal(int signal);
   void reload();
+  void reload_secrets();
+  void apply_log_level();
   Exit drain(Signals& signals);
   Exit cannot_start(const Error& error) const;
 
@@ -70,7 +82,8 @@ class NodeRun {
   std::optional<Peer> peer_;
   std::unique_ptr<Hub> hub_;
   std::unique_ptr<ControlServer> server_;
-  std::unique_ptr<MetricsServer> metrics_;
+  std::unique_ptr<HttpServer> metrics_;
+  std::optional<ServiceNotifier> notifier_;
   Subscription to_all_;
 };
 
@@ -97,15 +110,20 @@ std::optional<Exit> NodeRun::start() {
   AttributeSet attributes;
   Options options = config_.options(attributes);
   options.log = [log = log_](std::string_view line) { log->library_line(line); };
+  if (options.name.empty() && !config_.text("node.socket_group").empty()) options.name = system_node_name();
   auto peer = Peer::start(std::move(options));
   if (!peer) return cannot_start(peer.error());
   peer_.emplace(std::move(*peer));
   hub_ = std::make_unique<Hub>(*peer_, config_);
-  auto server = ControlServer::start(peer_->name(), *hub_);
+  apply_log_level();
+  notifier_.emplace([this] { static_cast<void>(store_status(*peer_)); });
+  if (const auto bound = hub_->gateways().bind(*peer_, config_, log_); !bound)
+    return cannot_start(bound.error());
+  auto server = ControlServer::start(config_, *hub_);
   if (!server) return cannot_start(server.error());
   server_ = std::move(*server);
   if (const std::string& address = config_.text("http.listen"); !address.empty()) {
-    auto metrics = MetricsServer::start(address, *hub_);
+    auto metrics = HttpServer::start(address, *hub_);
     if (!metrics) return cannot_start(metrics.error());
     metrics_ = std::move(*metrics);
   }
@@ -130,6 +148,7 @@ std::optional<Exit> NodeRun::join(Signals& signals) {
     }
     if (Clock::now() < warn_at) continue;
     warn_at = Clock::now() + std::chrono::seconds{10};
+    notifier_->send("READY=1\nSTATUS=cannot join yet");  // the other hosts may boot later
     std::string reason = "cannot join through " + join_texts(config_.list("network.join"), ",");
     if (!ready.error().detail.empty()) reason += " (" + ready.error().detail + ")";
     log_->line(
@@ -206,13 +225,17 @@ std::optional<Exit> NodeRun::hear_all() {
 
 void NodeRun::say_ready() {
   const std::string listen = join_texts(peer_->addresses(), ","), id = to_text(peer_->id());
-  const std::string line = "ready name=" + peer_->name() + " id=" + id + " listen=" + listen +
-                           " pid=" + std::to_string(::getpid());
-  const Json object{{"t", "ready"},
-                    {"name", peer_->name()},
-                    {"id", id},
-                    {"listen", peer_->addresses()},
-                    {"pid", ::getpid()}};
+  std::string line = "ready name=" + peer_->name() + " id=" + id + " listen=" + listen +
+                     " pid=" + std::to_string(::getpid());
+  Json object{{"t", "ready"},
+              {"name", peer_->name()},
+              {"id", id},
+              {"listen", peer_->addresses()},
+              {"pid", ::getpid()}};
+  for (const auto& [word, address] : hub_->gateways().addresses()) {
+    line.append(" ").append(word).append("=").append(address);
+    object[word] = address;
+  }
   report_.out.line(report_.json() ? to_line(object) : line);
   static_cast<void>(report_.end(Exit::done));  // a node whose ready line nobody can read serves all the same
   if (const int fd = arguments_.node.ready_fd; fd >= 0) {
@@ -230,6 +253,7 @@ void NodeRun::say_ready() {
 
 void NodeRun::on_signal(int signal) {
   if (signal == SIGHUP) reload();
+  if (signal == SIGHUP) reload_secrets();
   if (signal == SIGUSR1) log_->line("info", "node.state", status_json(*hub_));
 }
 
@@ -247,19 +271,39 @@ void NodeRun::reload() {
   }
   // What needs a restart stays as it was, so that the next reload still says so.
   config_.take_reloadable(*fresh);
-  log_->configure(config_.text("log.level"), config_.text("log.format"));
+  apply_log_level();
   Json fields{{"reason", changed.empty() ? "nothing changed" : "changed: " + join_texts(changed, ", ")}};
   if (!later.empty()) fields["restart"] = join_texts(later, ", ");
   log_->line(later.empty() ? "info" : "warn", "config.reload", fields);
+}
+
+void NodeRun::apply_log_level() {
+  const std::string& level = config_.text("log.level");
+  log_->configure(level, config_.text("log.format"));
+  set_debug_log(*peer_, level == "debug" || level == "trace");
+}
+
+void NodeRun::reload_secrets() {
+  const auto keys = reload_network_keys(*peer_);
+  if (!keys)
+    log_->line("error", "key.reload",
+               Json{{"reason", "the network keys are unchanged: " + keys.error().detail}});
+  else if (*keys)
+    log_->line("info", "key.reload", Json{{"reason", "the network keys have changed"}});
+  if (const auto users = hub_->gateways().reload(); !users)
+    log_->line("error", "gateway.reload",
+               Json{{"reason", "the users and certificates are unchanged: " + users.error().detail}});
 }
 
 // Closes gracefully; another INT or TERM ends it at once.
 Exit NodeRun::drain(Signals& signals) {
   const Duration within = config_.duration("node.drain");
   log_->line("info", "node.drain", Json{{"reason", "draining for at most " + to_text(within)}});
+  notifier_->send("STOPPING=1");
   const FileHandle done{::eventfd(0, EFD_CLOEXEC)};
   std::optional<Result<CloseReport>> closed;
   std::thread closing{[&] {
+    hub_->gateways().stop();
     closed.emplace(peer_->close(within));
     const std::uint64_t one = 1;
     static_cast<void>(!::write(done.get(), &one, sizeof one));
@@ -293,7 +337,9 @@ Exit NodeRun::run(Signals& signals) {
   if (const auto exit = recover(signals)) return *exit;
   if (const auto exit = declare_topics(signals)) return *exit;
   if (const auto exit = hear_all()) return *exit;
+  if (const auto served = hub_->gateways().serve(); !served) return report_.error(served.error());
   hub_->set_joined();
+  notifier_->send("READY=1\nSTATUS=joined");
   log_->flush();
   // The ready line waits until stdout takes it, so that signals are handled meanwhile.
   pollfd polled[2] = {{signals.fd(), POLLIN, 0}, {STDOUT_FILENO, POLLOUT, 0}};
@@ -304,6 +350,7 @@ Exit NodeRun::run(Signals& signals) {
     }
     log_->unfold();
     hub_->drop_idle_topics();
+    hub_->names().learn_links();
     const int signal = signals.take();
     if (signal == SIGINT || signal == SIGTERM) return drain(signals);
     if (signal != 0) on_signal(signal);

@@ -180,6 +180,7 @@ void Printer::on_status(std::int64_t id, const Json& item) {
   if (item.contains("behind"))
     text += ", " + std::to_string(item.value("behind", std::uint64_t{0})) + " events behind";
   if (item.contains("peer")) text += ' ' + item.value("peer", "");
+  if (item.contains("peer_name")) text += " (" + item.value("peer_name", "") + ')';
   if (item.contains("detail")) text += ", " + item.value("detail", "");
   // What is as it should be is only said to those who want to hear all.
   if (state == "ready" || state == "live" || state == "decided" || state == "member_joined" ||

@@ -48,7 +48,10 @@ void add_order(const Json& order, bool total, std::vector<std::vector<std::strin
   rows.push_back({"voters", count(order, "reachable") + " reachable, " + count(order, "needed") + " needed" +
                                 (all ? "" : ", " + count(order, "seated") + " can vote")});
   rows.push_back({"epoch, turn", count(order, "epoch") + ", " + count(order, "turn")});
-  rows.push_back({total ? "leader" : "leader", order.value("holder", "none")});
+  rows.push_back(
+      {total ? "leader" : "leader",
+       order.value("holder", "none") +
+           (order.contains("holder_name") ? "  " + printable(order.value("holder_name", "")) : "")});
   rows.push_back({"turns", printable(order.value("rotation", ""))});
 }
 
@@ -195,9 +198,12 @@ void print_one(const Json& item, Report& report) {
       rows.push_back({"stored here", item.value("keeps", false) ? count(item, "kept") + " events" : "no"});
       if (!item.value("keeps", false)) rows.push_back({"cursors", "run this command at a replica"});
       for (const Json& cursor : item.value("cursors", Json::array()))
-        rows.push_back({"cursor " + printable(cursor.value("name", "")),
-                        count(cursor, "behind") + " events behind, last used by " +
-                            cursor.value("owner", "").substr(0, 12)});
+        rows.push_back(
+            {"cursor " + printable(cursor.value("name", "")),
+             count(cursor, "behind") + " events behind, last used by " +
+                 cursor.value("owner", "").substr(0, 12) +
+                 (cursor.contains("owner_name") ? " (" + printable(cursor.value("owner_name", "")) + ")"
+                                                : "")});
     }
     rows.push_back({"with a predicate", count(item, "filtered")});
     if (const std::string interest = item.value("interest", ""); !interest.empty())

@@ -174,6 +174,11 @@ Result<void> Config::read_environment() {
       const std::string table = full.substr(0, full.find('_', 6) + 1);  // "BOATO_NODE_"
       return name.compare(0, table.size(), table) == 0;
     });
+    // Tables that release 0.1.0 did not have must not make other programs' variables an error.
+    const bool later_table = std::ranges::any_of(
+        std::array{"ACCESS_", "GATEWAY_", "KAFKA_", "AMQP_", "MQTT_"},
+        [&](const char* table) { return name.starts_with(std::string{"BOATO_"} + table); });
+    if (later_table && std::ranges::count(known, name) == 0) continue;
     if (!ours) continue;  // BOATO_CONFIG, BOATO_SOCKET, and what others name so
     std::string_view key;
     for (const auto& [alias, target] : aliases) {
@@ -245,9 +250,9 @@ Options Config::options(AttributeSet& memory) const {
   options.attributes = memory.list;
   for (const ConfigKey& spec : config_keys()) {
     const bool passed = spec.key.substr(0, 7) == "limits." || spec.key.substr(0, 9) == "replicas." ||
-                        spec.key == "interest.routed" || spec.key == "network.open" ||
-                        spec.key == "network.advertise" || spec.key == "network.relay" ||
-                        spec.key == "network.discover";
+                        spec.key.starts_with("access.") || spec.key == "interest.routed" ||
+                        spec.key == "network.open" || spec.key == "network.advertise" ||
+                        spec.key == "network.relay" || spec.key == "network.discover";
     if (!passed || is_default(spec.key)) continue;
     std::string joined = join_texts(list(spec.key), ",");
     if (spec.kind == ConfigKind::size && !joined.empty()) joined = std::to_string(number(spec.key));

@@ -101,8 +101,8 @@ Result<void> ConfigFile::read(const std::string& path, Config& into) {
     return Error{Errc::bad_config, place(path, error.source().begin) + ": " + printable(error.description())};
   }
   const std::vector<std::string> known = config_key_names();
-  static const std::vector<std::string> tables{"node",     "network", "http",     "log",
-                                               "interest", "limits",  "replicas", "topics"};
+  std::vector<std::string> tables{"topics"};
+  for (const std::string& key : known) tables.push_back(key.substr(0, key.find('.')));
   for (const auto& [table_key, table_node] : root) {
     const std::string table{table_key.str()};
     const std::string table_at = place(path, table_key.source().begin);

@@ -60,7 +60,10 @@ Result<Json> update_request(Hub& hub, const std::string& name, const Json& reque
 }
 
 Result<Json> recover_request(Hub& hub, const std::string& name, const Json& request) {
-  const auto plan = plan_recovery(hub.peer(), name, text_in(request, "from"));
+  const std::string from = text_in(request, "from");
+  auto plan = plan_recovery(hub.peer(), name, from);
+  if (!plan && plan.error().code == Errc::bad_name)
+    if (const auto named = hub.names().resolve(from)) plan = plan_recovery(hub.peer(), name, to_text(*named));
   if (!plan) return plan.error();
   const bool force = flag_in(request, "force");
   if (force)

@@ -2,6 +2,7 @@
 // One client on a connected stream socket. It moves bytes between the socket and a Session.
 #pragma once
 
+#include "node/server/control_path.hpp"
 #include "node/server/session.hpp"
 #include "node/util/file_handle.hpp"
 
@@ -18,7 +19,8 @@ inline constexpr std::size_t request_bytes_max = std::size_t{1}
 // For one thread at a time. A request can block that thread for seconds.
 class ClientConnection {
  public:
-  ClientConnection(FileHandle socket, Hub& hub) : socket_{std::move(socket)}, session_{hub} {}
+  ClientConnection(FileHandle socket, Hub& hub)
+      : socket_{std::move(socket)}, session_{hub, !same_user_or_root(socket_.get())} {}
 
   // Reads, handles and answers what it can. False: the connection has ended.
   [[nodiscard]] bool step();

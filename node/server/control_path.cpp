@@ -30,6 +30,40 @@ bool address_of(const std::string& path, sockaddr_un& address) {
   return true;
 }
 
+std::optional<uid_t> user_at(int fd) {
+  ucred who{};
+  socklen_t size = sizeof who;
+  return ::getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &size) == 0 ? std::optional{who.uid} : std::nullopt;
+}
+
+bool owns_alone(uid_t user, const std::string& folder) {
+  struct stat facts {};
+  return ::stat(folder.c_str(), &facts) == 0 && S_ISDIR(facts.st_mode) && facts.st_uid == user &&
+         (facts.st_mode & 022) == 0;
+}
+
+// Another user's node is trusted only in a folder where no third user could have put a socket.
+FileHandle connect_socket(const std::string& path) {
+  sockaddr_un address{};
+  if (!address_of(path, address)) return {};
+  FileHandle handle{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  if (!handle || ::connect(handle.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
+    return {};
+  const std::optional<uid_t> user = user_at(handle.get());
+  const bool trusted =
+      user && (*user == ::geteuid() || owns_alone(*user, std::filesystem::path{path}.parent_path() / "."));
+  return trusted ? std::move(handle) : FileHandle{};
+}
+
+void add_sockets(const std::string& folder, const std::string& name, std::vector<std::string>& paths) {
+  if (!name.empty()) return paths.push_back(folder + '/' + name + ".sock");
+  const auto before = static_cast<std::ptrdiff_t>(paths.size());
+  std::error_code failed;
+  for (const auto& entry : std::filesystem::directory_iterator{folder, failed})
+    if (entry.path().extension() == ".sock") paths.push_back(entry.path());
+  std::sort(paths.begin() + before, paths.end());
+}
+
 }  // namespace
 
 bool is_node_name(std::string_view name) {
@@ -62,43 +96,47 @@ Result<std::string> control_folder(bool make) {
   return folder;
 }
 
-Result<std::string> control_path(std::string_view name, bool make_folder) {
+Result<std::string> control_path(const Config& config, std::string_view name) {
   if (const std::string path = variable("BOATO_SOCKET"); !path.empty()) return path;
-  const auto folder = control_folder(make_folder);
-  if (!folder) return folder.error();
-  return *folder + '/' + std::string{name} + ".sock";
-}
-
-FileHandle connect_socket(const std::string& path) {
-  sockaddr_un address{};
-  if (!address_of(path, address)) return {};
-  FileHandle handle{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-  if (!handle || ::connect(handle.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
-    return {};
-  return same_user(handle.get()) ? std::move(handle) : FileHandle{};
-}
-
-FileHandle connect_control(std::string_view name) {
-  if (const std::string path = variable("BOATO_SOCKET"); !path.empty()) return connect_socket(path);
-  const auto folder = control_folder(false);
-  if (!folder) return {};
-  if (!name.empty()) return connect_socket(*folder + '/' + std::string{name} + ".sock");
-  std::vector<std::string> paths;
-  std::error_code failed;
-  for (const auto& entry : std::filesystem::directory_iterator{*folder, failed}) {
-    if (entry.path().extension() == ".sock") paths.push_back(entry.path());
+  const std::string file = '/' + std::string{name} + ".sock";
+  if (config.text("node.socket_group").empty()) {
+    const auto folder = control_folder(true);
+    if (!folder) return folder.error();
+    return *folder + file;
   }
-  std::sort(paths.begin(), paths.end());
+  const std::string& folder = config.text("node.system_dir");
+  if (::mkdir(folder.c_str(), 0755) == 0) ::chmod(folder.c_str(), 0755);
+  if (!owns_alone(::geteuid(), folder))
+    return Error{Errc::bad_config,
+                 "node.system_dir: " + folder + " must be a folder that only this user can write to"};
+  return folder + file;
+}
+
+Result<FileHandle> connect_control(const Config& config) {
+  const std::string& name = config.text("node.name");
+  std::vector<std::string> paths{variable("BOATO_SOCKET")};
+  if (paths.front().empty()) {
+    paths.clear();
+    if (const auto own = control_folder(false)) add_sockets(*own, name, paths);
+    add_sockets(config.text("node.system_dir"), name, paths);
+  }
+  std::string forbidden;
   for (const std::string& path : paths) {
     if (FileHandle handle = connect_socket(path)) return handle;
+    if (::access(path.c_str(), W_OK) != 0 && errno == EACCES) forbidden = path;
   }
-  return {};
+  if (!forbidden.empty())
+    return Error{Errc::closed, "this user may not use the node at " + printable(forbidden) +
+                                   ": add the user to that socket's group and log in again"};
+  return Error{
+      Errc::closed,
+      (name.empty() ? "no node of this user" : "no node named " + printable(name)) +
+          " answers on this host: start one with 'boato node', or join an overlay with --join HOST:PORT"};
 }
 
-bool same_user(int fd) {
-  ucred who{};
-  socklen_t size = sizeof who;
-  return ::getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &size) == 0 && who.uid == ::geteuid();
+bool same_user_or_root(int fd) {
+  const std::optional<uid_t> user = user_at(fd);
+  return user == ::geteuid() || user == uid_t{0};
 }
 
 }  // namespace boato

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where the control sockets of this user's nodes are, and connecting to one.
+// Where the control sockets of this user's nodes and of system nodes are, and connecting to one.
 #pragma once
 
 #include <boato/result.hpp>
 
+#include "node/config/config.hpp"
 #include "node/util/file_handle.hpp"
 
 #include <string>
@@ -19,15 +20,14 @@ namespace boato {
 // `make`. An error if it is not ours alone, because who owns the folder owns the sockets in it.
 [[nodiscard]] Result<std::string> control_folder(bool make);
 
-// $BOATO_SOCKET, else <folder>/<name>.sock.
-[[nodiscard]] Result<std::string> control_path(std::string_view name, bool make_folder);
+// For a node: $BOATO_SOCKET, else <name>.sock in that folder, or in node.system_dir if it has a socket group.
+[[nodiscard]] Result<std::string> control_path(const Config& config, std::string_view name);
 
-// A connection to the node of that name; of no name: to the first, by name, that answers. Not open if none
-// does.
-[[nodiscard]] FileHandle connect_control(std::string_view name);
-[[nodiscard]] FileHandle connect_socket(const std::string& path);
+// A connection to the node with the name node.name, or else to the first one by name that answers. This
+// user's nodes go before system nodes. Errors: closed (the detail says why no node answers).
+[[nodiscard]] Result<FileHandle> connect_control(const Config& config);
 
-// Whether the process at the other end of a Unix socket belongs to this user; the kernel says so.
-[[nodiscard]] bool same_user(int fd);
+// Whether the process at the other end of a Unix socket belongs to this user or to root; the kernel says so.
+[[nodiscard]] bool same_user_or_root(int fd);
 
 }  // namespace boato

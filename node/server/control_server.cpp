@@ -3,6 +3,10 @@
 
 #include "node/server/control_path.hpp"
 #include "node/util/json.hpp"
+#include "node/util/printable.hpp"
+#include "node/util/units.hpp"
+
+#include <grp.h>
 
 #include <poll.h>
 #include <sys/eventfd.h>
@@ -36,6 +40,15 @@ Result<void> clear_socket_path(const std::string& path, const sockaddr_un& addre
   return {};
 }
 
+Result<void> give_to_group(const std::string& path, const std::string& name) {
+  const group* found = ::getgrnam(name.c_str());
+  const std::optional<std::uint64_t> id = found != nullptr ? found->gr_gid : parse_count(name);
+  if (!id) return Error{Errc::bad_config, "node.socket_group: there is no group " + printable(name)};
+  if (::lchown(path.c_str(), static_cast<uid_t>(-1), static_cast<gid_t>(*id)) == 0) return {};
+  return Error{Errc::bad_config,
+               "node.socket_group: the node's user must be a member of the group " + printable(name)};
+}
+
 constexpr const char* no_descriptors = "the node has run out of file descriptors (ulimit -n)";
 
 bool has_descriptors_for_a_client() {
@@ -55,9 +68,10 @@ void turn_away(const FileHandle& client, const std::string& reason) {
 
 }  // namespace
 
-Result<std::unique_ptr<ControlServer>> ControlServer::start(const std::string& name, Hub& hub) {
+Result<std::unique_ptr<ControlServer>> ControlServer::start(const Config& config, Hub& hub) {
+  const std::string& name = hub.peer().name();
   std::unique_ptr<ControlServer> server{new ControlServer};
-  const auto path = control_path(name, true);
+  const auto path = control_path(config, name);
   if (!path) return path.error();
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
@@ -75,7 +89,12 @@ Result<std::unique_ptr<ControlServer>> ControlServer::start(const std::string& n
   }
   server->path_ = *path;
   ::lstat(path->c_str(), &server->socket_file_);
-  if (::chmod(path->c_str(), 0600) != 0 || ::listen(server->listener_.get(), clients_max) != 0) {
+  server->shared_ = !config.text("node.socket_group").empty();
+  if (server->shared_)
+    if (const auto given = give_to_group(*path, config.text("node.socket_group")); !given)
+      return given.error();
+  if (::chmod(path->c_str(), server->shared_ ? 0660 : 0600) != 0 ||
+      ::listen(server->listener_.get(), clients_max) != 0) {
     return Error{Errc::bad_config, "cannot open the control socket " + *path + ": " + std::strerror(errno)};
   }
   server->loop_ = ClientLoop::start(hub, server->listener_.get(),
@@ -111,7 +130,7 @@ void ControlServer::refuse_for_descriptors() {
 void ControlServer::accept_client(ClientLoop& loop) {
   FileHandle client{::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC)};
   if (!client && (errno == EMFILE || errno == ENFILE)) return refuse_for_descriptors();
-  if (!client || !same_user(client.get())) return;
+  if (!client || !(shared_ || same_user_or_root(client.get()))) return;
   const bool full = loop.clients() >= clients_max;
   if (!full && has_descriptors_for_a_client()) return loop.add(std::move(client));
   loop.run_on_worker([refused = std::make_shared<FileHandle>(std::move(client)), full] {

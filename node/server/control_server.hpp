@@ -20,7 +20,7 @@ class ControlServer {
   static constexpr std::size_t clients_max = 2048;
 
   // Errors: conflict (a node of that name runs already), bad_config (the folder or the path cannot be used).
-  static Result<std::unique_ptr<ControlServer>> start(const std::string& name, Hub& hub);
+  static Result<std::unique_ptr<ControlServer>> start(const Config& config, Hub& hub);
   ~ControlServer();  // ends all clients and removes the socket
   ControlServer(const ControlServer&) = delete;
   ControlServer& operator=(const ControlServer&) = delete;
@@ -34,6 +34,7 @@ class ControlServer {
   void refuse_for_descriptors();
 
   std::string path_;
+  bool shared_ = false;  // the socket's mode admits a group
   struct stat socket_file_ {};
   FileHandle listener_, spare_;
   std::unique_ptr<ClientLoop> loop_;

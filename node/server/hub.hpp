@@ -5,7 +5,9 @@
 #include <boato/peer.hpp>
 
 #include "node/config/config.hpp"
+#include "node/server/gateways.hpp"
 #include "node/server/group_memberships.hpp"
+#include "node/server/peer_names.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -48,6 +50,8 @@ class Hub {
   [[nodiscard]] std::size_t subscriptions() const;
 
   [[nodiscard]] GroupMemberships& groups() { return groups_; }
+  [[nodiscard]] PeerNames& names() { return names_; }
+  [[nodiscard]] Gateways& gateways() { return gateways_; }
 
   // Asks the program to end, as TERM would.
   void ask_to_end();
@@ -64,6 +68,8 @@ class Hub {
   std::uint64_t payload_max_ = 0;
   std::atomic<bool> joined_{false};
   GroupMemberships groups_;
+  PeerNames names_{peer_};
+  Gateways gateways_;
   std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
   mutable std::mutex mutex_;
   Handles recent_, older_;  // guarded by mutex_, as all below

@@ -32,6 +32,40 @@ Json ids_json(const std::vector<PeerId>& peers) {
 
 }  // namespace
 
+std::vector<Metric> node_metrics(Hub& hub) {
+  std::vector<Metric> metrics = hub.peer().metrics();
+  hub.gateways().add_metrics(metrics);
+  return metrics;
+}
+
+Json node_problems(Hub& hub, const std::vector<TopicInfo>& topics) {
+  constexpr std::size_t named_topics_max = 20;
+  Json problems = problems_json(network_state(hub.peer()).problems);
+  const auto add = [&](std::string_view kind, bool severe, const std::string& detail) {
+    problems.push_back(Json{{"kind", kind}, {"severe", severe}, {"detail", detail}});
+  };
+  // A full store still forwards events and serves history.
+  if (const StoreStatus store = store_status(hub.peer()); !store.reason.empty())
+    add("store " + std::string{to_string(store.state)}, store.state != StoreStatus::State::full,
+        store.reason);
+  std::size_t named = 0;
+  for (const TopicInfo& topic : topics)
+    if (topic.keeps && topic.contract.domain.empty() && topic.reachable <= topic.replicas.size() / 2 &&
+        ++named <= named_topics_max)
+      add("no_quorum", true,
+          topic.name + " reaches " + std::to_string(topic.reachable) + " of its " +
+              std::to_string(topic.replicas.size()) + " replicas");
+  return problems;
+}
+
+Result<EventTree> event_tree_of(Hub& hub, const std::string& topic, const std::string& publisher,
+                                Duration within) {
+  auto tree = hub.peer().event_tree(topic, publisher, within);
+  if (tree || publisher.empty()) return tree;
+  const auto named = hub.names().resolve(publisher);
+  return named ? hub.peer().event_tree(topic, to_text(*named), within) : tree;
+}
+
 Json network_json(Hub& hub) {
   Peer& peer = hub.peer();
   Json addresses = Json::array();
@@ -55,8 +89,9 @@ Json status_json(Hub& hub) {
   const Topology view = peer.topology();
   const NetworkState network = network_state(peer);
   Json counters = Json::object();
-  for (const Metric& metric : peer.metrics()) {
-    if (metric.name == "boato_drops_total") continue;  // a table of their own
+  for (const Metric& metric : node_metrics(hub)) {
+    if (metric.name == "boato_drops_total" || metric.name.ends_with("_bucket"))
+      continue;  // drops have a table
     std::string name = metric.name;
     for (const auto& [label, value] : metric.labels) {
       name += (&label == &metric.labels.front().first ? '{' : ',') + label + '=' + value;
@@ -73,6 +108,7 @@ Json status_json(Hub& hub) {
     if (drop.other) row["other"] = true;
     if (!drop.topic.empty()) row["topic"] = drop.topic;
     if (drop.peer) row["peer"] = to_text(*drop.peer);
+    hub.names().add_name(row, "peer", "peer_name");
     drops.push_back(std::move(row));
   }
   Json interests = Json::array();
@@ -101,6 +137,7 @@ Json status_json(Hub& hub) {
               {"passive", view.passive},
               {"topics", peer.topics().size()},
               {"queues", std::move(queues)},
+              {"gateways", hub.gateways().status()},
               {"subscriptions", hub.subscriptions()},
               {"store", to_string(store.state)},
               {"store_reason", store.reason},

@@ -20,8 +20,8 @@ std::optional<ReceiptLevel> level_from(const std::string& word) {
   return std::nullopt;
 }
 
-// Whom an event is for. `to` is how the id of one member begins.
-Result<Target> target_of(const Topic& topic, const std::string& to, const std::string& any,
+// Whom an event is for. `to` is how the id of one member begins, or a peer's name.
+Result<Target> target_of(Hub& hub, const Topic& topic, const std::string& to, const std::string& any,
                          const std::string& members) {
   if (any == "random") return Target::any(Pick::random, members);
   if (any == "nearest") return Target::any(Pick::nearest, members);
@@ -40,9 +40,15 @@ Result<Target> target_of(const Topic& topic, const std::string& to, const std::s
   }
   if (several)
     return Error{Errc::bad_name, "several member ids begin with " + printable(to) + ": give a longer prefix"};
+  if (!found) {
+    const auto named = hub.names().resolve(to);
+    if (named) return Target::peer(*named);
+    if (named.error().code != Errc::no_such) return named.error();
+  }
   if (!found)
-    return Error{Errc::no_such, "no member of " + printable(topic.name()) + " has an id that begins with " +
-                                    printable(to) + " (give at least 8 characters): 'boato peers --topic " +
+    return Error{Errc::no_such, "no member of " + printable(topic.name()) +
+                                    " has that name, or an id that begins with " + printable(to) +
+                                    " (give at least 8 characters): 'boato peers --topic " +
                                     printable(topic.name()) + "' lists them"};
   return Target::peer(*found);
 }
@@ -100,7 +106,7 @@ Result<std::unique_ptr<PublishRequest>> PublishRequest::parse(Hub& hub, const Js
 
 Result<void> PublishRequest::open() {
   auto topic = hub_.topic(name_, std::nullopt);
-  const auto target = topic ? target_of(**topic, to_, any_, members_) : topic.error();
+  const auto target = topic ? target_of(hub_, **topic, to_, any_, members_) : topic.error();
   if (!target) {
     audit_refusal(hub_.peer(), name_, target.error());
     return target.error();

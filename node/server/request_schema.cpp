@@ -146,6 +146,7 @@ const std::vector<Verb>& verbs() {
       {"reply",
        {{"request", count}, {"payload"}, {"payload_b64"}, {"more", flag}, {"fail"}, {"decline", flag}},
        {{"payload", "payload_b64", "fail", "decline"}}},
+      {"access", {{"deny"}, {"allow"}, {"find"}, {"rule_b64"}}, {{"deny", "allow", "find", "rule_b64"}}},
       {"status"},
       {"net"},
       {"frames"},

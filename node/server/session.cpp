@@ -5,6 +5,7 @@
 #include "node/format/start_text.hpp"
 #include "node/host/api/lookup.hpp"
 #include "node/host/api/system_topics.hpp"
+#include "node/server/access_requests.hpp"
 #include "node/server/admin_requests.hpp"
 #include "node/server/node_status.hpp"
 #include "node/server/request_fields.hpp"
@@ -31,7 +32,8 @@ Error out_of_descriptors() {
 
 }  // namespace
 
-Session::Session(Hub& hub) : hub_{hub}, mailbox_{std::make_shared<Mailbox>()}, parts_{hub.payload_max()} {
+Session::Session(Hub& hub, bool foreign)
+    : hub_{hub}, foreign_{foreign}, mailbox_{std::make_shared<Mailbox>()}, parts_{hub.payload_max()} {
   mailbox_->wake = FileHandle{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
 }
 
@@ -78,6 +80,10 @@ void Session::on_request(Id id, const Json& request) {
     return answer(id, Json{{"t", "frames"}, {"version", 1}}, true);
   }
   if (verb == "status") return answer(id, status_json(hub_), true);
+  if (verb == "access") {
+    const auto item = administer_access(hub_, request);
+    return item ? answer(id, *item, true) : refuse(id, item.error());
+  }
   if (verb == "net") return answer(id, network_json(hub_), true);
   if (verb == "unsub" || verb == "pause" || verb == "commit" || verb == "seek")
     return on_subscription_request(id, request);
@@ -90,6 +96,7 @@ void Session::on_request(Id id, const Json& request) {
       answer(id,
              Json{{"t", "peer"},
                   {"id", to_text(link.peer)},
+                  {"name", link.name.empty() ? hub_.names().name_of(link.peer) : link.name},
                   {"active", link.active},
                   {"mesh", link.mesh},
                   {"finger", link.finger},
@@ -104,15 +111,15 @@ void Session::on_request(Id id, const Json& request) {
     const Duration within{
         static_cast<std::int64_t>(std::min<std::uint64_t>(number_in(request, "within_us"), 60'000'000))};
     if (const std::string topic = text_in(request, "topic"); !topic.empty()) {
-      const auto tree = hub_.peer().event_tree(topic, text_in(request, "publisher"), within);
+      const auto tree = event_tree_of(hub_, topic, text_in(request, "publisher"), within);
       return tree ? answer(id, to_json(*tree), true) : refuse(id, tree.error());
     }
     Json peers = Json::array();
-    for (const Topology& view : hub_.peer().survey(within)) peers.push_back(to_json(view));
+    for (const Topology& view : hub_.names().survey(within)) peers.push_back(to_json(view));
     return answer(id, Json{{"t", "topology"}, {"peers", std::move(peers)}}, true);
   }
   if (verb == "metrics") {
-    for (const Metric& metric : hub_.peer().metrics()) answer(id, to_json(metric), false);
+    for (const Metric& metric : node_metrics(hub_)) answer(id, to_json(metric), false);
     return answer_done(id);
   }
   if (verb == "close") {
@@ -268,6 +275,10 @@ void Session::on_commit(Id id, const Json& request, Subscribed& subscribed) {
 
 void Session::on_topic(Id id, const Json& request) {
   const std::string name = text_in(request, "topic");
+  if (foreign_ && request.contains("file"))
+    return refuse(id, Error{Errc::not_allowed,
+                            "the node would use the file with its own rights: run the command as the "
+                            "node's user, or as a guest with --join"});
   if (const auto changed = administer_topic(hub_, request)) {
     if (!*changed) return refuse(id, changed->error());
     return (*changed)->is_null() ? answer_done(id) : answer(id, **changed, true);
@@ -285,6 +296,8 @@ void Session::on_topic(Id id, const Json& request) {
   }
   if (flag_in(request, "members")) return on_members(id, name);
   Json item = to_json(*found);
+  for (Json& cursor : item["cursors"]) hub_.names().add_name(cursor, "owner", "owner_name");
+  if (item.contains("order")) hub_.names().add_name(item["order"], "holder", "holder_name");
   if (flag_in(request, "stores") && !found->replicas.empty())
     if (const auto replicas = hub_.peer().replicas(name)) {
       item["stores"] = Json::array();
@@ -303,6 +316,7 @@ void Session::on_members(Id id, const std::string& name) {
     answer(id,
            Json{{"t", "member"},
                 {"id", to_text(member.id)},
+                {"name", hub_.names().name_of(member.id)},
                 {"topic", name},
                 {"receives", member.receives},
                 {"interest", member.interest},
@@ -338,6 +352,7 @@ void Session::hand_out(Id id, const Item& item) {
     return answer(id, json, false);
   }
   Json json = std::visit([](const auto& held) { return to_json(held); }, item);
+  if (std::holds_alternative<Status>(item)) hub_.names().add_name(json, "peer", "peer_name");
   if (std::holds_alternative<Event>(item)) {
     // With time_us, the publisher's clock, this gives the delivery time where the clocks agree.
     const auto now = std::chrono::system_clock::now().time_since_epoch();

@@ -38,7 +38,8 @@ class Session {
   static constexpr std::size_t output_bytes_max = std::size_t{1}
                                                   << 20;  // then nothing more is taken in or handed out
 
-  explicit Session(Hub& hub);
+  // `foreign`: the client belongs to another user, who must not reach the node's files.
+  explicit Session(Hub& hub, bool foreign = false);
   ~Session();
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
@@ -103,6 +104,7 @@ class Session {
   bool answered(Waiting& waiting);
 
   Hub& hub_;
+  const bool foreign_;
   std::shared_ptr<Mailbox> mailbox_;
   std::string output_;
   PayloadParts parts_;

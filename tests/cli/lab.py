@@ -143,6 +143,8 @@ class Lab:
         env = {k: v for k, v in os.environ.items() if not k.startswith(("BOATO_", "XDG_"))}
         env.update(XDG_RUNTIME_DIR=self.path("run"), XDG_CONFIG_HOME=self.path("config"), XDG_CONFIG_DIRS=self.path("etc"),
                    XDG_STATE_HOME=self.path("state"), HOME=self.folder)
+        if os.path.isdir("/run/boato"):
+            env["BOATO_NODE_SYSTEM_DIR"] = self.path("system")
         env.update(more or {})
         return env
 

@@ -69,11 +69,6 @@ class Arguments(lab.LabTest):
         self.need_exit(self.lab.run("topic", "create", "t", "--order", "totl"), 2, "total")
         self.need_exit(self.lab.run("topic", "create", "t", "--retain", "x"), 2, "10m", "64MiB", "1000")
 
-    def test_what_this_version_does_not_offer_is_refused_in_words(self):
-        for args in [("top",), ("completion", "bash")]:
-            with self.subTest(args=args):
-                self.need_exit(self.lab.run(*args), 4, "version")
-
     def test_a_program_of_the_tools_that_is_not_there_is_named(self):
         os.mkdir(self.lab.path("bin"))
         alone = shutil.copy(lab.BOATO, self.lab.path("bin/boato"))

@@ -3,7 +3,7 @@
 #include "node/format/event_format.hpp"
 #include "node/format/item_json.hpp"
 #include "node/format/start_text.hpp"
-#include "node/server/metrics_server.hpp"
+#include "node/http/http_server.hpp"
 #include "node/util/join_texts.hpp"
 #include "node/util/text.hpp"
 #include "node/util/unicode.hpp"

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/server/metrics_server.hpp"
-
-#include <boato/network.hpp>
-#include <boato/storage.hpp>
+#include "node/http/http_server.hpp"
 
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
@@ -35,92 +32,6 @@ constexpr unsigned http_clients_max = 64;              // more wait in the kerne
 constexpr std::chrono::seconds http_client_within{5};  // for its request and for taking the answer
 constexpr std::size_t http_client_bytes_max = 16384;   // for the headers of a request and its response
 
-struct HttpAnswer {
-  unsigned status = MHD_HTTP_OK;
-  std::string body;
-  const char* type = "text/plain; charset=utf-8";
-};
-
-std::string number_text(double value) {
-  std::array<char, 40> text{};
-  std::snprintf(text.data(), text.size(), "%.17g", value);
-  return text.data();
-}
-
-// Prometheus text format 0.0.4: backslash, quote and line feed are escaped in label values.
-std::string label_text(const std::string& value) {
-  std::string out;
-  for (const char c : value) {
-    if (c == '\n') {
-      out += "\\n";
-      continue;
-    }
-    if (c == '\\' || c == '"') out += '\\';
-    out += c;
-  }
-  return out;
-}
-
-std::string metrics_text(Hub& hub) {
-  // All lines of one name have to stand together.
-  std::map<std::string, std::string> by_name;
-  for (const Metric& metric : hub.peer().metrics()) {
-    std::string& text = by_name[metric.name];
-    if (text.empty()) {
-      const bool counter =
-          metric.name.size() > 6 && metric.name.compare(metric.name.size() - 6, 6, "_total") == 0;
-      text = "# TYPE " + metric.name + (counter ? " counter\n" : " gauge\n");
-    }
-    text += metric.name;
-    for (const auto& label : metric.labels) {
-      text += (&label == &metric.labels.front() ? '{' : ',') + label.first + "=\"" +
-              label_text(label.second) + '"';
-    }
-    if (!metric.labels.empty()) text += '}';
-    text += ' ' + number_text(metric.value) + '\n';
-  }
-  std::string text;
-  for (const auto& [name, lines] : by_name) text += lines;
-  return text;
-}
-
-HttpAnswer health(Hub& hub) {
-  // The answer comes from the loop; if that hangs there is none, which a health check takes for what it is.
-  const auto from = Clock::now();
-  const StoreStatus store = store_status(hub.peer());
-  if (Clock::now() - from >= std::chrono::seconds{1})
-    return {MHD_HTTP_SERVICE_UNAVAILABLE, "the event loop took more than 1 s to respond\n"};
-  if (store.state == StoreStatus::State::failed)
-    return {MHD_HTTP_SERVICE_UNAVAILABLE, "the store has failed: " + store.reason + '\n'};
-  return {MHD_HTTP_OK, "ok\n"};
-}
-
-HttpAnswer readiness(Hub& hub) {
-  bool ready = hub.joined();
-  std::string reasons = ready ? "" : "not joined to an overlay yet\n";
-  for (const NetworkProblem& problem : network_state(hub.peer()).problems) {
-    ready = ready && !problem.severe;
-    reasons += std::string{to_string(problem.kind)} + ": " + printable(problem.detail) + '\n';
-  }
-  if (const StoreStatus store = store_status(hub.peer()); !store.reason.empty()) {
-    ready = ready && store.state == StoreStatus::State::full;  // it still forwards events and serves history
-    reasons += "store " + std::string{to_string(store.state)} + ": " + printable(store.reason) + '\n';
-  }
-  return ready ? HttpAnswer{MHD_HTTP_OK, "ready\n" + reasons}
-               : HttpAnswer{MHD_HTTP_SERVICE_UNAVAILABLE, reasons};
-}
-
-HttpAnswer answer_to(Hub& hub, std::string_view method, std::string_view path) {
-  if (method != "GET" && method != "HEAD") return {MHD_HTTP_METHOD_NOT_ALLOWED, "only GET is supported\n"};
-  // A server must accept the absolute form of a target (RFC 9112, section 3.2.2).
-  if (constexpr std::string_view scheme = "http://"; path.starts_with(scheme))
-    path.remove_prefix(std::min(path.find('/', scheme.size()), path.size()));
-  if (path == "/metrics") return {MHD_HTTP_OK, metrics_text(hub), "text/plain; version=0.0.4; charset=utf-8"};
-  if (path == "/healthz") return health(hub);
-  if (path == "/readyz") return readiness(hub);
-  return {MHD_HTTP_NOT_FOUND, "not found; the paths are /metrics, /healthz and /readyz\n"};
-}
-
 // RFC 9112, section 3.2: HTTP/1.1 needs a Host header, and no request may have two or an invalid one.
 bool has_valid_host(MHD_Connection* connection, std::string_view protocol) {
   std::vector<std::string_view> hosts;
@@ -138,16 +49,25 @@ bool has_valid_host(MHD_Connection* connection, std::string_view protocol) {
 }
 
 // The library calls this after the headers, for each part of a body, and at the end of the request.
-MHD_Result on_http_request(void* hub, MHD_Connection* connection, const char* path, const char* method,
+MHD_Result on_http_request(void* routes, MHD_Connection* connection, const char* path, const char* method,
                            const char* protocol, const char*, std::size_t* body_bytes, void** request_state) {
-  if (std::exchange(*request_state, hub) == nullptr || std::exchange(*body_bytes, 0) > 0) return MHD_YES;
+  if (std::exchange(*request_state, routes) == nullptr || std::exchange(*body_bytes, 0) > 0) return MHD_YES;
+  const auto value = [&](MHD_ValueKind kind, const char* name) {
+    const char* found = MHD_lookup_connection_value(connection, kind, name);
+    return std::string{found == nullptr ? "" : found};
+  };
+  const HttpRequest request{method, path, value(MHD_HEADER_KIND, MHD_HTTP_HEADER_HOST),
+                            value(MHD_GET_ARGUMENT_KIND, "topic"), value(MHD_GET_ARGUMENT_KIND, "event")};
   HttpAnswer answer = has_valid_host(connection, protocol)
-                          ? answer_to(*static_cast<Hub*>(hub), method, path)
+                          ? static_cast<HttpRoutes*>(routes)->answer(request)
                           : HttpAnswer{MHD_HTTP_BAD_REQUEST, "a request needs one valid Host header\n"};
   MHD_Response* response =
       MHD_create_response_from_buffer(answer.body.size(), answer.body.data(), MHD_RESPMEM_MUST_COPY);
   if (response == nullptr) return MHD_NO;
   MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, answer.type);
+  MHD_add_response_header(response, "Content-Security-Policy", "default-src 'self'; frame-ancestors 'none'");
+  MHD_add_response_header(response, "X-Content-Type-Options", "nosniff");
+  MHD_add_response_header(response, MHD_HTTP_HEADER_CACHE_CONTROL, "no-store");
   // One request for each connection: an idle client then holds no place.
   MHD_add_response_header(response, MHD_HTTP_HEADER_CONNECTION, "close");
   if (answer.status == MHD_HTTP_METHOD_NOT_ALLOWED)
@@ -160,7 +80,7 @@ MHD_Result on_http_request(void* hub, MHD_Connection* connection, const char* pa
 // The library's own timeout restarts with each byte, so a slow client could keep its place for ever.
 void on_http_connection(void* deadlines, MHD_Connection* connection, void**,
                         MHD_ConnectionNotificationCode code) {
-  auto& by_connection = *static_cast<MetricsServer::Deadlines*>(deadlines);
+  auto& by_connection = *static_cast<HttpServer::Deadlines*>(deadlines);
   if (code == MHD_CONNECTION_NOTIFY_STARTED)
     by_connection[connection] = Clock::now() + http_client_within;
   else
@@ -204,11 +124,12 @@ Result<SocketAddress> parse_http_address(const std::string& text) {
   return address;
 }
 
-Result<std::unique_ptr<MetricsServer>> MetricsServer::start(const std::string& address, Hub& hub) {
+Result<std::unique_ptr<HttpServer>> HttpServer::start(const std::string& address, Hub& hub) {
   const auto found = parse_http_address(address);
   if (!found) return found.error();
   const std::string whole = printable(parse_count(address) ? "127.0.0.1:" + address : address);
-  std::unique_ptr<MetricsServer> server{new MetricsServer};
+  std::unique_ptr<HttpServer> server{new HttpServer{
+      hub, whole.starts_with("127.") || whole.starts_with("[::1]") || whole.starts_with("::1:")}};
   server->listener_ =
       FileHandle{::socket(found->storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_TCP)};
   server->stop_ = FileHandle{::eventfd(0, EFD_CLOEXEC)};
@@ -221,10 +142,10 @@ Result<std::unique_ptr<MetricsServer>> MetricsServer::start(const std::string& a
                                        "; choose another address for http.listen"};
   }
   // This class accepts the connections, because the library spins when descriptors run out.
-  server->daemon_ =
-      MHD_start_daemon(MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET, 0, nullptr, nullptr, on_http_request, &hub,
-                       MHD_OPTION_NOTIFY_CONNECTION, on_http_connection, &server->deadlines_,
-                       MHD_OPTION_CONNECTION_MEMORY_LIMIT, http_client_bytes_max, MHD_OPTION_END);
+  server->daemon_ = MHD_start_daemon(
+      MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET, 0, nullptr, nullptr, on_http_request, &server->routes_,
+      MHD_OPTION_NOTIFY_CONNECTION, on_http_connection, &server->deadlines_,
+      MHD_OPTION_CONNECTION_MEMORY_LIMIT, http_client_bytes_max, MHD_OPTION_END);
   if (server->daemon_ == nullptr)
     return Error{Errc::bad_config, "cannot serve HTTP on " + whole + ": " + std::strerror(errno)};
   server->address_ = real_address(server->listener_.get());
@@ -232,14 +153,14 @@ Result<std::unique_ptr<MetricsServer>> MetricsServer::start(const std::string& a
   return server;
 }
 
-MetricsServer::~MetricsServer() {
+HttpServer::~HttpServer() {
   const std::uint64_t one = 1;
   if (stop_) static_cast<void>(!::write(stop_.get(), &one, sizeof one));
   if (thread_.joinable()) thread_.join();
   if (daemon_ != nullptr) MHD_stop_daemon(daemon_);
 }
 
-void MetricsServer::run() {
+void HttpServer::run() {
   const int events = MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
   while (true) {
     const int listener = deadlines_.size() < http_clients_max ? listener_.get() : -1;
@@ -258,7 +179,7 @@ void MetricsServer::run() {
   }
 }
 
-void MetricsServer::accept_one() {
+void HttpServer::accept_one() {
   sockaddr_storage from{};
   socklen_t size = sizeof from;
   auto* const address = reinterpret_cast<sockaddr*>(&from);

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+// `boato access`: denials and grants. The authority's key never leaves this process.
+#include <boato/access.hpp>
+
+#include "node/cli/ask.hpp"
+#include "node/commands/commands.hpp"
+#include "node/host/config/identity_file.hpp"
+#include "node/host/config/key_print.hpp"
+#include "node/util/join_texts.hpp"
+#include "node/util/text.hpp"
+#include "node/util/units.hpp"
+
+#include <unistd.h>
+
+#include <csignal>
+
+namespace boato {
+namespace {
+
+WallTime access_time_now() {
+  return std::chrono::time_point_cast<Duration>(std::chrono::system_clock::now());
+}
+
+Exit show_authority(const std::string& file, Report& report) {
+  if (::access(file.c_str(), F_OK) != 0) {
+    if (const auto written = write_key_file(file, fresh_key()); !written)
+      return report.error(written.error());
+    report.say("created " + printable(file) +
+               ": keep it away from the nodes, and set access.authority to this id on each");
+  }
+  const auto key = read_key_file(file, "the authority's key file");
+  if (!key) return report.error(key.error());
+  const std::string id = to_text(peer_of(*key));
+  report.out.line(report.json() ? to_line(Json{{"t", "authority"}, {"id", id}}) : id);
+  return Exit::done;
+}
+
+Result<AccessRule> rule_from(const AccessArguments& access) {
+  AccessRule rule{};
+  rule.kind = access.action == "deny" ? AccessRule::Kind::deny : AccessRule::Kind::allow;
+  if (access.action != "grant") return rule;
+  const auto life = parse_duration(access.expires.empty() ? "365d" : access.expires);
+  const auto expires = life ? access_time_now() + bounded(*life) : parse_wall_time(access.expires);
+  if (!expires || *expires <= access_time_now())
+    return Error{
+        Errc::bad_config,
+        "--expires needs a duration such as 30d, or a time in the future such as 2031-01-01T00:00:00Z"};
+  rule.kind = AccessRule::Kind::grant;
+  rule.grant = {access.publish, access.subscribe, access.administer, *expires};
+  return rule;
+}
+
+Result<Json> ask_access(Client& client, const char* field = nullptr, const std::string& value = {}) {
+  Json request{{"do", "access"}};
+  if (field != nullptr) request[field] = value;
+  auto items = client.ask(request, std::chrono::seconds{15});
+  if (!items) return items.error();
+  return items->empty() ? Json::object() : std::move(items->front());
+}
+
+Result<Json> sign_and_apply(Client& client, const AccessArguments& access, AccessRule rule) {
+  const auto found = ask_access(client, "find", access.peer);
+  if (!found) return found.error();
+  const std::string id = found->value("peer", "");
+  if (!from_text(id, rule.peer)) return Error{Errc::internal, "the node's answer names no peer"};
+  for (const Json& earlier : found->value("rules", Json::array()))
+    rule.issued = std::max(rule.issued, WallTime{Duration{earlier.value("issued_us", std::int64_t{0})}});
+  const auto statement = sign_rule(access.key_file, found->value("network", ""), rule);
+  if (!statement) return statement.error();
+  if (const auto applied = ask_access(client, "rule_b64", to_base64(*statement)); !applied)
+    return applied.error();
+  return ask_access(client, "find", id);
+}
+
+std::string grant_words(const Json& rule) {
+  if (!rule.contains("expires_us")) return {};
+  const WallTime expires{Duration{rule.value("expires_us", std::int64_t{0})}};
+  std::string words;
+  for (const char* right : {"publish", "subscribe", "administer"})
+    if (const auto patterns = rule.value(right, std::vector<std::string>{}); !patterns.empty())
+      words += std::string{right} + ' ' + printable(join_texts(patterns, " ")) + "; ";
+  return (words.empty() ? "nothing; " : words) + (expires <= access_time_now() ? "expired " : "until ") +
+         to_text(WallTime{std::chrono::floor<std::chrono::seconds>(expires)});
+}
+
+// `boato access ls` leaves out the peers that were allowed again.
+void print_rules(const Json& state, bool listing, Report& report) {
+  std::vector<std::vector<std::string>> rows{{"PEER", "NAME", "RULE", ""}};
+  for (const Json& rule : state.value("rules", Json::array())) {
+    if (listing && rule.value("rule", "") == "allow") continue;
+    if (report.json()) report.out.line(to_line(rule));
+    const std::string name = printable(rule.value("name", ""));
+    rows.push_back(
+        {rule.value("peer", ""), name.empty() ? "-" : name, rule.value("rule", ""), grant_words(rule)});
+  }
+  if (report.json()) return;
+  if (listing)
+    report.out.line(state.contains("authority")
+                        ? "authority " + state.value("authority", "")
+                        : "no authority: every member that is not denied has all rights");
+  if (rows.size() > 1) report.out.write(table(rows));
+}
+
+}  // namespace
+
+Exit run_access(const Arguments& arguments, const Config& config, Report& report) {
+  const AccessArguments& access = arguments.access;
+  if (access.action == "authority") return show_authority(access.key_file, report);
+  const auto rule = rule_from(access);
+  if (!rule) return report.error(rule.error());
+  Signals signals{SIGINT, SIGTERM};
+  const auto opened = Client::open(config, arguments.join_given, signals);
+  if (!opened) return report.error(opened.error());
+  Client& client = **opened;
+  // The rules reach a guest just after it has joined.
+  if (client.is_guest())
+    static_cast<void>(client.wait(std::chrono::steady_clock::now() + std::chrono::milliseconds{300}));
+  const bool listing = access.action == "ls";
+  const auto state = listing                   ? ask_access(client)
+                     : access.key_file.empty() ? ask_access(client, access.action.c_str(), access.peer)
+                                               : sign_and_apply(client, access, *rule);
+  const Exit left = client.leave(report);
+  if (!state) return report.error(state.error());
+  print_rules(*state, listing, report);
+  return left;
+}
+
+}  // namespace boato

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/server/peer_names.hpp"
+
+#include "node/server/request_fields.hpp"
+#include "node/util/printable.hpp"
+
+#include <algorithm>
+
+namespace boato {
+
+void PeerNames::learn(const PeerId& id, const std::string& name, Clock::time_point now) {
+  if (name.empty()) return;
+  const std::lock_guard lock{mutex_};
+  if (known_.size() >= names_max) known_.clear();
+  known_[id] = {name, now};
+}
+
+void PeerNames::learn_links() {
+  const auto now = Clock::now();
+  learn(peer_.id(), peer_.name(), now);
+  for (const Topology::Link& link : peer_.topology().links) learn(link.peer, link.name, now);
+  const std::lock_guard lock{mutex_};
+  linked_ = now;
+}
+
+std::vector<Topology> PeerNames::survey(Duration within) {
+  std::vector<Topology> views = peer_.survey(within);
+  const auto now = Clock::now();
+  for (const Topology& view : views) learn(view.id, view.name, now);
+  const std::lock_guard lock{mutex_};
+  surveyed_ = now;
+  return views;
+}
+
+std::string PeerNames::name_of(const PeerId& id) {
+  std::unique_lock lock{mutex_};
+  if (Clock::now() - linked_ > std::chrono::milliseconds{known_.contains(id) ? 1000 : 10}) {
+    lock.unlock();
+    learn_links();
+    lock.lock();
+  }
+  const auto at = known_.find(id);
+  return at == known_.end() ? std::string{} : at->second.name;
+}
+
+void PeerNames::add_name(Json& item, const char* id_key, const char* name_key) {
+  if (PeerId id; from_text(text_in(item, id_key), id))
+    if (std::string name = name_of(id); !name.empty()) item[name_key] = std::move(name);
+}
+
+std::vector<PeerId> PeerNames::fitting(const std::string& text, Clock::time_point since) {
+  constexpr std::size_t prefix_min = 8;
+  std::vector<PeerId> ids;
+  const std::lock_guard lock{mutex_};
+  for (const auto& [id, known] : known_)
+    if (known.seen >= since &&
+        (known.name == text || (text.size() >= prefix_min && to_text(id).starts_with(text))))
+      ids.push_back(id);
+  return ids;
+}
+
+// A peer that answers goes before one that had the name earlier.
+Result<PeerId> PeerNames::resolve(const std::string& text) {
+  if (PeerId id; from_text(text, id)) return id;
+  const auto surveyed = [this] {
+    const std::lock_guard lock{mutex_};
+    return surveyed_;
+  };
+  std::vector<PeerId> ids = fitting(text, surveyed());
+  if (ids.size() != 1 || Clock::now() - surveyed() > std::chrono::seconds{2}) {
+    learn_links();
+    static_cast<void>(survey(std::chrono::seconds{1}));
+    ids = fitting(text, surveyed());
+  }
+  if (ids.empty()) ids = fitting(text, {});
+  if (ids.size() == 1) return ids.front();
+  if (ids.empty())
+    return Error{Errc::no_such,
+                 "no known peer has the name '" + printable(text) +
+                     "', or an id that begins with it (at least 8 characters): give the whole id"};
+  return Error{Errc::bad_name,
+               "several peers fit '" + printable(text) + "': give the id, which 'boato topo show' lists"};
+}
+
+}  // namespace boato

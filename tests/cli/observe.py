@@ -1,0 +1,141 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""What an operator sees and uses: metrics, readiness, log events, names, top, completion, and a system node."""
+import os
+import re
+import shutil
+import socket
+import subprocess
+import unittest
+import urllib.error
+import urllib.request
+
+from lab import BOATO, PATIENCE, LabTest, main, until
+
+SOURCE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
+
+
+def fetch(node, path, **headers):
+    address = until(lambda: re.search(r"http=(127\S+)", node.err()), "the HTTP address")[1]
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    try:
+        with opener.open(
+            urllib.request.Request(f"http://{address}{path}", headers=headers), timeout=PATIENCE
+        ) as answer:
+            return answer.status, answer.read().decode()
+    except urllib.error.HTTPError as error:
+        return error.code, error.read().decode()
+
+
+class Observing(LabTest):
+    def at(self, name, *args):
+        result = self.lab.run(*args, env={"BOATO_NODE_NAME": name})
+        self.assertEqual(result.code, 0, result.error)
+        return result.text
+
+    def test_metrics_names_and_log_events_of_a_small_fleet(self):
+        a = self.lab.node("alpha", "--data-dir", "a", "--http", "0", "--set", "log.level=debug")
+        others = [self.lab.node(name, "--data-dir", name, join=a) for name in ("beta", "gamma")]
+        self.at("alpha", "topic", "create", "orders", "--order", "total", "--durability", "disk")
+        self.at("alpha", "queue", "create", "jobs")
+        self.at("alpha", "pub", "orders", "first")
+        self.at("alpha", "sub", "orders", "--durable", "billing", "--from", "beginning", "-C", "1")
+        heard = [self.lab.sub(name, "news", env={"BOATO_NODE_NAME": name}) for name in ("alpha", "beta")]
+        self.at("alpha", "pub", "orders", "second")
+        self.at("gamma", "pub", "news", "only for alpha", "--wait-subs", "2", "--to", "alpha")
+        self.at("gamma", "pub", "news", "for all")
+        heard[0].need(lambda: heard[0].lines() == ["only for alpha", "for all"], "both events")
+        heard[1].need(lambda: heard[1].lines() == ["for all"], "one event")
+
+        text = fetch(a, "/metrics")[1]
+        checked = subprocess.run(["promtool", "check", "metrics"], input=text, capture_output=True, text=True)
+        self.assertEqual(checked.returncode, 0, checked.stdout + checked.stderr)
+        for line in (
+            r'boato_receipt_seconds_count{level="ordered"} [1-9]',
+            r"boato_delivery_seconds_count [1-9]",
+            r"boato_store_sync_seconds_count [1-9]",
+            r"boato_store_bytes [1-9]",
+            r'boato_topic_quorum{topic="orders"} 1',
+            r'boato_replica_lag_events{topic="orders"}',
+            r'boato_consumer_lag_events{topic="orders",cursor="billing"} 1',
+        ):
+            self.assertRegex(text, line)
+        rules = os.path.join(SOURCE, "tools/package/alerts.yml")
+        subprocess.run(["promtool", "check", "rules", rules], check=True, capture_output=True)
+        with open(rules) as file:
+            for name in set(re.findall(r"boato_\w+", file.read())) - {"boato_drops_total"}:
+                self.assertIn(name, text)
+
+        for command in (
+            ("peers",),
+            ("peers", "--topic", "news"),
+            ("top", "-C", "1"),
+            ("topo", "tree", "news", "--publisher", "gamma"),
+        ):
+            self.assertIn("gamma", self.at("alpha", *command))
+        self.assertRegex(self.at("alpha", "top", "-C", "1"), r"orders +3 +3/3")
+        self.assertEqual(fetch(a, "/readyz")[0], 200)
+        self.assertEqual(fetch(a, "/api/node", Host="rebound.example")[0], 403)
+
+        for node in others:
+            node.kill()
+        until(lambda: "no_quorum: orders" in fetch(a, "/readyz")[1], "the quorum is missed")
+        self.assertEqual(fetch(a, "/readyz")[0], 503)
+        a.need(lambda: "overlay.split" in a.err(), "the loss is logged")
+        self.lab.node("beta", "--data-dir", "beta", join=a, wait=False)
+        for event in ("topic.created", "order.epoch", "peer.dead", "overlay.merged", "member.joined", "link.dial"):
+            a.need(lambda: event in a.err(), event)
+
+    def test_systemd_is_told_of_start_life_and_stop(self):
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+            manager.bind(self.lab.path("notify"))
+            manager.settimeout(PATIENCE)
+            node = self.lab.node("a", env={"NOTIFY_SOCKET": self.lab.path("notify"), "WATCHDOG_USEC": "1500000"})
+            said = []
+            while "READY=1" not in said or said.count("WATCHDOG=1") < 2:
+                said += manager.recv(200).decode().split("\n")
+            self.assertEqual(node.stop(), 0)
+            while "STOPPING=1" not in said:
+                said += manager.recv(200).decode().split("\n")
+
+    def test_bash_completes_commands_actions_and_options(self):
+        def complete(*words):
+            script = 'source <("$0" completion bash); COMP_WORDS=("$0" "$@"); COMP_CWORD=$#; _boato; echo ${COMPREPLY[*]}'
+            return subprocess.run(["bash", "-c", script, BOATO, *words], capture_output=True, text=True).stdout.split()
+
+        self.assertEqual(complete("to"), ["top", "topic", "topo"])
+        self.assertEqual(complete("access", "a"), ["allow", "authority"])
+        self.assertEqual(complete("queue", "create", "jobs", "--dur"), ["--durable"])
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root can be several users")
+    def test_a_system_node_serves_its_group_and_root(self):
+        os.chmod(self.lab.folder, 0o755)
+        program = shutil.copy(BOATO, self.lab.path("boato"))
+        os.mkdir(self.lab.path("system"), 0o755)
+        os.chown(self.lab.path("system"), 64001, 64001)
+        env = {"BOATO_NODE_SYSTEM_DIR": self.lab.path("system")}
+
+        def user(uid, groups):
+            # The wrapper drops the path of the built program, which other users may be unable to reach.
+            return (
+                "setpriv",
+                f"--reuid={uid}",
+                f"--regid={uid}",
+                f"--groups={groups}",
+                "sh",
+                "-c",
+                f'exec {program} "$@"',
+            )
+
+        self.lab.node("shared", "--set", "node.socket_group=64001", env=env, enter=user(64001, 64001))
+        heard = self.lab.sub("root", "news", env=env)
+        self.assertEqual(self.lab.run("pub", "news", "from a member", env=env, enter=user(64002, 64001)).code, 0)
+        heard.need(lambda: heard.lines() == ["from a member"], "the event")
+        self.need_exit(self.lab.run("pub", "news", "x", env=env, enter=user(64003, 64003)), 3, "group")
+        self.need_exit(
+            self.lab.run("topic", "export", "news", "/x", env=env, enter=user(64002, 64001)), 4, "own rights"
+        )
+
+
+if __name__ == "__main__":
+    main()
