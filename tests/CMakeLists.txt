@@ -186,6 +186,7 @@ if(BOATO_BUILD_TESTS)
   )
 
   boato_test(core SHORT
+    core/access_test.cpp
     core/amendments_test.cpp
     core/checkpoint_test.cpp
     core/genesis_test.cpp
@@ -280,6 +281,9 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(durable cli cli/durable.py)
     boato_script_test(lifecycle cli cli/lifecycle.py)
     boato_script_test(admin cli cli/admin.py)
+    boato_script_test(access cli cli/access.py)
+    boato_script_test(observe cli cli/observe.py)
+    boato_script_test(second_decoder cli cli/second_decoder.py)
     boato_script_test(queues cli cli/queues.py)
     boato_script_test(queue_faults cli cli/queue_faults.py)
     boato_script_test(many_names cli cli/many_names.py)
@@ -310,6 +314,10 @@ if(BOATO_BUILD_TESTS)
     boato_network_test(addresses)
     boato_network_test(direct)
     boato_network_test(relayed)
+  endif()
+  if(TARGET boato_node AND TARGET boato_c AND TARGET boato-sim)
+    boato_script_test(page cli cli/page.py)
+    boato_script_test(packages cli package/run.py)
   endif()
   if(TARGET boato_node AND TARGET example-chat)
     boato_script_test(causal cli cli/causal.py)
@@ -343,4 +351,16 @@ boato_fuzz(event_file fuzz/event_file.cpp LINK boato_program)
 # The preset does not build the tools, so these targets list the sources that they test.
 boato_fuzz(order_log fuzz/order_log.cpp ../tools/order/history.cpp ../tools/order/judges.cpp)
 boato_fuzz(topology_file fuzz/topology_file.cpp
-  ../tools/topo/graph.cpp ../tools/topo/print.cpp ../tools/topo/svg.cpp ../tools/topo/tree.cpp)
+  ../tools/topo/graph.cpp ../tools/topo/layout.cpp ../tools/topo/print.cpp ../tools/topo/svg.cpp ../tools/topo/tree.cpp)
+
+# boato_gateway_test(<protocol> <name> <script> [<argument>...]): a test of the command line with real clients.
+function(boato_gateway_test protocol name)
+  if(BOATO_BUILD_TESTS AND TARGET boato_node)
+    boato_script_test(${protocol}_${name} cli ${ARGN})
+  endif()
+endfunction()
+foreach(protocol IN ITEMS kafka amqp mqtt)
+  if(TARGET boato_${protocol})
+    add_subdirectory(gateway/${protocol})
+  endif()
+endforeach()

@@ -19,13 +19,14 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 GRAPH = os.path.join(ROOT, "tools/dev/layers.txt")
 SUFFIXES = (".hpp", ".cpp")
 
-OVERLAY = ["base", "wire", "effects", "link", "relay", "membership", "interest", "roster", "stream", "multicast", "replica", "past", "sequencer", "order", "core", "queue", "request"]
+OVERLAY = ["base", "wire", "effects", "access", "link", "relay", "membership", "interest", "roster", "stream", "multicast", "replica", "past", "sequencer", "order", "core", "queue", "request"]
 CORE = ["overlay/" + room for room in OVERLAY] + ["overlay/peer_core"]
 ROOMS = {
     "include": [],
     "overlay/base": ["include"],
     "overlay/wire": ["overlay/base"],
     "overlay/effects": ["overlay/wire"],
+    "overlay/access": ["overlay/effects"],
     "overlay/link": ["overlay/effects"],
     "overlay/relay": ["overlay/link"],
     "overlay/membership": ["overlay/effects"],
@@ -41,22 +42,24 @@ ROOMS = {
     "overlay/request": ["overlay/peer_core"],
     "overlay/core": CORE[:-4],
     "overlay/peer_core": CORE[:-3],
-    "node/store": ["overlay/link", "overlay/stream"],
+    "node/store": ["overlay/link", "overlay/stream", "node/util"],
     "node/host": ["include", "node/store", "node/util"] + CORE,
     "node/util": ["include"],
-    "node": ["node/util", "node/host", "node/store", "include"],
+    "node/gateway": ["node/util"],
+    "node/c": ["node/util"],
+    "node": ["node/util", "node/gateway", "node/host", "node/store", "include"],
     "tools/topo": ["node/util"],
     "tools/order": CORE,
     "tools/sim": ["tools/topo"] + CORE,
     "tools": ["include", "node", "node/host", "node/store", "tools/order", "tools/sim", "tools/topo"] + CORE,
-    "tests": ["include", "node", "node/host", "node/store", "tools", "tools/order", "tools/sim", "tools/topo"] + CORE,
+    "tests": ["include", "node", "node/gateway", "node/host", "node/store", "tools", "tools/order", "tools/sim", "tools/topo"] + CORE,
 }
 STRICT = {"node"}
 # "." stands for the files directly in the room's folder.
 FOLDERS = {
     "overlay/multicast": ["base", "tree", "repair", "selective", "."],
-    "node/host": ["base", "delivery", "publish", "config", "net", "storage", "topics", "queues", "requests", "inspect", ".", "api"],
-    "node": ["format", "config", "server", "cli", "commands", "."],
+    "node/host": ["base", "delivery", "publish", "config", "access", "net", "storage", "topics", "queues", "requests", "inspect", ".", "api"],
+    "node": ["format", "config", "server", "http", "cli", "commands", "."],
     "tools/sim": ["engine", "oracles", "metrics", "baselines", "world", "runner", "queues", "campaign", "mutation", "."],
 }
 
@@ -115,7 +118,7 @@ def room_of(path):
     if parts[0] in ("include", "tests"):
         return parts[0]
     if parts[0] == "node":
-        return "/".join(parts[:2]) if parts[1] in ("host", "store", "util") else "node"
+        return "/".join(parts[:2]) if parts[1] in ("host", "store", "util", "gateway", "c") else "node"
     if parts[0] == "tools":
         return "/".join(parts[:2]) if parts[1] in ("sim", "topo") else "tools"
     return "/".join(parts[:2])

@@ -64,11 +64,11 @@ def check_text(path, errors):
 
 
 def check_listed(files, errors):
-    lists = {top: set(re.split(r"[\s()]+", read(f"{top}/CMakeLists.txt"))) for top in TOPS if top != "include"}
+    lists = {os.path.dirname(path): set(re.split(r"[\s()]+", read(path))) for path in files if path.endswith("/CMakeLists.txt")}
     for path in files:
-        top, _, rest = path.partition("/")
-        if path.endswith(".cpp") and top in lists and not path.startswith("tests/install/") and rest not in lists[top]:
-            errors.append(f"{path}: not listed in {top}/CMakeLists.txt")
+        folder = max((each for each in lists if path.startswith(each + "/")), key=len, default=None)
+        if path.endswith(".cpp") and folder and os.path.relpath(path, folder) not in lists[folder]:
+            errors.append(f"{path}: not listed in {folder}/CMakeLists.txt")
 
 
 def check_umbrella(files, errors):

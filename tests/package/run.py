@@ -1,0 +1,145 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Packs BOATO_BUILD, and uses the packages outside the checkout: the node, a C program and the Python wheel.
+
+With BOATO_INSTALL=1, as root, it really installs the .deb and removes it again. It then runs the node as the user
+boato, publishes as the user nobody, and also builds a C++ program through FetchContent, which takes minutes.
+"""
+import glob
+import os
+import subprocess
+import sys
+import tarfile
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+SOURCE, EMBED = os.path.normpath(f"{HERE}/../.."), os.path.normpath(f"{HERE}/../embed")
+sys.path.insert(0, f"{SOURCE}/tests/cli")
+from lab import LabTest, Process, main  # noqa: E402
+
+INSTALL = os.environ.get("BOATO_INSTALL") == "1"
+
+
+class Packages(LabTest):
+    def call(self, *words, env=None):
+        done = subprocess.run(
+            words, cwd=self.lab.folder, env={**os.environ, **(env or {})}, capture_output=True, text=True
+        )
+        self.assertEqual(done.returncode, 0, f"{words}\n{done.stdout}{done.stderr}")
+        return done.stdout + done.stderr
+
+    def packed(self, pattern):
+        (path,) = glob.glob(self.lab.path(f"out/{pattern}"))
+        return path
+
+    def exchange(self, language, *program, env=None):
+        """The program publishes "from LANGUAGE", and must then receive "to LANGUAGE"."""
+        process = Process(self.lab, language, program, env=env)
+        process.need(lambda: f"from {language}" in self.heard.lines(), "its event")
+        self.call(*self.member, "pub", "in", f"to {language}", "--wait-subs", "1", env=self.lab.env())
+        self.assertEqual(process.wait(), 0, process.err())
+        return process.out()
+
+    def start_node(self, root):
+        boato, self.member, service = f"{root}/usr/bin/boato", [f"{root}/usr/bin/boato"], []
+        if INSTALL:
+            self.member = ["setpriv", "--reuid=nobody", "--regid=nogroup", "--groups=boato", "env", "-i", boato]
+            service = ["setpriv", "--reuid=boato", "--regid=boato", "--init-groups", "env", "-i"]
+        options = ["--data-dir", "/var/lib/boato", "--set", "node.socket_group=boato"] if INSTALL else []
+        node = Process(self.lab, "node", [*service, boato, "node", "--listen", "127.0.0.1:0", *options])
+        node.need(node.lines, "its ready line")
+        self.addCleanup(node.stop)
+        self.heard = Process(self.lab, "sub", [*self.member, "sub", "out", "--ready"])
+        self.heard.need(lambda: "ready" in self.heard.err(), "the subscription")
+        return node.out().split("listen=")[1].split()[0]
+
+    def check_unit(self, root):
+        with open(f"{root}/usr/lib/systemd/system/boato.service") as unit, open(
+            self.lab.path("boato.service"), "w"
+        ) as copy:
+            copy.write(unit.read().replace("/usr/bin/boato", f"{root}/usr/bin/boato"))
+        self.assertNotIn(
+            "boato.service", self.call("systemd-analyze", "verify", "--man=no", self.lab.path("boato.service"))
+        )
+
+    def test_the_packages_work_outside_the_checkout(self):
+        self.call(f"{SOURCE}/tools/package/build", "out")
+        root = "" if INSTALL else self.lab.path("root")
+        if INSTALL:
+            self.call("dpkg", "--install", self.packed("*.deb"))
+            self.addCleanup(self.call, "dpkg", "--purge", "boato")
+        else:
+            self.call("dpkg-deb", "--extract", self.packed("*.deb"), root)
+        with tarfile.open(self.packed("*.tar.gz")) as tar:
+            files = {name.partition("/")[2] for name in tar.getnames()}
+        self.assertLessEqual(
+            {
+                "bin/boato",
+                "bin/boato-topo",
+                "share/man/man1/boato-access.1.gz",
+                "share/man/man5/boato.toml.5.gz",
+                "share/bash-completion/completions/boato",
+                "lib/systemd/system/boato.service",
+            },
+            files,
+        )
+        self.check_unit(root)
+        self.call(f"{root}/usr/bin/boato", "--config", f"{root}/etc/boato/boato.toml", "config", "check")
+        address = self.start_node(root)
+
+        symbols = self.call("nm", "-D", "--defined-only", "-j", f"{root}/usr/lib/libboato_c.so.1").split()
+        self.assertEqual([name for name in symbols if not name.lower().startswith("boato_")], [])
+        flags = self.call(
+            "pkg-config", "--cflags", "--libs", "boato-c", env={"PKG_CONFIG_PATH": f"{root}/usr/lib/pkgconfig"}
+        )
+        self.call(
+            "gcc",
+            "-std=c99",
+            "-pedantic",
+            "-Wall",
+            "-Wextra",
+            "-Werror",
+            f"{EMBED}/exchange.c",
+            "-o",
+            "c-program",
+            *flags.split(),
+        )
+        self.assertEqual(
+            self.exchange("c", "./c-program", address, env={"LD_LIBRARY_PATH": f"{root}/usr/lib"}), "to c\n"
+        )
+
+        self.call("/usr/bin/python3", "-m", "venv", "--without-pip", "venv")
+        self.call(
+            "/usr/bin/python3",
+            "-m",
+            "pip",
+            "--python",
+            "venv/bin/python",
+            "install",
+            "--no-index",
+            self.packed("*.whl"),
+        )
+        self.exchange("python", "venv/bin/python", f"{EMBED}/python_api.py", env={"BOATO_JOIN": address})
+
+        without = [
+            f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON"
+            for name in ("CLI11", "spdlog", "nlohmann_json", "tomlplusplus", "GTest")
+        ]
+        self.call(
+            "cmake",
+            "-G",
+            "Ninja",
+            "-S",
+            EMBED,
+            "-B",
+            "fetched",
+            f"-DBOATO_URL=file://{SOURCE}",
+            *without,
+            *([] if INSTALL else [f"-DFETCHCONTENT_SOURCE_DIR_BOATO={SOURCE}"]),
+        )
+        if INSTALL:
+            self.call("cmake", "--build", "fetched")
+            self.assertEqual(self.exchange("c++", "fetched/exchange", address), "to c++\n")
+
+
+if __name__ == "__main__":
+    main()
