@@ -16,6 +16,7 @@ boato_gateway(kafka
     log_tail.cpp
     mapping.cpp
     partition.cpp
+    read_ahead.cpp
     records.cpp
     requests.cpp
     sequences.cpp

@@ -4,6 +4,7 @@
 #include "node/gateway/kafka/catalog.hpp"
 
 #include <random>
+#include <set>
 
 namespace boato::gateway::kafka {
 namespace {
@@ -49,8 +50,9 @@ std::string offsets_response(const Call& call, const OffsetFetchRequest& request
   std::vector<CommittedOffset> offsets;
   if (request.all && code == Code::none) offsets = store.all(request.group);
   std::erase_if(offsets, [&](const CommittedOffset& offset) { return !user.may_read(offset.topic); });
+  std::set<std::pair<std::string_view, std::int32_t>> asked;
   for (const PartitionName& part : request.parts) {
-    if (!is_legal_topic(part.topic)) continue;
+    if (!is_legal_topic(part.topic) || !asked.emplace(part.topic, part.index).second) continue;
     const bool shown = code == Code::none && user.may_read(part.topic);
     offsets.push_back(shown ? store.find(request.group, part)
                             : CommittedOffset{std::string{part.topic}, part.index});

@@ -2,7 +2,6 @@
 #include "node/gateway/kafka/log_api.hpp"
 
 namespace boato::gateway::kafka {
-namespace {
 
 // Collects one result for each partition of a request.
 template <class T>
@@ -22,6 +21,8 @@ class Gathering {
   std::size_t missing_;
   std::function<void(const std::vector<T>&)> done_;
 };
+
+namespace {
 
 std::string list_offsets_response(const Call& call, const ListOffsetsRequest& request,
                                   const std::vector<TimedOffset>& results) {
@@ -132,17 +133,36 @@ void LogApi::fetch(const CallPtr& call, const FetchRequest& request) {
   fetch->start(context_.loop);
 }
 
+struct LogApi::OffsetSearch {
+  CallPtr call;
+  const ListOffsetsRequest& request;
+  Gathering<TimedOffset> results;
+  std::size_t started = 0;
+};
+
+// One request takes only a few of the worker threads.
 void LogApi::list_offsets(const CallPtr& call, const ListOffsetsRequest& request) {
-  const auto results = std::make_shared<Gathering<TimedOffset>>(
-      request.parts.size(),
-      [call, &request](const auto& all) { call->answer(list_offsets_response(*call, request, all)); });
-  const User& user = call->client->user();
-  for (std::size_t i = 0; i < request.parts.size(); ++i) {
-    const ListOffsetsRequest::Part& part = request.parts[i];
-    if (const auto source = partition(part, user.may_read(part.topic)))
-      (*source)->find(part.time, [results, i](const TimedOffset& found) { results->set(i, found); });
-    else
-      results->set(i, {source.error()});
+  constexpr int searches_at_once = 8;
+  const auto answer = [call, &request](const auto& all) {
+    call->answer(list_offsets_response(*call, request, all));
+  };
+  const auto search =
+      std::make_shared<OffsetSearch>(OffsetSearch{call, request, {request.parts.size(), answer}});
+  for (int i = 0; i < searches_at_once; ++i) search_next(search);
+}
+
+void LogApi::search_next(const std::shared_ptr<OffsetSearch>& search) {
+  const Client& client = *search->call->client;
+  while (search->started < search->request.parts.size() && !client.closed()) {
+    const std::size_t i = search->started++;
+    const ListOffsetsRequest::Part& part = search->request.parts[i];
+    const auto source = partition(part, client.user().may_read(part.topic));
+    if (source)
+      return (*source)->find(part.time, [this, search, i](const TimedOffset& found) {
+        search->results.set(i, found);
+        search_next(search);
+      });
+    search->results.set(i, {source.error()});
   }
 }
 

@@ -21,14 +21,17 @@ class LogApi {
   [[nodiscard]] bool idle() const { return producing_ == 0; }
 
  private:
+  struct OffsetSearch;
+
   [[nodiscard]] Result<std::shared_ptr<Partition>, Code> partition(const PartitionName& name, bool allowed);
   void answer_produce(const Call& call, const ProduceRequest& request, const std::vector<Appended>& results);
+  void search_next(const std::shared_ptr<OffsetSearch>& search);
   void sweep();
 
   Context& context_;
   const BatchLimits limits_;
   const std::size_t fetch_bytes_max_;
-  const std::shared_ptr<TailBudget> budget_ = std::make_shared<TailBudget>();
+  const std::shared_ptr<CacheBudget> budget_ = std::make_shared<CacheBudget>();
   std::map<std::pair<std::string, std::int32_t>, std::shared_ptr<Partition>> partitions_;
   std::map<const Call*, std::shared_ptr<Fetch>> fetches_;
   std::size_t producing_ = 0;

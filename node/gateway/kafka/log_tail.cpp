@@ -60,7 +60,6 @@ void LogTail::evict() {
 }
 
 std::optional<Fetched> LogTail::read(std::int64_t offset, std::size_t bytes_max) const {
-  constexpr std::size_t record_bytes_min = 7;
   const std::lock_guard lock{mutex_};
   if (broken_ || offset < begin_ || offset > end_) return std::nullopt;
   Fetched fetched;

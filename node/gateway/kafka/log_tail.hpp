@@ -11,15 +11,15 @@
 
 namespace boato::gateway::kafka {
 
-// The memory that all tails of a gateway share.
-struct TailBudget {
+// The memory that all tails and read-aheads of a gateway share.
+struct CacheBudget {
   std::size_t bytes_max = 0;
   std::atomic<std::size_t> bytes{0};
 };
 
 class LogTail {
  public:
-  LogTail(std::int64_t end, std::shared_ptr<TailBudget> budget)
+  LogTail(std::int64_t end, std::shared_ptr<CacheBudget> budget)
       : budget_{std::move(budget)}, begin_{end}, end_{end} {}
   ~LogTail() { budget_->bytes -= bytes_; }
   LogTail(const LogTail&) = delete;
@@ -41,7 +41,7 @@ class LogTail {
  private:
   void evict();
 
-  const std::shared_ptr<TailBudget> budget_;
+  const std::shared_ptr<CacheBudget> budget_;
   mutable std::mutex mutex_;
   std::deque<Event> events_;  // all that the log has from begin_ to end_
   std::int64_t begin_, end_, aged_ = 0;

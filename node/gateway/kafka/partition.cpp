@@ -87,6 +87,8 @@ void Partition::wake_watchers() {
 // Cancelling waits for the subscription's handler.
 void Partition::unfollow() {
   tail_.reset();
+  discard(std::exchange(readers_, {}));
+  discard(std::exchange(older_readers_, {}));
   loop_.work(
       [subscription = std::exchange(subscription_, nullptr)] {
         subscription->cancel();
@@ -96,8 +98,34 @@ void Partition::unfollow() {
 }
 
 void Partition::read(std::int64_t offset, std::size_t bytes_max, std::function<void(Fetched)> done) {
-  loop_.work([log = log_, offset, bytes_max] { return read_history(*log, offset, bytes_max); },
-             std::move(done));
+  std::shared_ptr<ReadAhead> reader;
+  for (ReadAheads* readers : {&readers_, &older_readers_}) {
+    const auto at = std::ranges::find_if(*readers, [&](const auto& idle) { return idle->covers(offset); });
+    if (at == readers->end()) continue;
+    reader = *at;
+    readers->erase(at);
+    break;
+  }
+  if (!reader) reader = std::make_shared<ReadAhead>(budget_);
+  loop_.work([log = log_, reader, offset, bytes_max] { return reader->read(*log, offset, bytes_max); },
+             [self = shared_from_this(), tail = tail_, reader, done = std::move(done)](Fetched fetched) {
+               // With another tail, the reader may belong to a removed topic.
+               if (reader->running() && tail == self->tail_)
+                 self->readers_.push_back(reader);
+               else if (reader->running())
+                 self->discard({reader});
+               done(std::move(fetched));
+             });
+}
+
+void Partition::discard(ReadAheads readers) {
+  if (readers.empty()) return;
+  loop_.work(
+      [readers = std::move(readers)] {
+        for (const auto& reader : readers) reader->stop();
+        return true;
+      },
+      [](bool) {});
 }
 
 void Partition::find(std::int64_t time, std::function<void(const TimedOffset&)> done) {
@@ -109,6 +137,7 @@ bool Partition::sweep() {
   if (appends_wanted_ > 0) --appends_wanted_;
   if (tail_wanted_ > 0 && watchers_.empty()) --tail_wanted_;
   if (tail_) tail_->age();
+  discard(std::exchange(older_readers_, std::exchange(readers_, {})));
   if (tail_ && tail_wanted_ == 0) unfollow();
   return !tail_ && followers_.empty() && !publishing_ && appends_wanted_ == 0;
 }

@@ -4,14 +4,14 @@
 
 #include "node/gateway/common/loop.hpp"
 #include "node/gateway/kafka/appender.hpp"
-#include "node/gateway/kafka/log_tail.hpp"
+#include "node/gateway/kafka/read_ahead.hpp"
 
 namespace boato::gateway::kafka {
 
 class Partition : public std::enable_shared_from_this<Partition> {
  public:
   Partition(Loop& loop, std::shared_ptr<PartitionLog> log, const BatchLimits& limits,
-            std::shared_ptr<TailBudget> budget)
+            std::shared_ptr<CacheBudget> budget)
       : loop_{loop},
         log_{std::move(log)},
         budget_{std::move(budget)},
@@ -40,14 +40,17 @@ class Partition : public std::enable_shared_from_this<Partition> {
     std::shared_ptr<Subscription> subscription;
   };
 
+  using ReadAheads = std::vector<std::shared_ptr<ReadAhead>>;
+
   void publish_queued();
   void on_followed(const Result<Following>& following);
   void wake_watchers();
   void unfollow();
+  void discard(ReadAheads readers);
 
   Loop& loop_;
   const std::shared_ptr<PartitionLog> log_;
-  const std::shared_ptr<TailBudget> budget_;
+  const std::shared_ptr<CacheBudget> budget_;
   const std::shared_ptr<Appender> appender_;
   std::vector<Append> queued_;
   std::vector<std::function<void(const Appended&)>> queued_answers_;
@@ -55,6 +58,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   std::int64_t acknowledged_end_ = 0;
   std::shared_ptr<LogTail> tail_;
   std::shared_ptr<Subscription> subscription_;
+  ReadAheads readers_, older_readers_;  // between two fetches; the older ones since before the last sweep
   std::vector<std::function<void(Code)>> followers_;
   std::vector<std::weak_ptr<Loop::Task>> watchers_;
   int appends_wanted_ = 0, tail_wanted_ = 0;  // for so many more sweeps

@@ -6,6 +6,8 @@
 
 namespace boato::gateway::kafka {
 
+inline constexpr std::size_t record_bytes_min = 7;  // in a batch
+
 struct RecordHeader {
   std::string_view name;
   Nullable value;

@@ -9,6 +9,7 @@
 
 namespace boato::gateway::kafka {
 
+// NOLINTNEXTLINE(performance-enum-size): it has 16 bits on the wire
 enum class Api : std::int16_t {
   produce = 0,
   fetch = 1,

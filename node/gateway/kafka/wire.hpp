@@ -10,6 +10,7 @@
 
 namespace boato::gateway::kafka {
 
+// NOLINTNEXTLINE(performance-enum-size): it has 16 bits on the wire
 enum class Code : std::int16_t {
   unknown_server_error = -1,
   none = 0,

@@ -130,13 +130,15 @@ class Records(KafkaTest):
 
     def test_events_cross_to_native_subscribers_and_back(self):
         self.create(a, "prices")
-        native = self.cluster.sub(b, "prices", "prices", "--where", "venue = 'XLIS'", "--format", "%n %k %p\n", "-C", "1")
+        native = self.cluster.sub(b, "prices", "prices", "--where", "venue = 'XLIS'", "-C", "1",
+                                  "--format", "%n %k %p\n")
         self.kcat(c, "-P", "-t", "prices", "-k", "EDP", "-H", "venue=XMAD", stdin="3.9")
         self.kcat(c, "-P", "-t", "prices", "-k", "EDP", "-H", "venue=XLIS", "-H", "desk=7", stdin="4.1")
         self.assertEqual((native.wait(), native.out()), (0, "2 EDP 4.1\n"))
         self.assertEqual(self.cluster.run(a, "pub", "prices", "4.2", "-k", "GALP", "-a", "lots=12").code, 0)
         record = self.read(b, "prices", 3)[2]
-        self.assertEqual((record.offset, record.key, record.value, record.headers), (2, b"GALP", b"4.2", [("lots", b"12")]))
+        self.assertEqual((record.offset, record.key, record.value, record.headers),
+                         (2, b"GALP", b"4.2", [("lots", b"12")]))
 
 
 class Topics(KafkaTest):
@@ -165,7 +167,8 @@ class Topics(KafkaTest):
                 (errors.InvalidPartitionsError, NewTopic("many", 1025, 1)),
                 (errors.InvalidReplicationFactorError, NewTopic("wide", 1, 10)),
                 (errors.InvalidReplicationAssignmentError, NewTopic("placed", -1, -1, {0: [1]})),
-                (errors.InvalidConfigurationError, NewTopic("compact", 1, 1, topic_configs={"cleanup.policy": "compact"}))):
+                (errors.InvalidConfigurationError,
+                 NewTopic("compact", 1, 1, topic_configs={"cleanup.policy": "compact"}))):
             self.assertRaises(error, admin.create_topics, [topic])
         admin.create_topics([NewTopic("only-checked", 1, 1)], validate_only=True)
         self.assertEqual(self.wire(a).produce("only-checked", batch([b"x"])), (3, -1))
@@ -182,7 +185,8 @@ class Topics(KafkaTest):
         wire = self.wire(b)
         wire.produce("trimmed", batch(numbered(5)))
         self.cluster.run(a, "pub", "trimmed", "5", "--keep-from", "5")
-        until(lambda: wire.ask(OffsetRequest[1](-1, [("trimmed", [(0, -2)])])).topics[0][1][0][3] == 4, "the log starts at 4")
+        until(lambda: wire.ask(OffsetRequest[1](-1, [("trimmed", [(0, -2)])])).topics[0][1][0][3] == 4,
+              "the log starts at 4")
         self.assertEqual([wire.fetch("trimmed", offset) for offset in (3, 4, 6, 7, -5)],
                          [(1, []), (0, [b"4", b"5"]), (0, []), (1, []), (1, [])])
 
@@ -224,6 +228,18 @@ class Requests(KafkaTest):
         for (_, values), (_, code, offset, _) in zip(sent, answers):
             first = log.index(values[0])
             self.assertEqual((code, offset), (0, first if log[first:first + size] == values else -1))
+
+    def test_history_is_read_in_small_pages(self):
+        self.create(a, "history")
+        values, wire = [value * 50 for value in numbered(3000)], self.wire(b)
+        self.wire(a).produce("history", batch(values))
+        for first in (0, 1500):
+            got = []
+            while first + len(got) < len(values):
+                code, page = wire.fetch("history", first + len(got), bytes_max=20_000)
+                self.assertTrue(code == 0 and 0 < sum(map(len, page)) <= 20_000)
+                got += page[:100]  # the next fetch starts inside this page
+            self.assertEqual(got, values[first:])
 
     def test_a_fetch_waits_for_records_and_responses_keep_their_order(self):
         self.create(a, "awaited")
@@ -272,9 +288,10 @@ class BadInput(KafkaTest):
         wire, good = self.wire(a), batch([b"good"])
         old = LegacyRecordBatchBuilder(1, 0, 1000)
         old.append(0, 0, None, b"format 1")
-        for code, records in ((2, good[:-1] + b"\1"), (2, good[:-1]), (2, b""), (87, good + good), (43, bytes(old.build())),
-                              (87, batch([b"x"], 1, 0, 0, transactional=True)), (10, batch([b"x", bytes(1 << 20)])),
-                              (18, batch([bytes(1 << 19)] * 40, compression=4))):
+        for code, records in (
+                (2, good[:-1] + b"\1"), (2, good[:-1]), (2, b""), (87, good + good), (43, bytes(old.build())),
+                (87, batch([b"x"], 1, 0, 0, transactional=True)), (10, batch([b"x", bytes(1 << 20)])),
+                (18, batch([bytes(1 << 19)] * 40, compression=4))):
             self.assertEqual(wire.produce("strict", records), (code, -1))
         self.assertEqual(wire.produce("strict", good, acks=2), (21, -1))
         self.assertEqual(wire.produce("strict", good, partition=1), (3, -1))

@@ -42,23 +42,24 @@ class Kill(KafkaTest):
             return wire.ask(OffsetFetchRequest[1](group, [("ledger", [0])])).topics[0][1][0][1]
         consumer = self.start_kcat("consumer", "-G", group, "-u", "-X", "auto.offset.reset=earliest", "-X",
                                    "auto.commit.interval.ms=100", "-X", "heartbeat.interval.ms=200", "ledger")
-        producer = self.start_kcat("producer", "-P", "-t", "ledger", "-X", "enable.idempotence=true", stdin=subprocess.PIPE)
+        producer = self.start_kcat("producer", "-P", "-t", "ledger", "-X", "enable.idempotence=true",
+                                   stdin=subprocess.PIPE)
         stop, fed = threading.Event(), []
         feeder = threading.Thread(target=lambda: fed.append(self.feed(producer, stop)))
         feeder.start()
         self.addCleanup(stop.set)
         before = until(lambda: max(committed(), 0), "an offset is committed")
         victim.kill()
+        until(lambda: committed() > before + 30_000, "the producer and the group go on at other nodes")
         stop.set()
         feeder.join()
         self.assertEqual(producer.wait(), 0, producer.err())
-        self.assertGreaterEqual(until(lambda: max(committed(), 0), "the table answers"), before)
 
         # Only a batch that the dead leader had in flight may be stored twice.
         sent = [str(n) for n in range(fed[0])]
         log = self.kcat(survivor, "-C", "-t", "ledger", "-e").split()
         self.assertEqual(list(dict.fromkeys(log)), sent)
-        until(lambda: committed() == len(log), "the group has a new coordinator, and has read everything")
+        until(lambda: committed() == len(log), "the group has read everything")
         self.assertEqual(set(consumer.lines()), set(sent))
 
         last.kill()
@@ -86,7 +87,8 @@ class Login(KafkaTest):
     def test_passwords_with_and_without_tls(self):
         self.as_user(self.a, "ann", "secret", "-P", "-t", "shop.orders", stdin="shoes")
         self.assertEqual(self.read(self.b, "shop.orders", 1, **self.plain("bob", "hidden"))[0].value, b"shoes")
-        self.assertIn("password is wrong", self.as_user(self.c, "ann", "hidden", "-C", "-t", "shop.orders", "-m", "1", code=1))
+        self.assertIn("password is wrong",
+                      self.as_user(self.c, "ann", "hidden", "-C", "-t", "shop.orders", "-m", "1", code=1))
 
     def test_a_certificate_names_the_user(self):
         certificate, key = self.cluster.certificate("meter")
@@ -103,7 +105,8 @@ class Login(KafkaTest):
         self.assertEqual(bob.receive_raw()[:2], b"\0\0")
         topics = bob.ask(MetadataRequest[1](["bob.notes", "other", "shop.new", "shop.stock"])).topics
         self.assertEqual([topic[0] for topic in topics], [0, 29, 3, 0])
-        self.assertEqual((bob.produce("shop.stock", batch([b"0"])), bob.fetch("shop.stock", 0)), ((29, -1), (0, [b"12"])))
+        self.assertEqual((bob.produce("shop.stock", batch([b"0"])), bob.fetch("shop.stock", 0)),
+                         ((29, -1), (0, [b"12"])))
         self.assertEqual((bob.produce("bob.notes", batch([b"x"])), bob.fetch("bob.notes", 0)), ((0, 0), (29, [])))
         self.assertEqual(bob.ask(OffsetFetchRequest[1]("g", [("bob.notes", [0])])).topics[0][1][0][3], 29)
         admin = self.admin(self.c, **self.plain("bob", "hidden"))
