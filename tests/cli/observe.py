@@ -100,8 +100,10 @@ class Observing(LabTest):
 
     def test_bash_completes_commands_actions_and_options(self):
         def complete(*words):
-            script = 'source <("$0" completion bash); COMP_WORDS=("$0" "$@"); COMP_CWORD=$#; _boato; echo ${COMPREPLY[*]}'
-            return subprocess.run(["bash", "-c", script, BOATO, *words], capture_output=True, text=True).stdout.split()
+            script = 'source <("$0" completion bash); COMP_WORDS=("$0" "$@"); COMP_CWORD=$#; _boato;'
+            return subprocess.run(
+                ["bash", "-c", script + "echo ${COMPREPLY[*]}", BOATO, *words], capture_output=True, text=True
+            ).stdout.split()
 
         self.assertEqual(complete("to"), ["top", "topic", "topo"])
         self.assertEqual(complete("access", "a"), ["allow", "authority"])
