@@ -40,6 +40,7 @@ Fault ClientHandler::on_packet(const Frame& frame) {
     case Type::unsubscribe: return on_subscribe(frame);
     case Type::pingreq:
       if (!frame.body.empty()) return {Reason::malformed, "PINGREQ has a body"};
+      if (!session_->publisher->idle()) return postpone();
       wire_->client().write({"\xD0\0", 2});
       return {};
     case Type::disconnect: return on_disconnect(frame);

@@ -49,10 +49,28 @@ void KeptLog::on_committed(std::uint64_t number) {
 
 void KeptLog::read(std::uint64_t first, std::function<void(Result<LogPage>)> done) {
   constexpr std::size_t page_bytes = std::size_t{256} << 10;
-  context_.loop.work([topic = topic_, first] { return topic.read(first, page_bytes); }, std::move(done));
+  context_.loop.work(
+      [topic = topic_, first]() -> Result<LogPage> {
+        auto page = topic.read(first, page_bytes);
+        if (!page || !page->end || !page->events.empty() || !page->gaps.empty()) return page;
+        const auto bounds = topic.bounds();
+        if (!bounds) return bounds.error();
+        page->next = std::min(first, bounds->last + 1);
+        return page;
+      },
+      std::move(done));
 }
 
 void KeptLog::on_item(const Item& item) {
+  if (const auto* status = std::get_if<Status>(&item)) {
+    if (status->kind != Status::Kind::topic_refused) return;
+    context_.log("warn", "mqtt.restarted", status->detail);
+    return context_.loop.defer([this, item] {
+      feed_.reset();
+      handled_ = committed_ = 0;
+      handler_(item);
+    });
+  }
   handler_(item);
   if (const auto* event = std::get_if<Event>(&item)) handled_ = event->number();
   if (const auto* gap = std::get_if<Gap>(&item)) handled_ = std::max(handled_, gap->last);

@@ -13,7 +13,8 @@ class KeptLog {
  public:
   using Done = std::function<void(const Result<void>&)>;
 
-  // The handler gets all events and gaps after the topic was opened.
+  // The handler gets all events and gaps after the topic was opened. It gets a Status only if the topic was
+  // removed.
   KeptLog(Context& context, std::function<void(const Item&)> handler)
       : context_{context}, handler_{std::move(handler)} {}
 
@@ -24,7 +25,7 @@ class KeptLog {
   // Calls the handler for what has arrived, so that local subscribers get a message before its publisher's
   // ack.
   void on_committed(std::uint64_t number);
-  // It must be open.
+  // It must be open. If the log ends before `first`, so does the page: LogPage::next is then below `first`.
   void read(std::uint64_t first, std::function<void(Result<LogPage>)> done);
 
   [[nodiscard]] std::uint64_t handled() const { return handled_; }

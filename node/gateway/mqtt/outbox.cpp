@@ -19,8 +19,10 @@ bool is_missing(const Delivery& delivery) { return !delivery.message && !deliver
 
 }  // namespace
 
-Outbox::Outbox(Wire& wire, const Retained& retained, Counts& counts, std::size_t window, Record& record)
+Outbox::Outbox(Wire& wire, std::string_view client, const Retained& retained, Counts& counts,
+               std::size_t window, Record& record)
     : wire_{wire},
+      client_{client},
       retained_{retained},
       counts_{counts},
       window_{window},
@@ -107,7 +109,8 @@ void Outbox::send_retained() {
   const MessagePtr message = retained_.next(scans_.front());
   if (!message) {
     scans_.erase(scans_.begin());
-  } else if (wire_.client().user().may_read(message->name)) {
+  } else if (wire_.client().user().may_read(message->name) &&
+             !(filter.options.no_local && message->client == client_)) {
     Delivery delivery{message, 0, std::min(message->qos, filter.options.qos), true};
     if (filter.id != 0) delivery.subscription_ids = {filter.id};
     send({std::move(delivery)});
@@ -183,6 +186,14 @@ void Outbox::supply(std::uint64_t number, const MessagePtr& message) {
 std::size_t Outbox::remove_missing(std::uint64_t below) {
   return repeats_.remove_if(
       [&](const Delivery& delivery) { return is_missing(delivery) && delivery.number < below; });
+}
+
+void Outbox::forget_numbers() {
+  if (const std::size_t lost = remove_missing(UINT64_MAX); lost > 0) counts_.drops["gap"] += lost;
+  for (Entry& entry : in_flight_) entry.delivery.number = 0;
+  for (Delivery& delivery : repeats_) delivery.number = 0;
+  for (Delivery& delivery : queue_) delivery.number = 0;
+  changed_ = true;
 }
 
 std::size_t Outbox::save(Record& record) const {

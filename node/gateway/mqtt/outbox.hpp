@@ -14,7 +14,8 @@ namespace boato::gateway::mqtt {
 class Outbox {
  public:
   // It takes over the record's deliveries and scans. It sends nothing until release().
-  Outbox(Wire& wire, const Retained& retained, Counts& counts, std::size_t window, Record& record);
+  Outbox(Wire& wire, std::string_view client, const Retained& retained, Counts& counts, std::size_t window,
+         Record& record);
   ~Outbox();
   Outbox(const Outbox&) = delete;
   Outbox& operator=(const Outbox&) = delete;
@@ -40,6 +41,9 @@ class Outbox {
   // Returns how many it has removed.
   std::size_t remove_missing(std::uint64_t below);
 
+  // The log has begun again, so no message can be read from it any more.
+  void forget_numbers();
+
   [[nodiscard]] bool full() const;
   // A message would be sent at once.
   [[nodiscard]] bool has_room() const {
@@ -62,6 +66,7 @@ class Outbox {
   void send_retained();
 
   Wire& wire_;
+  std::string_view client_;
   const Retained& retained_;
   Counts& counts_;
   const std::size_t window_;

@@ -7,15 +7,17 @@
 namespace boato::gateway::mqtt {
 namespace {
 
-constexpr std::size_t open_natives_max = 1024;
+constexpr std::size_t open_topics_max = 1024;
 
 }  // namespace
 
 Outlets::Outlets(Context& context, Topic live, KeptLog& kept)
     : context_{context},
-      live_{std::move(live)},
+
       kept_{kept},
-      patterns_{context.settings.list("mqtt.native")} {}
+      patterns_{context.settings.list("mqtt.native")} {
+  topics_.emplace(live_topic, std::move(live));
+}
 
 const std::string* Outlets::native_pattern(std::string_view name) const {
   for (const std::string& pattern : patterns_)
@@ -26,11 +28,16 @@ const std::string* Outlets::native_pattern(std::string_view name) const {
 
 Result<void> Outlets::publish(const Message& message,
                               std::function<void(const Result<Receipt>&)> on_receipt) {
-  const Result<Topic*> topic = native_pattern(message.name) != nullptr ? native(message.name)
-                               : message.qos == 0                      ? &live_
-                                                                       : kept();
+  const std::string_view name = native_pattern(message.name) != nullptr ? message.name
+                                : message.qos == 0                      ? live_topic
+                                                                        : kept_topic;
+  const Result<Topic*> topic = name == kept_topic ? kept() : named(name);
   if (!topic) return topic.error();
-  return publish_event(**topic, message, std::move(on_receipt));
+  Result<void> published = publish_event(**topic, message, std::move(on_receipt));
+  // The topic was removed. The next message opens it again.
+  if (!published && (published.error().code == Errc::closed || published.error().code == Errc::no_such))
+    topics_.erase(std::string{name});
+  return published;
 }
 
 Result<Topic*> Outlets::kept() {
@@ -44,14 +51,14 @@ Result<Topic*> Outlets::kept() {
   return *kept_error_;
 }
 
-Result<Topic*> Outlets::native(const std::string& name) {
-  const auto [at, is_new] = natives_.try_emplace(name, Errc::would_block);
-  if (is_new)
-    context_.loop.work(
-        [&peer = context_.peer, name] { return peer.topic(name); },
-        [this, name](Result<Topic> topic) { natives_.insert_or_assign(name, std::move(topic)); });
-  if (!at->second) return at->second.error();
-  return &*at->second;
+Result<Topic*> Outlets::named(std::string_view name) {
+  if (const auto at = topics_.find(name); at != topics_.end())
+    return at->second ? Result<Topic*>{&*at->second} : at->second.error();
+  const std::string key{name};
+  topics_.emplace(key, Errc::would_block);
+  context_.loop.work([&peer = context_.peer, key] { return peer.topic(key); },
+                     [this, key](Result<Topic> topic) { topics_.insert_or_assign(key, std::move(topic)); });
+  return Errc::would_block;
 }
 
 void Outlets::retry(Loop::Task task) {
@@ -64,8 +71,8 @@ void Outlets::retry(Loop::Task task) {
 
 void Outlets::on_second() {
   if (kept_error_ && kept_error_->code != Errc::would_block) kept_error_.reset();
-  const bool too_many = natives_.size() > open_natives_max;
-  std::erase_if(natives_, [&](const auto& entry) { return too_many || !entry.second; });
+  const bool too_many = topics_.size() > open_topics_max;
+  std::erase_if(topics_, [&](const auto& entry) { return too_many || !entry.second; });
 }
 
 }  // namespace boato::gateway::mqtt

@@ -31,14 +31,13 @@ class Outlets {
 
  private:
   [[nodiscard]] Result<Topic*> kept();
-  [[nodiscard]] Result<Topic*> native(const std::string& name);
+  [[nodiscard]] Result<Topic*> named(std::string_view name);
 
   Context& context_;
-  Topic live_;
   KeptLog& kept_;
   const std::vector<std::string> patterns_;
-  std::map<std::string, Result<Topic>> natives_;  // would_block: it is opening
-  std::optional<Error> kept_error_;               // the same
+  std::map<std::string, Result<Topic>, std::less<>> topics_;  // would_block: it is opening
+  std::optional<Error> kept_error_;                           // the same
   std::vector<Loop::Task> retries_;
   Loop::Handle retry_timer_;
 };

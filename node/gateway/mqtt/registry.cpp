@@ -187,9 +187,9 @@ void Registry::on_record(const std::string& client, const Record* record) {
   if (record == nullptr || record->offline_since) end_handovers(client);
 }
 
-void Registry::on_gap(std::uint64_t first) {
+void Registry::each_subscriber(const std::function<void(Subscriber&)>& visit) {
   for (const auto& [client, session] : sessions_)
-    if (session->subscriber) session->subscriber->on_gap(first);
+    if (session->subscriber) visit(*session->subscriber);
 }
 
 void Registry::on_second() {

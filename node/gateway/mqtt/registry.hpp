@@ -42,7 +42,7 @@ class Registry {
   [[nodiscard]] bool has(const std::string& client) const { return sessions_.contains(client); }
   [[nodiscard]] bool idle() const { return sessions_.empty(); }
   [[nodiscard]] bool is_alive(const PeerId& gateway) const;
-  void on_gap(std::uint64_t first);
+  void each_subscriber(const std::function<void(Subscriber&)>& visit);
   void on_second();
 
  private:

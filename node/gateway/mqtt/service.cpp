@@ -48,7 +48,9 @@ class MqttService final : public Service {
  private:
   void on_kept(const Item& item) {
     if (const auto* event = std::get_if<Event>(&item)) broker_.router.on_kept(*event);
-    if (const auto* gap = std::get_if<Gap>(&item)) registry_.on_gap(gap->first);
+    if (const auto* gap = std::get_if<Gap>(&item))
+      registry_.each_subscriber([&](Subscriber& subscriber) { subscriber.on_gap(gap->first); });
+    if (std::holds_alternative<Status>(item)) registry_.each_subscriber(&Subscriber::on_restart);
   }
 
   void on_second() {

@@ -20,7 +20,7 @@ void Shares::join(const Route& route, Done done) {
     group->filter = route.filter.text;
   }
   if (std::ranges::count(group->members, &route) == 0) group->members.push_back(&route);
-  if (queues_.is_current(group->filter, group->queue)) return done({});
+  if (is_open(*group)) return done({});
   group->joining.push_back(std::move(done));
   open(group);
 }
@@ -32,9 +32,18 @@ void Shares::leave(const Route& route) {
   if (at->second->members.empty()) groups_.erase(at);
 }
 
+bool Shares::is_open(const Group& group) const {
+  return group.queue && queues_.is_current(group.filter, group.queue->name());
+}
+
 void Shares::on_second() {
-  for (const auto& [filter, group] : groups_)
-    if (!queues_.is_current(filter, group->queue)) open(group);
+  for (const auto& [filter, group] : groups_) {
+    if (!is_open(*group)) open(group);
+    if (std::exchange(group->progressed, group->waiting.empty()) || group->waiting.empty()) continue;
+    group->stalled = true;
+    group->consumer = {};
+    for (const auto& [message, lease] : std::exchange(group->waiting, {})) lease->release();
+  }
 }
 
 void Shares::open(const std::shared_ptr<Group>& group) {
@@ -55,12 +64,14 @@ void Shares::consume(const std::weak_ptr<Group>& weak, const Queue& queue) {
         return consumed.notify(
             [hand_over](Lease lease) { hand_over(std::make_shared<Lease>(std::move(lease))); }, leases_max);
       },
-      [weak, name = queue.name()](Result<Subscription> consumer) {
+      [weak, queue](Result<Subscription> consumer) {
         const auto group = weak.lock();
         if (!group) return;
+        group->queue.reset();
         if (!consumer) return on_opened(*group, consumer.error());
         group->consumer = std::move(*consumer);
-        group->queue = name;
+        group->queue = queue;
+        group->stalled = false;
         on_opened(*group, {});
       });
 }
@@ -74,12 +85,20 @@ void Shares::on_opened(Group& group, const Result<void>& outcome) {
 void Shares::on_lease(Group& group, const std::shared_ptr<Lease>& lease) {
   MessagePtr message = is_gateway_topic(lease->event().topic()) ? message_of(lease->event()) : nullptr;
   if (!message || !matches(plain_filter(group.filter), message->name)) return lease->ack(Lease::Done{});
+  if (group.stalled) return lease->release();
   group.waiting.emplace_back(std::move(message), lease);
   distribute(group);
 }
 
 void Shares::distribute(const std::string& filter) {
-  if (const auto at = groups_.find(filter); at != groups_.end()) distribute(*at->second);
+  const auto at = groups_.find(filter);
+  if (at == groups_.end()) return;
+  Group& group = *at->second;
+  if (group.queue && !group.opening && std::exchange(group.stalled, false)) {
+    group.opening = true;
+    consume(at->second, *group.queue);
+  }
+  distribute(group);
 }
 
 void Shares::distribute(Group& group) {
@@ -88,6 +107,7 @@ void Shares::distribute(Group& group) {
     const auto& [message, lease] = group.waiting.front();
     const bool taken = route.subscriber->offer_leased(message, route, lease);
     if (taken) group.waiting.pop_front();
+    group.progressed = group.progressed || taken;
     declined = taken ? 0 : declined + 1;
   }
 }

@@ -20,21 +20,24 @@ class Shares {
   // leave.
   void join(const Route& route, Done done);
   void leave(const Route& route);
-  // Gives the waiting messages to the members that have room.
+  // A member has room for messages.
   void distribute(const std::string& filter);
-  // Opens again the queues that failed or were replaced.
+  // Opens again the queues that failed or were replaced. A group without progress gives its messages back.
   void on_second();
 
  private:
   struct Group {
-    std::string filter, queue;  // the second is empty until the consumer runs
+    std::string filter;
+    std::optional<Queue> queue;  // set when the consumer first runs
     std::vector<const Route*> members;
     std::size_t turn = 0;
     Subscription consumer;
     std::deque<std::pair<MessagePtr, std::shared_ptr<Lease>>> waiting;
     std::vector<Done> joining;
-    bool opening = false;
+    bool opening = false, progressed = false;
+    bool stalled = false;  // no member takes messages, so it has no consumer
   };
+  [[nodiscard]] bool is_open(const Group& group) const;
   void open(const std::shared_ptr<Group>& group);
   void consume(const std::weak_ptr<Group>& weak, const Queue& queue);
   static void on_opened(Group& group, const Result<void>& outcome);

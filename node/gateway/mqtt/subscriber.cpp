@@ -26,8 +26,12 @@ Subscriber::Subscriber(Broker& broker, std::shared_ptr<Wire> wire, std::string c
     : broker_{broker},
       wire_{std::move(wire)},
       client_{std::move(client)},
-      outbox_{*wire_, broker.retained, broker.context.counts,
-              std::min(wire_->receive_max(), broker.inflight_max), record},
+      outbox_{*wire_,
+              client_,
+              broker.retained,
+              broker.context.counts,
+              std::min(wire_->receive_max(), broker.inflight_max),
+              record},
       next_{record.next_number} {
   for (Filter& filter : std::exchange(record.filters, {})) {
     Route& route = routes_[filter.text];
@@ -35,6 +39,8 @@ Subscriber::Subscriber(Broker& broker, std::shared_ptr<Wire> wire, std::string c
     attach(route, nullptr);
   }
   following_ = routes_.size() == shared_.size() && outbox_.first_missing() == 0;
+  if (following_) next_ = 0;
+  position_checked_ = next_ <= broker_.kept.latest() + 1;
 }
 
 Subscriber::~Subscriber() {
@@ -144,6 +150,13 @@ void Subscriber::on_gap(std::uint64_t first) {
   });
 }
 
+void Subscriber::on_restart() {
+  for (auto& [text, route] : routes_) route.filter.after = 0;
+  outbox_.forget_numbers();
+  next_ = 1;
+  on_gap(next_);
+}
+
 void Subscriber::release() {
   outbox_.release();
   advance();
@@ -164,7 +177,7 @@ void Subscriber::advance() {
 void Subscriber::catch_up() {
   const std::uint64_t missing = outbox_.first_missing();
   if (broker_.kept.topic() == nullptr || (missing == 0 && outbox_.full())) return;
-  following_ = missing == 0 && next_ > broker_.kept.handled();
+  following_ = position_checked_ && missing == 0 && next_ > broker_.kept.handled();
   if (following_) return;
   reading_ = true;
   broker_.kept.read(std::max<std::uint64_t>(missing != 0 ? missing : next_, 1),
@@ -177,6 +190,12 @@ void Subscriber::catch_up() {
 }
 
 void Subscriber::on_page(const LogPage& page) {
+  position_checked_ = true;
+  if (page.end && page.next < next_) {
+    ++broker_.context.counts.drops["gap"];
+    on_restart();
+    return advance();
+  }
   std::vector<const Route*> matching;
   std::uint64_t lost = 0;
   for (const Gap& gap : page.gaps)
@@ -195,9 +214,9 @@ void Subscriber::on_page(const LogPage& page) {
   }
   lost += outbox_.remove_missing(page.end ? UINT64_MAX : page.next);
   if (lost > 0) broker_.context.counts.drops["gap"] += lost;
-  const bool progressed = page.next > next_ || !page.end || !page.events.empty() || lost > 0;
+
   next_ = std::max(next_, page.next);
-  if (progressed) advance();
+  advance();
 }
 
 std::uint64_t Subscriber::position() const {

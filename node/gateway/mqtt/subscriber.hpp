@@ -35,6 +35,9 @@ class Subscriber : public std::enable_shared_from_this<Subscriber> {
   // The node's subscription has skipped the events from this number on.
   void on_gap(std::uint64_t first);
 
+  // The numbers of mqtt/kept begin again at 1.
+  void on_restart();
+
   void hold() { outbox_.hold(); }
   void release();
   void on_ack(Type type, const Ack& ack);
@@ -63,6 +66,7 @@ class Subscriber : public std::enable_shared_from_this<Subscriber> {
   std::uint64_t next_;          // the first event of mqtt/kept that is not in the outbox; see position()
   std::uint64_t reported_ = 0;  // the position when take_changed() was last true
   bool following_ = true, reading_ = false;
+  bool position_checked_ = true;  // false: it comes from a record, and the log may have begun again since
 };
 
 }  // namespace boato::gateway::mqtt

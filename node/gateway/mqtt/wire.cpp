@@ -21,6 +21,11 @@ void Wire::configure(const Connect& connect) {
 void Wire::accept(const Connack& connack) {
   std::string packet;
   encode_connack(packet, version_, connack);
+  if (packet.size() > packet_max_) {
+    packet.clear();
+    encode_connack(packet, version_,
+                   {.session_present = connack.session_present, .assigned_client = connack.assigned_client});
+  }
   if (packet.size() > packet_max_)
     return refuse({Reason::packet_too_large, "the CONNACK exceeds the client's maximum packet size"});
   accepted_ = true;

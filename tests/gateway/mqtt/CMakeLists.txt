@@ -5,4 +5,4 @@ boato_gateway_test(mqtt failures failures.py)
 
 set(fuzzed common/metadata.cpp mqtt/decode.cpp mqtt/encode.cpp mqtt/filter_tree.cpp mqtt/message.cpp mqtt/names.cpp mqtt/record.cpp)
 list(TRANSFORM fuzzed PREPEND ${PROJECT_SOURCE_DIR}/node/gateway/)
-boato_fuzz(mqtt fuzz.cpp ${fuzzed})
+boato_fuzz(mqtt fuzz.cpp ${fuzzed} LINK PkgConfig::utf8proc)

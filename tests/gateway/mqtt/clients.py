@@ -5,8 +5,10 @@
 MQTT_BROKER=mosquitto runs the class Clients against mosquitto.
 """
 import base64
+import http.client
 import os
 import queue
+import re
 import subprocess
 import unittest
 
@@ -20,7 +22,8 @@ from raw import PUBLISH, Process, Raw, unique, until
 
 def setUpModule():
     global CLUSTER, A, B, C
-    CLUSTER = raw.start_brokers("--set", "mqtt.native=plant/#", "--set", "mqtt.retained_max=1MiB", "--set", "mqtt.filters_max=50")
+    CLUSTER = raw.start_brokers("--set", "mqtt.native=plant/#", "--set", "mqtt.retained_max=1MiB", "--set", "mqtt.filters_max=50",
+                                "--set", "http.listen=127.0.0.1:0")
     unittest.addModuleCleanup(CLUSTER.close)
     A, B, C = CLUSTER.nodes
 
@@ -158,8 +161,12 @@ class Clients(Case):
 @unittest.skipIf(raw.REFERENCE, "these need boato")
 class Gateway(Case):
     def drops(self, node, reason):
-        gateways = CLUSTER.run(node, "status", "--json").objects()[0]["gateways"]
-        return gateways[0]["drops"].get(reason, 0)
+        address = re.search(r"http=(\S+)", node.err())[1]
+        connection = http.client.HTTPConnection(address, timeout=raw.TIMEOUT)
+        self.addCleanup(connection.close)
+        connection.request("GET", "/metrics")
+        lines = connection.getresponse().read().decode().splitlines()
+        return sum(int(float(line.split()[-1])) for line in lines if f'reason="mqtt_{reason}"' in line)
 
     def test_message_reaches_a_native_predicate(self):
         for qos, topic in ((0, "mqtt/live"), (1, "mqtt/kept")):
@@ -209,6 +216,18 @@ class Gateway(Case):
         self.assertEqual(second.message().payload, b"job")
         second.close()
         until(lambda: "mqtt-share" not in CLUSTER.run(A, "queue", "ls").text, "the queue is removed")
+
+    def test_stalled_member_holds_only_what_it_was_sent(self):
+        text, publisher = f"$share/g/{self.name}", self.connect(A)
+        stalled = self.subscriber(B, text, 1, receive_max=1)
+        for number in range(10):
+            publisher.publish(self.name, str(number), 1)
+        held, other = stalled.expect(PUBLISH), self.subscriber(C, text, 1)
+        self.assertEqual(sorted(int(got.payload) for got in [held] + [other.message() for _ in range(9)]), list(range(10)))
+        other.unsubscribe(text)
+        stalled.ack(raw.PUBACK, held.id)
+        publisher.publish(self.name, "later", 1)
+        self.assertEqual(stalled.message().payload, b"later")
 
     def test_slow_client_holds_up_only_itself(self):
         slow, quick, publisher = self.subscriber(A, options=1), self.subscriber(A, options=1), self.connect(A)

@@ -284,12 +284,14 @@ class Sessions(Case):
         self.assertEqual(client.expect(PUBREL).reason, 0x92)
 
     def test_timers(self):
-        """3.1.2-22, 3.1.3-9, 4.1.0-2, 3.3.2-5, 3.3.2-6. They share one test, since each takes a second or more."""
+        """3.1.2-22, 3.1.3-9, 4.1.0-2, 3.3.2-5, 3.3.2-6, 4.3.3-7. They share one test, since each takes a second or more."""
         name, publisher = self.name, self.connect()
         watcher, offline = self.subscriber(f"{name}/will/+"), self.subscriber(f"{name}/kept/+", 1, session_expiry=60)
         offline.disconnect()
+        unconfirmed = self.subscriber(f"{name}/kept/short", 1, session_expiry=60)
         publisher.publish(f"{name}/kept/short", "x", 1, expiry=1, retain=True)
-        publisher.publish(f"{name}/kept/long", "x", 1, expiry=100, retain=True)
+        publisher.publish(f"{name}/kept/long", "x", 1, expiry=2**32 - 1, retain=True)
+        sent = unconfirmed.expect(PUBLISH)
         began, clients = time.monotonic(), {}
         for label, delay, expiry in (("cancelled", 1, 60), ("expired", 60, 1), ("delayed", 2, 60)):
             clients[label] = self.connect(will=dict(name=f"{name}/will/{label}", payload="", will_delay=delay), session_expiry=expiry)
@@ -302,10 +304,11 @@ class Sessions(Case):
             self.assertGreaterEqual(waited[label], least)
         self.assertEqual(silent.ending(), 0x8D)
         self.assertEqual(self.connect(clients["expired"].client, clean=False).connack.present, 0)
+        self.assertEqual(self.resume(unconfirmed).message().id, sent.id)
         for client in (self.resume(offline), self.subscriber(f"{name}/kept/+")):
             got = client.message()
             self.assertEqual(got.name, f"{name}/kept/long")
-            self.assertIn(got.properties["expiry"], range(1, 99))
+            self.assertIn(got.properties["expiry"], range(2**32 - 1000, 2**32 - 2))
             self.need_nothing_more(client, got.name)
 
 
@@ -452,7 +455,9 @@ class Subscriptions(Case):
 
     def test_no_local(self):
         """3.8.3-3"""
-        client = self.subscriber(options=1 | raw.NO_LOCAL)
+        client = self.connect()
+        client.publish(self.name, "own", 1, retain=True)
+        client.subscribe(self.name, 1 | raw.NO_LOCAL)
         client.publish(self.name, "own")
         client.publish(self.name, "own", 1)
         self.need_nothing_more(client)

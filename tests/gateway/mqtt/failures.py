@@ -59,17 +59,39 @@ class Kills(Case):
         publisher.send(publisher.publish_packet("load/x", "0", 1))
         self.assertEqual(publisher.ending(), 0x89)
         client = self.connect(c)
-        client.subscribe("live")
-        self.connect(c).publish("live", "still")
-        self.assertEqual(client.message().payload, b"still")
+        client.subscribe("state")
+        self.connect(c).publish("state", "live")
+        self.assertEqual([client.message().payload for _ in range(2)], [b"kept", b"live"])
 
-        # Retained messages and sessions survive the loss of all nodes.
-        c.kill()
-        for index in range(3):
-            cluster.restart(index)
-        reader = self.resume(cluster.nodes[0], "reader")
-        reader.subscribe("state")
-        until(lambda: reader.message().payload == b"kept", "the retained message")
+
+class Administration(Case):
+    def test_removed_topics_and_an_orderly_stop(self):
+        cluster = Cluster("mqtt", size=1)
+        self.addCleanup(cluster.close)
+        node, = cluster.nodes
+        online, offline = (self.connect(node, session_expiry=600, will=dict(name="will", payload="gone", qos=1, retain=True)) for _ in "ab")
+        for client in (online, offline):
+            for _ in range(5):
+                client.publish("other", "", 1)
+            client.subscribe("news", 1)
+        offline.disconnect()
+        for topic in ("mqtt/live", "mqtt/kept"):
+            self.assertEqual(cluster.run(node, "topic", "rm", topic).code, 0)
+
+        def published(qos):
+            client = self.connect(node)
+            client.send(client.publish_packet("news", str(qos), qos), raw.packet(raw.PINGREQ))
+            return client.read().kind != raw.DISCONNECT
+        for qos in (0, 1):
+            until(lambda: published(qos), "the topic is created again")
+            self.assertEqual(online.message().payload, b"%d" % qos)
+        self.assertEqual(self.connect(node, offline.client, clean=False).message().payload, b"1")
+
+        online.ping()
+        self.assertEqual(node.stop(), 0)
+        online = self.connect(cluster.restart(0), online.client, clean=False)
+        online.subscribe("will")
+        self.assertEqual((online.connack.present, online.message().payload), (1, b"gone"))
 
 
 class Logins(Case):
