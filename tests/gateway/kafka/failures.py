@@ -40,17 +40,19 @@ class Kill(KafkaTest):
 
         def committed():
             return wire.ask(OffsetFetchRequest[1](group, [("ledger", [0])])).topics[0][1][0][1]
-        consumer = self.start_kcat("consumer", "-G", group, "-u", "-X", "auto.offset.reset=earliest", "-X",
-                                   "auto.commit.interval.ms=100", "-X", "heartbeat.interval.ms=200", "ledger")
         producer = self.start_kcat("producer", "-P", "-t", "ledger", "-X", "enable.idempotence=true",
                                    stdin=subprocess.PIPE)
         stop, fed = threading.Event(), []
         feeder = threading.Thread(target=lambda: fed.append(self.feed(producer, stop)))
         feeder.start()
         self.addCleanup(stop.set)
-        before = until(lambda: max(committed(), 0), "an offset is committed")
+        member = ("-G", group, "-u", "-X", "auto.offset.reset=earliest", "-X", "heartbeat.interval.ms=200")
+        early = self.kcat(survivor, *member, "-c", "1000", "ledger").split()
+        self.assertEqual(committed(), 1000)
+        consumer = self.start_kcat("consumer", *member, "ledger")
+        before = len(until(consumer.lines, "the second member reads"))
         victim.kill()
-        until(lambda: committed() > before + 30_000, "the producer and the group go on at other nodes")
+        until(lambda: len(consumer.lines()) > before + 30_000, "the producer and the group go on at other nodes")
         stop.set()
         feeder.join()
         self.assertEqual(producer.wait(), 0, producer.err())
@@ -59,8 +61,11 @@ class Kill(KafkaTest):
         sent = [str(n) for n in range(fed[0])]
         log = self.kcat(survivor, "-C", "-t", "ledger", "-e").split()
         self.assertEqual(list(dict.fromkeys(log)), sent)
-        until(lambda: committed() == len(log), "the group has read everything")
-        self.assertEqual(set(consumer.lines()), set(sent))
+        until(lambda: set(early + consumer.lines()) == set(sent), "the group has read everything")
+        until(lambda: consumer.err().count("assigned:") > 1, "the member has joined at the new coordinator")
+        self.assertGreaterEqual(committed(), 1000)
+        self.assertNotIn("0", consumer.lines())
+        consumer.kill()
 
         last.kill()
         self.assertIn(wire.produce("ledger", batch([b"no quorum"]))[0], (7, 19, 20))
