@@ -29,6 +29,9 @@ void Census::add(const QueueRecord& queue, bool exclusive, const Reply<>& reply)
   ++local.count;
   local.exclusive = exclusive;
   local.shared = !queue.owner;
+  // The table already keeps rivals out, and the next sweep corrects the count.
+  constexpr std::uint32_t exact_count_max = 16;
+  if (local.count > exact_count_max && !local.writing) return reply({});
   publish(queue.name, [=, this](const Outcome<>& written) {
     const Others rivals = others(queue.name);
     if (written && !rivals.exclusive && !(exclusive && rivals.count > 0)) return reply({});

@@ -60,7 +60,7 @@ void Channel::begin(const std::function<void(Channel&)>& step) {
 }
 
 template <class T, class Then>
-Reply<T> Channel::step(Then then) {
+Reply<T> Channel::step(const Then& then) {
   return while_alive(this, [then](Channel& self, const Outcome<T>& outcome) {
     if (self.state_ != State::open || !self.passes(outcome)) return;
     if constexpr (std::is_void_v<T>)
@@ -312,13 +312,14 @@ void Channel::subscribe(const Subscribe& request) {
   if (consumers_->has(request.tag))
     return fail({AMQP_NOT_ALLOWED, named("attempt to reuse consumer tag", request.tag)});
   with_store(request.queue, [request](Channel& self, const StorePtr& store) {
-    const auto counted = [request, store, weak = self.weak_from_this(),
+    self.subscribing_ = store;
+    const auto counted = [request, queue = store->record(), weak = self.weak_from_this(),
                           &broker = self.broker_](const Outcome<>& added) {
       const auto channel = weak.lock();
       if (!channel || channel->state_ != State::open)
-        return added ? broker.admin.end_consumer(store->record(), nullptr) : void();
+        return added ? broker.admin.end_consumer(queue, nullptr) : void();
       if (!channel->passes(added)) return;
-      channel->consumers_->add(request.tag, store, request.no_ack);
+      channel->consumers_->add(request.tag, std::exchange(channel->subscribing_, nullptr), request.no_ack);
       channel->answer(AMQP_BASIC_CONSUME_OK_METHOD, amqp_basic_consume_ok_t{raw(request.tag)},
                       request.nowait);
     };

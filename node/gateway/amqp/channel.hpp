@@ -38,7 +38,7 @@ class Channel : public std::enable_shared_from_this<Channel> {
   void begin(const std::function<void(Channel&)>& step);
   // A callback that fails the channel or continues with `then`, unless the channel has closed.
   template <class T, class Then>
-  [[nodiscard]] Reply<T> step(Then then);
+  [[nodiscard]] Reply<T> step(const Then& then);
   // Ends what begin() has begun.
   template <class Fields>
   void answer(amqp_method_number_t id, const Fields& fields, bool nowait = false);
@@ -79,6 +79,7 @@ class Channel : public std::enable_shared_from_this<Channel> {
   amqp_method_number_t method_ = 0;  // the last one
   std::string last_queue_;
   std::optional<Subscribe> held_back_;  // until the channel has room for another consumer
+  StorePtr subscribing_;                // while the census counts a new consumer
   Link::Hold hold_;
 };
 

@@ -152,7 +152,6 @@ Outcome<> Consumers::settle(std::uint64_t tag, bool multiple, Verdict verdict) {
   return {};
 }
 
-// A rejected message is acknowledged once the dead-letter queue has it.
 void Consumers::settle(const Unacked& unacked, Verdict verdict, const Done& done) {
   const DeliveryPtr& delivery = unacked.delivery;
   port_.link.unacked_bytes -= delivery->size();
@@ -161,14 +160,8 @@ void Consumers::settle(const Unacked& unacked, Verdict verdict, const Done& done
     feeds_[consumer->store.get()]->line_up(consumer);
   }
   if (verdict == Verdict::requeue) return delivery->requeue({}, done);
-  if (verdict == Verdict::ack || delivery->queue().arguments.dead_letter.empty()) return delivery->ack(done);
-  // The callback is copied to the peer's threads, and the delivery must be destroyed on this one.
-  const auto slot = std::make_shared<DeliveryPtr>(delivery);
-  port_.link.broker.queues.bury(
-      delivery->queue(), delivery->message(), "rejected", [slot, done](const Result<void>& buried) {
-        const DeliveryPtr rejected = std::move(*slot);
-        buried ? rejected->ack(done) : rejected->requeue(std::chrono::seconds{1}, done);
-      });
+  if (verdict == Verdict::ack) return delivery->ack(done);
+  port_.link.broker.queues.reject(delivery, done);
 }
 
 void Consumers::cancel_all() {

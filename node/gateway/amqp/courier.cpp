@@ -8,98 +8,132 @@ namespace {
 
 constexpr std::string_view inbox_topic = "boato/amqp/inbox";
 constexpr auto answer_within = std::chrono::seconds{10};
-constexpr std::size_t unanswered_max = 4096;
+constexpr std::size_t unanswered_max = 16384, part_header_bytes = 16;
+constexpr std::size_t full_batch_bytes = std::size_t{256} << 10, batch_bytes_max = std::size_t{64} << 20;
 
 }  // namespace
 
-// Tickets begin at random, so that an answer to an earlier run confirms nothing.
+// The numbers begin at random, so that an answer to an earlier run confirms nothing.
 Courier::Courier(Context& context, Receiver receiver)
-    : context_{context}, receiver_{std::move(receiver)}, last_ticket_{random_id() >> 1} {}
+    : context_{context},
+      receiver_{std::move(receiver)},
+      part_bytes_{std::max<std::size_t>(context.settings.number("limits.payload_max"), 64) -
+                  part_header_bytes},
+      last_number_{random_id() >> 1} {}
 
 Result<void> Courier::join() {
   auto topic = context_.peer.topic(inbox_topic);
   if (!topic) return topic.error();
   topic_ = std::move(*topic);
   auto subscription = context_.peer.subscribe(inbox_topic, {}, context_.loop.here([this](const Item& item) {
-    if (const auto* event = std::get_if<Event>(&item)) on_event(*event);
+    if (const auto* event = std::get_if<Event>(&item)) on_part(*event);
   }));
   if (!subscription) return subscription.error();
   subscription_ = std::move(*subscription);
-  seconds_ = context_.loop.every(std::chrono::seconds{1}, [this] { time_out(); });
+  seconds_ = context_.loop.every(std::chrono::seconds{1}, [this] {
+    while (!unanswered_.empty() && unanswered_.begin()->second.deadline <= Clock::now())
+      answer(unanswered_.begin()->first, Errc::unreachable);
+  });
   return {};
 }
 
-Result<void> Courier::send(const PeerId& to, const std::string& payload) {
-  const auto sent =
-      topic_.try_publish(bytes(payload), {.to = Target::peer(to), .receipt = ReceiptLevel::accepted});
-  return sent ? Result<void>{} : sent.error();
-}
-
 Result<void> Courier::put(const QueueRecord& queue, const Message& message, const Done& done) {
-  if (unanswered_.size() >= unanswered_max) return Errc::would_block;
-  std::string payload = "p";
-  put_number(payload, ++last_ticket_);
-  put_number(payload, queue.id);
-  put_field(payload, queue.name);
-  put_number(payload, message.ttl.value_or(Duration{-1}).count());
-  for (const std::string* part :
+  Batch& batch = open_batch(queue.owner->peer);
+  if (batch.records.size() >= full_batch_bytes || unanswered_.size() >= unanswered_max)
+    return Errc::would_block;
+  std::string& out = batch.records;
+  out.push_back('p');
+  put_number(out, batch.tickets.emplace_back(++last_number_));
+  put_number(out, queue.id);
+  put_field(out, queue.name);
+  put_number(out, message.ttl.value_or(Duration{-1}).count());
+  for (const std::string* field :
        {&message.exchange, &message.routing_key, &message.properties, &message.body})
-    put_field(payload, *part);
-  auto sent = send(queue.owner->peer, payload);
-  if (sent)
-    unanswered_.emplace_hint(unanswered_.end(), last_ticket_, Unanswered{Clock::now() + answer_within, done});
-  return sent;
+    put_field(out, *field);
+  unanswered_.emplace_hint(unanswered_.end(), last_number_, Unanswered{Clock::now() + answer_within, done});
+  return {};
 }
 
-void Courier::on_event(const Event& event) {
-  FieldReader reader{event.text()};
-  const char kind = reader.number<char>();
-  const auto ticket = reader.number<std::uint64_t>();
-  if (kind == 'p') return on_put(event.id().publisher, ticket, reader);
-  const auto code = reader.number<std::uint8_t>();
-  if (kind != 'a' || !reader.ok()) return;
-  if (const auto waiting = unanswered_.extract(ticket))
-    waiting.mapped().done(
-        code == 0
-            ? Result<void>{}
-            : Error{code == static_cast<std::uint8_t>(Errc::queue_full) ? Errc::queue_full : Errc::no_such});
+Courier::Batch& Courier::open_batch(const PeerId& to) {
+  if (outgoing_.empty()) context_.loop.defer([this] { flush(); });
+  std::deque<Batch>& batches = outgoing_[to];
+  if (batches.empty() || batches.back().sent > 0) batches.push_back({++last_number_});
+  return batches.back();
 }
 
-void Courier::on_put(const PeerId& from, std::uint64_t ticket, FieldReader reader) {
+void Courier::flush() {
+  for (auto at = outgoing_.begin(); at != outgoing_.end();) {
+    std::deque<Batch>& batches = at->second;
+    while (!batches.empty() && send(at->first, batches.front())) batches.pop_front();
+    at = batches.empty() ? outgoing_.erase(at) : std::next(at);
+  }
+  if (!outgoing_.empty()) retry_ = context_.loop.after(std::chrono::milliseconds{2}, [this] { flush(); });
+}
+
+bool Courier::send(const PeerId& to, Batch& batch) {
+  for (; batch.sent < batch.records.size(); batch.sent += part_bytes_) {
+    std::string part;
+    put_number(part, batch.number);
+    put_number(part, static_cast<std::uint32_t>(batch.sent));
+    put_number(part, static_cast<std::uint32_t>(batch.records.size()));
+    part.append(batch.records, batch.sent, part_bytes_);
+    const auto sent =
+        topic_.try_publish(bytes(part), {.to = Target::peer(to), .receipt = ReceiptLevel::accepted});
+    if (sent) continue;
+    if (sent.error().code == Errc::would_block) return false;
+    context_.loop.defer([this, tickets = std::move(batch.tickets)] {
+      for (const std::uint64_t ticket : tickets) answer(ticket, Errc::unreachable);
+    });
+    break;
+  }
+  return true;
+}
+
+// The puts of a batch that lacks a part get no answer.
+void Courier::on_part(const Event& event) {
+  const PeerId from = event.id().publisher;
+  FieldReader part{event.text()};
+  const auto number = part.number<std::uint64_t>();
+  const std::size_t offset = part.number<std::uint32_t>(), size = part.number<std::uint32_t>();
+  Batch& batch = incoming_[from];
+  if (offset == 0) batch = {number};
+  if (batch.number != number || batch.records.size() != offset || size > batch_bytes_max) return;
+  if (batch.records.append(part.rest()).size() < size) return;
+  const auto complete = incoming_.extract(from);
+  for (FieldReader reader{complete.mapped().records}; !reader.rest().empty();) {
+    const char kind = reader.number<char>();
+    const auto ticket = reader.number<std::uint64_t>();
+    if (kind == 'p') {
+      on_put(from, ticket, reader);
+      continue;
+    }
+    const bool full = reader.number<std::uint8_t>() != 0;
+    if (kind != 'a' || !reader.ok()) return;
+    answer(ticket, full ? Errc::queue_full : Result<void>{});
+  }
+}
+
+void Courier::on_put(const PeerId& from, std::uint64_t ticket, FieldReader& reader) {
   const auto id = reader.number<std::uint64_t>();
   const std::string_view queue = reader.field();
   Message message;
   if (const auto ttl = reader.number<std::int64_t>(); ttl >= 0)
     message.ttl = std::min(Duration{ttl}, ttl_from_ms(UINT64_MAX));
-  for (std::string* part : {&message.exchange, &message.routing_key, &message.properties, &message.body})
-    *part = reader.field();
+  for (std::string* field : {&message.exchange, &message.routing_key, &message.properties, &message.body})
+    *field = reader.field();
   Pool pool;
   if (!reader.ok() || std::max(message.exchange.size(), message.routing_key.size()) > short_string_max ||
       !decode_properties(pool, message.properties))
     return;
-  const Result<void> received = receiver_(queue, id, message);
-  std::string answer = "a";
-  put_number(answer, ticket);
-  put_number(answer, received ? std::uint8_t{0} : static_cast<std::uint8_t>(received.error().code));
-  answers_.emplace_back(from, std::move(answer));
-  if (answers_.size() == 1) send_answers();
+  const bool stored = receiver_(queue, id, message).has_value();
+  std::string& out = open_batch(from).records;
+  out.push_back('a');
+  put_number(out, ticket);
+  out.push_back(stored ? '\0' : '\1');
 }
 
-// If an answer cannot be sent at all, its put times out.
-void Courier::send_answers() {
-  for (; !answers_.empty(); answers_.pop_front()) {
-    const Result<void> sent = send(answers_.front().first, answers_.front().second);
-    if (sent || sent.error().code != Errc::would_block) continue;
-    retry_ = context_.loop.after(std::chrono::milliseconds{2}, [this] { send_answers(); });
-    return;
-  }
-}
-
-void Courier::time_out() {
-  while (!unanswered_.empty() && unanswered_.begin()->second.deadline <= Clock::now())
-    unanswered_.extract(unanswered_.begin())
-        .mapped()
-        .done(Error{Errc::unreachable, "the node of the queue did not answer"});
+void Courier::answer(std::uint64_t ticket, const Result<void>& result) {
+  if (const auto waiting = unanswered_.extract(ticket)) waiting.mapped().done(result);
 }
 
 }  // namespace boato::gateway::amqp

@@ -130,17 +130,12 @@ void Publisher::put_all() {
   for (; !targets_.empty(); targets_.pop_back()) {
     if (!queues.is_ready(targets_.back())) {
       if (!hold_) hold_ = link.hold();
-      return queues.find(
-          targets_.back(), while_alive(this, [](Publisher& self, const Outcome<QueueRecord>& found) {
-            if (self.stage_ != Stage::routing) return;
-            if (!found) {
-              self.on_receipt(self.tag_,
-                              Error{found.error().code == AMQP_NOT_FOUND ? Errc::no_such : Errc::no_quorum,
-                                    found.error().text});
-              self.targets_.pop_back();
-            }
-            self.put_all();
-          }));
+      return queues.find(targets_.back(),
+                         while_alive(this, [](Publisher& self, const Outcome<QueueRecord>& found) {
+                           if (self.stage_ != Stage::routing) return;
+                           if (!found) self.skip_target(found.error());
+                           self.put_all();
+                         }));
     }
     const Done done = [weak = weak_from_this(), tag = tag_, work = link.pending(),
                        &counts = link.broker.context.counts](const Result<void>& receipt) {
@@ -159,6 +154,14 @@ void Publisher::put_all() {
     return;
   }
   finish();
+}
+
+// The put fails unless the queue was deleted meanwhile.
+void Publisher::skip_target(const Refusal& why) {
+  const bool absent = why.code == AMQP_NOT_FOUND;
+  const bool deleted = absent && port_.link.broker.catalog.queue(targets_.back()) == nullptr;
+  on_receipt(tag_, deleted ? Result<void>{} : Error{absent ? Errc::no_such : Errc::no_quorum, why.text});
+  targets_.pop_back();
 }
 
 void Publisher::finish() {

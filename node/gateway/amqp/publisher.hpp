@@ -33,6 +33,7 @@ class Publisher : public std::enable_shared_from_this<Publisher> {
   [[nodiscard]] Outcome<std::vector<std::string>> match();
   void route(bool refreshed);
   void put_all();
+  void skip_target(const Refusal& why);
   void finish();
   void on_receipt(std::uint64_t tag, const Result<void>& receipt);
 

@@ -42,6 +42,7 @@ Queues::Queues(Context& context, Catalog& catalog)
 
 // The consumers of a replicated queue learn from boato that it was removed.
 void Queues::on_change(const std::string& name) {
+  missing_.erase(name);
   const QueueRecord* record = catalog_.queue(name);
   if (const auto at = stores_.find(name); at != stores_.end()) {
     if (record && record->id == at->second->record().id) return;
@@ -50,6 +51,12 @@ void Queues::on_change(const std::string& name) {
   }
   if (record && record->owner == catalog_.self())
     stores_[name] = std::make_shared<LocalQueue>(host_, *record);
+  // boato would look for a deleted queue for a full second.
+  for (auto& [wanted, reply] : opening_)
+    if (record == nullptr && wanted == name && reply)
+      context_.loop.defer([name, early = std::exchange(reply, {})] {
+        early(Refusal{AMQP_NOT_FOUND, named("no queue", name)});
+      });
 }
 
 StorePtr Queues::store(std::string_view name) {
@@ -77,14 +84,18 @@ void Queues::find(const std::string& name, const Reply<QueueRecord>& reply) {
     if (!refreshed) return reply(refreshed.error());
     const QueueRecord* record = catalog_.queue(name);
     if (record && record->owner) return reply(QueueRecord{*record});
-    if (record == nullptr && name.starts_with(reserved_prefix))
+    if (record ? missing_.contains(name) : name.starts_with(reserved_prefix))
       return reply(Refusal{AMQP_NOT_FOUND, named("no queue", name)});
     open(name, reply);
   });
 }
 
-void Queues::open(const std::string& name, const Reply<QueueRecord>& reply) {
-  const auto opened = [=, this](const Result<Queue>& queue) {
+void Queues::open(const std::string& name, const Reply<QueueRecord>& answer) {
+  const auto opened = [this, name,
+                       at = opening_.emplace(opening_.end(), name, answer)](const Result<Queue>& queue) {
+    const Reply<QueueRecord> reply = std::move(at->second);
+    opening_.erase(at);
+    if (!reply) return;
     if (const StorePtr kept = queue ? keep(*queue) : nullptr) return reply(kept->record());
     if (!queue && queue.error().code != Errc::no_such && queue.error().code != Errc::bad_name)
       return reply(refusal_for(queue.error()));
@@ -106,7 +117,7 @@ Result<void> Queues::put(std::string_view name, const Message& message, const Do
 
 Result<void> Queues::receive(std::string_view name, std::uint64_t id, const Message& message) {
   const StorePtr kept = store(name);
-  if (!kept || !kept->record().owner || kept->record().id != id) return Errc::no_such;
+  if (!kept || !kept->record().owner || kept->record().id != id) return {};  // it was deleted
   return kept->put(message, [](const Result<void>&) {});
 }
 
@@ -129,6 +140,16 @@ void Queues::bury(const QueueRecord& queue, Message message, std::string_view re
     if (const auto accepted = put(letter.routing_key, letter, stored); !accepted) stored(accepted);
   };
   find(target, send);
+}
+
+void Queues::reject(const DeliveryPtr& delivery, const Done& done) {
+  if (delivery->queue().arguments.dead_letter.empty()) return delivery->ack(done);
+  const auto settle = [this, done,
+                       at = rejected_.insert(rejected_.end(), delivery)](const Result<void>& buried) {
+    buried ? (*at)->ack(done) : (*at)->requeue(std::chrono::seconds{1}, done);
+    rejected_.erase(at);
+  };
+  bury(delivery->queue(), delivery->message(), "rejected", settle);
 }
 
 void Queues::on_second() {

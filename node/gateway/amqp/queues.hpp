@@ -6,6 +6,7 @@
 #include "node/gateway/amqp/courier.hpp"
 #include "node/gateway/amqp/local_queue.hpp"
 
+#include <list>
 #include <set>
 
 namespace boato::gateway::amqp {
@@ -31,13 +32,16 @@ class Queues {
 
   // As QueueStore::put.
   Result<void> put(std::string_view name, const Message& message, const Done& done);
-  // Puts the message into the dead-letter queue. It is discarded if there is none, or if that is full.
-  void bury(const QueueRecord& queue, Message message, std::string_view reason, const Done& done);
+  // Acknowledges the message once the dead-letter queue has it. If that fails, the message is requeued.
+  void reject(const DeliveryPtr& delivery, const Done& done);
   void on_second();
+  [[nodiscard]] bool idle() const { return rejected_.empty(); }
 
  private:
+  // Puts the message into the dead-letter queue. It is discarded if there is none, or if that is full.
+  void bury(const QueueRecord& queue, Message message, std::string_view reason, const Done& done);
   [[nodiscard]] const QueueRecord* remote(std::string_view name) const;
-  void open(const std::string& name, const Reply<QueueRecord>& reply);
+  void open(const std::string& name, const Reply<QueueRecord>& answer);
   void on_change(const std::string& name);
   Result<void> receive(std::string_view name, std::uint64_t id, const Message& message);
 
@@ -47,6 +51,8 @@ class Queues {
   LocalQueueHost host_;
   std::map<std::string, StorePtr, std::less<>> stores_;
   std::set<std::string> missing_;
+  std::list<DeliveryPtr> rejected_;
+  std::list<std::pair<std::string, Reply<QueueRecord>>> opening_;  // a reply that was given is empty
 };
 
 }  // namespace boato::gateway::amqp

@@ -15,6 +15,11 @@ class SubscriptionTap final : public Tap {
   std::function<DeliveryPtr(Lease)> adopt;
 };
 
+bool was_removed(const Queue& queue) {
+  const std::optional<Error> why = queue.closed();
+  return why && why->code == Errc::no_such;
+}
+
 Outcome<std::uint64_t> as_outcome(const Result<std::uint64_t>& count) {
   return count ? Outcome<std::uint64_t>{*count} : refusal_for(count.error());
 }
@@ -94,11 +99,16 @@ Result<void> ReplicatedQueue::put(const Message& message, const Done& done) {
   PutOptions options{std::move(event.options())};
   // For boato, a time to live of 0 is none.
   if (const auto ttl = ttl_of(message)) options.publish.ttl = std::max(*ttl, Duration{1});
-  options.publish.on_receipt = [mailbox = loop_.mailbox(), done](const Result<Receipt>& receipt) {
-    mailbox->post([done, result = receipt ? Result<void>{} : receipt.error()] { done(result); });
+  options.publish.on_receipt = [mailbox = loop_.mailbox(), queue = queue_,
+                                done](const Result<Receipt>& receipt) {
+    mailbox->post(
+        [done, result = receipt || was_removed(queue) ? Result<void>{} : receipt.error()] { done(result); });
   };
   const auto put = queue_.try_put(event.payload(), options);
-  return put ? Result<void>{} : put.error();
+  if (put) return {};
+  if (!was_removed(queue_)) return put.error();
+  done({});
+  return {};
 }
 
 // The peer's threads hold only weak pointers, so the store and the tap are destroyed on the loop thread.

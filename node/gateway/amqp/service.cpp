@@ -22,7 +22,9 @@ class AmqpService final : public Service {
   [[nodiscard]] std::shared_ptr<Session> accept(std::shared_ptr<Client> client, std::string_view) override {
     return std::make_shared<AmqpSession>(broker_, std::move(client));
   }
-  [[nodiscard]] bool idle() const override { return broker_.admin.idle() && broker_.catalog.idle(); }
+  [[nodiscard]] bool idle() const override {
+    return broker_.admin.idle() && broker_.queues.idle() && broker_.catalog.idle();
+  }
 
  private:
   Broker broker_;

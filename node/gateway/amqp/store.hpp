@@ -51,6 +51,7 @@ struct Taken {
   std::uint64_t waiting = 0;
 };
 
+// It belongs to the loop thread, so no callback that goes to the peer may own it.
 class QueueStore {
  public:
   explicit QueueStore(QueueRecord record) : record_{std::move(record)} {}
@@ -58,7 +59,8 @@ class QueueStore {
 
   [[nodiscard]] const QueueRecord& record() const { return record_; }
   [[nodiscard]] virtual bool is_deleted() const = 0;
-  // `done` runs unless the call fails. After would_block the caller may try again.
+  // `done` runs unless the call fails. After would_block the caller may try again. A message whose queue is
+  // deleted meanwhile counts as deleted with it, so its put succeeds.
   virtual Result<void> put(const Message& message, const Done& done) = 0;
   [[nodiscard]] virtual std::shared_ptr<Tap> tap(const TapOptions& options) = 0;
   virtual void get(const Reply<Taken>& reply) = 0;

@@ -48,7 +48,8 @@ class Secured(AmqpTest):
                                 ssl_options=pika.SSLOptions(context, "localhost"), **options)
         channel().queue_declare(self.name)
         external = pika.credentials.ExternalCredentials()
-        channel("robot", credentials=external).basic_publish("", self.name, "x" * 200_000, BasicProperties(user_id="robot"))
+        robot = channel("robot", credentials=external)
+        robot.basic_publish("", self.name, "x" * 200_000, BasicProperties(user_id="robot"))
         self.assertEqual(self.drain(channel(), self.name), [b"x" * 200_000])
         self.assertRaises(pika.exceptions.ProbableAuthenticationError, channel, credentials=external)
 
@@ -89,7 +90,8 @@ class Secured(AmqpTest):
         bystander = self.channel(0)
         bystander.queue_declare(self.name, exclusive=True)
         publish = pika.frame.Method(1, spec.Basic.Publish(routing_key=self.name)).marshal()
-        for code, data in ((501, frame(9, 0, b"")), (501, frame(8, 0, b"")[:-1] + b"\0"), (501, b"\1\0\1\xff\xff\xff\xff"),
+        for code, data in ((501, frame(9, 0, b"")), (501, frame(8, 0, b"")[:-1] + b"\0"),
+                           (501, b"\1\0\1\xff\xff\xff\xff"),
                            (502, frame(1, 1, b"\0\x32\0\x0a\0")), (540, frame(1, 1, b"\0\x63\0\x63")),
                            (502, frame(1, 1, b"\0\x32\0\x0a\0\0\0\0" + nested(9))),
                            (502, header(0, b"\x20\0" + nested(20_000))), (311, header(1 << 60)),

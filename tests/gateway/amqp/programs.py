@@ -1,11 +1,14 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Unchanged clients at three nodes. against_rabbitmq.py runs the same tests, except the class Differences."""
+import concurrent.futures
+import contextlib
 import datetime
 import decimal
 import glob
 import os
 import subprocess
+import threading
 import unittest
 
 import pika
@@ -120,7 +123,8 @@ class SixUses(AmqpTest):
                           for patterns, reader in readers.items()}, wanted)
 
     def test_routing_by_content(self):
-        every, some = (self.subscriber(1, "files", "headers", "", arguments={"x-match": mode, "type": "pdf", "pages": 2})
+        wanted = {"type": "pdf", "pages": 2}
+        every, some = (self.subscriber(1, "files", "headers", "", arguments={"x-match": mode, **wanted})
                        for mode in ("all", "any"))
         sender = self.channel(2)
         for body, headers in (("both", {"type": "pdf", "pages": 2, "more": True}), ("one", {"pages": 2}),
@@ -155,7 +159,8 @@ class Messages(AmqpTest):
                   {"long": "x" * 5000}, {f"h{n}": n for n in range(40)}, {"amqp_type": "mine", "$cause": "ttl"}]
         sent = [(BasicProperties("text/plain", "gzip", headers, 2, 3, "c", "r", "600000", "m", 1234, "t", "guest", "a"),
                  b"body") for headers in tables]
-        sent += [(BasicProperties(), b""), (BasicProperties("application/vnd.boato.amqp"), os.urandom(300_000))]
+        sent += [(BasicProperties(), b""), (BasicProperties("application/vnd.boato.amqp"), os.urandom(300_000)),
+                 (BasicProperties(), os.urandom(1 << 20))]
         for sender, reader, queue in self.both_kinds():
             reader.queue_bind(queue, "amq.direct", queue)
             for properties, body in sent:
@@ -228,9 +233,10 @@ class Messages(AmqpTest):
             self.wait(lambda: letters, morgue)
             sender.basic_publish("", queue, "old", BasicProperties(expiration="20"))
             self.wait(lambda: len(letters) == 2, morgue)
-            self.assertEqual([(method.routing_key, body, got.expiration, death["reason"], death["queue"], death["count"])
-                              for method, got, body in letters for death in got.headers["x-death"]],
-                             [("dead", b"bad", None, "rejected", queue, 1), ("dead", b"old", None, "expired", queue, 1)])
+            self.assertEqual([(method.routing_key, body, got.expiration, each["reason"], each["queue"], each["count"])
+                              for method, got, body in letters for each in got.headers["x-death"]],
+                             [("dead", b"bad", None, "rejected", queue, 1),
+                              ("dead", b"old", None, "expired", queue, 1)])
             self.assertEqual(self.drain(reader, queue), [])
             letters.clear()
 
@@ -279,7 +285,8 @@ class Topology(AmqpTest):
         for code, call in ((406, lambda c: c.queue_declare(self.name)),
                            (406, lambda c: c.queue_declare(self.name, durable=True, arguments={"x-message-ttl": 5})),
                            (406, lambda c: c.exchange_declare(self.name, "direct")),
-                           (403, lambda c: c.queue_declare("amq.mine")), (403, lambda c: c.exchange_declare("amq.mine")),
+                           (403, lambda c: c.queue_declare("amq.mine")),
+                           (403, lambda c: c.exchange_declare("amq.mine")),
                            (403, lambda c: c.queue_bind(self.name, "")), (404, lambda c: c.basic_get("missing")),
                            (404, lambda c: c.queue_bind(self.name, "missing")),
                            (404, lambda c: c.exchange_declare("missing", passive=True)),
@@ -343,6 +350,27 @@ class Topology(AmqpTest):
         admin.basic_publish("", self.name, "new")
         self.assertEqual(self.drain(reader, self.name), [b"new"])
 
+    def test_subscribers_that_leave_do_not_fail_a_publisher(self):
+        sender, leaving = self.channel(0), threading.Event()
+        sender.exchange_declare(self.name, "fanout")
+
+        def publish():
+            while not leaving.is_set():
+                sender.basic_publish(self.name, "", "news")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            publisher = pool.submit(publish)
+            try:
+                for number in range(6):
+                    reader, queue = self.channel(1), f"{self.name}{number}"
+                    reader.queue_declare(queue, exclusive=number % 2 == 0, auto_delete=True)
+                    reader.queue_bind(queue, self.name)
+                    got = self.listen(reader, queue, auto_ack=True)
+                    self.wait(lambda: got or publisher.done(), reader)
+                    reader.connection.close()
+            finally:
+                leaving.set()
+            self.assertIsNone(publisher.exception())
+
     def test_unbind_and_exchange_delete(self):
         admin, sender = self.channel(0), self.channel(1)
         admin.exchange_declare(self.name)
@@ -370,6 +398,17 @@ class Differences(AmqpTest):
                            (406, lambda c: c.exchange_declare(self.name, arguments={"alternate-exchange": "a"}))):
             with self.refused(code):
                 call(self.channel(0))
+
+    def test_endless_consume_is_held_back(self):
+        with contextlib.closing(RawClient(self.ports[0], self.login)) as client:
+            client.call(spec.Queue.Declare(queue=self.name, exclusive=True))
+            client.socket.sendall(pika.frame.Method(1, spec.Basic.Consume(nowait=True)).marshal() * 65536)
+            client.send(spec.Basic.Consume())
+            client.publish(self.name, [b"still served"])
+            delivery, body = client.message()
+            self.assertEqual(body, b"still served")
+            self.assertIsInstance(client.call(spec.Basic.Cancel(delivery.consumer_tag)), spec.Basic.CancelOk)
+            self.assertIsInstance(client.read(), spec.Basic.ConsumeOk)
 
     def test_delivery_limit(self):
         channel = self.channel(0)
