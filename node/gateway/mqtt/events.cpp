@@ -107,7 +107,7 @@ Result<void> publish_event(Topic& topic, const Message& message,
                          .key = key_of(message.name),
                          .content_type = properties.content_type.value_or("")};
   // A message that was sent once is sent again even if it has expired, so mqtt/kept must not hide it.
- if (message.expiry && topic.name() != kept_topic) options.ttl = message.expires_at() - message.time;
+  if (message.expiry && topic.name() != kept_topic) options.ttl = message.expires_at() - message.time;
   if (!on_receipt) options.receipt = ReceiptLevel::accepted;
   options.on_receipt = std::move(on_receipt);
   std::string type, wrapped;

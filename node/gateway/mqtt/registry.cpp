@@ -39,7 +39,7 @@ bool Registry::is_alive(const PeerId& gateway) const {
 
 void Registry::open(Request request) {
   broker_.kept.open({});
-  if ((request.clean_start && !checks_user_) || has(request.client)) return claim(std::move(request));
+  if ((request.clean_start && !checks_user_) || has(request.client)) return claim(request);
   if (request.clean_start) return broker_.retained.after_publications([this, request] { claim(request); });
   broker_.table.refresh([this, request = std::move(request)](const Result<void>& refreshed) {
     if (!refreshed) return request.wire->refuse(session_unavailable);
@@ -51,7 +51,7 @@ void Registry::ask_owner(Request request) {
   const std::optional<Record> former = broker_.records.find(request.client);
   if (!former || former->offline_since || former->owner == broker_.context.peer.id() ||
       !is_alive(former->owner) || (checks_user_ && former->user != request.record.user))
-    return claim(std::move(request));
+    return claim(request);
   const std::string client = request.client;
   broker_.table.write({{"h/" + client, std::to_string(former->stamp)}});
   broker_.table.write({{"h/" + client}});
@@ -65,10 +65,10 @@ void Registry::end_handovers(const std::string& client) {
   const auto [first, last] = handovers_.equal_range(client);
   for (auto at = first; at != last; ++at) requests.push_back(std::move(at->second.request));
   handovers_.erase(first, last);
-  for (Request& request : requests) claim(std::move(request));
+  for (const Request& request : requests) claim(request);
 }
 
-void Registry::claim(Request request) {
+void Registry::claim(const Request& request) {
   if (request.wire->client().closed()) return;
   if (const auto former = checks_user_ ? broker_.records.find(request.client) : std::nullopt;
       former && former->user != request.record.user && wall_now() < former->expires_at())
@@ -83,7 +83,7 @@ void Registry::claim(Request request) {
   if (!session->publisher) session->publisher = std::make_shared<Publisher>(broker_, state.received);
   session->subscriber = std::make_shared<Subscriber>(broker_, request.wire, request.client, state);
   sessions_[request.client] = session;
-  if (!request.clean_start) return finish_claim(session, request);
+  if (!request.clean_start || record.expiry > 0) return finish_claim(session, request);
   save(*session);
   request.done(session);
 }
@@ -107,7 +107,7 @@ std::optional<Record> Registry::take_former(const Request& request, OpenSession&
   return former;
 }
 
-// The CONNACK of a resumed session waits until its subscriptions miss nothing.
+// The CONNACK of a persistent session waits until it is saved, and until its subscriptions miss nothing.
 void Registry::finish_claim(const std::shared_ptr<OpenSession>& session, const Request& request) {
   const auto then =
       [weak = std::weak_ptr{session}](std::function<void(const std::shared_ptr<OpenSession>&)> step) {

@@ -52,7 +52,7 @@ class Registry {
   };
   void ask_owner(Request request);
   void end_handovers(const std::string& client);
-  void claim(Request request);
+  void claim(const Request& request);
   [[nodiscard]] std::optional<Record> take_former(const Request& request, OpenSession& session);
   void finish_claim(const std::shared_ptr<OpenSession>& session, const Request& request);
   void evict(const std::string& client);

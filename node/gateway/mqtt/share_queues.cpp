@@ -42,14 +42,15 @@ void ShareQueues::open(const std::string& filter, const std::function<void(const
   const TableEntry* entry = table_.find(share_key(filter));
   const std::string name = entry != nullptr ? entry->value : "mqtt-share-" + random_digits();
   table_.write({{share_key(filter), name, entry != nullptr ? entry->version : 0}},
-               [this, filter, name, done](const Result<std::uint64_t>& written) {
-                 if (written) return create(filter, name, done);
+               [this, filter, name, is_new = entry == nullptr, done](const Result<std::uint64_t>& written) {
+                 if (written) return create(filter, name, is_new, done);
                  if (written.error().code == Errc::expect_failed) return open(filter, done);
                  done(written.error());
                });
 }
 
-void ShareQueues::create(const std::string& filter, const std::string& name,
+// Only the gateway that has named the queue creates it, unless that gateway fails to.
+void ShareQueues::create(const std::string& filter, const std::string& name, bool is_new,
                          const std::function<void(const Result<Queue>&)>& done) {
   const QueueOptions options{.durability = context_.settings.durability(),
                              .lease = std::chrono::minutes{5},
@@ -58,8 +59,9 @@ void ShareQueues::create(const std::string& filter, const std::string& name,
                              .pattern = "mqtt/+",
                              .where = predicate_of({KeyTerm::of(plain_filter(filter))})};
   context_.loop.work(
-      [&peer = context_.peer, name, options] {
-        auto queue = peer.queue(name, options);
+      [&peer = context_.peer, name, is_new, options] {
+        auto queue = is_new ? Result<Queue>{Errc::no_such} : peer.queue(name);
+        if (!queue && queue.error().code == Errc::no_such) queue = peer.queue(name, options);
         return queue || queue.error().code != Errc::conflict ? queue : peer.queue(name);
       },
       [this, filter, name, done](const Result<Queue>& queue) {

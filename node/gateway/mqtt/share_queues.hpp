@@ -20,7 +20,7 @@ class ShareQueues {
   [[nodiscard]] bool is_current(const std::string& filter, std::string_view queue) const;
 
  private:
-  void create(const std::string& filter, const std::string& name,
+  void create(const std::string& filter, const std::string& name, bool is_new,
               const std::function<void(const Result<Queue>&)>& done);
   void on_record(const std::string& client, const Record* record);
   void remove_if_unused(const std::string& filter);

@@ -22,20 +22,23 @@ from raw import PUBLISH, Process, Raw, unique, until
 
 def setUpModule():
     global CLUSTER, A, B, C
-    CLUSTER = raw.start_brokers("--set", "mqtt.native=plant/#", "--set", "mqtt.retained_max=1MiB", "--set", "mqtt.filters_max=50",
+    CLUSTER = raw.start_brokers("--set", "mqtt.native=plant/#", "--set", "mqtt.retained_max=1MiB", "--set",
+                                "mqtt.filters_max=50",
                                 "--set", "http.listen=127.0.0.1:0")
     unittest.addModuleCleanup(CLUSTER.close)
     A, B, C = CLUSTER.nodes
 
 
 def mosquitto_pub(node, *args, stdin=b""):
-    subprocess.run(["mosquitto_pub", "-h", "127.0.0.1", "-p", str(node.port), *args], input=stdin, check=True, timeout=raw.TIMEOUT)
+    subprocess.run(["mosquitto_pub", "-h", "127.0.0.1", "-p", str(node.port), *args], input=stdin, check=True,
+                   timeout=raw.TIMEOUT)
 
 
 def mosquitto_sub(node, *args):
     """It has subscribed when this returns."""
-    process = Process(CLUSTER.lab, unique("sub"), ["stdbuf", "-oL", "mosquitto_sub", "-h", "127.0.0.1", "-p", str(node.port), "-d",
-                                                   "-F", "got %t %r %p", *args])
+    process = Process(CLUSTER.lab, unique("sub"),
+                      ["stdbuf", "-oL", "mosquitto_sub", "-h", "127.0.0.1", "-p", str(node.port), "-d",
+                       "-F", "got %t %r %p", *args])
     process.need(lambda: "received SUBACK" in process.out(), "its SUBACK")
     return process
 
@@ -47,7 +50,8 @@ def printed(process):
 
 class Paho:
     def __init__(self, test, port, version=paho.MQTTv5, transport="tcp"):
-        self.client, self.messages, self.answers = paho.Client(unique("paho"), protocol=version, transport=transport), queue.Queue(), queue.Queue()
+        self.client, self.messages, self.answers = paho.Client(unique("paho"), protocol=version,
+                                                               transport=transport), queue.Queue(), queue.Queue()
         self.client.on_connect = self.client.on_subscribe = lambda *_: self.answers.put(True)
         self.client.on_message = lambda _client, _data, message: self.messages.put(message)
         self.client.connect("127.0.0.1", port)
@@ -125,24 +129,29 @@ class Clients(Case):
             publisher.send(*(publisher.publish_packet(self.name, f"{number} {part}") for part in range(20)))
             client.subscribe(name)
             publisher.publish(name, "new")
-            self.assertEqual([client.message().payload.decode() for _ in range(21)], [f"{number} {part}" for part in range(20)] + ["new"])
+            self.assertEqual([client.message().payload.decode() for _ in range(21)],
+                             [f"{number} {part}" for part in range(20)] + ["new"])
 
     def test_request_and_response_with_paho(self):
         server, caller = Paho(self, A.port), Paho(self, C.port)
         server.subscribe(f"{self.name}/ask", 2)
         caller.subscribe(f"{self.name}/answer", 1)
         asked = Properties(PacketTypes.PUBLISH)
-        asked.ResponseTopic, asked.CorrelationData, asked.UserProperty = f"{self.name}/answer", b"17", [("b", "1"), ("a", "2")]
+        asked.ResponseTopic, asked.CorrelationData, asked.UserProperty = f"{self.name}/answer", b"17", [("b", "1"),
+                                                                                                        ("a", "2")]
         caller.client.publish(f"{self.name}/ask", "ping", 2, properties=asked)
         request = server.message()
         server.client.publish(request.properties.ResponseTopic, "pong", 1, properties=request.properties)
         answer = caller.message()
-        self.assertEqual((answer.payload, answer.properties.CorrelationData, answer.properties.UserProperty), (b"pong", b"17", asked.UserProperty))
+        self.assertEqual((answer.payload, answer.properties.CorrelationData, answer.properties.UserProperty),
+                         (b"pong", b"17", asked.UserProperty))
 
     def test_websocket_with_paho(self):
         subscriber = Paho(self, B.ports["mqtt_ws"], paho.MQTTv311, "websockets")
         subscriber.subscribe(self.name, 1)
-        publisher, payloads = Paho(self, A.ports["mqtt_ws"], transport="websockets"), [b"", b"x" * 200, os.urandom(300000)]
+        publisher = Paho(self, A.ports["mqtt_ws"], transport="websockets")
+        # With mosquitto 2.0.11, a message of 300 kB does not arrive.
+        payloads = [b"", b"x" * 200, os.urandom(3000 if raw.REFERENCE else 300000)]
         for payload in payloads:
             publisher.client.publish(self.name, payload, 1)
         self.assertEqual([subscriber.message().payload for _ in payloads], payloads)
@@ -181,9 +190,11 @@ class Gateway(Case):
         client = self.subscriber(B, f"{self.name}/+", 2)
         for qos, topic in ((0, "mqtt/live"), (1, "mqtt/kept")):
             for node in (A, B):
-                self.assertEqual(CLUSTER.run(node, "pub", topic, "data", "-k", f"{self.name}/b", "-a", "floor=3").code, 0)
+                self.assertEqual(CLUSTER.run(node, "pub", topic, "data", "-k", f"{self.name}/b", "-a", "floor=3").code,
+                                 0)
                 got = client.message()
-                self.assertEqual((got.name, got.payload, got.qos, got.properties), (f"{self.name}/b", b"data", qos, {"user": [("floor", "3")]}))
+                self.assertEqual((got.name, got.payload, got.qos, got.properties),
+                                 (f"{self.name}/b", b"data", qos, {"user": [("floor", "3")]}))
 
     def test_predicate_of_a_subscription(self):
         client, publisher = self.connect(B), self.connect(A)
@@ -223,7 +234,8 @@ class Gateway(Case):
         for number in range(10):
             publisher.publish(self.name, str(number), 1)
         held, other = stalled.expect(PUBLISH), self.subscriber(C, text, 1)
-        self.assertEqual(sorted(int(got.payload) for got in [held] + [other.message() for _ in range(9)]), list(range(10)))
+        self.assertEqual(sorted(int(got.payload) for got in [held] + [other.message() for _ in range(9)]),
+                         list(range(10)))
         other.unsubscribe(text)
         stalled.ack(raw.PUBACK, held.id)
         publisher.publish(self.name, "later", 1)
@@ -242,7 +254,8 @@ class Gateway(Case):
 
     def test_quotas(self):
         client = self.connect(A)
-        self.assertEqual([client.publish(f"{self.name}/{part}", b"x" * 600000, 1, retain=True) for part in "ab"], [0, 0x97])
+        self.assertEqual([client.publish(f"{self.name}/{part}", b"x" * 600000, 1, retain=True) for part in "ab"],
+                         [0, 0x97])
         client.publish(f"{self.name}/a", "", 1, retain=True)
         client.send(client.subscribe_packet([(f"{self.name}/{number}", 0) for number in range(51)]))
         self.assertEqual(list(client.expect(raw.SUBACK).payload), [0] * 50 + [0x97])
@@ -251,8 +264,9 @@ class Gateway(Case):
         client = Raw(A.ports["mqtt_ws"])
         self.addCleanup(client.close)
         key = base64.b64encode(b"the sample nonce").decode()
-        client.send(f"GET /mqtt HTTP/1.1\r\nHost: localhost\r\nUpgrade: WebSocket\r\nConnection: keep-alive, Upgrade\r\n"
-                    f"Sec-WebSocket-Key: {key}\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: {protocol}\r\n\r\n".encode())
+        client.send(f"GET /mqtt HTTP/1.1\r\nHost: localhost\r\nUpgrade: WebSocket\r\n"
+                    f"Connection: keep-alive, Upgrade\r\nSec-WebSocket-Key: {key}\r\n"
+                    f"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: {protocol}\r\n\r\n".encode())
         return client, b"".join(iter(client.file.readline, b"\r\n"))
 
     def test_websocket_frames(self):

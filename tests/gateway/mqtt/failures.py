@@ -69,7 +69,8 @@ class Administration(Case):
         cluster = Cluster("mqtt", size=1)
         self.addCleanup(cluster.close)
         node, = cluster.nodes
-        online, offline = (self.connect(node, session_expiry=600, will=dict(name="will", payload="gone", qos=1, retain=True)) for _ in "ab")
+        online, offline = (self.connect(node, session_expiry=600,
+                                        will=dict(name="will", payload="gone", qos=1, retain=True)) for _ in "ab")
         for client in (online, offline):
             for _ in range(5):
                 client.publish("other", "", 1)
@@ -97,14 +98,16 @@ class Administration(Case):
 class Logins(Case):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster("mqtt", size=1, users={"ana": ("secret", "home/*", "home/ana/*"), "sensor": ("", "*", "home/sensor")})
+        cls.cluster = Cluster("mqtt", size=1,
+                              users={"ana": ("secret", "home/*", "home/ana/*"), "sensor": ("", "*", "home/sensor")})
         cls.addClassCleanup(cls.cluster.close)
         cls.node = cls.cluster.nodes[0]
 
     def sensor(self, client=None):
         context = ssl.create_default_context(cafile=self.cluster.ca)
         context.load_cert_chain(*self.cluster.certificate("sensor"))
-        return self.connect(self.node, client, wrap=lambda plain: context.wrap_socket(plain, server_hostname="localhost"))
+        return self.connect(self.node, client,
+                            wrap=lambda plain: context.wrap_socket(plain, server_hostname="localhost"))
 
     def test_wrong_login(self):
         for version, login, reason in ((5, ("ana", "wrong"), 0x86), (4, ("nobody", "secret"), 4), (5, (), 0x86)):
@@ -115,20 +118,25 @@ class Logins(Case):
         login = ("ana", "secret")
         watcher, ana = self.sensor(), self.connect(self.node, "ana", login=login, session_expiry=60)
         watcher.subscribe("#", 1)
-        self.assertEqual([ana.subscribe(text) for text in ("#", "work/+", "$share/g/work", "home/#")], [0x87, 0x87, 0x87, 0])
-        self.assertEqual([ana.publish(name, "x", qos) for name, qos in (("home/bo", 1), ("home/bo", 2), ("home/ana/x", 1))], [0x87, 0x87, 0])
+        self.assertEqual([ana.subscribe(text) for text in ("#", "work/+", "$share/g/work", "home/#")],
+                         [0x87, 0x87, 0x87, 0])
+        self.assertEqual([ana.publish(name, "x", qos)
+                          for name, qos in (("home/bo", 1), ("home/bo", 2), ("home/ana/x", 1))], [0x87, 0x87, 0])
         self.assertEqual(watcher.message().name, "home/ana/x")
         self.assertEqual(self.sensor("ana").connack.reason, 0x87)
         old = self.connect(self.node, version=4, login=login)
         old.send(old.publish_packet("home/bo", qos=1))
         self.assertIsNone(old.ending())
-        self.assertEqual(self.connect(self.node, login=login, will=dict(name="home/bo", payload="")).connack.reason, 0x87)
+        self.assertEqual(self.connect(self.node, login=login, will=dict(name="home/bo", payload="")).connack.reason,
+                         0x87)
 
     def test_password_over_tls(self):
         watcher = self.sensor()
         watcher.subscribe("home/ana/tls", 1)
-        subprocess.run(["mosquitto_pub", "-h", "127.0.0.1", "-p", str(self.node.ports["mqtt_tls"]), "--cafile", self.cluster.ca,
-                        "-u", "ana", "-P", "secret", "-q", "1", "-t", "home/ana/tls", "-m", "hello"], check=True, timeout=raw.TIMEOUT)
+        subprocess.run(["mosquitto_pub", "-h", "127.0.0.1", "-p", str(self.node.ports["mqtt_tls"]), "--cafile",
+                        self.cluster.ca,
+                        "-u", "ana", "-P", "secret", "-q", "1", "-t", "home/ana/tls", "-m", "hello"], check=True,
+                       timeout=raw.TIMEOUT)
         self.assertEqual(watcher.message().payload, b"hello")
 
 

@@ -60,11 +60,13 @@ def properties(values):
             if kind == "ss":
                 out += string(value[0]) + string(value[1])
             else:
-                out += string(value) if kind in "sx" else varint(value) if kind == "v" else struct.pack("!" + kind, value)
+                out += string(value) if kind in "sx" else varint(value) if kind == "v" else struct.pack("!" + kind,
+                                                                                                        value)
     return varint(len(out)) + out
 
 
-def connect_packet(client, version=5, clean=True, keep_alive=0, will=None, login=(), flags=0, protocol="MQTT", **values):
+def connect_packet(client, version=5, clean=True, keep_alive=0, will=None, login=(), flags=0, protocol="MQTT",
+                   **values):
     """`will` has a name and a payload, and may have qos, retain and properties."""
     tail = string(client)
     if will is not None:
@@ -132,7 +134,8 @@ def parse(first, body, version):
 
 class Raw:
     def __init__(self, port, version=5, wrap=None):
-        self.socket, self.version, self.ids = socket.create_connection(("127.0.0.1", port), TIMEOUT), version, itertools.count(1)
+        self.socket, self.version, self.ids = socket.create_connection(("127.0.0.1", port),
+                                                                       TIMEOUT), version, itertools.count(1)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.socket = wrap(self.socket) if wrap else self.socket
         self.file, self.early = self.socket.makefile("rb"), []
@@ -166,7 +169,8 @@ class Raw:
     def ending(self):
         """Waits for the end of the connection. Returns the reason of its CONNACK or DISCONNECT, or None."""
         got = self.read()
-        assert got is None or (got.kind in (CONNACK, DISCONNECT) and self.read() is None), f"the connection goes on: {got}"
+        assert got is None or (got.kind in (CONNACK, DISCONNECT)
+                               and self.read() is None), f"the connection goes on: {got}"
         return got and got.reason
 
     def properties(self, values):
@@ -190,7 +194,8 @@ class Raw:
         return packet(PUBLISH, body, dup << 3 | qos << 1 | retain)
 
     def ack(self, kind, id, reason=None):
-        self.send(packet(kind, struct.pack("!H", id) + (b"" if reason is None else bytes([reason])), 2 * (kind == PUBREL)))
+        self.send(packet(kind, struct.pack("!H", id) + (b"" if reason is None else bytes([reason])),
+                         2 * (kind == PUBREL)))
 
     def publish(self, name, payload=b"", qos=0, **more):
         """Completes the exchange, and returns its reason code."""
@@ -249,7 +254,8 @@ class Mosquitto:
     def __init__(self, *settings):
         self.lab, port, ws_port = Lab(), free_port(), free_port()
         with open(self.lab.path("mosquitto.conf"), "w") as file:
-            print("allow_anonymous true", "set_tcp_nodelay true", *settings, f"listener {port} 127.0.0.1", f"listener {ws_port} 127.0.0.1",
+            print("allow_anonymous true", "set_tcp_nodelay true", *settings, f"listener {port} 127.0.0.1",
+                  f"listener {ws_port} 127.0.0.1",
                   "protocol websockets", "socket_domain ipv4", sep="\n", file=file)
         broker = Process(self.lab, "mosquitto", ["/usr/sbin/mosquitto", "-c", "mosquitto.conf"])
         broker.need(lambda: "running" in broker.err(), "it runs")

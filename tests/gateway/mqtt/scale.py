@@ -46,19 +46,22 @@ class Scale(unittest.TestCase):
     def test_names(self):
         """Each name has a subscription of its own, and a retained message."""
         a, b, c = self.nodes
-        batches = [[f"site/{first // BATCH}/sensor/{number}" for number in range(first, first + BATCH)] for first in range(0, NAMES, BATCH)]
+        batches = [[f"site/{first // BATCH}/sensor/{number}" for number in range(first, first + BATCH)]
+                   for first in range(0, NAMES, BATCH)]
         publisher, began = self.connect(a), time.monotonic()
         for names in batches:
             client = self.connect(b)
             client.send(client.subscribe_packet([(name, 1) for name in names]))
             self.assertEqual(client.expect(SUBACK).payload, b"\1" * BATCH)
-            publisher.send(*(publisher.publish_packet(name, name, 1, id, retain=True) for id, name in enumerate(names, 1)))
+            publisher.send(*(publisher.publish_packet(name, name, 1, id, retain=True)
+                             for id, name in enumerate(names, 1)))
             self.assertEqual({publisher.expect(PUBACK).reason for _ in names}, {0})
             self.assertEqual([client.message().name for _ in names], names)
         late = self.connect(c)
         late.subscribe("site/#", 1)
         self.assertEqual({late.message().name for _ in range(NAMES)}, {name for names in batches for name in names})
-        print(f"{NAMES} names in {time.monotonic() - began:.1f} s; MiB per node:", *(resident_bytes(node) >> 20 for node in self.nodes))
+        print(f"{NAMES} names in {time.monotonic() - began:.1f} s; MiB per node:",
+              *(resident_bytes(node) >> 20 for node in self.nodes))
 
 
 if __name__ == "__main__":
