@@ -9,14 +9,15 @@ void Consumers::set_prefetch(std::uint16_t count, bool whole_channel) {
 }
 
 void Consumers::add(const std::string& tag, const StorePtr& store, bool no_ack) {
+  const Limits& limits = port_.link.broker.limits;
   std::unique_ptr<Feed>& feed = feeds_[store.get()];
   if (!feed)
     feed = std::make_unique<Feed>(
-        store, port_.link.broker.limits.buffered_max, [this] { wake(); },
+        store, Feed::Budget{limits.buffered_max, limits.held_max}, [this] { wake(); },
         [this, key = store.get()] { revoke(key); });
   feed->add(consumers_[tag] =
                 std::make_shared<Consumer>(Consumer{tag, store, no_ack, no_ack ? 0U : consumer_prefetch_}));
-  feed->adjust(channel_prefetch_);
+  feed->refill(channel_prefetch_);
   wake();
 }
 
@@ -69,10 +70,7 @@ void Consumers::pump() {
     last_served_ = turn->first;
     idle = serve(*turn->second) ? 0 : idle + 1;
   }
-  for (const auto& [store, feed] : feeds_) {
-    feed->adjust(channel_prefetch_);
-    feed->throttle();
-  }
+  for (const auto& [store, feed] : feeds_) feed->refill(channel_prefetch_);
 }
 
 bool Consumers::serve(Feed& feed) {
@@ -155,10 +153,8 @@ Outcome<> Consumers::settle(std::uint64_t tag, bool multiple, Verdict verdict) {
 void Consumers::settle(const Unacked& unacked, Verdict verdict, const Done& done) {
   const DeliveryPtr& delivery = unacked.delivery;
   port_.link.unacked_bytes -= delivery->size();
-  if (const ConsumerPtr& consumer = unacked.consumer; consumer && !consumer->cancelled) {
-    --consumer->unacked;
-    feeds_[consumer->store.get()]->line_up(consumer);
-  }
+  if (const ConsumerPtr& consumer = unacked.consumer; consumer && !consumer->cancelled)
+    feeds_[consumer->store.get()]->on_settled(consumer);
   if (verdict == Verdict::requeue) return delivery->requeue({}, done);
   if (verdict == Verdict::ack) return delivery->ack(done);
   port_.link.broker.queues.reject(delivery, done);

@@ -6,6 +6,7 @@ namespace {
 
 // For consumers without a prefetch limit.
 constexpr std::uint32_t default_window = 2000;
+constexpr std::uint32_t standing_window_max = 64, first_batch = 16;
 
 std::uint32_t credit_of(const Consumer& consumer) {
   return consumer.prefetch == 0 ? default_window : consumer.prefetch;
@@ -25,6 +26,7 @@ void Feed::remove(const ConsumerPtr& consumer) {
   --consumers_;
   without_ack_ -= consumer->no_ack ? 1U : 0U;
   credit_ -= credit_of(*consumer);
+  unacked_ -= consumer->unacked;
   consumer->cancelled = true;
   if (line_.size() > 2 * consumers_)
     std::erase_if(line_, [](const ConsumerPtr& waiting) { return waiting->cancelled; });
@@ -34,22 +36,45 @@ void Feed::line_up(const ConsumerPtr& consumer) {
   if (consumer->has_credit() && !std::exchange(consumer->in_line, true)) line_.push_back(consumer);
 }
 
-void Feed::adjust(std::uint32_t channel_prefetch) {
+void Feed::on_settled(const ConsumerPtr& consumer) {
+  --consumer->unacked;
+  --unacked_;
+  line_up(consumer);
+}
+
+void Feed::refill(std::uint32_t channel_prefetch) {
+  if (const bool pause = paused_ ? !buffer_.empty() : buffered_ > budget_.pause_at; pause != paused_)
+    tap_->set_paused(paused_ = pause);
+  if (paused_) return;
   auto window = static_cast<std::uint32_t>(
       std::min<std::uint64_t>(credit_, std::max(default_window, largest_prefetch_)));
   if (channel_prefetch > 0 && without_ack_ == 0) window = std::min(window, channel_prefetch);
-  if (std::exchange(window_, window) == window) return;
-  tap_.reset();
-  tap_ =
-      store_->tap({window, [this](DeliveryPtr delivery) { on_delivery(std::move(delivery)); }, on_deleted_});
-  if (paused_) tap_->set_paused(true);
+  if (window > standing_window_max) return request_batch(window);
+  // A new tap has its full credit, whatever the old one has delivered.
+  if (window != standing_ && buffer_.size() < window) open_tap(window, 0);
 }
 
-void Feed::set_paused(bool paused) {
-  if (std::exchange(paused_, paused) != paused) tap_->set_paused(paused);
+void Feed::request_batch(std::uint32_t window) {
+  const std::size_t open = buffer_.size() + unacked_;
+  if (awaited_ > 0 || open >= window || buffered_ > budget_.buffered / 2) return;
+  const std::size_t fitting =
+      largest_message_ == 0 ? first_batch : (budget_.buffered - buffered_) / largest_message_;
+  const auto count = static_cast<std::uint32_t>(std::clamp<std::size_t>(fitting, 1, window - open));
+  largest_message_ = 0;
+  open_tap(count, count);
+}
+
+void Feed::open_tap(std::uint32_t window, std::uint32_t count) {
+  standing_ = count == 0 ? window : 0;
+  awaited_ = count;
+  tap_.reset();
+  tap_ = store_->tap(
+      {window, count, [this](DeliveryPtr delivery) { on_delivery(std::move(delivery)); }, on_deleted_});
 }
 
 void Feed::on_delivery(DeliveryPtr delivery) {
+  if (awaited_ > 0) --awaited_;
+  largest_message_ = std::max(largest_message_, delivery->size() + 1);
   buffered_ += delivery->size();
   buffer_.push_back(std::move(delivery));
   on_ready_();
@@ -63,14 +88,12 @@ std::pair<DeliveryPtr, ConsumerPtr> Feed::next(bool may_await_ack) {
   line_.pop_front();
   buffered_ -= turn.first->size();
   turn.second->in_line = false;
-  if (!turn.second->no_ack) ++turn.second->unacked;
+  if (!turn.second->no_ack) {
+    ++turn.second->unacked;
+    ++unacked_;
+  }
   line_up(turn.second);
   return turn;
-}
-
-// The buffer exceeds the window only after the tap was replaced, because a new tap has its full credit.
-void Feed::throttle() {
-  if (buffer_.empty() || buffer_.size() > window_ || buffered_ > buffered_max_) set_paused(!buffer_.empty());
 }
 
 void Feed::close(const Done& done) {

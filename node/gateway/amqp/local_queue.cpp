@@ -20,10 +20,12 @@ class LocalQueue::Outlet final : public Tap {
     paused_ = paused;
     store_->schedule();
   }
-  [[nodiscard]] bool has_room() const { return !paused_ && unsettled < options.window; }
+  [[nodiscard]] bool has_room() const {
+    return !paused_ && unsettled < options.window && (options.count == 0 || delivered < options.count);
+  }
 
   const TapOptions options;
-  std::uint32_t unsettled = 0;
+  std::uint32_t unsettled = 0, delivered = 0;
 
  private:
   const std::shared_ptr<LocalQueue> store_;
@@ -138,6 +140,7 @@ void LocalQueue::dispatch() {
     refused = ready ? 0 : refused + 1;
     if (!ready) continue;
     ++outlet->unsettled;
+    ++outlet->delivered;
     outlet->options.on_delivery(std::make_shared<Held>(shared_from_this(), outlet));
     expire();
   }

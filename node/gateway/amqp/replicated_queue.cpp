@@ -129,7 +129,8 @@ std::shared_ptr<Tap> ReplicatedQueue::tap(const TapOptions& options) {
   const auto on_status = [on_closed](const Status& status) {
     if (status.kind == Status::Kind::closed) on_closed();
   };
-  auto subscription = queue_.notify(on_lease, {.at_once = options.window, .on_status = on_status});
+  auto subscription =
+      queue_.notify(on_lease, {.at_once = options.window, .count = options.count, .on_status = on_status});
   if (subscription)
     tap->subscription = std::move(*subscription);
   else

@@ -41,6 +41,7 @@ class Tap {
 
 struct TapOptions {
   std::uint32_t window = 1;  // the most unsettled deliveries
+  std::uint32_t count = 0;   // the most deliveries in all; 0: no limit
   // Neither runs inside a call of the store.
   std::function<void(DeliveryPtr)> on_delivery;
   std::function<void()> on_deleted;

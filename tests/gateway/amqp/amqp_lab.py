@@ -110,7 +110,7 @@ class RawClient:
 
     def call(self, method, channel=1):
         self.send(method, channel)
-        return self.read()
+        return next(answer for answer in iter(self.read, None) if not isinstance(answer, pika.frame.Heartbeat))
 
     def message(self):
         method, header, body = self.read(), self.read(), b""

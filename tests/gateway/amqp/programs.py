@@ -200,6 +200,19 @@ class Messages(AmqpTest):
             self.assertEqual(reader.queue_purge(queue).method.message_count, 5)
             self.assertEqual(self.depth(reader, queue), 0)
 
+    def test_large_prefetch_keeps_the_order(self):
+        for sender, reader, queue in self.both_kinds():
+            sent, unconfirmed = [b"%d" % number for number in range(450)], sender.connection.channel()
+            for body in sent:
+                unconfirmed.basic_publish("", queue, body)
+            unconfirmed.close()
+            reader.basic_qos(prefetch_count=200)
+            got = self.listen(reader, queue)
+            for count in (200, 400, 450):
+                self.wait(lambda: len(got) >= count, reader)
+                self.assertEqual((self.depth(reader, queue), bodies(got)), (450 - count, sent[:count]))
+                reader.basic_ack(count, multiple=True)
+
     def test_prefetch_of_a_whole_channel(self):
         channel = self.channel(0)
         channel.basic_qos(prefetch_count=2, global_qos=True)
