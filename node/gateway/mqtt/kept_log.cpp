@@ -9,10 +9,11 @@ namespace boato::gateway::mqtt {
 Result<KeptLog::Opened> KeptLog::open_topic(Peer& peer, const Contract& contract) {
   auto topic = find_or_declare(peer, kept_topic, contract);
   if (!topic) return topic.error();
+  // A topic in memory refuses Start::number() if the peer has another subscription to it.
+  auto subscription = subscribe_ready(peer, kept_topic, "");
+  if (!subscription) return subscription.error();
   const auto bounds = topic->bounds({}, std::chrono::seconds{3});
   if (!bounds) return bounds.error();
-  auto subscription = peer.subscribe(kept_topic, {.from = Start::number(bounds->last + 1)});
-  if (!subscription) return subscription.error();
   return Opened{std::move(*topic), std::move(*subscription), bounds->last};
 }
 
@@ -71,9 +72,14 @@ void KeptLog::on_item(const Item& item) {
       handler_(item);
     });
   }
-  handler_(item);
-  if (const auto* event = std::get_if<Event>(&item)) handled_ = event->number();
-  if (const auto* gap = std::get_if<Gap>(&item)) handled_ = std::max(handled_, gap->last);
+  const auto* event = std::get_if<Event>(&item);
+  const auto* gap = std::get_if<Gap>(&item);
+  const std::uint64_t last = event != nullptr ? event->number() : gap != nullptr ? gap->last : 0;
+  if (last <= handled_) return;
+  if (const std::uint64_t skipped = event != nullptr ? last - 1 : last; skipped > handled_)
+    handler_(Gap{std::string{kept_topic}, std::nullopt, handled_ + 1, skipped, Gap::Reason::lost});
+  if (event != nullptr) handler_(item);
+  handled_ = last;
 }
 
 }  // namespace boato::gateway::mqtt
