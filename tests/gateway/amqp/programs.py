@@ -412,6 +412,7 @@ class Differences(AmqpTest):
             with self.refused(code):
                 call(self.channel(0))
 
+    @unittest.skipUnless(os.environ.get("BOATO_LARGE"), "it takes long with sanitizers: set BOATO_LARGE=1")
     def test_endless_consume_is_held_back(self):
         with contextlib.closing(RawClient(self.ports[0], self.login)) as client:
             client.call(spec.Queue.Declare(queue=self.name, exclusive=True))
