@@ -36,7 +36,7 @@ struct DialerConfig {
   // Shorter than what is owed is kept: who is surrounded by liars must be able to ask each of them again. A
   // liar costs us a handshake and a signature in this time.
   Duration after_protocol = std::chrono::seconds{10};
-  Duration after_denied = std::chrono::seconds{10};
+  Duration after_denied = std::chrono::seconds{60};
 };
 
 // The link has ended before its first answer, for the other end has no room: many are joining there.

@@ -269,6 +269,7 @@ Result<Settings> read_settings(Options& options) {
   settings.partial_bytes_max = part;
   settings.core.relay.all_buffer_bytes_max = part;
   settings.outbox_bytes_max = options.memory_max / 32;
+  settings.core.dialer.after_denied = std::chrono::seconds{10};  // a peer that is allowed again returns soon
   for (const auto& [name, value] : options.set)
     if (auto applied = apply(settings, options, name, value); !applied) return applied.error();
 
