@@ -4,6 +4,7 @@ import { milliseconds } from "./tables.js";
 
 const CROWDED = 30; // nodes
 const LABELLED_LINKS_MAX = 30;
+const DRAWN_LINKS_MAX = 3000; // above this, only the links between neighbours are drawn
 
 /** @param {string} tag @param {string} className @param {Element} parent */
 function shape(tag, className, parent) {
@@ -25,7 +26,7 @@ export class Graph {
   constructor(svg, onSelect) {
     this.#svg = svg;
     this.onSelect = onSelect;
-    this.#paths = new Map(["direct", "relayed", "chosen", "forwarded", "repaired"].map((kind) => [kind, shape("path", kind, svg)]));
+    this.#paths = new Map(["direct", "relayed", "forwarded", "repaired", "chosen"].map((kind) => [kind, shape("path", kind, svg)]));
     this.#rtts = shape("g", "", svg);
     this.#layer = shape("g", "", svg);
     this.#simulation = d3.forceSimulation().stop().alphaDecay(0.05).force("charge", d3.forceManyBody().strength(-400))
@@ -87,16 +88,19 @@ export class Graph {
     const nodes = [...this.nodes.values()];
     this.#place(nodes, width, height);
     this.#svg.classList.toggle("crowded", nodes.length > CROWDED);
+    this.#svg.classList.toggle("huge", this.links.length > DRAWN_LINKS_MAX);
+    this.#svg.classList.toggle("focused", nodes.length > CROWDED && this.nodes.has(this.selected));
     const lines = new Map([...this.#paths.keys()].map((kind) => [kind, ""]));
     const line = (kind, a, b) => lines.set(kind, `${lines.get(kind)}M${a.left} ${a.top}L${b.left} ${b.top}`);
     const chosen = this.links.filter((link) => link.source.id === this.selected || link.target.id === this.selected);
-    for (const link of this.links) line(link.relayed ? "relayed" : "direct", link.source, link.target);
+    const drawn = this.links.filter((link) => link.active || link.relayed || this.links.length <= DRAWN_LINKS_MAX);
+    for (const link of drawn) line(link.relayed ? "relayed" : "direct", link.source, link.target);
     for (const link of chosen) if (!link.relayed) line("chosen", link.source, link.target);
     for (const { id, way, from } of this.#ways.values()) {
       if (this.nodes.has(id) && this.nodes.has(from)) line(way === "repair" ? "repaired" : "forwarded", this.nodes.get(from), this.nodes.get(id));
     }
     for (const [kind, path] of this.#paths) path.setAttribute("d", lines.get(kind));
-    this.#drawRoundTrips(this.links.length <= LABELLED_LINKS_MAX ? this.links : chosen);
+    this.#drawRoundTrips([this.links, chosen].find((links) => links.length <= LABELLED_LINKS_MAX) ?? []);
     this.#drawNodes(nodes, new Set(chosen.flatMap((link) => [link.source, link.target])));
   }
 
@@ -124,7 +128,7 @@ export class Graph {
     const gap = nodes.length > 150 ? 30 : 0, labelled = [];
     for (const node of nodes.sort((a, b) => rank(b) - rank(a))) {
       const way = this.#ways.get(node.id)?.way;
-      const states = { down: node.down, own: node.own, selected: node.id === this.selected,
+      const states = { down: node.down, own: node.own, selected: node.id === this.selected, near: near.has(node),
         reached: ["own", "tree", "repair"].includes(way), missing: way === "missing" };
       node.group.setAttribute("class", ["node", ...Object.keys(states).filter((state) => states[state])].join(" "));
       node.group.setAttribute("transform", `translate(${node.left} ${node.top})`);

@@ -58,7 +58,7 @@ function showSelected() {
   const peer = graph.nodes.get(graph.selected);
   const rows = graph.links.filter((link) => link.source === peer || link.target === peer).map((link) =>
     [(link.source === peer ? link.target : link.source).name, link.relayed ? "relayed" : "direct", link.rtt ? milliseconds(link.rtt) : "–"]);
-  showTable("selected", peer ? `${peer.name} · ${peer.addresses.join(" ")} · ${peer.id}` : "", ["Linked to", "Link", "Round trip"], rows);
+  showTable("selected", peer ? [peer.name, ...peer.addresses, peer.id].join(" · ") : "", ["Linked to", "Link", "Round trip"], rows);
   byId("selected").hidden = !peer;
 }
 

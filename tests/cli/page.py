@@ -3,6 +3,7 @@
 """The live page in headless Chromium. With BOATO_SCREENSHOTS set to a folder, it also saves pictures there."""
 import os
 import re
+import socket
 import subprocess
 
 from selenium import webdriver
@@ -12,6 +13,7 @@ from selenium.webdriver.common.by import By
 from lab import BIN, LabTest, main, until
 
 HOSTILE = "<script>"
+MQTT_CONNECT = b"\x10\x13\0\x04MQTT\x04\x02\0\0\0\x07meter-7"
 
 
 class Page(LabTest):
@@ -55,7 +57,8 @@ class Page(LabTest):
             self.browser.save_screenshot(os.path.join(folder, f"{name}.png"))
 
     def test_it_follows_a_fleet_and_opens_a_simulated_one(self):
-        first = self.lab.node("lisbon", "--http", "0", "--data-dir", "lisbon")
+        first = self.lab.node("lisbon", "--http", "0", "--data-dir", "lisbon", "--mqtt", "127.0.0.1:0")
+        self.enterContext(socket.create_connection(first.ready()["mqtt"].split(":"))).sendall(MQTT_CONNECT)
         nodes = {
             name: self.lab.node(name, "--data-dir", name, join=first) for name in ("porto", "braga", "faro", "evora")
         }
@@ -71,6 +74,7 @@ class Page(LabTest):
             ("#problems", "No problems"),
             ("#topics td", "orders"),
             ("#queues td", "invoices"),
+            ("#clients td", "meter-7"),
             (".rtt", " ms"),
         ):
             self.shows(selector, text)
