@@ -53,6 +53,9 @@ class Cluster:
     def start(self) -> None:
         raise NotImplementedError
 
+    def prepare(self, queue: str, storage: str) -> None:
+        """Creates a queue that the clients should not create themselves."""
+
     def address(self, index: int) -> str:
         return f"127.0.0.1:{self.ports[index]}"
 
@@ -99,6 +102,14 @@ class Boato(Cluster):
                          self.address(index),
                          "--data-dir", os.path.join(self.folder, str(index)), *seed], "ready name=",
                         XDG_RUNTIME_DIR=self.folder)
+
+    def prepare(self, queue: str, storage: str) -> None:
+        """A client is a guest. It knows only one node, which would become the only replica at first."""
+        command = [os.path.join(self.binaries, "boato"), "queue", "create", queue]
+        output = subprocess.run(command + ["--durable"] * (storage == "disk"), capture_output=True, text=True,
+                                env={"XDG_RUNTIME_DIR": self.folder, "BOATO_NODE_NAME": "n0"})
+        if output.returncode != 0 or "grows" in output.stdout:
+            raise Failed(f"{queue} does not have three replicas: {output.stdout}{output.stderr}")
 
     def peak_memory(self) -> int:
         """Of the largest node, in bytes."""
