@@ -253,9 +253,9 @@ std::optional<Exit> ArgumentParser::finish() {
     } else if (of_tree && action != "tree") {
       checked = Error{Errc::bad_config, "--publisher and --svg apply only to topo tree"};
     } else if (!args_.topo.publisher.empty() && !is_node_name(args_.topo.publisher)) {
-      checked = Error{
-          Errc::bad_config,
-          "--publisher must be a node's name, a peer id or a prefix of one, as printed by 'boato peers'"};
+      checked = Error{Errc::bad_config,
+                      "--publisher must be a node's name, a peer id or a prefix of one (a to z and 2 to 7), "
+                      "as printed by 'boato peers'"};
     }
     if (!topo_within_.empty()) {
       const auto within = parse_duration(topo_within_);

@@ -83,7 +83,7 @@ void print_gateways(const Json& status, Report& report) {
 }
 
 // The largest; --json has all.
-void print_drops(const Json& drops, Report& report) {
+void print_drops(const Json& drops, bool with_names, Report& report) {
   constexpr std::size_t rows_max = 12;
   if (drops.empty()) return report.out.write("\nno drops\n");
   std::vector<std::vector<std::string>> rows{{"DROPPED", "REASON", "TOPIC", "PEER"}};
@@ -92,8 +92,9 @@ void print_drops(const Json& drops, Report& report) {
     const bool other = drop.value("other", false);
     const std::string none = other ? "other" : "-";
     rows.push_back({to_line(drop.value("count", Json(0))), printable(drop.value("reason", "")),
-                    printable(drop.value("topic", none)), drop.value("peer", none).substr(0, 12),
-                    printable(drop.value("peer_name", ""))});
+                    printable(drop.value("topic", none)), drop.value("peer", none).substr(0, 12)});
+    if (with_names && drop.contains("peer_name"))
+      rows.back().back() += ' ' + printable(drop.value("peer_name", ""));
   }
   report.out.write('\n' + table(rows));
   if (drops.size() > rows_max)
@@ -111,7 +112,7 @@ Exit run_status(const Arguments& arguments, const Config& config, Report& report
     report.out.write(status_summary(asked.items.front()));
     print_queues(asked.items.front(), report);
     print_gateways(asked.items.front(), report);
-    print_drops(asked.items.front().value("drops", Json::array()), report);
+    print_drops(asked.items.front().value("drops", Json::array()), true, report);
     report.out.line("\nRun 'boato status -v' for all fields and counters.");
   } else if (!asked.items.empty()) {
     std::vector<std::vector<std::string>> rows;
@@ -130,7 +131,7 @@ Exit run_status(const Arguments& arguments, const Config& config, Report& report
     report.out.write(table(rows));
     print_queues(asked.items.front(), report);
     print_gateways(asked.items.front(), report);
-    print_drops(asked.items.front().value("drops", Json::array()), report);
+    print_drops(asked.items.front().value("drops", Json::array()), ::isatty(STDOUT_FILENO) == 1, report);
   }
   report.out.flush();
   return Exit::done;

@@ -40,6 +40,7 @@ std::string_view help_for(std::string_view family) {
       {"boato_links", "Links to other peers, by role."},
       {"boato_members", "Peers in the active and passive views."},
       {"boato_order_epoch", "Epoch of a totally ordered topic. It rises with each election."},
+      {"boato_order_receipt_seconds", "Time from sending an own event to its place in a total order."},
       {"boato_order_turn", "Turn within that epoch. It rises when the leader hands over."},
       {"boato_publish_refused_total", "Publishes refused because of backpressure."},
       {"boato_queue_acks_total", "Messages of a work queue that were acknowledged."},

@@ -365,7 +365,7 @@ class PubSub(lab.LabTest):
         with open(self.lab.path("tree.svg"), encoding="utf-8") as file:
             self.assertIn('stroke="#d62828"', file.read())
         self.need_exit(self.at("a", "topo", "tree", "nothing"), 5, "there is no topic nothing")
-        other = next(letter for letter in "ab" if not self.a.id.startswith(letter))
+        other = next(letter for letter in "xy" if not self.a.id.startswith(letter))
         self.need_exit(self.at("a", "topo", "tree", "news", "--publisher", other), 5, "no peer whose id starts with")
         self.need_exit(self.at("a", "topo", "tree", "news", "--publisher", "K!"), 2, "a to z and 2 to 7")
         self.need_exit(self.at("a", "topo", "tree"), 2, "one topic")

@@ -33,6 +33,15 @@ class Observing(LabTest):
         self.assertEqual(result.code, 0, result.error)
         return result.text
 
+    def test_the_clients_of_all_gateways_are_counted(self):
+        protocols = ("kafka", "amqp", "mqtt")
+        node = self.lab.node("alpha", "--http", "0", *(f"--{protocol}=127.0.0.1:0" for protocol in protocols))
+        for protocol in protocols:
+            self.enterContext(socket.create_connection(node.ready()[protocol].split(":")))
+            until(lambda: re.search(rf"(?m)^{protocol} +1 ", self.at("alpha", "status")), f"status counts {protocol}")
+            self.assertIn(f'boato_gateway_connections{{protocol="{protocol}"}} 1', fetch(node, "/metrics")[1])
+        subprocess.run(["promtool", "check", "metrics"], input=fetch(node, "/metrics")[1], text=True, check=True)
+
     def test_metrics_names_and_log_events_of_a_small_fleet(self):
         a = self.lab.node("alpha", "--data-dir", "a", "--http", "0", "--set", "log.level=debug")
         others = [self.lab.node(name, "--data-dir", name, join=a) for name in ("beta", "gamma")]
@@ -51,7 +60,7 @@ class Observing(LabTest):
         checked = subprocess.run(["promtool", "check", "metrics"], input=text, capture_output=True, text=True)
         self.assertEqual(checked.returncode, 0, checked.stdout + checked.stderr)
         for line in (
-            r'boato_receipt_seconds_count{level="ordered"} [1-9]',
+            r"boato_order_receipt_seconds_count [1-9]",
             r"boato_delivery_seconds_count [1-9]",
             r"boato_store_sync_seconds_count [1-9]",
             r"boato_store_bytes [1-9]",

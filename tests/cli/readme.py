@@ -4,8 +4,9 @@
 
 A line that ends in `&` runs in the background. `# prints: TEXT` after a line is its expected stdout, where ... matches
 anything. A node or a command with --ready-fd must print it before the next line runs, others by the end of the page.
-Port 7470 is replaced by a free port, because the host may run a node of its own.
+The usual ports of nodes and gateways are replaced by free ones, because the host may run servers of its own.
 """
+import contextlib
 import glob
 import os
 import re
@@ -14,6 +15,7 @@ import socket
 import lab
 
 SOURCE = os.environ["BOATO_SOURCE"]
+PORTS = "7470 1883 1884 5672 5673 5674 9092 9093 9094".split()
 
 
 def blocks_of(page):
@@ -27,21 +29,22 @@ def pages(pattern):
 
 class Manual(lab.LabTest):
     def test_the_readme_and_every_guide_have_examples(self):
-        guides = pages("docs/guide/*.md")
+        # tests/embed has the programs of the page on embedding.
+        guides = [page for page in pages("docs/guide/*.md") if page != "docs/guide/embedding.md"]
         self.assertTrue(guides)
         for page in ["README.md", *guides]:
             self.assertTrue(blocks_of(page), page)
 
     def run_page(self, page):
         env = {"PATH": lab.BIN + os.pathsep + os.environ["PATH"]}
-        with socket.socket() as taken:
-            taken.bind(("127.0.0.1", 0))
-            port = str(taken.getsockname()[1])
+        with contextlib.ExitStack() as stack:
+            ports = {port: str(stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1])
+                     for port in PORTS}
         count, later = 0, []
         for block in blocks_of(page):
             for line in block.splitlines():
                 command, _, printed = line.partition("# prints: ")
-                command = command.strip().replace("7470", port)
+                command = re.sub("|".join(PORTS), lambda usual: ports[usual[0]], command.strip())
                 if not command or command.startswith("#"):
                     continue
                 count += 1

@@ -71,7 +71,7 @@ class Status(lab.LabTest):
     def test_a_pipe_and_verbose_show_every_counter(self):
         (status,) = self.lab.run("status", "--json").objects()
         piped = first_words(self.lab.run("status").text)
-        fields = [key for key in status if key not in ("t", "drops", "queues", "counters")]
+        fields = [key for key in status if key not in ("t", "drops", "queues", "gateways", "counters")]
         self.assertEqual(piped, [*fields, *status["counters"], "no"])
         self.assertEqual(first_words(self.on_terminal("-v")), piped)
 

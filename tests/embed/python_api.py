@@ -57,7 +57,8 @@ class Blocking(unittest.TestCase):
         self.assertRaisesRegex(boato.Error, "no option colour", self.one.topic, "py/x", colour="red")
         self.assertRaisesRegex(boato.Error, "sorted", self.one.topic, "py/x", order="sorted")
         self.assertRaises(ValueError, self.one.topic, "py\0x")
-        self.assertRaises(TypeError, self.one.topic("py/x").publish, 5)
+        with self.two.subscribe("py/x"):
+            self.assertRaises(TypeError, self.one.topic("py/x").publish, 5)
         with self.assertRaises(boato.Error) as raised:
             self.one.subscribe("py/x", where="price >")
         self.assertEqual(raised.exception.code, "bad_predicate")

@@ -110,6 +110,37 @@ void outbox_of_10_kb(const Limited& with) {
   EXPECT_EQ(code(topic.try_publish(bytes(payload))), Errc::would_block);
 }
 
+void slow_publisher(const Limited& with) {
+  Peer peer = started(with.options);
+  Topic topic = opened(peer, "t");
+  const std::string payload(100, 'x');
+  int accepted = 0;
+  while (accepted < 100 && topic.try_publish(bytes(payload))) ++accepted;
+  EXPECT_GT(accepted, 0);
+  EXPECT_LT(accepted, 100);
+}
+
+// Sends traffic over one link until a peer logs the text.
+void expect_logged_under_traffic(const Limited& with, const std::string& wanted) {
+  std::atomic<bool> logged = false;
+  Options options = with.options;
+  options.set.emplace_back("log.level", "debug");
+  options.log = [&](std::string_view line) {
+    if (line.find(wanted) != std::string_view::npos) logged = true;
+  };
+  Peer a = started(options);
+  Peer b = joined(a);
+  auto sub = a.subscribe("t", {});
+  Topic topic = heard_by(b, "t", 1);
+  EXPECT_TRUE(eventually([&] { return topic.publish(bytes(std::string(1000, 'x'))) && logged; }));
+}
+
+void few_verifications(const Limited& with) {
+  expect_logged_under_traffic(with, "limits.verifications_per_s");
+}
+
+void renews_the_link(const Limited& with) { expect_logged_under_traffic(with, "link.renew"); }
+
 // A task that posts itself runs once in each iteration of the loop.
 void sample_reads(const PeerImpl& peer, std::vector<double>& samples, const std::atomic<bool>& sampling) {
   for (const Metric& each : peer.host->inspector().metrics())
@@ -423,6 +454,11 @@ const std::map<std::string, Check>& checks() {
       {"limits.hold_bytes_max", {"10kB", holds_10_kb}},
       {"limits.partial_bytes_max", {"10kB", partial_frames_of_10_kb}},
       {"limits.outbox_bytes_max", {"10kB", outbox_of_10_kb}},
+      {"limits.publisher_events_per_s", {"5", slow_publisher}},
+      {"limits.publisher_bytes_per_s", {"500B", slow_publisher}},
+      {"limits.verifications_per_s", {"1", few_verifications}},
+      {"limits.link_age_max", {"200ms", renews_the_link}},
+      {"limits.link_bytes_max", {"20kB", renews_the_link}},
       {"limits.read_bytes_max", {"2kB", reads_of_2_kb}},
       {"limits.control_queue_bytes_max", {"10kB", queue_of_10_kb<Flow::control, full>}},
       {"limits.reliable_queue_bytes_max", {"10kB", queue_of_10_kb<Flow::reliable, lagging>}},

@@ -25,7 +25,8 @@ COMPILER = "clang++-16"
 CLANG_TIDY = "clang-tidy-22"  # versions before 21 also run every check on all system headers
 COMPILE_ERROR = "[clang-diagnostic-error]"
 ENTRY_POINTS = ("main", "LLVMFuzzerTestOneInput")
-GROUPS = ("node/gateway/", "node/", "tests/fuzz/", "tests/", "tools/")  # each is read as one unit, and so are all other files
+# Each group is read as one unit, and so are all other files.
+GROUPS = ("node/gateway/", "node/", "tests/fuzz/", "tests/", "tools/")
 FINDING = re.compile(r"^(?=\S+:\d+:\d+: (?:warning|error): )", re.M)
 
 

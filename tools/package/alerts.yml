@@ -48,7 +48,8 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "A message has been in {{ $labels.queue }} for more than 15 minutes"}
       - alert: BoatoSlowReceipts
-        expr: histogram_quantile(0.99, rate(boato_receipt_seconds_bucket[5m])) > 1
+        expr: histogram_quantile(0.99, rate(boato_receipt_seconds_bucket[5m])) > 1 or
+          histogram_quantile(0.99, rate(boato_order_receipt_seconds_bucket[5m])) > 1
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "Receipts at {{ $labels.instance }} take more than a second"}

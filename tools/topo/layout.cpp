@@ -59,6 +59,7 @@ std::map<std::string, Point> lay_out(const Graph& graph) {
     places.push_back({std::sin(angle), -std::cos(angle)});
   }
   std::vector<Spring> springs;
+  springs.reserve(graph.links.size());
   for (const auto& [ends, link] : graph.links)
     springs.emplace_back(indexes.at(ends.first), indexes.at(ends.second));
   const std::size_t rounds = places.size() > forced_peers_max

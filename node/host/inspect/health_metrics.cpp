@@ -76,8 +76,8 @@ void add_link_gauges(const PeerCore& core, std::vector<Metric>& out) {
 
 void add_health_metrics(PeerCore& core, const Timings& timings, const HostStore* store,
                         std::vector<Metric>& out) {
-  add_histogram("boato_receipt_seconds", {{"level", "stored"}}, timings.stored.histogram(), out);
-  add_histogram("boato_receipt_seconds", {{"level", "ordered"}}, timings.ordered.histogram(), out);
+  add_histogram("boato_receipt_seconds", {}, timings.stored.histogram(), out);
+  add_histogram("boato_order_receipt_seconds", {}, timings.ordered.histogram(), out);
   add_histogram("boato_delivery_seconds", {}, timings.delivery, out);
   if (store) {
     add_histogram("boato_store_sync_seconds", {}, store->commit_time(), out);
