@@ -30,6 +30,22 @@ bool comes_true(Condition&& condition) {
   return condition();
 }
 
+TEST(Log, BeginsAtOneAlsoWhileItsFirstEventArrives) {
+  Peer peer = started({});
+  for (int round = 0; round < 40; ++round) {
+    Topic topic = opened(peer, "t" + std::to_string(round), checkpointed());
+    ASSERT_TRUE(topic.bounds({}, patience));
+    const std::jthread publisher{[&] { append_numbers(topic, 1, 1); }};
+    for (std::uint64_t last = 0; last == 0 && !HasFailure();) {
+      const auto bounds = topic.bounds(WallTime{}, patience);
+      ASSERT_TRUE(bounds);
+      ASSERT_EQ(bounds->first, 1U);
+      ASSERT_EQ(bounds->at_time, 1U);
+      last = bounds->last;
+    }
+  }
+}
+
 TEST(Log, IsReadInPagesAndKnowsItsBoundsInMemoryAndOnDisk) {
   for (const Durability durability : {Durability::memory, Durability::disk}) {
     const TempFolder folder;

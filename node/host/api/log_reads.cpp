@@ -82,16 +82,20 @@ Result<LogPage> Topic::read(std::uint64_t first, std::size_t bytes_max, Duration
 Result<LogBounds> Topic::bounds(std::optional<WallTime> time, Duration within) const {
   const ReadDeadline deadline = std::chrono::steady_clock::now() + bounded(within);
   const std::shared_ptr<TopicHandle>& handle = current(handle_);
-  const auto oldest = read_page(handle, Start::number(1), 0, deadline);
+  auto oldest = read_page(handle, Start::number(1), 0, deadline);
   if (!oldest) return oldest.error();
-  const auto timed = time ? read_page(handle, Start::time(*time), 0, deadline) : LogPage{};
-  if (!timed) return timed.error();
   // This peer may not have heard the newest numbers yet.
   const auto newest = read_page(handle, Start::number(std::max(order_of(*handle).number + 1, oldest->next)),
                                 std::numeric_limits<std::size_t>::max(), deadline);
   if (!newest) return newest.error();
+  // An empty page stands for the end of the log only if it was read after the end.
+  if (oldest->events.empty() && newest->next > oldest->next)
+    oldest = read_page(handle, Start::number(1), 0, deadline);
+  if (!oldest) return oldest.error();
+  const auto timed = time ? read_page(handle, Start::time(*time), 0, deadline) : LogPage{};
+  if (!timed) return timed.error();
   const auto first_of = [&](const LogPage& page) {
-    return page.events.empty() ? newest->next : page.events.front().number();
+    return page.events.empty() ? newest->next : std::min(page.events.front().number(), newest->next);
   };
   return LogBounds{first_of(*oldest), newest->next - 1, order_of(*handle).floor.checkpoint,
                    time ? first_of(*timed) : 0};
