@@ -31,9 +31,9 @@ class LinkRenewal {
   [[nodiscard]] bool take_turn(Time now, const Connection& link) {
     if (now < next_turn_) return false;
     const unsigned slack = link.link->role() == Link::Role::initiator ? 1 : 2;
-    const LinkCounters& counters = link.link->counters();
+    const LinkCounters& traffic = link.link->counters();
     const bool worn = (now - link.up_at) / slack >= settings_.link_age_max ||
-                      (counters.wire_bytes_in + counters.wire_bytes_out) / slack >= settings_.link_bytes_max;
+                      (traffic.wire_bytes_in + traffic.wire_bytes_out) / slack >= settings_.link_bytes_max;
     if (!worn && (link.key_print == current_ || link.key_print == previous_)) return false;
     next_turn_ = now + std::chrono::milliseconds{100};
     return true;
