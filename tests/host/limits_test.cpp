@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Every limit of the configuration, set by its name and observed where it is enforced. A limit without a
 // check in this file fails.
+#include <boato/admin.hpp>
+
 #include "node/host/config/settings.hpp"
 #include "overlay/membership/link_budget.hpp"
 #include "overlay/wire/membership_messages.hpp"
@@ -124,11 +126,11 @@ void slow_publisher(const Limited& with) {
 void expect_logged_under_traffic(const Limited& with, const std::string& wanted) {
   std::atomic<bool> logged = false;
   Options options = with.options;
-  options.set.emplace_back("log.level", "debug");
   options.log = [&](std::string_view line) {
     if (line.find(wanted) != std::string_view::npos) logged = true;
   };
   Peer a = started(options);
+  set_debug_log(a, true);
   Peer b = joined(a);
   auto sub = a.subscribe("t", {});
   Topic topic = heard_by(b, "t", 1);

@@ -64,15 +64,17 @@ TEST(FarBehind, NobodyButItsPublisherSaysThatAnEventIsForgotten) {
   EXPECT_THAT(lab.at(3).gaps, testing::IsEmpty());
 }
 
-// Peer 1 tells peer 3 of streams with three events each, of which nobody holds anything; their tags are lower
-// than any other.
+// Peers 1 and 2 tell peer 3 of streams with three events each, of which nobody holds anything. Their tags are
+// lower than any other. One member's word would cause no gap.
 void tell_of_streams_without_holder(Lab& lab, TopicTag tag, std::uint64_t streams, std::uint64_t after = 0) {
   std::vector<std::byte> room(streams * 16), frame(room.size() + 64);
   HaveWriter have{room};
   for (std::uint64_t i = 1; i <= streams; ++i) ASSERT_TRUE(have.add(StreamTag{after + i}, Seq{3}, {}));
   const Bytes told = Bytes{frame}.first(*wire::encode(wire::Have{tag, have.written()}, frame));
-  const LinkId from = lab.at(3).core->links().find(lab.at(1).self.id)->id;
-  lab.at(3).core->on_frame(lab.now(), from, Flow::control, Frame{told, {}, false});
+  for (const std::size_t teller : {1U, 2U}) {
+    const LinkId from = lab.at(3).core->links().find(lab.at(teller).self.id)->id;
+    lab.at(3).core->on_frame(lab.now(), from, Flow::control, Frame{told, {}, false});
+  }
 }
 
 TEST(FarBehind, AStreamOfWhichNothingIsLeftIsAGapAndThenNobodyAsksForIt) {
