@@ -122,12 +122,11 @@ void slow_publisher(const Limited& with) {
   EXPECT_LT(accepted, 100);
 }
 
-// Sends traffic over one link until a peer logs the text.
-void expect_logged_under_traffic(const Limited& with, const std::string& wanted) {
+void renews_the_link(const Limited& with) {
   std::atomic<bool> logged = false;
   Options options = with.options;
   options.log = [&](std::string_view line) {
-    if (line.find(wanted) != std::string_view::npos) logged = true;
+    if (line.find("link.renew") != std::string_view::npos) logged = true;
   };
   Peer a = started(options);
   set_debug_log(a, true);
@@ -137,11 +136,13 @@ void expect_logged_under_traffic(const Limited& with, const std::string& wanted)
   EXPECT_TRUE(eventually([&] { return topic.publish(bytes(std::string(1000, 'x'))) && logged; }));
 }
 
+// Each declaration is signed.
 void few_verifications(const Limited& with) {
-  expect_logged_under_traffic(with, "limits.verifications_per_s");
+  const Peer a = started(with.options);
+  Peer b = joined(a);
+  for (int i = 0; i < 10; ++i) opened(b, "t" + std::to_string(i));
+  EXPECT_TRUE(eventually([&] { return metric(a, "boato_limit_hits_total") > 0; }));
 }
-
-void renews_the_link(const Limited& with) { expect_logged_under_traffic(with, "link.renew"); }
 
 // A task that posts itself runs once in each iteration of the loop.
 void sample_reads(const PeerImpl& peer, std::vector<double>& samples, const std::atomic<bool>& sampling) {
@@ -458,7 +459,7 @@ const std::map<std::string, Check>& checks() {
       {"limits.outbox_bytes_max", {"10kB", outbox_of_10_kb}},
       {"limits.publisher_events_per_s", {"5", slow_publisher}},
       {"limits.publisher_bytes_per_s", {"500B", slow_publisher}},
-      {"limits.verifications_per_s", {"1", few_verifications}},
+      {"limits.verifications_per_s", {"2", few_verifications}},
       {"limits.link_age_max", {"200ms", renews_the_link}},
       {"limits.link_bytes_max", {"20kB", renews_the_link}},
       {"limits.read_bytes_max", {"2kB", reads_of_2_kb}},

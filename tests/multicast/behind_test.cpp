@@ -64,16 +64,17 @@ TEST(FarBehind, NobodyButItsPublisherSaysThatAnEventIsForgotten) {
   EXPECT_THAT(lab.at(3).gaps, testing::IsEmpty());
 }
 
-// Peers 1 and 2 tell peer 3 of streams with three events each, of which nobody holds anything. Their tags are
+// Two peers tell peer `to` of streams with three events each, of which nobody holds anything. Their tags are
 // lower than any other. One member's word would cause no gap.
-void tell_of_streams_without_holder(Lab& lab, TopicTag tag, std::uint64_t streams, std::uint64_t after = 0) {
+void tell_of_streams_without_holder(Lab& lab, TopicTag tag, std::uint64_t streams, std::uint64_t after = 0,
+                                    std::size_t to = 3) {
   std::vector<std::byte> room(streams * 16), frame(room.size() + 64);
   HaveWriter have{room};
   for (std::uint64_t i = 1; i <= streams; ++i) ASSERT_TRUE(have.add(StreamTag{after + i}, Seq{3}, {}));
   const Bytes told = Bytes{frame}.first(*wire::encode(wire::Have{tag, have.written()}, frame));
-  for (const std::size_t teller : {1U, 2U}) {
-    const LinkId from = lab.at(3).core->links().find(lab.at(teller).self.id)->id;
-    lab.at(3).core->on_frame(lab.now(), from, Flow::control, Frame{told, {}, false});
+  for (const std::size_t teller : {(to + 2) % 4, (to + 3) % 4}) {
+    const LinkId from = lab.at(to).core->links().find(lab.at(teller).self.id)->id;
+    lab.at(to).core->on_frame(lab.now(), from, Flow::control, Frame{told, {}, false});
   }
 }
 
@@ -82,7 +83,7 @@ TEST(FarBehind, AStreamOfWhichNothingIsLeftIsAGapAndThenNobodyAsksForIt) {
   const TopicTag tag = lab.all_subscribe(0);
   lab.pass(seconds{200});
 
-  tell_of_streams_without_holder(lab, tag, 1);
+  for (std::size_t to = 0; to < lab.size(); ++to) tell_of_streams_without_holder(lab, tag, 1, 0, to);
   lab.pass(seconds{50});
   EXPECT_THAT(lab.at(3).gaps, testing::IsEmpty());
   lab.pass(seconds{600});
