@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who may log in to the gateways, and which names each user may read and write.
+// The users of the gateways, and the names that each one may read and write.
 // Each line of the users file is "NAME HASH read=PATTERN,... write=PATTERN,...". The hash is the output of
 // `boato key password`, or "-" for a user who logs in by certificate only. In a pattern, '*' matches any
 // text.

@@ -98,7 +98,7 @@ struct FindCoordinatorRequest {
   std::string_view key;
   bool for_group = true;
 };
-// Who sends a group request. `instance` is empty unless the member is static.
+// The member that sends a group request. `instance` is empty unless the member is static.
 struct Sender {
   std::string_view group, member, instance;
   std::int32_t generation = -1;
