@@ -17,7 +17,7 @@ constexpr std::size_t left_out_max = 128;  // spans of one message
 
 }  // namespace
 
-// One question of a reader at a time; what is refused is asked again.
+// One question of each kind per reader at a time; what is refused is asked again.
 namespace {
 
 // A hole below the frontier was lost with an earlier log (Holder::give_up). Its events may have numbers all
@@ -48,7 +48,9 @@ void PastTeller::read(ReadWish wish, const KeptStreams& kept, Effects& fx) {
     }
     return on_read(wish, answer, kept, fx);
   }
-  const std::pair reader{wish.to, wish.reader};
+  // A reader asks for events as soon as any replica has told it where to start. This replica may still be
+  // searching for that start, so the two kinds of request do not exclude each other.
+  const std::tuple reader{wish.to, wish.reader, wish.start.kind};
   if (reading_.size() >= context_.config.reads_max || std::ranges::find(reading_, reader) != reading_.end()) {
     fx.count(Counter::pulls_put_off);
     return;
@@ -158,7 +160,7 @@ void PastTeller::give(const ReadWish& wish, unsigned flags, std::uint64_t place,
 
 void PastTeller::on_read(const ReadWish& wish, const ReadAnswer& answer, const KeptStreams& kept,
                          Effects& fx) {
-  std::erase(reading_, std::pair{wish.to, wish.reader});
+  std::erase(reading_, std::tuple{wish.to, wish.reader, wish.start.kind});
   const PastKind kind = wish.start.kind;
   if (kind == PastKind::events || kind == PastKind::time || wish.seeks_number())
     return tell(wish.to, wish.reader, wish.start, answer.place, answer.starts, kept, fx);

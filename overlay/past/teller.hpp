@@ -43,7 +43,7 @@ class PastTeller {
                         Effects& fx);
   void on_read(const ReadWish& wish, const ReadAnswer& answer, const KeptStreams& kept, Effects& fx);
   void on_link_down(LinkId link) {
-    std::erase_if(reading_, [&](const auto& reader) { return reader.first == link; });
+    std::erase_if(reading_, [&](const auto& reader) { return std::get<LinkId>(reader) == link; });
   }
 
  private:
@@ -55,7 +55,7 @@ class PastTeller {
             const EventRef& batch, Effects& fx) const;
 
   const Context context_;
-  std::vector<std::pair<LinkId, ReaderId>> reading_;
+  std::vector<std::tuple<LinkId, ReaderId, PastKind>> reading_;
 };
 
 }  // namespace boato

@@ -55,6 +55,19 @@ TEST_F(Telling, SendsOnlyNumbersOfWhatThePredicateDoesNotTake) {
   EXPECT_EQ(given(stored(*this, 5), "$seq = 3"), "8~1-2 9~1-2 8:3 | 9:3 | 8~4-5 9~4-5 end");
 }
 
+TEST_F(Telling, ARequestForEventsIsReadWhileTheSearchForTheStartGoesOn) {
+  LinkInfo reader;
+  reader.id = LinkId{2};
+  teller.on(reader, wire::PastAsk{tag, 5, static_cast<std::uint8_t>(PastKind::time), 1, {}}, kept, fx);
+  const auto put_off_after_request = [&] {
+    EXPECT_TRUE(teller.on(reader, wire::PastRead{tag, 5, 1, {}, {}}, kept, fx));
+    return std::ranges::count(fx.notes(), Counter::pulls_put_off, &Note::counter);
+  };
+
+  EXPECT_EQ(put_off_after_request(), 0);
+  EXPECT_EQ(put_off_after_request(), 1);
+}
+
 TEST_F(Telling, AHoleIsAbsentOnlyIfNobodyIsExpectedToFillIt) {
   PastTeller judging{{config, self, tag, topic, name, configuration, whole, lost,
                       [](const StreamKey& stream) { return stream.publisher == peer(8); }}};
