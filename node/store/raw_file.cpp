@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/raw_file.hpp"
 
+#include "node/util/file_handle.hpp"
+
 #include <sqlite3.h>
+
+#include <fcntl.h>
 
 #include <algorithm>
 #include <vector>
@@ -17,6 +21,7 @@ constexpr std::size_t raw_write_bytes_max = std::size_t{64} << 10;
 struct RawFile::Open {
   std::vector<std::max_align_t> room;
   std::vector<char> name;
+  bool default_vfs = false;
   [[nodiscard]] sqlite3_file* file() { return reinterpret_cast<sqlite3_file*>(room.data()); }
   [[nodiscard]] const sqlite3_io_methods& io() { return *file()->pMethods; }
 };
@@ -40,6 +45,7 @@ RawFile::RawFile(const std::string& path, const char* vfs, Mode mode) {
   const int flags =
       mode == Mode::read_only ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE;
   if (system->xOpen(system, open->name.data(), open->file(), kind | flags, nullptr) != SQLITE_OK) return;
+  open->default_vfs = vfs == nullptr;
   file_.reset(open.release());
 }
 
@@ -61,13 +67,13 @@ bool RawFile::write(std::uint64_t offset, Bytes bytes) {
 
 bool RawFile::allocate(std::uint64_t size) {
   if (!file_) return false;
-  // The Unix layer answers a size hint with posix_fallocate, if the file has a chunk size. Written zeros are
-  // slower, and a compressing file system assigns no blocks to them.
-  int chunk = 1;
-  auto hint = static_cast<sqlite3_int64>(size);
-  if (file_->io().xFileControl(file_->file(), SQLITE_FCNTL_CHUNK_SIZE, &chunk) == SQLITE_OK &&
-      file_->io().xFileControl(file_->file(), SQLITE_FCNTL_SIZE_HINT, &hint) != SQLITE_OK)
-    return false;
+  // Written zeros are slow, and a compressing file system assigns no blocks to them. SQLite's size hint is no
+  // help, because Debian's build answers it by writing to each block.
+  if (file_->default_vfs) {
+    const FileHandle file{::open(file_->name.data(), O_RDWR | O_CLOEXEC)};
+    const int error = ::posix_fallocate(file.get(), 0, static_cast<off_t>(size));
+    if (error == 0 || error == ENOSPC) return error == 0;
+  }
   const std::vector<std::byte> zeros(raw_write_bytes_max);
   for (std::uint64_t at = this->size(); at < size; at += zeros.size())
     if (!write(at, Bytes{zeros}.first(std::min<std::uint64_t>(zeros.size(), size - at)))) return false;
