@@ -3,6 +3,8 @@
 #include "node/store/log_store.hpp"
 
 #include <algorithm>
+#include <ranges>
+#include <unordered_set>
 
 namespace boato {
 namespace {
@@ -139,9 +141,12 @@ bool LogStore::newer(const StreamRow& stream, const AppendBatch& op, const Event
   return std::pair{op.time_us, stream.publisher} >= std::pair{old->row.time, other->publisher};
 }
 
+// Only the last event of a batch with a key can be that key's last value.
 void LogStore::note_keys(const StreamRow& stream, const AppendBatch& op, RowId at) {
-  for (const EventKey& key : op.keys) {
+  std::unordered_set<std::string_view> seen;
+  for (const EventKey& key : std::views::reverse(op.keys)) {
     if (key.index >= op.count || key.key.empty() || key.key.size() > key_bytes_max) continue;
+    if (!seen.insert(key.key).second) continue;
     const auto last = tables_.find_last_value(stream.topic, key.key);
     if (last && !newer(stream, op, key, *last)) continue;
     tables_.save(LastValueRow{stream.topic, key.key, at, key.index});

@@ -220,6 +220,14 @@ TEST(LastValue, OfEachKeyOutlivesAgeAndNumber) {
                                             std::pair{"c", Piece{1, 4, 1}}));
 }
 
+TEST(LastValue, IsTheLastOfABatchThatRepeatsItsKey) {
+  Lab lab;
+  lab.start();
+  ASSERT_TRUE(lab.keep(keyed(lab, {1, 1, 4}, {{0, "a"}, {1, "b"}, {2, "a"}})));
+
+  EXPECT_THAT(last_values(lab), ElementsAre(std::pair{"a", Piece{1, 3, 1}}, std::pair{"b", Piece{1, 2, 1}}));
+}
+
 TEST(LastValue, DoesNotOutliveTheBytes) {
   Lab lab;
   lab.start({.bytes = content(1, 3, 1).size()});
