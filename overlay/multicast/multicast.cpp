@@ -211,7 +211,7 @@ bool Multicast::check_seen(const LinkInfo& from, Effects& fx) {
   trust_ = Trust::verified;
   // A publisher may have signed two contents, and the other one is cached.
   if (const CachedBatch* cached = context_.cache.find(context_.slot, arrived_.stream, arrived_.batch.first);
-      cached && std::ranges::equal(cached->bytes.bytes(), arrived_.bytes.bytes()))
+      cached && text(cached->bytes.bytes()) == text(arrived_.bytes.bytes()))
     context_.cache.upgrade(cached->id);
   return true;
 }

@@ -35,14 +35,16 @@ WallTime Event::time() const {
 std::uint64_t Event::number() const { return shared_ ? shared_->shown_number_of(index_) : 0; }
 
 std::string_view Event::key() const {
+  if (!shared_ || shared_->ext(index_).empty()) return {};
   wire::EventExt ext;
-  if (!shared_ || shared_->plain || !wire::decode_ext(shared_->view(index_).ext, ext)) return {};
+  if (!wire::decode_ext(shared_->ext(index_), ext)) return {};
   return boato::text(ext.key);
 }
 
 std::string_view Event::content_type() const {
+  if (!shared_ || shared_->ext(index_).empty()) return {};
   wire::EventExt ext;
-  if (!shared_ || shared_->plain || !wire::decode_ext(shared_->view(index_).ext, ext)) return {};
+  if (!wire::decode_ext(shared_->ext(index_), ext)) return {};
   return ext.content_type;
 }
 

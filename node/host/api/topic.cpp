@@ -222,7 +222,9 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
   if (auto error = encode(*handle, options, room, target, event)) return std::move(*error);
   const std::size_t size = wire::BatchBuilder::event_bytes(event);
   if (auto error = reserve_room(*handle->peer, size, options, wait)) return std::move(*error);
-  const auto seq = send_or_queue(*handle, event);
+  // An event loop publishes a window of events after each commit, and the wait between looks like a low rate.
+  const bool comes_in_bursts = !wait && wire::is_total(handle->contract().order);
+  const auto seq = comes_in_bursts ? handle->outbox->add(event) : send_or_queue(*handle, event);
   if (!seq) {
     handle->peer->outboxes->release(size);
     return Error{seq.error(), handle->name + " is closed for publishing"};

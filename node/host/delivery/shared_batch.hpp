@@ -76,6 +76,9 @@ struct SharedBatch {
         std::size_t{get_be<std::uint32_t>(event + 20)} + get_be<std::uint32_t>(event + 24);
     return {event + wire::event_header_bytes + before, get_be<std::uint32_t>(event + 28)};
   }
+  [[nodiscard]] Bytes ext(std::uint32_t index) const {
+    return {events[index] + wire::event_header_bytes, get_be<std::uint32_t>(events[index] + 20)};
+  }
   // What the event takes of a subscription's queue.
   [[nodiscard]] std::size_t cost(std::uint32_t index, std::uint32_t count) const;
 };
