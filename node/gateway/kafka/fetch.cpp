@@ -69,14 +69,14 @@ void Fetch::read_from(std::size_t index) {
     const auto recent = source.partition->tail()->read(source.offset, room(source));
     const bool lags = recent && recent->events.empty() && source.offset < source.partition->end();
     if (recent && !(lags && urgent_ && bytes_ == 0)) {
-      take(source, *recent);
+      take(source, encode_fetched(*recent, room(source)));
       continue;
     }
     return source.partition->read(source.offset, room(source),
-                                  [weak = weak_from_this(), index](const Fetched& fetched) {
+                                  [weak = weak_from_this(), index](FetchedBatch batch) {
                                     const auto self = weak.lock();
                                     if (!self) return;
-                                    self->take(self->sources_[index], fetched);
+                                    self->take(self->sources_[index], std::move(batch));
                                     self->read_from(index + 1);
                                   });
   }
@@ -93,14 +93,19 @@ std::size_t Fetch::room(const Source& source) const {
 }
 
 // The first record of a response may exceed the limits, so that a consumer always advances.
-void Fetch::take(Source& source, const Fetched& fetched) {
-  const std::size_t before = source.batches.size();
-  const std::size_t count = append_batch(fetched.events, before + room(source), bytes_ == 0, source.batches);
-  if (count > 0) source.offset = offset_of(fetched.events[count - 1]) + 1;
-  bytes_ += source.batches.size() - before;
-  records_ += count;
-  source.code = fetched.code;
-  source.full = fetched.more || count < fetched.events.size();
+void Fetch::take(Source& source, FetchedBatch batch) {
+  const bool fits = bytes_ == 0 || batch.bytes.size() <= room(source);
+  if (fits && batch.count > 0) {
+    source.offset = batch.next;
+    bytes_ += batch.bytes.size();
+    records_ += batch.count;
+    if (source.batches.empty())
+      source.batches = std::move(batch.bytes);
+    else
+      source.batches += batch.bytes;
+  }
+  source.code = batch.code;
+  source.full = batch.more || !fits;
   urgent_ = urgent_ || source.full || source.code != Code::none;
   // What did not fit bounds the response, so that later partitions are not read in vain.
   if (source.full && bytes_ + 4096 > bytes_max_) bytes_ = std::max(bytes_, bytes_max_);

@@ -32,7 +32,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   void wake();
   void read_from(std::size_t index);
   [[nodiscard]] std::size_t room(const Source& source) const;
-  void take(Source& source, const Fetched& fetched);
+  void take(Source& source, FetchedBatch batch);
   void answer();
 
   const CallPtr call_;

@@ -58,6 +58,15 @@ Fetched read_history(PartitionLog& log, std::int64_t offset, std::size_t bytes_m
   return {Code::none, std::move(page->events), !page->end};
 }
 
+FetchedBatch encode_fetched(const Fetched& fetched, std::size_t bytes_max) {
+  FetchedBatch batch{fetched.code};
+  if (fetched.more) batch.bytes.reserve(bytes_max);
+  batch.count = append_batch(fetched.events, bytes_max, batch.bytes);
+  if (batch.count > 0) batch.next = offset_of(fetched.events[batch.count - 1]) + 1;
+  batch.more = fetched.more || batch.count < fetched.events.size();
+  return batch;
+}
+
 // The replicas index the time of the commit, which is usually a little later than a record's timestamp. The
 // search therefore starts shortly before the first commit at that time.
 TimedOffset find_offset(PartitionLog& log, std::int64_t time) {

@@ -18,6 +18,16 @@ struct Fetched {
 // The events from an offset on, until their payloads reach about `bytes_max`.
 [[nodiscard]] Fetched read_history(PartitionLog& log, std::int64_t offset, std::size_t bytes_max);
 
+struct FetchedBatch {
+  Code code = Code::none;
+  std::string bytes{};
+  std::size_t count = 0;
+  std::int64_t next = 0;  // the offset behind its last record, if it has any
+  bool more = false;
+};
+// As many of the events as fit into `bytes_max`, but at least one.
+[[nodiscard]] FetchedBatch encode_fetched(const Fetched& fetched, std::size_t bytes_max);
+
 struct TimedOffset {
   Code code = Code::none;
   std::int64_t offset = -1, time = -1;

@@ -146,8 +146,7 @@ std::optional<ProducerStamp> stamp_of(const Event& event) {
   return stamp;
 }
 
-std::size_t append_batch(std::span<const Event> events, std::size_t size_max, bool at_least_one,
-                         std::string& out) {
+std::size_t append_batch(std::span<const Event> events, std::size_t size_max, std::string& out) {
   BatchWriter batch{out};
   std::size_t count = 0;
   for (const Event& event : events) {
@@ -158,7 +157,7 @@ std::size_t append_batch(std::span<const Event> events, std::size_t size_max, bo
       if (!event.key().empty()) record.key = event.key();
       record.headers = headers = headers_of(event);
     }
-    if (!batch.add(offset_of(event), record, at_least_one && count == 0 ? SIZE_MAX : size_max)) break;
+    if (!batch.add(offset_of(event), record, count == 0 ? SIZE_MAX : size_max)) break;
     ++count;
   }
   batch.finish();

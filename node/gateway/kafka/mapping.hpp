@@ -42,9 +42,8 @@ class EventChunk {
 // Only the first event of a chunk has a stamp.
 [[nodiscard]] std::optional<ProducerStamp> stamp_of(const Event& event);
 
-// Appends the events as one batch, as far as `out` stays within `size_max`. With `at_least_one`, the first
+// Appends the events as one batch, as far as `out` stays within `size_max`. The first
 // event is appended whatever its size. Returns how many were appended.
-std::size_t append_batch(std::span<const Event> events, std::size_t size_max, bool at_least_one,
-                         std::string& out);
+std::size_t append_batch(std::span<const Event> events, std::size_t size_max, std::string& out);
 
 }  // namespace boato::gateway::kafka

@@ -97,32 +97,32 @@ void Partition::unfollow() {
       [](bool) {});
 }
 
-void Partition::read(std::int64_t offset, std::size_t bytes_max, std::function<void(Fetched)> done) {
-  std::shared_ptr<ReadAhead> reader;
-  for (ReadAheads* readers : {&readers_, &older_readers_}) {
-    const auto at = std::ranges::find_if(*readers, [&](const auto& idle) { return idle->covers(offset); });
-    if (at == readers->end()) continue;
-    reader = *at;
-    readers->erase(at);
-    break;
-  }
-  if (!reader) reader = std::make_shared<ReadAhead>(budget_);
-  loop_.work([log = log_, reader, offset, bytes_max] { return reader->read(*log, offset, bytes_max); },
-             [self = shared_from_this(), tail = tail_, reader, done = std::move(done)](Fetched fetched) {
-               // With another tail, the reader may belong to a removed topic.
-               if (reader->running() && tail == self->tail_)
-                 self->readers_.push_back(reader);
-               else if (reader->running())
-                 self->discard({reader});
-               done(std::move(fetched));
-             });
+void Partition::read(std::int64_t offset, std::size_t bytes_max, std::function<void(FetchedBatch)> done) {
+  const auto idle = (readers_.contains(offset) ? readers_ : older_readers_).extract(offset);
+  const auto reader = idle ? idle.mapped() : std::make_shared<ReadAhead>(budget_);
+  const auto prepare = [reader, bytes_max] {
+    reader->prepare(bytes_max);
+    return true;
+  };
+  loop_.work(
+      [log = log_, reader, offset, bytes_max] { return reader->read(*log, offset, bytes_max); },
+      [self = shared_from_this(), tail = tail_, reader, prepare, done = std::move(done)](FetchedBatch batch) {
+        // With another tail, the reader may belong to a removed topic.
+        if (batch.more && tail == self->tail_) {
+          self->readers_.emplace(batch.next, reader);
+          self->loop_.work(prepare, [](bool) {});
+        } else {
+          self->discard({{batch.next, reader}});
+        }
+        done(std::move(batch));
+      });
 }
 
 void Partition::discard(ReadAheads readers) {
   if (readers.empty()) return;
   loop_.work(
       [readers = std::move(readers)] {
-        for (const auto& reader : readers) reader->stop();
+        for (const auto& [offset, reader] : readers) reader->stop();
         return true;
       },
       [](bool) {});

@@ -28,7 +28,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   [[nodiscard]] std::int64_t end() const { return std::max(tail_->end(), acknowledged_end_); }
   // The task runs whenever the tail changes, for as long as it exists.
   void watch(const std::shared_ptr<Loop::Task>& task);
-  void read(std::int64_t offset, std::size_t bytes_max, std::function<void(Fetched)> done);
+  void read(std::int64_t offset, std::size_t bytes_max, std::function<void(FetchedBatch)> done);
   void find(std::int64_t time, std::function<void(const TimedOffset&)> done);
 
   // Call it every few seconds. It frees what has not been used for a while. True: nothing is left.
@@ -40,7 +40,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
     std::shared_ptr<Subscription> subscription;
   };
 
-  using ReadAheads = std::vector<std::shared_ptr<ReadAhead>>;
+  using ReadAheads =
+      std::multimap<std::int64_t, std::shared_ptr<ReadAhead>>;  // by the offset that each expects
 
   void publish_queued();
   void on_followed(const Result<Following>& following);

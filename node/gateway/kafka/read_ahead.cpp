@@ -7,33 +7,43 @@ namespace boato::gateway::kafka {
 namespace {
 
 constexpr std::size_t ahead_bytes = std::size_t{2} << 20;
-constexpr std::size_t reader_bytes = 2 * ahead_bytes;  // with the page that it has returned
+constexpr std::size_t reader_bytes = 3 * ahead_bytes;  // with the prepared batch and its events
 
 }  // namespace
 
-Fetched ReadAhead::read(PartitionLog& log, std::int64_t offset, std::size_t bytes_max) {
-  if (covers(offset)) {
-    while (!events_.empty() && offset_of(events_.front()) < offset) events_.pop_front();
-    begin_ = offset;
-    Fetched fetched{.more = true};
-    for (std::size_t size = 0; size <= std::min(bytes_max, ahead_bytes);) {
-      if (fetched.events.size() < events_.size()) {
-        size +=
-            record_bytes_min + fetched.events.emplace_back(events_[fetched.events.size()]).payload().size();
-      } else if (!poll()) {
-        stop();
-        break;
-      }
-    }
-    if (!fetched.events.empty()) return fetched;
+FetchedBatch ReadAhead::read(PartitionLog& log, std::int64_t offset, std::size_t bytes_max) {
+  const std::lock_guard lock{mutex_};
+  FetchedBatch batch = std::exchange(prepared_, {});
+  if (batch.count == 0 || batch.bytes.size() > bytes_max) batch = next_batch(bytes_max);
+  if (batch.count == 0 || offset != next_) {
+    unsubscribe();
+    const Fetched page = read_history(log, offset, bytes_max);
+    if (page.more && !page.events.empty()) start(log, page.events);
+    batch = encode_fetched(page, bytes_max);
   }
-  stop();
-  Fetched fetched = read_history(log, offset, bytes_max);
-  if (fetched.more && !fetched.events.empty()) start(log, offset, fetched.events);
-  return fetched;
+  next_ = batch.next;
+  return batch;
 }
 
-void ReadAhead::start(PartitionLog& log, std::int64_t offset, const std::vector<Event>& page) {
+void ReadAhead::prepare(std::size_t bytes_max) {
+  const std::lock_guard lock{mutex_};
+  if (prepared_.count == 0) prepared_ = next_batch(bytes_max);
+}
+
+FetchedBatch ReadAhead::next_batch(std::size_t bytes_max) {
+  if (!subscription_) return {};
+  while (!events_.empty() && offset_of(events_.front()) < next_) events_.pop_front();
+  Fetched page{.more = true};
+  for (std::size_t size = 0; subscription_ && size <= std::min(bytes_max, ahead_bytes);) {
+    if (page.events.size() < events_.size())
+      size += record_bytes_min + page.events.emplace_back(events_[page.events.size()]).payload().size();
+    else if (!poll())
+      unsubscribe();
+  }
+  return encode_fetched(page, bytes_max);
+}
+
+void ReadAhead::start(PartitionLog& log, const std::vector<Event>& page) {
   if (budget_->bytes + reader_bytes > budget_->bytes_max / 2) return;
   const auto topic = log.open();
   if (!topic) return;
@@ -43,7 +53,6 @@ void ReadAhead::start(PartitionLog& log, std::int64_t offset, const std::vector<
   subscription_ = std::move(*subscription);
   budget_->bytes += reader_bytes;
   events_.assign(page.begin(), page.end());
-  begin_ = offset;
   end_ = offset_of(page.back()) + 1;
 }
 
@@ -67,7 +76,12 @@ bool ReadAhead::poll() {
 }
 
 void ReadAhead::stop() {
-  if (!running()) return;
+  const std::lock_guard lock{mutex_};
+  unsubscribe();
+}
+
+void ReadAhead::unsubscribe() {
+  if (!subscription_) return;
   subscription_.reset();
   events_.clear();
   budget_->bytes -= reader_bytes;

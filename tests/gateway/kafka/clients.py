@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Kafka clients against three nodes: the classic programs, single requests, and bad input."""
+import itertools
 import json
 import struct
 import threading
@@ -240,6 +241,17 @@ class Requests(KafkaTest):
                 self.assertTrue(code == 0 and 0 < sum(map(len, page)) <= 20_000)
                 got += page[:100]  # the next fetch starts inside this page
             self.assertEqual(got, values[first:])
+
+    def test_a_prepared_page_follows_a_changing_limit(self):
+        self.create(a, "limits")
+        values, wire, got = [value * 50 for value in numbered(3000)], self.wire(b), []
+        self.wire(a).produce("limits", batch(values))
+        limits = itertools.cycle((20_000, 20_000, 1000, 50_000))
+        while len(got) < len(values):
+            code, page = wire.fetch("limits", len(got), bytes_max=(limit := next(limits)))
+            self.assertTrue(code == 0 and 0 < sum(map(len, page)) <= limit)
+            got += page
+        self.assertEqual(got, values)
 
     def test_a_fetch_waits_for_records_and_responses_keep_their_order(self):
         self.create(a, "awaited")
