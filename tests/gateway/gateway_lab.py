@@ -11,11 +11,12 @@ __all__ = ["BOATO", "PATIENCE", "Cluster", "Lab", "Process", "main", "until"]
 
 
 class Cluster:
-    """Nodes a, b, c... with data folders. Each has `port`, and `ports` by the words of its ready line."""
+    """Nodes a, b, c... Each has `port`, and `ports` by the words of its ready line."""
 
-    def __init__(self, protocol, *options, size=3, users=None):
+    def __init__(self, protocol, *options, size=3, users=None, on_disk=True):
         """`users` maps a name to (password, read patterns, write patterns). It also turns on TLS."""
         self.lab, self.protocol, self.options, self.nodes = Lab(), protocol, list(options), []
+        self.on_disk = on_disk
         try:
             if users is not None:
                 self.secure(users)
@@ -28,8 +29,7 @@ class Cluster:
     def start(self, name, join=None, listen="127.0.0.1:0", port=0):
         node = self.lab.node(
             name,
-            "--data-dir",
-            f"data-{name}",
+            *(["--data-dir", f"data-{name}"] if self.on_disk else []),
             f"--{self.protocol}",
             f"127.0.0.1:{port}",
             *self.options,
