@@ -4,6 +4,10 @@
 #include "node/gateway/common/gateway.hpp"
 #include "node/gateway/protocols.hpp"
 #include "node/util/log.hpp"
+#include "node/util/text.hpp"
+#include "node/util/units.hpp"
+
+#include <algorithm>
 
 namespace boato {
 namespace {
@@ -20,6 +24,13 @@ Result<void> advertise_kafka(Peer& peer, const gateway::GatewayStatus& kafka, co
   if (has_port && kafka.addresses.size() > 1)
     return Error{Errc::bad_config,
                  "kafka.advertise must be a host without a port, because there are two listeners"};
+  const std::size_t colon = has_port ? advertised.rfind(':') : advertised.size();
+  const std::string host = advertised.substr(0, colon);
+  const std::uint64_t port = has_port ? parse_count(advertised.substr(colon + 1)).value_or(0) : 1;
+  if (port == 0 || port > UINT16_MAX || (has_port && host.empty()) ||
+      host.find_first_of(host.starts_with('[') ? "/, " : "/, :") != std::string::npos)
+    return Error{Errc::bad_config, "kafka.advertise = '" + printable(advertised) +
+                                       "': it must be HOST or HOST:PORT, with an IPv6 address in brackets"};
   for (const auto& [key, bound] : kafka.addresses) {
     if (advertised.empty() && (bound.starts_with("0.0.0.0:") || bound.starts_with("[::]:")))
       return Error{Errc::bad_config, "Kafka clients cannot dial " + bound +
@@ -45,8 +56,8 @@ Result<void> Gateways::bind(Peer& peer, const Config& config, const std::shared_
     log->line(level, event, Json{{"reason", reason}});
   };
   for (const std::string protocol : {"mqtt", "kafka", "amqp"}) {
-    const auto has = [&](const char* key) { return !settings.text(protocol + key).empty(); };
-    if (!has(".listen") && !has(".tls_listen") && !has(".ws_listen")) continue;
+    const auto has = [&](const char* key) { return !settings.text(protocol + '.' + key).empty(); };
+    if (std::ranges::none_of(gateway::listener_keys, has)) continue;
     if (gateway::service_factory(protocol) == nullptr)
       return Error{Errc::bad_config, "this build of boato has no " + protocol + " gateway"};
     auto bound = gateway::Gateway::bind(protocol, peer, settings, line);

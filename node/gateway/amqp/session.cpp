@@ -208,6 +208,13 @@ void AmqpSession::check_heartbeats() {
   link_.send_heartbeat();
 }
 
+void AmqpSession::on_stop() {
+  if (stage_ == Stage::header) return;
+  link_.send(
+      0, AMQP_CONNECTION_CLOSE_METHOD,
+      amqp_connection_close_t{AMQP_CONNECTION_FORCED, raw("CONNECTION_FORCED - the node stops"), 0, 0});
+}
+
 void AmqpSession::on_closed() {
   for (const auto& [number, channel] : std::exchange(channels_, {})) channel->stop();
   link_.broker.admin.end_connection(link_.id, nullptr);

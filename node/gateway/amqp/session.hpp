@@ -13,6 +13,7 @@ class AmqpSession final : public Session, public std::enable_shared_from_this<Am
   std::size_t on_bytes(std::string_view input) override;
   void on_writable() override;
   void on_second() override;
+  void on_stop() override;
   void on_closed() override;
 
  private:

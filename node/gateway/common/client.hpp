@@ -23,7 +23,7 @@ class Client {
 
   virtual ~Client() = default;
 
-  // The bytes are sent at the end of the loop's iteration.
+  // The bytes are sent by the end of the loop's iteration.
   virtual void write(std::string_view data) = 0;
   // True while gateway.client_bytes_max waits to be sent, or all clients together hold gateway.memory_max.
   // The session must then send no further messages until Session::on_writable. The client is not read while
@@ -60,6 +60,7 @@ class Session {
   virtual std::size_t on_bytes(std::string_view input) = 0;
   virtual void on_writable() {}  // the client is no longer congested
   virtual void on_second() {}    // about once a second
+  virtual void on_stop() {}      // the node stops; what the session writes now is sent if the socket has room
   virtual void on_closed() {}    // by either side; it is the last call
 };
 

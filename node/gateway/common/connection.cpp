@@ -13,6 +13,8 @@ namespace {
 
 constexpr auto close_within = std::chrono::seconds{5};
 constexpr int reads_per_turn = 4;
+// From this size on, a system call costs less than a copy into the output buffer.
+constexpr std::size_t direct_write_bytes = std::size_t{64} << 10;
 // A client with less than this waiting is not congested because of other clients.
 constexpr std::size_t own_share_bytes = std::size_t{16} << 10;
 
@@ -83,6 +85,10 @@ void Connection::offer(std::string_view fresh) {
 
 void Connection::write(std::string_view data) {
   if (closed_) return;
+  if (data.size() >= direct_write_bytes) {
+    send();
+    if (unsent() == 0) data.remove_prefix(stream_->write(data).size);
+  }
   output_ += data;
   count_memory();
   schedule();
@@ -174,6 +180,11 @@ void Connection::end() {
   count_memory();
   if (const auto session = std::exchange(session_, nullptr)) session->on_closed();
   shared_.on_ended(*this);
+}
+
+void Connection::stop() {
+  if (!closed_) session_->on_stop();
+  end();
 }
 
 void Connection::on_second() {

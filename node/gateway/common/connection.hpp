@@ -40,6 +40,8 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
   void on_users_changed();
   // Ends the connection at once, after one attempt to send what was written.
   void end();
+  // The same, after the session has told the client that the node stops.
+  void stop();
   [[nodiscard]] ClientInfo info() const;
   [[nodiscard]] std::size_t buffered() const { return counted_; }
 

@@ -51,7 +51,7 @@ Result<std::unique_ptr<Gateway>> Gateway::bind(std::string protocol, Peer& peer,
   std::unique_ptr<Gateway> gateway{
       new Gateway{std::move(protocol), peer, std::move(settings), std::move(log), std::move(loop)}};
   if (const auto loaded = gateway->reload(); !loaded) return loaded.error();
-  for (const char* key : {"listen", "tls_listen", "ws_listen"})
+  for (const char* key : listener_keys)
     if (const auto bound = gateway->listen(key); !bound) return bound.error();
   return gateway;
 }
@@ -69,7 +69,7 @@ Result<void> Gateway::listen(const std::string& key) {
   };
   const AddressInfo address = resolve_listen_address(text);
   if (!address) return refuse("it must be a port, or an IP address and a port");
-  if (key == "tls_listen" && !tls_) return refuse("TLS needs gateway.tls_cert_file and gateway.tls_key_file");
+  if (uses_tls(key) && !tls_) return refuse("TLS needs gateway.tls_cert_file and gateway.tls_key_file");
   FileHandle socket{::socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
   const int on = 1;
   ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
@@ -79,9 +79,9 @@ Result<void> Gateway::listen(const std::string& key) {
   if (!bound.starts_with("127.") && !bound.starts_with("[::1]") && !settings_.flag("gateway.open")) {
     if (!shared_.credentials.needs_login())
       return refuse("anyone could connect: set gateway.users_file, or gateway.open = true");
-    if (key != "tls_listen")
+    if (!uses_tls(key))
       return refuse("passwords would travel in clear text: use " + shared_.protocol +
-                    ".tls_listen, or set gateway.open = true");
+                    (uses_websocket(key) ? ".wss_listen" : ".tls_listen") + ", or set gateway.open = true");
   }
   if (::listen(socket.get(), SOMAXCONN) != 0) return refuse(std::strerror(errno));
   context_.addresses[key] = bound;
@@ -122,8 +122,7 @@ void Gateway::accept(Listener& listener) {
     ::setsockopt(socket.get(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
     std::string address = socket_address(socket.get(), true);
     const auto connection = std::make_shared<Connection>(
-        shared_, Stream{std::move(socket), listener.key == "tls_listen" ? tls_ : nullptr},
-        std::move(address));
+        shared_, Stream{std::move(socket), uses_tls(listener.key) ? tls_ : nullptr}, std::move(address));
     ++context_.counts.connections;
     connections_.emplace(connection.get(), connection);
     connection->start(service_->accept(connection, listener.key));
@@ -166,7 +165,7 @@ void Gateway::stop() {
   call([this] {
     listeners_.clear();
     seconds_.reset();
-    for (const auto& connection : all_connections()) connection->end();
+    for (const auto& connection : all_connections()) connection->stop();
     if (service_) service_->on_stop();
   });
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{2};

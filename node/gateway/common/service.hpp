@@ -39,7 +39,7 @@ class Service {
  public:
   virtual ~Service() = default;
 
-  // `listener` is the key of the address: "listen", "tls_listen" or "ws_listen".
+  // `listener` is one of listener_keys.
   [[nodiscard]] virtual std::shared_ptr<Session> accept(std::shared_ptr<Client> client,
                                                         std::string_view listener) = 0;
   // The node stops, and all sessions have been closed. It then waits up to two seconds until idle() is true.

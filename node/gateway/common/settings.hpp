@@ -4,12 +4,20 @@
 
 #include "node/util/units.hpp"
 
+#include <array>
 #include <map>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace boato::gateway {
+
+// The keys of a protocol's addresses. Only MQTT has the last two, for WebSocket.
+inline constexpr std::array listener_keys{"listen", "tls_listen", "ws_listen", "wss_listen"};
+[[nodiscard]] inline bool uses_tls(std::string_view key) {
+  return key == "tls_listen" || key == "wss_listen";
+}
+[[nodiscard]] inline bool uses_websocket(std::string_view key) { return key.starts_with("ws"); }
 
 struct Settings {
   std::map<std::string, std::vector<std::string>, std::less<>> values;  // by full key, such as "mqtt.listen"

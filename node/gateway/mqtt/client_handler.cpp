@@ -62,28 +62,33 @@ Fault ClientHandler::on_connect(const Frame& frame) {
   if (assigned && !v5 && !packet.clean_start)
     return {Reason::bad_client_id, "a persistent session needs a client ID"};
   client_ = assigned ? "boato" + random_digits() : std::string{packet.client};
-  silence_max_ = std::chrono::milliseconds{packet.keep_alive * 1500};
+  if (assigned) connack_.assigned_client = client_;
+  // A client of MQTT 3.1.1 cannot be told to use another keep alive.
+  if (v5 && broker_.keep_alive_max < (packet.keep_alive == 0 ? 0xFFFFU : packet.keep_alive))
+    connack_.keep_alive = static_cast<std::uint16_t>(broker_.keep_alive_max);
+  silence_max_ = std::chrono::milliseconds{connack_.keep_alive.value_or(packet.keep_alive) * 1500};
 
   Registry::Request request{client_, packet.clean_start || assigned, {}, wire_, {}};
   request.record.expiry = v5                   ? packet.properties.session_expiry.value_or(0)
                           : packet.clean_start ? 0
                                                : Record::never;
+  if (request.record.expiry > broker_.session_expiry_max)
+    connack_.session_expiry = request.record.expiry = broker_.session_expiry_max;
   if (packet.will) {
     request.record.will = make_message(*packet.will, client_);
     request.record.will_delay = packet.will->properties.will_delay.value_or(0);
   }
   pause();
   wire_->client().set_label(client_);
-  wire_->client().log_in(
-      std::string{packet.user.value_or("")},
-      packet.password ? std::optional<std::string>{*packet.password} : std::nullopt,
-      [weak = weak_from_this(), request = std::move(request), assigned](const Result<void>& login) {
-        if (const auto self = weak.lock()) self->on_login(request, assigned, login);
-      });
+  wire_->client().log_in(std::string{packet.user.value_or("")},
+                         packet.password ? std::optional<std::string>{*packet.password} : std::nullopt,
+                         [weak = weak_from_this(), request = std::move(request)](const Result<void>& login) {
+                           if (const auto self = weak.lock()) self->on_login(request, login);
+                         });
   return {};
 }
 
-void ClientHandler::on_login(Registry::Request request, bool assigned, const Result<void>& login) {
+void ClientHandler::on_login(Registry::Request request, const Result<void>& login) {
   if (!login && login.error().code == Errc::would_block)
     return wire_->refuse({Reason::busy, "too many logins are waiting"});
   if (!login) return wire_->refuse({Reason::bad_login, "the user name or the password is wrong"});
@@ -91,19 +96,19 @@ void ClientHandler::on_login(Registry::Request request, bool assigned, const Res
   if (request.record.will && !user.may_write(request.record.will->name))
     return wire_->refuse({Reason::not_authorized, "the user may not publish to the will topic"});
   request.record.user = user.name;
-  request.done = [weak = weak_from_this(), assigned](const std::shared_ptr<OpenSession>& session) {
-    if (const auto self = weak.lock()) self->on_opened(session, assigned);
+  request.done = [weak = weak_from_this()](const std::shared_ptr<OpenSession>& session) {
+    if (const auto self = weak.lock()) self->on_opened(session);
   };
   registry_.open(std::move(request));
 }
 
-void ClientHandler::on_opened(const std::shared_ptr<OpenSession>& session, bool assigned) {
+void ClientHandler::on_opened(const std::shared_ptr<OpenSession>& session) {
   session_ = session;
-  wire_->accept({.session_present = session->resumed,
-                 .receive_max = static_cast<std::uint16_t>(broker_.inflight_max),
-                 .alias_max = Wire::aliases_max,
-                 .packet_max = static_cast<std::uint32_t>(broker_.packet_max),
-                 .assigned_client = assigned ? std::string_view{client_} : std::string_view{}});
+  connack_.session_present = session->resumed;
+  connack_.receive_max = static_cast<std::uint16_t>(broker_.inflight_max);
+  connack_.alias_max = Wire::aliases_max;
+  connack_.packet_max = static_cast<std::uint32_t>(broker_.packet_max);
+  wire_->accept(connack_);
   session->publisher->on_progress([weak = weak_from_this()] {
     if (const auto self = weak.lock(); self && self->postponed_) self->resume();
   });
@@ -143,10 +148,7 @@ Fault ClientHandler::resolve_alias(Publish& packet) {
 Fault ClientHandler::on_ack(const Frame& frame) {
   Ack ack;
   if (const Fault fault = decode(frame, wire_->version(), ack)) return fault;
-  if (frame.type != Type::pubrel) {
-    session_->subscriber->on_ack(frame.type, ack);
-    return {};
-  }
+  if (frame.type != Type::pubrel) return session_->subscriber->on_ack(frame.type, ack);
   if (session_->publisher->awaits_receipt(ack.id)) return postpone();
   const bool known = session_->publisher->release(ack.id);
   wire_->acknowledge(Type::pubcomp, {ack.id, known ? Reason::success : Reason::unknown_packet_id});
@@ -176,7 +178,8 @@ Fault ClientHandler::on_disconnect(const Frame& frame) {
   Record& record = session_->record;
   if (record.expiry == 0 && packet.properties.session_expiry > 0U)
     return {Reason::protocol_error, "a session without an expiry interval cannot get one"};
-  record.expiry = packet.properties.session_expiry.value_or(record.expiry);
+  record.expiry =
+      std::min(packet.properties.session_expiry.value_or(record.expiry), broker_.session_expiry_max);
   if (packet.reason == Reason::success) record.will.reset();
   wire_->client().close();
   return {};
@@ -212,6 +215,10 @@ void ClientHandler::check_keep_alive() {
     return wire_->refuse({Reason::keep_alive_timeout, "nothing was received within the keep alive time"});
   if (left <= std::chrono::seconds{1})
     keep_alive_timer_ = broker_.context.loop.after(left, [this] { check_keep_alive(); });
+}
+
+void ClientHandler::on_stop() {
+  wire_->refuse({wire_->accepted() ? Reason::shutting_down : Reason::unavailable});
 }
 
 void ClientHandler::on_closed() {

@@ -14,6 +14,7 @@ class ClientHandler final : public Session, public std::enable_shared_from_this<
   std::size_t on_bytes(std::string_view input) override;
   void on_writable() override;
   void on_second() override;
+  void on_stop() override;
   void on_closed() override;
 
  private:
@@ -22,8 +23,8 @@ class ClientHandler final : public Session, public std::enable_shared_from_this<
   // A handler that pauses reading and sets `postponed_` is given the same packet again.
   Fault on_packet(const Frame& frame);
   Fault on_connect(const Frame& frame);
-  void on_login(Registry::Request request, bool assigned, const Result<void>& login);
-  void on_opened(const std::shared_ptr<OpenSession>& session, bool assigned);
+  void on_login(Registry::Request request, const Result<void>& login);
+  void on_opened(const std::shared_ptr<OpenSession>& session);
   Fault on_publish(const Frame& frame);
   Fault resolve_alias(Publish& packet);
   Fault on_ack(const Frame& frame);
@@ -39,6 +40,7 @@ class ClientHandler final : public Session, public std::enable_shared_from_this<
   Registry& registry_;
   std::shared_ptr<Wire> wire_;
   std::string client_;
+  Connack connack_;
   std::shared_ptr<OpenSession> session_;
   std::shared_ptr<Subscribing> subscribing_;
   std::map<std::uint32_t, std::string> aliases_;

@@ -2,7 +2,6 @@
 #include "node/gateway/mqtt/decode.hpp"
 
 #include "node/gateway/common/fields.hpp"
-#include "node/gateway/common/metadata.hpp"
 #include "node/gateway/mqtt/names.hpp"
 
 #include <initializer_list>
@@ -46,7 +45,8 @@ class PacketReader {
   std::string_view rest() { return take(left()); }
   std::string_view text() {
     const std::string_view read = binary();
-    need(is_event_text(read), Reason::malformed, "a string is not UTF-8, or contains a null character");
+    need(is_string(read), Reason::malformed,
+         "a string is not UTF-8, or contains a control character or a non-character");
     return read;
   }
   std::uint16_t packet_id() {

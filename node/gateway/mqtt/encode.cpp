@@ -44,6 +44,7 @@ std::optional<std::uint8_t> connack_code_v311(Reason reason) {
     case Reason::unsupported_version: return 1;
     case Reason::bad_client_id: return 2;
     case Reason::unavailable:
+    case Reason::quota_exceeded:
     case Reason::busy: return 3;
     case Reason::bad_login: return 4;
     case Reason::not_authorized: return 5;
@@ -67,6 +68,8 @@ void encode_connack(std::string& out, Version version, const Connack& packet) {
   if (packet.receive_max != 0) put_property(properties, property::receive_max, packet.receive_max);
   if (packet.alias_max != 0) put_property(properties, property::alias_max, packet.alias_max);
   if (packet.packet_max != 0) put_property(properties, property::packet_max, packet.packet_max);
+  if (packet.keep_alive) put_property(properties, property::keep_alive, *packet.keep_alive);
+  if (packet.session_expiry) put_property(properties, property::session_expiry, *packet.session_expiry);
   if (!packet.assigned_client.empty())
     put_property(properties, property::assigned_client, packet.assigned_client);
   if (!packet.reason_string.empty()) put_property(properties, property::reason_string, packet.reason_string);

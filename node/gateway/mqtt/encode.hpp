@@ -15,6 +15,8 @@ struct Connack {
   std::uint16_t receive_max = 0, alias_max = 0;  // these three are left out if they are 0
   std::uint32_t packet_max = 0;
   std::string_view assigned_client{}, reason_string{};
+  std::optional<std::uint16_t> keep_alive{};  // these two replace what the client has asked for
+  std::optional<std::uint32_t> session_expiry{};
 };
 
 // A PUBLISH without its payload.

@@ -62,11 +62,11 @@ std::string_view binary_attribute(const Event& event, std::string_view name) {
 
 std::string properties_of(const Event& event) {
   Properties properties;
-  if (const std::string_view type = own_content_type(event); !type.empty() && is_event_text(type))
+  if (const std::string_view type = own_content_type(event); !type.empty() && is_string(type))
     properties.content_type = type;
   if (const auto utf8 = attribute_as<bool>(event, "mqtt.utf8")) properties.utf8 = *utf8 ? 1 : 0;
   if (const auto name = attribute_as<std::string_view>(event, "mqtt.response_topic");
-      name && is_name(*name) && is_event_text(*name))
+      name && is_name(*name) && is_string(*name))
     properties.response_topic = name;
   if (event.find("mqtt.correlation") != nullptr)
     properties.correlation = attribute_as<std::string_view>(event, "mqtt.correlation")
@@ -75,8 +75,7 @@ std::string properties_of(const Event& event) {
   for (const Attribute& attribute : event.attributes()) {
     if (attribute.name.starts_with(own_attributes)) continue;
     std::string text = attribute_text(attribute.value);
-    if (is_event_text(attribute.name) && is_event_text(text))
-      sorted.emplace_back(attribute.name, std::move(text));
+    if (is_string(attribute.name) && is_string(text)) sorted.emplace_back(attribute.name, std::move(text));
   }
   const std::string_view order = binary_attribute(event, "mqtt.order");
   for (std::size_t index = 0; index < sorted.size(); ++index) {
@@ -132,7 +131,7 @@ MessagePtr message_of(const Event& event) {
     if (const std::string_view name = in.field(); is_gateway_topic(event.topic())) message->name = name;
     if (Properties checked; !decode_message_properties(in.rest(), checked)) message->properties = in.rest();
   }
-  if (!is_name(message->name) || message->name.size() > UINT16_MAX || !is_event_text(message->name))
+  if (!is_name(message->name) || message->name.size() > UINT16_MAX || !is_string(message->name))
     return nullptr;
   message->payload = envelope.payload;
   message->client = attribute_as<std::string_view>(event, "mqtt.client").value_or("");

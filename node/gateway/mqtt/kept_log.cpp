@@ -9,12 +9,16 @@ namespace boato::gateway::mqtt {
 Result<KeptLog::Opened> KeptLog::open_topic(Peer& peer, const Contract& contract) {
   auto topic = find_or_declare(peer, kept_topic, contract);
   if (!topic) return topic.error();
-  // A topic in memory refuses Start::number() if the peer has another subscription to it.
   auto subscription = subscribe_ready(peer, kept_topic, "");
   if (!subscription) return subscription.error();
   const auto bounds = topic->bounds({}, std::chrono::seconds{3});
   if (!bounds) return bounds.error();
-  return Opened{std::move(*topic), std::move(*subscription), bounds->last};
+  Landmark last{bounds->last};
+  const auto page = last.number > 0 ? topic->read(last.number, 0) : LogPage{};
+  if (!page) return page.error();
+  if (!page->events.empty() && page->events.front().number() == last.number)
+    last.time = page->events.front().time();
+  return Opened{std::move(*topic), std::move(*subscription), last};
 }
 
 void KeptLog::open(Done done) {
@@ -31,7 +35,9 @@ void KeptLog::open(Done done) {
                        opening_ = false;
                        if (opened) {
                          topic_ = std::move(opened->topic);
-                         handled_ = committed_ = opened->last;
+                         pages_ = std::make_shared<KeptPages>(context_.loop, topic_);
+                         landmark_ = opened->last;
+                         handled_ = committed_ = landmark_.number;
                          feed_ = std::make_unique<Feed>(context_.loop, std::move(opened->subscription),
                                                         [this](const Item& item) { on_item(item); });
                        } else {
@@ -48,18 +54,23 @@ void KeptLog::on_committed(std::uint64_t number) {
   if (feed_ && number > handled_) feed_->poll();
 }
 
-void KeptLog::read(std::uint64_t first, std::function<void(Result<LogPage>)> done) {
-  constexpr std::size_t page_bytes = std::size_t{256} << 10;
-  context_.loop.work(
-      [topic = topic_, first]() -> Result<LogPage> {
-        auto page = topic.read(first, page_bytes);
-        if (!page || !page->end || !page->events.empty() || !page->gaps.empty()) return page;
-        const auto bounds = topic.bounds();
-        if (!bounds) return bounds.error();
-        page->next = std::min(first, bounds->last + 1);
-        return page;
-      },
-      std::move(done));
+void KeptLog::find_change(const Landmark& landmark, std::function<void(Result<std::uint64_t>)> done) {
+  const auto first_since_landmark = [topic = topic_, landmark]() -> Result<std::uint64_t> {
+    constexpr auto clock_skew_max = std::chrono::minutes{1};
+    const auto bounds = topic.bounds(std::max(landmark.time - clock_skew_max, WallTime{}));
+    if (!bounds) return bounds.error();
+    return bounds->at_time;
+  };
+  read(landmark.number, [this, landmark, first_since_landmark,
+                         done = std::move(done)](const Result<KeptPagePtr>& page) {
+    if (!page) return done(page.error());
+    // An event that has expired proves nothing. The session then counts a gap when it reads.
+    const auto& entries = (*page)->entries;
+    const auto at = std::ranges::find(entries, landmark.number, &KeptPage::Entry::number);
+    const bool replaced = at != entries.end() && landmark.time != WallTime{} && landmark.time != at->time;
+    if ((*page)->covers(landmark.number) && !replaced) return done(std::uint64_t{0});
+    context_.loop.work(first_since_landmark, done);
+  });
 }
 
 void KeptLog::on_item(const Item& item) {
@@ -68,7 +79,9 @@ void KeptLog::on_item(const Item& item) {
     context_.log("warn", "mqtt.restarted", status->detail);
     return context_.loop.defer([this, item] {
       feed_.reset();
+      pages_->close();
       handled_ = committed_ = 0;
+      landmark_ = {};
       handler_(item);
     });
   }
@@ -78,7 +91,10 @@ void KeptLog::on_item(const Item& item) {
   if (last <= handled_) return;
   if (const std::uint64_t skipped = event != nullptr ? last - 1 : last; skipped > handled_)
     handler_(Gap{std::string{kept_topic}, std::nullopt, handled_ + 1, skipped, Gap::Reason::lost});
-  if (event != nullptr) handler_(item);
+  if (event != nullptr) {
+    landmark_ = {last, event->time()};
+    handler_(item);
+  }
   handled_ = last;
 }
 

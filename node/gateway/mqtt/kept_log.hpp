@@ -4,6 +4,8 @@
 
 #include "node/gateway/common/service.hpp"
 #include "node/gateway/mqtt/feed.hpp"
+#include "node/gateway/mqtt/kept_pages.hpp"
+#include "node/gateway/mqtt/record.hpp"
 
 #include <algorithm>
 
@@ -25,8 +27,13 @@ class KeptLog {
   // Calls the handler for what has arrived, so that local subscribers get a message before its publisher's
   // ack.
   void on_committed(std::uint64_t number);
-  // It must be open. If the log ends before `first`, so does the page: LogPage::next is then below `first`.
-  void read(std::uint64_t first, std::function<void(Result<LogPage>)> done);
+  // For these two, it must be open.
+  void read(std::uint64_t number, KeptPages::Done done) { pages_->read(number, std::move(done)); }
+  // The result is 0 if the log is still that of the landmark. Otherwise it is the first number that may now
+  // belong to another event.
+  void find_change(const Landmark& landmark, std::function<void(Result<std::uint64_t>)> done);
+  // The newest event that was handled.
+  [[nodiscard]] const Landmark& landmark() const { return landmark_; }
 
   [[nodiscard]] std::uint64_t handled() const { return handled_; }
   // The highest number that this node knows to be committed.
@@ -36,7 +43,7 @@ class KeptLog {
   struct Opened {
     Topic topic;
     Subscription subscription;
-    std::uint64_t last = 0;
+    Landmark last;
   };
   [[nodiscard]] static Result<Opened> open_topic(Peer& peer, const Contract& contract);
   void on_item(const Item& item);
@@ -45,9 +52,11 @@ class KeptLog {
   std::function<void(const Item&)> handler_;
   Topic topic_;
   std::unique_ptr<Feed> feed_;
+  std::shared_ptr<KeptPages> pages_;
   std::vector<Done> waiting_;
   bool opening_ = false;
   std::uint64_t handled_ = 0, committed_ = 0;
+  Landmark landmark_;
 };
 
 }  // namespace boato::gateway::mqtt

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/mqtt/names.hpp"
 
+#include <utf8proc.h>
+
 #include <algorithm>
 
 namespace boato::gateway::mqtt {
@@ -17,6 +19,19 @@ std::string_view take_level(Levels& levels) {
   const std::size_t slash = text.find('/');
   levels = slash == std::string_view::npos ? Levels{} : text.substr(slash + 1);
   return text.substr(0, slash);
+}
+
+bool is_string(std::string_view text) {
+  if (std::ranges::all_of(text, [](char letter) { return letter >= ' ' && letter <= '~'; })) return true;
+  while (!text.empty()) {
+    utf8proc_int32_t code = 0;
+    const auto size =
+        utf8proc_iterate(reinterpret_cast<const utf8proc_uint8_t*>(text.data()), std::ssize(text), &code);
+    const bool non_character = (code & 0xFFFE) == 0xFFFE || (code >= 0xFDD0 && code <= 0xFDEF);
+    if (size <= 0 || non_character || utf8proc_category(code) == UTF8PROC_CATEGORY_CC) return false;
+    text.remove_prefix(static_cast<std::size_t>(size));
+  }
+  return true;
 }
 
 bool is_name(std::string_view text) { return !text.empty() && std::ranges::none_of(text, is_wildcard); }

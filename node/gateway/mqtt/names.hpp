@@ -12,6 +12,9 @@ using Levels = std::optional<std::string_view>;
 // Removes the first level and returns it.
 std::string_view take_level(Levels& levels);
 
+// UTF-8 without control characters and non-characters. A subscriber may close its connection when it gets
+// one of those, and would then get the same message again (MQTT 5, section 5.4.9).
+[[nodiscard]] bool is_string(std::string_view text);
 [[nodiscard]] bool is_name(std::string_view text);
 // It also checks the form "$share/GROUP/FILTER". A filter has at most 256 levels.
 [[nodiscard]] bool is_filter(std::string_view text);

@@ -145,7 +145,7 @@ void Outbox::send(Entry entry) {
   in_flight_.push_back(std::move(entry));
 }
 
-void Outbox::on_ack(Type type, const Ack& ack) {
+Fault Outbox::on_ack(Type type, const Ack& ack) {
   const auto acknowledged = [&](const Delivery& delivery) {
     return delivery.id == ack.id && (delivery.qos == 1) == (type == Type::puback) &&
            (type != Type::pubcomp || delivery.released);
@@ -156,11 +156,14 @@ void Outbox::on_ack(Type type, const Ack& ack) {
     repeats_.erase(early);
   }
   const auto at = std::ranges::find_if(in_flight_, acknowledged, &Entry::delivery);
+  if (at == in_flight_.end() &&
+      std::ranges::any_of(in_flight_, [&](const Entry& entry) { return entry.delivery.id == ack.id; }))
+    return {Reason::protocol_error, "the message awaits another kind of acknowledgement"};
   const bool continues = type == Type::pubrec && !is_failure(ack.reason);
   if (continues)
     wire_.acknowledge(Type::pubrel,
                       {ack.id, at == in_flight_.end() ? Reason::unknown_packet_id : Reason::success});
-  if (at == in_flight_.end()) return;
+  if (at == in_flight_.end()) return {};
   changed_ = true;
   settle_lease(at->lease);
   in_flight_.erase(at);
@@ -171,6 +174,7 @@ void Outbox::on_ack(Type type, const Ack& ack) {
     in_flight_.insert(unreleased, {{.qos = 2, .released = true, .id = ack.id}});
   }
   pump();
+  return {};
 }
 
 std::uint64_t Outbox::first_missing() const {

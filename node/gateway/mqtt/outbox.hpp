@@ -31,8 +31,8 @@ class Outbox {
   }
   void add_scan(const Filter& filter);
   void remove_scan(std::string_view filter);
-  // PUBACK, PUBREC or PUBCOMP.
-  void on_ack(Type type, const Ack& ack);
+  // PUBACK, PUBREC or PUBCOMP. It is a fault if the message awaits another of these.
+  [[nodiscard]] Fault on_ack(Type type, const Ack& ack);
   void pump();
 
   // After a resumption, the unacknowledged messages of mqtt/kept have to be read again. 0: none is missing.

@@ -45,6 +45,7 @@ enum class Reason : std::uint8_t {
   not_authorized = 0x87,
   unavailable = 0x88,
   busy = 0x89,
+  shutting_down = 0x8B,
   bad_authentication_method = 0x8C,
   keep_alive_timeout = 0x8D,
   taken_over = 0x8E,
@@ -129,10 +130,10 @@ struct Disconnect {
 namespace property {
 constexpr std::uint8_t utf8 = 0x01, message_expiry = 0x02, content_type = 0x03, response_topic = 0x08,
                        correlation = 0x09, subscription_id = 0x0B, session_expiry = 0x11,
-                       assigned_client = 0x12, authentication_method = 0x15, authentication_data = 0x16,
-                       problem_information = 0x17, will_delay = 0x18, response_information = 0x19,
-                       server_reference = 0x1C, reason_string = 0x1F, receive_max = 0x21, alias_max = 0x22,
-                       alias = 0x23, user = 0x26, packet_max = 0x27;
+                       assigned_client = 0x12, keep_alive = 0x13, authentication_method = 0x15,
+                       authentication_data = 0x16, problem_information = 0x17, will_delay = 0x18,
+                       response_information = 0x19, server_reference = 0x1C, reason_string = 0x1F,
+                       receive_max = 0x21, alias_max = 0x22, alias = 0x23, user = 0x26, packet_max = 0x27;
 }  // namespace property
 
 }  // namespace boato::gateway::mqtt

@@ -79,7 +79,7 @@ void Record::abandon() {
 }
 
 std::string encode_record(const Record& record) {
-  std::string out{'\1'};
+  std::string out{'\2'};
   put_number(out, record.stamp);
   for (const std::uint8_t byte : record.owner.raw) put_number(out, byte);
   put_field(out, record.user);
@@ -96,12 +96,15 @@ std::string encode_record(const Record& record) {
     put_field(to, scan.last_name);
   });
   put_list(out, record.received, put_number<std::uint16_t>);
+  put_number(out, record.landmark.number);
+  put_number(out, record.landmark.time.time_since_epoch().count());
   return out;
 }
 
 std::optional<Record> decode_record(std::string_view encoded) {
   FieldReader in{encoded};
-  if (in.number<std::uint8_t>() != 1) return std::nullopt;
+  const auto format = in.number<std::uint8_t>();
+  if (format != 1 && format != 2) return std::nullopt;
   Record record;
   record.stamp = in.number<std::uint64_t>();
   for (std::uint8_t& byte : record.owner.raw) byte = in.number<std::uint8_t>();
@@ -119,6 +122,10 @@ std::optional<Record> decode_record(std::string_view encoded) {
     return RetainedScan{read_filter(from), std::string{from.field()}};
   });
   read_list(in, record.received, [](FieldReader& from) { return from.number<std::uint16_t>(); });
+  if (format == 1)
+    record.landmark.number = std::max<std::uint64_t>(record.next_number, 1) - 1;
+  else
+    record.landmark = {in.number<std::uint64_t>(), WallTime{Duration{in.number<std::int64_t>()}}};
   if (!in.ok()) return std::nullopt;
   return record;
 }

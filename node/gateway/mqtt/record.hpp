@@ -32,6 +32,14 @@ struct RetainedScan {
   std::string last_name{};
 };
 
+// An event of mqtt/kept. If its number later belongs to another event, the log was removed or has lost its
+// end.
+struct Landmark {
+  std::uint64_t number = 0;  // 0: the log was empty
+  WallTime time{};           // of the event; zero: unknown
+  bool operator==(const Landmark&) const = default;
+};
+
 struct Record {
   static constexpr std::uint32_t never = UINT32_MAX;
 
@@ -50,6 +58,7 @@ struct Record {
   // The QoS 2 messages from the client that await PUBREL. Only the last save has them: after a crash, an
   // outdated list would make a new message look like a repeat.
   std::vector<std::uint16_t> received;
+  Landmark landmark;  // of the log that the numbers above belong to
 
   // Both are WallTime::max() while the client is connected.
   [[nodiscard]] WallTime expires_at() const;
@@ -59,7 +68,7 @@ struct Record {
   void abandon();
 };
 
-// Format 1: a byte 1, and the fields in their order. A list has a 32-bit count.
+// Format 2: a byte 2, and the fields in their order. A list has a 32-bit count. Format 1 has no landmark.
 [[nodiscard]] std::string encode_record(const Record& record);
 [[nodiscard]] std::optional<Record> decode_record(std::string_view encoded);
 

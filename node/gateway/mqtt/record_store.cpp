@@ -16,6 +16,7 @@ RecordStore::RecordStore(Context& context, Table& table) : context_{context}, ta
   table_.watch([this](const std::string& key, const TableEntry* entry) {
     if (!key.starts_with("c/")) return;
     const std::optional<Record> record = record_in(entry);
+    count(key.substr(2), record ? &*record : nullptr);
     for (const Watcher& watcher : watchers_) watcher(key.substr(2), record ? &*record : nullptr);
   });
   retries_ = context.loop.every(std::chrono::seconds{1}, [this] {
@@ -26,7 +27,15 @@ RecordStore::RecordStore(Context& context, Table& table) : context_{context}, ta
   });
 }
 
+void RecordStore::count(const std::string& client, const Record* record) {
+  if (record != nullptr && record->expiry > 0)
+    persistent_.insert(client);
+  else
+    persistent_.erase(client);
+}
+
 void RecordStore::save(const std::string& client, Record record, Done done) {
+  count(client, &record);
   Save& save = saves_[client];
   save.record = std::move(record);
   save.changed = true;
@@ -51,6 +60,7 @@ void RecordStore::write(const std::string& client) {
   const bool erases = save.record.offline_since && save.record.expiry == 0;
   if (stored && stored->stamp > save.record.stamp) {
     saves_.erase(at);
+    count(client, &*stored);
     for (const Done& done : waiting)
       done(Error{Errc::fenced, "another connection has taken over the session"});
     return;

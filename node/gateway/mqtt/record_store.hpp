@@ -5,6 +5,8 @@
 #include "node/gateway/common/table.hpp"
 #include "node/gateway/mqtt/record.hpp"
 
+#include <set>
+
 namespace boato::gateway::mqtt {
 
 [[nodiscard]] inline std::string record_key(const std::string& client) { return "c/" + client; }
@@ -24,6 +26,8 @@ class RecordStore {
   // This gateway's unfinished save, or else the table's record.
   [[nodiscard]] std::optional<Record> find(const std::string& client) const;
   [[nodiscard]] bool is_saving(const std::string& client) const { return saves_.contains(client); }
+  // The clients whose sessions have an expiry interval, in the table or in a save of this gateway.
+  [[nodiscard]] const std::set<std::string>& persistent() const { return persistent_; }
   [[nodiscard]] bool idle() const { return saves_.empty(); }
   void watch(Watcher watcher) { watchers_.push_back(std::move(watcher)); }
 
@@ -33,12 +37,14 @@ class RecordStore {
     std::vector<Done> waiting;
     bool writing = false, changed = false;
   };
+  void count(const std::string& client, const Record* record);
   void write(const std::string& client);
   void on_written(const std::string& client, std::vector<Done> waiting, const Result<std::uint64_t>& written);
 
   Context& context_;
   Table& table_;
   std::map<std::string, Save> saves_;
+  std::set<std::string> persistent_;
   std::vector<Watcher> watchers_;
   Loop::Handle retries_;
 };

@@ -73,6 +73,10 @@ void Registry::claim(const Request& request) {
   if (const auto former = checks_user_ ? broker_.records.find(request.client) : std::nullopt;
       former && former->user != request.record.user && wall_now() < former->expires_at())
     return request.wire->refuse({Reason::not_authorized, "the client ID belongs to another user"});
+  if (const auto& persistent = broker_.records.persistent(); request.record.expiry > 0 &&
+                                                             persistent.size() >= broker_.sessions_max &&
+                                                             !persistent.contains(request.client))
+    return request.wire->refuse({Reason::quota_exceeded, "there are mqtt.sessions_max persistent sessions"});
   const auto session =
       std::make_shared<OpenSession>(OpenSession{request.client, request.record, request.wire});
   std::optional<Record> former = take_former(request, *session);

@@ -34,7 +34,7 @@ class MqttService final : public Service {
 
   [[nodiscard]] std::shared_ptr<Session> accept(std::shared_ptr<Client> client,
                                                 std::string_view listener) override {
-    if (listener != "ws_listen")
+    if (!uses_websocket(listener))
       return std::make_shared<ClientHandler>(broker_, registry_, std::move(client));
     auto socket = std::make_shared<WebSocket>(broker_.context.loop, std::move(client));
     socket->carry(std::make_shared<ClientHandler>(broker_, registry_, socket));
@@ -50,7 +50,8 @@ class MqttService final : public Service {
     if (const auto* event = std::get_if<Event>(&item)) broker_.router.on_kept(*event);
     if (const auto* gap = std::get_if<Gap>(&item))
       registry_.each_subscriber([&](Subscriber& subscriber) { subscriber.on_gap(gap->first); });
-    if (std::holds_alternative<Status>(item)) registry_.each_subscriber(&Subscriber::on_restart);
+    if (std::holds_alternative<Status>(item))
+      registry_.each_subscriber([](Subscriber& subscriber) { subscriber.on_restart(1); });
   }
 
   void on_second() {

@@ -2,7 +2,6 @@
 #include "node/gateway/mqtt/subscriber.hpp"
 
 #include "node/gateway/mqtt/broker.hpp"
-#include "node/gateway/mqtt/events.hpp"
 
 #include <algorithm>
 
@@ -40,7 +39,8 @@ Subscriber::Subscriber(Broker& broker, std::shared_ptr<Wire> wire, std::string c
   }
   following_ = routes_.size() == shared_.size() && outbox_.first_missing() == 0;
   if (following_) next_ = 0;
-  position_checked_ = next_ <= broker_.kept.latest() + 1;
+  if (!following_ && record.landmark.number > 0 && record.landmark != broker_.kept.landmark())
+    unchecked_ = record.landmark;
 }
 
 Subscriber::~Subscriber() {
@@ -150,10 +150,11 @@ void Subscriber::on_gap(std::uint64_t first) {
   });
 }
 
-void Subscriber::on_restart() {
-  for (auto& [text, route] : routes_) route.filter.after = 0;
+void Subscriber::on_restart(std::uint64_t first) {
+  unchecked_.reset();
+  for (auto& [text, route] : routes_) route.filter.after = std::min(route.filter.after, first - 1);
   outbox_.forget_numbers();
-  next_ = 1;
+  next_ = std::clamp<std::uint64_t>(next_, 1, first);
   on_gap(next_);
 }
 
@@ -162,9 +163,10 @@ void Subscriber::release() {
   advance();
 }
 
-void Subscriber::on_ack(Type type, const Ack& ack) {
-  outbox_.on_ack(type, ack);
+Fault Subscriber::on_ack(Type type, const Ack& ack) {
+  const Fault fault = outbox_.on_ack(type, ack);
   advance();
+  return fault;
 }
 
 void Subscriber::advance() {
@@ -174,48 +176,57 @@ void Subscriber::advance() {
     if (outbox_.has_room()) broker_.shares.distribute(route->filter.text);
 }
 
+template <class T>
+std::function<void(Result<T>)> Subscriber::begin_read(void (Subscriber::*then)(const T&)) {
+  reading_ = true;
+  return [weak = weak_from_this(), then](const Result<T>& result) {
+    const auto self = weak.lock();
+    if (!self) return;
+    self->reading_ = false;
+    if (result) (*self.*then)(*result);
+  };
+}
+
 void Subscriber::catch_up() {
   const std::uint64_t missing = outbox_.first_missing();
   if (broker_.kept.topic() == nullptr || (missing == 0 && outbox_.full())) return;
-  following_ = position_checked_ && missing == 0 && next_ > broker_.kept.handled();
+  if (unchecked_) return broker_.kept.find_change(*unchecked_, begin_read(&Subscriber::on_checked));
+  following_ = missing == 0 && next_ > broker_.kept.handled();
   if (following_) return;
-  reading_ = true;
   broker_.kept.read(std::max<std::uint64_t>(missing != 0 ? missing : next_, 1),
-                    [weak = weak_from_this()](const Result<LogPage>& page) {
-                      const auto self = weak.lock();
-                      if (!self) return;
-                      self->reading_ = false;
-                      if (page) self->on_page(*page);  // else the next second tries again
-                    });
+                    begin_read(&Subscriber::on_page));
 }
 
-void Subscriber::on_page(const LogPage& page) {
-  position_checked_ = true;
-  if (page.end && page.next < next_) {
+// The number of messages that were lost with the former log is unknown, so they count as one.
+void Subscriber::on_checked(const std::uint64_t& changed_from) {
+  unchecked_.reset();
+  if (changed_from != 0) {
     ++broker_.context.counts.drops["gap"];
-    on_restart();
-    return advance();
+    on_restart(changed_from);
   }
+  advance();
+}
+
+void Subscriber::on_page(const KeptPagePtr& page) {
   std::vector<const Route*> matching;
   std::uint64_t lost = 0;
-  for (const Gap& gap : page.gaps)
+  for (const Gap& gap : page->gaps)
     if (gap.last >= next_) lost += gap.last - std::max(gap.first, next_) + 1;
-  for (const Event& event : page.events) {
-    const MessagePtr message = message_of(event);
+  for (const auto& [number, time, message] : page->entries) {
     if (!message) continue;
-    if (event.number() < next_) {
-      outbox_.supply(event.number(), message);
+    if (number < next_) {
+      outbox_.supply(number, message);
       continue;
     }
     matching.clear();
     for (const auto& [text, route] : routes_)
       if (route.tree == broker_.router.tree() && matches(text, message->name)) matching.push_back(&route);
-    enqueue(message, event.number(), matching);
+    enqueue(message, number, matching);
   }
-  lost += outbox_.remove_missing(page.end ? UINT64_MAX : page.next);
+  lost += outbox_.remove_missing(page->next == page->first ? UINT64_MAX : page->next);
   if (lost > 0) broker_.context.counts.drops["gap"] += lost;
 
-  next_ = std::max(next_, page.next);
+  next_ = std::max(next_, page->next);
   advance();
 }
 
@@ -233,6 +244,7 @@ std::size_t Subscriber::save(Record& record) const {
   for (const auto& [text, route] : routes_)
     if (!route.tree || route.tree == broker_.router.tree()) record.filters.push_back(route.filter);
   record.next_number = position();
+  record.landmark = unchecked_.value_or(broker_.kept.landmark());
   return outbox_.save(record);
 }
 

@@ -4,6 +4,7 @@
 // itself.
 #pragma once
 
+#include "node/gateway/mqtt/kept_pages.hpp"
 #include "node/gateway/mqtt/outbox.hpp"
 #include "node/gateway/mqtt/router.hpp"
 
@@ -35,12 +36,12 @@ class Subscriber : public std::enable_shared_from_this<Subscriber> {
   // The node's subscription has skipped the events from this number on.
   void on_gap(std::uint64_t first);
 
-  // The numbers of mqtt/kept begin again at 1.
-  void on_restart();
+  // The numbers of mqtt/kept begin again at `first`.
+  void on_restart(std::uint64_t first);
 
   void hold() { outbox_.hold(); }
   void release();
-  void on_ack(Type type, const Ack& ack);
+  [[nodiscard]] Fault on_ack(Type type, const Ack& ack);
   // Sends what waits, and reads on if it lags.
   void advance();
 
@@ -53,7 +54,11 @@ class Subscriber : public std::enable_shared_from_this<Subscriber> {
   void detach(Route& route);
   void enqueue(const MessagePtr& message, std::uint64_t number, std::span<const Route* const> routes);
   void catch_up();
-  void on_page(const LogPage& page);
+  // A callback for one read of the log. After an error, the next second tries again.
+  template <class T>
+  [[nodiscard]] std::function<void(Result<T>)> begin_read(void (Subscriber::*then)(const T&));
+  void on_checked(const std::uint64_t& changed_from);
+  void on_page(const KeptPagePtr& page);
   [[nodiscard]] std::uint64_t position() const;
 
   Broker& broker_;
@@ -66,7 +71,7 @@ class Subscriber : public std::enable_shared_from_this<Subscriber> {
   std::uint64_t next_;          // the first event of mqtt/kept that is not in the outbox; see position()
   std::uint64_t reported_ = 0;  // the position when take_changed() was last true
   bool following_ = true, reading_ = false;
-  bool position_checked_ = true;  // false: it comes from a record, and the log may have begun again since
+  std::optional<Landmark> unchecked_;  // of the record, until the log is known to be the same one
 };
 
 }  // namespace boato::gateway::mqtt

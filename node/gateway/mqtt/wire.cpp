@@ -24,7 +24,10 @@ void Wire::accept(const Connack& connack) {
   if (packet.size() > packet_max_) {
     packet.clear();
     encode_connack(packet, version_,
-                   {.session_present = connack.session_present, .assigned_client = connack.assigned_client});
+                   {.session_present = connack.session_present,
+                    .assigned_client = connack.assigned_client,
+                    .keep_alive = connack.keep_alive,
+                    .session_expiry = connack.session_expiry});
   }
   if (packet.size() > packet_max_)
     return refuse({Reason::packet_too_large, "the CONNACK exceeds the client's maximum packet size"});

@@ -158,6 +158,15 @@ class Secured(AmqpTest):
         self.assertEqual(self.boato("queue", "get", "alarms", "--ack"), "later\n")
 
 
+class Stop(AmqpTest):
+    def test_a_client_is_told_that_its_node_stops(self):
+        cluster = Cluster("amqp", size=1)
+        self.addCleanup(cluster.close)
+        client = RawClient(cluster.nodes[0].port, self.login)
+        self.addCleanup(client.close)
+        self.assertEqual((cluster.nodes[0].stop(), client.read().reply_code), (0, 320))
+
+
 class Failures(AmqpTest):
     def setUp(self):
         super().setUp()

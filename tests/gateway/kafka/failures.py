@@ -71,6 +71,31 @@ class Kill(KafkaTest):
         self.assertIn(wire.produce("ledger", batch([b"no quorum"]))[0], (7, 19, 20))
 
 
+class Settings(KafkaTest):
+    def start(self, setting):
+        self.cluster = Cluster("kafka", "--set", setting, size=1)
+        self.addCleanup(self.cluster.close)
+        return self.cluster.nodes[0]
+
+    def test_advertised_address(self):
+        for advertised, host, port in (("localhost", "localhost", None), ("[::1]:19092", "::1", 19092)):
+            node = self.start(f"kafka.advertise={advertised}")
+            self.assertEqual(self.wire(node).ask(MetadataRequest[1]([])).brokers[0][1:3], (host, port or node.port))
+        for wrong in ("PLAINTEXT://localhost:9092", "localhost:", "localhost:70000", ":9092", "::1", "a,b"):
+            result = self.cluster.lab.run("node", "--name", "b", "--listen", "127.0.0.1:0", "--kafka", "127.0.0.1:0",
+                                          "--set", f"kafka.advertise={wrong}")
+            self.assertNotEqual(result.code, 0)
+            self.assertIn("HOST or HOST:PORT", result.error)
+
+    def test_without_auto_create_only_an_administrator_creates_topics(self):
+        node = self.start("kafka.auto_create=false")
+        wire = self.wire(node)
+        self.assertEqual(wire.ask(MetadataRequest[1](["orders"])).topics[0][0], 3)
+        self.assertEqual(wire.produce("orders", batch([b"early"])), (3, -1))
+        self.create(node, "orders")
+        self.assertEqual(wire.produce("orders", batch([b"first"])), (0, 0))
+
+
 class Login(KafkaTest):
     @classmethod
     def setUpClass(cls):

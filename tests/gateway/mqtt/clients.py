@@ -260,6 +260,27 @@ class Gateway(Case):
         client.send(client.subscribe_packet([(f"{self.name}/{number}", 0) for number in range(51)]))
         self.assertEqual(list(client.expect(raw.SUBACK).payload), [0] * 50 + [0x97])
 
+    def test_sessions_that_resume_together_begin_at_their_own_positions(self):
+        publisher, values = self.connect(A), [b"%d" % number * 20000 for number in range(20)]
+        for number, value in enumerate(values):
+            client = self.connect(A, f"{self.name}-{number}", session_expiry=60)
+            client.subscribe(self.name, 1)
+            client.disconnect()
+            publisher.publish(self.name, value, 1)
+        clients = [Raw(C.port) for _ in values]
+        for number, client in enumerate(clients):
+            self.addCleanup(client.close)
+            client.send(raw.connect_packet(f"{self.name}-{number}", clean=False))
+        for number, client in enumerate(clients):
+            self.assertEqual(client.expect(raw.CONNACK).present, 1)
+            self.assertEqual([client.message().payload for _ in values[number:]], values[number:])
+
+    def test_native_control_characters_do_not_end_a_subscriber(self):
+        subscriber = mosquitto_sub(B, "-V", "5", "-t", f"{self.name}/#", "-q", "1", "-C", "1")
+        for args in (("-k", f"{self.name}/a\tb"), ("-k", f"{self.name}/c", "-a", "note=two\nlines")):
+            self.assertEqual(CLUSTER.run(A, "pub", "mqtt/kept", "x", *args).code, 0)
+        self.assertEqual(printed(subscriber), [f"{self.name}/c 0 x"])
+
     def open_websocket(self, protocol):
         client = Raw(A.ports["mqtt_ws"])
         self.addCleanup(client.close)

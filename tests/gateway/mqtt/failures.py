@@ -1,9 +1,13 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Nodes that are killed, and logins that are refused."""
+"""Nodes that are killed or stopped, limits, and logins."""
+import os
 import ssl
+import struct
 import subprocess
 import unittest
+
+import paho.mqtt.publish
 
 import raw
 from raw import PUBACK, Cluster, Raw, until
@@ -69,13 +73,14 @@ class Administration(Case):
         cluster = Cluster("mqtt", size=1)
         self.addCleanup(cluster.close)
         node, = cluster.nodes
-        online, offline = (self.connect(node, session_expiry=600,
-                                        will=dict(name="will", payload="gone", qos=1, retain=True)) for _ in "ab")
-        for client in (online, offline):
+        will = dict(name="will", payload="gone", qos=1, retain=True)
+        online, offline, late = (self.connect(node, session_expiry=600, will=will) for _ in range(3))
+        for client in (online, offline, late):
             for _ in range(5):
                 client.publish("other", "", 1)
             client.subscribe("news", 1)
         offline.disconnect()
+        late.disconnect()
         for topic in ("mqtt/live", "mqtt/kept"):
             self.assertEqual(cluster.run(node, "topic", "rm", topic).code, 0)
 
@@ -88,17 +93,73 @@ class Administration(Case):
             self.assertEqual(online.message().payload, b"%d" % qos)
         self.assertEqual(self.connect(node, offline.client, clean=False).message().payload, b"1")
 
+        # The new log grows beyond the position that this session had in the old one.
+        for _ in range(20):
+            online.publish("other", "", 1)
+        self.assertEqual(self.connect(node, late.client, clean=False).message().payload, b"1")
+
         online.ping()
-        self.assertEqual(node.stop(), 0)
+        self.assertEqual((node.stop(), online.ending()), (0, 0x8B))
         online = self.connect(cluster.restart(0), online.client, clean=False)
         online.subscribe("will")
         self.assertEqual((online.connack.present, online.message().payload), (1, b"gone"))
+
+    def test_sessions_of_each_stored_format_resume(self):
+        """Each fixture is a session that subscribed to "news" with QoS 1 while mqtt/kept was empty."""
+        cluster = Cluster("mqtt", size=1)
+        self.addCleanup(cluster.close)
+        node, = cluster.nodes
+        self.connect(node, session_expiry=60).publish("news", "missed", 1)
+        for client in ("session-1", "session-2"):
+            with open(os.path.join(os.path.dirname(__file__), f"{client}.bin"), "rb") as file:
+                key, record = (struct.pack("!I", len(data)) + data for data in (b"c/" + client.encode(), file.read()))
+            write = b"\1\0" + key + b"\1" + record + bytes(8)
+            self.assertEqual(cluster.run(node, "pub", "boato/mqtt/state", stdin=write).code, 0)
+            resumed = self.connect(node, client, clean=False)
+            self.assertEqual((resumed.connack.present, resumed.message().payload), (1, b"missed"))
+
+
+class Limits(Case):
+    def start(self, setting, size=1):
+        cluster = Cluster("mqtt", "--set", setting, size=size)
+        self.addCleanup(cluster.close)
+        return cluster.nodes
+
+    def test_persistent_sessions(self):
+        a, b = self.start("mqtt.sessions_max=2", size=2)
+        for name in ("one", "two"):
+            self.connect(a, name, session_expiry=600).disconnect()
+        self.assertEqual(self.connect(b, version=4, clean=False).connack.reason, 3)
+        self.assertEqual(self.connect(b, session_expiry=1).connack.reason, 0x97)
+        self.assertEqual(self.connect(b, "one", clean=False, session_expiry=600).connack.present, 1)
+        self.assertEqual(self.connect(b, "two").connack.reason, 0)
+        until(lambda: self.connect(b, session_expiry=600).connack.reason == 0, "the clean start has made room")
+
+    def test_session_expiry(self):
+        node, = self.start("mqtt.session_expiry_max=1s")
+        watcher = self.connect(node)
+        watcher.subscribe("will")
+        self.connect(node, "old", version=4, clean=False).disconnect()
+        client = self.connect(node, session_expiry=600, will=dict(name="will", payload="gone", will_delay=600))
+        self.assertEqual(client.connack.properties["session_expiry"], 1)
+        client.disconnect(4, session_expiry=900)
+        self.assertEqual(watcher.message().payload, b"gone")
+        self.assertEqual(self.connect(node, "old", version=4, clean=False).connack.present, 0)
+
+    def test_keep_alive(self):
+        """MQTT-3.2.2-21, 3.2.2-22"""
+        node, = self.start("mqtt.keep_alive_max=1s")
+        old = self.connect(node, version=4, keep_alive=600)
+        clients = [self.connect(node, keep_alive=seconds) for seconds in (0, 1, 600)]
+        self.assertEqual([(client.connack.properties.get("keep_alive"), client.ending()) for client in clients],
+                         [(1, 0x8D), (None, 0x8D), (1, 0x8D)])
+        self.assertEqual(old.ping(), [])
 
 
 class Logins(Case):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster("mqtt", size=1,
+        cls.cluster = Cluster("mqtt", "--set", "mqtt.wss_listen=127.0.0.1:0", size=1,
                               users={"ana": ("secret", "home/*", "home/ana/*"), "sensor": ("", "*", "home/sensor")})
         cls.addClassCleanup(cls.cluster.close)
         cls.node = cls.cluster.nodes[0]
@@ -129,6 +190,14 @@ class Logins(Case):
         self.assertIsNone(old.ending())
         self.assertEqual(self.connect(self.node, login=login, will=dict(name="home/bo", payload="")).connack.reason,
                          0x87)
+
+    def test_large_message_over_websocket_with_tls(self):
+        watcher, payload = self.sensor(), os.urandom(900_000)
+        watcher.subscribe("home/ana/wss", 1)
+        paho.mqtt.publish.single("home/ana/wss", payload, 1, hostname="127.0.0.1", port=self.node.ports["mqtt_wss"],
+                                 auth=dict(username="ana", password="secret"), tls=dict(ca_certs=self.cluster.ca),
+                                 transport="websockets")
+        self.assertEqual(watcher.message().payload, payload)
 
     def test_password_over_tls(self):
         watcher = self.sensor()

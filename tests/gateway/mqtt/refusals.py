@@ -60,6 +60,9 @@ class Refusals(Case):
             "3.1.0-2 second CONNECT": (connect_packet("c"), either),
             "1.5.4-1 surrogate": (publish(b"\xed\xa0\x80"), either),
             "1.5.4-2 null character": (publish("a\0b"), either),
+            "control character in a name": (publish("a\nb"), either),
+            "control character in a property": (publish("a", user=("k", "\x9f")), either),
+            "non-character in a filter": (subscribe([("a\uffff", 0)]), either),
             "1.5.5-1 long integer": (b"\xc0\x80\x00", either),
             "five length bytes": (b"\x30\xff\xff\xff\xff\x01", either),
             "1.5.7-1 string pair": (publish("a", user=(b"\xff", "v")), either),
@@ -108,6 +111,13 @@ class Refusals(Case):
                 client = self.connect()
                 client.send(data)
                 self.assertIn(client.ending(), reasons)
+
+    def test_wrong_kind_of_acknowledgement(self):
+        for qos, kind in ((1, PUBREC), (1, raw.PUBCOMP), (2, PUBACK), (2, raw.PUBCOMP)):
+            client = self.subscriber(options=qos)
+            self.connect().publish(self.name, "x", qos)
+            client.ack(kind, client.expect(PUBLISH).id)
+            self.assertEqual(client.ending(), PROTOCOL_ERROR)
 
     def test_invalid_filter(self):
         """4.7.1-1, 4.7.1-2, 4.7.3-1, 4.8.2-1, 4.8.2-2"""

@@ -43,6 +43,30 @@ class Scale(unittest.TestCase):
         self.connect(self.nodes[1]).publish("device/4321/command", "on")
         self.assertEqual(clients[4321].message().payload, b"on")
 
+    def test_sessions_resume_at_once(self):
+        """Each has missed ten messages, and has to find them among those of all others."""
+        def connect_all(node):
+            clients = [Raw(node.port, 4) for _ in range(BATCH)]
+            for number, client in enumerate(clients):
+                self.addCleanup(client.close)
+                client.send(raw.connect_packet(f"device{number}", 4, clean=False))
+            self.assertEqual({client.read().reason for client in clients}, {0})
+            return clients
+
+        a, b, c = self.nodes
+        publisher = self.connect(b)
+        for number, client in enumerate(connect_all(a)):
+            client.subscribe(f"device/{number}", 1)
+            publisher.publish("other", "each session gets another position", 1)
+            client.disconnect()
+        for turn in range(10):
+            publisher.send(*(publisher.publish_packet(f"device/{n}", str(turn), 1, n + 1) for n in range(BATCH)))
+            self.assertEqual({publisher.expect(PUBACK).reason for _ in range(BATCH)}, {0})
+        began = time.monotonic()
+        for client in connect_all(c):
+            self.assertEqual([int(client.message().payload) for _ in range(10)], list(range(10)))
+        print(f"{BATCH} sessions have caught up in {time.monotonic() - began:.1f} s")
+
     def test_names(self):
         """Each name has a subscription of its own, and a retained message."""
         a, b, c = self.nodes
