@@ -269,13 +269,15 @@ Result<Publication> publish_batch(const std::shared_ptr<TopicHandle>& handle,
 
   std::vector<wire::EventView> views;
   std::vector<std::vector<std::byte>> encoded;  // the extras and attributes of the views
+  views.reserve(events.size());
+  encoded.reserve(2 * events.size());
+  PublishOptions own;
+  Encoded room;
   for (const BatchEvent& event : events) {
-    PublishOptions own;
     own.attributes = event.attributes.empty() ? options.attributes : event.attributes;
     own.key = event.key.empty() ? options.key : event.key;
     own.content_type = event.content_type.empty() ? options.content_type : event.content_type;
     if (&event == &events.back()) own.keep_from = options.keep_from;
-    Encoded room;
     wire::EventView& view = views.emplace_back(event_with(event.payload, options));
     if (auto error = encode(*handle, own, room, Bytes{}, view)) return std::move(*error);
     view.ext = encoded.emplace_back(view.ext.begin(), view.ext.end());
