@@ -274,15 +274,6 @@ class Messages(AmqpTest):
         with self.refused(404):
             channel.basic_publish("no-exchange", "", "lost")
 
-    def test_publishes_before_a_disconnect_count(self):
-        reader = self.channel(1)
-        reader.queue_declare(self.name)
-        sender = RawClient(self.ports[0], self.login)
-        sender.publish(self.name, [b"x"] * 100)
-        sender.send(spec.Connection.Close(200, "", 0, 0), 0)
-        sender.close()
-        until(lambda: self.depth(reader, self.name) == 100, "all messages")
-
 
 class Topology(AmqpTest):
     def exists(self, queue):
@@ -402,6 +393,15 @@ class Topology(AmqpTest):
 
 
 class Differences(AmqpTest):
+    def test_publishes_before_a_disconnect_count(self):
+        reader = self.channel(1)
+        reader.queue_declare(self.name)
+        sender = RawClient(self.ports[0], self.login)
+        sender.publish(self.name, [b"x"] * 100)
+        sender.send(spec.Connection.Close(200, "", 0, 0), 0)
+        sender.close()
+        until(lambda: self.depth(reader, self.name) == 100, "all messages")
+
     def test_what_is_not_offered_is_refused(self):
         def declare(arguments, name=self.name):
             return lambda channel: channel.queue_declare(name, arguments=arguments)
