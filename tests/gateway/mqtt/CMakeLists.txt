@@ -4,6 +4,6 @@ boato_gateway_test(mqtt clients clients.py)
 boato_gateway_test(mqtt failures failures.py)
 boato_gateway_test(mqtt lifecycle ../lifecycle.py Mqtt)
 
-set(fuzzed common/metadata.cpp mqtt/decode.cpp mqtt/encode.cpp mqtt/filter_tree.cpp mqtt/message.cpp mqtt/names.cpp mqtt/record.cpp)
+set(fuzzed mqtt/decode.cpp mqtt/encode.cpp mqtt/filter_tree.cpp mqtt/message.cpp mqtt/names.cpp mqtt/record.cpp)
 list(TRANSFORM fuzzed PREPEND ${PROJECT_SOURCE_DIR}/node/gateway/)
 boato_fuzz(mqtt fuzz.cpp ${fuzzed} LINK PkgConfig::utf8proc)
