@@ -12,7 +12,7 @@ boato_gateway(mqtt
     filter_tree.cpp
     interest.cpp
     kept_log.cpp
-  kept_pages.cpp
+    kept_pages.cpp
     live_feed.cpp
     message.cpp
     names.cpp
