@@ -163,48 +163,48 @@ target_sources(boato PRIVATE
   multicast/tree/caster.cpp
   multicast/tree/fingers.cpp
   multicast/vouching.cpp
-  core/access_checks.cpp
-  core/access_gossip.cpp
-  core/address_checks.cpp
-  core/anti_entropy.cpp
-  core/delivery_pipeline.cpp
-  core/direct_messages.cpp
-  core/directory_follower.cpp
-  core/frame_router.cpp
-  core/handover.cpp
-  core/history_readers.cpp
-  core/history_router.cpp
-  core/identity_watch.cpp
-  core/inspector.cpp
-  core/introductions.cpp
-  core/idle_streams.cpp
-  core/lease_keeper.cpp
-  core/link_manager.cpp
-  core/lost_replicas.cpp
-  core/local_replicas.cpp
-  core/name_lookup.cpp
-  core/order_channels.cpp
-  core/pattern_set.cpp
-  core/peer_context.cpp
-  core/publish_path.cpp
-  core/readiness.cpp
-  core/reconfigurator.cpp
-  core/relay_driver.cpp
-  core/replica_manager.cpp
-  core/replica_storage.cpp
-  core/roster_driver.cpp
-  core/sequencer_driver.cpp
-  core/stragglers.cpp
-  core/stream_refusals.cpp
-  core/stream_ends.cpp
-  core/stream_retirer.cpp
-  core/topic_manager.cpp
-  core/topic_mover.cpp
-  core/topic_table.cpp
-  core/topic_timers.cpp
-  core/view_exchange.cpp
-  core/vital_signs.cpp
-  core/voter_queries.cpp
+  core/access/access_checks.cpp
+  core/access/access_gossip.cpp
+  core/base/peer_context.cpp
+  core/base/topic_table.cpp
+  core/consensus/reconfigurator.cpp
+  core/consensus/sequencer_driver.cpp
+  core/delivery/delivery_pipeline.cpp
+  core/delivery/history_readers.cpp
+  core/delivery/voter_queries.cpp
+  core/directory/directory_follower.cpp
+  core/directory/lease_keeper.cpp
+  core/directory/name_lookup.cpp
+  core/directory/topic_mover.cpp
+  core/dispatch/frame_router.cpp
+  core/dispatch/history_router.cpp
+  core/dispatch/topic_timers.cpp
+  core/inspect/inspector.cpp
+  core/inspect/readiness.cpp
+  core/inspect/view_exchange.cpp
+  core/inspect/vital_signs.cpp
+  core/links/address_checks.cpp
+  core/links/direct_messages.cpp
+  core/links/identity_watch.cpp
+  core/links/introductions.cpp
+  core/links/link_manager.cpp
+  core/links/relay_driver.cpp
+  core/links/stragglers.cpp
+  core/replicas/handover.cpp
+  core/replicas/local_replicas.cpp
+  core/replicas/lost_replicas.cpp
+  core/replicas/order_channels.cpp
+  core/replicas/replica_manager.cpp
+  core/replicas/replica_storage.cpp
+  core/streams/anti_entropy.cpp
+  core/streams/stream_ends.cpp
+  core/streams/stream_refusals.cpp
+  core/streams/stream_retirer.cpp
+  core/topics/idle_streams.cpp
+  core/topics/pattern_set.cpp
+  core/topics/publish_path.cpp
+  core/topics/roster_driver.cpp
+  core/topics/topic_manager.cpp
   request/direct_outbox.cpp
   request/last_value_service.cpp
   request/last_value_store.cpp
@@ -239,7 +239,7 @@ target_sources(boato PRIVATE
 )
 
 boato_unity(boato)
-boato_unit(boato overlay_core peer_core.cpp)
+boato_unit(boato overlay_core core peer_core.cpp)
 boato_unit(boato multicast multicast)
 boato_unit(boato stream_replica access effects replica stream)
 # These files define a file-local name that another file of their folder also defines.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/peer_core.hpp"
 
-#include "overlay/core/relay_driver.hpp"
-#include "overlay/core/topic_state.hpp"
+#include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/links/relay_driver.hpp"
 #include "overlay/membership/amendments.hpp"
 
 #include <algorithm>

@@ -8,13 +8,13 @@
 
 #include <boato/result.hpp>
 
-#include "overlay/core/directory_follower.hpp"
-#include "overlay/core/frame_router.hpp"
-#include "overlay/core/idle_streams.hpp"
-#include "overlay/core/local_replicas.hpp"
-#include "overlay/core/readiness.hpp"
-#include "overlay/core/topic_timers.hpp"
-#include "overlay/core/vital_signs.hpp"
+#include "overlay/core/directory/directory_follower.hpp"
+#include "overlay/core/dispatch/frame_router.hpp"
+#include "overlay/core/dispatch/topic_timers.hpp"
+#include "overlay/core/inspect/readiness.hpp"
+#include "overlay/core/inspect/vital_signs.hpp"
+#include "overlay/core/replicas/local_replicas.hpp"
+#include "overlay/core/topics/idle_streams.hpp"
 #include "overlay/multicast/selective/addressee.hpp"
 #include "overlay/relay/status.hpp"
 

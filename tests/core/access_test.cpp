@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The core has no check of its own rights, so every peer here behaves like one whose local check is disabled.
 #include "overlay/access/ban_list.hpp"
-#include "overlay/core/stragglers.hpp"
+#include "overlay/core/links/stragglers.hpp"
 #include "overlay/stream/have_codec.hpp"
 #include "tests/core/lifecycle_lab.hpp"
 

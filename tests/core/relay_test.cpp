@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Relayed links between whole cores in virtual time.
-#include "overlay/core/relay_driver.hpp"
+#include "overlay/core/links/relay_driver.hpp"
 #include "overlay/roster/member_dial.hpp"
 #include "overlay/wire/relay_messages.hpp"
 #include "overlay/wire/target.hpp"

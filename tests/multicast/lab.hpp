@@ -4,7 +4,7 @@
 #pragma once
 
 #include "overlay/base/bytes.hpp"
-#include "overlay/core/topic_state.hpp"
+#include "overlay/core/base/topic_state.hpp"
 #include "overlay/link/toy_crypto.hpp"
 #include "overlay/peer_core.hpp"
 #include "overlay/roster/record_pool.hpp"

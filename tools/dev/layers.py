@@ -58,6 +58,8 @@ STRICT = {"node"}
 # "." stands for the files directly in the room's folder.
 FOLDERS = {
     "overlay/multicast": ["base", "tree", "repair", "selective", "."],
+    "overlay/core": ["base", "access", "streams", "replicas", "delivery", "topics", "consensus",
+                     "directory", "links", "inspect", "dispatch", "."],
     "node/host": ["base", "delivery", "publish", "config", "access", "net", "storage", "topics", "queues", "requests", "inspect", ".", "api"],
     "node": ["format", "config", "server", "http", "cli", "commands", "."],
     "tools/sim": ["engine", "oracles", "metrics", "baselines", "world", "runner", "queues", "campaign", "mutation", "."],

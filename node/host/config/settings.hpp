@@ -6,7 +6,7 @@
 
 #include "node/host/base/addresses.hpp"
 #include "node/host/config/admission.hpp"
-#include "overlay/core/core_config.hpp"
+#include "overlay/core/base/core_config.hpp"
 #include "overlay/link/link_config.hpp"
 
 #include <string>

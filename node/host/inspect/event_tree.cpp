@@ -4,7 +4,7 @@
 #include <boato/peer.hpp>
 
 #include "overlay/base/text.hpp"
-#include "overlay/core/peer_view.hpp"
+#include "overlay/core/inspect/peer_view.hpp"
 
 #include <set>
 

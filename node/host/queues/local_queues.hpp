@@ -5,7 +5,7 @@
 
 #include <boato/queue.hpp>
 
-#include "overlay/core/direct_messages.hpp"
+#include "overlay/core/links/direct_messages.hpp"
 
 #include <functional>
 #include <map>

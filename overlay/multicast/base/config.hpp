@@ -42,7 +42,7 @@ struct MulticastConfig {
   // With so much waiting on links that are not full the way out of the host is: publishers wait as well.
   std::size_t links_full_bytes = std::size_t{4} << 20;
   std::size_t link_lagging_bytes = std::size_t{3} << 20;  // above it no CAST is queued; it ends below half
-  // Publishers wait for any one link with this backlog, but not for long (overlay/core/stragglers.hpp).
+  // Publishers wait for any one link with this backlog, but not for long (overlay/core/links/stragglers.hpp).
   std::size_t link_straggling_bytes = std::size_t{2} << 20;
   Duration straggler_wait_max = std::chrono::milliseconds{250};
 

@@ -5,7 +5,7 @@
 // hash. The world applies faults and asks the oracles; it does not choose faults (swarm.hpp, scenario.hpp).
 #pragma once
 
-#include "overlay/core/core_config.hpp"
+#include "overlay/core/base/core_config.hpp"
 #include "overlay/peer_core.hpp"
 #include "overlay/roster/record_pool.hpp"
 #include "overlay/wire/attributes.hpp"

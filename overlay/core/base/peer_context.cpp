@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/base/peer_context.hpp"
+
+#include "overlay/core/base/topic_state.hpp"
+
+namespace boato {
+
+PeerContext::PeerContext(const CoreConfig& limits, const Self& identity, SlabPool& slab_pool,
+                         RecordPool& record_pool, Rng seed)
+    : config{limits},
+      self{identity},
+      slabs{slab_pool},
+      records{record_pool},
+      rng{seed},
+      dialer{config.dialer, self, links, rng.fork("dialer")},
+      membership{config.membership, self, links, rng.fork("membership")},
+      directory{config.directory, self, rng.fork("directory")},
+      domains{directory},
+      cache{config.cache},
+      casts{config.multicast},
+      holds{config.hold_bytes_max, 0},
+      reconciler{config.multicast, rng.fork("reconciler")} {
+  if (access.has_authority())
+    directory.restrict_to([this](Time now, const PeerId& issuer, std::string_view name) {
+      return access.allows(now, issuer, Right::administer, name);
+    });
+}
+
+void PeerContext::reject_malformed(const LinkInfo& from) {
+  fx.refuse(DropReason::malformed, from.id, from.peer);
+}
+
+void PeerContext::drop_unknown_topic(const LinkInfo& from, TopicTag topic) {
+  fx.count(Counter::frames_no_topic);
+  fx.drop(DropReason::no_topic, topic, from.peer);
+}
+
+EventRef PeerContext::body_of(const Frame& frame, const wire::Cursor& in) {
+  if (frame.body && frame.whole) {
+    const auto used = static_cast<std::uint32_t>(in.used());
+    return frame.body.part(used, static_cast<std::uint32_t>(frame.body.size()) - used);
+  }
+  if (frame.body) return frame.body;
+  return slabs.copy(in.rest());
+}
+
+Directory::Active PeerContext::active_links() {
+  active_.clear();
+  for (const ActivePeer& peer : membership.active()) active_.push_back(peer.link);
+  return active_;
+}
+
+wire::AddressList PeerContext::addresses_of(const TopicState& topic, const PeerId& peer) const {
+  if (const MemberRecord* member = topic.roster.roster().find(peer)) return member->addresses();
+  const TopicRecord* record = directory.find(topic.tag);
+  if (record)
+    for (const TopicContact& contact : record->contacts)
+      if (contact.peer == peer) return contact.addresses;
+  for (const KnownPeer& known : membership.passive())
+    if (known.id == peer) return known.addresses;
+  return record ? record->addresses_of(peer) : wire::AddressList{};
+}
+
+StreamTag PeerContext::stream_tag(const TopicId& topic, const StreamKey& stream) const {
+  return wire::stream_tag(*self.crypto, topic, stream.publisher, stream.incarnation);
+}
+
+bool PeerContext::bootstrapped() const {
+  const bool knows_no_peer = links.size() == 0 && neighbours_expected_until_ == Time{};
+  return membership.joined() && (directory.compared() || knows_no_peer);
+}
+
+void PeerContext::expect_neighbours(Time now) {
+  neighbours_expected_until_ = now + config.expect_neighbours_for;
+}
+
+void PeerContext::update_isolation() {
+  if (!membership.active().empty()) neighbours_expected_until_ = Time{};
+  isolated_until_ =
+      membership.joined() ? std::max(neighbours_expected_until_, guests_expected_until_) : never;
+}
+
+Duration PeerContext::bootstrap_timeout() const {
+  if (turned_away_) return std::chrono::minutes{1};
+  return met_a_peer_ ? std::chrono::seconds{10} : std::chrono::seconds{2};
+}
+
+void PeerContext::note_link_down(Time now, const LinkInfo& link, CloseReason why) {
+  turned_away_ |= !bootstrapped() && turned_away(now, link, why);
+}
+
+}  // namespace boato

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+// The state that all classes of the core share: configuration, effects and the peer-wide protocol machines.
+#pragma once
+
+#include "overlay/core/base/core_config.hpp"
+#include "overlay/core/base/frame.hpp"
+#include "overlay/effects/effects.hpp"
+#include "overlay/effects/link_table.hpp"
+#include "overlay/effects/self.hpp"
+#include "overlay/membership/dialer.hpp"
+#include "overlay/membership/directory.hpp"
+#include "overlay/membership/domains.hpp"
+#include "overlay/membership/membership.hpp"
+#include "overlay/multicast/repair/reconciler.hpp"
+#include "overlay/multicast/tree/cast_ledger.hpp"
+#include "overlay/stream/event_cache.hpp"
+
+#include <cstdint>
+#include <vector>
+
+namespace boato {
+
+class RecordPool;
+struct TopicState;
+
+class PeerContext {
+ public:
+  PeerContext(const CoreConfig& limits, const Self& identity, SlabPool& slab_pool, RecordPool& record_pool,
+              Rng seed);
+  PeerContext(const PeerContext&) = delete;
+  PeerContext& operator=(const PeerContext&) = delete;
+
+  // Decodes the fields of a message. A malformed message closes the link.
+  template <class M>
+  [[nodiscard]] bool decode(const LinkInfo& from, wire::Cursor& in, std::uint32_t fields, M& message) {
+    if (wire::read(in, fields, message)) return true;
+    reject_malformed(from);
+    return false;
+  }
+  void reject_malformed(const LinkInfo& from);
+  // Counts a frame for a topic that is not open here.
+  void drop_unknown_topic(const LinkInfo& from, TopicTag topic);
+  // The part of a frame behind its envelope. It shares the frame's memory if possible.
+  [[nodiscard]] EventRef body_of(const Frame& frame, const wire::Cursor& in);
+
+  // The links of the active view. The span is valid until the next call.
+  [[nodiscard]] Directory::Active active_links();
+  // Searches the roster, the directory and the passive view. Empty if none of them knows the peer.
+  [[nodiscard]] wire::AddressList addresses_of(const TopicState& topic, const PeerId& peer) const;
+  [[nodiscard]] StreamTag stream_tag(const TopicId& topic, const StreamKey& stream) const;
+
+  // The peer has joined and has compared its directory with a neighbour, or it knows of no other peer.
+  [[nodiscard]] bool bootstrapped() const;
+  // How long to wait for bootstrapped(). It is longer when other peers exist, since thousands may be joining.
+  [[nodiscard]] Duration bootstrap_timeout() const;
+  // Before this time the peer may be cut off from its overlay. The reference follows later changes.
+  [[nodiscard]] const Time& isolated_until() const { return isolated_until_; }
+  void update_isolation();
+  // The peer had neighbours before its restart. It counts as cut off for a while, unless it finds one.
+  void expect_neighbours(Time now);
+  // A restarted node cannot dial its former guests. It counts as cut off until they have had time to return.
+  void expect_guests(Time now) { guests_expected_until_ = now + config.expect_guests_for; }
+  void note_link_up() { met_a_peer_ = true; }
+  void note_link_down(Time now, const LinkInfo& link, CloseReason why);
+
+  // The machines fork `rng` in this order. Another order changes every simulator trace.
+  const CoreConfig config;
+  const Self& self;
+  SlabPool& slabs;
+  RecordPool& records;
+  Rng rng;
+  Effects fx;
+  LinkTable links;
+  Dialer dialer;
+  Membership membership;
+  Directory directory;
+  Domains domains;
+  EventCache cache;
+  CastLedger casts;
+  HoldBudget holds;
+  Reconciler reconciler;
+  AccessTable access{config.access, self};
+  std::uint64_t replicas_opened = 0;
+  bool leaving = false;
+  bool handing_over = false;  // the peer gives up its replicas, and takes no new ones
+
+ private:
+  std::vector<LinkId> active_;
+  bool met_a_peer_ = false;
+  Time neighbours_expected_until_{};
+  Time guests_expected_until_{};
+  Time isolated_until_{};
+  bool turned_away_ = false;  // a busy seed refused this peer during bootstrap
+};
+
+}  // namespace boato

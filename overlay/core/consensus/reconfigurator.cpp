@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/consensus/reconfigurator.hpp"
+
+#include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/replicas/lost_replicas.hpp"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace boato {
+
+void Reconfigurator::on(Time now, const LinkInfo& from, const wire::Nominate& message) {
+  if (message.step == wire::NominateStep::ready) return prepare_as_nominee(now, from, message);
+  TopicState* topic = topics_.find(message.topic);
+  if (!topic || !topic->replica() || !topic->replication->succession)
+    return peer_.drop_unknown_topic(from, message.topic);
+  Replication& r = *topic->replication;
+  if (r.succession->by_log()) return propose_voters(now, *topic, from, message);
+  r.succession->on(from, message, r.is_whole(), peer_.fx);
+  if (const std::uint64_t ticket = r.succession->take_unsaved())
+    replicas_.save_record(*topic, peer_.directory.find(message.topic), ticket);
+}
+
+void Reconfigurator::on(Time now, const LinkInfo& from, const wire::Nominated& message) {
+  TopicState* topic = topics_.find(message.topic);
+  if (!topic || !topic->replication || !topic->replication->succession)
+    return peer_.drop_unknown_topic(from, message.topic);
+  const std::vector<std::byte> certificate = topic->replication->succession->on(now, from, message, peer_.fx);
+  if (!certificate.empty())
+    peer_.directory.configure(now, message.topic, certificate, peer_.active_links(), peer_.fx);
+  topics_.reschedule(now, *topic);
+}
+
+// A nominee answers only when it has caught up. The nominating replica repeats its request until then.
+void Reconfigurator::prepare_as_nominee(Time now, const LinkInfo& from, const wire::Nominate& message) {
+  const auto proposed = wire::ReplicaSet::parse(message.replicas);
+  if (!proposed) return peer_.reject_malformed(from);
+  const TopicRecord* record = peer_.directory.find(message.topic);
+  if (!record || !proposed->has(peer_.self.id) || !record->replicas.has(from.peer) || peer_.leaving ||
+      peer_.handing_over || record->configuration() + 1 != message.number ||
+      !replicas_.can_replicate(record->contract) ||
+      (record->contract.durability != Durability::disk && !wire::is_decided(record->contract)))
+    return;
+  TopicState* topic = manager_.ensure_open(now, *record, from.peer);
+  if (!topic) return;
+  if (!topic->replica()) become_replica(now, *topic, *record);
+  if (!topic->replica()) return;
+  bool ready = replicas_.catch_up(now, *topic, record->replicas);
+  if (ready && topic->ordering) {
+    channels_.become_voter(now, *topic, *record);
+    TopicState& channel = *topic->ordering->channel;
+    ready = channel.replica() && replicas_.catch_up(now, channel, record->replicas);
+  }
+  if (ready)
+    peer_.fx.send(from.id, Flow::control,
+                  wire::Nominated{message.topic, message.number, message.step, message.round, true, 0, {}});
+  manager_.apply_uses(now, *topic);
+  topics_.reschedule(now, *topic);
+}
+
+// Signs a configuration that the log has committed. Otherwise proposes it to the log.
+void Reconfigurator::propose_voters(Time now, TopicState& topic, const LinkInfo& from,
+                                    const wire::Nominate& message) {
+  const auto proposed = wire::ReplicaSet::parse(message.replicas);
+  if (!proposed) return peer_.reject_malformed(from);
+  OrderVoter* const voter = topic.voter();
+  if (!voter || message.step != wire::NominateStep::accept) return;
+  const Replication& r = *topic.replication;
+  if (const Seats* committed = voter->configuration(); committed && committed->number == message.number)
+    return r.succession->testify(from, message, committed->peers(), committed->generation, peer_.fx);
+  if (message.number != r.number + 1 || !r.set.has(from.peer) ||
+      r.succession->drops_one(*proposed, from.peer))
+    return;
+  voter->appoint(now, message.number, *proposed, false);
+  topics_.schedule_sequencer(topic);
+}
+
+void Reconfigurator::on_deadline(Time now, TopicState& topic) {
+  Replication& r = *topic.replication;
+  replicas_.advance_state_transfer(now, topic);
+  if (!topic.numbers) review_lost_replicas(now, peer_, topic, replicas_);
+  if (!r.succession || r.succession->next_deadline() > now) return;
+  bool caught_up = r.is_whole();
+  if (r.succession->by_log()) {
+    const Seats* committed = topic.voter() ? topic.voter()->configuration() : nullptr;
+    if (committed) sequencers_.certify_configuration(now, topic);
+    caught_up = caught_up && committed && committed->number == r.number &&
+                topic.ordering->channel->replication->is_whole();
+  }
+  const auto choose = [&](std::span<const PeerId> stay) {
+    return replicas_.choose(topic.id, topic.contract, stay);
+  };
+  r.succession->on_deadline(now, caught_up, choose, peer_.fx);
+  r.succession->each_far([&](const PeerId& nominee) {
+    if (const auto addresses = peer_.addresses_of(topic, nominee); !addresses.empty())
+      peer_.fx.dial({nominee, addresses});
+  });
+}
+
+void Reconfigurator::become_replica(Time now, TopicState& topic, const TopicRecord& record) {
+  replicas_.open_log(now, topic, record, true);
+  if (!topic.replica()) return;
+  ReplicaManager::fetch_passed_events(now, topic);
+  manager_.apply_uses(now, topic);  // a replica receives every event, whatever the application wants
+  if (topic.started) topic.multicast.take_all(now);
+  rosters_.announce_interest(now, topic);
+}
+
+void Reconfigurator::apply_configuration(Time now, TopicState& topic, const TopicRecord& record) {
+  Replication& r = *topic.replication;
+  if (r.number >= record.configuration()) return;
+  const wire::ReplicaSet before = std::exchange(r.set, record.replicas);
+  const bool named = r.set.has(peer_.self.id);
+  r.number = record.configuration();
+  r.settling.reseat(before, peer_.fx);
+  if (!topic.numbers) peer_.fx.tell({TopicNotice::Kind::reconfigured, topic.tag, {}, r.set.size(), {}});
+  for (auto& reading : topic.readings) reading->ask_anew(now);
+  if (r.succession) r.succession->on_change(now);
+  if (r.succession && wire::is_recovery(r.number)) r.succession->hurry(now);
+  r.wake(now);
+  replicas_.report_quorum(topic);
+  if (!r.holder && named && !topic.numbers) become_replica(now, topic, record);
+  if (!topic.transfers_state()) r.whole = r.number;
+  if (!topic.on_disk() && topic.telling && !named) {  // it starts a new transfer if it is nominated again
+    r.lost = false;
+    topic.telling->inheritance.reset();
+  }
+  if (topic.replica()) {
+    replicas_.save_record(topic, &record);
+    if (topic.transfers_state() && named)
+      replicas_.start_state_transfer(now, topic, record.former(), r.number);
+    storage_.count_own_copy(topic);
+  }
+  if (topic.ordering) apply_voters(now, topic, record);
+  topics_.reschedule(now, topic);
+}
+
+void Reconfigurator::apply_contract(Time now, TopicState& topic, const TopicRecord& record) {
+  replicas_.apply_contract(now, topic, record);
+  topic.multicast.set_retention(wire::retention_in_caches(record.contract));
+  if (topic.ordering)
+    replicas_.apply_contract(now, *topic.ordering->channel, channels_.channel_record(record));
+  peer_.fx.tell({TopicNotice::Kind::reconfigured, topic.tag, {}, record.replicas.size(), {}});
+}
+
+void Reconfigurator::apply_voters(Time now, TopicState& topic, const TopicRecord& record) {
+  TopicState& channel = *topic.ordering->channel;
+  const wire::ReplicaSet former = channel.replication->set;
+  apply_configuration(now, channel, channels_.channel_record(record));
+  if (topic.voter() && channels_.is_outdated(*topic.voter(), record)) topic.ordering->sequencer.reset();
+  if (topic.replica() && record.replicas.has(peer_.self.id)) channels_.become_voter(now, topic, record);
+  if (OrderVoter* voter = topic.voter()) voter->appoint(now, record.configuration(), record.replicas, true);
+  topics_.schedule_sequencer(topic);
+  delivery_.apply_early_numbers(now, channel, former);
+  readers_.pass_numbers(now, channel);
+}
+
+bool Reconfigurator::same_channel(const TopicState& topic, const TopicRecord& record) const {
+  return !topic.ordering || topic.ordering->channel->id == channels_.channel_record(record).id;
+}
+
+void Reconfigurator::adopt_record(Time now, TopicState& topic, const TopicRecord& record) {
+  Replication& r = *topic.replication;
+  // A replica that lost its disk may have created the topic again before it heard from the others.
+  const bool lost = replicas_.lost_its_copy(record);
+  if (r.founding == record.genesis_hash) return;
+  if (r.set == record.replicas && r.number == record.configuration() && !lost &&
+      same_channel(topic, record)) {
+    r.founding = record.genesis_hash;
+    if (OrderVoter* voter = topic.voter()) voter->set_genesis(record.genesis_hash);
+    if (r.succession) r.succession->on_change(now);
+    if (topic.replica()) replicas_.save_record(topic, &record);
+    return;
+  }
+  replicas_.discard_voter_journal(topic);
+  if (topic.telling) topic.telling->trimmer = {};
+  r.set = record.replicas;
+  const bool named = r.set.has(peer_.self.id);
+  r.number = record.configuration();
+  r.founding = record.genesis_hash;
+  r.lost = lost;
+  r.whole = (r.number == 1 && !lost) || !topic.transfers_state() ? r.number : 0;
+  if (r.succession) r.succession->on_change(now);
+  r.wake(now);
+  r.settling.restart();
+  peer_.fx.tell({TopicNotice::Kind::reconfigured, topic.tag, {}, r.set.size(), {}});
+  for (auto& reading : topic.readings) reading->ask_anew(now);
+  if (const auto own = topic.streams.find(topic.multicast.own_tag()); own && topic.next_own > Seq{1})
+    peer_.cache.each(topic.slot, *own, {Seq{1}, Seq{topic.next_own.raw() - 1}},
+                     [&](const CachedBatch& batch) {
+                       r.settling.published(now, batch.first, batch.last, batch.bytes);
+                       return true;
+                     });
+  if (!r.holder && named) become_replica(now, topic, record);
+  if (topic.replica()) {
+    replicas_.save_record(topic, &record);
+    if (topic.transfers_state() && named && !r.is_whole())
+      replicas_.start_state_transfer(now, topic, record.former(), r.number);
+    storage_.count_own_copy(topic);
+  }
+  if (topic.ordering) adopt_voters(now, topic, record);
+}
+
+// The sequence numbers of the losing record become void, and subscribers are notified. Events that were
+// already delivered here are not delivered again.
+void Reconfigurator::adopt_voters(Time now, TopicState& topic, const TopicRecord& record) {
+  channels_.close(topic);
+  if (TotalOrder* total = topic.delivery.total()) total->follow_others();
+  if (UniformGate* gate = topic.delivery.gate()) gate->follow_others();
+  channels_.open(now, topic, record);
+  for (auto& reader : topic.number_readers) {
+    reader->begin_anew(now);
+    readers_.read_channel(now, topic, *reader);
+  }
+  if (topic.replica()) topic.replication->holder->raise_all();
+  if (topic.started) channels_.start(now, topic);
+  topic.told_ready = false;
+  const char* consequence = topic.delivery.total()
+                                ? "the sequence numbers so far are void, and events may be "
+                                  "missing until the subscription is ready again"
+                                : "other subscribers may miss the events delivered so far";
+  peer_.fx.tell({TopicNotice::Kind::renumbered, topic.tag, record.creator, 0,
+                 "another declaration of " + topic.name + " is older: " + consequence});
+  delivery_.notify_ready(now, topic);
+}
+
+}  // namespace boato

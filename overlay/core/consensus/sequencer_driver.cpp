@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/consensus/sequencer_driver.hpp"
+
+#include "overlay/core/base/mutants.hpp"
+#include "overlay/core/base/topic_state.hpp"
+#include "overlay/order/numbered_run.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace boato {
+namespace {
+
+constexpr std::size_t announcement_bytes_max = std::size_t{16} << 10;
+constexpr std::size_t repeated_runs_max = 64;
+
+// Removes the committed runs that the order channel has already carried.
+void discard_announced(Ordering& o) {
+  OrderVoter& voter = *o.sequencer;
+  // A restarted voter does not know which committed runs were announced. It keeps only the last ones to
+  // announce again: a leader may have crashed before it sent them.
+  if (const std::size_t committed = voter.committed().size();
+      committed > repeated_runs_max && !voter.seated())
+    voter.taken(committed - repeated_runs_max);
+  const auto announced = [&](const OrderedRun& run) {
+    if (run.count == 0 && run.generation == o.generation) return std::erase(o.refused, run.lsn) > 0;
+    return run.generation < o.generation ||
+           (run.generation == o.generation &&
+            o.seen.accounted(SeqRange{Seq{run.number}, Seq{run.number + run.count - 1}}));
+  };
+  std::size_t count = 0;
+  for (const OrderedRun& run : voter.committed()) {
+    if (!announced(run)) break;
+    ++count;
+  }
+  if (BOATO_MUTANT(mutant::new_leader_does_not_repeat) && !voter.holds_turn())
+    count = voter.committed().size();
+  voter.taken(count);
+  std::erase_if(o.refused, [&](std::uint64_t lsn) { return lsn <= voter.taken_upto(); });
+}
+
+// The leader announces every run that it has not seen on the channel. A leader that started from a snapshot
+// does not know what its predecessor failed to announce. A follower therefore announces a run when it has
+// seen a later sequence number and misses nothing on the channel.
+std::vector<OrderedRun> runs_to_announce(const Ordering& o) {
+  const OrderVoter& voter = *o.sequencer;
+  const std::uint64_t newest = o.channel->multicast.mark();
+  bool caught_up = o.recovered == 0;
+  o.channel->streams.each(
+      [&](StreamIndex, const Stream& s) { caught_up = caught_up && s.frontier() == s.highest(); });
+  const auto end = std::ranges::find_if(voter.committed(), [&](const OrderedRun& run) {
+    return !voter.holds_turn() && (!caught_up || run.number > newest);
+  });
+  return {voter.committed().begin(), end};
+}
+
+}  // namespace
+
+// One step can cause another: an announcement is an event that the channel's replicas store.
+void SequencerDriver::run(Time now) {
+  while (has_work()) {
+    storage_.flush_memory(now);
+    topics_.take_due_sequencers(running_);
+    for (const TopicTag tag : running_)
+      if (TopicState* topic = topics_.find(tag); topic && topic->ordering) step(now, *topic);
+    running_.clear();
+  }
+}
+
+void SequencerDriver::step(Time now, TopicState& topic) {
+  Ordering& o = *topic.ordering;
+  o.due = false;
+  if (!o.sequencer || !topic.replica()) return;
+  if (peer_.leaving) return topics_.reschedule(now, topic);  // a peer that has left cannot announce anything
+  if (const TopicRecord* record = peer_.directory.find(topic.tag); record && o.sequencer->is_superseded()) {
+    o.sequencer.reset();
+    channels_.become_voter(now, topic, *record);
+  }
+  o.sequencer->reach_generation(topic.known_generation());
+  flush_voter(now, topic);
+  certify_configuration(now, topic);
+  if (o.sequencer->seated()) delivery_.on_position_known(now, topic);
+  // A restarted voter gets the log at once, but repair would find the missing payloads only later. Their last
+  // holder could fail in that time.
+  if (const auto lacks = o.sequencer->lacks()) fetch_payload(now, topic, lacks->first, lacks->second);
+  discard_announced(o);
+  const std::vector<OrderedRun> runs = runs_to_announce(o);
+  const TopicTag tag = topic.tag;
+  if (!runs.empty()) {
+    o.sequencer->taken(runs.size());
+    announce(now, topic, runs);
+  }
+  if (TopicState* open = topics_.find(tag))
+    topics_.reschedule(now, *open);  // publishing can destroy the topic
+}
+
+// The leader may also have numbered a stream that this voter has refused or has taken for retired.
+void SequencerDriver::fetch_payload(Time now, TopicState& topic, const StreamKey& stream, Seq upto) {
+  const StreamTag tag = peer_.stream_tag(topic.id, stream);
+  Holder& holder = *topic.replication->holder;
+  const KeptStream* kept = holder.kept().find(tag);
+  topic.multicast.expect(now, tag, upto);
+  if (kept && kept->begins <= upto && kept->stored.frontier() >= upto)
+    topic.voter()->on_held(now, stream, {kept->begins, upto}, peer_.fx);
+  else if (const auto index = topic.streams.find(tag);
+           !kept && index && topic.streams[*index].accounted(upto))
+    holder.passed(now, tag, stream, upto);
+}
+
+void SequencerDriver::flush_voter(Time now, TopicState& topic) {
+  OrderVoter& voter = *topic.voter();
+  Holder& log = *topic.replication->holder;
+  channels_.report_stored(now, topic);
+  voter.flush(now, peer_.fx);
+  for (OrderRecord& record : voter.records())
+    storage_.disk_journal().keep_order(log.log(), topic.tag, record.mark, record.anew,
+                                       std::move(record.bytes));
+  voter.records().clear();
+  const auto begun = voter.take_begun();
+  if (topic.transfers_state()) return;
+  for (const auto& [key, last] : begun) {
+    log.give_up(peer_.stream_tag(topic.id, key), key, last);
+    topics_.schedule_sequencer(topic);
+  }
+}
+
+void SequencerDriver::certify_configuration(Time now, TopicState& topic) {
+  Replication& r = *topic.replication;
+  const Seats* committed = topic.voter()->configuration();
+  if (!r.succession || !committed || committed->number != r.number + 1) return;
+  r.succession->gather(now, committed->peers(), peer_.fx);
+  topics_.reschedule(now, topic);
+}
+
+void SequencerDriver::announce(Time now, TopicState& topic, std::span<const OrderedRun> runs) {
+  // With a centralised sequencer, publishers send to the voters only, and the leader forwards the events.
+  if (TopicState::centralised(topic.contract) && !BOATO_MUTANT(mutant::central_leader_does_not_forward))
+    for (const OrderedRun& run : runs)
+      topic.multicast.hand_on(now, peer_.stream_tag(topic.id, run.stream),
+                              {run.first, Seq{run.first.raw() + std::max(run.count, 1U) - 1}}, peer_.fx);
+  TopicState& channel = *topic.ordering->channel;
+  std::array<std::byte, announcement_bytes_max> buffer;
+  while (!runs.empty()) {
+    RunWriter writer{buffer};
+    std::size_t written = 0;
+    for (const OrderedRun& run : runs) {
+      const StreamTag tag = peer_.stream_tag(topic.id, run.stream);
+      if (!writer.add({run.generation, run.lsn, run.number, tag, run.first, run.count})) break;
+      ++written;
+    }
+    BOATO_CHECK(written > 0);
+    runs = runs.subspan(written);
+    wire::EventView event;
+    event.time_us = peer_.self.wall_us(now);
+    event.payload = writer.written();
+    auto [slab, begin] = slab_.take(wire::batch_header_bytes + wire::BatchBuilder::event_bytes(event));
+    wire::BatchBuilder batch{std::move(slab), begin};
+    BOATO_CHECK(batch.add(event));
+    if (!publisher_.publish(now, channel, batch, channel.next_own)) return;
+  }
+}
+
+}  // namespace boato

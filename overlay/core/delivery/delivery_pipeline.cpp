@@ -1,0 +1,361 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/delivery/delivery_pipeline.hpp"
+
+#include "overlay/core/base/mutants.hpp"
+#include "overlay/core/base/topic_state.hpp"
+#include "overlay/order/numbered_run.hpp"
+#include "overlay/stream/have_codec.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+#include <vector>
+
+namespace boato {
+namespace {
+
+// A later leader announces again the rejections that a voter does not remember.
+constexpr std::size_t remembered_rejections_max = 4096;
+
+// Records at a voter that a run was announced, so that the voter does not repeat it as leader.
+void note_announced(Ordering& o, const NumberedRun& run) {
+  // The sender of a sequence number has announced all lower ones, or has seen them announced.
+  if (o.recovered > 0) o.seen.skip(Seq{std::min(run.number - 1, o.recovered)});
+  if (run.number > o.recovered) o.recovered = 0;
+  Fresh unseen;
+  if (!run.refused())
+    o.seen.account({Seq{run.number}, Seq{run.end() - 1}}, unseen);
+  else if (run.lsn > o.sequencer->taken_upto() && o.refused.size() < remembered_rejections_max)
+    o.refused.push_back(run.lsn);
+}
+
+// Raises a replica's floor if the run commits a stored checkpoint.
+void note_committed(Time now, TopicState& topic, const NumberedRun& run) {
+  for (const auto& event :
+       topic.replication->holder->take_checkpoints(run.stream, std::max(run.first, run.last()))) {
+    if (run.refused() || event.seq < run.first) continue;
+    const std::uint64_t number = run.number + event.seq.raw() - run.first.raw();
+    // A higher floor was meant for an earlier log, whose checkpoint has got a new number.
+    if (event.keep_from <= number)
+      topic.telling->trimmer.raise(now, {run.generation, number, event.keep_from});
+  }
+}
+
+}  // namespace
+
+// Delivery of a revived stream continues behind its tombstone. This must precede all other queue operations.
+void DeliveryPipeline::resume_revived(TopicState& topic) {
+  if (!topic.streams.has_revived()) return;
+  for (const auto& [stream, frontier] : topic.streams.take_revived())
+    topic.delivery.start_at(stream, frontier, peer_.fx);
+}
+
+void DeliveryPipeline::on_batch(Time now, TopicState& topic, const Arrived& arrived) {
+  resume_revived(topic);
+  if (topic.numbers) return on_channel_batch(now, topic, arrived);
+  const Stream& stream = topic.streams[arrived.stream];
+  const Stream* filtered = stream.sparse() && !topic.replica() ? &stream : nullptr;
+  for (auto& reading : topic.readings)
+    if (reading->takes())
+      reading->reader.on_live(now, arrived.batch, arrived.bytes, arrived.hops, peer_.fx, filtered);
+  for (auto& reader : topic.number_readers) reader->on_payload(now);
+  if (!topic.delivers()) return;
+  topic.delivered += arrived.fresh.events();
+  topic.delivery.on_batch(now, {arrived.stream, &arrived.batch, &arrived.bytes, arrived.hops},
+                          arrived.fresh.ranges(), peer_.fx);
+  release(now, topic);
+}
+
+// Any member can publish on the channel, but only the batches of current and former voters count.
+void DeliveryPipeline::on_channel_batch(Time now, TopicState& channel, const Arrived& arrived) {
+  TopicState& topic = *channel.numbers;
+  for (auto& reading : channel.readings)
+    if (reading->takes()) reading->reader.on_live(now, arrived.batch, arrived.bytes, arrived.hops, peer_.fx);
+  if (!channel.readings.empty()) readers_.pass_numbers(now, channel);
+  const PeerId& sender = arrived.batch.publisher;
+  const TopicRecord* record = peer_.directory.find(topic.tag);
+  if (!channel.replication->set.has(sender) && !(record && record->had(sender)))
+    return peer_.fx.drop(DropReason::unwanted, topic.tag, sender, arrived.batch.count);
+  apply_runs(now, topic, arrived.batch, arrived.fresh.ranges());
+  if (arrived.hops > 0) on_position_known(now, topic);  // a repaired batch may be old
+  topics_.schedule_sequencer(topic);
+  release(now, topic);
+  if (topic.replay) start_total_order(now, topic);
+  topics_.reschedule(now, topic);
+}
+
+void DeliveryPipeline::apply_runs(Time now, TopicState& topic, const wire::BatchView& batch,
+                                  std::span<const SeqRange> fresh) {
+  wire::EventCursor events{batch.events};
+  wire::EventView event;
+  for (Seq seq = batch.first; events.next(event); seq = next(seq)) {
+    if (std::ranges::none_of(fresh, [&](const SeqRange& r) { return r.holds(seq); })) continue;
+    if (!well_formed_runs(event.payload)) {
+      peer_.fx.drop(DropReason::malformed, topic.tag, batch.publisher);
+      continue;
+    }
+    RunReader reader{event.payload};
+    for (NumberedRun run; reader.next(run);) {
+      apply_run(topic, run);
+      if (topic.contract.hold == Hold::checkpoint && topic.replica()) note_committed(now, topic, run);
+    }
+  }
+}
+
+// The voters have started a new log, so sequence numbers restart. TotalOrder sends its own notice.
+void DeliveryPipeline::begin_generation(TopicState& topic, std::uint64_t generation) {
+  Ordering& o = *topic.ordering;
+  if (!topic.delivery.total() && o.generation > 0 && topic.delivers())
+    peer_.fx.tell({TopicNotice::Kind::renumbered,
+                   topic.tag,
+                   {},
+                   generation,
+                   "too many replicas of " + topic.name +
+                       " lost their state: other subscribers may miss the events delivered just before"});
+  o.generation = generation;
+  o.seen = Stream{};
+  o.refused.clear();
+  o.recovered = 0;
+}
+
+void DeliveryPipeline::apply_run(TopicState& topic, const NumberedRun& run) {
+  Ordering& o = *topic.ordering;
+  if (run.generation > o.generation) begin_generation(topic, run.generation);
+  // The run is either late, or comes from a new log that does not know the earlier one.
+  if (run.generation < topic.known_generation() && o.report_at == never) o.report_at = {};
+  if (run.generation == o.generation) {
+    o.channel->multicast.raise_mark({run.generation, run.end() - 1});
+    if (o.sequencer) note_announced(o, run);
+  }
+  if (UniformGate* gate = topic.delivery.gate()) gate->decide(run.stream, run.last());
+  if (run.stream == topic.multicast.own_tag()) {
+    const Seq last = std::max(run.first, run.last());
+    const std::uint64_t number = run.number + (BOATO_MUTANT(mutant::receipt_names_next_number) ? 1U : 0U);
+    topic.replication->settling.on_generation(run.first, run.generation);
+    topic.replication->settling.on_decided(last);
+    if (wire::is_total(topic.contract.order))
+      peer_.fx.ordered({topic.tag, run.first, last, number, run.generation, run.lsn, run.refused()});
+  }
+  if (TotalOrder* total = topic.delivery.total(); total && topic.delivers()) total->on_run(run, peer_.fx);
+}
+
+void DeliveryPipeline::apply_early_numbers(Time now, TopicState& channel, const wire::ReplicaSet& former) {
+  if (BOATO_MUTANT(mutant::early_numbers_forgotten)) return;
+  std::vector<EventRef> early;
+  channel.streams.each([&](StreamIndex index, const Stream& s) {
+    if (!s.named() || former.has(s.key().publisher) || !channel.replication->set.has(s.key().publisher))
+      return;
+    peer_.cache.each(channel.slot, index, {Seq{1}, s.highest()}, [&](const CachedBatch& cached) {
+      early.push_back(cached.bytes);
+      return true;
+    });
+  });
+  for (const EventRef& bytes : early)
+    if (const auto batch = wire::parse_batch(bytes.bytes(), wire::payload_bytes_limit))
+      apply_runs(now, *channel.numbers, *batch, std::array{SeqRange{batch->first, batch->last()}});
+  if (early.empty()) return;
+  release(now, *channel.numbers);
+  topics_.reschedule(now, *channel.numbers);
+}
+
+bool DeliveryPipeline::restore_evicted(Time now, const LinkInfo& from, TopicState& topic,
+                                       const EventRef& bytes) {
+  TotalOrder* const total = topic.delivery.total();
+  const auto stream = total ? total->recalled() : std::nullopt;
+  if (!stream) return true;
+  const auto batch = wire::parse_batch(bytes.bytes(), peer_.config.multicast.payload_max);
+  if (!batch || topic.streams[*stream].key() != StreamKey{batch->publisher, batch->incarnation}) return true;
+  const SeqRange range{batch->first, batch->last()};
+  const bool evicted = topic.streams[*stream].accounted(range) && !total->had_turn(*stream, range.last) &&
+                       !peer_.cache.find(topic.slot, *stream, range.first);
+  if (!evicted) return true;  // new events take the normal path
+  if (!topic.multicast.verify(*batch, peer_.fx)) {
+    peer_.fx.refuse(DropReason::forged, from.id, from.peer, topic.tag);
+    return false;
+  }
+  peer_.cache.put(now, {topic.slot, *stream, Trust::verified, 0, from.id}, *batch, bytes, peer_.fx);
+  total->on_recalled(now, range);
+  release(now, topic);
+  return true;
+}
+
+void DeliveryPipeline::on(Time now, const LinkInfo& from, const wire::Decided& message) {
+  TopicState* topic = topics_.find(message.topic);
+  if (!topic || !topic->ordering) return peer_.drop_unknown_topic(from, message.topic);
+  if (!well_formed_have(message.streams)) return peer_.reject_malformed(from);
+  if (message.asks) return queries_.answer_commit_state(from, *topic, message);
+  UniformGate* const gate = topic->delivery.gate();
+  if (!gate || !topic->replication->set.has(from.peer)) return peer_.drop_unknown_topic(from, message.topic);
+  HaveReader reader{message.streams};
+  for (HaveEntry entry; reader.next(entry);) gate->decide(entry.tag, entry.upto);
+  release(now, *topic);
+  topics_.reschedule(now, *topic);
+}
+
+void DeliveryPipeline::on(Time now, const LinkInfo& from, const wire::KnownGeneration& message) {
+  TopicState* channel = topics_.find(message.channel);
+  if (!channel || !channel->numbers) return peer_.drop_unknown_topic(from, message.channel);
+  queries_.on_generation(from, *channel->numbers, message);
+  topics_.schedule_sequencer(*channel->numbers);
+  topics_.reschedule(now, *channel->numbers);
+}
+
+void DeliveryPipeline::on_deadline(Time now, TopicState& topic) {
+  if (topic.ordering) queries_.report_generation(now, topic);
+  if (const TotalOrder* total = topic.delivery.total(); total && total->asks(now))
+    total->each_missing([&](StreamTag tag, Seq upto) { topic.multicast.expect(now, tag, upto); });
+  queries_.request_commit_state(now, topic);
+  topic.delivery.on_deadline(now, peer_.fx);
+  release(now, topic);
+}
+
+void DeliveryPipeline::report_gap(TopicState& topic, StreamIndex stream, const StreamKey& key, SeqRange range,
+                                  bool expired) {
+  if (!expired) {
+    peer_.fx.count(Counter::events_lost, range.count());
+    peer_.fx.drop(DropReason::lost, topic.tag, key.publisher, range.count());
+  }
+  if (topic.delivers())
+    topic.delivery.on_gap(stream, key, range, expired ? GapReason::expired : GapReason::lost, peer_.fx);
+}
+
+void DeliveryPipeline::report_lost(TopicState& topic) {
+  resume_revived(topic);
+  for (const Puller::Lost& lost : topic.lost) {
+    if (lost.why == Puller::Lost::Why::before_us)
+      topic.delivery.start_at(lost.stream, lost.range.last, peer_.fx);
+    else
+      report_gap(topic, lost.stream, lost.key, lost.range, lost.why == Puller::Lost::Why::expired);
+  }
+}
+
+void DeliveryPipeline::apply_skips(TopicState& topic) {
+  resume_revived(topic);
+  const auto skips = topic.wants_events() ? topic.multicast.moved() : std::span<const Voucher::Moved>{};
+  // All gaps are reported before any event behind them is delivered.
+  for (const Voucher::Moved& skip : skips)
+    if (skip.lost.last != Seq{})
+      report_gap(topic, skip.stream, topic.streams[skip.stream].key(), skip.lost, skip.expired);
+  if (topic.delivers())
+    for (const Voucher::Moved& skip : skips) {
+      const Stream& stream = topic.streams[skip.stream];
+      topic.delivery.advance(skip.stream, stream.key(), stream.frontier(), peer_.fx);
+    }
+  topic.multicast.clear_moved();
+}
+
+void DeliveryPipeline::notify_ready(Time now, TopicState& topic) {
+  start_total_order(now, topic);
+  if (topic.told_ready || topic.subscribers + topic.publishers + topic.patterns == 0 ||
+      !topics_.ready(topic.tag))
+    return;
+  topic.told_ready = true;
+  peer_.fx.tell({TopicNotice::Kind::ready, topic.tag, {}, 0, {}});
+  for (const RingMember& member : topic.roster.roster().all())
+    start_resumed_stream(now, topic, *member.record);
+}
+
+void DeliveryPipeline::start_resumed_stream(Time now, TopicState& topic, const MemberRecord& member) {
+  wire::ResumedRosterEntry entry;
+  if ((member.flags & wire::flag_resumed) == 0 || member.id == peer_.self.id ||
+      (topic.ordering ? topic.delivery.total() != nullptr : topic.replica()) ||
+      !wire::decode_record(member.body(), entry))
+    return;
+  const Seq after{std::min(entry.resumption.after, std::uint64_t{1} << 62)};
+  // The earlier events were never part of a uniform topic, so none of its members misses them.
+  constexpr std::uint64_t always_ms = std::uint64_t{1} << 40;
+  const std::chrono::milliseconds idle{topic.ordering ? always_ms
+                                                      : std::min(entry.resumption.idle_ms, always_ms)};
+  const StreamTag tag = peer_.stream_tag(topic.id, {member.id, member.incarnation});
+  if (const auto stream = topic.multicast.start_late_stream(now, tag, after, idle))
+    topic.delivery.start_at(*stream, after, peer_.fx);
+}
+
+void DeliveryPipeline::on_position_known(Time now, TopicState& topic) {
+  if (std::exchange(topic.ordering->unaware_until, never) != never) notify_ready(now, topic);
+}
+
+// Fixes the first sequence number to deliver: the next one, or an earlier one for a replay.
+void DeliveryPipeline::start_total_order(Time now, TopicState& topic) {
+  TotalOrder* const total = topic.delivery.total();
+  if (!total || !topic.delivers() || total->begun() || !topics_.ready(topic.tag)) return;
+  TopicState& channel = *topic.ordering->channel;
+  // A voter does not ask other members for the current sequence number. It reads its log.
+  if (const OrderVoter* voter = topic.voter()) {
+    const OrderVoterView log = voter->view();
+    if (log.generation > 0) channel.multicast.raise_mark({log.generation, log.number});
+  }
+  const std::uint64_t newest = channel.multicast.mark();
+  if (topic.multicast.wants_early()) {
+    const std::uint64_t last = topic.replay ? topic.replay->last : 0;
+    if (last > 0 && !channel.whole()) return;  // the newest sequence number is not known yet
+    if (channel.replica()) replay_stored_numbers(topic);
+    total->begin(last > 0 ? newest - std::min(last, newest) + 1 : 1, 0);
+  } else {
+    const std::uint64_t skipped = BOATO_MUTANT(mutant::joiner_starts_late) ? 20 : 0;
+    total->begin(newest + 1 + skipped, channel.multicast.mark_generation());
+  }
+  release(now, topic);
+  topics_.reschedule(now, topic);
+}
+
+// A replica reads from its own store the announcements that arrived before the subscription.
+void DeliveryPipeline::replay_stored_numbers(TopicState& topic) {
+  const TopicState& channel = *topic.ordering->channel;
+  std::vector<EventRef> batches;
+  for (const KeptStream& kept : channel.replication->holder->kept().all()) {
+    SeqRange left{Seq{1}, kept.stored.highest()};
+    for (;; left.first = next(wire::parse_batch(batches.back().bytes())->last())) {
+      batches.clear();
+      if (left.first <= left.last) storage_.memory().read(channel.id, kept.key, left, batches);
+      if (batches.empty()) break;
+      for (const EventRef& bytes : batches) {
+        wire::EventCursor events{wire::parse_batch(bytes.bytes())->events};
+        for (wire::EventView event; events.next(event);) {
+          if (!well_formed_runs(event.payload)) continue;
+          RunReader reader{event.payload};
+          for (NumberedRun run; reader.next(run);) topic.delivery.total()->on_run(run, peer_.fx);
+        }
+      }
+    }
+  }
+}
+
+Shelf DeliveryPipeline::payload_lookup(TopicState& topic) const {
+  Shelf lookup{topic.slot, peer_.cache};
+  if (topic.replica())
+    lookup.kept = [this, &topic](StreamIndex stream, SeqRange range) {
+      std::vector<EventRef> batches;
+      storage_.memory().read(topic.id, topic.streams[stream].key(), {range.first, range.first}, batches);
+      return batches.empty() ? EventRef{} : batches.front();
+    };
+  return lookup;
+}
+
+// Delivers every event that the topic's order allows now.
+void DeliveryPipeline::release(Time now, TopicState& topic) {
+  resume_revived(topic);
+  if (TotalOrder* total = topic.delivery.total()) {
+    Shelf lookup = payload_lookup(topic);
+    lookup.elsewhere = topic.replication && !topic.replica();
+    do total->drain(now, lookup, peer_.fx);
+    while (total->gives_up(now));
+    queries_.request_evicted(now, topic);
+  }
+  if (topic.delivery.gate()) topic.delivery.release(now, payload_lookup(topic), peer_.fx);
+  topic.delivery.refill(topic.slot, peer_.cache, peer_.fx);
+  if (topic.replay) notify_live(topic);
+}
+
+// A replay ends when every event that was committed before it has been delivered.
+void DeliveryPipeline::notify_live(TopicState& topic) {
+  const TotalOrder* const total = topic.delivery.total();
+  const TopicState& channel = *topic.ordering->channel;
+  if (!total || !total->begun() || (!topic.replay->upto && !channel.whole())) return;
+  if (!topic.replay->upto) topic.replay->upto = channel.multicast.mark();
+  if (total->next_number() <= *topic.replay->upto) return;
+  topic.replay.reset();
+  peer_.fx.tell({TopicNotice::Kind::live, topic.tag, {}, 0, {}, {}});
+}
+
+}  // namespace boato

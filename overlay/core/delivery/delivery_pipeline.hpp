@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+// Passes received events, sequence numbers and gaps to a topic's delivery queues, and notifies the
+// application when a subscription is ready or has finished its replay.
+#pragma once
+
+#include "overlay/core/delivery/history_readers.hpp"
+#include "overlay/core/delivery/voter_queries.hpp"
+#include "overlay/core/replicas/replica_storage.hpp"
+#include "overlay/wire/batch.hpp"
+
+#include <span>
+
+namespace boato {
+
+struct MemberRecord;
+
+struct Arrived;
+struct NumberedRun;
+struct Shelf;
+
+class DeliveryPipeline {
+ public:
+  DeliveryPipeline(PeerContext& peer, TopicTable& topics, const ReplicaStorage& storage,
+                   HistoryReaders& readers)
+      : peer_{peer}, topics_{topics}, storage_{storage}, readers_{readers}, queries_{peer} {}
+
+  // A batch with new events was received or published. `topic` may be an order channel.
+  void on_batch(Time now, TopicState& topic, const Arrived& arrived);
+  // Puts a repaired batch back into the cache if total order waits for it. False: the batch is forged.
+  bool restore_evicted(Time now, const LinkInfo& from, TopicState& topic, const EventRef& bytes);
+  // Applies frontiers that advanced without events, because the events were filtered, expired or lost.
+  void apply_skips(TopicState& topic);
+  // Reports the ranges that repair has given up on (TopicState::lost).
+  void report_lost(TopicState& topic);
+  // Applies announcements of new voters that arrived before this peer learned of the reconfiguration.
+  void apply_early_numbers(Time now, TopicState& channel, const wire::ReplicaSet& former);
+  void on(Time now, const LinkInfo& from, const wire::Decided& message);
+  void on(Time now, const LinkInfo& from, const wire::KnownGeneration& message);
+  void on_deadline(Time now, TopicState& topic);
+
+  // Sends the `ready` notice once, when the topic has become ready.
+  void notify_ready(Time now, TopicState& topic);
+  // If the member has resumed its stream, skips the numbers that it used before this peer subscribed.
+  void start_resumed_stream(Time now, TopicState& topic, const MemberRecord& member);
+  // A restarted voter has learned the current sequence number, or has stopped waiting for it.
+  void on_position_known(Time now, TopicState& topic);
+
+ private:
+  void resume_revived(TopicState& topic);
+  void on_channel_batch(Time now, TopicState& channel, const Arrived& arrived);
+  void apply_runs(Time now, TopicState& topic, const wire::BatchView& batch, std::span<const SeqRange> fresh);
+  void begin_generation(TopicState& topic, std::uint64_t generation);
+  void apply_run(TopicState& topic, const NumberedRun& run);
+  void start_total_order(Time now, TopicState& topic);
+  void replay_stored_numbers(TopicState& topic);
+  void release(Time now, TopicState& topic);
+  void notify_live(TopicState& topic);
+  void report_gap(TopicState& topic, StreamIndex stream, const StreamKey& key, SeqRange range, bool expired);
+  [[nodiscard]] Shelf payload_lookup(TopicState& topic) const;
+
+  PeerContext& peer_;
+  TopicTable& topics_;
+  const ReplicaStorage& storage_;
+  HistoryReaders& readers_;
+  VoterQueries queries_;
+};
+
+}  // namespace boato

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// Subscriptions that start in the history of a replicated topic, and their durable cursors.
+// A reader of a topic with an order channel has two parts with one id. A PastReader reads the channel, and a
+// NumberedReader fetches each payload shortly before its sequence number is due.
+#pragma once
+
+#include <boato/result.hpp>
+
+#include "overlay/core/base/topic_table.hpp"
+
+#include <span>
+#include <string>
+
+namespace boato {
+
+struct Reading;
+class NumberedReader;
+
+class HistoryReaders {
+ public:
+  HistoryReaders(PeerContext& peer, TopicTable& topics) : peer_{peer}, topics_{topics} {}
+
+  [[nodiscard]] static Reading* find(const TopicState& topic, ReaderId id);
+  [[nodiscard]] static NumberedReader* find_numbered(const TopicState& topic, ReaderId id);
+
+  // PeerCore documents the arguments of these functions.
+  Result<ReaderId, Errc> open(Time now, TopicState& topic, PastStart start, std::string durable,
+                              std::string where);
+  void set_room(Time now, TopicTag tag, ReaderId id, bool room);
+  void acknowledge(Time now, TopicTag tag, ReaderId id, std::span<const StreamSpan> taken);
+  std::uint64_t save(Time now, TopicTag tag, ReaderId id, bool forget);
+  [[nodiscard]] bool has_unsaved_cursor() const;
+  [[nodiscard]] bool position_is_durable(TopicTag tag, ReaderId id) const;
+  // The reader stays until its cursor is saved or a timeout passes. False: there is no such open reader.
+  bool close(Time now, TopicState& topic, ReaderId id);
+  static void close_numbered(TopicState& topic, ReaderId id);
+
+  // Reports changes of the reader's cursor, and starts the reader when the topic and the cursor are ready.
+  void advance(Time now, TopicState& topic, Reading& reading);
+  // Starts the part of a numbered reader that reads the order channel.
+  void read_channel(Time now, TopicState& topic, NumberedReader& reader);
+  // Passes what was read from the order channel to the numbered readers.
+  void pass_numbers(Time now, TopicState& channel);
+  void on_deadline(Time now, TopicState& topic);
+  void on_numbered_deadline(Time now, TopicState& topic);
+
+ private:
+  void report_cursor(Time now, TopicState& topic, Reading& reading);
+  void start_numbered(Time now, TopicState& topic, Reading& reading);
+  void add_numbered(Time now, TopicState& topic, ReaderId id, std::uint64_t from, const PastStart& start);
+
+  PeerContext& peer_;
+  TopicTable& topics_;
+  std::uint32_t last_id_ = 0;
+};
+
+}  // namespace boato

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/directory/directory_follower.hpp"
+
+#include "overlay/core/base/topic_state.hpp"
+#include "overlay/membership/spare_contact.hpp"
+
+#include <string>
+#include <vector>
+
+namespace boato {
+
+void DirectoryFollower::apply_changes(Time now) {
+  Directory& directory = peer_.directory;
+  if (directory.changes().empty()) return;
+  const std::vector<DirectoryChange> changes{directory.changes().begin(), directory.changes().end()};
+  directory.clear_changes();
+  for (const DirectoryChange& change : changes) {
+    const TopicRecord* record = directory.find(change.topic);
+    TopicState* topic = topics_.find(change.topic);
+    switch (change.kind) {
+      case DirectoryChange::Kind::added:
+        if (!record) break;
+        close_successor(now, *record);
+        manager_.on_new_record(now, *record);
+        open_if_replica(now, *record);
+        break;
+      case DirectoryChange::Kind::contacts:
+        if (record && topic) on_contacts(now, *topic, *record);
+        break;
+      case DirectoryChange::Kind::conflict_lost: on_conflict_lost(now, change.topic, record); break;
+      case DirectoryChange::Kind::replicas:
+        if (record && topic && topic->replication) reconfigurator_.apply_configuration(now, *topic, *record);
+        if (record && !topic) open_if_replica(now, *record);
+        break;
+      case DirectoryChange::Kind::updated:
+        if (record && topic) reconfigurator_.apply_contract(now, *topic, *record);
+        break;
+      case DirectoryChange::Kind::removed: on_removed(now, change.topic); break;
+    }
+  }
+}
+
+// A peer also opens a topic that only its store knows, because the replicas may lack the stored events.
+void DirectoryFollower::open_if_replica(Time now, const TopicRecord& record) {
+  if (record.replicas.empty() || !replicas_.can_replicate(record.contract) || peer_.leaving) return;
+  if (!record.replicas.has(peer_.self.id) && !storage_.recovered(record.id)) return;
+  if (TopicState* topic = manager_.ensure_open(now, record, record.creator)) manager_.apply_uses(now, *topic);
+}
+
+void DirectoryFollower::on_contacts(Time now, TopicState& topic, const TopicRecord& record) {
+  if (topic.outside) rosters_.find_entry(now, topic);
+  if (!topic.started) return;
+  for (const Bytes entry : contact_entries(record)) topic.roster.on_contact(now, entry, peer_.fx);
+  rosters_.apply_roster_changes(now, topic);
+  topics_.reschedule(now, topic);
+}
+
+// The notices here and in on_removed are also sent for a topic that is not open. It may belong to a domain,
+// and only the host knows whether the application uses it.
+void DirectoryFollower::on_conflict_lost(Time now, TopicTag tag, const TopicRecord* winner) {
+  peer_.fx.count(Counter::directory_conflicts);
+  TopicState* topic = topics_.find(tag);
+  if (winner && !winner->understood()) {
+    peer_.fx.tell({TopicNotice::Kind::refused, tag, winner->creator, 0,
+                   winner->name + " needs a later release of boato"});
+    if (topic) manager_.destroy(now, *topic);
+    return;
+  }
+  if (winner && topic && winner->accepts(topic->contract)) {
+    if (topic->replication) reconfigurator_.adopt_record(now, *topic, *winner);
+    return topics_.reschedule(now, *topic);
+  }
+  if (winner && topic && TopicManager::is_supported(winner->contract)) {
+    mover_.move(now, *topic, *winner);
+    return manager_.on_new_record(now, *winner);
+  }
+  const std::string name = topic ? topic->name : winner ? winner->name : "the topic";
+  peer_.fx.tell({TopicNotice::Kind::refused, tag, winner ? winner->creator : PeerId{}, 0,
+                 "another declaration of " + name + " is older: open it again with its contract"});
+  const bool was_open = topic != nullptr;
+  if (was_open) manager_.destroy(now, *topic);
+  if (!winner) return;
+  if (was_open) open_if_replica(now, *winner);
+  manager_.on_new_record(now, *winner);  // pattern subscribers follow the winner
+  if (!was_open) open_if_replica(now, *winner);
+}
+
+// The name may have been used again after its implicit topic was removed. A declaration that arrives late
+// takes the name back.
+void DirectoryFollower::close_successor(Time now, const TopicRecord& record) {
+  TopicState* successor = topics_.find(tag_of(topic_id(*peer_.self.crypto, record.name, record.life + 1)));
+  if (!successor) return;
+  peer_.fx.tell({TopicNotice::Kind::refused, successor->tag, record.creator, 0,
+                 "another declaration of " + record.name + " is older: open it again with its contract"});
+  manager_.stream_ends().note(now, record.tag, Seq{successor->next_own.raw() - 1});
+  manager_.destroy(now, *successor);
+}
+
+void DirectoryFollower::on_removed(Time now, TopicTag tag) {
+  TopicState* topic = topics_.find(tag);
+  if (topic && topic->replica()) replicas_.save_record(*topic, nullptr);
+  peer_.fx.tell(
+      {TopicNotice::Kind::refused, tag, {}, 0, (topic ? topic->name : "the topic") + " was removed"});
+  if (topic) manager_.destroy(now, *topic);
+}
+
+}  // namespace boato

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/directory/name_lookup.hpp"
+
+#include "overlay/wire/records.hpp"
+
+#include <algorithm>
+
+namespace boato {
+namespace {
+
+constexpr std::size_t nodes_asked = 8;  // more only if there are more neighbours
+
+}  // namespace
+
+NameLookup::Lookup NameLookup::start(Time now, std::string_view name) {
+  Lookup lookup{now + peer_.config.name_lookup_within, ++last_token_};
+  const auto ask = [&](const LinkInfo* link) {
+    if (link && (link->flags & wire::flag_lifecycle) != 0 &&
+        std::ranges::count(lookup.unanswered, link->id) == 0)
+      lookup.unanswered.push_back(link->id);
+  };
+  for (const LinkId id : peer_.active_links()) ask(peer_.links.find(id));
+  // After restarts, a small overlay can be linked before its nodes are neighbours again.
+  for (const LinkInfo& link : peer_.links.all())
+    if (lookup.unanswered.size() < nodes_asked && (link.flags & wire::flag_guest) == 0) ask(&link);
+  peer_.fx.send(lookup.unanswered, Flow::control, wire::NameQuery{lookup.token, name});
+  return lookup;
+}
+
+bool NameLookup::poll(Time now, std::string_view name) {
+  auto at = lookups_.find(name);
+  if (at == lookups_.end()) at = lookups_.emplace(name, start(now, name)).first;
+  const Lookup& lookup = at->second;
+  const bool waiting =
+      std::ranges::any_of(lookup.unanswered,
+                          [&](LinkId link) { return peer_.links.find(link) != nullptr; }) ||
+      std::ranges::any_of(lookup.records, [&](TopicTag tag) { return peer_.directory.fetching(tag); });
+  if (waiting && now < lookup.until) return false;
+  lookups_.erase(at);
+  return true;
+}
+
+void NameLookup::on(const LinkInfo& from, const wire::NameQuery& message) {
+  wire::NameAnswer answer{message.token};
+  const auto add = [&](const TopicRecord* record) {
+    if (record && !answer.records.full()) answer.records.push_back({record->tag, record->version});
+  };
+  const TopicRecord* current = peer_.directory.find(message.name);
+  add(peer_.domains.prefix_of(message.name));
+  add(current);
+  for (const TopicRecord* life : peer_.directory.lives(message.name))
+    if (life != current) add(life);
+  peer_.fx.send(from.id, Flow::control, answer);
+}
+
+void NameLookup::on(Time now, const LinkInfo& from, const wire::NameAnswer& message) {
+  const auto at =
+      std::ranges::find(lookups_, message.token, [](const auto& entry) { return entry.second.token; });
+  if (at == lookups_.end() || std::erase(at->second.unanswered, from.id) == 0) return;
+  wire::TopicNames names;
+  for (const wire::TopicVersion& record : message.records) {
+    at->second.records.push_back(record.topic);
+    names.topics.push_back(record);
+  }
+  peer_.directory.on(now, from, names, peer_.active_links(), peer_.fx);
+}
+
+void NameLookup::expire(Time now) {
+  std::erase_if(lookups_, [&](const auto& entry) {
+    return entry.second.until + peer_.config.name_lookup_within < now;
+  });
+}
+
+}  // namespace boato

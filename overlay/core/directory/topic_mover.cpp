@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/directory/topic_mover.hpp"
+
+#include "overlay/core/base/topic_state.hpp"
+#include "overlay/wire/records.hpp"
+
+#include <array>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace boato {
+
+struct TopicMover::Snapshot {
+  std::uint32_t subscribers = 0, publishers = 0, patterns = 0;
+  decltype(TopicState::readers) readers{};
+  std::string interest;
+  struct Delivered {
+    StreamKey key;
+    Seq frontier;
+    std::vector<CachedBatch> batches;  // of another peer's stream, up to the frontier
+  };
+  std::vector<Delivered> delivered;
+  Seq evicted;                        // own events up to here are no longer held
+  std::vector<EventRef> own_batches;  // all own events after `evicted`
+};
+
+TopicMover::Snapshot TopicMover::take_snapshot(const TopicState& old) const {
+  Snapshot snapshot{old.subscribers, old.publishers, old.patterns, old.readers, old.interest, {}, {}, {}};
+  old.streams.each([&](StreamIndex index, const Stream& stream) {
+    if (!old.delivers() || !stream.named()) return;
+    // A publisher of release 0.1.0 restarts its stream at 1, so its old positions mean nothing.
+    const MemberRecord* publisher = old.roster.roster().find(stream.key().publisher);
+    const bool restarts = publisher && (publisher->flags & wire::flag_lifecycle) == 0;
+    if (restarts || old.ordering) return;
+    snapshot.delivered.push_back({stream.key(), stream.frontier(), {}});
+    if (stream.tag() == old.multicast.own_tag() || stream.frontier() == Seq{}) return;
+    peer_.cache.each(old.slot, index, {Seq{1}, stream.frontier()}, [&](const CachedBatch& batch) {
+      snapshot.delivered.back().batches.push_back(batch);
+      return true;
+    });
+  });
+  const Seq last{old.next_own.raw() - 1};
+  Seq held;
+  if (const auto own = old.streams.find(old.multicast.own_tag()); own && last > Seq{})
+    peer_.cache.each(old.slot, *own, {Seq{1}, last}, [&](const CachedBatch& batch) {
+      if (batch.first != next(held)) {
+        snapshot.own_batches.clear();
+        snapshot.evicted = Seq{batch.first.raw() - 1};
+      }
+      snapshot.own_batches.push_back(batch.bytes);
+      held = batch.last;
+      return true;
+    });
+  if (held != last) {
+    snapshot.own_batches.clear();
+    snapshot.evicted = last;
+  }
+  return snapshot;
+}
+
+void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
+  const Snapshot snapshot = take_snapshot(old);
+  const bool implicit = old.implicit;
+  // Subscribers are owed all events of a topic that was declared while they waited. They are not owed the
+  // history of an older topic, which only a peer without neighbours can have missed.
+  const bool from_first_event =
+      implicit && (old.opened_with_neighbours || winner.created_us >= old.created_us);
+  replicas_.discard_voter_journal(old);
+  if (old.replica()) replicas_.save_record(old, nullptr);
+  manager_.destroy(now, old);
+  peer_.fx.tell(
+      {TopicNotice::Kind::moved, winner.tag, winner.creator, implicit ? 1U : 0U,
+       implicit ? winner.name + " was declared: its new contract applies from here on"
+                : "another declaration of " + winner.name + " is older: open it again with its contract"});
+
+  // The topic takes the place of the old one. Order channels can keep the table full all the same.
+  TopicState* topic = &manager_.instantiate(now, winner);
+  topic->subscribers = snapshot.subscribers;
+  topic->publishers = snapshot.publishers;
+  topic->patterns = snapshot.patterns;
+  topic->readers = snapshot.readers;
+  topic->interest = topic->announced = snapshot.interest;
+  if (from_first_event && topic->delivers()) topic->multicast.want_early();
+  if (!topic->ordering) resume_delivery(now, *topic, snapshot);
+  const bool in_use = topic->in_use();
+  manager_.apply_uses(now, *topic);
+  if (in_use) resume_stream(now, *topic, snapshot);
+}
+
+// Events that were delivered before the move are not delivered again. This is not possible where voters
+// decide, since every event then gets a sequence number.
+void TopicMover::resume_delivery(Time now, TopicState& topic, const Snapshot& snapshot) {
+  for (const auto& [key, frontier, batches] : snapshot.delivered) {
+    const bool own = key == StreamKey{peer_.self.id, peer_.self.incarnation};
+    // Another peer's stream stays unnamed until it sends again. A history reader would otherwise wait for
+    // events that no replica will get.
+    auto index = own ? std::nullopt : topic.streams.start_at(now, peer_.stream_tag(topic.id, key), frontier);
+    if (!index) {
+      const auto place =
+          topic.streams.find_or_add(now, key, own ? StreamSet::Room::reserved : StreamSet::Room::shared);
+      if (place.found != StreamSet::Found::known && place.found != StreamSet::Found::added) continue;
+      if (!own) topic.streams.skip(now, place.index, frontier);
+      index = place.index;
+    }
+    topic.delivery.start_at(*index, frontier, peer_.fx);
+    // Other members may lack these events, and their publisher may be gone.
+    for (const CachedBatch& cached : batches)
+      if (const auto batch = wire::parse_batch(cached.bytes.bytes(), wire::payload_bytes_limit))
+        peer_.cache.put(now, {topic.slot, *index, cached.trust, cached.hops, cached.from}, *batch,
+                        cached.bytes, peer_.fx);
+  }
+}
+
+void TopicMover::resume_stream(Time now, TopicState& topic, const Snapshot& snapshot) {
+  if (snapshot.evicted > Seq{}) manager_.start_own_stream_after(now, topic, snapshot.evicted);
+  for (const EventRef& batch : snapshot.own_batches)
+    if (!publisher_.send(now, topic, batch, topic.ordering != nullptr)) return;
+}
+
+}  // namespace boato

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+// Moves an open topic to the creation record that has replaced its own, when that has another contract.
+// The topic keeps its id. Its users stay, and this peer's stream continues: the events that the peer still
+// holds are published again under their old ids. The delivered events of other peers stay available for
+// repair.
+#pragma once
+
+#include "overlay/core/topics/publish_path.hpp"
+
+namespace boato {
+
+class TopicMover {
+ public:
+  TopicMover(PeerContext& peer, ReplicaManager& replicas, TopicManager& manager, PublishPath& publisher)
+      : peer_{peer}, replicas_{replicas}, manager_{manager}, publisher_{publisher} {}
+
+  // Destroys `old`. The winner's contract must be supported.
+  void move(Time now, TopicState& old, const TopicRecord& winner);
+
+ private:
+  struct Snapshot;
+
+  [[nodiscard]] Snapshot take_snapshot(const TopicState& old) const;
+  void resume_delivery(Time now, TopicState& topic, const Snapshot& snapshot);
+  void resume_stream(Time now, TopicState& topic, const Snapshot& snapshot);
+
+  PeerContext& peer_;
+  ReplicaManager& replicas_;
+  TopicManager& manager_;
+  PublishPath& publisher_;
+};
+
+}  // namespace boato

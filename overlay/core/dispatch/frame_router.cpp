@@ -1,0 +1,391 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/dispatch/frame_router.hpp"
+
+#include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/links/relay_driver.hpp"
+#include "overlay/wire/directory_messages.hpp"
+#include "overlay/wire/membership_messages.hpp"
+#include "overlay/wire/roster_messages.hpp"
+#include "overlay/wire/selective_messages.hpp"
+
+#include <type_traits>
+#include <vector>
+
+namespace boato {
+namespace {
+
+// Frames that carry, acknowledge or request events.
+bool is_event_traffic(wire::Kind kind) {
+  return kind == wire::Kind::cast || kind == wire::Kind::taken || kind == wire::Kind::pull ||
+         kind == wire::Kind::repair || kind == wire::Kind::cast_to || kind == wire::Kind::past_read ||
+         kind == wire::Kind::past_give || kind == wire::Kind::direct;
+}
+
+bool is_loopback_kind(wire::Kind kind) {
+  return (kind >= wire::Kind::past_ask && kind <= wire::Kind::cursor_tell) || kind == wire::Kind::nominate ||
+         kind == wire::Kind::nominated || kind == wire::Kind::trimmed;
+}
+
+}  // namespace
+
+bool FrameRouter::on_frame(Time now, LinkId id, const Frame& frame) {
+  LinkInfo* link = peer_.links.edit(id);
+  if (!link) return false;
+  link->last_heard = now;
+  peer_.fx.count(Counter::frames_received);
+  wire::Cursor in{frame.bytes};
+  wire::Kind kind{};
+  std::uint32_t fields = 0;
+  if (!wire::open_frame(in, kind, fields)) {
+    peer_.reject_malformed(*link);
+    return true;
+  }
+  if (is_event_traffic(kind)) {
+    peer_.membership.on_work(now, *link);
+    link->last_work = now;
+  }
+  const LinkInfo from = *link;  // a handler may change the link table
+  Incoming incoming{now, from, frame, in, fields};
+  dispatch(kind, incoming);
+  return true;
+}
+
+void FrameRouter::route_loopback(Time now) {
+  while (peer_.fx.speaks_to_self()) {
+    LinkInfo self;
+    self.peer = peer_.self.id;
+    self.incarnation = peer_.self.incarnation;
+    for (const Effects::Own& own : peer_.fx.take_own()) {
+      const Frame frame{own.envelope, own.body, false};
+      Incoming incoming{now, self, frame, wire::Cursor{frame.bytes}};
+      wire::Kind kind{};
+      const bool opened = wire::open_frame(incoming.in, kind, incoming.fields);
+      BOATO_CHECK(opened);
+      if (is_loopback_kind(kind)) dispatch(kind, incoming);
+    }
+  }
+}
+
+void FrameRouter::process_waiting_repairs(Time now) {
+  while (const auto repair = repairs_.next()) on_repair(now, repair->from, repair->message, repair->batch);
+}
+
+TopicState* FrameRouter::find_started(const LinkInfo& from, TopicTag tag) {
+  TopicState* topic = topics_.find(tag);
+  if (topic && topic->started) return topic;
+  peer_.drop_unknown_topic(from, tag);
+  return nullptr;
+}
+
+// Calls the handler's `on` overload for the message, with the time and the body if it takes them.
+template <class M, class Handler>
+void FrameRouter::to(Handler& handler, Incoming& f) {
+  M m;
+  if (!peer_.decode(f.from, f.in, f.fields, m)) return;
+  if constexpr (requires { handler.on(f.from, m); })
+    handler.on(f.from, m);
+  else if constexpr (requires { handler.on(f.now, f.from, m); })
+    handler.on(f.now, f.from, m);
+  else
+    handler.on(f.now, f.from, m, peer_.body_of(f.frame, f.in));
+}
+
+template <class M>
+void FrameRouter::to_membership(Incoming& f) {
+  M m;
+  if (!peer_.decode(f.from, f.in, f.fields, m)) return;
+  Duration rtt{0};
+  if constexpr (std::is_same_v<M, wire::Pong>)
+    rtt = peer_.membership.on(f.now, f.from, m, peer_.fx);
+  else
+    peer_.membership.on(f.now, f.from, m, peer_.fx);
+  if constexpr (std::is_same_v<M, wire::Pong> || std::is_same_v<M, wire::Ping>) {
+    LinkInfo* link = peer_.links.edit(f.from.id);
+    if (!link) return;
+    if (rtt.count() > 0) link->rtt = rtt;
+    link->crowded = (m.roles & wire::role_crowded) != 0;
+    link->hidden = (m.roles & wire::role_hidden) != 0;
+  }
+}
+
+template <class M>
+void FrameRouter::to_directory(Incoming& f) {
+  M m;
+  if (peer_.decode(f.from, f.in, f.fields, m))
+    peer_.directory.on(f.now, f.from, m, peer_.active_links(), peer_.fx);
+}
+
+template <class M>
+void FrameRouter::to_roster(Incoming& f) {
+  M m;
+  if (!peer_.decode(f.from, f.in, f.fields, m)) return;
+  TopicState* topic = find_started(f.from, m.topic);
+  if (!topic) return;
+  if (!topic->own_roster) return peer_.drop_unknown_topic(f.from, m.topic);
+  if constexpr (std::is_same_v<M, wire::RosterSpread>)
+    topic->roster.on(f.now, f.from, m, peer_.body_of(f.frame, f.in), peer_.fx);
+  else
+    topic->roster.on(f.now, f.from, m, f.body(), peer_.fx);
+  rosters_.apply_roster_changes(f.now, *topic);
+  topics_.reschedule(f.now, *topic);
+}
+
+// The sender takes this peer for a member. If the peer has closed the topic, it repeats that it has left.
+void FrameRouter::repeat_farewell(const Incoming& f, TopicTag tag) {
+  if (const TopicRecord* record = peer_.directory.find(tag); record && !topics_.find(tag))
+    farewell_.say(f.now, record->id, f.from.id, peer_.fx);
+}
+
+void FrameRouter::decline_mesh(const Incoming& f, TopicTag tag) {
+  peer_.fx.send(f.from.id, Flow::control, wire::Mesh{tag, wire::MeshVerb::no});
+  repeat_farewell(f, tag);
+}
+
+// In a topic without replicas, the publisher counts TAKEN as a stored copy.
+void FrameRouter::decline_cast(const Incoming& f, TopicTag tag, std::uint64_t number) {
+  if (const TopicRecord* record = peer_.directory.find(tag); record && !record->replicas.empty())
+    return peer_.casts.received(f.now, f.from.id, number, peer_.fx);
+  peer_.casts.declined(f.from.id, number, peer_.fx);
+  repeat_farewell(f, tag);
+}
+
+template <class M>
+void FrameRouter::to_multicast(Incoming& f) {
+  M m;
+  if (!peer_.decode(f.from, f.in, f.fields, m)) return;
+  if constexpr (std::is_same_v<M, wire::Expired>) replicas_.on(f.from, m);
+  TopicState* topic = find_started(f.from, m.topic);
+  if (!topic) {
+    if constexpr (std::is_same_v<M, wire::Mesh>)
+      if (m.verb == wire::MeshVerb::ask) decline_mesh(f, m.topic);
+    return;
+  }
+  if constexpr (std::is_same_v<M, wire::StartTell>) {
+    topic->multicast.on(f.now, f.from, m, peer_.fx, [&](StreamIndex stream, Seq frontier) {
+      const bool own = topic->streams[stream].tag() == topic->multicast.own_tag();
+      if (!own || !topic->replays()) topic->delivery.start_at(stream, frontier, peer_.fx);
+    });
+    delivery_.notify_ready(f.now, topic->application_topic());
+  } else if constexpr (std::is_same_v<M, wire::Retired>) {
+    retirer_.on(f.now, f.from, *topic, m);
+  } else {
+    topic->multicast.on(f.now, f.from, m, peer_.fx);
+    if constexpr (std::is_same_v<M, wire::Mesh>) rosters_.apply_mesh_changes(f.now, *topic);
+    if constexpr (std::is_same_v<M, wire::Pull>) storage_.serve_pull(f.from, *topic);
+    delivery_.apply_skips(*topic);
+  }
+  topics_.reschedule(f.now, *topic);
+}
+
+template <class M>
+void FrameRouter::to_sequencer(Incoming& f) {
+  wire::WithGenesis<M> m;
+  const bool named = f.fields > wire::width<M>;
+  if (named ? !peer_.decode(f.from, f.in, f.fields, m) : !peer_.decode<M>(f.from, f.in, f.fields, m)) return;
+  TopicState* topic = topics_.find(m.topic);
+  if (!topic || !topic->voter() || (named && m.genesis != topic->voter()->genesis()))
+    return peer_.drop_unknown_topic(f.from, m.topic);
+  topic->voter()->on(f.now, f.from, m, peer_.fx);
+  topics_.schedule_sequencer(*topic);
+}
+
+template <class M>
+void FrameRouter::on_cast(Incoming& f) {
+  M m;
+  if (!peer_.decode(f.from, f.in, f.fields, m)) return;
+  TopicState* topic = find_started(f.from, m.topic);
+  if (!topic) return decline_cast(f, m.topic, m.number);
+  if ((f.from.flags & wire::flag_guest) != 0) topic->guest_cast_at = f.now;
+  const EventRef batch = peer_.body_of(f.frame, f.in);
+  if (!admit(f.now, f.from, *topic, batch.bytes(), BatchRoute::multicast))
+    return peer_.casts.declined(f.from.id, m.number, peer_.fx);
+  retirer_.make_room(f.now, *topic);
+  if constexpr (std::is_same_v<M, wire::Cast>)
+    on_batch(f.now, f.from, *topic,
+             topic->multicast.on(f.now, f.from, m, batch, peer_.membership.mass_death(f.now), peer_.fx));
+  else
+    on_batch(f.now, f.from, *topic, topic->multicast.on(f.now, f.from, m, batch, peer_.fx));
+}
+
+void FrameRouter::on_repair(Time now, const LinkInfo& from, const wire::Repair& message,
+                            const EventRef& batch) {
+  TopicState* topic = find_started(from, message.topic);
+  if (!topic || !admit(now, from, *topic, batch.bytes(), BatchRoute::stored) ||
+      !delivery_.restore_evicted(now, from, *topic, batch))
+    return;
+  retirer_.make_room(now, *topic);
+  on_batch(now, from, *topic, topic->multicast.on(now, from, message, batch, peer_.fx));
+}
+
+// A repair counts against the rate only if the publisher sends it. Others have already accepted what they
+// send.
+bool FrameRouter::admit(Time now, const LinkInfo& from, const TopicState& topic, Bytes batch,
+                        BatchRoute route) {
+  if (!admit_batch(now, peer_, from, topic, batch, route)) return false;
+  const auto header = wire::parse_header(batch);
+  if (!header || topic.numbers || (route == BatchRoute::stored && header->publisher != from.peer) ||
+      rates_.admit(now, header->publisher, header->count, batch.size()))
+    return true;
+  peer_.fx.drop(DropReason::over_rate, topic.tag, header->publisher, header->count);
+  return false;
+}
+
+// `arrived` is null if the batch had no new events.
+void FrameRouter::on_batch(Time now, const LinkInfo& from, TopicState& topic, const Arrived* arrived) {
+  if (arrived) delivery_.on_batch(now, topic, *arrived);
+  storage_.store_received(now, topic, from);
+  delivery_.apply_skips(topic);
+  if (arrived) retirer_.on_events(now, topic, arrived->batch.publisher);
+  retirer_.schedule(now, topic);
+  topics_.reschedule(now, topic);
+}
+
+void FrameRouter::on_taken(Incoming& f) {
+  wire::Taken m;
+  if (!peer_.decode(f.from, f.in, f.fields, m)) return;
+  std::vector<Duty> lost;
+  const bool valid = peer_.casts.on_taken(f.from.id, m, lost, [&](Duty&& duty) {
+    if (TopicState* topic = topics_.find(duty.topic)) topic->multicast.taken(duty, peer_.fx);
+  });
+  if (!valid) peer_.reject_malformed(f.from);
+  links_.reassign_declined(f.now, lost);
+}
+
+// The body of a VOUCH is the sender's roster entry. The addressee applies it before it answers.
+void FrameRouter::on_vouch(Incoming& f) {
+  wire::Vouch m;
+  if (!peer_.decode(f.from, f.in, f.fields, m)) return;
+  TopicState* topic = find_started(f.from, m.topic);
+  if (!topic) return;
+  Bytes entry = f.body();
+  if (m.to == ring_place(peer_.self.id) && !entry.empty()) {
+    const std::uint64_t before = topic->roster.roster().revision();
+    if (!topic->roster.learn(f.now, f.from, entry, peer_.fx)) return;
+    if (topic->roster.roster().revision() == before) entry = {};  // recipients were already chosen with it
+    rosters_.apply_roster_changes(f.now, *topic);
+  }
+  topic->multicast.on(f.now, f.from, m, entry.empty() ? EventRef{} : peer_.body_of(f.frame, f.in), peer_.fx);
+  topics_.reschedule(f.now, *topic);
+}
+
+void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
+  using wire::Kind;
+  switch (kind) {
+    case Kind::cast: return on_cast<wire::Cast>(f);
+    case Kind::cast_to: return on_cast<wire::CastTo>(f);
+    case Kind::repair: {
+      wire::Repair m;
+      if (!peer_.decode(f.from, f.in, f.fields, m)) return;
+      if (repairs_.take_now()) return on_repair(f.now, f.from, m, peer_.body_of(f.frame, f.in));
+      return repairs_.add(f.now, {f.from, m, peer_.body_of(f.frame, f.in)});
+    }
+    case Kind::taken: return on_taken(f);
+    case Kind::vouch: return on_vouch(f);
+    case Kind::reconcile: return to<wire::Reconcile>(anti_entropy_, f);
+    case Kind::mesh: return to_multicast<wire::Mesh>(f);
+    case Kind::have: return to_multicast<wire::Have>(f);
+    case Kind::pull: return to_multicast<wire::Pull>(f);
+    case Kind::coming: return to_multicast<wire::Coming>(f);
+    case Kind::have_not: return to_multicast<wire::HaveNot>(f);
+    case Kind::frontiers: return to_multicast<wire::Frontiers>(f);
+    case Kind::news: return to_multicast<wire::News>(f);
+    case Kind::offer: return to_multicast<wire::Offer>(f);
+    case Kind::vouched: return to_multicast<wire::Vouched>(f);
+    case Kind::start_ask: return to_multicast<wire::StartAsk>(f);
+    case Kind::start_tell: return to_multicast<wire::StartTell>(f);
+    case Kind::expired: return to_multicast<wire::Expired>(f);
+    case Kind::retired: return to_multicast<wire::Retired>(f);
+    case Kind::no_room: return to<wire::NoRoom>(refusals_, f);
+
+    case Kind::held: return to<wire::Held>(replicas_, f);
+    case Kind::settled:
+      return f.fields < wire::width<wire::SettledBefore> ? to<wire::Settled>(replicas_, f)
+                                                         : to<wire::SettledBefore>(replicas_, f);
+    case Kind::nominate: return to<wire::Nominate>(reconfigurator_, f);
+    case Kind::nominated: return to<wire::Nominated>(reconfigurator_, f);
+    case Kind::transfer_query: return to<wire::TransferQuery>(handover_, f);
+    case Kind::transfer_done: return to<wire::TransferDone>(handover_, f);
+
+    case Kind::order: return to_sequencer<wire::Order>(f);
+    case Kind::ordered: return to_sequencer<wire::Ordered>(f);
+    case Kind::grant_turn: return to_sequencer<wire::GrantTurn>(f);
+    case Kind::canvass: return to_sequencer<wire::Canvass>(f);
+    case Kind::canvassed: return to_sequencer<wire::Canvassed>(f);
+    case Kind::prepare: return to_sequencer<wire::Prepare>(f);
+    case Kind::promise: return to_sequencer<wire::Promise>(f);
+    case Kind::order_snapshot: return to_sequencer<wire::OrderSnapshot>(f);
+    case Kind::decided: return to<wire::Decided>(delivery_, f);
+    case Kind::known_generation: return to<wire::KnownGeneration>(delivery_, f);
+
+    case Kind::past_ask: return to<wire::PastAsk>(history_, f);
+    case Kind::past_tell: return to<wire::PastTell>(history_, f);
+    case Kind::past_read: return to<wire::PastRead>(history_, f);
+    case Kind::past_give: return to<wire::PastGive>(history_, f);
+    case Kind::trimmed: return to<wire::Trimmed>(history_, f);
+    case Kind::cursor_ask: return to<wire::CursorAsk>(history_, f);
+    case Kind::cursor_tell: return to<wire::CursorTell>(history_, f);
+
+    case Kind::roster_join: return to_roster<wire::RosterJoin>(f);
+    case Kind::roster_welcome: return to_roster<wire::RosterWelcome>(f);
+    case Kind::roster_page: return to_roster<wire::RosterPage>(f);
+    case Kind::roster_fetch: return to_roster<wire::RosterFetch>(f);
+    case Kind::roster_ranges: return to_roster<wire::RosterRanges>(f);
+    case Kind::roster_want: return to_roster<wire::RosterWant>(f);
+    case Kind::roster_gather: return to_roster<wire::RosterGather>(f);
+    case Kind::roster_spread: return to_roster<wire::RosterSpread>(f);
+
+    case Kind::topic_push:
+      return f.fields < wire::width<wire::LeasedTopicPush> ? to_directory<wire::TopicPush>(f)
+                                                           : to_directory<wire::LeasedTopicPush>(f);
+    case Kind::topic_leases: return to<wire::TopicLeases>(leases_, f);
+    case Kind::topic_names: return to_directory<wire::TopicNames>(f);
+    case Kind::topic_fetch: return to_directory<wire::TopicFetch>(f);
+    case Kind::directory_ranges: return to_directory<wire::DirectoryRanges>(f);
+    case Kind::name_query: return to<wire::NameQuery>(names_, f);
+    case Kind::name_answer: return to<wire::NameAnswer>(names_, f);
+
+    case Kind::introduction: return to<wire::Introduction>(introductions_, f);
+    case Kind::shared_identity: return to<wire::SharedIdentity>(identities_, f);
+    case Kind::address_check: return to<wire::AddressCheck>(checks_, f);
+    case Kind::address_verdict: return to<wire::AddressVerdict>(checks_, f);
+
+    case Kind::access_digest: return to<wire::AccessDigest>(access_, f);
+    case Kind::access_fetch: return to<wire::AccessFetch>(access_, f);
+    case Kind::access_rules: return to<wire::AccessRules>(access_, f);
+
+    case Kind::neighbor: return to_membership<wire::Neighbor>(f);
+    case Kind::accept: return to_membership<wire::Accept>(f);
+    case Kind::refuse: return to_membership<wire::Refuse>(f);
+    case Kind::disconnect: return to_membership<wire::Disconnect>(f);
+    case Kind::shuffle: return to_membership<wire::Shuffle>(f);
+    case Kind::shuffle_reply: return to_membership<wire::ShuffleReply>(f);
+    case Kind::join: return to_membership<wire::Join>(f);
+    case Kind::samples: return to_membership<wire::Samples>(f);
+    case Kind::walk: return to_membership<wire::Walk>(f);
+    case Kind::splice: return to_membership<wire::Splice>(f);
+    case Kind::splice_answer: return to_membership<wire::SpliceAnswer>(f);
+    case Kind::ping: return to_membership<wire::Ping>(f);
+    case Kind::pong: return to_membership<wire::Pong>(f);
+    case Kind::probe: return to_membership<wire::Probe>(f);
+    case Kind::probe_result: return to_membership<wire::ProbeResult>(f);
+
+    case Kind::direct: return to<wire::Direct>(direct_, f);
+    case Kind::view_ask: return to<wire::ViewAsk>(views_, f);
+    case Kind::view_tell: return to<wire::ViewTell>(views_, f);
+
+    case Kind::circuit_open:
+    case Kind::circuit_data:
+    case Kind::circuit_close:
+    case Kind::circuit_credit:
+    case Kind::carrier_ack:
+    case Kind::path_query:
+    case Kind::path_answer:
+    case Kind::dial_back:
+    case Kind::link_move:
+    case Kind::link_moved: return relays_.on_message(f.now, f.from, kind, f.frame, f.in, f.fields);
+  }
+  peer_.fx.count(Counter::frames_unknown);  // a message of a later version is skipped
+  peer_.fx.drop(DropReason::unknown_kind, {}, f.from.peer);
+}
+
+}  // namespace boato

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/dispatch/history_router.hpp"
+
+#include "overlay/core/access/access_checks.hpp"
+#include "overlay/core/base/topic_state.hpp"
+
+namespace boato {
+
+TopicState* HistoryRouter::find_open(const LinkInfo& from, TopicTag tag) {
+  TopicState* topic = topics_.find(tag);
+  if (!topic) peer_.drop_unknown_topic(from, tag);
+  return topic;
+}
+
+TopicState* HistoryRouter::find_served(const LinkInfo& from, TopicTag tag) {
+  TopicState* topic = topics_.find(tag);
+  if (topic && topic->telling) return topic;
+  peer_.drop_unknown_topic(from, tag);
+  return nullptr;
+}
+
+void HistoryRouter::send_floor(const LinkInfo& to, TopicState& topic) {
+  const TopicState& trimmed = topic.application_topic();
+  if (const LogFloor floor = trimmed.own_floor(); floor.checkpoint > 0)
+    peer_.fx.send(to.id, Flow::repair,
+                  wire::Trimmed{trimmed.tag, floor.generation, floor.checkpoint, floor.keep_from});
+}
+
+void HistoryRouter::on(Time now, const LinkInfo& from, const wire::Trimmed& message) {
+  TopicState* topic = find_open(from, message.topic);
+  const TopicRecord* record = peer_.directory.find(message.topic);
+  if (!topic || !record || !topic->ordering || topic->contract.hold != Hold::checkpoint ||
+      !record->had(from.peer))
+    return;
+  if (message.keep_from > message.checkpoint || message.checkpoint >> 62 != 0)
+    return peer_.reject_malformed(from);
+  const LogFloor floor{message.generation, message.checkpoint, message.keep_from};
+  topic->ordering->floor = std::max(topic->ordering->floor, floor);
+  if (topic->telling) topic->telling->trimmer.raise(now, floor);
+  for (auto& reader : topic->number_readers) reader->on_floor(now, floor);
+  topics_.reschedule(now, *topic);
+}
+
+// A replica that has not caught up cannot tell a reader where streams begin. It does answer a state transfer,
+// which merges the answers of a quorum.
+void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastAsk& message) {
+  TopicState* topic = find_served(from, message.topic);
+  if (!topic || !admit_reader(now, peer_, from, *topic)) return;
+  send_floor(from, *topic);
+  const bool state_transfer = message.reader == wire::heir_reader;
+  if (state_transfer) topic->telling->cursors.tell_heir(from, peer_.fx);
+  if (state_transfer || topic->replication->is_whole())
+    topic->telling->teller.on(from, message, topic->replication->holder->kept(), peer_.fx);
+}
+
+void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastRead& message) {
+  TopicState* topic = find_served(from, message.topic);
+  if (!topic || !admit_reader(now, peer_, from, *topic)) return;
+  send_floor(from, *topic);
+  if (!topic->telling->teller.on(from, message, topic->replication->holder->kept(), peer_.fx))
+    peer_.reject_malformed(from);
+}
+
+void HistoryRouter::on(Time now, const LinkInfo& from, const wire::CursorAsk& message) {
+  TopicState* topic = find_served(from, message.topic);
+  if (!topic || !topic->on_disk() || !admit_reader(now, peer_, from, *topic)) return;
+  if (message.verb == wire::CursorVerb::drop && !admit_administrator(now, peer_, from, *topic)) return;
+  // A replica that has not caught up may have an old position.
+  if (message.verb == wire::CursorVerb::look && !topic->replication->is_whole()) return;
+  if (!topic->telling->cursors.on(now, from, message, storage_.disk_journal(), peer_.fx))
+    peer_.reject_malformed(from);
+  topics_.reschedule(now, *topic);
+}
+
+template <class M, class... Body>
+void HistoryRouter::route_answer(Time now, const LinkInfo& from, const M& message, const Body&... body) {
+  TopicState* topic = find_open(from, message.topic);
+  if (!topic) return;
+  const auto pass = [&](auto& machine) {
+    if constexpr (sizeof...(Body) > 0)
+      return machine.on(now, from, message, body..., peer_.fx);
+    else
+      return machine.on(now, from, message);
+  };
+  const ReaderId id{message.reader};
+  if (NumberedReader* numbered = HistoryReaders::find_numbered(*topic, id)) {
+    if (!pass(*numbered)) peer_.reject_malformed(from);
+  } else if (message.reader == wire::heir_reader) {
+    if (!topic->telling || !topic->telling->inheritance) return;
+    if (!pass(*topic->telling->inheritance)) peer_.reject_malformed(from);
+  } else {
+    Reading* reading = HistoryReaders::find(*topic, id);
+    if (!reading) return;  // closed since it sent the request
+    if (reading->takes() && !reading->reader.on(now, from, message, body..., peer_.fx))
+      peer_.reject_malformed(from);
+    if (topic->numbers) readers_.pass_numbers(now, *topic);
+  }
+  topics_.reschedule(now, *topic);
+}
+
+void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastTell& message) {
+  route_answer(now, from, message);
+}
+
+void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastGive& message, const EventRef& body) {
+  const TopicState* topic = topics_.find(message.topic);
+  if (topic && !admit_batch(now, peer_, from, *topic, body.bytes(), BatchRoute::stored)) return;
+  route_answer(now, from, message, body);
+}
+
+void HistoryRouter::on(Time now, const LinkInfo& from, const wire::CursorTell& message) {
+  TopicState* topic = find_open(from, message.topic);
+  if (!topic) return;
+  if (message.reader == wire::heir_reader) {
+    if (topic->telling && topic->on_disk() && admit_replica(peer_, from, *topic) &&
+        !topic->telling->cursors.inherit(now, message, storage_.disk_journal()))
+      peer_.reject_malformed(from);
+    return;
+  }
+  // The match is by name, because a fencing message carries no reader id.
+  for (auto& reading : topic->readings) {
+    if (!reading->cursor || reading->cursor->name() != message.name) continue;
+    if (message.reader != 0 && message.reader != reading->reader.id().raw()) continue;
+    if (!reading->cursor->on(now, from, message)) return peer_.reject_malformed(from);
+    if (reading->cursor->take_refusal())
+      peer_.fx.tell({TopicNotice::Kind::reader_limit, topic->tag, from.peer, 0,
+                     topic->name + " has reached its limit of " + std::to_string(message.version) +
+                         " durable subscriptions: delete one with 'boato topic forget'",
+                     reading->reader.id()});
+    readers_.advance(now, *topic, *reading);
+  }
+  topics_.reschedule(now, *topic);
+}
+
+}  // namespace boato

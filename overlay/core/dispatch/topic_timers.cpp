@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/dispatch/topic_timers.hpp"
+
+#include "overlay/core/base/topic_state.hpp"
+
+namespace boato {
+
+void TopicTimers::run_due(Time now, const WaitingRepairs& repairs) {
+  while (TopicState* topic = topics_.pop_due(now)) {
+    const TopicTag tag = topic->tag;
+    if (topic->next_deadline() <= now) run(now, *topic, repairs.any_of(tag));
+    if (TopicState* open = topics_.find(tag)) topics_.reschedule(now, *open);
+  }
+}
+
+void TopicTimers::run(Time now, TopicState& topic, bool repairs_waiting) {
+  Effects& fx = peer_.fx;
+  fx.count(Counter::topic_deadlines);
+  if (topic.own_roster && topic.roster.next_deadline() <= now) topic.roster.on_deadline(now, fx);
+  rosters_.apply_roster_changes(now, topic);
+  topic.lost.clear();
+  if (topic.multicast.next_deadline() <= now)
+    topic.multicast.on_deadline(now, repairs_waiting, fx, topic.lost);
+  delivery_.report_lost(topic);
+  delivery_.apply_skips(topic);
+  retirer_.on_deadline(now, topic);
+  if (topic.narrow_at <= now) rosters_.announce_interest(now, topic);
+  delivery_.on_deadline(now, topic);
+  if (topic.ordering) run_ordering(now, topic);
+  if (topic.replicas_deadline() <= now) {
+    reconfigurator_.on_deadline(now, topic);
+    replicas_.on_deadline(now, topic);
+  }
+  rosters_.apply_mesh_changes(now, topic);
+  delivery_.notify_ready(now, topic.application_topic());
+  run_readers(now, topic);
+}
+
+void TopicTimers::run_ordering(Time now, TopicState& topic) {
+  if (OrderVoter* voter = topic.voter(); voter && voter->next_deadline() <= now) {
+    voter->on_deadline(now, peer_.fx);
+    topics_.schedule_sequencer(topic);
+  }
+  if (topic.ordering->unaware_until <= now) delivery_.on_position_known(now, topic);
+  if (topic.ordering->read_at <= now) channels_.request_scan(topic);
+}
+
+void TopicTimers::run_readers(Time now, TopicState& topic) {
+  if (!topic.number_readers.empty()) readers_.on_numbered_deadline(now, topic);
+  if (topic.readings.empty()) return;
+  readers_.on_deadline(now, topic);
+  if (topic.numbers)
+    readers_.pass_numbers(now, topic);
+  else if (topic.readings.empty())
+    manager_.apply_uses(now, topic);  // the last reader may have been the topic's last use
+}
+
+}  // namespace boato

@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/inspect/inspector.hpp"
+
+#include "overlay/core/base/topic_state.hpp"
+
+#include <algorithm>
+
+namespace boato {
+namespace {
+
+// Adds every stream of a replica's store, including streams that are no longer open.
+void describe_stored_streams(const TopicState& topic, const ViewQuestion& question, PeerView& view) {
+  view.configuration = topic.replication->lost ? 0 : topic.replication->number;
+  for (const KeptStream& kept : topic.replication->holder->kept().all()) {
+    const auto stream = topic.streams.find(kept.tag);
+    const Seq newest = std::max(stream ? topic.streams[*stream].highest() : Seq{}, kept.stored.highest());
+    const Seq first = std::max(next(kept.floor), kept.begins);
+    if (const SeqRange all{first, newest}; all.first <= all.last) {
+      std::uint64_t missing = 0;
+      kept.stored.each_hole(all, [&](SeqRange hole) { return missing += hole.count(), true; });
+      view.kept += all.count() - missing;
+      view.behind += missing;
+    }
+    if (newest == Seq{} || kept.key.publisher < question.stream.publisher) continue;
+    StreamHead& head = view.streams.emplace_back(StreamHead{kept.key, newest});
+    if (first <= kept.stored.frontier()) head.first = first, head.held = kept.stored.frontier();
+  }
+}
+
+void describe_streams(const TopicState& topic, const ViewQuestion& question, PeerView& view) {
+  view.way = wire::ViewWay::member;
+  const KeptStreams* stored = topic.replica() ? &topic.replication->holder->kept() : nullptr;
+  topic.streams.each([&](StreamIndex, const Stream& s) {
+    if (stored && stored->find(s.tag())) return;
+    if (s.named() && s.key().publisher >= question.stream.publisher && s.highest() > Seq{})
+      view.streams.push_back({s.key(), s.highest()});
+  });
+  if (stored) describe_stored_streams(topic, question, view);
+  const auto page = std::min(view.streams.size(), wire::view_streams_max);
+  std::ranges::partial_sort(view.streams, view.streams.begin() + static_cast<std::ptrdiff_t>(page));
+  view.streams.resize(page);
+}
+
+WaitingView describe_wait(const TopicState& topic, const Waiting& waiting) {
+  const OrderVoterView log = topic.voter() ? topic.voter()->view() : OrderVoterView{};
+  const bool minority =
+      log.reachable < log.needed || (topic.replication && topic.replication->links.minority());
+  const auto awaited =
+      waiting.of == StreamTag{} ? std::optional{waiting.stream} : topic.streams.find(waiting.of);
+  return {topic.streams[waiting.stream].key(),
+          waiting.range,
+          waiting.what == WaitsFor::number && minority ? WaitsFor::quorum : waiting.what,
+          awaited ? topic.streams[*awaited].key() : StreamKey{},
+          waiting.awaited,
+          waiting.number};
+}
+
+void describe_held_events(const TopicState& topic, TopicView& view) {
+  const HeldBack held = topic.delivery.held();
+  view.held_events = held.events;
+  view.held_for_causes = held.for_causes;
+  view.held_for_quorum = held.for_quorum;
+  if (held.events == 0) return;
+  std::vector<Waiting> waits;
+  topic.delivery.explain(waits);
+  for (const Waiting& waiting : waits) view.waiting.push_back(describe_wait(topic, waiting));
+}
+
+void describe_replication(const TopicState& topic, TopicView& view) {
+  const Replication& r = *topic.replication;
+  view.replicas.assign(r.set.voters().begin(), r.set.voters().end());
+  view.replicas_reachable = r.links.reachable();
+  view.keeps = topic.replica();
+  if (view.keeps)
+    for (const KeptStream& s : r.holder->kept().all())
+      view.kept_events += s.stored.frontier().raw() - std::min(s.floor, s.stored.frontier()).raw();
+  if (topic.telling)
+    view.cursors = topic.telling->cursors.cursors(
+        r.holder->kept(),
+        topic.ordering ? std::optional{topic.ordering->channel->multicast.mark()} : std::nullopt);
+}
+
+OrderView describe_order(const TopicState& topic, const PeerId& self) {
+  OrderView view;
+  view.number = topic.ordering->channel->multicast.mark();
+  view.floor = topic.own_floor();
+  if (topic.ordering->floor.generation >= topic.ordering->generation)
+    view.floor = std::max(view.floor, topic.ordering->floor);
+  if (const TotalOrder* total = topic.delivery.total()) {
+    view.next = total->next_number();
+    view.waits_for = total->waits_for();
+  }
+  if (topic.voter() && topic.replication->set.has(self)) view.log = topic.voter()->view();
+  return view;
+}
+
+}  // namespace
+
+std::optional<StreamHead> settled_event(std::vector<StreamHead> told) {
+  if (told.empty()) return std::nullopt;
+  std::ranges::sort(told);
+  const StreamKey newest = told.back().stream;
+  std::erase_if(told, [&](const StreamHead& head) { return head.stream != newest; });
+  return told[(told.size() - 1) / 2];
+}
+
+const PeerView& Inspector::own_view(const ViewQuestion& question) {
+  TopicState* const asked = question.topic == TopicTag{} ? nullptr : topics_.find(question.topic);
+  view_ = {};
+  view_.peer = peer_.self.id;
+  view_.name = peer_.self.name;
+  view_.topics = static_cast<std::uint32_t>(
+      std::ranges::count_if(topics_.all(), [](const auto& topic) { return !topic->numbers; }));
+  view_.passive = static_cast<std::uint32_t>(peer_.membership.passive().size());
+  for (const LinkInfo& link : peer_.links.all()) {
+    std::uint32_t roles = link.relays > 0 ? wire::view_relayed : 0U;
+    for (const ActivePeer& active : peer_.membership.active())
+      if (active.link == link.id) roles |= wire::view_active;
+    if (question.topic == TopicTag{})
+      for (const auto& topic : topics_.all()) roles |= topic->multicast.roles(link.id);
+    else if (asked)
+      roles |= asked->multicast.roles(link.id);
+    view_.links.push_back({link.peer, roles, link.rtt, link.addresses});
+  }
+  if (!asked) return view_;
+  const bool takes_part = asked->started || asked->outside;
+  if (question.seq == Seq{}) {
+    if (takes_part) describe_streams(*asked, question, view_);
+  } else {
+    if (takes_part) describe_route(*asked, question);
+    describe_outcome(*asked, question);
+  }
+  return view_;
+}
+
+// How one event reached this peer.
+void Inspector::describe_route(const TopicState& topic, const ViewQuestion& question) {
+  view_.way = wire::ViewWay::missing;
+  const auto stream = topic.streams.find(peer_.stream_tag(topic.id, question.stream));
+  const CachedBatch* batch = stream ? peer_.cache.find(topic.slot, *stream, question.seq) : nullptr;
+  if (!batch) return;
+  view_.hops = batch->hops;
+  if (batch->from == LinkId{}) {
+    view_.way = wire::ViewWay::own;
+    return;
+  }
+  view_.way = batch->hops > 0 ? wire::ViewWay::tree : wire::ViewWay::repair;
+  if (const LinkInfo* link = peer_.links.find(batch->from))
+    view_.from = link->peer;
+  else if (batch->hops == 1)
+    view_.from = question.stream.publisher;  // the link is gone, but the first hop starts at the publisher
+}
+
+// Whether one event was delivered here, and if not, why.
+void Inspector::describe_outcome(TopicState& topic, const ViewQuestion& question) {
+  const StreamTag tag = peer_.stream_tag(topic.id, question.stream);
+  if (topic.replica()) {
+    const KeptStream* kept = topic.replication->holder->kept().find(tag);
+    view_.configuration = topic.replication->number;
+    view_.kept = kept && question.seq > kept->floor && kept->stored.accounted(question.seq) ? 1 : 0;
+  }
+  if (!topic.delivers()) return;
+  const auto stream = topic.streams.find(tag);
+  view_.fate = wire::ViewFate::away;
+  if (!stream || !topic.streams[*stream].accounted(question.seq)) return;
+  const CachedBatch* cached = peer_.cache.find(topic.slot, *stream, question.seq);
+  if (const auto waiting = topic.delivery.explain(*stream, question.seq)) {
+    view_.fate = wire::ViewFate::waits;
+    view_.waits = describe_wait(topic, *waiting);
+  } else if (cached) {
+    const bool matches = topic.multicast.wants(cached->bytes.bytes(), question.seq);
+    view_.fate = matches ? wire::ViewFate::out : wire::ViewFate::others;
+  } else {
+    view_.fate = wire::ViewFate::passed;
+  }
+}
+
+std::optional<TopicView> Inspector::topic(TopicTag tag) const {
+  const TopicState* topic = topics_.find(tag);
+  if (!topic) return std::nullopt;
+  const Roster& roster = topic->roster.roster();
+  TopicView view;
+  view.tag = tag;
+  view.id = topic->id;
+  view.name = topic->name;
+  view.contract = topic->contract;
+  view.ready = topics_.ready(tag);
+  view.subscribed = topic->delivers();
+  view.members = roster.size();
+  view.receivers = roster.receivers().size();
+  view.filtered = roster.filtered();
+  view.mesh = topic->multicast.mesh().links().size();
+  view.fingers = topic->multicast.fingers().size();
+  view.streams = topic->streams.size();
+  view.missing_ranges = topic->multicast.puller().missing();
+  view.received = topic->multicast.counts().received;
+  view.delivered = topic->delivered;
+  view.duplicates = topic->multicast.counts().duplicates;
+  view.lost = topic->multicast.counts().lost;
+  view.selective = topic->multicast.selective();
+  view.interest = rosters_.own_entry(*topic).interest;
+  describe_held_events(*topic, view);
+  if (topic->replication) describe_replication(*topic, view);
+  if (topic->ordering) view.order = describe_order(*topic, peer_.self.id);
+  return view;
+}
+
+std::vector<TopicView> Inspector::topics() const {
+  std::vector<TopicView> views;
+  for (const auto& state : topics_.all())
+    if (!state->numbers) views.push_back(*topic(state->tag));
+  return views;
+}
+
+std::vector<std::pair<PeerId, bool>> Inspector::members(TopicTag tag) const {
+  std::vector<std::pair<PeerId, bool>> result;
+  if (const TopicState* topic = topics_.find(tag))
+    for (const RingMember& member : topic->roster.roster().all())
+      result.emplace_back(member.record->id, member.record->interest != Interest::nothing);
+  return result;
+}
+
+const Roster* Inspector::roster(TopicTag tag) const {
+  const TopicState* topic = topics_.find(tag);
+  return topic && topic->started ? &topic->roster.roster() : nullptr;
+}
+
+Seq Inspector::stored_upto(TopicTag tag, const StreamKey& stream) const {
+  const TopicState* topic = topics_.find(tag);
+  if (!topic || !topic->replica()) return {};
+  return topic->replication->holder->stored_upto(peer_.stream_tag(topic->id, stream));
+}
+
+bool Inspector::has_voter_slot(TopicTag tag) const {
+  const TopicState* topic = topics_.find(tag);
+  return topic && topic->voter() && topic->voter()->seated();
+}
+
+EventRef Inspector::cached_batch(TopicTag tag, const StreamKey& stream, SeqRange range) const {
+  const TopicState* topic = topics_.find(tag);
+  const auto index = topic ? topic->streams.find(peer_.stream_tag(topic->id, stream)) : std::nullopt;
+  if (!index) return {};
+  EventRef found;
+  peer_.cache.each(topic->slot, *index, range, [&](const CachedBatch& batch) {
+    found = batch.bytes;
+    return false;
+  });
+  return found;
+}
+
+}  // namespace boato

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/inspect/readiness.hpp"
+
+#include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/replicas/lost_replicas.hpp"
+#include "overlay/wire/records.hpp"
+
+#include <algorithm>
+
+namespace boato {
+
+namespace {
+
+// This peer runs in the place of a replica, and the other replicas will replace that one now.
+std::optional<Recovery> pending_replacement(const PeerContext& peer, const TopicRecord& record) {
+  const bool disk = record.contract.durability == Durability::disk;
+  if (disk && (peer.self.flags & wire::flag_storage) == 0) return std::nullopt;
+  bool succeeds = false;
+  std::size_t reachable = 0;
+  for (const PeerId& replica : record.replicas.voters()) {
+    succeeds = succeeds || successor_of(peer, record, replica) == peer.self.id;
+    reachable += peer.links.find(replica) ? 1 : 0;
+  }
+  if (!succeeds || record.replicas.size() == 1 || record.replicas.has(peer.self.id)) return std::nullopt;
+  return Recovery{record.name, reachable, record.replicas.size(), reachable >= record.replicas.quorum()};
+}
+
+}  // namespace
+
+bool replicas_have_accepted(const PeerContext& peer, const TopicState& topic) {
+  if (!topic.replication) return true;
+  const wire::ReplicaSet& set = topic.replication->set;
+  const auto accepted = std::ranges::count_if(set.voters(), [&](const PeerId& replica) {
+    if (replica == peer.self.id) return topic.replica();
+    const MemberRecord* member = topic.roster.roster().find(replica);
+    return member && (member->flags & wire::flag_replica) != 0;
+  });
+  // Voters can start their log only when all of them are present.
+  return static_cast<std::size_t>(accepted) >= (topic.ordering ? set.size() : set.quorum());
+}
+
+std::vector<Recovery> pending_recoveries(const PeerContext& peer, const TopicTable& topics) {
+  std::vector<Recovery> pending;
+  for (const auto& topic : topics.all()) {
+    if (topic->numbers || !topic->replica() || !topic->replication->set.has(peer.self.id)) continue;
+    const Replication& r = *topic->replication;
+    Recovery recovery{topic->name, r.links.reachable(), r.set.size()};
+    const OrderVoter* voter = topic->voter();
+    if (recovery.reachable < r.set.quorum()) {
+      recovery.progressing = false;
+    } else if (!r.is_whole() || (topic->ordering && !topic->ordering->channel->replication->is_whole())) {
+      recovery.progressing =
+          recovery.reachable == r.set.size();  // a state transfer may wait for all replicas
+    } else if (voter && !voter->seated()) {
+      // Without a log that gives it a voter slot, it needs all voters to start one.
+      recovery.progressing = voter->view().generation > 0 || recovery.reachable == r.set.size();
+    } else {
+      continue;
+    }
+    pending.push_back(std::move(recovery));
+  }
+  peer.directory.each([&](const TopicRecord& record) {
+    if (auto replacement = pending_replacement(peer, record)) pending.push_back(std::move(*replacement));
+  });
+  return pending;
+}
+
+std::vector<UnreachableMember> unreachable_members(Time now, const PeerContext& peer,
+                                                   const TopicTable& topics) {
+  std::vector<UnreachableMember> members;
+  for (const PeerId& id : peer.membership.dial_failures().lasting(now))
+    for (const auto& topic : topics.all()) {
+      const MemberRecord* member = topic->own_roster ? topic->roster.roster().find(id) : nullptr;
+      if (!member) continue;
+      members.push_back({id, topic->name, member->addresses()});
+      break;
+    }
+  return members;
+}
+
+}  // namespace boato

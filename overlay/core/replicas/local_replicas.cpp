@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/replicas/local_replicas.hpp"
+
+#include "overlay/core/base/topic_state.hpp"
+
+namespace boato {
+
+std::vector<TopicTag> LocalReplicas::find(std::string_view prefix) const {
+  std::vector<TopicTag> tags;
+  for (const auto& topic : topics_.all())
+    if (topic->replica() && !topic->numbers && topic->name.starts_with(prefix)) tags.push_back(topic->tag);
+  return tags;
+}
+
+std::optional<ReplicaStanding> LocalReplicas::standing(TopicTag tag) const {
+  const TopicState* topic = topics_.find(tag);
+  if (!topic || !topic->replica()) return std::nullopt;
+  const Replication& replication = *topic->replication;
+  ReplicaStanding standing{replication.set.has(peer_.self.id), replication.links.minority()};
+  for (const PeerId& replica : replication.set.voters()) {
+    if (replica == peer_.self.id) break;
+    if (peer_.links.find(replica)) ++standing.rank;
+  }
+  if (topic->ordering) {
+    standing.generation = topic->ordering->generation;
+    standing.number = topic->ordering->channel->multicast.mark();
+  }
+  return standing;
+}
+
+void LocalReplicas::read(TopicTag tag, const StreamSpan& span) {
+  const TopicState* topic = topics_.find(tag);
+  if (!topic || !topic->replica()) return;
+  if (topic->on_disk()) return peer_.fx.read({{}, tag, topic->id, reader, {span}});
+  StoredEvents& answer = answers_.emplace_back(StoredEvents{tag, span, {}});
+  storage_.memory().read(topic->id, {span.publisher, span.incarnation}, {next(span.from), span.upto},
+                         answer.batches);
+}
+
+void LocalReplicas::on_read(const ReadWish& wish, const ReadAnswer& answer) {
+  answers_.push_back({wish.topic, wish.ranges.front(), answer.batches});
+}
+
+}  // namespace boato

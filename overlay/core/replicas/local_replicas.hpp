@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a service on this peer can learn from the peer's own replicas: their standing, and stored events by
+// ID.
+#pragma once
+
+#include "overlay/core/replicas/replica_storage.hpp"
+
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace boato {
+
+struct ReplicaStanding {
+  bool member = false;    // false: it is about to become a replica, or has been replaced
+  bool minority = false;  // it has not reached a quorum for a while
+  std::size_t rank = 0;   // the number of reachable replicas before it in the configuration
+  std::uint64_t generation = 0, number = 0;  // the newest sequence number that it has seen announced
+};
+
+struct StoredEvents {
+  TopicTag topic;
+  StreamSpan asked;
+  std::vector<EventRef> batches;  // in stream order; they may end before the span does
+};
+
+class LocalReplicas {
+ public:
+  static constexpr ReaderId reader{0xfffffff0};
+
+  LocalReplicas(PeerContext& peer, const TopicTable& topics, const ReplicaStorage& storage)
+      : peer_{peer}, topics_{topics}, storage_{storage} {}
+
+  // The topics with this prefix of which the peer holds a replica. It looks at every open topic.
+  [[nodiscard]] std::vector<TopicTag> find(std::string_view prefix) const;
+  // It changes when the peer opens a replica.
+  [[nodiscard]] std::uint64_t revision() const { return peer_.replicas_opened; }
+  [[nodiscard]] std::optional<ReplicaStanding> standing(TopicTag tag) const;
+
+  // take() returns the answer later. There is none if the topic closes or the store fails first.
+  void read(TopicTag tag, const StreamSpan& span);
+  void on_read(const ReadWish& wish, const ReadAnswer& answer);
+  [[nodiscard]] std::vector<StoredEvents> take() { return std::exchange(answers_, {}); }
+  [[nodiscard]] bool pending() const { return !answers_.empty(); }
+
+ private:
+  PeerContext& peer_;
+  const TopicTable& topics_;
+  const ReplicaStorage& storage_;
+  std::vector<StoredEvents> answers_;
+};
+
+}  // namespace boato

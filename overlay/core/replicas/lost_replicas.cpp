@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/replicas/lost_replicas.hpp"
+
+#include "overlay/core/base/topic_state.hpp"
+#include "overlay/membership/amendments.hpp"
+
+#include <algorithm>
+
+namespace boato {
+namespace {
+
+bool is_lost(Time now, const PeerContext& peer, const TopicState& topic, const TopicRecord& record,
+             const PeerId& replica) {
+  const Time since = topic.replication->links.vacant_since(replica);
+  return (since != never && now - since >= peer.config.replication.succession.replace_after) ||
+         successor_of(peer, record, replica);
+}
+
+}  // namespace
+
+std::optional<PeerId> successor_of(const PeerContext& peer, const TopicRecord& record,
+                                   const PeerId& replica) {
+  const wire::AddressList addresses = record.addresses_of(replica);
+  if (replica == peer.self.id || peer.links.find(replica) || addresses.empty()) return std::nullopt;
+  if (addresses == peer.self.addresses) return peer.self.id;
+  for (const LinkInfo& link : peer.links.all())
+    if (addresses == link.addresses) return link.peer;
+  return std::nullopt;
+}
+
+void review_lost_replicas(Time now, PeerContext& peer, TopicState& topic, const ReplicaManager& replicas) {
+  Replication& r = *topic.replication;
+  const TopicRecord* record = peer.directory.find(topic.tag);
+  if (!record || record->configuration() != r.number || peer.leaving) return;
+  std::vector<PeerId> lost;
+  std::optional<PeerId> survivor;  // the first reachable replica
+  for (const PeerId& replica : r.set.voters()) {
+    if (replica == peer.self.id || peer.links.find(replica)) {
+      if (!survivor) survivor = replica;
+    } else if (is_lost(now, peer, topic, *record, replica)) {
+      lost.push_back(replica);
+      if (r.succession) r.succession->on_gone(now, replica);
+    }
+  }
+  // A disk may return, so only an operator recovers a disk topic.
+  if (topic.on_disk() || lost.empty() || !peer.bootstrapped()) return;
+  if (topic.voter() && r.set.has(peer.self.id) && topic.voter()->is_deadlocked(lost)) {
+    survivor = peer.self.id;
+  } else if (r.set.size() - lost.size() >= r.set.quorum()) {
+    return;
+  } else if (lost.size() == r.set.size()) {
+    Contract alone = topic.contract;
+    alone.replicas = 1;
+    const wire::ReplicaSet chosen = replicas.choose(topic.id, alone);
+    if (chosen.empty()) return;
+    survivor = chosen.voters().front();
+  } else if (survivor != peer.self.id) {
+    return;
+  }
+  peer.directory.configure(now, topic.tag, sign_recovery(peer.self, *record, *survivor), peer.active_links(),
+                           peer.fx);
+}
+
+}  // namespace boato

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+// Recognises replicas whose process has ended for good, and acts on it.
+// Silence proves nothing, since a partition looks the same. A replica counts as lost only if another peer now
+// has its addresses, or if its host has refused every connection for `replace_after`.
+#pragma once
+
+#include "overlay/core/replicas/replica_manager.hpp"
+
+namespace boato {
+
+// The peer that runs at all addresses of this unreachable replica, as after a restart without a data folder.
+[[nodiscard]] std::optional<PeerId> successor_of(const PeerContext& peer, const TopicRecord& record,
+                                                 const PeerId& replica);
+
+// Has a lost replica replaced at once. If a memory topic has lost its majority, it recovers the topic.
+void review_lost_replicas(Time now, PeerContext& peer, TopicState& topic, const ReplicaManager& replicas);
+
+}  // namespace boato

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+// Opens and closes the order channel of a totally ordered or uniform topic, and starts this peer's voter.
+// The channel is an internal topic that carries the committed sequence numbers to the topic's members.
+#pragma once
+
+#include "overlay/core/replicas/replica_manager.hpp"
+
+namespace boato {
+
+class OrderVoter;
+
+class OrderChannels {
+ public:
+  // Marks the disk reads of a voter that scans its own log for conditional events.
+  static constexpr ReaderId scan_reader{0xfffffffe};
+
+  OrderChannels(PeerContext& peer, TopicTable& topics, ReplicaStorage& storage, ReplicaManager& replicas)
+      : peer_{peer}, topics_{topics}, storage_{storage}, replicas_{replicas} {}
+
+  // The channel has no directory record. Every peer derives this one from the topic's record.
+  [[nodiscard]] TopicRecord channel_record(const TopicRecord& topic) const;
+  void open(Time now, TopicState& topic, const TopicRecord& record);
+  void start(Time now, TopicState& topic);
+  void close(TopicState& topic);
+  // Replicates the channel too, and follows the voters' log until this peer gets a voter slot.
+  void become_voter(Time now, TopicState& topic, const TopicRecord& record);
+  // A recovery has replaced this voter's log with that of another voter.
+  [[nodiscard]] bool is_outdated(const OrderVoter& voter, const TopicRecord& record) const;
+  // Reports newly stored events to the voter. They are withheld while a scan runs.
+  void report_stored(Time now, TopicState& topic);
+
+  void request_scan(TopicState& topic);
+  void on_scanned(Time now, TopicState& topic, const StreamSpan& requested, const ReadAnswer& answer);
+
+ private:
+  void start_voter(Time now, TopicState& topic, const TopicRecord& record);
+  void start_scan(Time now, TopicState& topic);
+
+  PeerContext& peer_;
+  TopicTable& topics_;
+  ReplicaStorage& storage_;
+  ReplicaManager& replicas_;
+};
+
+}  // namespace boato

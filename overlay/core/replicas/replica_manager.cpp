@@ -1,0 +1,356 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/replicas/replica_manager.hpp"
+
+#include "overlay/base/bytes.hpp"
+#include "overlay/base/mix.hpp"
+#include "overlay/base/text.hpp"
+#include "overlay/core/base/mutants.hpp"
+#include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/streams/stream_retirer.hpp"
+#include "overlay/effects/home_relays.hpp"
+#include "overlay/multicast/repair/retirement.hpp"
+#include "overlay/past/memory_reads.hpp"
+#include "overlay/replica/choice.hpp"
+#include "overlay/stream/have_codec.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace boato {
+namespace {
+
+// Peers with the same first address count as one host.
+std::uint64_t host_of(const wire::AddressList& addresses) {
+  if (addresses.empty()) return 0;
+  const std::byte* ip = std::as_bytes(std::span{addresses[0].ip}).data();
+  return get_be<std::uint64_t>(ip) * 31 + get_be<std::uint64_t>(ip + 8);
+}
+
+Retention retention_of(const TopicState& topic) {
+  const Contract& contract = topic.contract;
+  if (contract.hold == Hold::checkpoint) return {.pinned = true};
+  // Where voters decide, `--from last` reads the log, so its newest batch must stay there.
+  const bool evicts_newest = topic.on_disk() && !wire::is_decided(contract) && !topic.numbers;
+  return {contract.retain_for, contract.retain_bytes, contract.retain_count, contract.hold == Hold::cursors,
+          evicts_newest};
+}
+
+}  // namespace
+
+wire::ReplicaSet ReplicaManager::choose(const TopicId& topic, const Contract& contract,
+                                        std::span<const PeerId> stay) const {
+  const bool disk = contract.durability == Durability::disk;
+  const auto eligible = [&](std::uint32_t flags) {
+    return (!disk || (flags & wire::flag_storage) != 0) && (flags & wire::flag_guest) == 0 &&
+           (!wire::is_extended(contract) || (flags & wire::flag_lifecycle) != 0);
+  };
+  const Self& self = peer_.self;
+  std::vector<Candidate> candidates;
+  if (eligible(self.flags) && !peer_.handing_over)
+    candidates.push_back({self.id, host_of(self.addresses), true, accepts_no_connections(self, peer_.links)});
+  for (const LinkInfo& link : peer_.links.all())
+    if (eligible(link.flags))
+      candidates.push_back({link.peer, host_of(link.addresses), true, needs_relays(link)});
+  for (const KnownPeer& known : peer_.membership.passive())
+    if (disk && !peer_.handing_over && eligible(known.flags))
+      candidates.push_back({known.id, host_of(known.addresses), false});
+  return choose_replicas(*self.crypto, topic, candidates, contract.replicas, stay);
+}
+
+FirstReplicas ReplicaManager::choose_first(const TopicId& topic, const Contract& contract) const {
+  FirstReplicas first{choose(topic, contract), {}};
+  for (const PeerId& replica : first.set.voters()) {
+    const auto add = [&](const auto& peer) {
+      first.incarnations.push_back(peer.incarnation);
+      first.addresses.push_back(peer.addresses);
+    };
+    if (replica == peer_.self.id)
+      add(peer_.self);
+    else if (const LinkInfo* link = peer_.links.find(replica))
+      add(*link);
+    else
+      add(*std::ranges::find(peer_.membership.passive(), replica, &KnownPeer::id));
+  }
+  return first;
+}
+
+bool ReplicaManager::can_replicate(const Contract& contract) const {
+  return contract.durability == Durability::disk ? (peer_.self.flags & wire::flag_storage) != 0
+                                                 : (peer_.self.flags & wire::flag_guest) == 0;
+}
+
+bool ReplicaManager::lost_its_copy(const TopicRecord& record) const {
+  const bool disk = record.contract.durability == Durability::disk;
+  if ((!disk && record.contract.hold != Hold::checkpoint) || !record.replicas.has(peer_.self.id) ||
+      record.replicas.size() <= 1 || BOATO_MUTANT(mutant::lost_disk_counts_as_caught_up))
+    return false;
+  const StoredTopic* stored = disk ? storage_.recovered(record.id) : nullptr;
+  return stored ? stored->whole == 0 : record.predates(peer_.self.id, peer_.self.incarnation);
+}
+
+void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& record, bool nominated) {
+  Replication& r = *topic.replication;
+  const Contract& contract = topic.contract;
+  const Self& self = peer_.self;
+  if (!topic.on_disk()) r.settling.set_in_memory();
+  if (!topic.on_disk() && topic.transfers_state()) r.settling.set_copied();
+  if (!can_replicate(contract)) return;
+  const StoredTopic* stored = topic.on_disk() ? storage_.recovered(record.id) : nullptr;
+  if (!r.set.has(self.id) && !stored && !nominated) return;
+
+  const LogSlot log = storage_.journal_of(topic).open(topic.id, retention_of(topic));
+  r.holder.emplace(Holder::Context{peer_.config.replication.holder, self, peer_.links, r.set, r.number,
+                                   topic.tag, topic.id, peer_.slabs, wire::is_total(contract.order),
+                                   contract.hold == Hold::checkpoint},
+                   log);
+  ++peer_.replicas_opened;
+  start_reconfiguration_machine(now, topic, record);
+  if (stored && !stored->order.empty() && !stored->genesis.starts_with(text(record.genesis)))
+    discard_voter_journal(topic);
+  if (topic.on_disk() || wire::is_total(topic.application_topic().contract.order))
+    start_history_server(topic);
+  if (stored && stored->genesis.starts_with(text(record.genesis)))
+    topic.telling->trimmer.raise(now, stored->floor);
+  save_record(topic, &record);
+  topic.multicast.set_kept(&r.holder->kept());
+  if (topic.transfers_state() && r.set.has(self.id) && !r.is_whole())
+    start_state_transfer(now, topic, record.former(), r.number);
+  if (stored) restore(now, topic, *stored);
+}
+
+void ReplicaManager::start_history_server(TopicState& topic) {
+  const Replication& r = *topic.replication;
+  const auto expects = [&topic, &links = peer_.links](const StreamKey& stream) {
+    return !topic.replication->is_whole() || publisher_is_present(topic.roster.roster(), links, stream);
+  };
+  PastTeller::Context teller{peer_.config.past, peer_.self, topic.tag, topic.id, topic.name,
+                             r.number,          r.whole,    r.lost,    expects};
+  if (!topic.on_disk())
+    teller.read_memory = [&store = storage_.memory()](const ReadWish& wish) {
+      return read_memory(store, wish);
+    };
+  const bool held_by_cursors = topic.contract.hold == Hold::cursors;
+  topic.telling = std::make_unique<Telling>(
+      Telling{PastTeller{std::move(teller)},
+              CursorKeeper{{peer_.config.past, peer_.self, peer_.links, topic.tag, topic.id, held_by_cursors},
+                           r.holder->log()}});
+}
+
+void ReplicaManager::start_reconfiguration_machine(Time now, TopicState& topic, const TopicRecord& record) {
+  Replication& r = *topic.replication;
+  const StoredTopic* stored = topic.on_disk() ? storage_.recovered(record.id) : nullptr;
+  const bool by_log = wire::is_decided(topic.contract);
+  r.lost = lost_its_copy(record);
+  // A rescued store counts as incomplete, unless this peer is the only present and former replica.
+  const bool alone = r.set.size() == 1 && r.set.has(peer_.self.id);
+  const bool only_copy = alone && (!topic.on_disk() || (stored && record.former() == r.set));
+  if (!topic.transfers_state() || only_copy)
+    r.whole = r.number;
+  else if (r.lost)
+    r.whole = 0;
+  else if (stored)
+    r.whole = stored->whole;
+  else
+    r.whole = r.number == 1 ? 1 : 0;
+  // An order channel needs no machine of its own: it has the replicas of its topic.
+  if ((!topic.on_disk() && !by_log) || topic.numbers) return;
+  r.succession.emplace(
+      Succession::Context{peer_.config.replication.succession, peer_.self, peer_.links, r.set, r.number,
+                          r.founding, topic.tag, topic.contract.replicas, by_log},
+      Rng{mix(topic.tag.raw() + ring_place(peer_.self.id))});
+  if (stored) r.succession->recover(stored->promised, bytes(stored->genesis));
+  r.succession->start(now);
+  if (wire::is_recovery(r.number)) r.succession->hurry(now);
+}
+
+void ReplicaManager::apply_contract(Time now, TopicState& topic, const TopicRecord& record) {
+  topic.contract = record.contract;
+  if (!topic.replica()) return;
+  Replication& r = *topic.replication;
+  storage_.journal_of(topic).set_retention(r.holder->log(), topic.id, retention_of(topic));
+  save_record(topic, &record);
+  if (r.succession) r.succession->want(now, topic.contract.replicas);
+  topics_.reschedule(now, topic);
+}
+
+void ReplicaManager::restore(Time now, TopicState& topic, const StoredTopic& stored) {
+  for (const DurableCursor& cursor : stored.cursors) topic.telling->cursors.recover(now, cursor);
+  StreamRetirer{peer_}.restore(now, topic, stored.streams);
+}
+
+void ReplicaManager::save_record(TopicState& topic, const TopicRecord* record, std::uint64_t ticket) {
+  const Replication& r = *topic.replication;
+  LogMeta meta;
+  meta.cid = r.number;
+  meta.applied = r.whole;
+  if (topic.telling) meta.set_floor(topic.telling->trimmer.floor());
+  if (r.succession) meta.promised = r.succession->promised();
+  if (record) {
+    std::vector<std::byte> encoded;
+    append_founding(*record, encoded);
+    if (r.succession) encoded.insert(encoded.end(), r.succession->kept().begin(), r.succession->kept().end());
+    meta.config = text(encoded);
+  }
+  storage_.journal_of(topic).save(r.holder->log(), std::move(meta), topic.tag, ticket);
+}
+
+void ReplicaManager::discard_voter_journal(TopicState& topic) {
+  if (topic.replica() && topic.on_disk() && wire::is_decided(topic.contract))
+    storage_.disk_journal().discard_order(topic.replication->holder->log());
+}
+
+void ReplicaManager::fetch_passed_events(Time now, TopicState& topic) {
+  topic.streams.each([&](StreamIndex, const Stream& s) {
+    if (s.named()) topic.replication->holder->passed(now, s.tag(), s.key(), s.highest());
+  });
+}
+
+void ReplicaManager::start_state_transfer(Time now, TopicState& topic, const wire::ReplicaSet& former,
+                                          std::uint64_t number) {
+  Replication& r = *topic.replication;
+  Inheritance::Own own = r.whole > 0 ? Inheritance::Own::former : Inheritance::Own::nothing;
+  if (r.lost) own = Inheritance::Own::lost;
+  if (wire::is_recovery(number)) own = Inheritance::Own::former;  // the survivor has all that is left
+  topic.telling->inheritance.emplace(
+      Inheritance::Context{peer_.config.past, peer_.self, peer_.links, topic.tag, topic.id, *r.holder,
+                           storage_.journal_of(topic)},
+      former, r.set, number, own);
+  topic.telling->inheritance->start(now);
+}
+
+bool ReplicaManager::catch_up(Time now, TopicState& topic, const wire::ReplicaSet& former) {
+  if (!topic.transfers_state()) return !topic.replication->holder->fetches();
+  if (!topic.telling->inheritance) start_state_transfer(now, topic, former, 0);
+  topics_.reschedule(now, topic);
+  return topic.telling->inheritance->done();
+}
+
+void ReplicaManager::advance_state_transfer(Time now, TopicState& topic) {
+  if (!topic.telling || !topic.telling->inheritance) return;
+  Replication& r = *topic.replication;
+  Inheritance& transfer = *topic.telling->inheritance;
+  transfer.on_deadline(now, peer_.fx);
+  if (!transfer.done() || transfer.number() != r.number) return;
+  r.whole = r.number;
+  r.lost = false;
+  topic.telling->inheritance.reset();
+  save_record(topic, peer_.directory.find(topic.tag));
+}
+
+void ReplicaManager::on(const LinkInfo& from, const wire::Held& message) {
+  TopicState* topic = topics_.find(message.topic);
+  if (!topic || !topic->replication) return peer_.drop_unknown_topic(from, message.topic);
+  if (!well_formed_have(message.streams)) return peer_.reject_malformed(from);
+  Replication& r = *topic->replication;
+  if (message.configuration > r.number) return;  // the directory will bring the new configuration
+  HaveReader reader{message.streams};
+  HaveEntry entry;
+  while (reader.next(entry))
+    if (entry.tag == topic->multicast.own_tag()) r.settling.on_held(from.peer, entry.upto, peer_.fx);
+}
+
+void ReplicaManager::on(const LinkInfo& from, const wire::Settled& message) {
+  TopicState* topic = topics_.find(message.topic);
+  if (!topic || !topic->replica()) return peer_.drop_unknown_topic(from, message.topic);
+  const StreamKey key{from.peer, from.incarnation};
+  start_stream_after(*topic, key, message.upto);
+}
+
+void ReplicaManager::on(const LinkInfo& from, const wire::SettledBefore& message) {
+  TopicState* topic = topics_.find(message.topic);
+  if (!topic || !topic->voter() || topic->on_disk()) return peer_.drop_unknown_topic(from, message.topic);
+  if (!topic->replication->is_whole() || topic->voter()->view().generation <= message.generation) return;
+  const StreamKey key{from.peer, from.incarnation};
+  topic->replication->holder->give_up(peer_.stream_tag(topic->id, key), key, message.upto);
+  topic->replication->holder->tell(peer_.fx);
+  topics_.schedule_sequencer(*topic);
+}
+
+void ReplicaManager::start_stream_after(TopicState& topic, const StreamKey& stream, Seq last) {
+  const StreamTag tag = peer_.stream_tag(topic.id, stream);
+  if (topic.on_disk())
+    topic.replication->holder->inherit(tag, stream, last, storage_.disk_journal());
+  else
+    topic.replication->holder->begin_behind(tag, stream, last);
+  topics_.schedule_sequencer(topic);
+}
+
+void ReplicaManager::on(const LinkInfo& from, const wire::Expired& message) {
+  TopicState* topic = topics_.find(message.topic);
+  if (!topic || !topic->replica() || !topic->replication->set.has(from.peer)) return;
+  if (!topic->transfers_state()) return;  // such a replica learns the start of a stream from SETTLED
+  HaveReader reader{message.streams};
+  HaveEntry entry;
+  while (reader.next(entry))
+    topic->replication->holder->on_expired(entry.tag, entry.upto, storage_.journal_of(*topic));
+}
+
+void ReplicaManager::on_deadline(Time now, TopicState& topic) {
+  Replication& r = *topic.replication;
+  if (r.settling.next_deadline() <= now) r.settling.on_deadline(now, peer_.fx);
+  if (topic.telling && topic.telling->cursors.next_deadline() <= now)
+    topic.telling->cursors.on_deadline(now, storage_.journal_of(topic));
+  if (topic.telling && topic.telling->trimmer.next_deadline() <= now) trim(now, topic);
+  if (r.holder && r.holder->next_deadline() <= now)
+    r.holder->on_deadline(now, topic.slot, topic.streams, peer_.cache, storage_.journal_of(topic), peer_.fx);
+  r.links.on_deadline(
+      now, [&](const PeerId& replica) { return peer_.addresses_of(topic, replica); }, peer_.fx);
+  report_quorum(topic);
+}
+
+void ReplicaManager::trim(Time now, TopicState& topic) {
+  Trimmer& trimmer = topic.telling->trimmer;
+  const LogFloor floor = topic.own_floor();
+  const TopicRecord* record = peer_.directory.find(topic.tag);
+  if (floor.checkpoint == 0 || !record) return trimmer.suspend();
+  const Replication& r = *topic.replication;
+  if (trimmer.take_change()) {
+    save_record(topic, record);
+    // A replica that gets the checkpoint after its number does not notice it.
+    for (const PeerId& replica : r.set.voters())
+      if (const LinkInfo* link = peer_.links.find(replica))
+        peer_.fx.send(link->id, Flow::repair,
+                      wire::Trimmed{topic.tag, floor.generation, floor.checkpoint, floor.keep_from});
+  }
+  TopicState& channel = *topic.ordering->channel;
+  if (!channel.replica()) return trimmer.suspend();
+  const Holder& numbers = *channel.replication->holder;
+  const Trimmer::Step step =
+      trimmer.advance(now, {r.holder->kept(), numbers.kept(), r.is_whole() && channel.replication->is_whole(),
+                            [&](const PeerId& peer) { return record->had(peer); },
+                            [&](const StreamKey& stream) {
+                              return topic.voter() ? topic.voter()->log().decided(stream) : Seq{};
+                            }});
+  Journal& journal = storage_.journal_of(topic);
+  for (const auto& [stream, upto] : step.events) journal.raise_floor(r.holder->log(), topic.id, stream, upto);
+  for (const auto& [stream, upto] : step.channel)
+    journal.raise_floor(numbers.log(), channel.id, stream, upto);
+  if (!step.read) return;
+  ReadWish wish{{}, channel.tag, channel.id, Trimmer::reader, {*step.read}};
+  if (topic.on_disk())
+    peer_.fx.read(std::move(wish));
+  else
+    trimmer.on_read(now, *step.read, read_memory(storage_.memory(), wish));
+}
+
+// Notifies publishers and history readers when the quorum is lost or regained.
+void ReplicaManager::report_quorum(TopicState& topic) {
+  Replication& r = *topic.replication;
+  const bool needed = topic.publishers > 0 || !topic.readings.empty();
+  const bool minority = needed && r.links.minority() && r.links.reachable() < r.set.quorum();
+  if (std::exchange(r.told_minority, minority) == minority || !needed) return;
+  const auto reachable = r.links.reachable();
+  if (!minority) return peer_.fx.tell({TopicNotice::Kind::quorum_back, topic.tag, {}, reachable, {}});
+  std::string missing;
+  for (const PeerId& voter : r.set.voters())
+    if (voter != peer_.self.id && !peer_.links.find(voter))
+      missing += (missing.empty() ? "" : ", ") + to_text(voter).substr(0, 12);
+  std::string reason = std::to_string(r.set.quorum()) + " of " + std::to_string(r.set.size()) +
+                       " replicas of " + topic.name + " are needed, " + std::to_string(reachable) +
+                       (reachable == 1 ? " is" : " are") + " reachable; missing: " + missing;
+  peer_.fx.tell({TopicNotice::Kind::no_quorum, topic.tag, {}, reachable, std::move(reason)});
+}
+
+}  // namespace boato

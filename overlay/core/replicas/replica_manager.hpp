@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+// Chooses replicas, sets up this peer's replica of a topic, and handles the replication messages.
+#pragma once
+
+#include "overlay/core/replicas/replica_storage.hpp"
+#include "overlay/wire/event_messages.hpp"
+#include "overlay/wire/past_messages.hpp"
+#include "overlay/wire/replica_messages.hpp"
+
+#include <span>
+
+namespace boato {
+
+class ReplicaManager {
+ public:
+  ReplicaManager(PeerContext& peer, TopicTable& topics, ReplicaStorage& storage)
+      : peer_{peer}, topics_{topics}, storage_{storage} {}
+
+  // A disk topic needs peers with a store. A memory topic takes any linked peer that is not a guest.
+  // The peers in `stay` keep their place.
+  [[nodiscard]] wire::ReplicaSet choose(const TopicId& topic, const Contract& contract,
+                                        std::span<const PeerId> stay = {}) const;
+  [[nodiscard]] FirstReplicas choose_first(const TopicId& topic, const Contract& contract) const;
+  [[nodiscard]] bool can_replicate(const Contract& contract) const;
+  // This peer is a replica that must hold everything, but it has lost the topic or has not caught up since.
+  [[nodiscard]] bool lost_its_copy(const TopicRecord& record) const;
+
+  // Opens this peer's replica log if the record names the peer, the store has the topic, or the peer is
+  // `nominated`. The log continues where the store ends.
+  void open_log(Time now, TopicState& topic, const TopicRecord& record, bool nominated = false);
+  // Stores what the replica must know after a restart. A null record marks the topic as removed.
+  // A nonzero `ticket` is reported to the reconfiguration machine when the write is on disk.
+  void save_record(TopicState& topic, const TopicRecord* record, std::uint64_t ticket = 0);
+  // Call this before another creation record is saved. A restart would otherwise continue the old log under
+  // the new record.
+  void discard_voter_journal(TopicState& topic);
+  // Applies an updated retention and number of replicas.
+  void apply_contract(Time now, TopicState& topic, const TopicRecord& record);
+
+  // Makes this peer's replica stop waiting for the events of a stream up to `last`.
+  void start_stream_after(TopicState& topic, const StreamKey& stream, Seq last);
+  // Makes a new replica fetch the events that this peer received before it became one.
+  static void fetch_passed_events(Time now, TopicState& topic);
+  // Starts copying events and cursors from the `former` replicas for configuration `number`.
+  void start_state_transfer(Time now, TopicState& topic, const wire::ReplicaSet& former,
+                            std::uint64_t number);
+  // Whether a nominee holds everything that the `former` replicas hold. Starts the transfer if necessary.
+  [[nodiscard]] bool catch_up(Time now, TopicState& topic, const wire::ReplicaSet& former);
+  void advance_state_transfer(Time now, TopicState& topic);
+
+  void on(const LinkInfo& from, const wire::Held& message);
+  void on(const LinkInfo& from, const wire::Settled& message);
+  void on(const LinkInfo& from, const wire::SettledBefore& message);
+  void on(const LinkInfo& from, const wire::Expired& message);
+  void on_deadline(Time now, TopicState& topic);
+  void report_quorum(TopicState& topic);
+
+ private:
+  void start_reconfiguration_machine(Time now, TopicState& topic, const TopicRecord& record);
+  void start_history_server(TopicState& topic);
+  void trim(Time now, TopicState& topic);
+  void restore(Time now, TopicState& topic, const StoredTopic& stored);
+
+  PeerContext& peer_;
+  TopicTable& topics_;
+  ReplicaStorage& storage_;
+};
+
+}  // namespace boato

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/replicas/replica_storage.hpp"
+
+#include "overlay/base/bytes.hpp"
+#include "overlay/core/base/topic_state.hpp"
+#include "overlay/multicast/repair/retirement.hpp"
+
+#include <algorithm>
+
+namespace boato {
+
+ReplicaStorage::ReplicaStorage(PeerContext& peer, TopicTable& topics)
+    : peer_{peer},
+      topics_{topics},
+      disk_journal_{peer.config.replication.journal},
+      memory_journal_{peer.config.replication.journal},
+      memory_{peer.config.replication.ram} {}
+
+void ReplicaStorage::recover(Time now, std::vector<StoredTopic> stored) {
+  recovered_ = std::move(stored);
+  for (const StoredTopic& topic : recovered_)
+    if (!topic.genesis.empty()) peer_.directory.recover(now, bytes(topic.genesis));
+}
+
+StoredTopic* ReplicaStorage::recovered(const TopicId& topic) {
+  const auto at = std::ranges::find(recovered_, topic, &StoredTopic::topic);
+  return at == recovered_.end() ? nullptr : &*at;
+}
+
+Journal& ReplicaStorage::journal_of(const TopicState& topic) {
+  return topic.on_disk() ? disk_journal_ : memory_journal_;
+}
+
+void ReplicaStorage::store_received(Time now, TopicState& topic, const LinkInfo& from) {
+  if (!topic.replica()) return;
+  const Arrived* seen = topic.multicast.last_seen();
+  if (!seen) return;
+  Holder& log = *topic.replication->holder;
+  const StreamTag tag = topic.streams[seen->stream].tag();
+  if (log.lacks(tag, {seen->batch.first, seen->batch.last()}) && !topic.multicast.check_seen(from, peer_.fx))
+    return;
+  // A voter must not acknowledge an event that its log has no room to number.
+  const OrderVoter* voter = topic.voter();
+  const bool log_full =
+      voter && !log.kept().find(tag) && !voter->log().has_room_for(topic.streams[seen->stream].key());
+  if (log_full || !log.has_room_for(tag)) {
+    send_no_room(peer_.links, topic.tag, seen->batch,
+                 log_full ? wire::StreamLimit::sequencer : wire::StreamLimit::replica,
+                 log_full ? voter->log().streams() : log.kept().size(), peer_.fx);
+    return peer_.fx.drop(DropReason::streams_full, topic.tag, seen->batch.publisher, seen->batch.count);
+  }
+  log.keep(now, tag, seen->batch, seen->bytes, journal_of(topic), peer_.fx);
+  log.tell(peer_.fx);
+}
+
+void ReplicaStorage::count_own_copy(TopicState& topic) {
+  const Seq upto = topic.replication->holder->stored_upto(topic.multicast.own_tag());
+  topic.replication->settling.on_held(peer_.self.id, upto, peer_.fx);
+}
+
+void ReplicaStorage::release(const TopicState& topic) {
+  if (topic.replica()) memory_.forget(topic.id);
+}
+
+void ReplicaStorage::serve_pull(const LinkInfo& from, TopicState& topic) {
+  const auto& unread = topic.multicast.unread();
+  if (!topic.replica() || !unread) return;
+  if (topic.on_disk()) {
+    if (topic.replication->holder->read(from.id, unread->stream, unread->range, peer_.fx)) return;
+    return topic.multicast.put_off_pull(from, peer_.fx);
+  }
+  const KeptStream* kept = topic.replication->holder->kept().find(unread->stream);
+  if (!kept) return;
+  std::vector<EventRef> batches;
+  memory_.read(topic.id, kept->key, unread->range, batches);
+  if (batches.empty())
+    topic.multicast.have_not(from.id, unread->stream, Seq{unread->range.first.raw() - 1},
+                             std::span{&unread->range, 1}, peer_.fx);
+  else
+    topic.multicast.send_read(from.id, batches, peer_.fx);
+}
+
+bool ReplicaStorage::on_read(Time now, TopicState& topic, const ReadWish& wish, const ReadAnswer& answer) {
+  static_assert(Multicast::vouches != Trimmer::reader);
+  if (wish.reader == Multicast::vouches) {
+    topic.multicast.on_read(now, wish.ranges.front(), answer, peer_.fx);
+    topics_.reschedule(now, topic);
+    return true;
+  }
+  if (wish.reader == Trimmer::reader && wish.to == LinkId{}) {
+    TopicState& trimmed = topic.application_topic();
+    if (trimmed.telling) trimmed.telling->trimmer.on_read(now, wish.ranges.front(), answer);
+    topics_.reschedule(now, trimmed);
+    return true;
+  }
+  if (wish.reader != ReaderId{}) {
+    if (wish.to == LinkId{} || peer_.links.find(wish.to))
+      topic.telling->teller.on_read(wish, answer, topic.replication->holder->kept(), peer_.fx);
+    return true;
+  }
+  topic.replication->holder->on_read(wish.to);
+  if (!peer_.links.find(wish.to)) return false;
+  const StreamSpan& span = wish.ranges.front();
+  const SeqRange range{next(span.from), span.upto};
+  if (answer.batches.empty())
+    topic.multicast.have_not(wish.to, peer_.stream_tag(topic.id, {span.publisher, span.incarnation}),
+                             span.from, std::span{&range, 1}, peer_.fx);
+  else
+    topic.multicast.send_read(wish.to, answer.batches, peer_.fx);
+  return true;
+}
+
+void ReplicaStorage::on_store_failed(Time now) {
+  disk_journal_.fail();
+  for (const auto& topic : topics_.all()) {
+    if (!topic->voter() || !topic->on_disk()) continue;
+    topic->voter()->set_able(now, false);
+    topics_.schedule_sequencer(*topic);
+  }
+}
+
+void ReplicaStorage::flush_memory(Time now) {
+  if (const auto writes = memory_journal_.take(now)) apply(now, memory_journal_, memory_.keep(*writes));
+}
+
+Time ReplicaStorage::next_deadline() const {
+  return std::min(disk_journal_.next_deadline(), memory_journal_.next_deadline());
+}
+
+void ReplicaStorage::on_deadline(Time now) {
+  disk_journal_.on_deadline(now);
+  memory_journal_.on_deadline(now);
+}
+
+// Passes each completed write to the machine that waits for it.
+void ReplicaStorage::apply(Time now, Journal& journal, const Persisted& answer) {
+  std::vector<TopicState*> advanced;
+  const auto on_write = [&](const Journal::Asked& write, std::optional<Refusal> refused) {
+    TopicState* topic = topics_.find(write.topic);
+    if (!topic || !topic->replica()) return;
+    OrderVoter* const voter = topic->voter();
+    if (write.order != 0) {  // the voter may acknowledge a record of its log once it is on disk
+      if (voter) voter->on_kept(now, write.order, peer_.fx);
+      return topics_.schedule_sequencer(*topic);
+    }
+    if (write.word > 0) return topic->replication->succession->on_saved(write.word, !refused, peer_.fx);
+    topic->replication->holder->on_stored(now, write, refused);
+    if (voter) voter->set_able(now, refused != Refusal::disk_full);
+    if (refused) peer_.fx.drop(DropReason::store_refused, write.topic, peer_.self.id, write.range.count());
+    if (std::ranges::find(advanced, topic) == advanced.end()) advanced.push_back(topic);
+  };
+  const auto on_cursor = [&](const Journal::Saved& saved, bool kept) {
+    TopicState* topic = topics_.find(saved.topic);
+    if (topic && topic->telling) topic->telling->cursors.on_saved(saved, kept, peer_.fx);
+  };
+  journal.on_persisted(answer, on_write, on_cursor);
+  apply_retention(now, answer);
+  journal.set_due(now, answer.due);
+  for (TopicState* topic : advanced) {
+    count_own_copy(*topic);
+    topic->replication->holder->tell(peer_.fx);
+    topics_.schedule_sequencer(*topic);
+    topics_.reschedule(now, *topic);
+  }
+}
+
+// A replica neither fetches nor offers events that retention has evicted.
+void ReplicaStorage::apply_retention(Time now, const Persisted& answer) {
+  for (const FloorRaised& raised : answer.floors) {
+    TopicState* topic = topics_.find(tag_of(raised.topic));
+    if (!topic || !topic->replica()) continue;
+    const StreamKey key{raised.publisher, raised.incarnation};
+    const StreamTag tag = peer_.stream_tag(raised.topic, key);
+    if (topic->transfers_state()) {
+      topic->replication->holder->on_floor(tag, raised.floor);
+      if (topic->contract.hold != Hold::checkpoint) continue;
+      if (OrderVoter* voter = topic->voter(); voter && !topic->on_disk())
+        voter->set_able(now, !memory_.is_full());
+      topics_.schedule_sequencer(*topic);
+      continue;
+    }
+    topic->replication->holder->let_go(tag, raised.floor);
+    if (OrderVoter* voter = topic->voter()) voter->let_go(key, raised.floor);
+  }
+}
+
+}  // namespace boato

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+// Connects the replicas of this peer to their storage. Disk topics use a journal that the host persists.
+// Memory topics use a second journal that is applied to an in-memory store at the end of the loop iteration.
+#pragma once
+
+#include "overlay/core/base/topic_table.hpp"
+#include "overlay/replica/journal.hpp"
+#include "overlay/replica/ram_store.hpp"
+#include "overlay/replica/stored.hpp"
+
+#include <vector>
+
+namespace boato {
+
+class ReplicaStorage {
+ public:
+  ReplicaStorage(PeerContext& peer, TopicTable& topics);
+
+  // Takes the contents of the store at start-up and adds its topics to the directory.
+  void recover(Time now, std::vector<StoredTopic> stored);
+  // What the store held of a topic at start-up, or null.
+  [[nodiscard]] StoredTopic* recovered(const TopicId& topic);
+
+  [[nodiscard]] Journal& journal_of(const TopicState& topic);
+  [[nodiscard]] Journal& disk_journal() { return disk_journal_; }
+  [[nodiscard]] const RamStore& memory() const { return memory_; }
+  // Stores the batch that the topic's multicast has just received, if this peer is a replica.
+  void store_received(Time now, TopicState& topic, const LinkInfo& from);
+  // Counts this replica's copy of the peer's own stream towards the quorum.
+  void count_own_copy(TopicState& topic);
+  // Frees the in-memory log of a topic that is being closed.
+  void release(const TopicState& topic);
+
+  // Answers the part of a pull that the event cache could not serve.
+  void serve_pull(const LinkInfo& from, TopicState& topic);
+  // Passes the result of a disk read to the machine that requested it. False: the requester is gone.
+  bool on_read(Time now, TopicState& topic, const ReadWish& wish, const ReadAnswer& answer);
+  void on_persisted(Time now, const Persisted& answer) { apply(now, disk_journal_, answer); }
+  void on_store_failed(Time now);
+
+  [[nodiscard]] bool memory_pending() const { return memory_journal_.pending(); }
+  [[nodiscard]] bool pending() const { return disk_journal_.pending() || memory_pending(); }
+  void flush_memory(Time now);
+  void flush_disk(Time now) { disk_journal_.flush(now, peer_.fx); }
+  [[nodiscard]] Time next_deadline() const;
+  void on_deadline(Time now);
+
+ private:
+  void apply(Time now, Journal& journal, const Persisted& answer);
+  void apply_retention(Time now, const Persisted& answer);
+
+  PeerContext& peer_;
+  TopicTable& topics_;
+  Journal disk_journal_;
+  Journal memory_journal_;
+  RamStore memory_;
+  std::vector<StoredTopic> recovered_;
+};
+
+}  // namespace boato

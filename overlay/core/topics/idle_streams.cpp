@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/topics/idle_streams.hpp"
+
+#include "overlay/core/base/topic_state.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace boato {
+namespace {
+
+Time last_use(const TopicState& topic) {
+  const auto own = topic.streams.find(topic.multicast.own_tag());
+  return std::max({topic.opened_at, topic.guest_cast_at, own ? topic.streams.last_change(*own) : Time{}});
+}
+
+}  // namespace
+
+std::vector<TopicTag> IdleStreams::release(Time now, std::span<const TopicTag> unused) {
+  // A guest outside the roster could not announce where its stream resumes.
+  if ((peer_.self.flags & wire::flag_guest) != 0 || peer_.leaving) return {};
+  std::vector<std::pair<Time, TopicTag>> idle;
+  for (const TopicTag tag : unused) {
+    const TopicState* topic = topics_.find(tag);
+    const TopicRecord* record = peer_.directory.find(tag);
+    if (topic && record && record->implicit && topic->multicast.untaken() == 0)
+      idle.emplace_back(last_use(*topic), tag);
+  }
+  std::ranges::sort(idle);
+  // A crowded peer frees a sixteenth of its table at once, so that it does not search again for each topic.
+  const std::size_t keep = topics_.crowded() ? peer_.config.topics_max * 11 / 16 : topics_.all().size();
+  std::vector<TopicTag> tags;
+  for (const auto& [since, tag] : idle) {
+    const TopicState& topic = *topics_.find(tag);
+    const bool early = topics_.all().size() > keep;
+    if (now - since < (early ? peer_.config.idle_when_crowded : topic.contract.retain_for)) break;
+    manager_.close(now, tag, Use::publish, std::nullopt);
+    tags.push_back(tag);
+  }
+  return tags;
+}
+
+void IdleStreams::resume(Time now, TopicTag tag) {
+  TopicState* topic = topics_.find(tag);
+  if (!topic) return;
+  const wire::Resumption resumption = manager_.stream_ends().take(now, tag, topic->implicit);
+  if (resumption.after == 0 || topic->next_own > Seq{1}) return;
+  manager_.start_own_stream_after(now, *topic, Seq{resumption.after});
+  topic->resumption = resumption;
+  if (topic->started) {
+    topic->roster.set_own(now, rosters_.own_entry(*topic), peer_.fx);
+    rosters_.apply_roster_changes(now, *topic);
+  }
+  topics_.reschedule(now, *topic);
+}
+
+}  // namespace boato

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// The wildcard subscriptions of this peer. Equal subscriptions share one counted entry.
+#pragma once
+
+#include <boato/result.hpp>
+
+#include "overlay/core/base/peer_context.hpp"
+#include "overlay/order/strength.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace boato {
+
+class PatternSet {
+ public:
+  struct Match {
+    bool wanted = false;
+    bool from_first_event = false;  // the topic is younger than a matching pattern
+    bool order_too_weak = false;    // a pattern matches the name but requests a stronger order
+  };
+
+  explicit PatternSet(const PeerContext& peer) : peer_{peer} {}
+
+  // True: the entry is new. Errors: bad_name, too_large.
+  Result<bool, Errc> add(Time now, std::string_view text, std::optional<Order> order);
+  // True: the last use of the entry has ended.
+  bool remove(std::string_view text, std::optional<Order> order);
+  [[nodiscard]] bool empty() const { return patterns_.empty(); }
+
+  // `offered` is the order of the topic that carries the events of `named`. `is_news`: the record has just
+  // arrived at a peer that knew the overlay's topics, so it is younger than all patterns whatever clocks say.
+  [[nodiscard]] Match match(Time now, const TopicRecord& named, Order offered, bool is_news) const;
+  // Whether a pattern matches the topic or a topic of its domain.
+  [[nodiscard]] bool wants(const TopicState& topic) const;
+  // The orders that the patterns request explicitly from a topic.
+  [[nodiscard]] OrderSet orders_for(const TopicState& topic) const;
+
+ private:
+  struct Pattern {
+    std::string text;
+    std::optional<Order> order;  // none: the order of each topic's contract
+    std::uint32_t uses = 0;
+    std::uint64_t since_us = 0;
+    Time since{};
+  };
+
+  [[nodiscard]] std::vector<Pattern>::iterator find(std::string_view text, std::optional<Order> order);
+  [[nodiscard]] bool matches(const Pattern& pattern, const TopicState& topic) const;
+
+  const PeerContext& peer_;
+  std::vector<Pattern> patterns_;
+};
+
+}  // namespace boato

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/topics/publish_path.hpp"
+
+#include "overlay/core/base/topic_state.hpp"
+#include "overlay/interest/area.hpp"
+#include "overlay/interest/values.hpp"
+#include "overlay/multicast/selective/picking.hpp"
+#include "overlay/wire/attributes.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace boato {
+namespace {
+
+// The attributes of a member that anycast uses.
+struct AnycastAttributes {
+  std::optional<Place> place;
+  std::optional<double> load;
+};
+
+std::optional<double> numeric_attribute(std::span<const Attribute> attributes, std::string_view name) {
+  const Value value = find(Subject{attributes, nullptr}, FieldName{name});
+  if (const auto* integer = std::get_if<std::int64_t>(&value)) return static_cast<double>(*integer);
+  const auto* real = std::get_if<double>(&value);
+  return real ? std::optional{*real} : std::nullopt;
+}
+
+AnycastAttributes anycast_attributes(Bytes encoded) {
+  std::vector<Attribute> list;
+  AnycastAttributes result;
+  if (!wire::decode_attributes(encoded, list)) return result;
+  result.load = numeric_attribute(list, "load");
+  const auto lat = numeric_attribute(list, "lat"), lon = numeric_attribute(list, "lon");
+  if (lat && lon && on_earth({*lat, *lon})) result.place = Place{*lat, *lon};
+  return result;
+}
+
+}  // namespace
+
+bool PublishPath::publish(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first) {
+  BOATO_CHECK(first == topic.next_own);
+  const Self& self = peer_.self;
+  Effects& fx = peer_.fx;
+  const std::uint16_t count = batch.count();
+  if (const auto causes = topic.delivery.causes(now, topic.multicast.own_tag()); !causes.empty()) {
+    const std::size_t before = batch.size();
+    batch = namer_.name(batch, causes);
+    fx.count(Counter::cause_bytes, batch.size() - before);
+  }
+  const EventRef bytes = batch.finish({self.crypto, self.secret, &self.network, &topic.id, self.id,
+                                       self.incarnation, first, topic.multicast.divides()});
+  if (!send(now, topic, bytes)) return false;
+  fx.count(Counter::events_published, count);
+  return true;
+}
+
+bool PublishPath::send(Time now, TopicState& topic, const EventRef& bytes, bool deliver_locally) {
+  Effects& fx = peer_.fx;
+  const StreamTag own = topic.multicast.own_tag();
+  const wire::BatchView view = wire::view_of(bytes.bytes());
+  const Arrived* arrived = topic.multicast.publish(now, view, bytes, peer_.membership.mass_death(now), fx);
+  if (!arrived) {
+    fx.tell({TopicNotice::Kind::refused, topic.application_topic().tag, peer_.self.id, 0,
+             "another process has started with this peer's identity: give each its own data folder"});
+    manager_.destroy(now, topic.application_topic());
+    return false;
+  }
+  topic.next_own = next(view.last());
+
+  topic.delivery.published(now, own, view.last());
+  if (topic.replication) topic.replication->settling.published(now, view.first, view.last(), bytes);
+  if (topic.replica()) topic.replication->holder->keep(now, own, view, bytes, storage_.journal_of(topic), fx);
+  if (deliver_locally) delivery_.on_batch(now, topic, *arrived);
+  topics_.reschedule(now, topic);
+  return true;
+}
+
+bool PublishPath::has_room(TopicTag tag) const {
+  const TopicState* topic = topics_.find(tag);
+  return topic && topic->multicast.caster().has_room() &&
+         (!topic->replication || (topic->replication->settling.has_room() &&
+                                  topic->replication->set.size() >= topic->contract.min_replicas));
+}
+
+bool PublishPath::divides(TopicTag tag) const {
+  const TopicState* topic = topics_.find(tag);
+  return topic && topic->multicast.divides();
+}
+
+std::uint64_t PublishPath::unacknowledged_events(TopicTag tag) const {
+  const TopicState* topic = topics_.find(tag);
+  if (!topic) return 0;
+  return topic->replication ? topic->replication->settling.unsettled() : topic->multicast.untaken();
+}
+
+// A guest also waits for its events to be committed: its next runs could end this stream (OrderLog::is_over).
+bool PublishPath::should_stay(Time now) const {
+  const bool guest = (peer_.self.flags & wire::flag_guest) != 0;
+  return peer_.links.size() > 0 && std::ranges::any_of(topics_.all(), [&](const auto& topic) {
+           if (guest && topic->ordering && next(topic->replication->settling.decided()) < topic->next_own)
+             return true;
+           const TopicRecord* record = peer_.directory.find(topic->tag);
+           return record && record->creator == peer_.self.id && topic->next_own > Seq{1} &&
+                  now < topic->opened_at + peer_.config.stay_after_founding;
+         });
+}
+
+std::size_t PublishPath::count_recipients(TopicTag tag, std::string_view where,
+                                          const wire::EventView& event) {
+  TopicState* topic = topics_.find(tag);
+  return topic && topic->started ? topic->multicast.wanting(event, where).size() : 0;
+}
+
+std::vector<PeerId> PublishPath::pick_recipients(TopicTag tag, Pick how, std::string_view where,
+                                                 const wire::EventView& event) {
+  TopicState* topic = topics_.find(tag);
+  if (!topic || !topic->started) return {};
+  const PeerId& self = peer_.self.id;
+  const AnycastAttributes here = anycast_attributes(peer_.self.attributes);
+  std::vector<TurnCandidate> candidates;
+  for (const MemberRecord* member : topic->multicast.wanting(event, where)) {
+    TurnCandidate candidate{member->id, {}, {}, {}, topic->roster.roster().suspected(member->id)};
+    const LinkInfo* link = peer_.links.find(member->id);
+    if (link && link->rtt > Duration{0}) candidate.rtt = link->rtt;
+    if (member->id == self) candidate.rtt = Duration{0};
+    if (how != Pick::random) {
+      const AnycastAttributes there = anycast_attributes(member->attributes());
+      candidate.load = there.load;
+      if (here.place && there.place) candidate.metres = metres_between(*here.place, *there.place);
+    }
+    candidates.push_back(candidate);
+  }
+  std::vector<PeerId> keys = in_turn(std::move(candidates), how, peer_.rng);
+  // Fallback recipients need an acknowledgement, which only selective topics send. Local delivery cannot
+  // fail.
+  if (!keys.empty() && (keys.front() == self || !topic->multicast.selects())) keys.resize(1);
+  if (keys.size() > 1) std::erase(keys, self);
+  return keys;
+}
+
+}  // namespace boato

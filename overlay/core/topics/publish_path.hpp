@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+// Signs and sends this peer's own batches, and answers a publisher's questions about a topic.
+#pragma once
+
+#include "overlay/core/topics/topic_manager.hpp"
+#include "overlay/wire/batch.hpp"
+#include "overlay/wire/cause_namer.hpp"
+
+#include <string_view>
+#include <vector>
+
+namespace boato {
+
+class PublishPath {
+ public:
+  PublishPath(PeerContext& peer, TopicTable& topics, ReplicaStorage& storage, DeliveryPipeline& delivery,
+              TopicManager& manager)
+      : peer_{peer},
+        topics_{topics},
+        storage_{storage},
+        delivery_{delivery},
+        manager_{manager},
+        namer_{peer.slabs} {}
+
+  // False: another process uses this peer's identity. The topic is then destroyed.
+  bool publish(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first);
+  // The same for an own batch that is already signed.
+  bool send(Time now, TopicState& topic, const EventRef& bytes, bool deliver_locally = true);
+
+  // PeerCore documents these functions.
+  [[nodiscard]] bool has_room(TopicTag tag) const;
+  [[nodiscard]] bool divides(TopicTag tag) const;
+  [[nodiscard]] std::uint64_t unacknowledged_events(TopicTag tag) const;
+  [[nodiscard]] bool should_stay(Time now) const;
+  [[nodiscard]] std::size_t count_recipients(TopicTag tag, std::string_view where,
+                                             const wire::EventView& event);
+  [[nodiscard]] std::vector<PeerId> pick_recipients(TopicTag tag, Pick how, std::string_view where,
+                                                    const wire::EventView& event);
+
+ private:
+  PeerContext& peer_;
+  TopicTable& topics_;
+  ReplicaStorage& storage_;
+  DeliveryPipeline& delivery_;
+  TopicManager& manager_;
+  wire::CauseNamer namer_;
+};
+
+}  // namespace boato

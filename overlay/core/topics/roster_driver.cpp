@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/topics/roster_driver.hpp"
+
+#include "overlay/core/base/mutants.hpp"
+#include "overlay/core/base/topic_state.hpp"
+#include "overlay/interest/covers.hpp"
+#include "overlay/interest/predicate.hpp"
+#include "overlay/membership/spare_contact.hpp"
+#include "overlay/roster/member_dial.hpp"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+namespace boato {
+namespace {
+
+constexpr std::size_t entry_dials_max = 3;
+
+// A predicate as it is written in a roster entry.
+std::string entry_text(const Predicate& wanted) {
+  if (wanted.takes_all()) return std::string{interest_everything};
+  return wanted.takes_none() ? std::string{interest_nothing} : wanted.text();
+}
+
+// An order channel has the same members as its topic.
+template <class F>
+void with_channel(TopicState& topic, F apply) {
+  apply(topic);
+  if (topic.ordering) apply(*topic.ordering->channel);
+}
+
+}  // namespace
+
+OwnEntry RosterDriver::own_entry(const TopicState& topic) const {
+  const std::string_view shown = peer_.config.interest_routed ? topic.announced : interest_everything;
+  return {topic.delivers() ? shown : interest_nothing, peer_.self.attributes, topic.replica(),
+          topic.resumption, left_version_};
+}
+
+void RosterDriver::join(Time now, TopicState& topic) {
+  topic.started = true;
+  if (topic.replica())
+    topic.multicast.take_all(now);
+  else if (topic.wants_events())
+    topic.multicast.expect_events(now);
+  const TopicRecord* record = peer_.directory.find(topic.tag);
+  const std::vector<Bytes> contacts = record ? contact_entries(*record) : std::vector<Bytes>{};
+  topic.roster.start(now, own_entry(topic), contacts, peer_.fx);
+  topic.multicast.on_interest(now);
+  apply_roster_changes(now, topic);
+}
+
+void RosterDriver::leave(Time now, TopicState& topic) {
+  if (topic.own_roster) {
+    const Bytes goodbye = topic.roster.leave(now, peer_.fx);
+    left_version_ = std::max(left_version_, topic.roster.own_version());
+    if (!goodbye.empty())
+      peer_.directory.withdraw_contact(now, topic.tag, goodbye, peer_.active_links(), peer_.fx);
+  }
+  topic.multicast.leave(peer_.fx);
+}
+
+void RosterDriver::find_entry(Time now, TopicState& topic) {
+  const TopicRecord* record = peer_.directory.find(topic.tag);
+  if (!record) return;
+  if (const auto entry = topic.multicast.caster().entry()) {
+    const LinkInfo* link = peer_.links.find(*entry);
+    if (!link || std::ranges::count(record->farewells, link->peer, &TopicContact::peer) == 0) return;
+    topic.multicast.set_entry(now, std::nullopt, peer_.fx);  // that member has left the topic
+  }
+  // The spare contact is used last, because it is not withdrawn when it leaves.
+  const std::vector<Bytes> contacts = contact_entries(*record);
+  const LinkInfo* entry = nullptr;
+  for (const Bytes contact : contacts) {
+    const LinkInfo* link = peer_.links.find(issuer_of(contact));
+    if (link) entry = link;
+    if (link && contact.data() != spare_contact(*record).data()) break;
+  }
+  if (entry) {
+    topic.multicast.set_entry(now, entry->id, peer_.fx);
+    return delivery_.notify_ready(now, topic);
+  }
+  std::size_t dials = 0;
+  for (const Bytes contact : contacts)
+    if (const DialWish wish = dial_member(contact); issuer_of(contact) != peer_.self.id &&
+                                                    (wish.relayable || !wish.addresses.empty()) &&
+                                                    dials++ < entry_dials_max)
+      peer_.fx.dial(wish);
+}
+
+void RosterDriver::give_up_entry(Time now, TopicState& topic) {
+  if (!topic.outside || topic.replication || peer_.leaving || (peer_.self.flags & wire::flag_circuits) == 0)
+    return;
+  topic.outside = false;
+  topic.multicast.set_entry(now, std::nullopt, peer_.fx);
+  join(now, topic);
+  topics_.reschedule(now, topic);
+}
+
+void RosterDriver::reset_interest(TopicState& topic, const Predicate& wanted) {
+  topic.interest = topic.announced = entry_text(wanted);
+  topic.narrow_at = never;
+}
+
+Result<void, Errc> RosterDriver::set_interest(Time now, TopicTag tag, std::string_view predicate) {
+  TopicState* topic = topics_.find(tag);
+  if (!topic) return Errc::no_such;
+  const auto wanted = Predicate::parse(predicate);
+  if (!wanted) return Errc::bad_predicate;
+  topic->interest = entry_text(*wanted);
+  topic->narrow_at = never;
+  if (topic->interest != topic->announced) {
+    const auto announced = Predicate::parse(topic->announced);
+    BOATO_CHECK(announced.has_value());
+    const bool can_wait =
+        topic->started && topic->delivers() &&
+        (provably_narrower(*announced, *wanted) || BOATO_MUTANT(mutant::wider_interest_announced_late));
+    if (can_wait)
+      topic->narrow_at = now + peer_.config.narrow_after;
+    else
+      announce_interest(now, *topic);
+  }
+  topics_.reschedule(now, *topic);
+  return {};
+}
+
+void RosterDriver::announce_interest(Time now, TopicState& topic) {
+  topic.narrow_at = never;
+  topic.announced = topic.interest;
+  if (!topic.started || !topic.wants_events() || topic.roster.wants_as(own_entry(topic))) return;
+  topic.roster.set_own(now, own_entry(topic), peer_.fx);
+  apply_roster_changes(now, topic);
+  topic.multicast.on_interest(now);
+}
+
+void RosterDriver::on_attributes_changed(Time now) {
+  attributes_pending_ = true;
+  if (now >= attributes_announced_ + peer_.config.attributes_every) announce_pending_attributes(now);
+}
+
+void RosterDriver::announce_pending_attributes(Time now) {
+  if (!attributes_pending_) return;
+  attributes_pending_ = false;
+  attributes_announced_ = now;
+  for (const auto& topic : topics_.all()) {
+    if (!topic->started || !topic->own_roster) continue;
+    topic->roster.set_own(now, own_entry(*topic), peer_.fx);
+    apply_roster_changes(now, *topic);
+    topic->multicast.on_interest(now);
+    topics_.reschedule(now, *topic);
+  }
+}
+
+void RosterDriver::on_addresses_changed(Time now) {
+  attributes_pending_ = true;
+  announce_pending_attributes(now);
+  for (const auto& topic : topics_.all()) {
+    const TopicRecord* record =
+        topic->started && topic->own_roster ? peer_.directory.find(topic->tag) : nullptr;
+    if (record && std::ranges::count(contact_entries(*record), peer_.self.id, issuer_of) > 0)
+      announce_contact(now, *topic);
+  }
+}
+
+void RosterDriver::announce_contact(Time now, const TopicState& topic) {
+  const Bytes own = topic.roster.own_statement();
+  peer_.directory.announce_contact(now, topic.tag, own, peer_.active_links(), peer_.fx);
+  const TopicRecord* record = peer_.directory.find(topic.tag);
+  if (!record) return;
+  // An outdated entry of this peer does not lead to it.
+  const auto leads_here = [&](Bytes entry) {
+    const PeerId contact = issuer_of(entry);
+    return contact == peer_.self.id ? std::ranges::equal(entry, own)
+                                    : topic.roster.roster().find(contact) != nullptr;
+  };
+  if (record->contacts.size() < contacts_max || std::ranges::any_of(contact_entries(*record), leads_here))
+    return;
+  if (const auto spare = sign_spare_contact(peer_.self, *record, own); !spare.empty())
+    peer_.directory.configure(now, topic.tag, spare, peer_.active_links(), peer_.fx);
+}
+
+// Guests are not offered as contacts, so a topic can lose all of its contacts and still have members. The
+// member with the smallest key then names itself.
+void RosterDriver::replace_lost_contacts(Time now, const TopicState& topic) {
+  const TopicRecord* record = peer_.directory.find(topic.tag);
+  const Roster& roster = topic.roster.roster();
+  if (!record || roster.all().empty() || roster.all().front().record->id != peer_.self.id) return;
+  if (std::ranges::none_of(record->contacts, [&](const TopicContact& c) { return roster.find(c.peer); }))
+    announce_contact(now, topic);
+}
+
+void RosterDriver::on_roster_ready(Time now, TopicState& topic, LinkId welcomed_by) {
+  with_channel(topic, [&](TopicState& t) {
+    for (const LinkInfo& link : peer_.links.all()) t.multicast.on_member_changed(now, link.peer, peer_.fx);
+    t.multicast.start(now);
+  });
+  if (topic.replica()) announce_contact(now, topic);  // new members and publishers must find the replicas
+  const auto welcome = welcomed_by != LinkId{} ? std::optional{welcomed_by} : std::nullopt;
+  with_channel(topic, [&](TopicState& t) {
+    if (t.wants_events()) t.multicast.take_events(now, welcome, peer_.fx);
+    t.multicast.send_waiting(now, peer_.fx);
+  });
+  delivery_.notify_ready(now, topic);
+}
+
+void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
+  if (!topic.own_roster || topic.roster.changes().empty()) return;
+  Effects& fx = peer_.fx;
+  const std::vector<RosterChange> changes{topic.roster.changes().begin(), topic.roster.changes().end()};
+  topic.roster.clear_changes();
+  for (const RosterChange& change : changes) {
+    if (const MemberRecord* member = topic.roster.roster().find(change.peer))
+      delivery_.start_resumed_stream(now, topic, *member);
+    switch (change.kind) {
+      case RosterChange::Kind::ready: on_roster_ready(now, topic, change.link); break;
+      case RosterChange::Kind::joined:
+        with_channel(topic, [&](TopicState& t) { t.multicast.on_member_joined(now, change.peer, fx); });
+        if (change.peer != peer_.self.id)
+          fx.tell({TopicNotice::Kind::member_joined, topic.tag, change.peer, 0, {}});
+        break;
+      case RosterChange::Kind::updated:
+        with_channel(topic, [&](TopicState& t) { t.multicast.on_member_changed(now, change.peer, fx); });
+        topic.multicast.on_member_left(now, fx);  // it may have stopped receiving
+        // The host compares the new entry with the former one.
+        if (change.peer != peer_.self.id)
+          fx.tell({TopicNotice::Kind::member_joined, topic.tag, change.peer, 0, {}});
+        break;
+      case RosterChange::Kind::left:
+        with_channel(topic, [&](TopicState& t) {
+          t.multicast.on_member_changed(now, change.peer, fx);
+          t.multicast.on_member_left(now, fx);
+        });
+        fx.tell({TopicNotice::Kind::member_left, topic.tag, change.peer, 0, {}});
+        replace_lost_contacts(now, topic);
+        break;
+      case RosterChange::Kind::joins_here:
+        with_channel(topic, [&](TopicState& t) { t.multicast.note_joiner(now, change.peer); });
+        if (const MemberRecord* member = topic.roster.roster().find(change.peer))
+          peer_.directory.offer_contact(now, topic.tag, member->statement(), member->flags,
+                                        peer_.active_links(), fx);
+        break;
+      case RosterChange::Kind::doubted: peer_.membership.doubt_link(change.link); break;
+      case RosterChange::Kind::announce_contact: announce_contact(now, topic); break;
+    }
+  }
+  if (topic.ordering) topics_.reschedule(now, *topic.ordering->channel);
+}
+
+void RosterDriver::apply_mesh_changes(Time now, TopicState& topic) {
+  if (!topic.own_roster) return;
+  const auto links = topic.multicast.mesh().links();
+  if (std::ranges::equal(links, topic.mesh_told)) return;
+  const auto in = [](const auto& list, LinkId link) { return std::ranges::find(list, link) != list.end(); };
+  for (const LinkId link : topic.mesh_told)
+    if (!in(links, link)) topic.roster.on_mesh_down(link);
+  for (const LinkId link : links)
+    if (!in(topic.mesh_told, link)) topic.roster.on_mesh_up(now, link, peer_.fx);
+  topic.mesh_told.assign(links.begin(), links.end());
+}
+
+}  // namespace boato

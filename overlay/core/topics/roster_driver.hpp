@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+// Keeps this peer's roster entries current, and passes roster changes to multicast and the directory.
+#pragma once
+
+#include <boato/result.hpp>
+
+#include "overlay/core/delivery/delivery_pipeline.hpp"
+
+#include <cstdint>
+#include <string_view>
+
+namespace boato {
+
+class Predicate;
+struct OwnEntry;
+
+class RosterDriver {
+ public:
+  RosterDriver(PeerContext& peer, TopicTable& topics, DeliveryPipeline& delivery)
+      : peer_{peer}, topics_{topics}, delivery_{delivery} {}
+
+  [[nodiscard]] OwnEntry own_entry(const TopicState& topic) const;
+  void join(Time now, TopicState& topic);
+  // Leaves the roster and the multicast mesh of a started topic.
+  void leave(Time now, TopicState& topic);
+  // A guest that only publishes stays outside the roster. This finds a member that forwards its events.
+  void find_entry(Time now, TopicState& topic);
+  // The entry has declined a batch. The guest joins the roster, and sends to the receivers itself.
+  void give_up_entry(Time now, TopicState& topic);
+
+  // Sets the interest of the first subscriber. The roster learns it when the topic is joined or updated.
+  static void reset_interest(TopicState& topic, const Predicate& wanted);
+  // A wider interest is announced at once, a narrower one after CoreConfig::narrow_after.
+  Result<void, Errc> set_interest(Time now, TopicTag tag, std::string_view predicate);
+  void announce_interest(Time now, TopicState& topic);
+  // Attributes are announced at most once in CoreConfig::attributes_every.
+  void on_attributes_changed(Time now);
+  void announce_pending_attributes(Time now);
+  // Signs this peer's entries again, also those that the directory holds as contacts.
+  void on_addresses_changed(Time now);
+  void announce_contact(Time now, const TopicState& topic);
+
+  // Call these after anything that may have changed the roster or the mesh.
+  void apply_roster_changes(Time now, TopicState& topic);
+  void apply_mesh_changes(Time now, TopicState& topic);
+
+ private:
+  void on_roster_ready(Time now, TopicState& topic, LinkId welcomed_by);
+  void replace_lost_contacts(Time now, const TopicState& topic);
+
+  PeerContext& peer_;
+  TopicTable& topics_;
+  DeliveryPipeline& delivery_;
+  bool attributes_pending_ = false;
+  Time attributes_announced_{};
+  // The highest version of a goodbye. A topic that is reopened in the same instant must exceed it.
+  std::uint64_t left_version_ = 0;
+};
+
+}  // namespace boato

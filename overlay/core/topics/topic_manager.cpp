@@ -1,0 +1,322 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/topics/topic_manager.hpp"
+
+#include "overlay/base/system_topics.hpp"
+#include "overlay/base/text.hpp"
+#include "overlay/core/base/mutants.hpp"
+#include "overlay/core/base/topic_state.hpp"
+#include "overlay/interest/predicate.hpp"
+
+#include <algorithm>
+
+namespace boato {
+namespace {
+
+constexpr std::size_t closed_contexts_max = 256;
+
+// Only the first local subscriber can replay a total order.
+bool can_replay(const TopicRecord& record, const TopicState* topic) {
+  return wire::is_total(record.contract.order) && (!topic || (topic->ordering && !topic->delivers()));
+}
+
+std::uint32_t& subscribers_in(TopicState& topic, Order order) {
+  return topic.readers[static_cast<std::size_t>(order)];
+}
+
+}  // namespace
+
+bool TopicManager::is_supported(const Contract& c) {
+  const std::size_t voters = std::min<std::size_t>(c.replicas - (c.replicas + 1) % 2, wire::voters_max);
+  return DeliveryQueue::offers(c.order) &&
+         (!wire::has_replicas(c) || c.reliability != Reliability::unreliable) &&
+         (c.hold != Hold::cursors || (c.durability == Durability::disk && !wire::is_decided(c))) &&
+         (c.hold != Hold::checkpoint || wire::is_total(c.order)) &&
+         (c.sequencer == Sequencer::decentralised || wire::is_total(c.order)) && c.domain.empty() &&
+         c.min_replicas <= (wire::has_replicas(c) ? voters : 0);
+}
+
+// The events of a topic in a domain travel in the domain's own topic, the carrier.
+Result<TopicTag, Errc> TopicManager::open(Time now, std::string_view name,
+                                          const std::optional<Contract>& contract, Use use,
+                                          const Taking& taking) {
+  if (contract && !contract->domain.empty() && BOATO_MUTANT(mutant::domain_topics_ordered_separately)) {
+    Contract separate = *contract;
+    separate.domain.clear();
+    return open_carrier(now, name, separate, use, taking);
+  }
+  const auto domain = peer_.domains.of(name, contract);
+  if (!domain) return domain.error();
+  if (domain->empty()) return open_carrier(now, name, contract, use, taking);
+  if (has_wildcard(*domain)) return open_carrier(now, *domain, std::nullopt, use, taking);
+  Contract in_domain;
+  in_domain.domain = *domain;
+  const auto record = peer_.directory.declare(now, name, in_domain, peer_.active_links(), {}, peer_.fx);
+  if (!record) return record.error();
+  return open_carrier(now, *domain, std::nullopt, use, taking);
+}
+
+Result<TopicTag, Errc> TopicManager::open_carrier(Time now, std::string_view name,
+                                                  const std::optional<Contract>& contract, Use use,
+                                                  const Taking& taking) {
+  const auto wanted = Predicate::parse(taking.interest);
+  if (!wanted) return Errc::bad_predicate;
+  if (contract && !is_supported(*contract)) return Errc::not_allowed;
+  const TopicRecord* known = peer_.directory.find(name);
+  const Order order = (known && !known->implicit ? known->contract : contract.value_or(Contract{})).order;
+  if (taking.order && !gives(order, *taking.order)) return Errc::not_allowed;
+  if (topics_.full() && !(known && topics_.find(known->tag))) return Errc::too_large;
+  const auto declared = peer_.directory.declare(
+      now, name, contract, peer_.active_links(),
+      [&](const TopicId& id) { return replicas_.choose_first(id, *contract); }, peer_.fx);
+  if (!declared) return declared.error();
+  const TopicRecord& record = **declared;
+  if (!record.understood() || !is_supported(record.contract)) return Errc::not_allowed;
+  TopicState* topic = topics_.find(record.tag);
+  if (taking.from_beginning && !can_replay(record, topic)) return Errc::not_allowed;
+  if (!topic) topic = &instantiate(now, record);
+  const TopicTag tag = topic->tag;
+  if (use == Use::subscribe && !topic->delivers()) RosterDriver::reset_interest(*topic, *wanted);
+  if (taking.from_beginning) start_replay(now, *topic, record, taking.last);
+  if (taking.from_first_event && !topic->wants_events()) topic->multicast.want_early();
+  ++(use == Use::subscribe ? topic->subscribers : topic->publishers);
+  if (taking.order) ++subscribers_in(*topic, *taking.order);
+  apply_uses(now, *topic);
+  return tag;
+}
+
+void TopicManager::start_replay(Time now, TopicState& topic, const TopicRecord& record, std::uint64_t last) {
+  topic.multicast.want_early();
+  topic.replay.emplace(TopicState::Replay{last});
+  if (!topic.started || topic.replica()) return;
+  // A member that already follows the order channel has skipped its early part, so it reopens the channel.
+  channels_.close(topic);
+  channels_.open(now, topic, record);
+  channels_.start(now, topic);
+}
+
+bool TopicManager::close(Time now, TopicTag tag, Use use, std::optional<Order> order) {
+  TopicState* topic = topics_.find(tag);
+  if (!topic) return false;
+  std::uint32_t& uses = use == Use::subscribe ? topic->subscribers : topic->publishers;
+  if (uses == 0) return false;
+  --uses;
+  if (order) --subscribers_in(*topic, *order);
+  apply_uses(now, *topic);
+  return true;
+}
+
+TopicState* TopicManager::ensure_open(Time now, const TopicRecord& record, const PeerId& cause) {
+  if (TopicState* topic = topics_.find(record.tag)) return topic;
+  if (!record.understood()) return nullptr;
+  if (!topics_.full()) return &instantiate(now, record);
+  peer_.fx.count(Counter::directory_refused);
+  peer_.fx.drop(DropReason::directory_full, record.tag, cause);
+  return nullptr;
+}
+
+TopicState& TopicManager::instantiate(Time now, const TopicRecord& record) {
+  TopicState& topic = topics_.insert(record, nullptr);
+  topic.opened_at = now;
+  topic.opened_with_neighbours = !peer_.membership.active().empty();
+  if (topic.replication) replicas_.open_log(now, topic, record);
+  const auto context = std::ranges::find(closed_contexts_, record.tag, &std::pair<TopicTag, Heads>::first);
+  if (context != closed_contexts_.end()) {
+    topic.delivery.restore(now, std::move(context->second));
+    closed_contexts_.erase(context);
+  }
+  if (wire::is_decided(record.contract)) channels_.open(now, topic, record);
+  return topic;
+}
+
+void TopicManager::start_own_stream_after(Time now, TopicState& topic, Seq last) {
+  const StreamKey own{peer_.self.id, peer_.self.incarnation};
+  const auto place = topic.streams.find_or_add(now, own, StreamSet::Room::reserved);
+  if (place.found == StreamSet::Found::known || place.found == StreamSet::Found::added) {
+    topic.streams.skip(now, place.index, last);
+    topic.delivery.start_at(place.index, last, peer_.fx);
+  }
+  topic.next_own = next(last);
+  if (topic.replication) topic.replication->settling.start_after(last);
+  if (topic.replica()) replicas_.start_stream_after(topic, own, last);
+}
+
+void TopicManager::destroy(Time now, TopicState& topic) {
+  stream_ends_.note(now, topic.tag, Seq{topic.next_own.raw() - 1});
+  if (topic.ordering) channels_.close(topic);
+  if (topic.started) rosters_.leave(now, topic);
+  if (auto heads = topic.delivery.take_heads(); heads && !heads->empty()) {
+    if (closed_contexts_.size() >= closed_contexts_max) closed_contexts_.erase(closed_contexts_.begin());
+    closed_contexts_.emplace_back(topic.tag, std::move(*heads));
+  }
+  storage_.release(topic);
+  topics_.erase(topic);
+}
+
+void TopicManager::leave_all(Time now) {
+  for (const auto& topic : topics_.all()) {
+    topic->subscribers = topic->publishers = topic->patterns = 0;
+    topic->readings.clear();
+    if (!topic->started) continue;
+    rosters_.leave(now, *topic);
+    if (TotalOrder* total = topic->delivery.total()) total->end();
+    // Events that wait behind a hole would otherwise be delivered when the wait times out.
+    topic->streams.each([&](StreamIndex index, const Stream&) { topic->delivery.forget(index); });
+    topic->started = false;
+  }
+}
+
+void TopicManager::apply_uses(Time now, TopicState& topic) {
+  if (!topic.in_use()) return destroy(now, topic);
+  if (peer_.leaving) return;  // a roster that was left cannot be joined again
+  update_orders(topic);
+  // A guest must be in the roster to receive events or sequence numbers, or to address a group.
+  const bool guest = (peer_.self.flags & wire::flag_guest) != 0;
+  topic.outside =
+      guest && !topic.started && !topic.wants_events() && !topic.ordering && !is_group_topic(topic.name);
+  if (topic.replication) {
+    if (topic.publishers > 0 || topic.replica() || topic.multicast.wants_early() || !topic.readings.empty() ||
+        !topic.number_readers.empty())
+      topic.replication->links.start(now);
+    else
+      topic.replication->links.stop();
+  }
+  update_delivery(topic);
+  if (topic.ordering) channels_.start(now, topic);
+  if (topic.outside)
+    rosters_.find_entry(now, topic);
+  else if (!topic.started)
+    rosters_.join(now, topic);
+  else if (topic.wants_events() != topic.multicast.taking())
+    update_role(now, topic);
+  else if (topic.replica() && topic.own_roster)
+    rosters_.announce_interest(now, topic);  // a replica gets every event, but targeting needs its interest
+  delivery_.notify_ready(now, topic);
+  topics_.reschedule(now, topic);
+}
+
+// Delivers the topic's events in every order that a subscriber has requested.
+void TopicManager::update_orders(TopicState& topic) {
+  OrderSet orders = patterns_.orders_for(topic);
+  for (std::size_t i = 0; i < topic.readers.size(); ++i)
+    if (const auto order = static_cast<Order>(i); topic.readers[i] > 0 && gives(topic.contract.order, order))
+      orders.add(served_as(topic.contract.order, order));
+  topic.delivery.serve(orders, peer_.fx);
+}
+
+// Discards the events that wait for an ended subscription. A replica receives events all the time, so its
+// first subscriber starts behind the newest one.
+void TopicManager::update_delivery(TopicState& topic) {
+  if (topic.started && topic.delivers() != topic.delivering && (topic.replica() || topic.delivering)) {
+    topic.streams.each([&](StreamIndex index, const Stream&) { topic.delivery.forget(index); });
+    if (!topic.replays())
+      topic.streams.each(
+          [&](StreamIndex index, const Stream& s) { topic.delivery.start_at(index, s.highest(), peer_.fx); });
+    topic.told_ready = false;
+  }
+  topic.delivering = topic.delivers();
+  if (TotalOrder* total = topic.delivery.total(); total && !topic.delivers()) {
+    total->end();
+    if (topic.started) topic.multicast.want_early(false);
+  }
+}
+
+// A member changes from publishing only to receiving, or back.
+void TopicManager::update_role(Time now, TopicState& topic) {
+  topic.roster.set_own(now, rosters_.own_entry(topic), peer_.fx);
+  topic.multicast.on_interest(now);
+  rosters_.apply_roster_changes(now, topic);
+  topic.told_ready = false;  // `ready` means more for a subscriber than for a publisher
+  if (!topic.wants_events()) return topic.multicast.stop_taking();
+
+  if (!topic.replays())  // a replay includes the peer's own earlier events
+    topic.streams.each(
+        [&](StreamIndex index, const Stream& s) { topic.delivery.start_at(index, s.frontier(), peer_.fx); });
+  // Multicast asks for the start positions when the roster is ready.
+  if (!topic.roster.ready()) return topic.multicast.expect_events(now);
+  topic.multicast.take_events(now, std::nullopt, peer_.fx);
+}
+
+Result<bool, Errc> TopicManager::subscribe_pattern(Time now, std::string_view pattern,
+                                                   std::optional<Order> order) {
+  const auto added = patterns_.add(now, pattern, order);
+  if (!added || !*added) return added;
+  std::vector<TopicTag> matching;
+  peer_.directory.each([&](const TopicRecord& record) {
+    if (pattern_reaches(pattern, record.name)) matching.push_back(record.tag);
+  });
+  for (const TopicTag tag : matching)
+    if (const TopicRecord* record = peer_.directory.find(tag)) match_patterns(now, *record);
+  for (const auto& topic : topics_.all())
+    if (!topic->numbers && peer_.domains.has(topic->name)) update_orders(*topic);
+  return true;
+}
+
+bool TopicManager::unsubscribe_pattern(Time now, std::string_view pattern, std::optional<Order> order) {
+  if (!patterns_.remove(pattern, order)) return false;
+  std::vector<TopicTag> matched;
+  for (const auto& topic : topics_.all())
+    if (topic->patterns > 0) matched.push_back(topic->tag);
+  for (const TopicTag tag : matched) {
+    TopicState* topic = topics_.find(tag);
+    if (!topic) continue;
+    if (patterns_.wants(*topic)) {
+      update_orders(*topic);
+    } else {
+      topic->patterns = 0;
+      apply_uses(now, *topic);
+    }
+  }
+  return true;
+}
+
+// The records of a domain's topics may arrive before the record of their carrier.
+void TopicManager::on_new_record(Time now, const TopicRecord& record) {
+  peer_.domains.learn(record);
+  if (peer_.domains.enclosing(record.name))
+    peer_.fx.tell({TopicNotice::Kind::rerouted, record.tag, record.creator, 0, record.name});
+  if (patterns_.empty()) return;
+  const bool is_news = peer_.directory.was_exchanged();
+  match_patterns(now, record, is_news);
+  std::vector<TopicTag> carried;
+  peer_.domains.each_in(record.name, [&](const TopicRecord& other) { carried.push_back(other.tag); });
+  for (const TopicTag tag : carried)
+    if (const TopicRecord* other = peer_.directory.find(tag)) match_patterns(now, *other, is_news);
+}
+
+void TopicManager::retry_patterns(Time now) {
+  if (!patterns_lacked_room_ || topics_.full()) return;
+  std::vector<TopicTag> closed;
+  peer_.directory.each([&](const TopicRecord& record) {
+    const TopicRecord* carrier = peer_.domains.carrier(record);
+    const TopicState* topic = carrier ? topics_.find(carrier->tag) : nullptr;
+    if (!topic || topic->patterns == 0) closed.push_back(record.tag);
+  });
+  for (const TopicTag tag : closed) {
+    if (topics_.full()) return;
+    if (const TopicRecord* record = peer_.directory.find(tag)) match_patterns(now, *record);
+  }
+  patterns_lacked_room_ = false;
+}
+
+// Opens the carrier of a topic that a pattern matches. All patterns together count as one use.
+void TopicManager::match_patterns(Time now, const TopicRecord& named, bool is_news) {
+  const TopicRecord* carrier = peer_.domains.carrier(named);
+  if (!carrier) return;
+  const PatternSet::Match match = patterns_.match(now, named, carrier->contract.order, is_news);
+  if (match.order_too_weak) peer_.fx.tell({TopicNotice::Kind::unordered, carrier->tag, {}, 0, named.name});
+  if (!match.wanted) return;
+  if (!carrier->understood() || !is_supported(carrier->contract))
+    return peer_.fx.tell({TopicNotice::Kind::unsupported, carrier->tag, {}, 0, named.name});
+  TopicState* topic = ensure_open(now, *carrier, carrier->creator);
+  patterns_lacked_room_ |= !topic;
+  if (!topic) return peer_.fx.tell({TopicNotice::Kind::over_limit, carrier->tag, {}, 0, named.name});
+  // The notice repeats for each topic of a domain, because each may match another subscription.
+  if (topic->patterns == 0 || &named != carrier)
+    peer_.fx.tell({TopicNotice::Kind::opened, topic->tag, {}, 0, topic->name});
+  if (topic->patterns > 0) return update_orders(*topic);
+  if (match.from_first_event && !topic->wants_events()) topic->multicast.want_early();
+  topic->patterns = 1;
+  apply_uses(now, *topic);
+}
+
+}  // namespace boato
