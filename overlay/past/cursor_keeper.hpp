@@ -10,6 +10,7 @@
 #include "overlay/effects/link_table.hpp"
 #include "overlay/effects/self.hpp"
 #include "overlay/past/config.hpp"
+#include "overlay/past/cursor_view.hpp"
 #include "overlay/replica/journal.hpp"
 #include "overlay/stream/kept_streams.hpp"
 #include "overlay/wire/past_messages.hpp"
@@ -29,12 +30,6 @@ struct CursorOwner {
   std::uint64_t attach = 0;
   PeerId peer;
   auto operator<=>(const CursorOwner&) const = default;
-};
-
-struct CursorView {
-  std::string name;
-  PeerId owner;
-  std::uint64_t behind = 0;  // events that are kept above it
 };
 
 [[nodiscard]] inline StreamSpan position_at(std::uint64_t number) { return {{}, {}, {}, Seq{number}}; }

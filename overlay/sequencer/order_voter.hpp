@@ -13,6 +13,7 @@
 #include "overlay/sequencer/config.hpp"
 #include "overlay/sequencer/entry_codec.hpp"
 #include "overlay/sequencer/order_log.hpp"
+#include "overlay/sequencer/voter_view.hpp"
 #include "overlay/stream/ring.hpp"
 #include "overlay/wire/order_messages.hpp"
 #include "overlay/wire/replica_set.hpp"
@@ -27,22 +28,6 @@
 #include <vector>
 
 namespace boato {
-
-struct OrderVoterView {
-  std::uint64_t generation = 0;  // 0: the log has not been founded
-  std::uint64_t round = 0;       // of the epoch
-  std::uint64_t turn = 0;
-  std::optional<PeerId> holder;
-  std::uint64_t end = 0, commit = 0;  // lsn: held here with payload, decided
-  std::uint64_t number = 0;           // the last one decided
-  std::uint64_t configuration = 0;    // of the voters, as far as it is decided here
-  std::size_t reachable = 0;          // voters, this one included
-  std::size_t needed = 0;
-  std::size_t seated = 0;  // of the reachable ones: who came back without its memory counts once it is seated
-  Rotation rotation{};     // of this voter's turns
-  std::optional<Time> waits_since;  // something is to be decided and does not move
-  bool forked = false;  // two contents at one place of the log: this voter has stopped, an operator must look
-};
 
 // What a voter on disk wants synced before it says more. Records are kept in their order; `anew`: this one
 // stands for all before it.

@@ -2,9 +2,10 @@
 // What a peer tells its own host of a topic that is open there, for status and tools.
 #pragma once
 
+#include "overlay/effects/past.hpp"
 #include "overlay/order/waiting.hpp"
-#include "overlay/past/cursor_keeper.hpp"
-#include "overlay/sequencer/order_voter.hpp"
+#include "overlay/past/cursor_view.hpp"
+#include "overlay/sequencer/voter_view.hpp"
 #include "overlay/stream/stream_key.hpp"
 #include "overlay/wire/contract.hpp"
 
