@@ -169,6 +169,7 @@ target_sources(boato PRIVATE
   core/base/topic_table.cpp
   core/consensus/reconfigurator.cpp
   core/consensus/sequencer_driver.cpp
+  core/core_parts.cpp
   core/delivery/delivery_pipeline.cpp
   core/delivery/history_readers.cpp
   core/delivery/voter_queries.cpp

@@ -2,391 +2,393 @@
 #include "overlay/peer_core.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
-#include "overlay/core/links/relay_driver.hpp"
+#include "overlay/core/core_parts.hpp"
 #include "overlay/membership/amendments.hpp"
-
-#include <algorithm>
 
 namespace boato {
 
 PeerCore::PeerCore(const CoreConfig& config, const Self& self, SlabPool& slabs, RecordPool& records, Rng rng)
-    : peer_{config, self, slabs, records, rng},
-      relays_{std::make_unique<RelayDriver>(peer_)},
-      addressee_{self.id} {
-  addressee_.set_attributes(self.attributes);
-}
+    : parts_{std::make_unique<CoreParts>(config, self, slabs, records, rng)} {}
 
 PeerCore::~PeerCore() = default;
 
-void PeerCore::finish_step(Time now) {
-  last_step_ = now;
-  peer_.update_isolation();
-  router_.route_loopback(now);
-  if (peer_.membership.take_active_changed()) {
-    peer_.directory.on_active(now, peer_.active_links(), peer_.fx);
-    leases_.on_active_changed(now);
-  }
-  follower_.apply_changes(now);
-  links_.report_deaths(now);
-  links_.pace_dials(now);
+Effects& PeerCore::prepare_effects() {
+  parts().prepare_effects();
+  return parts().peer.fx;
 }
 
-void PeerCore::prepare_effects() {
-  if (sequencers_.has_work()) {
-    sequencers_.run(last_step_);
-    finish_step(last_step_);
-  }
-  while (relays_->carry_out(last_step_)) apply_link_events(last_step_);
-  access_.ban_forgers(last_step_);
-  links_.emit_granted_dials();
-  storage_.flush_disk(last_step_);
-}
-
-bool PeerCore::has_effects() const {
-  return !peer_.fx.empty() || links_.has_granted_dials() || storage_.pending() || topics_.sequencers_due() ||
-         relays_->has_work();
-}
-
-void PeerCore::apply_link_events(Time now) {
-  while (const auto event = relays_->next_event(now)) {
-    if (const auto* arrived = std::get_if<FrameArrived>(&*event))
-      router_.on_frame(now, arrived->link, as_frame(*arrived));
-    else if (const auto* up = std::get_if<LinkUp>(&*event))
-      add_link(now, *up);
-    else if (const auto* down = std::get_if<LinkDown>(&*event))
-      links_.on_link_down(now, down->link, down->why);
-    else if (const auto* backlog = std::get_if<BacklogChanged>(&*event))
-      links_.on_backlog(now, backlog->link, backlog->backlog);
-    else
-      fail_dial(now, *std::get<DialFailed>(*event).dial);
-    finish_step(now);
-  }
-  finish_step(now);
-}
+void PeerCore::end_iteration() { parts().router.end_iteration(); }
+bool PeerCore::has_effects() const { return parts().has_effects(); }
+Time PeerCore::next_deadline() const { return parts().next_deadline(); }
+void PeerCore::on_deadline(Time now) { parts().on_deadline(now); }
+void PeerCore::check_invariants() const { parts().check_invariants(); }
 
 void PeerCore::secure_relayed_links(const LinkSetup& setup, const Key32& entropy) {
-  relays_->secure(setup, entropy);
+  parts().relays.secure(setup, entropy);
 }
 
-bool PeerCore::relayed_links_flushed() const { return relays_->flushed(); }
-std::vector<PeerId> PeerCore::relays_of(LinkId link) const { return relays_->relays_of(link); }
-RelayLoad PeerCore::relay_load() const { return relays_->load(); }
+bool PeerCore::relayed_links_flushed() const { return parts().relays.flushed(); }
+std::vector<PeerId> PeerCore::relays_of(LinkId link) const { return parts().relays.relays_of(link); }
+RelayLoad PeerCore::relay_load() const { return parts().relays.load(); }
 
 void PeerCore::remember(Time now, std::span<const std::vector<std::byte>> declarations,
                         std::span<const Address> peers) {
-  for (const auto& statements : declarations) peer_.directory.recover(now, statements);
-  peer_.expect_guests(now);
+  CoreParts& core = parts();
+  for (const auto& statements : declarations) core.peer.directory.recover(now, statements);
+  core.peer.expect_guests(now);
   if (peers.empty()) return;
-  peer_.membership.add_remembered(now, peers);
-  peer_.expect_neighbours(now);
+  core.peer.membership.add_remembered(now, peers);
+  core.peer.expect_neighbours(now);
 }
 
 void PeerCore::start(Time now, std::span<const Address> seeds) {
-  links_.start(now);
-  peer_.membership.on_start(now, seeds, peer_.fx);
-  finish_step(now);
+  CoreParts& core = parts();
+  core.links.start(now);
+  core.peer.membership.on_start(now, seeds, core.peer.fx);
+  core.finish_step(now);
 }
 
 void PeerCore::add_seeds(Time now, std::span<const Address> seeds) {
-  peer_.membership.add_seeds(now, seeds, peer_.fx);
-  finish_step(now);
+  CoreParts& core = parts();
+  core.peer.membership.add_seeds(now, seeds, core.peer.fx);
+  core.finish_step(now);
 }
 
 void PeerCore::on_addresses(Time now) {
-  introductions_.on_addresses_changed();
-  rosters_.on_addresses_changed(now);
-  finish_step(now);
+  CoreParts& core = parts();
+  core.introductions.on_addresses_changed();
+  core.rosters.on_addresses_changed(now);
+  core.finish_step(now);
 }
 
 void PeerCore::on_discovered(Time now, const wire::PeerSample& sample) {
-  peer_.membership.on_discovered(now, sample, peer_.fx);
-  finish_step(now);
+  CoreParts& core = parts();
+  core.peer.membership.on_discovered(now, sample, core.peer.fx);
+  core.finish_step(now);
 }
 
 void PeerCore::on_link_up(Time now, const LinkUp& up) {
-  if (!relays_->begin_move(now, up)) add_link(now, up);
-}
-
-void PeerCore::add_link(Time now, const LinkUp& up) {
-  if (!access_.admit(now, up)) {
-    links_.refuse(now, up);
-    return finish_step(now);
-  }
-  identities_.before_link_up(now, up);
-  const auto link = links_.on_link_up(now, up);
-  if (!link) return;
-  access_.on_link_up(*link);
-  introductions_.on_link_up(*link);
-  anti_entropy_.on_link_up(*link);
-  views_.on_link_up(*link);
-  finish_step(now);
+  if (!parts().relays.begin_move(now, up)) parts().add_link(now, up);
 }
 
 void PeerCore::on_link_down(Time now, LinkId link, CloseReason why) {
-  if (links_.on_link_down(now, relays_->on_connection_down(link), why)) finish_step(now);
+  CoreParts& core = parts();
+  if (core.links.on_link_down(now, core.relays.on_connection_down(link), why)) core.finish_step(now);
 }
 
 void PeerCore::on_dial_failed(Time now, const DialWish& dial) {
-  if (relays_->on_dial_failed(now, dial)) fail_dial(now, dial);
-  finish_step(now);
-}
-
-void PeerCore::fail_dial(Time now, const DialWish& dial) {
-  links_.on_dial_failed(now, dial);
-  direct_.on_dial_failed(dial.peer);
+  CoreParts& core = parts();
+  if (core.relays.on_dial_failed(now, dial)) core.fail_dial(now, dial);
+  core.finish_step(now);
 }
 
 void PeerCore::on_frame(Time now, LinkId link, Flow flow, const Frame& frame) {
-  if (relays_->hold(now, link, flow, frame) || router_.on_frame(now, relays_->link_of(link), frame))
-    finish_step(now);
-  if (relays_->has_events()) apply_link_events(now);
+  CoreParts& core = parts();
+  if (core.relays.hold(now, link, flow, frame) || core.router.on_frame(now, core.relays.link_of(link), frame))
+    core.finish_step(now);
+  if (core.relays.has_events()) core.apply_link_events(now);
 }
 
 void PeerCore::on_backlog(Time now, LinkId link, const LinkBacklog& backlog) {
-  links_.on_backlog(now, relays_->link_of(link), backlog);
-}
-
-Time PeerCore::next_deadline() const {
-  return std::min({topics_.next_deadline(), links_.next_deadline(), peer_.membership.next_deadline(),
-                   peer_.directory.next_deadline(), peer_.reconciler.next_deadline(),
-                   router_.repairs().next_deadline(), peer_.cache.next_deadline(), storage_.next_deadline(),
-                   relays_->next_deadline()});
-}
-
-void PeerCore::on_deadline(Time now) {
-  if (expected_deadline_ != never && now - expected_deadline_ >= peer_.config.slept_least)
-    for (const auto& topic : topics_.all())
-      if (topic->started && topic->own_roster) topic->roster.on_slept(now);
-  if (peer_.membership.next_deadline() <= now) peer_.membership.on_deadline(now, peer_.fx);
-  if (peer_.directory.next_deadline() <= now)
-    peer_.directory.on_deadline(now, peer_.active_links(), peer_.fx);
-  if (peer_.cache.next_deadline() <= now) peer_.cache.on_deadline(now, peer_.fx);
-  storage_.on_deadline(now);
-  relays_->on_deadline(now);
-  links_.reassign_overdue(now);
-  links_.release_stragglers(now);
-  router_.process_waiting_repairs(now);
-  timers_.run_due(now, router_.repairs());
-  anti_entropy_.on_deadline(now);
-  if (links_.sweep_due(now)) {
-    links_.sweep(now);
-    views_.expire_requests(now);
-    names_.expire(now);
-    leases_.sweep(now);
-    manager_.stream_ends().fold_ended(peer_.directory);
-  }
-  finish_step(now);
-  expected_deadline_ = std::max(now, next_deadline());
+  parts().links.on_backlog(now, parts().relays.link_of(link), backlog);
 }
 
 void PeerCore::on_persisted(Time now, const Persisted& answer) {
-  storage_.on_persisted(now, answer);
-  finish_step(now);
+  parts().storage.on_persisted(now, answer);
+  parts().finish_step(now);
 }
 
 void PeerCore::on_store_failed(Time now) {
-  storage_.on_store_failed(now);
-  finish_step(now);
+  parts().storage.on_store_failed(now);
+  parts().finish_step(now);
 }
 
 void PeerCore::on_read(Time now, const ReadWish& wish, const ReadAnswer& answer) {
-  TopicState* topic = topics_.find(wish.topic);
+  CoreParts& core = parts();
+  TopicState* topic = core.topics.find(wish.topic);
   if (!topic || !topic->replica()) return;
-  if (wish.reader == LocalReplicas::reader) return local_replicas_.on_read(wish, answer);
+  if (wish.reader == LocalReplicas::reader) return core.local_replicas.on_read(wish, answer);
   if (wish.reader == OrderChannels::scan_reader)
-    channels_.on_scanned(now, *topic, wish.ranges.front(), answer);
-  else if (!storage_.on_read(now, *topic, wish, answer))
+    core.channels.on_scanned(now, *topic, wish.ranges.front(), answer);
+  else if (!core.storage.on_read(now, *topic, wish, answer))
     return;
-  finish_step(now);
+  core.finish_step(now);
 }
 
 void PeerCore::leave(Time now) {
-  peer_.leaving = true;
-  peer_.casts.tell_all(peer_.fx);
-  manager_.leave_all(now);
-  peer_.membership.leave(now, peer_.fx);
-  finish_step(now);
+  CoreParts& core = parts();
+  core.peer.leaving = true;
+  core.peer.casts.tell_all(core.peer.fx);
+  core.manager.leave_all(now);
+  core.peer.membership.leave(now, core.peer.fx);
+  core.finish_step(now);
 }
 
 Result<TopicTag, Errc> PeerCore::open_topic(Time now, std::string_view name,
                                             const std::optional<Contract>& contract, Use use,
                                             const Taking& taking) {
-  const auto tag = manager_.open(now, name, contract, use, taking);
+  CoreParts& core = parts();
+  const auto tag = core.manager.open(now, name, contract, use, taking);
   if (!tag) return tag;
-  if (use == Use::publish) idle_streams_.resume(now, *tag);
-  leases_.on_opened(now, *tag);
-  finish_step(now);
+  if (use == Use::publish) core.idle_streams.resume(now, *tag);
+  core.leases.on_opened(now, *tag);
+  core.finish_step(now);
   return tag;
 }
 
 std::vector<TopicTag> PeerCore::release_idle(Time now, std::span<const TopicTag> unused) {
-  std::vector<TopicTag> released = idle_streams_.release(now, unused);
-  if (!released.empty()) finish_step(now);
+  std::vector<TopicTag> released = parts().idle_streams.release(now, unused);
+  if (!released.empty()) parts().finish_step(now);
   return released;
 }
 
 Seq PeerCore::last_published(TopicTag tag) const {
-  const TopicState* topic = topics_.find(tag);
+  const TopicState* topic = parts().topics.find(tag);
   return topic ? Seq{topic->next_own.raw() - 1} : Seq{};
 }
 
 Result<TopicTag, Errc> PeerCore::open_shadowed(Time now, std::string_view name, const Taking& taking) {
-  const auto tag = manager_.open_carrier(now, name, std::nullopt, Use::subscribe, taking);
-  if (tag) finish_step(now);
+  const auto tag = parts().manager.open_carrier(now, name, std::nullopt, Use::subscribe, taking);
+  if (tag) parts().finish_step(now);
   return tag;
 }
 
 void PeerCore::close_topic(Time now, TopicTag topic, Use use, std::optional<Order> order) {
-  if (manager_.close(now, topic, use, order)) finish_step(now);
+  if (parts().manager.close(now, topic, use, order)) parts().finish_step(now);
 }
 
 Result<void, Errc> PeerCore::remove_topic(Time now, std::string_view name) {
-  const TopicRecord* record = peer_.directory.find(name);
+  CoreParts& core = parts();
+  const TopicRecord* record = core.peer.directory.find(name);
   if (!record) return Errc::no_such;
   bool carries_others = false;
-  peer_.domains.each_in(name, [&](const TopicRecord&) { carries_others = true; });
+  core.peer.domains.each_in(name, [&](const TopicRecord&) { carries_others = true; });
   if (carries_others) return Errc::conflict;
-  const auto removed = peer_.directory.remove(now, record->tag, peer_.active_links(), peer_.fx);
-  finish_step(now);
+  const auto removed = core.peer.directory.remove(now, record->tag, core.peer.active_links(), core.peer.fx);
+  core.finish_step(now);
   return removed;
 }
 
 Result<void, Errc> PeerCore::update_topic(Time now, std::string_view name, const Contract& contract) {
-  const TopicRecord* record = peer_.directory.find(name);
+  CoreParts& core = parts();
+  const TopicRecord* record = core.peer.directory.find(name);
   if (!record) return Errc::no_such;
   if (record->implicit || !record->understood() || !record->contract.domain.empty() ||
       !wire::is_contract(contract) || !TopicManager::is_supported(contract))
     return Errc::not_allowed;
-  peer_.directory.configure(now, record->tag, sign_update(peer_.self, *record, contract),
-                            peer_.active_links(), peer_.fx);
-  finish_step(now);
+  core.peer.directory.configure(now, record->tag, sign_update(core.peer.self, *record, contract),
+                                core.peer.active_links(), core.peer.fx);
+  core.finish_step(now);
   return {};
 }
 
 Result<void, Errc> PeerCore::recover_topic(Time now, std::string_view name, const PeerId& survivor) {
-  const TopicRecord* record = peer_.directory.find(name);
+  CoreParts& core = parts();
+  const TopicRecord* record = core.peer.directory.find(name);
   if (!record) return Errc::no_such;
   if (record->replicas.empty() || wire::recoveries_in(record->configuration()) >= wire::recoveries_max)
     return Errc::not_allowed;
-  peer_.directory.configure(now, record->tag, sign_recovery(peer_.self, *record, survivor),
-                            peer_.active_links(), peer_.fx);
-  finish_step(now);
+  core.peer.directory.configure(now, record->tag, sign_recovery(core.peer.self, *record, survivor),
+                                core.peer.active_links(), core.peer.fx);
+  core.finish_step(now);
   return {};
 }
 
 std::vector<HandoverStep> PeerCore::hand_over(Time now) {
-  std::vector<HandoverStep> steps = handover_.advance(now);
-  finish_step(now);
+  std::vector<HandoverStep> steps = parts().handover.advance(now);
+  parts().finish_step(now);
   return steps;
 }
 
 Result<void, Errc> PeerCore::set_interest(Time now, TopicTag topic, std::string_view predicate) {
-  const auto result = rosters_.set_interest(now, topic, predicate);
-  if (result) finish_step(now);
+  const auto result = parts().rosters.set_interest(now, topic, predicate);
+  if (result) parts().finish_step(now);
   return result;
 }
 
 Result<void, Errc> PeerCore::subscribe_pattern(Time now, std::string_view pattern,
                                                std::optional<Order> order) {
-  const auto added = manager_.subscribe_pattern(now, pattern, order);
+  const auto added = parts().manager.subscribe_pattern(now, pattern, order);
   if (!added) return added.error();
-  if (*added) finish_step(now);
+  if (*added) parts().finish_step(now);
   return {};
 }
 
 void PeerCore::unsubscribe_pattern(Time now, std::string_view pattern, std::optional<Order> order) {
-  if (manager_.unsubscribe_pattern(now, pattern, order)) finish_step(now);
+  if (parts().manager.unsubscribe_pattern(now, pattern, order)) parts().finish_step(now);
 }
 
 void PeerCore::on_attributes(Time now) {
-  addressee_.set_attributes(peer_.self.attributes);
-  rosters_.on_attributes_changed(now);
-  finish_step(now);
+  CoreParts& core = parts();
+  core.addressee.set_attributes(core.peer.self.attributes);
+  core.rosters.on_attributes_changed(now);
+  core.finish_step(now);
 }
 
 Result<ReaderId, Errc> PeerCore::open_reader(Time now, TopicTag tag, PastStart start, std::string durable,
                                              std::string where) {
-  TopicState* topic = topics_.find(tag);
+  CoreParts& core = parts();
+  TopicState* topic = core.topics.find(tag);
   if (!topic) return Errc::no_such;
-  const auto reader = readers_.open(now, *topic, std::move(start), std::move(durable), std::move(where));
+  const auto reader = core.readers.open(now, *topic, std::move(start), std::move(durable), std::move(where));
   if (!reader) return reader;
-  manager_.apply_uses(now, *topic);
-  finish_step(now);
+  core.manager.apply_uses(now, *topic);
+  core.finish_step(now);
   return reader;
 }
 
 void PeerCore::close_reader(Time now, TopicTag tag, ReaderId reader) {
-  TopicState* topic = topics_.find(tag);
+  CoreParts& core = parts();
+  TopicState* topic = core.topics.find(tag);
   if (topic && HistoryReaders::find_numbered(*topic, reader)) {
     HistoryReaders::close_numbered(*topic, reader);
-    manager_.apply_uses(now, *topic);
-    finish_step(now);
-    topic = topics_.find(tag);
+    core.manager.apply_uses(now, *topic);
+    core.finish_step(now);
+    topic = core.topics.find(tag);
   }
-  if (!topic || !readers_.close(now, *topic, reader)) return;
-  manager_.apply_uses(now, *topic);
-  finish_step(now);
+  if (!topic || !core.readers.close(now, *topic, reader)) return;
+  core.manager.apply_uses(now, *topic);
+  core.finish_step(now);
 }
 
 bool PeerCore::publish(Time now, TopicTag tag, wire::BatchBuilder& batch, Seq first) {
-  TopicState* topic = topics_.find(tag);
+  CoreParts& core = parts();
+  TopicState* topic = core.topics.find(tag);
   if (!topic || (!topic->started && !topic->outside)) return false;
-  const bool published = publisher_.publish(now, *topic, batch, first);
-  finish_step(now);
+  const bool published = core.publisher.publish(now, *topic, batch, first);
+  core.finish_step(now);
   return published;
 }
 
 bool PeerCore::send_direct(Time now, const PeerId& to, TopicTag topic, wire::Service service, Bytes body) {
-  if (direct_.send(to, topic, service, body)) return true;
-  finish_step(now);
+  if (parts().direct.send(to, topic, service, body)) return true;
+  parts().finish_step(now);
   return false;
 }
 
 void PeerCore::dial_member(Time now, Bytes statement) {
-  direct_.dial(now, statement);
-  finish_step(now);
+  parts().direct.dial(now, statement);
+  parts().finish_step(now);
 }
 
 void PeerCore::announce_contact(Time now, TopicTag topic) {
-  if (const TopicState* state = topics_.find(topic); state && state->started)
-    rosters_.announce_contact(now, *state);
-  finish_step(now);
+  CoreParts& core = parts();
+  if (const TopicState* state = core.topics.find(topic); state && state->started)
+    core.rosters.announce_contact(now, *state);
+  core.finish_step(now);
 }
 
 std::map<TopicSlot, TopicTag> PeerCore::unreliable_topics() const {
   std::map<TopicSlot, TopicTag> tags;
-  for (const auto& topic : topics_.all())
+  for (const auto& topic : parts().topics.all())
     if (topic->contract.reliability == Reliability::unreliable) tags.emplace(topic->slot, topic->tag);
   return tags;
 }
 
 void PeerCore::ask_view(Time now, const PeerId& peer, const wire::AddressList& addresses, std::uint32_t token,
                         const ViewQuestion& question) {
-  if (views_.request(now, peer, addresses, token, question)) finish_step(now);
+  if (parts().views.request(now, peer, addresses, token, question)) parts().finish_step(now);
 }
 
 void PeerCore::set_roster(Time now, TopicTag tag, std::span<const MemberRecord* const> records) {
-  TopicState* topic = topics_.find(tag);
+  CoreParts& core = parts();
+  TopicState* topic = core.topics.find(tag);
   BOATO_CHECK(topic != nullptr);
-  topic->roster.set_members(now, records, peer_.fx);
-  rosters_.apply_roster_changes(now, *topic);
-  topics_.reschedule(now, *topic);
+  topic->roster.set_members(now, records, core.peer.fx);
+  core.rosters.apply_roster_changes(now, *topic);
+  core.topics.reschedule(now, *topic);
 }
 
 bool PeerCore::topic_accepted(TopicTag tag) const {
-  const TopicState* topic = topics_.find(tag);
-  return topic && (topic->outside || replicas_have_accepted(peer_, *topic));
+  const TopicState* topic = parts().topics.find(tag);
+  return topic && (topic->outside || replicas_have_accepted(parts().peer, *topic));
 }
 
-void PeerCore::check_invariants() const {
-  peer_.membership.check_invariants();
-  peer_.directory.check_invariants();
-  peer_.dialer.check_invariants();
-  relays_->check_invariants();
-  peer_.cache.check_invariants();
-  peer_.casts.check_invariants();
-  BOATO_CHECK(peer_.holds.used <= peer_.holds.bytes_max);
-  topics_.check_invariants();
+void PeerCore::recover(Time now, std::vector<StoredTopic> stored) {
+  parts().storage.recover(now, std::move(stored));
 }
+void PeerCore::remove_seed(const Address& seed) { parts().peer.membership.remove_seed(seed); }
+const Introductions& PeerCore::introductions() const { return parts().introductions; }
+IdentityWatch& PeerCore::identities() { return parts().identities; }
+AddressChecks& PeerCore::address_checks() { return parts().checks; }
+std::vector<UnreachableMember> PeerCore::unreachable(Time now) const {
+  return unreachable_members(now, parts().peer, parts().topics);
+}
+AccessTable::Merge PeerCore::add_rule(Bytes statement) { return parts().access.add(statement); }
+const AccessTable& PeerCore::access() const { return parts().peer.access; }
+bool PeerCore::may_publish(const TopicRecord& topic, const wire::BatchView& batch) const {
+  return boato::may_publish(parts().last_step(), parts().peer, topic, batch);
+}
+bool PeerCore::supports(const Contract& contract) { return TopicManager::is_supported(contract); }
+bool PeerCore::look_up(Time now, std::string_view name) { return parts().names.poll(now, name); }
+bool PeerCore::crowded() const { return parts().topics.crowded(); }
+bool PeerCore::topics_full() const { return parts().topics.full(); }
+void PeerCore::cancel_handover(Time now) { parts().handover.cancel(now); }
+bool PeerCore::is_for_us(const wire::EventView& event) { return parts().addressee.is_meant(event); }
+EventRef PeerCore::held(TopicTag topic, const StreamKey& stream, SeqRange range) const {
+  return parts().inspector.cached_batch(topic, stream, range);
+}
+void PeerCore::set_room(Time now, TopicTag topic, ReaderId reader, bool room) {
+  parts().readers.set_room(now, topic, reader, room);
+}
+void PeerCore::take(Time now, TopicTag topic, ReaderId reader, std::span<const StreamSpan> taken) {
+  parts().readers.acknowledge(now, topic, reader, taken);
+}
+std::uint64_t PeerCore::save(Time now, TopicTag topic, ReaderId reader, bool forget) {
+  return parts().readers.save(now, topic, reader, forget);
+}
+bool PeerCore::reader_ready(TopicTag topic, ReaderId reader) const {
+  return parts().readers.position_is_durable(topic, reader);
+}
+bool PeerCore::saves() const { return parts().readers.has_unsaved_cursor(); }
+bool PeerCore::has_room(TopicTag topic) const { return parts().publisher.has_room(topic); }
+bool PeerCore::divides(TopicTag topic) const { return parts().publisher.divides(topic); }
+void PeerCore::hash(std::span<wire::BatchBuilder* const> batches) const {
+  wire::BatchBuilder::hash(*parts().peer.self.crypto, batches);
+}
+std::size_t PeerCore::meant(TopicTag topic, std::string_view where, const wire::EventView& event) {
+  return parts().publisher.count_recipients(topic, where, event);
+}
+std::vector<PeerId> PeerCore::pick(TopicTag topic, Pick how, std::string_view where,
+                                   const wire::EventView& event) {
+  return parts().publisher.pick_recipients(topic, how, where, event);
+}
+std::uint64_t PeerCore::untaken_events(TopicTag topic) const {
+  return parts().publisher.unacknowledged_events(topic);
+}
+bool PeerCore::should_stay(Time now) const { return parts().publisher.should_stay(now); }
+std::vector<DirectMessage> PeerCore::take_direct() { return parts().direct.take(); }
+bool PeerCore::has_direct() const { return parts().direct.pending(); }
+bool PeerCore::dial_failed(const PeerId& peer) const { return parts().direct.dial_failed(peer); }
+LocalReplicas& PeerCore::local_replicas() { return parts().local_replicas; }
+bool PeerCore::memory_lacks_room() const { return parts().storage.memory().lacks_room(); }
+const Self& PeerCore::self() const { return parts().peer.self; }
+const LinkTable& PeerCore::links() const { return parts().peer.links; }
+VitalSigns PeerCore::signs() const { return vital_signs(parts().topics); }
+const Membership& PeerCore::membership() const { return parts().peer.membership; }
+const Directory& PeerCore::directory() const { return parts().peer.directory; }
+const EventCache& PeerCore::cache() const { return parts().peer.cache; }
+const Domains& PeerCore::domains() const { return parts().peer.domains; }
+bool PeerCore::joined() const { return parts().peer.membership.joined(); }
+bool PeerCore::settled() const { return parts().peer.bootstrapped(); }
+Duration PeerCore::settle_within() const { return parts().peer.bootstrap_timeout(); }
+bool PeerCore::topic_ready(TopicTag topic) const { return parts().topics.ready(topic); }
+std::vector<Recovery> PeerCore::recoveries() const {
+  return pending_recoveries(parts().peer, parts().topics);
+}
+std::vector<TopicView> PeerCore::topics() const { return parts().inspector.topics(); }
+std::optional<TopicView> PeerCore::topic(TopicTag tag) const { return parts().inspector.topic(tag); }
+std::vector<std::pair<PeerId, bool>> PeerCore::members(TopicTag topic) const {
+  return parts().inspector.members(topic);
+}
+const Roster* PeerCore::roster(TopicTag topic) const { return parts().inspector.roster(topic); }
+Seq PeerCore::kept_upto(TopicTag topic, const StreamKey& stream) const {
+  return parts().inspector.stored_upto(topic, stream);
+}
+bool PeerCore::has_seat(TopicTag topic) const { return parts().inspector.has_voter_slot(topic); }
+const PeerView& PeerCore::own_view(const ViewQuestion& question) {
+  return parts().inspector.own_view(question);
+}
+std::vector<PeerView> PeerCore::take_views() { return parts().views.take_answers(); }
 
 }  // namespace boato

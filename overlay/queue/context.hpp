@@ -2,6 +2,7 @@
 // What the classes of one queue need from their peer.
 #pragma once
 
+#include "overlay/membership/directory.hpp"
 #include "overlay/peer_core.hpp"
 #include "overlay/queue/operations.hpp"
 

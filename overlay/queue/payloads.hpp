@@ -2,6 +2,7 @@
 // The payloads of a keeper: a small cache of batches in front of its replica's store.
 #pragma once
 
+#include "overlay/core/replicas/local_replicas.hpp"
 #include "overlay/queue/context.hpp"
 #include "overlay/queue/message_table.hpp"
 

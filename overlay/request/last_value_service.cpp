@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/request/last_value_service.hpp"
 
+#include "overlay/membership/directory.hpp"
 #include "overlay/roster/roster.hpp"
 
 #include <algorithm>

@@ -5,6 +5,7 @@
 
 #include "overlay/request/direct_outbox.hpp"
 #include "overlay/request/last_value_store.hpp"
+#include "overlay/stream/event_cache.hpp"
 #include "overlay/wire/request_messages.hpp"
 
 #include <cstdint>

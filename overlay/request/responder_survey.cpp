@@ -2,6 +2,7 @@
 #include "overlay/request/responder_survey.hpp"
 
 #include "overlay/base/text.hpp"
+#include "overlay/membership/directory.hpp"
 #include "overlay/wire/statement.hpp"
 
 #include <algorithm>

@@ -3,6 +3,7 @@
 
 #include "overlay/base/system_topics.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/membership/directory.hpp"
 #include "overlay/request/unsigned_event.hpp"
 #include "overlay/roster/roster.hpp"
 

@@ -6,6 +6,8 @@
 #include "overlay/base/bytes.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/link/toy_crypto.hpp"
+#include "overlay/membership/domains.hpp"
+#include "overlay/membership/membership.hpp"
 #include "overlay/peer_core.hpp"
 #include "overlay/roster/record_pool.hpp"
 

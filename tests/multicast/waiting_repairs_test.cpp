@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Who catches up goes on hearing what is new, and checks each event once.
+#include "overlay/multicast/repair/waiting_repairs.hpp"
+
 #include "tests/multicast/lab.hpp"
 
 namespace boato::lab {

@@ -2,6 +2,7 @@
 // boato-bench-memory: what a peer holds, in bytes of the allocator, beside the design's figures. Counts what
 // the heap really takes (malloc's block with its header), by operator new: everything in overlay/ comes from
 // there.
+#include "overlay/core/base/core_config.hpp"
 #include "overlay/link/link.hpp"
 #include "overlay/link/sodium.hpp"
 #include "overlay/link/toy_crypto.hpp"

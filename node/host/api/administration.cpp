@@ -129,7 +129,7 @@ Result<Contract> update_topic(Peer& peer, std::string_view topic, const Contract
   contract.retain_bytes = change.retain_bytes.value_or(contract.retain_bytes);
   contract.retain_count = change.retain_count.value_or(contract.retain_count);
   contract.replicas = change.replicas.value_or(contract.replicas);
-  if (!wire::is_contract(contract) || !TopicManager::is_supported(contract))
+  if (!wire::is_contract(contract) || !PeerCore::supports(contract))
     return Error{Errc::not_allowed,
                  "a topic needs 1 to 9 replicas, no fewer than its min_replicas, and a retention that is not "
                  "negative"};

@@ -102,8 +102,7 @@ Result<void> check_declaration(const std::string& name, const Contract& contract
     return Error{Errc::too_large, "the contract of " + name +
                                       " is out of range: a topic has at most 9 replicas, a note has at most "
                                       "2 KiB, and a domain is a topic name"};
-  if (contract.domain.empty() && !TopicManager::is_supported(contract))
-    return open_error(Errc::not_allowed, name);
+  if (contract.domain.empty() && !PeerCore::supports(contract)) return open_error(Errc::not_allowed, name);
   return {};
 }
 

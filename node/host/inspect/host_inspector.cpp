@@ -3,6 +3,8 @@
 
 #include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/membership/domains.hpp"
+#include "overlay/membership/membership.hpp"
 #include "overlay/wire/records.hpp"
 
 #include <algorithm>

@@ -2,6 +2,8 @@
 #include "node/host/inspect/network_monitor.hpp"
 
 #include "overlay/base/text.hpp"
+#include "overlay/core/links/identity_watch.hpp"
+#include "overlay/membership/membership.hpp"
 
 #include <algorithm>
 #include <array>

@@ -2,6 +2,8 @@
 #include "node/host/inspect/state_log.hpp"
 
 #include "overlay/base/text.hpp"
+#include "overlay/membership/directory.hpp"
+#include "overlay/membership/membership.hpp"
 
 #include <algorithm>
 

@@ -2,6 +2,7 @@
 #include "node/host/net/discovery.hpp"
 
 #include "overlay/base/address_kinds.hpp"
+#include "overlay/membership/membership.hpp"
 
 #include <sodium.h>
 

@@ -10,6 +10,7 @@
 #include "node/host/net/connection.hpp"
 #include "node/host/net/link_renewal.hpp"
 #include "node/host/net/peer_record.hpp"
+#include "overlay/core/links/address_checks.hpp"
 #include "overlay/peer_core.hpp"
 
 #include <functional>

@@ -4,6 +4,7 @@
 #include "node/host/base/clock.hpp"
 #include "node/host/net/network.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/core/links/identity_watch.hpp"
 
 #include <sys/socket.h>
 #include <unistd.h>

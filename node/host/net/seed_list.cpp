@@ -2,6 +2,7 @@
 #include "node/host/net/seed_list.hpp"
 
 #include "overlay/base/text.hpp"
+#include "overlay/membership/membership.hpp"
 
 #include <algorithm>
 

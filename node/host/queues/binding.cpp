@@ -4,6 +4,7 @@
 #include "node/host/delivery/subscription_state.hpp"
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/membership/domains.hpp"
 #include "overlay/wire/target.hpp"
 
 namespace boato {

@@ -2,6 +2,7 @@
 #include "node/host/queues/operation_outlet.hpp"
 
 #include "node/host/base/clock.hpp"
+#include "overlay/membership/directory.hpp"
 #include "overlay/peer_core.hpp"
 #include "overlay/queue/operations.hpp"
 #include "overlay/queue/settings.hpp"

@@ -2,6 +2,8 @@
 #include "node/host/storage/catalog_keeper.hpp"
 
 #include "node/host/base/clock.hpp"
+#include "overlay/membership/directory.hpp"
+#include "overlay/membership/membership.hpp"
 #include "overlay/peer_core.hpp"
 
 #include <algorithm>

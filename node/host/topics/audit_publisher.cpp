@@ -2,6 +2,7 @@
 #include "node/host/topics/audit_publisher.hpp"
 
 #include "overlay/base/system_topics.hpp"
+#include "overlay/membership/directory.hpp"
 #include "overlay/peer_core.hpp"
 
 #include <chrono>

@@ -3,8 +3,10 @@
 
 #include "node/host/base/clock.hpp"
 #include "node/host/topics/topic_errors.hpp"
+#include "overlay/base/prefix.hpp"
 #include "overlay/base/system_topics.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/membership/directory.hpp"
 #include "overlay/order/strength.hpp"
 #include "overlay/peer_core.hpp"
 #include "overlay/wire/contract.hpp"

@@ -3,6 +3,7 @@
 
 #include "overlay/base/system_topics.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/membership/domains.hpp"
 #include "overlay/peer_core.hpp"
 
 #include <algorithm>

@@ -2,6 +2,7 @@
 #include "node/host/topics/history_feeds.hpp"
 
 #include "node/util/units.hpp"
+#include "overlay/membership/directory.hpp"
 #include "overlay/peer_core.hpp"
 #include "overlay/wire/contract.hpp"
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/topics/last_value_feeds.hpp"
 
+#include "overlay/membership/directory.hpp"
+
 #include <algorithm>
 
 namespace boato {

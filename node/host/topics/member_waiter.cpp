@@ -3,6 +3,7 @@
 
 #include "node/host/publish/receivers.hpp"
 #include "node/util/units.hpp"
+#include "overlay/membership/domains.hpp"
 #include "overlay/peer_core.hpp"
 
 #include <utility>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/topics/prefix_mover.hpp"
 
+#include "overlay/membership/domains.hpp"
 #include "overlay/peer_core.hpp"
 
 #include <utility>

@@ -4,6 +4,7 @@
 #include "overlay/base/text.hpp"
 #include "overlay/interest/covers.hpp"
 #include "overlay/interest/topic_interest.hpp"
+#include "overlay/membership/domains.hpp"
 #include "overlay/order/strength.hpp"
 #include "overlay/peer_core.hpp"
 

@@ -7,6 +7,7 @@
 #include "overlay/base/system_topics.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/interest/topic_interest.hpp"
+#include "overlay/membership/domains.hpp"
 #include "overlay/order/strength.hpp"
 #include "overlay/peer_core.hpp"
 #include "overlay/wire/contract.hpp"

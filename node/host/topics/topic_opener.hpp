@@ -11,6 +11,7 @@
 #include "node/host/topics/history_feeds.hpp"
 #include "node/host/topics/last_value_feeds.hpp"
 #include "node/host/topics/prefix_mover.hpp"
+#include "overlay/membership/topic_record.hpp"
 
 #include <functional>
 #include <memory>

@@ -2,6 +2,7 @@
 #include "overlay/core/inspect/readiness.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/base/topic_table.hpp"
 #include "overlay/core/replicas/lost_replicas.hpp"
 #include "overlay/wire/records.hpp"
 

@@ -2,12 +2,17 @@
 // Finds what keeps this peer from serving its topics: replicas that are not ready, and unreachable members.
 #pragma once
 
-#include "overlay/core/base/topic_table.hpp"
+#include "overlay/base/strong.hpp"
+#include "overlay/wire/fields.hpp"
 
 #include <string>
 #include <vector>
 
 namespace boato {
+
+class PeerContext;
+class TopicTable;
+struct TopicState;
 
 // A topic in which this peer is a replica that does not count fully yet.
 struct Recovery {

@@ -2,6 +2,7 @@
 #include "overlay/core/inspect/vital_signs.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/base/topic_table.hpp"
 
 namespace boato {
 

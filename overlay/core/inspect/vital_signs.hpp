@@ -2,13 +2,15 @@
 // The little of a peer's state that its log follows. It is much cheaper to collect than the topic views.
 #pragma once
 
-#include "overlay/core/base/topic_table.hpp"
+#include "overlay/base/strong.hpp"
 
 #include <map>
 #include <optional>
 #include <set>
 
 namespace boato {
+
+class TopicTable;
 
 struct VitalSigns {
   struct Leadership {

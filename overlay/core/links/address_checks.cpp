@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/links/address_checks.hpp"
 
+#include "overlay/core/base/peer_context.hpp"
+
 #include <algorithm>
 
 namespace boato {

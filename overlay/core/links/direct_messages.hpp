@@ -4,21 +4,13 @@
 #pragma once
 
 #include "overlay/core/base/topic_table.hpp"
-#include "overlay/wire/direct_message.hpp"
+#include "overlay/core/links/direct_message.hpp"
 
 #include <map>
 #include <utility>
 #include <vector>
 
 namespace boato {
-
-struct DirectMessage {
-  PeerId from;
-  Incarnation incarnation;
-  TopicTag topic;
-  wire::Service service{};
-  EventRef body;
-};
 
 class DirectMessages {
  public:

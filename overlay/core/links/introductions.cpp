@@ -2,6 +2,7 @@
 #include "overlay/core/links/introductions.hpp"
 
 #include "overlay/base/address_kinds.hpp"
+#include "overlay/core/base/peer_context.hpp"
 
 namespace boato {
 

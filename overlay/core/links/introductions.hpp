@@ -2,13 +2,17 @@
 // Exchanges an INTRODUCTION on each link, and keeps what the other ends have said.
 #pragma once
 
-#include "overlay/core/base/peer_context.hpp"
+#include "overlay/effects/link_table.hpp"
+#include "overlay/effects/self.hpp"
 #include "overlay/wire/address_messages.hpp"
+#include "overlay/wire/records.hpp"
 
 #include <optional>
 #include <vector>
 
 namespace boato {
+
+class PeerContext;
 
 // Both ends of the link understand the messages of address_messages.hpp.
 [[nodiscard]] inline bool both_introduce(const Self& self, std::uint32_t flags) {

@@ -3,6 +3,7 @@
 // The peer proposes each change itself. It then waits until the new replicas need nothing more from it.
 #pragma once
 
+#include "overlay/core/replicas/handover_step.hpp"
 #include "overlay/core/replicas/replica_manager.hpp"
 
 #include <map>
@@ -10,20 +11,6 @@
 #include <vector>
 
 namespace boato {
-
-// The progress of one topic.
-struct HandoverStep {
-  enum class State : std::uint8_t {
-    no_successor,  // too few other peers can be replicas
-    no_quorum,
-    deciding,
-    copying,
-    done,
-  };
-  std::string topic;
-  State state{};
-  std::size_t replicas_before = 0, replicas = 0;
-};
 
 class Handover {
  public:

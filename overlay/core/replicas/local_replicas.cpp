@@ -2,6 +2,7 @@
 #include "overlay/core/replicas/local_replicas.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/replicas/replica_storage.hpp"
 
 namespace boato {
 
@@ -11,6 +12,8 @@ std::vector<TopicTag> LocalReplicas::find(std::string_view prefix) const {
     if (topic->replica() && !topic->numbers && topic->name.starts_with(prefix)) tags.push_back(topic->tag);
   return tags;
 }
+
+std::uint64_t LocalReplicas::revision() const { return peer_.replicas_opened; }
 
 std::optional<ReplicaStanding> LocalReplicas::standing(TopicTag tag) const {
   const TopicState* topic = topics_.find(tag);

@@ -3,7 +3,7 @@
 // ID.
 #pragma once
 
-#include "overlay/core/replicas/replica_storage.hpp"
+#include "overlay/effects/past.hpp"
 
 #include <optional>
 #include <string_view>
@@ -11,6 +11,10 @@
 #include <vector>
 
 namespace boato {
+
+class PeerContext;
+class ReplicaStorage;
+class TopicTable;
 
 struct ReplicaStanding {
   bool member = false;    // false: it is about to become a replica, or has been replaced
@@ -35,7 +39,7 @@ class LocalReplicas {
   // The topics with this prefix of which the peer holds a replica. It looks at every open topic.
   [[nodiscard]] std::vector<TopicTag> find(std::string_view prefix) const;
   // It changes when the peer opens a replica.
-  [[nodiscard]] std::uint64_t revision() const { return peer_.replicas_opened; }
+  [[nodiscard]] std::uint64_t revision() const;
   [[nodiscard]] std::optional<ReplicaStanding> standing(TopicTag tag) const;
 
   // take() returns the answer later. There is none if the topic closes or the store fails first.

@@ -8,6 +8,7 @@
 #include "overlay/core/streams/stream_ends.hpp"
 #include "overlay/core/topics/pattern_set.hpp"
 #include "overlay/core/topics/roster_driver.hpp"
+#include "overlay/core/topics/topic_use.hpp"
 #include "overlay/order/heads.hpp"
 
 #include <optional>
@@ -16,17 +17,6 @@
 #include <vector>
 
 namespace boato {
-
-enum class Use : std::uint8_t { subscribe, publish };
-
-// The options of a subscriber.
-struct Taking {
-  std::string_view interest = "TRUE";  // used if the topic has no local subscriber yet
-  std::optional<Order> order{};        // a weaker order than the contract's
-  bool from_beginning = false;         // total order: start at the first retained sequence number
-  std::uint64_t last = 0;              // with from_beginning: replay only this many events
-  bool from_first_event = false;       // the subscriber is older than the topic
-};
 
 class TopicManager {
  public:

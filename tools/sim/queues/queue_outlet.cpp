@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/sim/queues/queue_outlet.hpp"
 
+#include "overlay/membership/directory.hpp"
 #include "overlay/queue/operations.hpp"
 #include "overlay/wire/attributes.hpp"
 

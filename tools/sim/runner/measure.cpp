@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The figures of a run, from what the world, its ghost and its collectors have seen.
+#include "overlay/membership/membership.hpp"
 #include "tools/sim/baselines/comparison.hpp"
 #include "tools/sim/runner/run.hpp"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/sim/runner/run.hpp"
 
+#include "overlay/membership/membership.hpp"
 #include "tools/sim/runner/opening.hpp"
 
 #include <algorithm>

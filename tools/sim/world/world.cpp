@@ -4,6 +4,7 @@
 #include "overlay/base/bytes.hpp"
 #include "overlay/link/sodium.hpp"
 #include "overlay/link/toy_crypto.hpp"
+#include "overlay/membership/membership.hpp"
 #include "overlay/wire/event_messages.hpp"
 #include "tools/sim/engine/full_transport.hpp"
 #include "tools/sim/engine/light_transport.hpp"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Looks at a simulated world while it runs, for figures: the graph of the overlay, rosters, and what members
 // believe of each other.
+#include "overlay/membership/membership.hpp"
 #include "overlay/roster/roster.hpp"
 #include "tools/sim/world/world.hpp"
 

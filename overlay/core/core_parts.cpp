@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/core_parts.hpp"
+
+#include "overlay/core/base/topic_state.hpp"
+
+#include <algorithm>
+
+namespace boato {
+
+CoreParts::CoreParts(const CoreConfig& config, const Self& self, SlabPool& slabs, RecordPool& records,
+                     Rng rng)
+    : peer{config, self, slabs, records, rng}, addressee{self.id} {
+  addressee.set_attributes(self.attributes);
+}
+
+void CoreParts::finish_step(Time now) {
+  last_step_ = now;
+  peer.update_isolation();
+  router.route_loopback(now);
+  if (peer.membership.take_active_changed()) {
+    peer.directory.on_active(now, peer.active_links(), peer.fx);
+    leases.on_active_changed(now);
+  }
+  follower.apply_changes(now);
+  links.report_deaths(now);
+  links.pace_dials(now);
+}
+
+void CoreParts::prepare_effects() {
+  if (sequencers.has_work()) {
+    sequencers.run(last_step_);
+    finish_step(last_step_);
+  }
+  while (relays.carry_out(last_step_)) apply_link_events(last_step_);
+  access.ban_forgers(last_step_);
+  links.emit_granted_dials();
+  storage.flush_disk(last_step_);
+}
+
+bool CoreParts::has_effects() const {
+  return !peer.fx.empty() || links.has_granted_dials() || storage.pending() || topics.sequencers_due() ||
+         relays.has_work();
+}
+
+void CoreParts::apply_link_events(Time now) {
+  while (const auto event = relays.next_event(now)) {
+    if (const auto* arrived = std::get_if<FrameArrived>(&*event))
+      router.on_frame(now, arrived->link, as_frame(*arrived));
+    else if (const auto* up = std::get_if<LinkUp>(&*event))
+      add_link(now, *up);
+    else if (const auto* down = std::get_if<LinkDown>(&*event))
+      links.on_link_down(now, down->link, down->why);
+    else if (const auto* backlog = std::get_if<BacklogChanged>(&*event))
+      links.on_backlog(now, backlog->link, backlog->backlog);
+    else
+      fail_dial(now, *std::get<DialFailed>(*event).dial);
+    finish_step(now);
+  }
+  finish_step(now);
+}
+
+void CoreParts::add_link(Time now, const LinkUp& up) {
+  if (!access.admit(now, up)) {
+    links.refuse(now, up);
+    return finish_step(now);
+  }
+  identities.before_link_up(now, up);
+  const auto link = links.on_link_up(now, up);
+  if (!link) return;
+  access.on_link_up(*link);
+  introductions.on_link_up(*link);
+  anti_entropy.on_link_up(*link);
+  views.on_link_up(*link);
+  finish_step(now);
+}
+
+void CoreParts::fail_dial(Time now, const DialWish& dial) {
+  links.on_dial_failed(now, dial);
+  direct.on_dial_failed(dial.peer);
+}
+
+Time CoreParts::next_deadline() const {
+  return std::min({topics.next_deadline(), links.next_deadline(), peer.membership.next_deadline(),
+                   peer.directory.next_deadline(), peer.reconciler.next_deadline(),
+                   router.repairs().next_deadline(), peer.cache.next_deadline(), storage.next_deadline(),
+                   relays.next_deadline()});
+}
+
+void CoreParts::on_deadline(Time now) {
+  if (expected_deadline_ != never && now - expected_deadline_ >= peer.config.slept_least)
+    for (const auto& topic : topics.all())
+      if (topic->started && topic->own_roster) topic->roster.on_slept(now);
+  if (peer.membership.next_deadline() <= now) peer.membership.on_deadline(now, peer.fx);
+  if (peer.directory.next_deadline() <= now) peer.directory.on_deadline(now, peer.active_links(), peer.fx);
+  if (peer.cache.next_deadline() <= now) peer.cache.on_deadline(now, peer.fx);
+  storage.on_deadline(now);
+  relays.on_deadline(now);
+  links.reassign_overdue(now);
+  links.release_stragglers(now);
+  router.process_waiting_repairs(now);
+  timers.run_due(now, router.repairs());
+  anti_entropy.on_deadline(now);
+  if (links.sweep_due(now)) {
+    links.sweep(now);
+    views.expire_requests(now);
+    names.expire(now);
+    leases.sweep(now);
+    manager.stream_ends().fold_ended(peer.directory);
+  }
+  finish_step(now);
+  expected_deadline_ = std::max(now, next_deadline());
+}
+
+void CoreParts::check_invariants() const {
+  peer.membership.check_invariants();
+  peer.directory.check_invariants();
+  peer.dialer.check_invariants();
+  relays.check_invariants();
+  peer.cache.check_invariants();
+  peer.casts.check_invariants();
+  BOATO_CHECK(peer.holds.used <= peer.holds.bytes_max);
+  topics.check_invariants();
+}
+
+}  // namespace boato

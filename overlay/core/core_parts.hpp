@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+// Owns the classes of one peer, and runs the steps that involve many of them. Only PeerCore uses it.
+#pragma once
+
+#include "overlay/core/directory/directory_follower.hpp"
+#include "overlay/core/dispatch/frame_router.hpp"
+#include "overlay/core/dispatch/topic_timers.hpp"
+#include "overlay/core/links/relay_driver.hpp"
+#include "overlay/core/replicas/local_replicas.hpp"
+#include "overlay/core/topics/idle_streams.hpp"
+#include "overlay/multicast/selective/addressee.hpp"
+
+namespace boato {
+
+class CoreParts {
+ public:
+  CoreParts(const CoreConfig& config, const Self& self, SlabPool& slabs, RecordPool& records, Rng rng);
+
+  // Ends a handler: passes the changes that it caused from one machine to the next.
+  void finish_step(Time now);
+  [[nodiscard]] Time last_step() const { return last_step_; }
+  // Does the work that waits for the end of the loop iteration.
+  void prepare_effects();
+  [[nodiscard]] bool has_effects() const;
+  void add_link(Time now, const LinkUp& up);
+  void fail_dial(Time now, const DialWish& dial);
+  // Handles what has happened on relayed links, as if the host had reported it.
+  void apply_link_events(Time now);
+  [[nodiscard]] Time next_deadline() const;
+  void on_deadline(Time now);
+  void check_invariants() const;
+
+  // Each object calls only objects that are declared before it.
+  PeerContext peer;
+  RelayDriver relays{peer};
+  TopicTable topics{peer};
+  ReplicaStorage storage{peer, topics};
+  ReplicaManager replicas{peer, topics, storage};
+  OrderChannels channels{peer, topics, storage, replicas};
+  HistoryReaders readers{peer, topics};
+  DeliveryPipeline delivery{peer, topics, storage, readers};
+  RosterDriver rosters{peer, topics, delivery};
+  TopicManager manager{peer, topics, storage, replicas, channels, delivery, rosters};
+  PublishPath publisher{peer, topics, storage, delivery, manager};
+  SequencerDriver sequencers{peer, topics, storage, channels, delivery, publisher};
+  Reconfigurator reconfigurator{peer,    topics,   storage, replicas, channels,
+                                readers, delivery, rosters, manager,  sequencers};
+  DirectoryFollower follower{peer, topics, storage, replicas, rosters, manager, publisher, reconfigurator};
+  TopicTimers timers{peer, topics, replicas, channels, readers, delivery, rosters, manager, reconfigurator};
+  Handover handover{peer, topics, replicas};
+  Inspector inspector{peer, topics, rosters};
+  ViewExchange views{peer, topics, inspector};
+  Introductions introductions{peer};
+  IdentityWatch identities{peer};
+  AddressChecks checks{peer};
+  AntiEntropy anti_entropy{peer, topics};
+  NameLookup names{peer};
+  LeaseKeeper leases{peer, topics, manager};
+  IdleStreams idle_streams{peer, topics, rosters, manager};
+  LinkManager links{peer, relays, topics, rosters};
+  DirectMessages direct{peer, topics};
+  LocalReplicas local_replicas{peer, topics, storage};
+  AccessGossip access{peer};
+  FrameRouter router{peer,           topics,   storage, replicas,      readers,    delivery, rosters,
+                     reconfigurator, handover, views,   introductions, identities, checks,   anti_entropy,
+                     names,          leases,   links,   relays,        direct,     access};
+  Addressee addressee;
+
+ private:
+  Time last_step_{};
+  Time expected_deadline_ = never;  // a much later on_deadline means that the process was suspended
+};
+
+}  // namespace boato
