@@ -63,19 +63,30 @@ target_sources(boato PRIVATE
   relay/path_dialer.cpp
   relay/path_search.cpp
   relay/relayed_links.cpp
+  roster/comparison_scheduler.cpp
+  roster/deferred_accusations.cpp
   roster/farewell.cpp
-  roster/gather.cpp
-  roster/join.cpp
+  roster/join_contacts.cpp
+  roster/local_member.cpp
   roster/member.cpp
+  roster/member_accuser.cpp
   roster/member_dial.cpp
-  roster/reasons.cpp
   roster/record_pool.cpp
+  roster/refuter.cpp
   roster/roster.cpp
-  roster/ring_watch.cpp
+  roster/roster_broadcast.cpp
+  roster/roster_comparer.cpp
+  roster/roster_disseminator.cpp
+  roster/roster_fetcher.cpp
+  roster/roster_frames.cpp
+  roster/roster_joiner.cpp
   roster/roster_machine.cpp
-  roster/spread.cpp
-  roster/suspicion.cpp
-  roster/sync.cpp
+  roster/roster_page_server.cpp
+  roster/roster_reaper.cpp
+  roster/suspicion_tracker.cpp
+  roster/unknown_contacts.cpp
+  roster/update_batch.cpp
+  roster/update_receiver.cpp
   interest/area.cpp
   interest/conjunctions.cpp
   interest/covers.cpp

@@ -35,7 +35,7 @@ void Farewell::say(Time now, const TopicId& topic, LinkId to, Effects& fx) {
   if (now < next_ || BOATO_MUTANT(155)) return;  // 155: in silence
   next_ = now + pause;
   std::array<std::byte, wire::statement_bytes_max> room;
-  // Versions follow time (RosterMachine::sign_own): newer than the entry we left with, older than any that we
+  // Versions follow time (LocalMember::sign): newer than the entry we left with, older than any that we
   // may make from this moment on.
   const auto version = static_cast<std::uint64_t>(now.time_since_epoch().count()) - 1;
   const wire::RosterEntry entry{topic, self_.addresses, self_.flags | wire::flag_leaving, "false", {}};

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/roster/local_member.hpp"
+
+#include "overlay/effects/home_relays.hpp"
+#include "overlay/roster/farewell.hpp"
+
+#include <algorithm>
+#include <array>
+#include <limits>
+#include <utility>
+
+namespace boato {
+
+bool LocalMember::has_interest_and_role(const OwnEntry& own) const {
+  const std::string_view interest = record_ ? record_->interest_text() : std::string_view{};
+  return interest == own.interest && replica_ == own.replica;
+}
+
+void LocalMember::set(Time now, const OwnEntry& own) {
+  replica_ = own.replica;
+  resumption_ = own.resumption;
+  version_ = std::max(version_, own.after_version);
+  sign(now, own.interest, own.attributes, 0);
+}
+
+void LocalMember::leave(Time now, Effects& fx) {
+  sign(now, record_->interest_text(), record_->attributes(), wire::flag_leaving);
+  announce(now, fx);
+  disseminator_.flush(now, fx);
+}
+
+// Only this peer speaks for itself. A newer entry of its current incarnation was lost with its state, or it
+// ended an earlier membership. The other members would prefer that entry, so it must be replaced.
+bool LocalMember::supersede(Time now, std::span<const RecordRef> received, Effects& fx) {
+  bool outdated = false;
+  for (const RecordRef& entry : received) {
+    if (entry->id != ctx_.self.id) continue;
+    outdated |=
+        entry->incarnation == ctx_.self.incarnation && entry->entry_version() > record_->entry_version();
+    if (outdated) version_ = std::max(version_, entry->version);
+  }
+  if (!outdated || version_ == std::numeric_limits<std::uint64_t>::max()) return false;
+  renew(now);
+  announce(now, fx);
+  return true;
+}
+
+// The other members expire an entry that is not refreshed.
+void LocalMember::on_deadline(Time now, Effects& fx) {
+  if (now < refresh_at_) return;
+  renew(now);
+  announce(now, fx);
+}
+
+// Versions follow the clock, so they rise within one incarnation even if the topic is left and opened again.
+void LocalMember::sign(Time now, std::string_view interest, Bytes attributes, std::uint32_t flags) {
+  const Self& self = ctx_.self;
+  version_ = std::max(version_ + 1, static_cast<std::uint64_t>(now.time_since_epoch().count()));
+  if (replica_) flags |= wire::flag_replica;
+  const wire::RosterEntry entry{ctx_.topic, self.addresses, self.flags | flags, interest, attributes};
+  std::array<std::byte, wire::statement_bytes_max> buffer;
+  Interned own = ctx_.records.take_own(
+      now, sign_entry(self, entry, version_, buffer, resumption_, home_relays(self, ctx_.links)));
+  BOATO_CHECK(own.verdict == Verdict::good);
+  record_ = std::move(own.record);  // This may free the memory behind `interest` and `attributes`.
+  if ((flags & wire::flag_leaving) == 0) roster_.merge(now, record_);
+  refresh_at_ = now + ctx_.rng.jitter(ctx_.config.refresh_every);
+}
+
+void LocalMember::check_invariants() const {
+  if (ctx_.status.active()) BOATO_CHECK(record_ && roster_.find(ctx_.self.id) == record_.get());
+}
+
+}  // namespace boato

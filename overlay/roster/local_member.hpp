@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+// This peer's own entry in the roster. Only this class signs new versions of it while the topic is open.
+#pragma once
+
+#include "overlay/roster/roster_context.hpp"
+#include "overlay/roster/roster_disseminator.hpp"
+#include "overlay/wire/records.hpp"
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+namespace boato {
+
+// What this peer states about itself in a topic.
+struct OwnEntry {
+  // The interest is a canonical predicate. "" and "true" match everything, and "false" means publish only.
+  std::string_view interest;
+  Bytes attributes;
+  bool replica = false;  // A replica receives all events, whatever its interest.
+  wire::Resumption resumption{};
+  std::uint64_t after_version = 0;  // The entry gets a higher version than this.
+};
+
+class LocalMember {
+ public:
+  LocalMember(const RosterContext& ctx, Roster& roster, RosterDisseminator& disseminator)
+      : ctx_{ctx}, roster_{roster}, disseminator_{disseminator} {}
+
+  // The record and the statement are empty before the first call of set().
+  [[nodiscard]] const RecordRef& record() const { return record_; }
+  [[nodiscard]] Bytes statement() const { return record_ ? record_->statement() : Bytes{}; }
+  [[nodiscard]] std::uint64_t version() const { return version_; }
+  [[nodiscard]] bool has_interest_and_role(const OwnEntry& own) const;
+
+  // Signs a new version with this content.
+  void set(Time now, const OwnEntry& own);
+  // Signs a new version with the same content.
+  void renew(Time now) { sign(now, record_->interest_text(), record_->attributes(), 0); }
+  // Queues the current version for all members.
+  void announce(Time now, Effects& fx) { disseminator_.enqueue(now, record_, fx); }
+  // Signs a leaving entry and sends it at once.
+  void leave(Time now, Effects& fx);
+  // Returns true if `received` holds a newer entry of this peer, and a still newer one has been announced.
+  [[nodiscard]] bool supersede(Time now, std::span<const RecordRef> received, Effects& fx);
+
+  void on_deadline(Time now, Effects& fx);
+  [[nodiscard]] Time next_deadline() const { return refresh_at_; }
+
+  void check_invariants() const;
+
+ private:
+  void sign(Time now, std::string_view interest, Bytes attributes, std::uint32_t flags);
+
+  const RosterContext& ctx_;
+  Roster& roster_;
+  RosterDisseminator& disseminator_;
+  RecordRef record_;  // The record also holds the interest and the attributes.
+  wire::Resumption resumption_;
+  bool replica_ = false;
+  std::uint64_t version_ = 0;
+  Time refresh_at_ = never;
+};
+
+}  // namespace boato
