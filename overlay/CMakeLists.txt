@@ -130,14 +130,24 @@ target_sources(boato PRIVATE
   past/teller.cpp
   past/trimmer.cpp
   past/waiting.cpp
+  sequencer/committer.cpp
+  sequencer/config_changer.cpp
+  sequencer/election.cpp
   sequencer/entry_codec.cpp
-  sequencer/following.cpp
-  sequencer/holding.cpp
-  sequencer/keeping.cpp
+  sequencer/epoch_state.cpp
+  sequencer/leader_monitor.cpp
+  sequencer/leadership_token.cpp
+  sequencer/log_fetcher.cpp
+  sequencer/log_receiver.cpp
+  sequencer/log_sender.cpp
   sequencer/order_log.cpp
   sequencer/order_voter.cpp
-  sequencer/seating.cpp
-  sequencer/voting.cpp
+  sequencer/progress_tracker.cpp
+  sequencer/stall_handler.cpp
+  sequencer/status_exchange.cpp
+  sequencer/vote_granter.cpp
+  sequencer/voter_journal.cpp
+  sequencer/voter_slots.cpp
   order/delivery.cpp
   order/causal.cpp
   order/fifo.cpp

@@ -5,7 +5,7 @@
 //   -> promise, accept: Paxos (Lamport, "Paxos made simple", 2001), one instance for each configuration
 //   -> a quorum has signed the same words: the directory takes them as the topic's new replicas
 // So whoever comes late with another wish learns what was decided, and two configurations of one number never
-// differ. Of a topic with a total order the voters' log decides instead (overlay/sequencer/seating.cpp): the
+// differ. Of a topic with a total order the voters' log decides instead (sequencer/config_changer.hpp): the
 // one who proposes tells the voters until it has, and gathers their signed words. Rules: (1) a voter says
 // nothing that its disk has not; (2) it votes on the next change only when it holds what it owed to the last
 // one; (3) nobody is voted out whom the voter can reach, unless the set shrinks or the proposer leaves it.

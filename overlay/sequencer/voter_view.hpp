@@ -12,20 +12,21 @@
 namespace boato {
 
 struct OrderVoterView {
-  std::uint64_t generation = 0;  // 0: the log has not been created
-  std::uint64_t round = 0;       // of the epoch
-  std::uint64_t turn = 0;
-  std::optional<PeerId> holder;       // the leader
-  std::uint64_t end = 0, commit = 0;  // the last log positions that are stored with payload, and committed
-  std::uint64_t number = 0;           // the last committed sequence number
-  std::uint64_t configuration = 0;    // the last committed one
-  std::size_t reachable = 0;          // voters, this one included
-  std::size_t needed = 0;
-  std::size_t seated =
-      0;                // reachable voters that have a voter slot; one that lost its state must wait for it
-  Rotation rotation{};  // how this voter passes leadership on
-  std::optional<Time> waits_since;  // an entry waits for its commit and makes no progress
-  bool forked = false;  // one log position has two contents, so this voter has stopped for an operator
+  std::uint64_t generation = 0;     // 0: the log has not been created.
+  std::uint64_t round = 0;          // The round of the promised epoch.
+  std::uint64_t turn = 0;           // The number of the leadership token.
+  std::optional<PeerId> holder;     // The leader.
+  std::uint64_t end = 0;            // The last position that this voter acknowledges.
+  std::uint64_t commit = 0;         // The last committed position.
+  std::uint64_t number = 0;         // The last committed sequence number.
+  std::uint64_t configuration = 0;  // The number of the committed configuration.
+  std::size_t reachable = 0;        // The reachable voters, including this one.
+  std::size_t needed = 0;           // The size of a quorum.
+  std::size_t seated = 0;           // The reachable voters whose present incarnation has a committed slot.
+  Rotation rotation{};              // How this voter passes the token on.
+  std::optional<Time> waits_since;  // The voter has waited without progress since then.
+  bool forked =
+      false;  // One position of the log has two contents. The voter has stopped and needs an operator.
 };
 
 }  // namespace boato
