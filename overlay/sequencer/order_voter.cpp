@@ -36,8 +36,8 @@ OrderVoter::OrderVoter(const SequencerConfig& config, wire::ReplicaSet voters, c
   changer_.apply();
 }
 
-void OrderVoter::on_held(Time, const StreamKey& stream, SeqRange held, Effects& fx,
-                         std::span<const wire::Condition> conditions) {
+void OrderVoter::on_payload(Time, const StreamKey& stream, SeqRange held, Effects& fx,
+                            std::span<const wire::Condition> conditions) {
   // The leader gets its full timeout for the first event after an idle period.
   if (!committer_.has_backlog()) timer_.on_progress();
   if (!log_.hold(stream, held.first, held.last, conditions))
@@ -45,7 +45,7 @@ void OrderVoter::on_held(Time, const StreamKey& stream, SeqRange held, Effects& 
   timer_.request_flush();
 }
 
-std::optional<std::pair<StreamKey, Seq>> OrderVoter::lacks() const {
+std::optional<std::pair<StreamKey, Seq>> OrderVoter::missing_payload() const {
   if (log_.whole() >= log_.tail()) return std::nullopt;
   const Entry entry = log_.entry(log_.whole() + 1);
   return std::pair{entry.stream, Seq{entry.first.raw() + entry.count - 1}};
@@ -116,7 +116,7 @@ bool OrderVoter::recover(std::span<const std::vector<std::byte>> stored) {
 }
 
 // A7: on disk, a vote counts only after the promise is synced. That applies to a candidate's own vote too.
-void OrderVoter::on_kept(Time now, std::uint64_t mark, Effects& fx) {
+void OrderVoter::on_synced(Time now, std::uint64_t mark, Effects& fx) {
   timer_.request_flush();
   const bool was_durable = journal_.is_promise_durable();
   journal_.on_synced(mark);
@@ -166,7 +166,7 @@ void OrderVoter::on_deadline(Time now, Effects& fx) {
   flush(now, fx);
 }
 
-void OrderVoter::taken(std::size_t count) {
+void OrderVoter::consume(std::size_t count) {
   committer_.consume(count);
   // The unannounced runs may have been the only reason to wait.
   if (count > 0 && !stalls_.has_reason_to_wait()) timer_.stop_waiting();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // One voter of a topic with a total order. The voters keep one log, which gives every event of the topic one
 // sequence number. The voter that holds the leadership token appends, and any quorum commits.
-//   on_held() -> the leader appends -> ORDER -> the voters acknowledge -> ORDERED -> committed()
+//   on_payload() -> the leader appends -> ORDER -> the voters acknowledge -> ORDERED -> committed()
 // docs/design/sequencer.md lists the parts, and explains the rules A1 to A9 that their comments name.
 // The voter does no I/O, and knows nothing of payload bytes, members or the application.
 #pragma once
@@ -55,33 +55,33 @@ class OrderVoter {
 
   // The owner has these events without a gap, and on disk has synced them. The range begins after 1 if the
   // earlier events had passed when this peer began. `conditions` belong to the events that are new here.
-  void on_held(Time now, const StreamKey& stream, SeqRange held, Effects& fx,
-               std::span<const wire::Condition> conditions = {});
-  void on_held(Time now, const StreamKey& stream, Seq upto, Effects& fx) {
-    on_held(now, stream, SeqRange{Seq{1}, upto}, fx);
+  void on_payload(Time now, const StreamKey& stream, SeqRange held, Effects& fx,
+                  std::span<const wire::Condition> conditions = {});
+  void on_payload(Time now, const StreamKey& stream, Seq upto, Effects& fx) {
+    on_payload(now, stream, SeqRange{Seq{1}, upto}, fx);
   }
   // The owner has evicted the payload up to here. A voter that lacks it gets a snapshot instead.
-  void let_go(const StreamKey& stream, Seq upto) { log_.let_go(stream, upto); }
+  void on_evicted(const StreamKey& stream, Seq upto) { log_.let_go(stream, upto); }
   void retire_streams(const std::function<bool(const StreamKey&)>& finished) { log_.retire(finished); }
   // While the owner's storage is full or has failed, this voter follows but does not lead.
-  void set_able(Time, bool can_store) { token_.set_can_store(can_store); }
+  void set_can_store(Time, bool can_store) { token_.set_can_store(can_store); }
   // The stream and the last event of the first entry whose payload is missing.
-  [[nodiscard]] std::optional<std::pair<StreamKey, Seq>> lacks() const;
+  [[nodiscard]] std::optional<std::pair<StreamKey, Seq>> missing_payload() const;
   // The streams that the log has skipped forward, each with its last event that has a sequence number. The
   // owner must not wait for events up to there. In memory, nobody may have them any more.
-  [[nodiscard]] std::vector<std::pair<StreamKey, Seq>> take_begun() { return receiver_.take_skipped(); }
+  [[nodiscard]] std::vector<std::pair<StreamKey, Seq>> take_skipped() { return receiver_.take_skipped(); }
 
   // Configuration
 
   // Proposes the voters of configuration `number`. The leader appends the change once the newcomers have the
   // log. The proposal expires within seconds unless it is repeated, or `is_final`: in the topic's record.
-  void appoint(Time now, std::uint64_t number, const wire::ReplicaSet& voters, bool is_final) {
+  void propose_voters(Time now, std::uint64_t number, const wire::ReplicaSet& voters, bool is_final) {
     slots_.propose(now, number, voters, is_final);
   }
   // The committed configuration, or null.
   [[nodiscard]] const Seats* configuration() const { return slots_.committed(); }
   // The committed configuration names this incarnation. A voter that has lost its state must wait for that.
-  [[nodiscard]] bool seated() const { return slots_.has_committed_slot(); }
+  [[nodiscard]] bool has_committed_slot() const { return slots_.has_committed_slot(); }
   // The log is older than the recovery from which configuration `number` descends. Only the survivor's log
   // continues, so any other voter must discard such a log.
   [[nodiscard]] bool predates(std::uint64_t number) const { return slots_.predates(number); }
@@ -91,7 +91,7 @@ class OrderVoter {
     return election_.is_deadlocked(lost);
   }
   // Members know this generation and ignore lower ones. As leader, this voter raises a lower log above it.
-  void reach_generation(std::uint64_t generation) { changer_.on_known_generation(generation); }
+  void on_known_generation(std::uint64_t generation) { changer_.on_known_generation(generation); }
   // The voters have started another log since this one was removed. It can only rejoin with an empty log.
   [[nodiscard]] bool is_superseded() const { return receiver_.is_superseded(); }
 
@@ -116,7 +116,7 @@ class OrderVoter {
   // The owner takes these records after flush() and writes them.
   [[nodiscard]] std::vector<OrderRecord>& records() { return journal_.records(); }
   // The records up to `mark` are synced.
-  void on_kept(Time now, std::uint64_t mark, Effects& fx);
+  void on_synced(Time now, std::uint64_t mark, Effects& fx);
 
   // Time
 
@@ -131,12 +131,12 @@ class OrderVoter {
   // The committed runs that the owner has yet to announce to the members, in the order of the log.
   [[nodiscard]] std::span<const OrderedRun> committed() const { return committer_.runs(); }
   // Removes the first `count` runs from committed().
-  void taken(std::size_t count);
-  [[nodiscard]] std::uint64_t taken_upto() const { return committer_.consumed_lsn(); }
+  void consume(std::size_t count);
+  [[nodiscard]] std::uint64_t consumed_lsn() const { return committer_.consumed_lsn(); }
 
-  [[nodiscard]] bool holds_turn() const { return epoch_.is_leader(); }
+  [[nodiscard]] bool is_leader() const { return epoch_.is_leader(); }
   [[nodiscard]] OrderEpoch promised() const { return epoch_.promised(); }
-  [[nodiscard]] Incarnation life() const { return slots_.incarnation(); }
+  [[nodiscard]] Incarnation incarnation() const { return slots_.incarnation(); }
   [[nodiscard]] const OrderLog& log() const { return log_; }
   [[nodiscard]] OrderVoterView view() const;
   void check_invariants() const;

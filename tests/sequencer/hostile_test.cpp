@@ -83,9 +83,10 @@ class Liar {
         return v.on(now, from,
                     wire::Ordered{topic, state(v), lsn(v), static_cast<wire::OrderWish>(rng_.below(4))}, fx);
       case 2:
-        return v.on(now, from,
-                    wire::GrantTurn{topic, epoch(v), number(v.view().turn), v.life(), after, chain(v, after)},
-                    fx);
+        return v.on(
+            now, from,
+            wire::GrantTurn{topic, epoch(v), number(v.view().turn), v.incarnation(), after, chain(v, after)},
+            fx);
       case 3: return v.on(now, from, wire::Canvass{topic, number(1), {epoch(v), lsn(v)}}, fx);
       case 4:
         return v.on(
@@ -142,11 +143,12 @@ TEST(HostileVoter, EndsNoProcess) {
       Effects fx;
       now += milliseconds{liar.rng().below(200)};
       if (liar.rng().chance(0.2))
-        voter.on_held(now, StreamKey{{}, Incarnation{liar.rng().below(3)}}, Seq{1 + liar.rng().below(9)}, fx);
+        voter.on_payload(now, StreamKey{{}, Incarnation{liar.rng().below(3)}}, Seq{1 + liar.rng().below(9)},
+                         fx);
       liar.speak(voter, now, *links.find(LinkId{static_cast<std::uint32_t>(1 + liar.rng().below(2))}), fx);
       if (voter.next_deadline() <= now) voter.on_deadline(now, fx);
       voter.flush(now, fx);
-      if (!voter.records().empty()) voter.on_kept(now, voter.records().back().mark, fx);
+      if (!voter.records().empty()) voter.on_synced(now, voter.records().back().mark, fx);
       voter.records().clear();
       voter.check_invariants();
     }

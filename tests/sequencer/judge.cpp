@@ -31,12 +31,12 @@ void Judge::look(std::size_t voter, Incarnation start, const OrderVoter& v) {
   if (log.committed() < marks.commit && view.generation == marks.generation)
     fail(voter, "I6", "what is decided fell");
   const Marks now{v.promised(), log.committed(), view.generation, log.tail(),        log.chain_at(log.tail()),
-                  view.end,     log.seatings(),  view.turn,       acknowledgements_, v.holds_turn(),
+                  view.end,     log.seatings(),  view.turn,       acknowledgements_, v.is_leader(),
                   log.pending()};
   if (std::exchange(marks, now) == now) return;
   v.check_invariants();
 
-  if (v.holds_turn()) {
+  if (v.is_leader()) {
     const auto [at, fresh] = writers_.try_emplace({v.promised(), view.turn}, process);
     if (!fresh && at->second != process)
       fail(voter, "I1",
@@ -76,8 +76,8 @@ void Judge::decided(const OrderVoter& v, const OrderVoterView& view, std::size_t
     const auto of = [&](const Process& process) {
       return std::ranges::find(acks, process, &std::pair<Process, std::uint64_t>::first);
     };
-    auto own = of({voter, v.life()});
-    if (own == acks.end()) own = acks.insert(own, {{voter, v.life()}, 0});
+    auto own = of({voter, v.incarnation()});
+    if (own == acks.end()) own = acks.insert(own, {{voter, v.incarnation()}, 0});
     if (view.end > own->second) ++acknowledgements_;
     own->second = std::max(own->second, view.end);
     std::uint64_t upto = log.tail();

@@ -63,7 +63,7 @@ std::string all_restart_and_only_the_log_outlives_them() {
   const OrderLog& log = world.voter((leader + 1) % 3).log();
   v.holds(log.whole() < log.committed(), "no committed payload is lost");
   world.run(seconds{10});
-  v.holds(world.holder().has_value() && world.voter(0).seated(), "no new generation has started");
+  v.holds(world.holder().has_value() && world.voter(0).has_committed_slot(), "no new generation has started");
   return v;
 }
 
@@ -90,7 +90,7 @@ std::string a_stale_leader_meets_two_restarted_voters() {
   world.heal();
   world.run(seconds{20});
   for (const std::size_t i : world.all())
-    v.holds(!world.voter(i).view().forked && world.voter(i).seated(), "a voter has stopped");
+    v.holds(!world.voter(i).view().forked && world.voter(i).has_committed_slot(), "a voter has stopped");
   return v;
 }
 

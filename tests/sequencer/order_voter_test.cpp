@@ -20,17 +20,17 @@ TEST(OrderVoter, AloneDecidesAtOnce) {
   const StreamKey stream{self.id, Incarnation{5}}, other{PeerId{}, Incarnation{3}};
   Effects fx;
 
-  voter.on_held(Time{}, stream, Seq{3}, fx);
+  voter.on_payload(Time{}, stream, Seq{3}, fx);
   voter.flush(Time{}, fx);
-  voter.on_held(Time{}, other, Seq{1}, fx);
-  voter.on_held(Time{}, stream, Seq{4}, fx);
+  voter.on_payload(Time{}, other, Seq{1}, fx);
+  voter.on_payload(Time{}, stream, Seq{4}, fx);
   voter.flush(Time{}, fx);
 
   ASSERT_EQ(voter.committed().size(), 3u);
   EXPECT_EQ(voter.committed()[0], (OrderedRun{5, 2, 1, stream, Seq{1}, 3}));
   EXPECT_EQ(voter.committed()[1], (OrderedRun{5, 3, 4, other, Seq{1}, 1}));
   EXPECT_EQ(voter.committed()[2], (OrderedRun{5, 4, 5, stream, Seq{4}, 1}));
-  EXPECT_TRUE(voter.holds_turn());
+  EXPECT_TRUE(voter.is_leader());
   EXPECT_EQ(voter.next_deadline(), never);
   EXPECT_TRUE(fx.empty());
 }
@@ -41,11 +41,11 @@ TEST(OrderVoter, WhatIsTakenDoesNotComeAgain) {
   OrderVoter voter{{}, wire::ReplicaSet{std::vector{self.id}}, self, links, TopicTag{7}, Rng{1}};
   Effects fx;
   for (std::uint64_t i = 1; i <= 5; ++i) {
-    voter.on_held(Time{}, StreamKey{}, Seq{i}, fx);
+    voter.on_payload(Time{}, StreamKey{}, Seq{i}, fx);
     voter.flush(Time{}, fx);
   }
 
-  voter.taken(3);
+  voter.consume(3);
 
   ASSERT_EQ(voter.committed().size(), 2u);
   EXPECT_EQ(voter.committed()[0].number, 4u);
@@ -97,10 +97,10 @@ TEST(OrderVoter, APublisherMayStartForEver) {
   Effects fx;
 
   for (std::uint64_t start = 1; start <= 1000; ++start) {
-    voter.on_held(Time{}, StreamKey{{}, Incarnation{start}}, Seq{1}, fx);
+    voter.on_payload(Time{}, StreamKey{{}, Incarnation{start}}, Seq{1}, fx);
     voter.flush(Time{}, fx);
   }
-  voter.on_held(Time{}, StreamKey{{}, Incarnation{500}}, Seq{2}, fx);
+  voter.on_payload(Time{}, StreamKey{{}, Incarnation{500}}, Seq{2}, fx);
   voter.flush(Time{}, fx);
 
   EXPECT_EQ(voter.view().number, 1000u);  // the late event of an old start gets none
@@ -142,7 +142,7 @@ TEST(OrderVoter, AnOlderLogThatComesLateIsNoFork) {
              fx);
     voter.flush(Time{}, fx);
   };
-  voter.on_held(Time{}, stream, Seq{2}, fx);
+  voter.on_payload(Time{}, stream, Seq{2}, fx);
 
   send(1, third, {found, one, two}, 3);
   ASSERT_EQ(voter.log().committed(), 3u);

@@ -60,7 +60,7 @@ void VoterWorld::appoint(const std::vector<std::size_t>& voters, std::vector<std
   }
   for (const std::size_t i : tell)
     at(now_ + milliseconds{rng_.below(20)}, i, [this, i, set = set_of(voters), number = number_ + 1] {
-      turn(i, [&](OrderVoter& voter, Effects&) { voter.appoint(now_, number, set, false); });
+      turn(i, [&](OrderVoter& voter, Effects&) { voter.propose_voters(now_, number, set, false); });
     });
 }
 
@@ -75,8 +75,9 @@ void VoterWorld::spread_configuration(const Seats& decided) {
 
 void VoterWorld::hear_configuration(std::size_t i) {
   if (!directory) return;
-  at(now_ + milliseconds{rng_.below(500)}, i,
-     [this, i] { turn(i, [&](OrderVoter& voter, Effects&) { voter.appoint(now_, number_, set_, true); }); });
+  at(now_ + milliseconds{rng_.below(500)}, i, [this, i] {
+    turn(i, [&](OrderVoter& voter, Effects&) { voter.propose_voters(now_, number_, set_, true); });
+  });
 }
 
 void VoterWorld::at(Time when, std::size_t voter, std::function<void()> act) {
@@ -133,8 +134,8 @@ void VoterWorld::end_turn(std::size_t i) {
   const Seats* configuration = p.voter->configuration();
   if (configuration) spread_configuration(*configuration);
   for (const OrderedRun& run : p.voter->committed()) judge_run(run, configuration->quorum());
-  p.voter->taken(p.voter->committed().size());
-  if (const auto begun = p.voter->take_begun(); !options_.config.disk)
+  p.voter->consume(p.voter->committed().size());
+  if (const auto begun = p.voter->take_skipped(); !options_.config.disk)
     for (const auto& [key, last] : begun) {
       const auto which =
           static_cast<std::size_t>(std::ranges::find(streams_, key, &Stream::key) - streams_.begin());
@@ -179,10 +180,10 @@ std::string VoterWorld::line(std::size_t i) const {
     return std::to_string(e.round) + "." + std::to_string(e.voter);
   };
   std::ostringstream out;
-  out << now_.time_since_epoch().count() << " us, voter " << i << " life " << v.life().raw() << ": promised "
-      << epoch(v.promised()) << ", turn " << view.turn << " of "
+  out << now_.time_since_epoch().count() << " us, voter " << i << " life " << v.incarnation().raw()
+      << ": promised " << epoch(v.promised()) << ", turn " << view.turn << " of "
       << (view.holder ? std::to_string(index_of(*view.holder)) : "nobody")
-      << (v.holds_turn() ? ", writes" : "") << "; log " << log.base() << "/" << log.committed() << "/"
+      << (v.is_leader() ? ", writes" : "") << "; log " << log.base() << "/" << log.committed() << "/"
       << log.whole() << "/" << log.tail() << " of " << epoch(log.epoch()) << ", says " << view.end
       << "; generation " << view.generation << ", voters " << view.configuration << ":";
   for (const OrderLog::Seated& seated : log.seats(log.tail())) {
@@ -211,7 +212,7 @@ void VoterWorld::write(std::size_t i) {
       if (record.anew) q.records.clear();
       q.records.push_back(record.bytes);
     }
-    turn(i, [&](OrderVoter& voter, Effects& fx) { voter.on_kept(now_, batch.back().mark, fx); });
+    turn(i, [&](OrderVoter& voter, Effects& fx) { voter.on_synced(now_, batch.back().mark, fx); });
   });
 }
 
@@ -270,7 +271,7 @@ void VoterWorld::restart(std::size_t i) {
   turn(i, [&](OrderVoter& voter, Effects& fx) {
     for (std::size_t s = 0; s < p.held.size(); ++s)
       if (p.held[s] > 0)
-        voter.on_held(now_, streams_[s].key, {Seq{1}, Seq{p.held[s]}}, fx, streams_[s].conditions);
+        voter.on_payload(now_, streams_[s].key, {Seq{1}, Seq{p.held[s]}}, fx, streams_[s].conditions);
   });
   hear_configuration(i);
   for (std::size_t k = 0; k < processes_.size(); ++k)
@@ -320,7 +321,7 @@ void VoterWorld::let_go(std::size_t which) {
   std::ranges::sort(decided, std::greater{});
   s.gone = std::max(s.gone, decided[decided.size() / 2]);
   for (const std::size_t i : all())
-    if (up(i)) voter(i).let_go(s.key, Seq{s.gone});
+    if (up(i)) voter(i).on_evicted(s.key, Seq{s.gone});
 }
 
 std::uint64_t& VoterWorld::held(std::size_t i, std::size_t stream) {
@@ -336,7 +337,7 @@ void VoterWorld::hold(std::size_t i, std::size_t stream, std::uint64_t upto) {
   if (ever.size() <= stream) ever.resize(streams_.size());
   ever[stream] = std::max(ever[stream], upto);
   turn(i, [&](OrderVoter& voter, Effects& fx) {
-    voter.on_held(now_, streams_[stream].key, {Seq{1}, Seq{upto}}, fx, streams_[stream].conditions);
+    voter.on_payload(now_, streams_[stream].key, {Seq{1}, Seq{upto}}, fx, streams_[stream].conditions);
   });
   copy_payload();
 }
@@ -367,7 +368,7 @@ void VoterWorld::copy_payload() {
 std::optional<std::size_t> VoterWorld::holder() const {
   std::optional<std::size_t> best;
   for (std::size_t i = 0; i < processes_.size(); ++i)
-    if (up(i) && processes_[i]->voter->holds_turn() &&
+    if (up(i) && processes_[i]->voter->is_leader() &&
         (!best || processes_[i]->voter->promised() > processes_[*best]->voter->promised()))
       best = i;
   return best;

@@ -90,7 +90,7 @@ class VoterWorld {
       const;  // voters, by the last configuration that was decided
   [[nodiscard]] std::uint64_t configuration() const { return number_; }
   [[nodiscard]] bool up(std::size_t voter) const { return processes_[voter]->voter.has_value(); }
-  [[nodiscard]] Incarnation life(std::size_t voter) const { return processes_[voter]->voter->life(); }
+  [[nodiscard]] Incarnation life(std::size_t voter) const { return processes_[voter]->voter->incarnation(); }
   [[nodiscard]] OrderVoter& voter(std::size_t i) { return *processes_[i]->voter; }
   [[nodiscard]] std::optional<std::size_t> holder() const;  // of the latest epoch
   // It holds the turn, or has given it away and not seen it taken.

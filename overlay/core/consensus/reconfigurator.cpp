@@ -72,7 +72,7 @@ void Reconfigurator::propose_voters(Time now, TopicState& topic, const LinkInfo&
   if (message.number != r.number + 1 || !r.set.has(from.peer) ||
       r.succession->drops_one(*proposed, from.peer))
     return;
-  voter->appoint(now, message.number, *proposed, false);
+  voter->propose_voters(now, message.number, *proposed, false);
   topics_.schedule_sequencer(topic);
 }
 
@@ -150,7 +150,8 @@ void Reconfigurator::apply_voters(Time now, TopicState& topic, const TopicRecord
   apply_configuration(now, channel, channels_.channel_record(record));
   if (topic.voter() && channels_.is_outdated(*topic.voter(), record)) topic.ordering->sequencer.reset();
   if (topic.replica() && record.replicas.has(peer_.self.id)) channels_.become_voter(now, topic, record);
-  if (OrderVoter* voter = topic.voter()) voter->appoint(now, record.configuration(), record.replicas, true);
+  if (OrderVoter* voter = topic.voter())
+    voter->propose_voters(now, record.configuration(), record.replicas, true);
   topics_.schedule_sequencer(topic);
   delivery_.apply_early_numbers(now, channel, former);
   readers_.pass_numbers(now, channel);

@@ -21,8 +21,8 @@ void discard_announced(Ordering& o) {
   // A restarted voter does not know which committed runs were announced. It keeps only the last ones to
   // announce again: a leader may have crashed before it sent them.
   if (const std::size_t committed = voter.committed().size();
-      committed > repeated_runs_max && !voter.seated())
-    voter.taken(committed - repeated_runs_max);
+      committed > repeated_runs_max && !voter.has_committed_slot())
+    voter.consume(committed - repeated_runs_max);
   const auto announced = [&](const OrderedRun& run) {
     if (run.count == 0 && run.generation == o.generation) return std::erase(o.refused, run.lsn) > 0;
     return run.generation < o.generation ||
@@ -34,10 +34,10 @@ void discard_announced(Ordering& o) {
     if (!announced(run)) break;
     ++count;
   }
-  if (BOATO_MUTANT(mutant::new_leader_does_not_repeat) && !voter.holds_turn())
+  if (BOATO_MUTANT(mutant::new_leader_does_not_repeat) && !voter.is_leader())
     count = voter.committed().size();
-  voter.taken(count);
-  std::erase_if(o.refused, [&](std::uint64_t lsn) { return lsn <= voter.taken_upto(); });
+  voter.consume(count);
+  std::erase_if(o.refused, [&](std::uint64_t lsn) { return lsn <= voter.consumed_lsn(); });
 }
 
 // The leader announces every run that it has not seen on the channel. A leader that started from a snapshot
@@ -50,7 +50,7 @@ std::vector<OrderedRun> runs_to_announce(const Ordering& o) {
   o.channel->streams.each(
       [&](StreamIndex, const Stream& s) { caught_up = caught_up && s.frontier() == s.highest(); });
   const auto end = std::ranges::find_if(voter.committed(), [&](const OrderedRun& run) {
-    return !voter.holds_turn() && (!caught_up || run.number > newest);
+    return !voter.is_leader() && (!caught_up || run.number > newest);
   });
   return {voter.committed().begin(), end};
 }
@@ -77,18 +77,19 @@ void SequencerDriver::step(Time now, TopicState& topic) {
     o.sequencer.reset();
     channels_.become_voter(now, topic, *record);
   }
-  o.sequencer->reach_generation(topic.known_generation());
+  o.sequencer->on_known_generation(topic.known_generation());
   flush_voter(now, topic);
   certify_configuration(now, topic);
-  if (o.sequencer->seated()) delivery_.on_position_known(now, topic);
+  if (o.sequencer->has_committed_slot()) delivery_.on_position_known(now, topic);
   // A restarted voter gets the log at once, but repair would find the missing payloads only later. Their last
   // holder could fail in that time.
-  if (const auto lacks = o.sequencer->lacks()) fetch_payload(now, topic, lacks->first, lacks->second);
+  if (const auto lacks = o.sequencer->missing_payload())
+    fetch_payload(now, topic, lacks->first, lacks->second);
   discard_announced(o);
   const std::vector<OrderedRun> runs = runs_to_announce(o);
   const TopicTag tag = topic.tag;
   if (!runs.empty()) {
-    o.sequencer->taken(runs.size());
+    o.sequencer->consume(runs.size());
     announce(now, topic, runs);
   }
   if (TopicState* open = topics_.find(tag))
@@ -102,7 +103,7 @@ void SequencerDriver::fetch_payload(Time now, TopicState& topic, const StreamKey
   const KeptStream* kept = holder.kept().find(tag);
   topic.multicast.expect(now, tag, upto);
   if (kept && kept->begins <= upto && kept->stored.frontier() >= upto)
-    topic.voter()->on_held(now, stream, {kept->begins, upto}, peer_.fx);
+    topic.voter()->on_payload(now, stream, {kept->begins, upto}, peer_.fx);
   else if (const auto index = topic.streams.find(tag);
            !kept && index && topic.streams[*index].accounted(upto))
     holder.passed(now, tag, stream, upto);
@@ -117,7 +118,7 @@ void SequencerDriver::flush_voter(Time now, TopicState& topic) {
     storage_.disk_journal().keep_order(log.log(), topic.tag, record.mark, record.anew,
                                        std::move(record.bytes));
   voter.records().clear();
-  const auto begun = voter.take_begun();
+  const auto begun = voter.take_skipped();
   if (topic.transfers_state()) return;
   for (const auto& [key, last] : begun) {
     log.give_up(peer_.stream_tag(topic.id, key), key, last);

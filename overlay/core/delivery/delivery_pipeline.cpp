@@ -25,7 +25,7 @@ void note_announced(Ordering& o, const NumberedRun& run) {
   Fresh unseen;
   if (!run.refused())
     o.seen.account({Seq{run.number}, Seq{run.end() - 1}}, unseen);
-  else if (run.lsn > o.sequencer->taken_upto() && o.refused.size() < remembered_rejections_max)
+  else if (run.lsn > o.sequencer->consumed_lsn() && o.refused.size() < remembered_rejections_max)
     o.refused.push_back(run.lsn);
 }
 

@@ -233,7 +233,7 @@ Seq Inspector::stored_upto(TopicTag tag, const StreamKey& stream) const {
 
 bool Inspector::has_voter_slot(TopicTag tag) const {
   const TopicState* topic = topics_.find(tag);
-  return topic && topic->voter() && topic->voter()->seated();
+  return topic && topic->voter() && topic->voter()->has_committed_slot();
 }
 
 EventRef Inspector::cached_batch(TopicTag tag, const StreamKey& stream, SeqRange range) const {

@@ -52,7 +52,7 @@ std::vector<Recovery> pending_recoveries(const PeerContext& peer, const TopicTab
     } else if (!r.is_whole() || (topic->ordering && !topic->ordering->channel->replication->is_whole())) {
       recovery.progressing =
           recovery.reachable == r.set.size();  // a state transfer may wait for all replicas
-    } else if (voter && !voter->seated()) {
+    } else if (voter && !voter->has_committed_slot()) {
       // Without a log that gives it a voter slot, it needs all voters to start one.
       recovery.progressing = voter->view().generation > 0 || recovery.reachable == r.set.size();
     } else {

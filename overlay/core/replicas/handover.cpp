@@ -12,7 +12,8 @@ namespace {
 bool has_caught_up(const TopicState& topic) {
   if (!topic.replica() || !topic.replication->is_whole()) return false;
   if (!topic.ordering) return true;
-  return topic.voter() && topic.voter()->seated() && topic.ordering->channel->replication->is_whole();
+  return topic.voter() && topic.voter()->has_committed_slot() &&
+         topic.ordering->channel->replication->is_whole();
 }
 
 }  // namespace

@@ -135,7 +135,7 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
       o.unaware_until = now + position_timeout;
   }
   // The topic's record may have a newer configuration than the voter's log.
-  o.sequencer->appoint(now, topic.replication->number, topic.replication->set, true);
+  o.sequencer->propose_voters(now, topic.replication->number, topic.replication->set, true);
   start_scan(now, topic);
   report_stored(now, topic);
   topics_.schedule_sequencer(topic);
@@ -158,7 +158,7 @@ void OrderChannels::report_stored(Time now, TopicState& topic) {
       held.first =
           std::max(held.first,
                    next(topic.replication->holder->kept().find(peer_.stream_tag(topic.id, stream))->floor));
-    topic.voter()->on_held(now, stream, held, peer_.fx, conditions);
+    topic.voter()->on_payload(now, stream, held, peer_.fx, conditions);
   });
 }
 
@@ -179,7 +179,7 @@ void OrderChannels::start_scan(Time now, TopicState& topic) {
     for (const KeptStream& kept : stored.all()) {
       const SeqRange held{kept.begins,
                           std::min(o.sequencer->log().numbered(kept.key), kept.stored.frontier())};
-      if (held.first <= held.last) o.sequencer->on_held(now, kept.key, held, peer_.fx);
+      if (held.first <= held.last) o.sequencer->on_payload(now, kept.key, held, peer_.fx);
     }
     return request_scan(topic);
   }

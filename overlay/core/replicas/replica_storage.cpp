@@ -114,7 +114,7 @@ void ReplicaStorage::on_store_failed(Time now) {
   disk_journal_.fail();
   for (const auto& topic : topics_.all()) {
     if (!topic->voter() || !topic->on_disk()) continue;
-    topic->voter()->set_able(now, false);
+    topic->voter()->set_can_store(now, false);
     topics_.schedule_sequencer(*topic);
   }
 }
@@ -140,12 +140,12 @@ void ReplicaStorage::apply(Time now, Journal& journal, const Persisted& answer) 
     if (!topic || !topic->replica()) return;
     OrderVoter* const voter = topic->voter();
     if (write.order != 0) {  // the voter may acknowledge a record of its log once it is on disk
-      if (voter) voter->on_kept(now, write.order, peer_.fx);
+      if (voter) voter->on_synced(now, write.order, peer_.fx);
       return topics_.schedule_sequencer(*topic);
     }
     if (write.word > 0) return topic->replication->succession->on_saved(write.word, !refused, peer_.fx);
     topic->replication->holder->on_stored(now, write, refused);
-    if (voter) voter->set_able(now, refused != Refusal::disk_full);
+    if (voter) voter->set_can_store(now, refused != Refusal::disk_full);
     if (refused) peer_.fx.drop(DropReason::store_refused, write.topic, peer_.self.id, write.range.count());
     if (std::ranges::find(advanced, topic) == advanced.end()) advanced.push_back(topic);
   };
@@ -175,12 +175,12 @@ void ReplicaStorage::apply_retention(Time now, const Persisted& answer) {
       topic->replication->holder->on_floor(tag, raised.floor);
       if (topic->contract.hold != Hold::checkpoint) continue;
       if (OrderVoter* voter = topic->voter(); voter && !topic->on_disk())
-        voter->set_able(now, !memory_.is_full());
+        voter->set_can_store(now, !memory_.is_full());
       topics_.schedule_sequencer(*topic);
       continue;
     }
     topic->replication->holder->let_go(tag, raised.floor);
-    if (OrderVoter* voter = topic->voter()) voter->let_go(key, raised.floor);
+    if (OrderVoter* voter = topic->voter()) voter->on_evicted(key, raised.floor);
   }
 }
 
