@@ -39,25 +39,32 @@ target_sources(boato PRIVATE
   link/sodium.cpp
   link/toy_crypto.cpp
   link/wide_aes.cpp
+  membership/active_view.cpp
   membership/administration.cpp
   membership/amendments.cpp
   membership/dialer.cpp
   membership/directory.cpp
-  membership/domains.cpp
   membership/directory_merge.cpp
   membership/directory_spread.cpp
+  membership/domains.cpp
+  membership/edge_manager.cpp
   membership/genesis.cpp
-  membership/joining.cpp
+  membership/join_protocol.cpp
   membership/link_budget.cpp
+  membership/link_lifecycle.cpp
+  membership/link_monitor.cpp
   membership/liveness.cpp
   membership/membership.cpp
-  membership/neighbors.cpp
+  membership/neighbour_admission.cpp
+  membership/neighbour_finder.cpp
+  membership/partition_healer.cpp
+  membership/passive_view.cpp
   membership/redialer.cpp
+  membership/seed_dialer.cpp
   membership/spare_contact.cpp
-  membership/splicing.cpp
+  membership/splicer.cpp
   membership/topic_record.cpp
   membership/views.cpp
-  membership/watching.cpp
   relay/circuit_switch.cpp
   relay/link_mover.cpp
   relay/path_dialer.cpp
