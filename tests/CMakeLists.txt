@@ -164,6 +164,7 @@ if(BOATO_BUILD_TESTS)
         add_test(NAME mutants.${fault} COMMAND boato_test_planted --gtest_filter=Faults/Planted.IsFound/${fault})
         # The expression also fails the test if the filter matches no fault.
         set_tests_properties(mutants.${fault} PROPERTIES
+          WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
           LABELS mutants TIMEOUT 900 PASS_REGULAR_EXPRESSION "PASSED  . 1 test")
       endforeach()
     endif()

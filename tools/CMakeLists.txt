@@ -27,7 +27,6 @@ set(sim_sources
   sim/metrics/deaths.cpp
   sim/metrics/figures.cpp
   sim/metrics/graph.cpp
-  sim/mutation/fault_scenes.cpp
   sim/mutation/mutants.cpp
   sim/oracles/ghost.cpp
   sim/oracles/ghost_judge.cpp

@@ -314,9 +314,11 @@ int mutants(const Options& o) {
     return fail_usage("no mutant " + std::to_string(o.only) + ": boato-sim mutants --seeds 0 lists them");
   if (o.jobs == 0) return fail_usage("--jobs needs 1 or more");
   Progress progress{!o.quiet};
-  const bool good =
-      hunt_all({o.from, o.seeds, o.jobs, o.only, o.json, [&](const std::string& t) { progress(t); }});
+  std::string error;
+  const bool good = hunt_all(
+      {o.folder, o.from, o.seeds, o.jobs, o.only, o.json, [&](const std::string& t) { progress(t); }}, error);
   progress.done();
+  if (!error.empty()) return fail_usage(error);
   return good ? 0 : exit_failed;
 #endif
 }

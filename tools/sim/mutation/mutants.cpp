@@ -3,13 +3,13 @@
 
 #include "overlay/base/mutant.hpp"
 #include "tools/sim/campaign/crew.hpp"
-#include "tools/sim/mutation/fault_scenes.hpp"
 #include "tools/sim/queues/queue_play.hpp"
 
 #include <algorithm>
 #include <cmath>
 #include <iomanip>
 #include <iostream>
+#include <optional>
 #include <sstream>
 
 namespace boato::sim {
@@ -18,21 +18,20 @@ namespace {
 
 constexpr std::chrono::seconds most{40};  // a world that never ends is caught as well
 constexpr std::uint32_t peers_min = 16, peers_max = 32;
-
-Scenario world_of(const PlantedFault& fault, std::uint64_t seed) {
-  return fault.scene.empty() ? draw_scenario(seed, peers_min, peers_max) : fault_scene(fault.scene);
-}
+constexpr std::string_view queue_scene_name = "queues";  // This scene is a QueuePlan and has no file.
 
 // What a child returns: the judge in the first line, its words in the second; nothing if all was well.
-std::string judge(const PlantedFault& fault, std::uint64_t seed) {
+std::string judge(const PlantedFault& fault, const std::optional<Scenario>& scene, std::uint64_t seed) {
 #ifdef BOATO_MUTANTS
   planted_mutant = fault.number;
 #endif
   RunOptions options;
   options.seed = seed;
   options.stop_at_violation = true;
-  const Report report = fault.scene == "queues" ? play_queues(queue_scene(), options)
-                                                : Run{world_of(fault, seed), options}.finish();
+  const Report report =
+      fault.scene == queue_scene_name
+          ? play_queues(queue_scene(), options)
+          : Run{scene ? *scene : draw_scenario(seed, peers_min, peers_max), options}.finish();
   if (!report.violations.empty())
     return report.violations.front().rule + "\n" + report.violations.front().what;
   for (const GateResult& gate : report.gates)
@@ -185,10 +184,19 @@ const std::vector<PlantedFault>& planted_faults() {
   return faults;
 }
 
-FaultVerdict hunt(const PlantedFault& fault, std::uint64_t first_seed, std::uint64_t seeds, unsigned jobs) {
+FaultVerdict hunt(const PlantedFault& fault, const std::string& scenario_folder, std::uint64_t first_seed,
+                  std::uint64_t seeds, unsigned jobs) {
   FaultVerdict verdict;
+  // The parent loads the scenario, because the failure of a child counts as a caught fault.
+  std::optional<Scenario> scene;
+  if (!fault.scene.empty() && fault.scene != queue_scene_name) {
+    ScenarioError error;
+    scene = load_scenario(scenario_folder + "/mutants/" + std::string{fault.scene} + ".sim", {}, error);
+    verdict.error = error.text;
+    if (!scene) return verdict;
+  }
   work_on(
-      first_seed, seeds, jobs, most, [&](std::uint64_t seed) { return judge(fault, seed); },
+      first_seed, seeds, jobs, most, [&](std::uint64_t seed) { return judge(fault, scene, seed); },
       [&](std::uint64_t seed, const Outcome& outcome) {
         if (outcome.ended && outcome.said.empty()) return true;
         std::istringstream said{outcome.said};
@@ -196,13 +204,14 @@ FaultVerdict hunt(const PlantedFault& fault, std::uint64_t first_seed, std::uint
         if (outcome.ended) std::getline(said, verdict.judge);
         std::getline(said, verdict.words);
         // What the world shows without the fault as well is not the fault.
-        if (fault.number != 0 && hunt({0, {}, {}, fault.scene, seed}, seed, 1).caught) verdict = {};
+        if (fault.number != 0 && hunt({0, {}, {}, fault.scene, seed}, scenario_folder, seed, 1).caught)
+          verdict = {};
         return !verdict.caught;
       });
   return verdict;
 }
 
-bool hunt_all(const HuntOptions& o) {
+bool hunt_all(const HuntOptions& o, std::string& error) {
   std::size_t hunted = 0, found = 0;
   if (!o.json)
     std::cout << "mutant module      defect                                                  scenario      "
@@ -210,7 +219,9 @@ bool hunt_all(const HuntOptions& o) {
   for (const PlantedFault& fault : planted_faults()) {
     if (o.only != 0 && fault.number != o.only) continue;
     if (o.progress) o.progress("mutant " + std::to_string(fault.number));
-    const FaultVerdict verdict = hunt(fault, o.from, o.seeds, o.jobs);
+    const FaultVerdict verdict = hunt(fault, o.scenario_folder, o.from, o.seeds, o.jobs);
+    error = verdict.error;
+    if (!error.empty()) return false;
     ++hunted;
     found += verdict.caught ? 1 : 0;
     print(fault, verdict, o.json);
