@@ -16,6 +16,22 @@ set(sim_sources
   sim/campaign/gate_table.cpp
   sim/campaign/swarm.cpp
   sim/campaign/swarm_play.cpp
+  sim/checkers/checkers.cpp
+  sim/checkers/delivery_checker.cpp
+  sim/checkers/durability_checker.cpp
+  sim/checkers/fencing_checker.cpp
+  sim/checkers/history_checker.cpp
+  sim/checkers/overlay_checker.cpp
+  sim/checkers/quorum_checker.cpp
+  sim/checkers/roster_checker.cpp
+  sim/checkers/traffic_checker.cpp
+  sim/cluster/disks.cpp
+  sim/cluster/peer_table.cpp
+  sim/cluster/reader_table.cpp
+  sim/cluster/replica_survey.cpp
+  sim/cluster/sim_network.cpp
+  sim/cluster/sim_peer.cpp
+  sim/cluster/subscription_table.cpp
   sim/engine/conditions.cpp
   sim/engine/disk.cpp
   sim/engine/full_transport.cpp
@@ -27,6 +43,11 @@ set(sim_sources
   sim/metrics/deaths.cpp
   sim/metrics/figures.cpp
   sim/metrics/graph.cpp
+  sim/monitors/baseline_view.cpp
+  sim/monitors/failure_monitor.cpp
+  sim/monitors/first_hop_monitor.cpp
+  sim/monitors/monitors.cpp
+  sim/monitors/overlay_survey.cpp
   sim/mutation/mutants.cpp
   sim/oracles/ghost.cpp
   sim/oracles/ghost_judge.cpp
@@ -49,17 +70,19 @@ set(sim_sources
   sim/runner/scenario.cpp
   sim/runner/scenario_text.cpp
   sim/runner/timeline.cpp
-  sim/world/oracles.cpp
+  sim/world/crash_triggers.cpp
+  sim/world/effect_sink.cpp
+  sim/world/history_clients.cpp
+  sim/world/lifecycle.cpp
+  sim/world/network_input.cpp
+  sim/world/publish_driver.cpp
+  sim/world/publishers.cpp
+  sim/world/roster_editor.cpp
+  sim/world/seed_lists.cpp
+  sim/world/stepper.cpp
+  sim/world/topic_clients.cpp
   sim/world/world.cpp
-  sim/world/world_disks.cpp
   sim/world/world_graph.cpp
-  sim/world/world_input.cpp
-  sim/world/world_lives.cpp
-  sim/world/world_looks.cpp
-  sim/world/world_past.cpp
-  sim/world/world_targets.cpp
-  sim/world/world_topics.cpp
-  sim/world/world_uniform.cpp
 )
 
 # boato-sim, boato-bench, boato-topo: programs beside `boato`.
@@ -141,7 +164,8 @@ if(sim_sources)
   target_include_directories(boato_sim PUBLIC ${PROJECT_SOURCE_DIR})
   target_link_libraries(boato_sim PUBLIC boato boato_topo PRIVATE boato_warnings)
   boato_unity(boato_sim)
-  boato_unit(boato_sim tools_sim_world sim/metrics sim/oracles)
+  boato_unit(boato_sim tools_sim_world sim/cluster sim/monitors)
+  boato_unit(boato_sim tools_sim_checkers sim/metrics sim/oracles)
   boato_unit(boato_sim tools_sim_baselines sim/engine sim/mutation)
   boato_unit(boato_sim tools_sim_campaign sim/engine/full_transport.cpp)
   boato_precompile(boato_sim)

@@ -65,8 +65,8 @@ TEST(Reachability, TheTransportTimesOutOnPeersBehindANat) {
   open.until(std::chrono::seconds{20});
   nats.until(std::chrono::seconds{20});
 
-  EXPECT_EQ(open.world().transport().timed_out, 0U);
-  EXPECT_GT(nats.world().transport().timed_out, 0U);
+  EXPECT_EQ(open.world().network().transport().counters().timed_out, 0U);
+  EXPECT_GT(nats.world().network().transport().counters().timed_out, 0U);
 }
 
 TEST(Reachability, ASeedIsRestartedOnlyIfNoOtherPeerCanRelay) {
@@ -75,7 +75,7 @@ TEST(Reachability, ASeedIsRestartedOnlyIfNoOtherPeerCanRelay) {
                                 "\n[timeline]\nat 15s crash all among-seeds\n"),
                  {}};
     run.until(std::chrono::seconds{30});
-    return run.world().up(0);
+    return run.world().peer(0).up();
   };
 
   EXPECT_TRUE(seed_returns("100%"));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Real peers in simulated worlds. A failure prints the command that replays it.
 #include "tools/sim/campaign/swarm_play.hpp"
+#include "tools/sim/monitors/overlay_survey.hpp"
 #include "tools/sim/queues/queue_play.hpp"
 #include "tools/sim/runner/run.hpp"
 
@@ -83,9 +84,9 @@ TEST(Scenarios, MembersThatAreIntroducedKnowEachOtherAtOnce) {
   sim::Run run{s, {}};
 
   run.until(std::chrono::milliseconds{14'999});
-  EXPECT_LT(run.world().rosters_filled(), 0.01);
+  EXPECT_LT(roster_coverage(run.world().cluster()), 0.01);
   run.until(std::chrono::seconds{15});
-  EXPECT_EQ(run.world().rosters_filled(), 1);
+  EXPECT_EQ(roster_coverage(run.world().cluster()), 1);
 
   const Report report = run.finish();
   EXPECT_TRUE(report.good()) << to_text(report);

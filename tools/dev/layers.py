@@ -62,11 +62,12 @@ FOLDERS = {
                      "directory", "links", "inspect", "dispatch", "."],
     "node/host": ["base", "delivery", "publish", "config", "access", "net", "storage", "topics", "queues", "requests", "inspect", ".", "api"],
     "node": ["format", "config", "server", "http", "cli", "commands", "."],
-    "tools/sim": ["engine", "oracles", "metrics", "baselines", "world", "runner", "queues", "campaign", "mutation", "."],
+    "tools/sim": ["engine", "oracles", "metrics", "baselines", "cluster", "checkers", "monitors", "world", "runner", "queues", "campaign", "mutation", "."],
 }
 
 # In these folders a header and its source count as one file, so classes that call each other form a loop.
 ONE_WAY = ("overlay/core/", "node/host/topics/")
+ONE_WAY += ("tools/sim/cluster/", "tools/sim/checkers/", "tools/sim/monitors/", "tools/sim/world/")
 
 # Not in overlay/: what is not a function of bytes, time and randomness that were passed in, and what hides cost or order.
 BANNED = [

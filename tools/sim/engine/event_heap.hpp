@@ -23,6 +23,8 @@ enum class Happening : std::uint8_t {
   leaves,   // the first piece on a narrow way out has left: subject = peer
   publish,  // a publisher's next batch: subject = publisher
   action,   // a line of the timeline: subject = its index
+  input,    // a delayed call of a peer's core: subject = its index in the Scheduler
+  crash,    // a triggered crash: subject = its index in CrashTriggers
 };
 
 class EventHeap {

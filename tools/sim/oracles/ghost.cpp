@@ -36,6 +36,11 @@ std::uint64_t generation_of(const Contract& contract, std::uint64_t told) {
 
 }  // namespace
 
+std::string text_of(const Filter& filter) {
+  if (filter == Filter{}) return "TRUE";
+  return "x >= " + std::to_string(filter.lo) + " AND x < " + std::to_string(filter.hi);
+}
+
 std::uint64_t content_hash(const wire::EventView& event) {
   std::uint64_t h = mix(event.time_us, event.flags);
   // What the event comes after is added by the peer that publishes it.

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/sim/queues/queue_operator.hpp"
 
+#include "overlay/core/inspect/topic_view.hpp"
+#include "overlay/membership/directory.hpp"
+
 namespace boato::sim {
 namespace {
 
@@ -12,7 +15,7 @@ constexpr Duration repair_after = std::chrono::seconds{30};  // without progress
 
 QueueOperator::QueueOperator(World& world, const QueuePlan& plan, QueueOracle& oracle, Rng rng)
     : world_{world}, plan_{plan}, oracle_{oracle}, rng_{rng}, watches_(plan.queues.size()) {
-  world.run_on_peers([this](std::uint32_t peer) {
+  world.lifecycle().set_application_factory([this](std::uint32_t peer) {
     auto process =
         std::make_unique<QueueProcess>(world_, peer, plan_, oracle_, rng_.fork("process"), [this, peer] {
           // The ending peer's record may be the newest one.
@@ -33,8 +36,8 @@ QueueOperator::QueueOperator(World& world, const QueuePlan& plan, QueueOracle& o
 }
 
 const TopicRecord* QueueOperator::record_at(std::uint32_t peer, std::size_t queue) const {
-  if (!world_.up(peer)) return nullptr;
-  return world_.core(peer).directory().find(queue::topic_of(plan_.queues[queue].name));
+  if (!world_.peer(peer).up()) return nullptr;
+  return world_.peer(peer).core().directory().find(queue::topic_of(plan_.queues[queue].name));
 }
 
 const TopicRecord* QueueOperator::any_record(std::size_t queue) const {
@@ -44,18 +47,19 @@ const TopicRecord* QueueOperator::any_record(std::size_t queue) const {
 }
 
 std::optional<std::uint32_t> QueueOperator::running(const PeerId& id) const {
-  const std::uint32_t peer = world_.peer_of(id);
-  if (!processes_.contains(peer) || world_.id(peer) != id || world_.departed(peer)) return std::nullopt;
+  const std::uint32_t peer = world_.peers().index_of(id);
+  if (!processes_.contains(peer) || world_.peer(peer).id() != id || world_.peer(peer).departed())
+    return std::nullopt;
   return peer;
 }
 
 bool QueueOperator::has_copy(const PeerId& replica, std::size_t queue, TopicTag tag) const {
   const QueueSpec& spec = plan_.queues[queue];
-  const std::uint32_t peer = world_.peer_of(replica);
-  if (world_.id(peer) != replica || world_.departed(peer)) return false;
-  if (spec.durability == Durability::disk && !world_.disk_was_wiped(peer)) return true;
-  return running(replica) && world_.core(peer).has_seat(tag) &&
-         std::ranges::none_of(world_.core(peer).recoveries(), [&](const Recovery& recovery) {
+  const std::uint32_t peer = world_.peers().index_of(replica);
+  if (world_.peer(peer).id() != replica || world_.peer(peer).departed()) return false;
+  if (spec.durability == Durability::disk && !world_.disks().was_wiped(peer)) return true;
+  return running(replica) && world_.peer(peer).core().has_seat(tag) &&
+         std::ranges::none_of(world_.peer(peer).core().recoveries(), [&](const Recovery& recovery) {
            return recovery.topic == queue::topic_of(spec.name) && recovery.reachable > recovery.replicas / 2;
          });
 }
@@ -73,7 +77,7 @@ void QueueOperator::note_lost_majorities() {
   for (std::size_t queue = 0; queue < watches_.size(); ++queue) {
     std::optional<Replicas>& last = watches_[queue].replicas;
     if (last && !any_record(queue)) excuse_without_majority(queue, *last);
-    for (std::uint32_t peer = 0; peer < world_.peers() && !oracle_.excused(queue); ++peer)
+    for (std::uint32_t peer = 0; peer < world_.peers().size() && !oracle_.excused(queue); ++peer)
       if (const TopicRecord* record = record_at(peer, queue))
         excuse_without_majority(queue, last.emplace(Replicas{record->tag, record->replicas}));
   }
@@ -83,7 +87,7 @@ void QueueOperator::create(std::size_t queue) {
   const QueueSpec& spec = plan_.queues[queue];
   std::vector<std::uint32_t> creators;
   for (const auto& [peer, process] : processes_)
-    if (!world_.is_paused(peer) && !world_.departed(peer) && world_.core(peer).settled())
+    if (!world_.peer(peer).paused() && !world_.peer(peer).departed() && world_.peer(peer).core().settled())
       creators.push_back(peer);
   rng_.shuffle(std::span{creators});
   creators.resize(std::min<std::size_t>(creators.size(), spec.contested ? 2 : 1));
@@ -91,7 +95,7 @@ void QueueOperator::create(std::size_t queue) {
   for (const std::uint32_t peer : creators)
     processes_.at(peer)->command([this, peer, queue, &spec](Time now) {
       const Contract contract = queue::contract_of(spec.settings, spec.durability, spec.replicas);
-      if (world_.core(peer).open_topic(now, queue::topic_of(spec.name), contract, Use::publish))
+      if (world_.peer(peer).core().open_topic(now, queue::topic_of(spec.name), contract, Use::publish))
         watches_[queue].created = true;
     });
 }
@@ -101,9 +105,9 @@ void QueueOperator::restart_replica(const ReplicaRestart& restart) {
   if (!record) return;
   const auto peer = running(record->replicas.voters()[rng_.below(record->replicas.size())]);
   if (!peer) return;
-  world_.crash(*peer, rng_.chance(0.3));
+  world_.lifecycle().crash(*peer, rng_.chance(0.3));
   world_.at(world_.now() + restart.down_for, [this, peer] {
-    if (world_.crashed(*peer)) world_.start(*peer);
+    if (world_.peer(*peer).crashed()) world_.lifecycle().start(*peer);
   });
 }
 
@@ -122,7 +126,7 @@ void QueueOperator::repair(std::size_t queue) {
   bool all_present = true;
   for (const PeerId& replica : record->replicas.voters()) {
     const std::optional<std::uint32_t> peer = running(replica);
-    const bool present = peer && !(disk && world_.disk_was_wiped(*peer));
+    const bool present = peer && !(disk && world_.disks().was_wiped(*peer));
     if (present) survivor = peer;
     all_present = all_present && present;
   }
@@ -132,7 +136,7 @@ void QueueOperator::repair(std::size_t queue) {
   const auto other =
       std::ranges::find_if(processes_, [&](const auto& entry) { return record_at(entry.first, queue); });
   const std::uint32_t peer = survivor.value_or(other->first);
-  processes_.at(peer)->command([&core = world_.core(peer), name = record->name, survivor](Time now) {
+  processes_.at(peer)->command([&core = world_.peer(peer).core(), name = record->name, survivor](Time now) {
     static_cast<void>(survivor ? core.recover_topic(now, name, core.self().id)
                                : core.remove_topic(now, name));
   });
@@ -201,8 +205,8 @@ void QueueOperator::judge_end(std::size_t queue) {
     ends.emplace(state.origin(), state.place());
     if (state.figures(0).log_bytes > 2 * plan_.config.checkpoint_bytes)
       oracle_.complain(queue, "drain", "the log of the empty queue stays long");
-    trimmed = trimmed &&
-              world_.core(*peer).topic(record.tag).value_or(TopicView{}).kept_events < state.place().number;
+    trimmed = trimmed && world_.peer(*peer).core().topic(record.tag).value_or(TopicView{}).kept_events <
+                             state.place().number;
   }
   if (ends.size() > 1) oracle_.complain(queue, "snapshot", "the keepers end in different states");
   if (trimmed) oracle_.count("trimmed_queues");

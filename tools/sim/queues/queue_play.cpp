@@ -8,7 +8,7 @@ namespace boato::sim {
 Report play_queues(const QueuePlan& plan, const RunOptions& options) {
   Run run{plan.scenario, options};
   World& world = run.world();
-  QueueOracle oracle{plan, world.verdicts(), [&world] { return world.now(); }};
+  QueueOracle oracle{plan, world.checkers().verdicts(), [&world] { return world.now(); }};
   QueueOperator queue_operator{world, plan, oracle, Rng{options.seed}.fork("queue operator")};
   Report report = run.finish();
   report.notes.assign(oracle.counts().begin(), oracle.counts().end());

@@ -12,7 +12,7 @@ QueueProcess::QueueProcess(World& world, std::uint32_t peer, const QueuePlan& pl
                            Rng rng, std::function<void()> ending)
     : world_{world},
       peer_{peer},
-      core_{world.core(peer)},
+      core_{world.peer(peer).core()},
       plan_{plan},
       oracle_{oracle},
       rng_{rng},
@@ -33,7 +33,8 @@ queue::Port QueueProcess::port() {
   };
   port.lacks_room = [this](TopicTag) { return core_.memory_lacks_room(); };
   port.warn = [this](std::string_view event, const std::string& topic, std::string_view, std::uint64_t n) {
-    if (world_.traces()) world_.say(peer_, std::string{event} + " " + topic + " " + std::to_string(n));
+    if (world_.trace().logs())
+      world_.trace().log(peer_, std::string{event} + " " + topic + " " + std::to_string(n));
     oracle_.on_warning(oracle_.index_of(queue::name_of(topic)), event);
   };
   return port;
@@ -44,12 +45,12 @@ void QueueProcess::observe(const queue::Context& context, const queue::State& st
   const std::size_t queue = oracle_.index_of(queue::name_of(context.topic));
   const std::uint64_t number = event.place.number;
   if (std::exchange(queues_[queue].applied, number) + 1 != number && number > 1) oracle_.count("restores");
-  if (world_.traces())
-    world_.say(peer_, "applies " + context.topic + " " + std::to_string(event.place.generation) + ":" +
-                          std::to_string(number) + ", operation " +
-                          std::to_string(queue::decode(event.bytes).index()) + " of peer " +
-                          std::to_string(world_.peer_of(event.stream.publisher)) + ", depth " +
-                          std::to_string(state.messages().size()));
+  if (world_.trace().logs())
+    world_.trace().log(peer_, "applies " + context.topic + " " + std::to_string(event.place.generation) +
+                                  ":" + std::to_string(number) + ", operation " +
+                                  std::to_string(queue::decode(event.bytes).index()) + " of peer " +
+                                  std::to_string(world_.peers().index_of(event.stream.publisher)) +
+                                  ", depth " + std::to_string(state.messages().size()));
   oracle_.on_applied(queue, core_.self().wall_us(now_), state, event, changes);
 }
 

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The figures of a run, from what the world, its ghost and its collectors have seen.
+#include "overlay/effects/link_table.hpp"
 #include "overlay/membership/membership.hpp"
+#include "overlay/relay/status.hpp"
 #include "tools/sim/baselines/comparison.hpp"
+#include "tools/sim/monitors/overlay_survey.hpp"
 #include "tools/sim/runner/run.hpp"
 
 #include <sys/resource.h>
@@ -49,25 +52,26 @@ T at_share(std::vector<T> values, double share) {
 // How evenly and how soon events spread.
 void Run::measure_spread(Figures& f) {
   World& w = *world_;
-  const Collector& collector = w.collector();
+  const Collector& collector = w.monitors().collector();
   std::vector<std::uint64_t> sends = collector.payload_sends();
-  sends.resize(w.peers());
+  sends.resize(w.peers().size());
   const double mean = static_cast<double>(std::accumulate(sends.begin(), sends.end(), std::uint64_t{0})) /
-                      std::max(1U, w.peers());
+                      std::max(1U, w.peers().size());
   f.set("sends_p99", over(static_cast<double>(at_share(sends, 0.99)), mean));
-  f.set("publisher_copies", w.publisher_copies_most());
+  f.set("publisher_copies", w.monitors().first_hops().copies_max());
 
   using wire::Kind;
   const Traffic since = collector.traffic() - at_first_publish_;
   const std::uint64_t notices = bytes_of(
       since, {Kind::have, Kind::taken, Kind::pull, Kind::have_not, Kind::reconcile, Kind::frontiers});
-  f.set("notice_bytes", over(static_cast<double>(notices), static_cast<double>(w.ghost().deliveries())));
+  f.set("notice_bytes",
+        over(static_cast<double>(notices), static_cast<double>(w.checkers().ghost().deliveries())));
 
-  if (!w.baselines()) return;
+  if (!w.monitors().baselines()) return;
   std::vector<Duration> ours, flood;
-  for (const Ghost::Stream& stream : w.ghost().streams())
+  for (const Ghost::Stream& stream : w.checkers().ghost().streams())
     for (const Ghost::EventRecord& event : stream.events) ours.push_back(event.last_after);
-  for (const BaselineTally::Spread& spread : w.baselines()->flood().tally().spreads())
+  for (const BaselineTally::Spread& spread : w.monitors().baselines()->flood().tally().spreads())
     flood.push_back(spread.last_after);
   f.set("last_over_flood", over(static_cast<double>(at_share(ours, 0.99).count()),
                                 static_cast<double>(at_share(flood, 0.99).count())));
@@ -75,10 +79,10 @@ void Run::measure_spread(Figures& f) {
 
 // What delivery costs the network, with the bytes that relays forward.
 void Run::measure_load(Figures& f) {
-  const Collector& collector = world_->collector();
-  const auto deliveries = static_cast<double>(world_->ghost().deliveries());
+  const Collector& collector = world_->monitors().collector();
+  const auto deliveries = static_cast<double>(world_->checkers().ghost().deliveries());
   const auto published = static_cast<double>(collector.published_bytes());
-  const double payload = over(published, static_cast<double>(world_->ghost().events()));
+  const double payload = over(published, static_cast<double>(world_->checkers().ghost().events()));
   const auto sent = static_cast<double>(publishing_.total_bytes());
   const auto busiest = static_cast<double>(at_share(publishing_.peer_bytes, 1));
   const std::uint64_t received =
@@ -90,13 +94,13 @@ void Run::measure_load(Figures& f) {
 
   double links = 0, relayed = 0;
   std::size_t circuits = 0;
-  for (std::uint32_t i = 0; i < world_->peers(); ++i) {
-    if (!world_->up(i)) continue;
-    for (const LinkInfo& link : world_->core(i).links().all()) {
+  for (std::uint32_t i = 0; i < world_->peers().size(); ++i) {
+    if (!world_->peer(i).up()) continue;
+    for (const LinkInfo& link : world_->peer(i).core().links().all()) {
       ++links;
       relayed += link.relays > 0 ? 1 : 0;
     }
-    circuits = std::max(circuits, world_->core(i).relay_load().circuits);
+    circuits = std::max(circuits, world_->peer(i).core().relay_load().circuits);
   }
   f.set("links_relayed", over(relayed, links));
   f.set("circuits_worst", static_cast<double>(circuits));
@@ -105,7 +109,7 @@ void Run::measure_load(Figures& f) {
 // What faults did: to latencies, to those who were believed dead, to those who came back.
 void Run::measure_trouble(Figures& f) {
   World& w = *world_;
-  const Latencies& l = w.latencies();
+  const Latencies& l = w.monitors().latencies();
   const double calm = ms(l.calm().at(0.99)), trouble = ms(l.trouble().at(0.99));
   f.set("calm_p99", calm);
   f.set("trouble_p99", trouble);
@@ -114,23 +118,24 @@ void Run::measure_trouble(Figures& f) {
   f.set("orphans", static_cast<double>(l.orphan().count()));
   f.set("orphans_added", l.orphan().count() == 0 ? 0 : ms(l.orphan().at(0.99)) - calm);
 
-  const Deaths& deaths = w.deaths();
+  const Deaths& deaths = w.monitors().failures().deaths();
   f.set("suspected_p50", seconds(deaths.first_suspicion().at(0.5)));
   f.set("gone_p99", seconds(deaths.struck().at(0.99)));
   f.set("gone_healthy", static_cast<double>(deaths.healthy_declared()));
   f.set("gone_slow", deaths.slow_declared_most());
 
-  f.set("restarts", static_cast<double>(w.restarts()));
-  f.set("rejoined_part", over(static_cast<double>(w.rejoined().count()), static_cast<double>(w.restarts())));
-  f.set("rejoin_worst", seconds(w.rejoined().worst()));
+  f.set("restarts", static_cast<double>(w.monitors().failures().restarts()));
+  f.set("rejoined_part", over(static_cast<double>(w.monitors().failures().rejoin_times().count()),
+                              static_cast<double>(w.monitors().failures().restarts())));
+  f.set("rejoin_worst", seconds(w.monitors().failures().rejoin_times().worst()));
 
-  const Reunion& reunion = w.reunion();
+  const Reunion& reunion = w.monitors().reunion();
   if (!reunion.was()) return;
   f.set("reunited", reunion.one() ? static_cast<double>(reunion.until_one().count()) / 1e6 : not_at_all);
   f.set("reunion_rosters",
         reunion.full() ? static_cast<double>(reunion.until_full().count()) / 1e6 : not_at_all);
   f.set("caught_up", static_cast<double>(reunion.until_last_event().count()) / 1e6);
-  f.set("reunion_roster_bytes", over(static_cast<double>(reunion.roster_bytes()), w.peers()));
+  f.set("reunion_roster_bytes", over(static_cast<double>(reunion.roster_bytes()), w.peers().size()));
   const auto repair = static_cast<double>(reunion.repair_bytes());
   const double session = over(repair, static_cast<double>(reunion.sessions()));
   f.set("catchup_bytes", repair);
@@ -141,7 +146,7 @@ void Run::measure_trouble(Figures& f) {
 // The overlay at the end, beside a random regular graph of its size; and how it came to be one.
 void Run::measure_graph(Figures& f) {
   constexpr std::size_t degree = 8, sources = 64;
-  const Graph graph = world_->overlay();
+  const Graph graph = overlay_graph(world_->peers());
   std::size_t links = 0;
   for (const auto& neighbours : graph) links += neighbours.size();
   const double ideal =
@@ -175,15 +180,15 @@ void Run::measure_idle(Figures& f) {
 void Run::measure(Report& report) {
   World& w = *world_;
   Figures& f = report.figures;
-  const Ghost& ghost = w.ghost();
-  const Collector& collector = w.collector();
+  const Ghost& ghost = w.checkers().ghost();
+  const Collector& collector = w.monitors().collector();
   std::uint32_t alive = 0, links_worst = 0, degree_least = ~std::uint32_t{0};
   std::uint64_t links = 0, degrees = 0;
-  for (std::uint32_t i = 0; i < w.peers(); ++i) {
-    if (!w.up(i)) continue;
+  for (std::uint32_t i = 0; i < w.peers().size(); ++i) {
+    if (!w.peer(i).up()) continue;
     ++alive;
-    const auto n = static_cast<std::uint32_t>(w.core(i).links().size());
-    const auto degree = static_cast<std::uint32_t>(w.core(i).membership().active().size());
+    const auto n = static_cast<std::uint32_t>(w.peer(i).core().links().size());
+    const auto degree = static_cast<std::uint32_t>(w.peer(i).core().membership().active().size());
     links += n;
     degrees += degree;
     links_worst = std::max(links_worst, n);
@@ -212,8 +217,8 @@ void Run::measure(Report& report) {
   f.set("peers", alive);
   f.set("events", static_cast<double>(ghost.events()));
   f.set("streams", static_cast<double>(ghost.streams().size()));
-  f.set("acked", static_cast<double>(world_->acked_events()));
-  f.set("ordered", static_cast<double>(world_->ghost().ordered_events()));
+  f.set("acked", static_cast<double>(world_->checkers().durability().acknowledged_events()));
+  f.set("ordered", static_cast<double>(world_->checkers().ghost().ordered_events()));
   f.set("deliveries", static_cast<double>(ghost.deliveries()));
   f.set("owed", static_cast<double>(ghost.owed()));
   f.set("lost", static_cast<double>(ghost.lost()));
@@ -224,8 +229,8 @@ void Run::measure(Report& report) {
   f.set("gaps", static_cast<double>(ghost.gaps()));
   f.set("early", static_cast<double>(ghost.early()));
   f.set("unready", static_cast<double>(ghost.unready()));
-  f.set("publish_refused", static_cast<double>(w.publish_refused()));
-  f.set("violations", static_cast<double>(w.verdicts().count()));
+  f.set("publish_refused", static_cast<double>(w.publishers().rejected_batches()));
+  f.set("violations", static_cast<double>(w.checkers().verdicts().count()));
   f.set("redundancy",
         receivers == 0 ? 0 : static_cast<double>(receptions) / static_cast<double>(receivers) - 1);
   f.set("redundancy_first", first);
@@ -242,9 +247,9 @@ void Run::measure(Report& report) {
         static_cast<double>(topic_bytes(since)) / static_cast<double>(std::max<std::uint64_t>(1, receivers)));
   f.set("event_bytes", static_cast<double>(topic_bytes(since) + since.body_bytes) /
                            static_cast<double>(std::max<std::uint64_t>(1, receivers)));
-  f.set("busiest", most_by_mean(collector.payload_sends(), w.peers()));
+  f.set("busiest", most_by_mean(collector.payload_sends(), w.peers().size()));
   f.set("cause_bytes", over(static_cast<double>(collector.noted(Counter::cause_bytes)),
-                            static_cast<double>(w.ghost().causal_events())));
+                            static_cast<double>(w.checkers().ghost().causal_events())));
   f.set("pulls", static_cast<double>(collector.noted(Counter::pulls_sent)));
   f.set("vouches", static_cast<double>(collector.noted(Counter::vouches_asked)));
   f.set("carried", static_cast<double>(collector.noted(Counter::events_carried)));
@@ -258,8 +263,8 @@ void Run::measure(Report& report) {
   f.set("degree_least", alive == 0 ? 0 : degree_least);
   f.set("joined",
         all_joined_ == never ? 1e9 : static_cast<double>((all_joined_ - all_started_).count()) / 1e6);
-  f.set("waiting_peak", static_cast<double>(w.waiting_peak()));
-  f.set("slab_bytes", static_cast<double>(w.slab_bytes()));
+  f.set("waiting_peak", static_cast<double>(w.network().transport().waiting_peak()));
+  f.set("slab_bytes", static_cast<double>(w.slabs().live_bytes()));
   f.set("simulated", static_cast<double>(w.now().time_since_epoch().count()) / 1e6);
   f.set("wall", real_seconds_);
   f.set("frames_rate",
@@ -273,9 +278,9 @@ void Run::measure(Report& report) {
   measure_graph(f);
   measure_idle(f);
 
-  if (w.baselines() != nullptr) {
+  if (w.monitors().baselines() != nullptr) {
     report.baselines = true;
-    set_baseline_figures(f, *w.baselines(), ghost, w.peers());
+    set_baseline_figures(f, *w.monitors().baselines(), ghost, w.peers().size());
   }
 
   const Traffic& all = collector.traffic();

@@ -2,6 +2,7 @@
 #include "tools/sim/runner/run.hpp"
 
 #include "overlay/membership/membership.hpp"
+#include "tools/sim/monitors/overlay_survey.hpp"
 #include "tools/sim/runner/opening.hpp"
 
 #include <algorithm>
@@ -52,7 +53,7 @@ Run::Run(Scenario scenario, RunOptions options)
   succession.grow_after = std::min(succession.grow_after, scenario_.replace_after);
   succession.look_every = std::min(succession.look_every, scenario_.replace_after / 4);
   world_ = std::make_unique<World>(std::move(w));
-  if (scenario_.introduced) world_->at(introduce_at, [this] { world_->introduce_members(); });
+  if (scenario_.introduced) world_->at(introduce_at, [this] { world_->rosters().introduce_members(); });
   opening_ = opening_ends(scenario_) > Duration{0};
   set_up();
 }
@@ -61,7 +62,7 @@ Run::~Run() = default;
 
 std::vector<std::uint32_t> Run::choose(const Share& who, const std::function<bool(std::uint32_t)>& from) {
   std::vector<std::uint32_t> all;
-  for (std::uint32_t i = 0; i < world_->peers(); ++i)
+  for (std::uint32_t i = 0; i < world_->peers().size(); ++i)
     if (from(i)) all.push_back(i);
   const std::uint32_t n = who.of(static_cast<std::uint32_t>(all.size()));
   rng_.shuffle(std::span{all});
@@ -71,8 +72,8 @@ std::vector<std::uint32_t> Run::choose(const Share& who, const std::function<boo
 }
 
 std::uint32_t Run::join_peer(Time when) {
-  const std::uint32_t peer = world_->add_peer();
-  world_->at(when, [this, peer] { world_->start(peer); });
+  const std::uint32_t peer = world_->lifecycle().add_peer();
+  world_->at(when, [this, peer] { world_->lifecycle().start(peer); });
   return peer;
 }
 
@@ -85,7 +86,7 @@ void Run::set_up() {
     join_peer(when);
     all_started_ = std::max(all_started_, when);
   }
-  for (std::uint32_t i = 0; i < s.stores.of(s.peers); ++i) world_->give_store(i);
+  for (std::uint32_t i = 0; i < s.stores.of(s.peers); ++i) world_->disks().add(i);
   for (std::uint32_t p = 0; p < s.topics.size(); ++p) {
     const TopicPlan& plan = s.topics[p];
     Contract contract;
@@ -99,31 +100,31 @@ void Run::set_up() {
     const bool plain = contract == Contract{};
     const auto members = choose(plan.members, [](std::uint32_t) { return true; });
     if (plan.wildcard)
-      for (const std::uint32_t peer : members) world_->want_pattern(peer, plan.name + "/#");
+      for (const std::uint32_t peer : members) world_->clients().subscribe_pattern(peer, plan.name + "/#");
     std::optional<std::uint32_t> domain;
     if (plan.domain) {
-      domain = world_->add_topic(plan.name, plain ? std::nullopt : std::optional{contract});
+      domain = world_->topics().add(plan.name, plain ? std::nullopt : std::optional{contract});
       contract.domain = plan.name;
     }
     for (std::uint32_t c = 0; c < plan.copies; ++c) {
       const std::string name =
           plan.copies > 1 || plan.wildcard || domain ? plan.name + "/" + std::to_string(c) : plan.name;
       const std::uint32_t topic =
-          world_->add_topic(name, plain && !domain ? std::nullopt : std::optional{contract});
-      if (plan.glances) world_->let_glance(topic, *plan.glances);
+          world_->topics().add(name, plain && !domain ? std::nullopt : std::optional{contract}, plan.glances);
       const auto subscribers = plan.wildcard || plan.copies == 1
                                    ? members
                                    : choose(plan.members, [](std::uint32_t) { return true; });
       for (const std::uint32_t peer : subscribers)
-        if (domain) world_->want(peer, *domain, false, true);  // whoever comes first founds it
+        if (domain) world_->clients().open(peer, *domain, Use::publish);  // whoever comes first founds it
       if (!plan.wildcard)
-        for (const std::uint32_t peer : subscribers) world_->want(peer, topic, true, false);
+        for (const std::uint32_t peer : subscribers) world_->clients().open(peer, topic, Use::subscribe);
       if (plan.selectivity > 0)
         for (const std::uint32_t peer : choose(
                  plan.filtered, [&](std::uint32_t i) { return std::ranges::binary_search(subscribers, i); }))
-          world_->filter(peer, topic, draw_filter(rng_, plan.selectivity));
+          world_->clients().set_filter(peer, topic, draw_filter(rng_, plan.selectivity));
       if (plan.aimed > 0)
-        for (std::uint32_t peer = 0; peer < world_->peers(); ++peer) world_->say_something(peer);
+        for (std::uint32_t peer = 0; peer < world_->peers().size(); ++peer)
+          world_->clients().change_attribute(peer);
       topics_.push_back({p, topic, subscribers});
       if (!opening_) add_publishers(topics_.back());
     }
@@ -143,29 +144,29 @@ void Run::add_publishers(const TopicOf& t) {
   for (const std::uint32_t peer : publishers) {
     const Duration first{
         static_cast<std::int64_t>(rng_.below(static_cast<std::uint64_t>(every.count()) + 1))};
-    world_->add_publisher({peer, t.topic, every, plan.payload, plan.batch, at_time(plan.until),
-                           plan.selectivity > 0, plan.values, plan.aimed, plan.aimed_at_one, plan.expects},
-                          at_time(plan.from + std::min(first, plan.until - plan.from)));
+    world_->publishing().add({peer, t.topic, every, plan.payload, plan.batch, at_time(plan.until),
+                              plan.selectivity > 0, plan.values, plan.aimed, plan.aimed_at_one, plan.expects},
+                             at_time(plan.from + std::min(first, plan.until - plan.from)));
   }
 }
 
 void Run::begin_timeline() {
   const Scenario& s = scenario_;
-  world_->watch({s.baselines || options_.baselines, s.watch_deaths, s.calm, s.trouble});
+  world_->monitors().configure({s.baselines || options_.baselines, s.watch_deaths, s.calm, s.trouble});
   for (const TopicPlan& plan : s.topics)
     world_->at(at_time(plan.from), [this] {
-      if (at_first_publish_.total_frames() == 0) at_first_publish_ = world_->collector().traffic();
+      if (at_first_publish_.total_frames() == 0) at_first_publish_ = world_->monitors().collector().traffic();
     });
   if (s.idle_until > s.idle_from) {
     world_->at(at_time(s.idle_from), [this] {
-      idle_ = world_->collector().traffic();
+      idle_ = world_->monitors().collector().traffic();
       idle_changes_ = changes_;
-      idle_rounds_ = world_->collector().noted(Counter::reconciled);
+      idle_rounds_ = world_->monitors().collector().noted(Counter::reconciled);
     });
     world_->at(at_time(s.idle_until), [this] {
-      idle_ = world_->collector().traffic() - idle_;
+      idle_ = world_->monitors().collector().traffic() - idle_;
       idle_changes_ = changes_ - idle_changes_;
-      idle_rounds_ = world_->collector().noted(Counter::reconciled) - idle_rounds_;
+      idle_rounds_ = world_->monitors().collector().noted(Counter::reconciled) - idle_rounds_;
     });
   }
   for (const Action& action : s.actions) plan(action);
@@ -179,12 +180,13 @@ void Run::turn_into(Scenario other) {
 // Whether everybody who is to start lies in one component, and how full rosters are; and how many neighbours
 // seeds have until then.
 void Run::watch_whole() {
-  for (std::uint32_t i = 0; i < std::min(scenario_.seeds, world_->peers()); ++i)
-    if (world_->up(i))
-      seed_neighbours_ = std::max(seed_neighbours_, world_->core(i).membership().active().size());
+  for (std::uint32_t i = 0; i < std::min(scenario_.seeds, world_->peers().size()); ++i)
+    if (world_->peer(i).up())
+      seed_neighbours_ = std::max(seed_neighbours_, world_->peer(i).core().membership().active().size());
   if (world_->now() >= all_started_) {
-    if (one_component_ == never && components(world_->overlay()) == 1) one_component_ = world_->now();
-    if (rosters_full_ == never && world_->rosters_filled() >= World::rosters_full)
+    if (one_component_ == never && components(overlay_graph(world_->peers())) == 1)
+      one_component_ = world_->now();
+    if (rosters_full_ == never && roster_coverage(world_->cluster()) >= full_roster_coverage)
       rosters_full_ = world_->now();
     if (one_component_ != never && rosters_full_ != never) return;
   }
@@ -203,21 +205,25 @@ void Run::watch_relays(Duration split_for) {
 
 // Peers that joined late do not count as relays, because a peer that is cut off cannot learn of them.
 bool Run::split() const {
-  const auto running = [this](std::uint32_t peer) { return world_->up(peer) && !world_->departed(peer); };
-  return scenario_.reach.restricted() && !world_->reach().connects(running, scenario_.peers);
+  const auto running = [this](std::uint32_t peer) {
+    return world_->peer(peer).up() && !world_->peer(peer).departed();
+  };
+  return scenario_.reach.restricted() && !world_->network().reach().connects(running, scenario_.peers);
 }
 
 void Run::restart_seeds() {
-  for (std::uint32_t seed = 0; seed < std::min(scenario_.seeds, world_->peers()); ++seed) world_->start(seed);
+  for (std::uint32_t seed = 0; seed < std::min(scenario_.seeds, world_->peers().size()); ++seed)
+    world_->lifecycle().start(seed);
 }
 
 void Run::watch_joining() {
   bool all = true;
-  for (std::uint32_t i = 0; i < world_->peers() && all; ++i) {
-    if (!world_->up(i)) continue;
-    all = world_->core(i).joined() || world_->peers() == 1;
-    for (std::uint32_t t = 0; t < world_->topics() && all; ++t)
-      if (world_->wants(i, t)) all = world_->core(i).topic_ready(world_->tag(t));
+  for (std::uint32_t i = 0; i < world_->peers().size() && all; ++i) {
+    if (!world_->peer(i).up()) continue;
+    all = world_->peer(i).core().joined() || world_->peers().size() == 1;
+    for (std::uint32_t t = 0; t < world_->topics().size() && all; ++t)
+      if (world_->subscriptions().uses(i, t))
+        all = world_->peer(i).core().topic_ready(world_->topics()[t].tag);
   }
   if (all) {
     all_joined_ = world_->now();
@@ -239,7 +245,9 @@ void Run::until(Duration at) {
     done_ = std::min({done_ + tick, at, opening_ ? opening_ends(scenario_) : at});
     world_->run_until(at_time(done_));
     if (options_.progress) options_.progress(world_->now(), scenario_.duration + scenario_.quiet);
-    if (world_->stormy() || (options_.stop_at_violation && !world_->verdicts().good())) break;
+    if (world_->checkers().traffic().storm() ||
+        (options_.stop_at_violation && !world_->checkers().verdicts().good()))
+      break;
   }
   real_seconds_ += std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count();
   core_seconds_ += core_seconds() - core_began;
@@ -247,33 +255,34 @@ void Run::until(Duration at) {
 
 Report Run::finish() {
   until(scenario_.duration);
-  const bool stop = world_->stormy() || (options_.stop_at_violation && !world_->verdicts().good());
-  publishing_ = world_->collector().traffic() - at_first_publish_;
+  const bool stop = world_->checkers().traffic().storm() ||
+                    (options_.stop_at_violation && !world_->checkers().verdicts().good());
+  publishing_ = world_->monitors().collector().traffic() - at_first_publish_;
   if (!stop) {
     if (split()) restart_seeds();
     world_->heal();
     until(scenario_.duration + scenario_.quiet - std::min(scenario_.quiet / 2, rest));
-    const Traffic before = world_->collector().traffic();
+    const Traffic before = world_->monitors().collector().traffic();
     const Time since = world_->now();
     until(scenario_.duration + scenario_.quiet);
     if (scenario_.judge_rest) {
       if (scenario_.quiet >= calm_after)  // else what the healing began is not over
-        world_->judge_calm(world_->collector().traffic() - before, world_->now() - since);
-      world_->judge_rest();
-      world_->judge_directories();
+        world_->checkers().traffic().check_idle(world_->monitors().collector().traffic() - before,
+                                                world_->now() - since);
+      world_->check_at_rest();
     }
-    world_->judge_end();
+    world_->checkers().check_end();
   }
   Report report;
   report.scenario = scenario_.name;
   report.seed = options_.seed;
-  report.trace_hash = world_->hash();
+  report.trace_hash = world_->trace().hash();
   measure(report);
   for (const Gate& gate : scenario_.gates) {
     const double value = report.figures.get(gate.figure);
     report.gates.push_back({gate, value, gate.holds(value)});
   }
-  report.violations = world_->verdicts().kept();
+  report.violations = world_->checkers().verdicts().kept();
   return report;
 }
 

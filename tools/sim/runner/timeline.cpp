@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The timeline of a run: when each of its actions is due, and what it does to the world.
+#include "overlay/core/inspect/topic_view.hpp"
 #include "tools/sim/runner/run.hpp"
 
 #include <algorithm>
@@ -11,10 +12,10 @@ namespace boato::sim {
 namespace {
 // It holds the turn of a topic.
 bool numbers_events(World& w, std::uint32_t peer) {
-  if (!w.up(peer)) return false;
-  const std::vector<TopicView> topics = w.core(peer).topics();
+  if (!w.peer(peer).up()) return false;
+  const std::vector<TopicView> topics = w.peer(peer).core().topics();
   return std::ranges::any_of(topics, [&](const TopicView& t) {
-    return t.order && t.order->log && t.order->log->holder == w.core(peer).self().id;
+    return t.order && t.order->log && t.order->log->holder == w.peer(peer).core().self().id;
   });
 }
 }  // namespace
@@ -51,9 +52,9 @@ void Run::undo_later(const Action& action, std::function<void()> undo) {
 }
 
 Filter Run::draw_filter(Rng& rng, double part) {
-  const auto width = std::max<std::int64_t>(1, std::llround(part * static_cast<double>(World::numbers)));
+  const auto width = std::max<std::int64_t>(1, std::llround(part * static_cast<double>(event_values)));
   const auto lo = static_cast<std::int64_t>(
-      rng.below(static_cast<std::uint64_t>(std::max<std::int64_t>(1, World::numbers - width + 1))));
+      rng.below(static_cast<std::uint64_t>(std::max<std::int64_t>(1, event_values - width + 1))));
   return {lo, lo + width};
 }
 
@@ -84,7 +85,7 @@ Filter Run::filter_around(std::uint32_t peer, double part) {
 void Run::act(const Action& a) {
   World& w = *world_;
   const auto meant = [&](std::uint32_t i) {
-    if (a.spare_publishers && w.publishes(i)) return false;
+    if (a.spare_publishers && w.publishers().publishes(i)) return false;
     switch (a.among) {
       case Action::Among::seeds: return i < scenario_.seeds;
       case Action::Among::others: return i >= scenario_.seeds;
@@ -94,54 +95,56 @@ void Run::act(const Action& a) {
     }
     return true;
   };
-  const auto awake = [&](std::uint32_t i) { return w.up(i) && !w.departed(i) && meant(i); };
+  const auto awake = [&](std::uint32_t i) { return w.peer(i).up() && !w.peer(i).departed() && meant(i); };
   using Verb = Action::Verb;
   switch (a.verb) {
     case Verb::crash:
       for (const std::uint32_t i : choose(a.who, awake)) {
-        w.crash(i, a.silent);
+        w.lifecycle().crash(i, a.silent);
         ++changes_;
       }
       break;
     case Verb::crash_relay:
-      for (std::uint32_t n = a.who.of(w.peers()); n > 0; --n) w.crash_relay_of_next_event();
+      for (std::uint32_t n = a.who.of(w.peers().size()); n > 0; --n) w.triggers().arm_relay_crash();
       break;
     case Verb::crash_reader:
-      for (std::uint32_t n = a.who.of(w.peers()); n > 0; --n) w.crash_next_reader();
+      for (std::uint32_t n = a.who.of(w.peers().size()); n > 0; --n) w.triggers().arm_reader_crash();
       break;
-    case Verb::publish: w.publish_at_once(a.who.count); break;
+    case Verb::publish: w.publishing().burst(a.who.count); break;
     case Verb::restart:
-      for (const std::uint32_t i : choose(a.who, [&](std::uint32_t p) { return w.crashed(p); })) {
-        if (a.lost) w.lose_key(i);
-        if (a.lost || a.wiped) w.wipe_disk(i);
-        w.start(i);
+      for (const std::uint32_t i : choose(a.who, [&](std::uint32_t p) { return w.peer(p).crashed(); })) {
+        if (a.lost) w.lifecycle().replace_key(i);
+        if (a.lost || a.wiped) w.lifecycle().wipe_disk(i);
+        w.lifecycle().start(i);
         ++changes_;
       }
       break;
     case Verb::leave:
       for (const std::uint32_t i : choose(a.who, awake)) {
-        w.leave(i);
+        w.lifecycle().leave(i);
         ++changes_;
       }
       break;
     case Verb::join:
-      for (std::uint32_t n = a.who.of(w.peers()); n > 0; --n) {
+      for (std::uint32_t n = a.who.of(w.peers().size()); n > 0; --n) {
         const std::uint32_t peer = join_peer(w.now());
         ++changes_;
         for (const TopicOf& t : topics_) {
           const TopicPlan& plan = scenario_.topics[t.plan];
-          if (plan.wildcard && w.topic_name(t.topic).ends_with("/0")) w.want_pattern(peer, plan.name + "/#");
+          if (plan.wildcard && w.topics()[t.topic].name.ends_with("/0"))
+            w.clients().subscribe_pattern(peer, plan.name + "/#");
           if (plan.wildcard || (plan.copies > 1 && !plan.domain)) continue;
-          w.want(peer, t.topic, true, false);
-          if (plan.selectivity > 0) w.filter(peer, t.topic, draw_filter(rng_, plan.selectivity));
+          w.clients().open(peer, t.topic, Use::subscribe);
+          if (plan.selectivity > 0)
+            w.clients().set_filter(peer, t.topic, draw_filter(rng_, plan.selectivity));
         }
       }
       break;
     case Verb::pause: {
-      const auto who = choose(a.who, [&](std::uint32_t i) { return awake(i) && !w.is_paused(i); });
-      for (const std::uint32_t i : who) w.pause(i);
+      const auto who = choose(a.who, [&](std::uint32_t i) { return awake(i) && !w.peer(i).paused(); });
+      for (const std::uint32_t i : who) w.lifecycle().pause(i);
       undo_later(a, [&w, who] {
-        for (const std::uint32_t i : who) w.resume(i);
+        for (const std::uint32_t i : who) w.lifecycle().resume(i);
       });
       break;
     }
@@ -149,39 +152,40 @@ void Run::act(const Action& a) {
       const std::uint8_t side = next_side_;
       next_side_ = static_cast<std::uint8_t>(next_side_ % (Conditions::sides_max - 1) + 1);
       const auto who = choose(a.who, meant);
-      for (const std::uint32_t i : who) w.conditions().set_side(i, side);
+      for (const std::uint32_t i : who) w.network().conditions().set_side(i, side);
       for (std::uint8_t other = 0; other < Conditions::sides_max; ++other) {
         if (other == side) continue;
-        w.conditions().block(side, other, true);
-        w.conditions().block(other, side, !a.one_way);
+        w.network().conditions().block(side, other, true);
+        w.network().conditions().block(other, side, !a.one_way);
       }
       undo_later(a, [&w, side, who] {
         for (std::uint8_t other = 0; other < Conditions::sides_max; ++other) {
-          w.conditions().block(side, other, false);
-          w.conditions().block(other, side, false);
+          w.network().conditions().block(side, other, false);
+          w.network().conditions().block(other, side, false);
         }
-        w.reunite(who.size() == 1 ? who[0] : ~std::uint32_t{0});
+        w.end_partition(who.size() == 1 ? who[0] : no_peer);
       });
       break;
     }
-    case Verb::cut: w.cut_links(a.who.part); break;
+    case Verb::cut: w.network().transport().cut_some(w.now(), a.who.part); break;
     case Verb::slow: {
       const auto who = choose(a.who, awake);
-      for (const std::uint32_t i : who) w.conditions().slow_down(i, a.by, a.bandwidth);
+      for (const std::uint32_t i : who) w.network().conditions().slow_down(i, a.by, a.bandwidth);
       undo_later(a, [&w, who] {
-        for (const std::uint32_t i : who) w.conditions().slow_down(i, Duration{0}, 0);
+        for (const std::uint32_t i : who) w.network().conditions().slow_down(i, Duration{0}, 0);
       });
       break;
     }
     case Verb::skew:
-      for (const std::uint32_t i : choose(a.who, awake)) w.skew(i, rng_.chance(0.5) ? a.by : -a.by, a.ppm);
+      for (const std::uint32_t i : choose(a.who, awake))
+        w.lifecycle().skew_clock(i, rng_.chance(0.5) ? a.by : -a.by, a.ppm);
       break;
     case Verb::loss:
     case Verb::vanish:
     case Verb::duplicate:
     case Verb::forge:
     case Verb::reset: {
-      NetworkDials& dials = w.conditions().dials;
+      NetworkDials& dials = w.network().conditions().dials;
       double& dial = a.verb == Verb::loss     ? dials.loss
                      : a.verb == Verb::vanish ? dials.vanish
                      : a.verb == Verb::forge  ? dials.forge
@@ -195,64 +199,69 @@ void Run::act(const Action& a) {
     case Verb::subscribe:
     case Verb::unsubscribe:
       for (const TopicOf& t : topics_) {
-        if (w.topic_name(t.topic) != a.topic) continue;
+        if (w.topics()[t.topic].name != a.topic) continue;
         const bool on = a.verb == Verb::subscribe;
         for (const std::uint32_t i : choose(a.who, [&](std::uint32_t p) {
-               return awake(p) && w.wants(p, t.topic) != on && (on || !w.reads(p, t.topic));
+               return awake(p) && w.subscriptions().uses(p, t.topic) != on &&
+                      (on || !w.cluster().readers.reads(p, t.topic));
              })) {
           if (on)
-            w.want(i, t.topic, true, false);
+            w.clients().open(i, t.topic, Use::subscribe);
           else
-            w.drop(i, t.topic);
+            w.clients().close(i, t.topic);
         }
       }
       break;
     case Verb::refilter:
       for (const TopicOf& t : topics_) {
         const double part = scenario_.topics[t.plan].selectivity;
-        if (part == 0 || (!a.topic.empty() && w.topic_name(t.topic) != a.topic)) continue;
-        for (const std::uint32_t i : choose(
-                 a.who, [&](std::uint32_t p) { return awake(p) && w.filter_of(p, t.topic).has_value(); })) {
-          w.filter(i, t.topic,
-                   a.around ? filter_around(i, part) : other_filter(*w.filter_of(i, t.topic), part));
+        if (part == 0 || (!a.topic.empty() && w.topics()[t.topic].name != a.topic)) continue;
+        for (const std::uint32_t i : choose(a.who, [&](std::uint32_t p) {
+               return awake(p) && w.subscriptions().filter(p, t.topic).has_value();
+             })) {
+          w.clients().set_filter(
+              i, t.topic,
+              a.around ? filter_around(i, part) : other_filter(*w.subscriptions().filter(i, t.topic), part));
           ++changes_;
         }
       }
       break;
     case Verb::change:
-      for (const std::uint32_t i : choose(a.who, awake)) w.say_something(i);
+      for (const std::uint32_t i : choose(a.who, awake)) w.clients().change_attribute(i);
       break;
     case Verb::replay:
-      for (std::uint32_t n = a.who.of(w.peers()); n > 0; --n) {
+      for (std::uint32_t n = a.who.of(w.peers().size()); n > 0; --n) {
         const std::uint32_t peer = join_peer(w.now());
         for (const TopicOf& t : topics_) {
           if (scenario_.topics[t.plan].durability != Durability::disk) continue;
-          w.want_replay(peer, t.topic);
+          w.history().add_replay(peer, t.topic);
           // One that takes the topic already does the same.
           const auto members =
-              choose({0, 1}, [&](std::uint32_t p) { return awake(p) && w.wants(p, t.topic); });
+              choose({0, 1}, [&](std::uint32_t p) { return awake(p) && w.subscriptions().uses(p, t.topic); });
           for (const std::uint32_t member : members)
-            if (member != peer) w.want_replay(member, t.topic);
+            if (member != peer) w.history().add_replay(member, t.topic);
         }
       }
       break;
     case Verb::durable:
-      for (std::uint32_t n = a.who.of(w.peers()); n > 0; --n)
+      for (std::uint32_t n = a.who.of(w.peers().size()); n > 0; --n)
         for (const TopicOf& t : topics_)
           if (const TopicPlan& plan = scenario_.topics[t.plan]; plan.durability == Durability::disk)
-            w.add_durable(t.topic, plan.selectivity > 0 ? std::optional{draw_filter(rng_, plan.selectivity)}
-                                                        : std::nullopt);
+            w.history().add_durable(t.topic, plan.selectivity > 0
+                                                 ? std::optional{draw_filter(rng_, plan.selectivity)}
+                                                 : std::nullopt);
       break;
     case Verb::disk_full:
     case Verb::disk_slow: {
-      const auto who = choose(a.who, [&](std::uint32_t i) { return w.has_store(i) && meant(i); });
-      for (const std::uint32_t i : who) w.set_disk(i, a.verb == Verb::disk_full, a.verb == Verb::disk_slow);
+      const auto who = choose(a.who, [&](std::uint32_t i) { return w.disks().find(i) && meant(i); });
+      for (const std::uint32_t i : who)
+        w.disks().set_faults(i, a.verb == Verb::disk_full, a.verb == Verb::disk_slow);
       undo_later(a, [&w, who] {
-        for (const std::uint32_t i : who) w.set_disk(i, false, false);
+        for (const std::uint32_t i : who) w.disks().set_faults(i, false, false);
       });
       break;
     }
-    case Verb::forget: w.forget_members(a.who.part, rng_.next()); break;
+    case Verb::forget: w.rosters().forget_members(a.who.part, rng_.next()); break;
     case Verb::heal: w.heal(); break;
   }
 }

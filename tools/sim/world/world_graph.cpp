@@ -2,6 +2,7 @@
 #include "tools/sim/world/world_graph.hpp"
 
 #include "overlay/base/text.hpp"
+#include "overlay/core/inspect/peer_view.hpp"
 
 #include <optional>
 #include <utility>
@@ -36,17 +37,18 @@ void add(boato::Graph& graph, std::uint32_t number, const PeerView& view) {
 
 boato::Graph survey(World& world, const ViewQuestion& question) {
   boato::Graph graph;
-  for (std::uint32_t i = 0; i < world.peers(); ++i)
-    if (world.up(i)) add(graph, i, world.core(i).own_view(question));
+  for (std::uint32_t i = 0; i < world.peers().size(); ++i)
+    if (world.peer(i).up()) add(graph, i, world.peer(i).core().own_view(question));
   return graph;
 }
 
 std::optional<StreamHead> newest_of(World& world, std::uint32_t publisher, TopicTag topic) {
   std::vector<StreamHead> told;
-  for (std::uint32_t i = 0; i < world.peers(); ++i) {
-    if (!world.up(i)) continue;
-    for (const StreamHead& head : world.core(i).own_view({topic, {world.id(publisher), {}}, {}}).streams)
-      if (head.stream.publisher == world.id(publisher)) told.push_back(head);
+  for (std::uint32_t i = 0; i < world.peers().size(); ++i) {
+    if (!world.peer(i).up()) continue;
+    for (const StreamHead& head :
+         world.peer(i).core().own_view({topic, {world.peer(publisher).id(), {}}, {}}).streams)
+      if (head.stream.publisher == world.peer(publisher).id()) told.push_back(head);
   }
   return settled_event(std::move(told));
 }
@@ -56,12 +58,13 @@ std::optional<StreamHead> newest_of(World& world, std::uint32_t publisher, Topic
 boato::Graph graph_of(World& world) { return survey(world, {}); }
 
 boato::Graph graph_of(World& world, std::uint32_t topic) {
-  for (std::uint32_t i = 0; i < world.peers(); ++i) {
-    if (!world.up(i) || !world.publishes(i) || !world.wants(i, topic)) continue;
-    const auto head = newest_of(world, i, world.tag(topic));
+  for (std::uint32_t i = 0; i < world.peers().size(); ++i) {
+    if (!world.peer(i).up() || !world.publishers().publishes(i) || !world.subscriptions().uses(i, topic))
+      continue;
+    const auto head = newest_of(world, i, world.topics()[topic].tag);
     if (!head) continue;
-    boato::Graph graph = survey(world, {world.tag(topic), head->stream, head->newest});
-    graph.event = {world.topic_name(topic), to_text(world.id(i)), head->stream.incarnation.raw(),
+    boato::Graph graph = survey(world, {world.topics()[topic].tag, head->stream, head->newest});
+    graph.event = {world.topics()[topic].name, to_text(world.peer(i).id()), head->stream.incarnation.raw(),
                    head->newest.raw()};
     return graph;
   }

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/sim/checkers/durability_checker.hpp"
+
+#include "overlay/membership/directory.hpp"
+
+#include <algorithm>
+
+namespace boato::sim {
+namespace {
+
+// A disk can be wiped after it has acknowledged events, and before the publisher receives the acknowledgement
+// or sees the link fail.
+constexpr Duration acknowledgement_delay_max = std::chrono::seconds{5};
+
+}  // namespace
+
+std::size_t DurabilityChecker::count_holders(const TopicRecord& record, const StreamKey& stream,
+                                             SeqRange range) const {
+  const Time since = cluster_.now() - acknowledgement_delay_max;
+  return static_cast<std::size_t>(std::ranges::count_if(record.replicas.voters(), [&](const PeerId& voter) {
+    const Disk* disk = cluster_.disks.find(cluster_.peers.index_of(voter));
+    return disk && (disk->holds(record.id, stream, range) || disk->held(since, record.id, stream, range));
+  }));
+}
+
+void DurabilityChecker::on_receipt(const SimPeer& publisher, const TakenNotice& receipt) {
+  const SimTopic* topic = cluster_.topics.find(receipt.topic);
+  const TopicRecord* record = topic ? publisher.core().directory().find(receipt.topic) : nullptr;
+  if (!record || record->replicas.empty() || record->contract.durability == Durability::memory) return;
+  const SeqRange range{receipt.first, receipt.last};
+  if (const std::size_t holders = count_holders(*record, publisher.stream(), range);
+      holders < receipt.holders)
+    reporter_.violation("receipt", publisher.index(),
+                        "is notified that " + std::to_string(receipt.holders) + " replicas hold " +
+                            range_text(range.first, range.last) + " of its stream; " +
+                            std::to_string(holders) + " do");
+  if (receipt.holders < record->replicas.quorum()) return;
+  Acknowledged& events = acknowledged_[{topic->index, publisher.stream()}];
+  if (events.voters.empty())
+    events.voters.assign(record->replicas.voters().begin(), record->replicas.voters().end());
+  add_acknowledged(events, range);
+}
+
+void DurabilityChecker::add_acknowledged(Acknowledged& events, SeqRange range) {
+  std::vector<SeqRange>& ranges = events.ranges;
+  if (ranges.empty() || ranges.back().last.raw() + 1 < range.first.raw()) {
+    acknowledged_events_ += range.count();
+    ranges.push_back(range);
+  } else if (range.last > ranges.back().last) {
+    acknowledged_events_ += range.last.raw() - ranges.back().last.raw();
+    ranges.back().last = range.last;
+  }
+}
+
+void DurabilityChecker::on_gap(const SimPeer& peer, const GapNotice& gap) const {
+  // The HistoryChecker finds the events that a reader lacks.
+  if (gap.by_number && gap.reader != ReaderId{}) return;
+  // A peer that started alone, as after a power cut, did not know that sequence numbers had been assigned.
+  if (gap.by_number && gap.first == Seq{1}) return;
+  const SimTopic* topic = cluster_.topics.find(gap.topic);
+  const bool expired = gap.reason == GapReason::expired;
+  if (!topic || (!expired && gap.reason != GapReason::lost)) return;
+  if (cluster_.replicas.evicted(*topic, {gap.publisher, gap.incarnation}, gap.last) == expired) return;
+  reporter_.violation(
+      "expired", peer.index(),
+      "is notified that " + range_text(gap.first, gap.last) +
+          (expired ? " have expired, and every replica keeps them" : " are lost, and they have expired"));
+}
+
+void DurabilityChecker::on_notice(const SimPeer& peer, const TopicNotice& notice) {
+  if (notice.kind != TopicNotice::Kind::renumbered || notice.peer != PeerId{}) return;
+  const SimTopic* topic = cluster_.topics.find(notice.topic);
+  if (!topic || topic->contract.durability != Durability::disk) return;
+  if (cluster_.replicas.all_disks_wiped(*topic)) return ghost_.refounded(notice.topic);
+  reporter_.violation("total", peer.index(), "is notified that the sequence numbers of a disk topic restart");
+}
+
+bool DurabilityChecker::majority_lost(const Acknowledged& events) const {
+  const auto lost = std::ranges::count_if(events.voters, [&](const PeerId& voter) {
+    const SimPeer* peer = cluster_.peers.find_machine(voter);
+    return !peer || cluster_.disks.was_wiped(peer->index());
+  });
+  return static_cast<std::size_t>(lost) > (events.voters.size() - 1) / 2;
+}
+
+void DurabilityChecker::check_end() const {
+  for (const SimPeer& peer : cluster_.peers)
+    if (peer.serving()) check_member_receipts(peer);
+  for (const auto& [key, events] : acknowledged_) {
+    const TopicRecord* record = cluster_.replicas.record(cluster_.topics[key.first]);
+    if (record && !majority_lost(events)) check_replicas(*record, key.second, events);
+  }
+}
+
+void DurabilityChecker::check_member_receipts(const SimPeer& publisher) const {
+  for (const SimTopic& topic : cluster_.topics) {
+    const TopicRecord* record = topic.created ? publisher.core().directory().find(topic.tag) : nullptr;
+    if (!record || !record->replicas.empty() || record->contract.reliability == Reliability::unreliable)
+      continue;
+    if (const std::uint64_t missing = publisher.core().untaken_events(topic.tag); missing > 0)
+      reporter_.violation("receipt", publisher.index(),
+                          "lacks the receipts of " + std::to_string(missing) + " events in " + topic.name);
+  }
+}
+
+void DurabilityChecker::check_replicas(const TopicRecord& record, const StreamKey& stream,
+                                       const Acknowledged& events) const {
+  for (const SeqRange& range : events.ranges)
+    for (const PeerId& voter : record.replicas.voters()) {
+      const SimPeer* peer = cluster_.peers.find_machine(voter);
+      if (!peer || cluster_.disks.find(peer->index())->holds(record.id, stream, range)) continue;
+      reporter_.violation("acked", peer->index(),
+                          "lacks some of " + range_text(range.first, range.last) + " of peer " +
+                              std::to_string(cluster_.peers.index_of(stream.publisher)) +
+                              ", which was acknowledged as stored by a quorum");
+    }
+}
+
+}  // namespace boato::sim

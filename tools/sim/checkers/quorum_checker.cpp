@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/sim/checkers/quorum_checker.hpp"
+
+#include "overlay/core/inspect/topic_view.hpp"
+#include "overlay/membership/directory.hpp"
+#include "overlay/wire/contract.hpp"
+#include "tools/sim/cluster/delivered_events.hpp"
+
+#include <algorithm>
+
+namespace boato::sim {
+namespace {
+
+bool is_uniform_topic(const SimTopic* topic) {
+  return topic && topic->created && topic->contract.reliability == Reliability::uniform;
+}
+
+}  // namespace
+
+Seq QuorumChecker::ever_held(const SimTopic& topic, const PeerId& voter, const StreamKey& stream) const {
+  const auto it = held_at_end_.find({topic.index, voter, stream});
+  const Seq earlier = it == held_at_end_.end() ? Seq{} : it->second;
+  const SimPeer* peer = cluster_.peers.find_running(voter);
+  return peer ? std::max(earlier, peer->core().kept_upto(topic.tag, stream)) : earlier;
+}
+
+void QuorumChecker::on_delivery(const SimPeer& peer, const Delivery& delivery) const {
+  const SimTopic* topic = cluster_.topics.find(delivery.topic);
+  const TopicRecord* record = is_uniform_topic(topic) ? peer.core().directory().find(topic->tag) : nullptr;
+  if (!record) return;
+  const auto [stream, range] = events_of(delivery);
+  std::size_t holders = 0;
+  for (const PeerId& voter : record->replicas.voters())
+    holders += ever_held(*topic, voter, stream) >= range.last ? 1 : 0;
+  if (holders >= record->replicas.quorum()) return;
+  reporter_.violation("uniform", peer.index(),
+                      "delivers event " + std::to_string(range.last.raw()) + " of peer " +
+                          std::to_string(cluster_.peers.index_of(stream.publisher)) + ", which " +
+                          std::to_string(holders) + " of " + std::to_string(record->replicas.size()) +
+                          " replicas have held");
+}
+
+// A restart of the sequence numbers notifies subscribers that earlier events may be missing.
+void QuorumChecker::on_notice(const TopicNotice& notice) {
+  if (notice.kind == TopicNotice::Kind::renumbered && is_uniform_topic(cluster_.topics.find(notice.topic)))
+    ghost_.forgot(cluster_.now(), notice.topic);
+}
+
+void QuorumChecker::on_process_end(const SimPeer& peer) {
+  for (const SimTopic& topic : cluster_.topics) {
+    const TopicRecord* record = is_uniform_topic(&topic) ? peer.core().directory().find(topic.tag) : nullptr;
+    if (!record || !record->replicas.has(peer.id())) continue;
+    if (record->contract.durability == Durability::memory) note_memory_loss(peer, topic, *record);
+    for (const Ghost::Stream& published : ghost_.streams()) {
+      if (published.topic != topic.ghost_index) continue;
+      const StreamKey stream{published.id, published.incarnation};
+      if (const Seq held = ever_held(topic, peer.id(), stream); held > Seq{})
+        held_at_end_[{topic.index, peer.id(), stream}] = held;
+    }
+  }
+}
+
+void QuorumChecker::note_memory_loss(const SimPeer& peer, const SimTopic& topic, const TopicRecord& record) {
+  std::vector<PeerId>& lost = lost_state_[topic.index];
+  // A restarted voter counts again once it has a voter slot.
+  std::erase_if(lost, [&](const PeerId& voter) {
+    const SimPeer* restarted = cluster_.peers.find_running(voter);
+    return voter == peer.id() || (restarted && restarted->core().has_seat(topic.tag));
+  });
+  lost.push_back(peer.id());
+  if (lost.size() > record.replicas.size() - record.replicas.quorum())
+    ghost_.forgot(cluster_.now(), topic.tag);
+}
+
+bool QuorumChecker::too_few_voters_run(const SimTopic& topic, const TopicRecord& record) const {
+  const auto running = std::ranges::count_if(record.replicas.voters(), [&](const PeerId& voter) {
+    const SimPeer* peer = cluster_.peers.find_running(voter);
+    return peer && peer->staying();
+  });
+  // After a majority has lost its state, the voters create a new log, which needs all of them.
+  const bool new_log = lost_state_.contains(topic.index) && ghost_.has_forgotten(topic.tag);
+  return static_cast<std::size_t>(running) < (new_log ? record.replicas.size() : record.replicas.quorum());
+}
+
+// If voters die while their number grows, the log needs a larger quorum than the record shows.
+bool QuorumChecker::stuck_in_growth(const SimTopic& topic, const TopicRecord& record) const {
+  bool needs_more = false;
+  for (const SimPeer& peer : cluster_.peers) {
+    if (!peer.up() || !record.replicas.has(peer.id())) continue;
+    const auto view = peer.core().topic(topic.tag);
+    if (!view || !view->order || !view->order->log) continue;
+    if (view->order->log->reachable >= view->order->log->needed) return false;
+    needs_more |= view->order->log->needed > record.replicas.quorum();
+  }
+  return needs_more;
+}
+
+void QuorumChecker::excuse_topics_without_quorum() {
+  for (const SimTopic& topic : cluster_.topics) {
+    const TopicRecord* record = cluster_.replicas.record(topic);
+    if (!record || !wire::is_decided(record->contract)) continue;
+    if (too_few_voters_run(topic, *record) || stuck_in_growth(topic, *record)) ghost_.undecided(topic.tag);
+  }
+}
+
+}  // namespace boato::sim

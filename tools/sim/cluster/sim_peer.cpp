@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/sim/cluster/sim_peer.hpp"
+
+#include "overlay/wire/attributes.hpp"
+#include "overlay/wire/records.hpp"
+#include "tools/sim/engine/transport.hpp"
+
+#include <algorithm>
+
+namespace boato::sim {
+
+SimPeer::SimPeer(std::uint32_t index, const Scheduler& scheduler, const Crypto& crypto,
+                 const NetworkId& network, bool listens)
+    : process_{index, 0}, name_{"sim-" + std::to_string(index)}, clock_{scheduler} {
+  self_.flags = wire::flag_lifecycle | wire::flag_circuits | wire::flag_relay;
+  if (listens)
+    self_.addresses.push_back(address_of(index));
+  else
+    self_.flags |= wire::flag_no_inbound;
+  self_.name = name_;
+  self_.network = network;
+  self_.crypto = &crypto;
+  self_.secret = &secret_;
+}
+
+void SimPeer::generate_key(Rng rng) {
+  Key32 seed{};
+  for (auto& byte : seed) byte = static_cast<std::uint8_t>(rng.next());
+  self_.crypto->sign_keypair(seed, self_.id, secret_);
+}
+
+void SimPeer::set_attribute(const Attribute& attribute) {
+  attributes_.resize(64);
+  attributes_.resize(*wire::encode_attributes(std::span{&attribute, 1}, attributes_));
+  self_.attributes = attributes_;
+}
+
+void SimPeer::boot(const CoreConfig& config, SlabPool& slabs, RecordPool& records, Rng& rng) {
+  ++process_.start;
+  powered_ = true;
+  departed_ = false;
+  // The clocks of different peers are unrelated, so that code which mixes them up fails.
+  const Duration uptime =
+      std::chrono::seconds{1} + Duration{static_cast<std::int64_t>(rng.below(1'000'000'000))};
+  clock_.set(Time{uptime});
+  self_.incarnation = Incarnation{std::max(self_.incarnation.raw() + 1, clock_.wall_us())};
+  self_.started_us = clock_.wall_us() - static_cast<std::uint64_t>(uptime.count());
+  core_ = std::make_unique<PeerCore>(config, self_, slabs, records, rng.fork("core"));
+}
+
+void SimPeer::halt(bool power_loss) {
+  core_.reset();
+  paused_ = false;
+  powered_ = !power_loss;
+}
+
+}  // namespace boato::sim

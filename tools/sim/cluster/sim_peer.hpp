@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+// One simulated machine: its identity, its clocks, and the process that runs on it.
+#pragma once
+
+#include "overlay/base/crypto.hpp"
+#include "overlay/base/rng.hpp"
+#include "overlay/effects/self.hpp"
+#include "overlay/peer_core.hpp"
+#include "overlay/stream/stream_key.hpp"
+#include "tools/sim/cluster/application.hpp"
+#include "tools/sim/cluster/peer_clock.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace boato::sim {
+
+inline constexpr std::uint32_t no_peer = ~std::uint32_t{0};
+
+// One run of a peer. Scheduled work carries it, so that the work does not reach a later process.
+struct ProcessId {
+  std::uint32_t peer = no_peer;
+  std::uint64_t start = 0;  // The first process of a peer has the number 1.
+  bool operator==(const ProcessId&) const = default;
+};
+
+class SimPeer {
+ public:
+  SimPeer(std::uint32_t index, const Scheduler& scheduler, const Crypto& crypto, const NetworkId& network,
+          bool listens);
+  SimPeer(const SimPeer&) = delete;
+  SimPeer& operator=(const SimPeer&) = delete;
+  ~SimPeer() = default;
+
+  [[nodiscard]] std::uint32_t index() const { return process_.peer; }
+  [[nodiscard]] const Self& self() const { return self_; }
+  [[nodiscard]] const PeerId& id() const { return self_.id; }
+  [[nodiscard]] StreamKey stream() const { return {self_.id, self_.incarnation}; }
+  // The latest process, which may have ended.
+  [[nodiscard]] ProcessId process() const { return process_; }
+  // The peer's own time, which every call of its core takes.
+  [[nodiscard]] Time now() const { return clock_.now(); }
+  [[nodiscard]] const PeerClock& clock() const { return clock_; }
+  [[nodiscard]] PeerClock& clock() { return clock_; }
+
+  // A process exists. It may be paused or leaving.
+  [[nodiscard]] bool up() const { return core_ != nullptr; }
+  [[nodiscard]] bool paused() const { return paused_; }
+  // The process has announced its departure and is about to end.
+  [[nodiscard]] bool leaving() const { return up() && departed_; }
+  // The latest process is leaving or has left.
+  [[nodiscard]] bool departed() const { return departed_; }
+  [[nodiscard]] bool staying() const { return up() && !departed_; }
+  [[nodiscard]] bool serving() const { return staying() && !paused_; }
+  [[nodiscard]] bool crashed() const { return !up() && !departed_ && process_.start > 0; }
+  // The machine refuses dials and resets connections, even without a process.
+  [[nodiscard]] bool powered() const { return powered_; }
+
+  // The peer must be up. The core is not const, because some of its queries fill caches.
+  [[nodiscard]] PeerCore& core() const { return *core_; }
+  // Null if the peer runs the world's own workload.
+  [[nodiscard]] Application* application() const { return application_.get(); }
+
+  void generate_key(Rng rng);
+  void add_flags(std::uint32_t flags) { self_.flags |= flags; }
+  void set_attribute(const Attribute& attribute);
+
+  // Creates the core of a new process. The caller starts it.
+  void boot(const CoreConfig& config, SlabPool& slabs, RecordPool& records, Rng& rng);
+  void set_application(std::unique_ptr<Application> application) { application_ = std::move(application); }
+  void set_paused(bool paused) { paused_ = paused; }
+  void begin_leaving() { departed_ = true; }
+  void halt(bool power_loss);
+
+ private:
+  ProcessId process_;
+  Self self_;
+  SignSecret secret_{};
+  std::string name_;
+  std::vector<std::byte> attributes_;
+  PeerClock clock_;
+  std::unique_ptr<PeerCore> core_;
+  std::unique_ptr<Application> application_;  // It refers to the core, so it is destroyed first.
+  bool paused_ = false, departed_ = false, powered_ = false;
+};
+
+}  // namespace boato::sim

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "overlay/core/base/core_config.hpp"
+#include "tools/sim/engine/conditions.hpp"
+#include "tools/sim/engine/reachability.hpp"
+#include "tools/sim/engine/trace.hpp"
+
+#include <chrono>
+#include <cstdint>
+
+namespace boato::sim {
+
+struct WorldOptions {
+  std::uint64_t seed = 1;
+  NetworkDials network{};
+  ReachPlan reach{};
+  CoreConfig core{};
+  std::uint32_t seeds = 3;   // The other peers join through this many first peers.
+  bool full_links = false;   // Links use real handshakes, records and byte streams.
+  bool real_crypto = false;  // The default is toy cryptography, which is fast enough for 10,000 peers.
+  bool hasty = false;        // Peers open topics at once, so that many of them create the same topic.
+  Time introduce_at{};       // Until then only seeds open topics: see RosterEditor::introduce_members.
+  Duration grace = std::chrono::seconds{10};  // A new filter may take this long to apply: see ghost.hpp.
+  std::uint32_t check_every = 1;              // Every n-th step checks a core's invariants; 0 means never.
+  Trace::Output trace{};
+};
+
+}  // namespace boato::sim

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/sim/world/lifecycle.hpp"
+
+#include "overlay/effects/link_table.hpp"
+
+namespace boato::sim {
+namespace {
+
+constexpr Duration leaving_time = std::chrono::seconds{1};
+
+}  // namespace
+
+std::uint32_t Lifecycle::add_peer() {
+  const std::uint32_t index = cluster_.network.add_peer();
+  cluster_.subscriptions.add_peer();
+  replace_key(index);
+  return index;
+}
+
+void Lifecycle::replace_key(std::uint32_t index) {
+  if (cluster_.peers[index].up()) return;
+  cluster_.peers.generate_key(index, cluster_.rng.fork("peer"));
+  checkers_.on_new_key(cluster_.peers[index]);
+}
+
+void Lifecycle::wipe_disk(std::uint32_t index) {
+  if (cluster_.peers[index].up() || !cluster_.disks.find(index)) return;
+  cluster_.disks.wipe(index);
+  checkers_.on_disk_wiped();
+}
+
+void Lifecycle::start(std::uint32_t index) {
+  SimPeer& peer = cluster_.peers[index];
+  if (peer.up()) return;
+  peer.boot(cluster_.options.core, cluster_.peers.slabs(), cluster_.peers.records(), cluster_.rng);
+  stepper_.clear_timer(peer);
+  monitors_.failures().on_start(peer);
+  if (const Disk* disk = cluster_.disks.find(index)) peer.core().recover(peer.now(), disk->state());
+  if (application_factory_) peer.set_application(application_factory_(index));
+  cluster_.trace.mix(0, peer.self().incarnation.raw());
+  cluster_.trace.log(index, "starts");
+  seeds_.reset(peer);
+  peer.core().start(peer.now(), seeds_.of(peer));
+  clients_.on_start(peer);
+  history_.on_start(peer);
+  stepper_.finish_step(peer);
+}
+
+void Lifecycle::end_process(SimPeer& peer, bool power_loss) {
+  if (peer.application()) peer.application()->on_end();
+  peer.set_application(nullptr);
+  checkers_.on_process_end(peer);
+  cluster_.network.transport().ended(cluster_.now(), peer.index(), power_loss);
+  monitors_.on_process_end(peer);
+  peer.halt(power_loss);
+  input_.discard(peer.index());
+}
+
+void Lifecycle::crash(std::uint32_t index, bool power_loss) {
+  SimPeer& peer = cluster_.peers[index];
+  if (!peer.up()) return;
+  cluster_.trace.mix(1, index);
+  cluster_.trace.log(index, "crashes");
+  if (cluster_.disks.find(index)) cluster_.disks.crash(index);
+  end_process(peer, power_loss);
+  monitors_.failures().on_crash(peer);
+}
+
+void Lifecycle::leave(std::uint32_t index) {
+  SimPeer& peer = cluster_.peers[index];
+  if (!peer.staying()) return;
+  resume(index);
+  peer.begin_leaving();
+  checkers_.on_leave(peer);
+  if (peer.application()) peer.application()->finish(peer.now());
+  peer.core().leave(peer.now());
+  stepper_.finish_step(peer);
+  cluster_.scheduler.after(leaving_time, [this, process = peer.process()] {
+    if (cluster_.peers.up(process)) end_process(cluster_.peers[process.peer], false);
+  });
+}
+
+void Lifecycle::pause(std::uint32_t index) {
+  SimPeer& peer = cluster_.peers[index];
+  if (!peer.staying()) return;
+  peer.set_paused(true);
+  cluster_.trace.log(index, "pauses");
+  monitors_.failures().on_pause(peer);
+}
+
+void Lifecycle::resume(std::uint32_t index) {
+  SimPeer& peer = cluster_.peers[index];
+  if (!peer.paused()) return;
+  peer.set_paused(false);
+  cluster_.trace.log(index, "goes on");
+  monitors_.failures().on_resume(peer);
+  // The process reads its sockets before it runs its overdue timers.
+  input_.flush(index);
+  stepper_.clear_timer(peer);
+  stepper_.set_timer(peer);
+  monitors_.on_input_flushed(peer);
+}
+
+void Lifecycle::skew_clock(std::uint32_t index, Duration wall_offset, std::int64_t ppm) {
+  SimPeer& peer = cluster_.peers[index];
+  peer.clock().skew(wall_offset, ppm);
+  if (peer.up() && !peer.paused()) stepper_.set_timer(peer);
+}
+
+void Lifecycle::heal() {
+  for (const SimPeer& peer : cluster_.peers) resume(peer.index());
+  for (const SimPeer& peer : cluster_.peers) {
+    if (!peer.serving() || peer.core().links().size() > 0 || !seeds_.replenish(peer)) continue;
+    peer.core().add_seeds(peer.now(), seeds_.of(peer));
+    stepper_.finish_step(peer);
+  }
+}
+
+}  // namespace boato::sim
