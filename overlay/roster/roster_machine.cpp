@@ -25,7 +25,7 @@ void RosterMachine::start(Time now, const OwnEntry& own, std::span<const Bytes> 
   joiner_.start(now, own, contacts, fx);
 }
 
-void RosterMachine::set_own(Time now, const OwnEntry& own, Effects& fx) {
+void RosterMachine::update_entry(Time now, const OwnEntry& own, Effects& fx) {
   BOATO_CHECK(status_.active());
   local_.set(now, own);
   local_.announce(now, fx);
@@ -75,7 +75,7 @@ void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterSpread&
   if (status_.active()) receiver().on_broadcast(now, from, m, body, fx);
 }
 
-bool RosterMachine::learn(Time now, const LinkInfo& from, Bytes body, Effects& fx) {
+bool RosterMachine::merge_entry(Time now, const LinkInfo& from, Bytes body, Effects& fx) {
   return status_.active() && receiver().on_entries(now, from, body, fx);
 }
 
@@ -120,7 +120,7 @@ void RosterMachine::compare(LinkId with, Effects& fx) {
   if (ready()) send_roster_digest(ctx_, with, fx);
 }
 
-void RosterMachine::on_slept(Time now) {
+void RosterMachine::on_process_paused(Time now) {
   suspicions_.on_process_paused(now);
   accuser_.on_process_paused(now);
 }

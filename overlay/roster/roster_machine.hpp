@@ -41,9 +41,9 @@ class RosterMachine {
   void start(Time now, const OwnEntry& own, std::span<const Bytes> contacts, Effects& fx);
   // Signs and announces a new version of the own entry. The interest and the attributes must be within their
   // limits (checked).
-  void set_own(Time now, const OwnEntry& own, Effects& fx);
+  void update_entry(Time now, const OwnEntry& own, Effects& fx);
   // The own entry has the same interest and the same replica flag as `own`.
-  [[nodiscard]] bool wants_as(const OwnEntry& own) const { return local_.has_interest_and_role(own); }
+  [[nodiscard]] bool announces(const OwnEntry& own) const { return local_.has_interest_and_role(own); }
   // Ends the membership and announces that at once. The machine is silent afterwards. Returns the leaving
   // entry, which also withdraws this peer from the directory's contacts. It is valid while the machine lives.
   [[nodiscard]] Bytes leave(Time now, Effects& fx);
@@ -59,7 +59,7 @@ class RosterMachine {
   // This body is forwarded without a copy.
   void on(Time now, const LinkInfo& from, const wire::RosterSpread& m, const EventRef& body, Effects& fx);
   // Merges the entry that a member attached to a request. Returns false if the entry was rejected.
-  bool learn(Time now, const LinkInfo& from, Bytes body, Effects& fx);
+  bool merge_entry(Time now, const LinkInfo& from, Bytes body, Effects& fx);
 
   // These three methods are called for every link and dial of the peer, whatever its purpose.
   void on_link_up(Time now, const LinkInfo& link, Effects& fx);
@@ -75,7 +75,7 @@ class RosterMachine {
   // Starts a comparison of rosters over the link.
   void compare(LinkId with, Effects& fx);
   // This process did not run for a while, so it may have missed refutations.
-  void on_slept(Time now);
+  void on_process_paused(Time now);
   void on_deadline(Time now, Effects& fx);
   [[nodiscard]] Time next_deadline() const;
 

@@ -26,7 +26,7 @@ class RosterSpread : public testing::TestWithParam<std::size_t> {};
 TEST_P(RosterSpread, NewsReachEveryMemberExactlyOnce) {
   Whole lab{GetParam()};
   const std::size_t source = GetParam() / 2;
-  lab.call(source, [&](RosterMachine& m, Effects& fx) { m.set_own(lab.now, {"a = 1", {}}, fx); });
+  lab.call(source, [&](RosterMachine& m, Effects& fx) { m.update_entry(lab.now, {"a = 1", {}}, fx); });
   lab.pass(milliseconds{200});
 
   for (std::size_t i = 0; i < GetParam(); ++i) EXPECT_EQ(lab.spreads[i], i == source ? 0U : 1U) << i;
@@ -39,8 +39,8 @@ INSTANTIATE_TEST_SUITE_P(Sizes, RosterSpread, testing::Values(2, 3, 17, 60, 150)
 TEST(RosterSpreads, ChangesWithinTheCollectTimeTravelTogether) {
   Whole lab{20};
   lab.call(3, [&](RosterMachine& m, Effects& fx) {
-    m.set_own(lab.now, {"a = 1", {}}, fx);
-    m.set_own(lab.now, {"a = 2", {}}, fx);
+    m.update_entry(lab.now, {"a = 1", {}}, fx);
+    m.update_entry(lab.now, {"a = 2", {}}, fx);
   });
   lab.pass(milliseconds{200});
   EXPECT_EQ(lab.received(wire::Kind::roster_spread), 19U);
@@ -53,7 +53,7 @@ TEST(RosterSpreads, InARushTheNewsOfManyTravelsTogether) {
   Whole lab{40, config};
   const auto all_want = [&](std::string_view interest) {
     for (std::size_t i = 0; i < 40; ++i)
-      lab.call(i, [&](RosterMachine& m, Effects& fx) { m.set_own(lab.now, {interest, {}}, fx); });
+      lab.call(i, [&](RosterMachine& m, Effects& fx) { m.update_entry(lab.now, {interest, {}}, fx); });
     lab.pass(milliseconds{600});
   };
   all_want("a = 1");
@@ -74,11 +74,11 @@ TEST(RosterSpreads, InARushTheNewsOfManyTravelsTogether) {
 TEST(RosterSpreads, PublishOnlyMembersHearTheNewsToo) {
   Whole lab{20};
   for (std::size_t i : {2, 5, 9})
-    lab.call(i, [&](RosterMachine& m, Effects& fx) { m.set_own(lab.now, {"false", {}}, fx); });
+    lab.call(i, [&](RosterMachine& m, Effects& fx) { m.update_entry(lab.now, {"false", {}}, fx); });
   lab.pass(seconds{1});
   EXPECT_EQ(lab[0].roster().receivers().size(), 17U);
   lab.forget_counts();
-  lab.call(1, [&](RosterMachine& m, Effects& fx) { m.set_own(lab.now, {"a = 1", {}}, fx); });
+  lab.call(1, [&](RosterMachine& m, Effects& fx) { m.update_entry(lab.now, {"a = 1", {}}, fx); });
   lab.pass(seconds{1});
   EXPECT_EQ(lab.received(wire::Kind::roster_spread), 19U);
   EXPECT_TRUE(lab.all_equal());
@@ -107,7 +107,7 @@ TEST(RosterSpreads, PartsWithoutALinkGoToTheChildOfANeighbouringPart) {
   Whole lab{12};
   for (std::size_t i = 2; i < 12; ++i) lab.cut(0, i);  // 0 is linked to 1 only
 
-  lab.call(0, [&](RosterMachine& m, Effects& fx) { m.set_own(lab.now, {"a = 1", {}}, fx); });
+  lab.call(0, [&](RosterMachine& m, Effects& fx) { m.update_entry(lab.now, {"a = 1", {}}, fx); });
   lab.pass(milliseconds{200});
 
   EXPECT_EQ(lab.received(wire::Kind::roster_spread), 11U);

@@ -143,7 +143,7 @@ TEST(Suspicion, WhatWasHeardBeforeThisProcessSleptIsNotHeldAgainstAnybodyAtOnce)
   for (std::size_t i = 0; i < 20; ++i) lab.cut(10, i);
   lab[10].alive = true;
 
-  lab.call(10, [&](RosterMachine& m, Effects&) { m.on_slept(lab.now); });
+  lab.call(10, [&](RosterMachine& m, Effects&) { m.on_process_paused(lab.now); });
   lab.pass(seconds{5});
   lab.connect(10, 3);
   lab.mesh(10, 3);
@@ -421,7 +421,7 @@ TEST(Suspicion, InASmallRosterAMissedDeathIsKnownWithinSeconds) {
   Whole lab{6};
   lab.next_compare = never;
   lab[3].self.addresses.push_back(Address{.port = 1});
-  lab.call(3, [&](RosterMachine& m, Effects& fx) { m.set_own(lab.now, {}, fx); });
+  lab.call(3, [&](RosterMachine& m, Effects& fx) { m.update_entry(lab.now, {}, fx); });
   lab.pass(seconds{60});
   lab[0].alive = false;
   lab.crash(3);
@@ -436,7 +436,7 @@ TEST(Suspicion, InASmallRosterAMissedDeathIsKnownWithinSeconds) {
 TEST(Suspicion, WhoMissedTheLastEntryOfADeadMemberLearnsOfItsDeathToo) {
   Whole lab{10};
   lab[0].alive = false;  // away for a moment
-  lab.call(9, [&](RosterMachine& m, Effects& fx) { m.set_own(lab.now, {"a = 1", {}}, fx); });
+  lab.call(9, [&](RosterMachine& m, Effects& fx) { m.update_entry(lab.now, {"a = 1", {}}, fx); });
   lab.pass(milliseconds{200});
   lab[9].alive = false;
   for (std::size_t i = 0; i < 9; ++i) lab.cut(i, 9);

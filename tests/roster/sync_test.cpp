@@ -87,7 +87,7 @@ TEST(RosterSync, AnOlderEntryIsReplacedByComparing) {
   lab.start(0);
   for (std::size_t i : {1, 2}) lab.start(i, {0}), lab.pass(seconds{1});
   lab[1].alive = false;  // misses the news
-  lab.call(2, [&](RosterMachine& m, Effects& fx) { m.set_own(lab.now, {"a = 1", {}}, fx); });
+  lab.call(2, [&](RosterMachine& m, Effects& fx) { m.update_entry(lab.now, {"a = 1", {}}, fx); });
   lab.pass(seconds{1});
   lab[1].alive = true;
   EXPECT_FALSE(lab.all_equal());

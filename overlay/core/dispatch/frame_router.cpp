@@ -260,7 +260,7 @@ void FrameRouter::on_vouch(Incoming& f) {
   Bytes entry = f.body();
   if (m.to == ring_place(peer_.self.id) && !entry.empty()) {
     const std::uint64_t before = topic->roster.roster().revision();
-    if (!topic->roster.learn(f.now, f.from, entry, peer_.fx)) return;
+    if (!topic->roster.merge_entry(f.now, f.from, entry, peer_.fx)) return;
     if (topic->roster.roster().revision() == before) entry = {};  // recipients were already chosen with it
     rosters_.apply_roster_changes(f.now, *topic);
   }

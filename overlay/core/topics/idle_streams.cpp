@@ -48,7 +48,7 @@ void IdleStreams::resume(Time now, TopicTag tag) {
   manager_.start_own_stream_after(now, *topic, Seq{resumption.after});
   topic->resumption = resumption;
   if (topic->started) {
-    topic->roster.set_own(now, rosters_.own_entry(*topic), peer_.fx);
+    topic->roster.update_entry(now, rosters_.own_entry(*topic), peer_.fx);
     rosters_.apply_roster_changes(now, *topic);
   }
   topics_.reschedule(now, *topic);

@@ -128,8 +128,8 @@ Result<void, Errc> RosterDriver::set_interest(Time now, TopicTag tag, std::strin
 void RosterDriver::announce_interest(Time now, TopicState& topic) {
   topic.narrow_at = never;
   topic.announced = topic.interest;
-  if (!topic.started || !topic.wants_events() || topic.roster.wants_as(own_entry(topic))) return;
-  topic.roster.set_own(now, own_entry(topic), peer_.fx);
+  if (!topic.started || !topic.wants_events() || topic.roster.announces(own_entry(topic))) return;
+  topic.roster.update_entry(now, own_entry(topic), peer_.fx);
   apply_roster_changes(now, topic);
   topic.multicast.on_interest(now);
 }
@@ -145,7 +145,7 @@ void RosterDriver::announce_pending_attributes(Time now) {
   attributes_announced_ = now;
   for (const auto& topic : topics_.all()) {
     if (!topic->started || !topic->own_roster) continue;
-    topic->roster.set_own(now, own_entry(*topic), peer_.fx);
+    topic->roster.update_entry(now, own_entry(*topic), peer_.fx);
     apply_roster_changes(now, *topic);
     topic->multicast.on_interest(now);
     topics_.reschedule(now, *topic);

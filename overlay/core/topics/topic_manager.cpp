@@ -222,7 +222,7 @@ void TopicManager::update_delivery(TopicState& topic) {
 
 // A member changes from publishing only to receiving, or back.
 void TopicManager::update_role(Time now, TopicState& topic) {
-  topic.roster.set_own(now, rosters_.own_entry(topic), peer_.fx);
+  topic.roster.update_entry(now, rosters_.own_entry(topic), peer_.fx);
   topic.multicast.on_interest(now);
   rosters_.apply_roster_changes(now, topic);
   topic.told_ready = false;  // `ready` means more for a subscriber than for a publisher
