@@ -164,33 +164,42 @@ target_sources(boato PRIVATE
   order/run_search.cpp
   order/total.cpp
   order/uniform.cpp
-  multicast/centralised.cpp
-  multicast/frontiers.cpp
-  multicast/handing.cpp
+  multicast/base/batch_signatures.cpp
+  multicast/base/send_log.cpp
   multicast/multicast.cpp
-  multicast/orphans.cpp
-  multicast/receipts.cpp
-  multicast/repair.cpp
+  multicast/publish/batch_sender.cpp
+  multicast/publish/retransmitter.cpp
+  multicast/publish/selective_sender.cpp
+  multicast/receive/batch_intake.cpp
+  multicast/receive/cast_relay.cpp
+  multicast/receive/frontier_sync.cpp
+  multicast/receive/loss_detector.cpp
   multicast/repair/heard.cpp
   multicast/repair/mesh.cpp
+  multicast/repair/pull_server.cpp
   multicast/repair/puller.cpp
   multicast/repair/reconciler.cpp
   multicast/repair/retirement.cpp
   multicast/repair/waiting_repairs.cpp
-  multicast/selective.cpp
   multicast/selective/addressee.cpp
   multicast/selective/chooser.cpp
+  multicast/selective/content_router.cpp
   multicast/selective/courier.cpp
+  multicast/selective/orphan_recovery.cpp
   multicast/selective/picking.cpp
   multicast/selective/recipients.cpp
   multicast/selective/roster_interests.cpp
   multicast/selective/roster_targets.cpp
+  multicast/selective/sparse_streams.cpp
+  multicast/selective/vouch_scanner.cpp
+  multicast/selective/vouch_server.cpp
   multicast/selective/voucher.cpp
-  multicast/starting.cpp
+  multicast/start/start_positions.cpp
+  multicast/start/start_requester.cpp
+  multicast/start/start_server.cpp
   multicast/tree/cast_ledger.cpp
   multicast/tree/caster.cpp
   multicast/tree/fingers.cpp
-  multicast/vouching.cpp
   core/access/access_checks.cpp
   core/access/access_gossip.cpp
   core/base/peer_context.cpp

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Messages of streams whose events go only to the members that want them (multicast/selective.cpp). Each
+// Messages of streams whose events go only to the members that want them (multicast/selective/). Each
 // comment states the receiver's duty. A *name* is the upper 40 bits of a member's place on the ring.
 #pragma once
 

@@ -57,7 +57,7 @@ ROOMS = {
 STRICT = {"node"}
 # "." stands for the files directly in the room's folder.
 FOLDERS = {
-    "overlay/multicast": ["base", "tree", "repair", "selective", "."],
+    "overlay/multicast": ["base", "tree", "repair", "selective", "start", "receive", "publish", "."],
     "overlay/core": ["base", "access", "streams", "replicas", "delivery", "topics", "consensus",
                      "directory", "links", "inspect", "dispatch", "."],
     "node/host": ["base", "delivery", "publish", "config", "access", "net", "storage", "topics", "queues", "requests", "inspect", ".", "api"],
@@ -66,7 +66,7 @@ FOLDERS = {
 }
 
 # In these folders a header and its source count as one file, so classes that call each other form a loop.
-ONE_WAY = ("overlay/core/", "node/host/topics/")
+ONE_WAY = ("overlay/core/", "overlay/multicast/", "node/host/topics/")
 ONE_WAY += ("tools/sim/cluster/", "tools/sim/checkers/", "tools/sim/monitors/", "tools/sim/world/")
 
 # Not in overlay/: what is not a function of bytes, time and randomness that were passed in, and what hides cost or order.

@@ -63,26 +63,25 @@ void ReplicaStorage::release(const TopicState& topic) {
 }
 
 void ReplicaStorage::serve_pull(const LinkInfo& from, TopicState& topic) {
-  const auto& unread = topic.multicast.unread();
+  const auto& unread = topic.multicast.pull_server().store_read();
   if (!topic.replica() || !unread) return;
   if (topic.on_disk()) {
     if (topic.replication->holder->read(from.id, unread->stream, unread->range, peer_.fx)) return;
-    return topic.multicast.put_off_pull(from, peer_.fx);
+    return topic.multicast.pull_server().send_busy(from, peer_.fx);
   }
   const KeptStream* kept = topic.replication->holder->kept().find(unread->stream);
   if (!kept) return;
   std::vector<EventRef> batches;
   memory_.read(topic.id, kept->key, unread->range, batches);
   if (batches.empty())
-    topic.multicast.have_not(from.id, unread->stream, Seq{unread->range.first.raw() - 1},
-                             std::span{&unread->range, 1}, peer_.fx);
+    topic.multicast.pull_server().send_have_not(from.id, unread->stream, unread->range, peer_.fx);
   else
-    topic.multicast.send_read(from.id, batches, peer_.fx);
+    topic.multicast.pull_server().send_batches(from.id, batches, peer_.fx);
 }
 
 bool ReplicaStorage::on_read(Time now, TopicState& topic, const ReadWish& wish, const ReadAnswer& answer) {
-  static_assert(Multicast::vouches != Trimmer::reader);
-  if (wish.reader == Multicast::vouches) {
+  static_assert(VouchServer::store_reader != Trimmer::reader);
+  if (wish.reader == VouchServer::store_reader) {
     topic.multicast.on_read(now, wish.ranges.front(), answer, peer_.fx);
     topics_.reschedule(now, topic);
     return true;
@@ -103,10 +102,10 @@ bool ReplicaStorage::on_read(Time now, TopicState& topic, const ReadWish& wish, 
   const StreamSpan& span = wish.ranges.front();
   const SeqRange range{next(span.from), span.upto};
   if (answer.batches.empty())
-    topic.multicast.have_not(wish.to, peer_.stream_tag(topic.id, {span.publisher, span.incarnation}),
-                             span.from, std::span{&range, 1}, peer_.fx);
+    topic.multicast.pull_server().send_have_not(
+        wish.to, peer_.stream_tag(topic.id, {span.publisher, span.incarnation}), range, peer_.fx);
   else
-    topic.multicast.send_read(wish.to, answer.batches, peer_.fx);
+    topic.multicast.pull_server().send_batches(wish.to, answer.batches, peer_.fx);
   return true;
 }
 

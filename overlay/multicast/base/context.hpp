@@ -15,8 +15,7 @@
 
 namespace boato {
 
-// What the parts of one topic's multicast look at. All of it outlives them; the stream set and the cache are
-// changed by Multicast only.
+// What the parts of one topic's multicast look at. All of it outlives them.
 struct MulticastContext {
   const MulticastConfig& config;
   const Self& self;
@@ -38,6 +37,7 @@ struct MulticastContext {
   bool causal = false;                         // events name what they come after
   Duration retention{0};                       // wire::retention_in_caches
   const Time* isolated_until = nullptr;        // until then the peer may be cut off from its overlay
+  StreamTag own_tag{};                         // of the stream that this peer publishes; set by Multicast
   // What a voter says of numbers on its own link may be passed on unchecked: who trusts it with the order can
   // trust it with a signature.
   [[nodiscard]] bool trusts(const PeerId& publisher) const {

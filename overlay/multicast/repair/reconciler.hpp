@@ -2,7 +2,7 @@
 // Anti-entropy of a whole peer: one round at a time covers all topics that it has in common with another, so
 // an idle topic costs nothing of its own. A round is one claim over the digests of the common topics, which
 // ends it when they are equal; else ranges (base/ranges.hpp) find the topics that differ, and those compare
-// frontiers (frontiers.cpp) and rosters (RosterComparer). Rounds come every reconcile_every while topics
+// frontiers (FrontierSync) and rosters (RosterComparer). Rounds come every reconcile_every while topics
 // change, and ever more rarely, down to reconcile_rest, while nothing does.
 // Decides when, and finds which topics; with whom and what of them to compare is the caller's.
 #pragma once

@@ -49,7 +49,7 @@ class Voucher {
   void on_again(StreamIndex stream, Seq first);
   // Some of the stream was lacked, here or by one that asked us: without a publisher others may lack it too.
   void on_lacked(Time now, StreamIndex stream);
-  // Streams without a publisher of which we are to hand on what we hold (orphans.cpp); cleared by the caller.
+  // Streams without a publisher of which we are to hand on what we hold (OrphanRecovery), which clears it.
   [[nodiscard]] std::vector<StreamIndex>& again() { return again_; }
   // How that is done this time. Who does not ask is not told of the stream again.
   enum class Round : std::uint8_t { hand_out, offer };

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/multicast/publish/retransmitter.hpp"
+
+#include "overlay/multicast/base/isolation.hpp"
+#include "overlay/multicast/base/mutants.hpp"
+#include "overlay/multicast/tree/make_duty.hpp"
+#include "overlay/wire/target.hpp"
+
+#include <algorithm>
+#include <vector>
+
+namespace boato {
+namespace {
+
+// The interval is longer than the tree's three attempts.
+constexpr Duration retransmit_interval = std::chrono::seconds{5};
+constexpr std::size_t retransmit_batches_max = 64;  // The limit applies to each deadline.
+
+}  // namespace
+
+void Retransmitter::on_published(Time now) {
+  if (!context_.replicas && context_.reliable) deadline_ = std::min(deadline_, now + retransmit_interval);
+}
+
+bool Retransmitter::is_alone() const {
+  return !participation_.guest() && context_.receivers().size() <= (participation_.receiving() ? 1U : 0U);
+}
+
+void Retransmitter::complete_if_alone(Time now, Effects& fx) {
+  if (!is_alone()) return;
+  if (!may_miss_receivers(context_, now))
+    log_.complete_all(fx);
+  else if (!log_.entries().empty())
+    deadline_ = std::min(deadline_, now + retransmit_interval);
+}
+
+void Retransmitter::on_deadline(Time now, Effects& fx) {
+  if (deadline_ > now) return;
+  deadline_ = never;
+  const auto own = context_.streams.find(context_.own_tag);
+  if (!own || participation_.guest() || !participation_.joined()) return;
+  if (is_alone()) return complete_if_alone(now, fx);
+  if (!BOATO_MUTANT(mutant::unacknowledged_not_retransmitted)) retransmit_overdue(now, *own, fx);
+}
+
+void Retransmitter::retransmit_overdue(Time now, StreamIndex own, Effects& fx) {
+  const bool by_content = router_.last_was_listed();
+  const auto linked = caster_.warm().all();
+  std::size_t sent = 0;
+  for (std::size_t i = 0; i < log_.entries().size(); ++i) {
+    const SendLog::Entry& entry = log_.entries()[i];
+    if (entry.holders > 0) continue;
+    if (now - entry.published < retransmit_interval) {
+      deadline_ = std::min(deadline_, entry.published + retransmit_interval);
+      return;
+    }
+    const CachedBatch* cached = context_.cache.find(context_.slot, own, entry.events.first);
+    if (!cached) continue;  // The batch was evicted, and no member can get it any more.
+    deadline_ = now + retransmit_interval;
+    if (linked.empty() || sent == retransmit_batches_max) return;
+    ++sent;
+    if (by_content) {
+      send_to_matching_member(now, entry.events, cached->bytes, fx);
+    } else {
+      const std::uint64_t place = linked[rng_.below(linked.size())].place;
+      caster_.forward(now, make_duty_for(context_, cached->bytes, place), context_.self.id, fx);
+    }
+  }
+}
+
+// A VOUCH also counts as an acknowledgement. But a member that has the events, or whose filter matches them
+// only since a change, may never send one.
+void Retransmitter::send_to_matching_member(Time now, SeqRange events, const EventRef& bytes, Effects& fx) {
+  const wire::BatchView batch = wire::view_of(bytes.bytes());
+  const std::vector<Audience> audiences = router_.audiences(batch);
+  const auto audience = std::ranges::find_if(audiences, [&](const Audience& candidate) {
+    return candidate.events.last >= events.first && candidate.events.first <= events.last;
+  });
+  if (audience == audiences.end()) return log_.complete_unwanted(events, fx);
+  // A target may have matched other members when the batch was published.
+  if (wire::begins_for_some(bytes.bytes())) return;
+  const Audience one{batch.divisible() ? events : audience->events,
+                     {audience->places[rng_.below(audience->places.size())]}};
+  router_.resend(now, batch, bytes, std::span{&one, 1}, fx);
+}
+
+}  // namespace boato

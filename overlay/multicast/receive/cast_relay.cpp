@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/multicast/receive/cast_relay.hpp"
+
+#include "overlay/base/bytes.hpp"
+#include "overlay/multicast/base/common.hpp"
+#include "overlay/multicast/base/mutants.hpp"
+#include "overlay/multicast/tree/forwarding_only.hpp"
+#include "overlay/multicast/tree/make_duty.hpp"
+
+#include <algorithm>
+
+namespace boato {
+
+const Arrived* CastRelay::on(Time now, const LinkInfo& from, const wire::Cast& cast, const EventRef& bytes,
+                             bool flood, Effects& fx) {
+  acknowledge(now, from, cast.number, bytes, fx);
+  if (cast.except.size() % 8 != 0 || cast.except.size() > 8 * wire::except_max) {
+    refuse_malformed(context_, from, fx);
+    return nullptr;
+  }
+  if (cast.hops >= context_.config.hops_max) {
+    drop_at_hop_limit(context_, from, fx);
+    return nullptr;
+  }
+  const Outcome outcome = intake_.receive(now, from, bytes, static_cast<std::uint8_t>(cast.hops + 1), fx);
+  if (outcome == Outcome::invalid) return nullptr;
+  forward_interval(now, from, cast, outcome, flood, fx);
+  // A batch that its publisher's link attests is delivered even if a bad signature stopped the forwarding.
+  return outcome == Outcome::fresh ? &intake_.current() : nullptr;
+}
+
+const Arrived* CastRelay::on(Time now, const LinkInfo& from, const wire::CastTo& cast, const EventRef& bytes,
+                             Effects& fx) {
+  acknowledge(now, from, cast.number, bytes, fx);
+  if (!read_recipients(cast.recipients, recipients_)) {
+    refuse_malformed(context_, from, fx);
+    return nullptr;
+  }
+  if (cast.hops >= wire::selective_hops_max) {
+    drop_at_hop_limit(context_, from, fx);
+    return nullptr;
+  }
+  const auto hops = static_cast<std::uint8_t>(cast.hops + 1);
+  const std::uint64_t own_name = name_of(context_.own_place());
+  const wire::BatchView& batch = intake_.current().batch;
+  Outcome outcome = Outcome::invalid;
+  if (const auto at = std::ranges::lower_bound(recipients_, own_name, {}, &Recipient::name);
+      at != recipients_.end() && at->name == own_name) {
+    const Recipient self = *at;
+    recipients_.erase(at);
+    outcome = intake_.receive(now, from, bytes, hops, fx, &self);
+  } else if (intake_.validate(from, bytes, hops, fx)) {
+    // This member is not listed, and only carries the batch toward its recipients.
+    outcome = Outcome::dropped;
+    fx.count(Counter::events_carried, batch.count);
+  }
+  if (outcome == Outcome::invalid) return nullptr;
+  if (!recipients_.empty() && intake_.verify_for_forwarding(from, outcome, fx)) {
+    courier_.bring(now, recipients_, make_duty(context_, bytes, hops), batch.publisher, fx);
+    fx.count(Counter::events_forwarded, batch.count);
+  }
+  return outcome == Outcome::fresh ? &intake_.current() : nullptr;
+}
+
+// A batch is forwarded when its first event gets a sequence number. A member that misses the batch requests
+// it when it learns the numbers.
+void CastRelay::forward_sequenced(Time now, StreamTag tag, SeqRange events, Effects& fx) {
+  const auto stream = context_.streams.find(tag);
+  if (!stream || !participation_.joined()) return;
+  std::vector<CacheId> invalid;
+  context_.cache.each(context_.slot, *stream, events, [&](const CachedBatch& cached) {
+    if (cached.first < events.first) return true;
+    const auto batch = signatures_.parse_verified(cached, fx);
+    if (!batch) {
+      invalid.push_back(cached.id);
+      return true;
+    }
+    Duty duty = make_duty(context_, cached.bytes, cached.hops);
+    for (const PeerId& voter : context_.replicas->voters()) duty.except.add(ring_place(voter));
+    caster_.forward(now, duty, batch->publisher, fx);
+    fx.count(Counter::events_forwarded, batch->count);
+    return true;
+  });
+  for (const CacheId id : invalid) context_.cache.drop(id);
+}
+
+void CastRelay::acknowledge(Time now, const LinkInfo& from, std::uint64_t cast, const EventRef& bytes,
+                            Effects& fx) {
+  fx.count(Counter::casts_received);
+  if (must_decline(from, bytes))
+    ledger_.declined(from.id, cast, fx);
+  else
+    ledger_.received(now, from.id, cast, fx);
+}
+
+// A publisher counts TAKEN as a stored copy. A batch that this member does not keep is reported as missing.
+bool CastRelay::must_decline(const LinkInfo& from, const EventRef& bytes) const {
+  if (!context_.replicas && only_forwards_for(context_, from, bytes, participation_.receiving())) return true;
+  if (!participation_.receiving() || !context_.streams.full()) return false;
+  const auto batch = parse_in(context_, bytes);
+  return batch && !context_.streams.has_room_for({batch->publisher, batch->incarnation});
+}
+
+// A duplicate is forwarded too, because the members in its interval may not have it. Only the intervals that
+// this member has already accepted for the batch are left out.
+void CastRelay::forward_interval(Time now, const LinkInfo& from, const wire::Cast& cast, Outcome outcome,
+                                 bool flood, Effects& fx) {
+  const Arrived& arrived = intake_.current();
+  const wire::BatchView& batch = arrived.batch;
+  Duty duty = make_duty(context_, arrived.bytes, arrived.hops);
+  for (std::size_t at = 0; at < cast.except.size(); at += 8)
+    duty.except.add(get_be<std::uint64_t>(cast.except.data() + at));
+  AcceptedIntervals::Pieces intervals;
+  if ((cast.flags & wire::cast_no_duty) == 0)
+    intervals = accepted_.accept({ring_place(batch.publisher) ^ batch.incarnation.raw(), batch.first},
+                                 {cast.lo, cast.hi});
+  const bool forwards = has_recipient(intervals, duty.except);
+  const bool floods = (flood || (cast.flags & wire::cast_flood) != 0) && outcome == Outcome::fresh;
+  if (floods || (cast.flags & wire::cast_takeover) != 0) mesh_.on_trouble(now);
+  // A leaf of the tree thus verifies no signature of a batch that came directly from its publisher.
+  if (!forwards && !floods) return;
+  if (!intake_.verify_for_forwarding(from, outcome, fx)) return;
+
+  if (outcome == Outcome::duplicate && BOATO_MUTANT(mutant::duplicate_not_forwarded)) intervals.count = 0;
+  BOATO_CHECK(!forwards || intervals.count > 0);
+  for (std::size_t i = 0; i < intervals.count; ++i) {
+    duty.interval = intervals.piece[i];
+    caster_.forward(now, duty, batch.publisher, fx);
+  }
+  if (floods)
+    for (const LinkId link : mesh_.links())
+      if (link != from.id) caster_.flood(arrived.bytes, arrived.hops, link, fx);
+  fx.count(Counter::events_forwarded, batch.count);
+}
+
+// Whether the intervals contain a receiver besides this member, the publisher and the excepted members.
+bool CastRelay::has_recipient(const AcceptedIntervals::Pieces& intervals, const Excepted& except) const {
+  const std::uint64_t publisher = ring_place(intake_.current().batch.publisher);
+  for (std::size_t i = 0; i < intervals.count; ++i)
+    for (const RingMember& member : members_in(context_.receivers(), intervals.piece[i]))
+      if (member.place != context_.own_place() && member.place != publisher && !except.holds(member.place))
+        return true;
+  return false;
+}
+
+}  // namespace boato

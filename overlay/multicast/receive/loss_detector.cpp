@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/multicast/receive/loss_detector.hpp"
+
+#include "overlay/multicast/base/common.hpp"
+#include "overlay/multicast/repair/retirement.hpp"
+
+#include <vector>
+
+namespace boato {
+
+void LossDetector::on(Time now, const LinkInfo& from, const wire::Have& have, Effects& fx) {
+  if (!well_formed_have(have.streams)) return refuse_malformed(context_, from, fx);
+  on_frontiers(now, from, have.streams, fx);
+}
+
+void LossDetector::on(Time now, const LinkInfo& from, const wire::HaveNot& have_not, Effects& fx) {
+  if (!well_formed_have(have_not.streams)) return refuse_malformed(context_, from, fx);
+  // An empty list declines a START_ASK during the start, and a PULL afterwards.
+  if (have_not.streams.empty())
+    return participation_.starting() ? requester_.on_declined(now, from.peer) : puller_.on_busy(now, from.id);
+  HaveReader reader{have_not.streams};
+  for (HaveEntry entry; reader.next(entry);) {
+    if (const auto stream = context_.streams.find(entry.tag)) puller_.on_have_not(now, *stream, from.id);
+    puller_.on_have_not(now, entry.tag);
+  }
+}
+
+// Only a replica knows what has expired. In a topic without replicas, the stream's publisher is believed.
+void LossDetector::on(Time now, const LinkInfo& from, const wire::Expired& expired, Effects& fx) {
+  if (!well_formed_have(expired.streams)) return refuse_malformed(context_, from, fx);
+  if (context_.replicas && !is_replica(from.peer)) return;
+  HaveReader reader{expired.streams};
+  for (HaveEntry entry; reader.next(entry);) {
+    const auto stream = context_.streams.find(entry.tag);
+    if (!stream) continue;
+    if (context_.replicas)
+      puller_.on_expired(now, *stream, entry.upto);
+    else if (context_.streams[*stream].key().publisher == from.peer)
+      puller_.on_forgotten(*stream, entry.upto);
+  }
+}
+
+void LossDetector::on_frontiers(Time now, const LinkInfo& from, Bytes frontiers, Effects& fx) {
+  if (!participation_.receiving() || !context_.reliable) return;
+  StreamSet& streams = context_.streams;
+  bool heard_of_unknown = false;
+  std::vector<Tombstone> retired;
+  HaveReader reader{frontiers};
+  for (HaveEntry entry; reader.next(entry);) {
+    // No own event can be missing here, whatever the peer claims.
+    if (entry.tag == context_.own_tag) {
+      if (const auto own = streams.find(entry.tag)) mesh_.knows(from.id, *own, entry.upto);
+      continue;
+    }
+    const Seq highest = entry.runs.empty() ? entry.upto : entry.runs.span().back().last;
+    if (const Tombstone* tombstone = streams.retired().find(entry.tag)) {
+      streams.retired().mention(now, entry.tag);
+      if (highest <= tombstone->frontier) {
+        retired.push_back(*tombstone);
+        continue;
+      }
+      // The peer has later events, so the stream is revived if the stream set has room.
+      if (!streams.start_at(now, entry.tag, Seq{})) continue;
+    }
+    if (const auto stream = streams.find(entry.tag))
+      on_known_stream(now, from, *stream, entry.upto, highest);
+    else if (on_unknown_stream(from, entry.tag, highest))
+      heard_of_unknown = true;
+  }
+  if (heard_of_unknown) puller_.on_heard(now, from.id);
+  send_retired(from, context_.tag, retired, fx);
+}
+
+// A replica or the publisher is believed. Another member's claim leads to a gap only if a second one agrees.
+void LossDetector::on_known_stream(Time now, const LinkInfo& from, StreamIndex index, Seq frontier,
+                                   Seq highest) {
+  const Stream& stream = context_.streams[index];
+  mesh_.knows(from.id, index, frontier);
+  if (stream.sparse()) voucher_.hear(now, index, highest);
+  if (receives_subset(context_, index) || !participation_.started() || highest == Seq{} ||
+      stream.accounted(SeqRange{Seq{1}, highest}))
+    return;
+  if (is_replica(from.peer) || stream.key().publisher == from.peer)
+    puller_.wanted(now, index, highest, from.id);
+  else
+    puller_.claimed(now, index, highest, from);
+}
+
+bool LossDetector::on_unknown_stream(const LinkInfo& from, StreamTag tag, Seq highest) {
+  if (!participation_.started() || highest == Seq{} || !context_.streams.hear(tag, highest)) return false;
+  Hearsay& hearsay = context_.streams.find_heard(tag)->hearsay;
+  hearsay.claim(ring_place(from.peer), highest);
+  if (is_replica(from.peer) || tag == stream_tag_in(context_, {from.peer, from.incarnation}))
+    hearsay.prove(highest);
+  return true;
+}
+
+void LossDetector::expect(Time now, StreamTag tag, Seq upto) {
+  if (!participation_.started()) return;
+  auto stream = context_.streams.find(tag);
+  if (!stream) stream = context_.streams.start_at(now, tag, Seq{});
+  if (stream) puller_.wanted(now, *stream, upto, LinkId{});
+}
+
+void LossDetector::skip_lost(Time now, std::span<Puller::Lost> ranges) {
+  for (Puller::Lost& entry : ranges) {
+    positions_.classify(now, entry);
+    context_.streams.skip(now, entry.stream, entry.range.last);
+    if (entry.why == Puller::Lost::Why::in_vain) lost_ += entry.range.count();
+    puller_.on_progress(now, entry.stream);
+  }
+}
+
+}  // namespace boato

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/multicast/repair/pull_server.hpp"
+
+#include "overlay/multicast/base/common.hpp"
+#include "overlay/multicast/base/mutants.hpp"
+#include "overlay/wire/past_messages.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+#include <vector>
+
+namespace boato {
+
+void PullServer::on(const LinkInfo& from, const wire::Pull& pull, Effects& fx) {
+  if (!well_formed_have(pull.streams)) return refuse_malformed(context_, from, fx);
+  store_read_.reset();
+  if (BOATO_MUTANT(mutant::pulls_not_answered)) return;
+  if (!has_capacity(from)) return send_busy(from, fx);
+  send_expired(from.id, pull.streams, fx);
+
+  std::array<std::byte, 4 * have_entry_bytes_max> buffer;
+  HaveWriter missing{buffer};
+  const auto flush_missing = [&] {
+    if (!missing.empty()) fx.send(from.id, Flow::control, wire::HaveNot{context_.tag, missing.written()});
+    missing = HaveWriter{buffer};
+  };
+  const auto not_cached = [&](StreamTag stream, Seq upto, std::span<const SeqRange> ranges) {
+    if (leave_to_store(stream, ranges) || missing.add(stream, upto, ranges)) return;
+    flush_missing();
+    static_cast<void>(missing.add(stream, upto, ranges));
+  };
+
+  Answer answer{from.id, 0, {}};
+  HaveReader reader{pull.streams};
+  for (HaveEntry entry; reader.next(entry);) {
+    const auto stream = context_.streams.find(entry.tag);
+    if (!stream) {
+      not_cached(entry.tag, entry.upto, entry.runs.span());
+      continue;
+    }
+    std::uint64_t requested = 0;
+    for (const SeqRange& run : entry.runs) {
+      requested += run.count();
+      // No honest peer requests so many events at once.
+      if (requested > 4 * context_.config.pull_numbers_max) {
+        fx.drop(DropReason::put_off, context_.tag, from.peer);
+        break;
+      }
+      if (!answer_from_cache(*stream, run, answer, fx))
+        not_cached(entry.tag, seq_before(run.first), std::span{&run, 1});
+    }
+  }
+  flush_missing();
+  if (!answer.held_back.empty()) send_batches(from.id, std::span{&answer.held_back, 1}, fx);
+}
+
+void PullServer::send_batches(LinkId to, std::span<const EventRef> batches, Effects& fx) const {
+  for (std::size_t i = 0; i < batches.size(); ++i)
+    fx.send(to, Flow::repair, wire::Repair{context_.tag, i + 1 == batches.size()}, batches[i]);
+  fx.count(Counter::pulls_answered);
+}
+
+void PullServer::send_have_not(LinkId to, StreamTag stream, SeqRange range, Effects& fx) const {
+  const SingleHaveEntry entry{stream, seq_before(range.first), std::span{&range, 1}};
+  fx.send(to, Flow::control, wire::HaveNot{context_.tag, entry.bytes()});
+}
+
+void PullServer::send_busy(const LinkInfo& to, Effects& fx) const {
+  fx.count(Counter::pulls_put_off);
+  fx.drop(DropReason::put_off, context_.tag, to.peer);
+  if ((to.flags & wire::flag_lifecycle) != 0) fx.send(to.id, Flow::control, wire::HaveNot{context_.tag, {}});
+}
+
+// Earlier answers must have left the queues, or a slow peer would be sent the same events again and again.
+bool PullServer::has_capacity(const LinkInfo& to) const {
+  if (to.repair_backlog > context_.config.answer_left_max) return false;
+  std::size_t backlog = 0;
+  for (const LinkInfo& link : context_.links.all()) backlog += link.repair_backlog;
+  return backlog <= context_.config.answers_left_max;
+}
+
+bool PullServer::answer_from_cache(StreamIndex stream, SeqRange range, Answer& answer, Effects& fx) {
+  bool found = false;
+  std::vector<CacheId> valid, invalid;  // The cache must not change while it is iterated.
+  context_.cache.each(context_.slot, stream, range, [&](const CachedBatch& cached) {
+    if (answer.bytes >= context_.config.answer_bytes_max) {
+      found = true;
+      return false;
+    }
+    if (cached.trust == Trust::attested) {
+      if (!signatures_.parse_verified(cached, fx)) {
+        invalid.push_back(cached.id);
+        return true;
+      }
+      valid.push_back(cached.id);
+    }
+    found = true;
+    if (!answer.held_back.empty())
+      fx.send(answer.to, Flow::repair, wire::Repair{context_.tag, false}, answer.held_back);
+    answer.held_back = cached.bytes;
+    answer.bytes += cached.bytes.size();
+    return true;
+  });
+  for (const CacheId id : valid) context_.cache.upgrade(id);
+  for (const CacheId id : invalid) context_.cache.drop(id);
+  return found;
+}
+
+bool PullServer::leave_to_store(StreamTag stream, std::span<const SeqRange> ranges) {
+  if (!context_.kept || BOATO_MUTANT(mutant::pull_ignores_store)) return false;
+  const auto stored =
+      std::ranges::find_if(ranges, [&](SeqRange range) { return context_.kept->any_stored(stream, range); });
+  if (stored == ranges.end()) return false;
+  if (!store_read_) store_read_.emplace(StoreRead{stream, *stored});
+  return true;
+}
+
+// EXPIRED spares the requester a long search for events that nobody has.
+void PullServer::send_expired(LinkId to, Bytes requested, Effects& fx) const {
+  std::array<std::byte, 4096> buffer;
+  HaveWriter expired{buffer};
+  HaveReader reader{requested};
+  for (HaveEntry entry; reader.next(entry);) {
+    const Seq floor = evicted_upto(entry.tag);
+    if (entry.runs.empty() || entry.runs[0].first > floor) continue;
+    if (!expired.add(entry.tag, floor, {})) break;  // The requester asks for the other streams again.
+  }
+  if (!expired.empty()) fx.send(to, Flow::control, wire::Expired{context_.tag, expired.written()});
+}
+
+// Only a replica may declare events expired or, in a topic without replicas, their publisher. Any other
+// member returns 0.
+Seq PullServer::evicted_upto(StreamTag stream) const {
+  if (context_.kept) {
+    // A replica in memory may have joined the stream late. Other replicas may then have the earlier events.
+    const KeptStream* kept = context_.kept->find(stream);
+    return kept && kept->floor >= kept->begins ? kept->floor : Seq{};
+  }
+  if (context_.replicas || stream != context_.own_tag || BOATO_MUTANT(mutant::publisher_hides_eviction))
+    return {};
+  const auto own = context_.streams.find(stream);
+  return own ? seq_before(first_cached(context_, *own, context_.streams[*own].frontier())) : Seq{};
+}
+
+}  // namespace boato

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/multicast/selective/content_router.hpp"
+
+#include "overlay/multicast/base/common.hpp"
+#include "overlay/multicast/base/mutants.hpp"
+#include "overlay/multicast/tree/make_duty.hpp"
+#include "overlay/wire/target.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace boato {
+
+bool ContentRouter::needs_divisible_batch() const {
+  if (!enabled() || BOATO_MUTANT(mutant::batches_not_divisible)) return false;
+  return chooser_ ? chooser_->divides() : log_.sent_upto() == Seq{} && context_.roster.filtered() > 0;
+}
+
+std::optional<std::span<const Chooser::Portion>> ContentRouter::choose(Time now, const EventRef& bytes) {
+  if (!enabled() || is_for_everybody(bytes.bytes())) return std::nullopt;
+  const auto batch = parse_in(context_, bytes);
+  BOATO_CHECK(batch.has_value());
+  return chooser(seq_before(batch->first)).choose(now, *batch, context_.own_place());
+}
+
+// No filter was evaluated for these events. A member that returns must not be told that they did not match.
+void ContentRouter::on_published_alone(Seq last) {
+  if (chooser_ && !BOATO_MUTANT(mutant::unsent_events_count_as_filtered)) chooser_->begin(last);
+}
+
+const std::vector<const MemberRecord*>& ContentRouter::matching_members(const wire::EventView& event,
+                                                                        std::string_view where) {
+  const Subject subject = chooser().reader().read(context_.self.id, next(log_.sent_upto()).raw(), event);
+  chooser().interests().wanting(subject, where, matching_);
+  return matching_;
+}
+
+bool ContentRouter::append_matching_runs(std::uint64_t place, const wire::BatchView& batch, bool own,
+                                         std::vector<SeqRange>& runs) {
+  if (own) return chooser().wanted(place, batch, runs);
+  const RosterInterests& interests = chooser().interests();
+  if (batch.divisible())
+    interests.wanted(chooser().reader(), place, batch, runs);
+  else if (interests.wants(chooser().reader(), place, batch))
+    runs.push_back({batch.first, batch.last()});
+  return false;
+}
+
+bool ContentRouter::matches_self(Bytes bytes, Seq seq) {
+  if (is_for_everybody(bytes)) return true;
+  const auto batch = wire::parse_batch(bytes, context_.config.payload_max);
+  if (!batch) return false;
+  runs_.clear();
+  chooser().interests().wanted(chooser().reader(), context_.own_place(), *batch, runs_);
+  return std::ranges::any_of(runs_, [&](const SeqRange& run) { return run.holds(seq); });
+}
+
+std::vector<Audience> ContentRouter::audiences(const wire::BatchView& batch) {
+  RosterInterests& interests = chooser().interests();
+  std::vector<Audience> result;
+  std::vector<RosterInterests::Chosen> chosen;
+  const auto add_chosen = [&](SeqRange events) {
+    Audience audience{events, {}};
+    for (const RosterInterests::Chosen& member : chosen)
+      if (member.place != context_.own_place()) audience.places.push_back(member.place);
+    if (!audience.places.empty()) result.push_back(std::move(audience));
+  };
+  // An indivisible batch, or one with a target, goes as a whole to every member that wants any of it.
+  if (!batch.divisible() || !interests.match_each(chooser().reader(), batch)) {
+    static_cast<void>(interests.match(chooser().reader(), batch));
+    interests.gather(chosen);
+    add_chosen({batch.first, batch.last()});
+    return result;
+  }
+  interests.gather_whole(chosen);
+  add_chosen({batch.first, batch.last()});
+  for (const RosterInterests::Run& run : interests.runs()) {
+    interests.gather(run, chosen);
+    add_chosen(run.events);
+  }
+  return result;
+}
+
+void ContentRouter::resend(Time now, const wire::BatchView& batch, const EventRef& bytes,
+                           std::span<const Audience> recipients, Effects& fx) {
+  std::vector<Recipient> list;
+  for (const Audience& audience : recipients) {
+    // Without a filter tag and a skip count, the list claims nothing about earlier numbers.
+    list.clear();
+    for (const std::uint64_t place : audience.places) list.push_back({name_of(place), 0, 0});
+    const Duty duty = make_duty(context_, signatures_.slice(batch, bytes, audience.events));
+    courier_.bring(now, list, duty, batch.publisher, fx);
+  }
+  signatures_.finish_slicing();
+}
+
+Chooser& ContentRouter::chooser(Seq broadcast_upto) {
+  if (!chooser_) {
+    chooser_.emplace(context_.config, context_.roster, context_.name, mix(context_.own_tag.raw()),
+                     context_.replicas);
+    chooser_->begin(broadcast_upto);
+  }
+  return *chooser_;
+}
+
+// Once the Chooser exists, it must see every own batch.
+bool ContentRouter::is_for_everybody(Bytes batch) const {
+  return !chooser_ && context_.roster.filtered() == 0 && !wire::begins_for_some(batch);
+}
+
+}  // namespace boato

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/multicast/selective/sparse_streams.hpp"
+
+#include "overlay/multicast/base/common.hpp"
+#include "overlay/multicast/base/mutants.hpp"
+#include "overlay/multicast/selective/member_routing.hpp"
+#include "overlay/wire/records.hpp"
+#include "overlay/wire/statement.hpp"
+
+#include <utility>
+
+namespace boato {
+
+void SparseStreams::make_sparse(StreamIndex stream) {
+  if (context_.streams[stream].sparse()) return;
+  voucher_.watch(stream);
+  if (!context_.kept) puller_.forget(stream);
+}
+
+void SparseStreams::skip_filtered(Time now, StreamIndex stream, const Recipient& self, Seq first) {
+  // The publisher may have evaluated an older filter, and the current one could match these events.
+  if (self.tag != filter_tag_ && !BOATO_MUTANT(mutant::skip_of_outdated_filter_accepted)) return;
+  // A replica must get every event, so it skips none.
+  if (self.tag == 0 || self.skip == 0 || context_.kept) return;
+  Fresh unused;
+  context_.streams.account(now, stream, {Seq{first.raw() - self.skip}, seq_before(first)}, unused);
+}
+
+void SparseStreams::on_own_entry_changed(Time now) {
+  std::uint16_t tag = 0;
+  if (const MemberRecord* own = context_.roster.find(context_.self.id);
+      own && own->interest != Interest::nothing)
+    tag = interest_tag(own->interest == Interest::everything ? interest_everything : own->interest_text());
+  if (std::exchange(filter_tag_, tag) != tag) voucher_.on_interest(now);
+}
+
+void SparseStreams::forget(StreamIndex stream) {
+  voucher_.forget(stream);
+  std::erase_if(moved_, [&](const Voucher::Moved& entry) { return entry.stream == stream; });
+}
+
+// NEWS tells how far sparse streams reach. It reveals a lost last event, which leaves no hole.
+void SparseStreams::on(Time now, const LinkInfo& from, const wire::News& news) {
+  for (const wire::StreamNews& item : news.streams) {
+    if (item.publisher == context_.self.id || item.upto == Seq{}) continue;
+    const auto stream = find_or_add(now, {item.publisher, item.incarnation});
+    if (!stream) continue;
+    make_sparse(*stream);
+    mesh_.knows(from.id, *stream, item.upto);
+    voucher_.hear(now, *stream, item.upto);
+    if (!receives_subset(context_, *stream) && participation_.started() &&
+        item.upto > context_.streams[*stream].highest())
+      puller_.wanted(now, *stream, item.upto, from.id);
+  }
+}
+
+void SparseStreams::on(Time now, const LinkInfo& from, const wire::Vouched& vouched, Effects& fx) {
+  if (HaveEntry entry; !HaveReader{vouched.wanted}.next(entry)) return refuse_malformed(context_, from, fx);
+  if (vouched.to != context_.own_place()) return relay_to_member(context_, courier_, from, vouched, fx);
+  if (!participation_.receiving()) return;
+  const std::size_t before = moved_.size();
+  voucher_.on(now, vouched, moved_);
+  for (const Voucher::Moved& entry : moved().subspan(before))
+    if (entry.lost.last > Seq{} && !entry.expired) lost_ += entry.lost.count();
+}
+
+void SparseStreams::on_deadline(Time now, Effects& fx) {
+  if (voucher_.next_deadline() <= now) voucher_.on_deadline(now, participation_.started(), mesh_, fx, moved_);
+}
+
+// NEWS is not signed. It adds only the streams of current members, or a peer could fill the stream set.
+std::optional<StreamIndex> SparseStreams::find_or_add(Time now, const StreamKey& key) {
+  const auto known = context_.streams.find(stream_tag_in(context_, key));
+  if (known && context_.streams[*known].named()) return known;
+  const MemberRecord* publisher = context_.roster.find(key.publisher);
+  if (!publisher || publisher->incarnation != key.incarnation || !participation_.receiving())
+    return std::nullopt;
+  const StreamSet::Place place = context_.streams.find_or_add(now, key);
+  if (place.found == StreamSet::Found::full) return std::nullopt;
+  return place.index;
+}
+
+}  // namespace boato

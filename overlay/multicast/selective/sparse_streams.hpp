@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+// The receiver's side of gap verification. A stream is sparse if its publisher routes it by content, so that
+// a missing number is either filtered or lost. Two things tell these apart:
+//   1. A CAST_TO tells each recipient how many numbers before the batch did not match its filter.
+//   2. The Voucher requests the remaining numbers with VOUCH, and VOUCHED lists those that did match.
+// This class passes both to the stream set and the Voucher, and collects the frontiers that they move.
+#pragma once
+
+#include "overlay/multicast/base/participation.hpp"
+#include "overlay/multicast/repair/mesh.hpp"
+#include "overlay/multicast/repair/puller.hpp"
+#include "overlay/multicast/selective/voucher.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+namespace boato {
+
+class SparseStreams {
+ public:
+  SparseStreams(const MulticastContext& context, const Participation& participation, Mesh& mesh,
+                Puller& puller, const Courier& courier, Voucher& voucher)
+      : context_{context},
+        participation_{participation},
+        mesh_{mesh},
+        puller_{puller},
+        courier_{courier},
+        voucher_{voucher} {}
+
+  // Marks the stream as sparse. From then on the Voucher finds its holes, unless this member is a replica.
+  void make_sparse(StreamIndex stream);
+  // Accounts for the numbers before `first` that a recipient list declares as filtered for this member.
+  void skip_filtered(Time now, StreamIndex stream, const Recipient& self, Seq first);
+  // This member's roster entry was replaced, and its filter may have changed.
+  void on_own_entry_changed(Time now);
+  void forget(StreamIndex stream);
+
+  void on(Time now, const LinkInfo& from, const wire::News& news);
+  void on(Time now, const LinkInfo& from, const wire::Vouched& vouched, Effects& fx);
+  void on_deadline(Time now, Effects& fx);
+
+  // The sparse streams whose frontier may have moved since clear_moved(), with any range that is lost.
+  [[nodiscard]] std::span<const Voucher::Moved> moved() const { return moved_; }
+  void note_moved(StreamIndex stream) { moved_.push_back({stream}); }
+  void clear_moved() { moved_.clear(); }
+  // The number of events that a VOUCHED has shown to be lost.
+  [[nodiscard]] std::uint64_t lost() const { return lost_; }
+
+ private:
+  [[nodiscard]] std::optional<StreamIndex> find_or_add(Time now, const StreamKey& key);
+
+  const MulticastContext& context_;
+  const Participation& participation_;
+  Mesh& mesh_;
+  Puller& puller_;
+  const Courier& courier_;
+  Voucher& voucher_;
+  std::vector<Voucher::Moved> moved_;
+  std::uint16_t filter_tag_ = 0;  // The interest_tag() of this member's filter, or 0 if it receives nothing.
+  std::uint64_t lost_ = 0;
+};
+
+}  // namespace boato

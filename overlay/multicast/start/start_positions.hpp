@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+// Applies start positions to this member's streams, and corrects positions that turn out to be too low.
+// The member that supplied them may have known little, because it was cut off or all members were new.
+#pragma once
+
+#include "overlay/multicast/base/participation.hpp"
+#include "overlay/multicast/repair/puller.hpp"
+#include "overlay/multicast/selective/voucher.hpp"
+#include "overlay/stream/have_codec.hpp"
+
+#include <cstdint>
+#include <optional>
+
+namespace boato {
+
+class StartPositions {
+ public:
+  // Delivery of the stream begins above `upto`.
+  struct Start {
+    StreamIndex stream;
+    Seq upto;
+  };
+
+  StartPositions(const MulticastContext& context, const Participation& participation, Puller& puller,
+                 Voucher& voucher)
+      : context_{context}, participation_{participation}, puller_{puller}, voucher_{voucher} {}
+
+  // Applies one entry of a START_TELL. Null: the stream is not in the stream set and cannot be added.
+  [[nodiscard]] std::optional<Start> apply(Time now, LinkId from, const HaveEntry& entry);
+  // Requests the holes that batches left while the start positions were unknown.
+  void repair_early_holes(Time now);
+  // Starts a stream after `upto`, unless this member was already receiving `within` ago or has some of the
+  // stream. Null: nothing has changed.
+  [[nodiscard]] std::optional<StreamIndex> start_late(Time now, StreamTag tag, Seq upto, Duration within);
+
+  // The stream has a hole. If the hole is older than the subscription, the Puller may give it up early.
+  void on_hole(Time now, StreamIndex stream);
+  // The Puller has given up a range. If the range is older than the subscription, it is marked as no loss.
+  void classify(Time now, Puller::Lost& lost);
+
+ private:
+  [[nodiscard]] Seq adjust_to_received(StreamTag tag, Seq position) const;
+  [[nodiscard]] Seq before_subscription(Time now, StreamIndex index, Duration clock_margin) const;
+  [[nodiscard]] std::uint64_t published_us(const CachedBatch* cached) const;
+
+  const MulticastContext& context_;
+  const Participation& participation_;
+  Puller& puller_;
+  Voucher& voucher_;
+  Time last_unnamed_skip_{};  // When a stream that the start positions had omitted was last skipped.
+};
+
+}  // namespace boato
