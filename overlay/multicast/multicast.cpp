@@ -74,12 +74,12 @@ void Multicast::retire(Time now, StreamIndex stream) {
   context_.streams.retire(now, stream);
 }
 
-void Multicast::take_all(Time now) {
+void Multicast::start_from_store(Time now) {
   participation_.begin_receiving(now);
   start_requester_.finish(now);
 }
 
-void Multicast::stop_taking() {
+void Multicast::stop_receiving() {
   participation_.stop_receiving();
   start_requester_.cancel();
 }

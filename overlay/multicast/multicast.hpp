@@ -47,24 +47,24 @@ class Multicast {
   // --- Stream starts.
 
   // Keeps batches that arrive before the start. Other members may send before the own roster is ready.
-  void expect_events(Time now) { participation_.begin_receiving(now); }
+  void begin_receiving(Time now) { participation_.begin_receiving(now); }
   // Begins to receive and requests the start positions, first from `preferred`.
-  void take_events(Time now, std::optional<LinkId> preferred, Effects& fx) {
+  void request_start(Time now, std::optional<LinkId> preferred, Effects& fx) {
     start_requester_.request(now, preferred, fx);
   }
   // A replica starts at what it has stored, and must get everything above.
-  void take_all(Time now);
-  void stop_taking();
+  void start_from_store(Time now);
+  void stop_receiving();
   // It takes effect with the next request for start positions.
-  void want_early(bool wanted = true) { participation_.want_history(wanted); }
-  [[nodiscard]] bool wants_early() const { return participation_.wants_history(); }
-  [[nodiscard]] bool taking() const { return participation_.receiving(); }
+  void want_history(bool wanted = true) { participation_.want_history(wanted); }
+  [[nodiscard]] bool wants_history() const { return participation_.wants_history(); }
+  [[nodiscard]] bool receiving() const { return participation_.receiving(); }
   [[nodiscard]] bool started() const { return participation_.started(); }
   [[nodiscard]] bool awaits_start(LinkId from) const { return start_requester_.awaits(from); }
   std::optional<StreamIndex> start_late_stream(Time now, StreamTag tag, Seq upto, Duration within) {
     return start_positions_.start_late(now, tag, upto, within);
   }
-  void note_joiner(Time now, const PeerId& peer) { start_server_.on_joiner(now, peer); }
+  void on_joiner(Time now, const PeerId& peer) { start_server_.on_joiner(now, peer); }
   void raise_mark(const StartMark& value) { start_server_.raise_mark(value); }
   [[nodiscard]] std::uint64_t mark() const { return start_server_.mark().number; }
   [[nodiscard]] std::uint64_t mark_generation() const { return start_server_.mark().generation; }
@@ -83,12 +83,12 @@ class Multicast {
                          Effects& fx) {
     return sender_.publish(now, batch, bytes, flood, fx);
   }
-  void send_waiting(Time now, Effects& fx) { sender_.send_pending(now, fx); }
-  void take_over(Time now, Duty duty, Effects& fx) { sender_.reroute(now, std::move(duty), fx); }
-  void taken(const Duty& duty, Effects& fx) {
+  void send_pending(Time now, Effects& fx) { sender_.send_pending(now, fx); }
+  void reroute(Time now, Duty duty, Effects& fx) { sender_.reroute(now, std::move(duty), fx); }
+  void on_acknowledged(const Duty& duty, Effects& fx) {
     send_log_.on_acknowledged(wire::view_of(duty.batch.bytes()), router_.selective(), fx);
   }
-  [[nodiscard]] std::uint64_t untaken() const { return send_log_.unacknowledged(); }
+  [[nodiscard]] std::uint64_t unacknowledged() const { return send_log_.unacknowledged(); }
   [[nodiscard]] StreamTag own_tag() const { return context_.own_tag; }
 
   // --- Receiving. Null: the batch has no new event. An invalid batch closes the link.
@@ -105,10 +105,12 @@ class Multicast {
                     Effects& fx) {
     return intake_.on(now, from, m, batch, fx);
   }
-  [[nodiscard]] const Arrived* last_seen() const { return intake_.last_received(); }
-  bool check_seen(const LinkInfo& from, Effects& fx) { return intake_.verify_for_storing(from, fx); }
+  [[nodiscard]] const Arrived* last_received() const { return intake_.last_received(); }
+  bool verify_last_received(const LinkInfo& from, Effects& fx) {
+    return intake_.verify_for_storing(from, fx);
+  }
   bool verify(const wire::BatchView& batch, Effects& fx) { return signatures_.verify(batch, fx); }
-  void hand_on(Time now, StreamTag stream, SeqRange events, Effects& fx) {
+  void forward_sequenced(Time now, StreamTag stream, SeqRange events, Effects& fx) {
     relay_.forward_sequenced(now, stream, events, fx);
   }
 
@@ -136,21 +138,21 @@ class Multicast {
   [[nodiscard]] bool comparable() const { return sync_.comparable(); }
   [[nodiscard]] StreamSet::Among shared_with(const PeerId& peer) const { return sync_.shared_with(peer); }
   void compare(Time now, LinkId with, Effects& fx) { sync_.compare(now, with, fx); }
-  [[nodiscard]] std::optional<LinkId> partner(std::uint64_t round, Effects& fx) {
+  [[nodiscard]] std::optional<LinkId> pick_partner(std::uint64_t round, Effects& fx) {
     return sync_.pick_partner(round, fx);
   }
 
   // --- Content routing and gap verification.
 
-  [[nodiscard]] bool selects() const { return router_.enabled(); }
+  [[nodiscard]] bool routes_by_content() const { return router_.enabled(); }
   [[nodiscard]] bool selective() const { return router_.selective(); }
-  [[nodiscard]] bool divides() const { return router_.needs_divisible_batch(); }
-  [[nodiscard]] bool wants(Bytes batch, Seq seq) { return router_.matches_self(batch, seq); }
-  [[nodiscard]] const std::vector<const MemberRecord*>& wanting(const wire::EventView& event,
-                                                                std::string_view where) {
+  [[nodiscard]] bool needs_divisible_batch() const { return router_.needs_divisible_batch(); }
+  [[nodiscard]] bool matches_self(Bytes batch, Seq seq) { return router_.matches_self(batch, seq); }
+  [[nodiscard]] const std::vector<const MemberRecord*>& matching_members(const wire::EventView& event,
+                                                                         std::string_view where) {
     return router_.matching_members(event, where);
   }
-  void on_interest(Time now) { sparse_.on_own_entry_changed(now); }
+  void on_own_entry_changed(Time now) { sparse_.on_own_entry_changed(now); }
   void on(Time now, const LinkInfo& from, const wire::News& m, Effects&) { sparse_.on(now, from, m); }
   void on(Time now, const LinkInfo& from, const wire::Vouched& m, Effects& fx) {
     sparse_.on(now, from, m, fx);
@@ -162,7 +164,7 @@ class Multicast {
     vouch_server_.on(now, from, m, body, fx);
   }
   // The store has completed a read of VouchServer::store_reader.
-  void on_read(Time now, const StreamSpan& span, const ReadAnswer& answer, Effects& fx) {
+  void on_store_read(Time now, const StreamSpan& span, const ReadAnswer& answer, Effects& fx) {
     vouch_server_.on_store_read(now, span, answer, fx);
   }
   // The caller passes these on to the delivery queue.

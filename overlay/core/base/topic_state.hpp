@@ -189,7 +189,7 @@ struct TopicState {
   [[nodiscard]] TopicState& application_topic() { return numbers ? *numbers : *this; }
   [[nodiscard]] bool wants_events() const { return delivers() || replica() || numbers; }
   // A total order is read from its first number on: what this peer itself published before is owed, too.
-  [[nodiscard]] bool replays() const { return delivery.total() && multicast.wants_early(); }
+  [[nodiscard]] bool replays() const { return delivery.total() && multicast.wants_history(); }
   // Of an order channel: all that was told before this member came is here.
   [[nodiscard]] bool whole() const {
     return replica() || (multicast.started() && multicast.puller().missing() == 0);

@@ -103,7 +103,7 @@ void Reconfigurator::become_replica(Time now, TopicState& topic, const TopicReco
   if (!topic.replica()) return;
   ReplicaManager::fetch_passed_events(now, topic);
   manager_.apply_uses(now, topic);  // a replica receives every event, whatever the application wants
-  if (topic.started) topic.multicast.take_all(now);
+  if (topic.started) topic.multicast.start_from_store(now);
   rosters_.announce_interest(now, topic);
 }
 

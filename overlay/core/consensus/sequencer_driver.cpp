@@ -138,8 +138,9 @@ void SequencerDriver::announce(Time now, TopicState& topic, std::span<const Orde
   // With a centralised sequencer, publishers send to the voters only, and the leader forwards the events.
   if (TopicState::centralised(topic.contract) && !BOATO_MUTANT(mutant::central_leader_does_not_forward))
     for (const OrderedRun& run : runs)
-      topic.multicast.hand_on(now, peer_.stream_tag(topic.id, run.stream),
-                              {run.first, Seq{run.first.raw() + std::max(run.count, 1U) - 1}}, peer_.fx);
+      topic.multicast.forward_sequenced(now, peer_.stream_tag(topic.id, run.stream),
+                                        {run.first, Seq{run.first.raw() + std::max(run.count, 1U) - 1}},
+                                        peer_.fx);
   TopicState& channel = *topic.ordering->channel;
   std::array<std::byte, announcement_bytes_max> buffer;
   while (!runs.empty()) {

@@ -286,7 +286,7 @@ void DeliveryPipeline::start_total_order(Time now, TopicState& topic) {
     if (log.generation > 0) channel.multicast.raise_mark({log.generation, log.number});
   }
   const std::uint64_t newest = channel.multicast.mark();
-  if (topic.multicast.wants_early()) {
+  if (topic.multicast.wants_history()) {
     const std::uint64_t last = topic.replay ? topic.replay->last : 0;
     if (last > 0 && !channel.whole()) return;  // the newest sequence number is not known yet
     if (channel.replica()) replay_stored_numbers(topic);

@@ -81,7 +81,7 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
   topic->patterns = snapshot.patterns;
   topic->readers = snapshot.readers;
   topic->interest = topic->announced = snapshot.interest;
-  if (from_first_event && topic->delivers()) topic->multicast.want_early();
+  if (from_first_event && topic->delivers()) topic->multicast.want_history();
   if (!topic->ordering) resume_delivery(now, *topic, snapshot);
   const bool in_use = topic->in_use();
   manager_.apply_uses(now, *topic);

@@ -245,7 +245,7 @@ void FrameRouter::on_taken(Incoming& f) {
   if (!peer_.decode(f.from, f.in, f.fields, m)) return;
   std::vector<Duty> lost;
   const bool valid = peer_.casts.on_taken(f.from.id, m, lost, [&](Duty&& duty) {
-    if (TopicState* topic = topics_.find(duty.topic)) topic->multicast.taken(duty, peer_.fx);
+    if (TopicState* topic = topics_.find(duty.topic)) topic->multicast.on_acknowledged(duty, peer_.fx);
   });
   if (!valid) peer_.reject_malformed(f.from);
   links_.reassign_declined(f.now, lost);

@@ -168,7 +168,7 @@ void Inspector::describe_outcome(TopicState& topic, const ViewQuestion& question
     view_.fate = wire::ViewFate::waits;
     view_.waits = describe_wait(topic, *waiting);
   } else if (cached) {
-    const bool matches = topic.multicast.wants(cached->bytes.bytes(), question.seq);
+    const bool matches = topic.multicast.matches_self(cached->bytes.bytes(), question.seq);
     view_.fate = matches ? wire::ViewFate::out : wire::ViewFate::others;
   } else {
     view_.fate = wire::ViewFate::passed;

@@ -196,7 +196,7 @@ void LinkManager::report_deaths(Time now) {
 void LinkManager::reassign(Time now, Duty& duty) {
   TopicState* topic = topics_.find(duty.topic);
   if (!topic) return;
-  topic->multicast.take_over(now, std::move(duty), peer_.fx);
+  topic->multicast.reroute(now, std::move(duty), peer_.fx);
   topics_.reschedule(now, *topic);
 }
 

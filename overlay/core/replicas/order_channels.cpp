@@ -60,18 +60,18 @@ void OrderChannels::open(Time now, TopicState& topic, const TopicRecord& record)
 void OrderChannels::start(Time now, TopicState& topic) {
   TopicState& channel = *topic.ordering->channel;
   if (std::exchange(channel.started, true)) return;
-  if (topic.multicast.wants_early()) channel.multicast.want_early();
+  if (topic.multicast.wants_history()) channel.multicast.want_history();
   if (channel.replica()) {
-    channel.multicast.take_all(now);
+    channel.multicast.start_from_store(now);
     channel.replication->links.start(now);
   } else {
-    channel.multicast.expect_events(now);
+    channel.multicast.begin_receiving(now);
   }
   if (topic.roster.ready()) {  // otherwise RosterDriver does this when the roster is ready
     for (const LinkInfo& link : peer_.links.all())
       channel.multicast.on_member_changed(now, link.peer, peer_.fx);
     channel.multicast.start(now);
-    channel.multicast.take_events(now, std::nullopt, peer_.fx);
+    channel.multicast.request_start(now, std::nullopt, peer_.fx);
   }
   topics_.reschedule(now, channel);
 }
@@ -91,7 +91,7 @@ void OrderChannels::become_voter(Time now, TopicState& topic, const TopicRecord&
     if (!channel.replica()) return;
     ReplicaManager::fetch_passed_events(now, channel);
     if (channel.started) {
-      channel.multicast.take_all(now);
+      channel.multicast.start_from_store(now);
       channel.replication->links.start(now);
     }
     topics_.reschedule(now, channel);

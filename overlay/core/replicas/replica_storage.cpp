@@ -33,11 +33,12 @@ Journal& ReplicaStorage::journal_of(const TopicState& topic) {
 
 void ReplicaStorage::store_received(Time now, TopicState& topic, const LinkInfo& from) {
   if (!topic.replica()) return;
-  const Arrived* seen = topic.multicast.last_seen();
+  const Arrived* seen = topic.multicast.last_received();
   if (!seen) return;
   Holder& log = *topic.replication->holder;
   const StreamTag tag = topic.streams[seen->stream].tag();
-  if (log.lacks(tag, {seen->batch.first, seen->batch.last()}) && !topic.multicast.check_seen(from, peer_.fx))
+  if (log.lacks(tag, {seen->batch.first, seen->batch.last()}) &&
+      !topic.multicast.verify_last_received(from, peer_.fx))
     return;
   // A voter must not acknowledge an event that its log has no room to number.
   const OrderVoter* voter = topic.voter();
@@ -82,7 +83,7 @@ void ReplicaStorage::serve_pull(const LinkInfo& from, TopicState& topic) {
 bool ReplicaStorage::on_read(Time now, TopicState& topic, const ReadWish& wish, const ReadAnswer& answer) {
   static_assert(VouchServer::store_reader != Trimmer::reader);
   if (wish.reader == VouchServer::store_reader) {
-    topic.multicast.on_read(now, wish.ranges.front(), answer, peer_.fx);
+    topic.multicast.on_store_read(now, wish.ranges.front(), answer, peer_.fx);
     topics_.reschedule(now, topic);
     return true;
   }

@@ -32,7 +32,8 @@ void AntiEntropy::on_deadline(Time now) {
     if (topic->started) (has_changed(topic.get()) ? changed : unchanged).push_back(topic.get());
   const auto& candidates = changed.empty() ? unchanged : changed;
   if (candidates.empty()) return;
-  const auto partner = candidates[reconciler.pick(candidates.size())]->multicast.partner(round, peer_.fx);
+  const auto partner =
+      candidates[reconciler.pick(candidates.size())]->multicast.pick_partner(round, peer_.fx);
   const LinkInfo* link = partner ? peer_.links.find(*partner) : nullptr;
   if (!link) return;
   const auto shared = shared_topics(link->peer);

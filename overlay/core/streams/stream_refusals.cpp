@@ -22,7 +22,7 @@ std::size_t refusals_needed(const TopicState& topic, const LinkInfo& from) {
   if (topic.outside) return topic.multicast.caster().entry() == from.id ? 1 : 0;
   const Roster& roster = topic.roster.roster();
   if (!roster.find(from.peer) || roster.receivers().empty()) return 0;
-  return roster.receivers().size() - (topic.multicast.taking() ? 1U : 0U);
+  return roster.receivers().size() - (topic.multicast.receiving() ? 1U : 0U);
 }
 
 std::string limit_name(wire::StreamLimit limit) {

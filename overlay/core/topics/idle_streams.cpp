@@ -23,7 +23,7 @@ std::vector<TopicTag> IdleStreams::release(Time now, std::span<const TopicTag> u
   for (const TopicTag tag : unused) {
     const TopicState* topic = topics_.find(tag);
     const TopicRecord* record = peer_.directory.find(tag);
-    if (topic && record && record->implicit && topic->multicast.untaken() == 0)
+    if (topic && record && record->implicit && topic->multicast.unacknowledged() == 0)
       idle.emplace_back(last_use(*topic), tag);
   }
   std::ranges::sort(idle);

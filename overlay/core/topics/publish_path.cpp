@@ -50,7 +50,7 @@ bool PublishPath::publish(Time now, TopicState& topic, wire::BatchBuilder& batch
     fx.count(Counter::cause_bytes, batch.size() - before);
   }
   const EventRef bytes = batch.finish({self.crypto, self.secret, &self.network, &topic.id, self.id,
-                                       self.incarnation, first, topic.multicast.divides()});
+                                       self.incarnation, first, topic.multicast.needs_divisible_batch()});
   if (!send(now, topic, bytes)) return false;
   fx.count(Counter::events_published, count);
   return true;
@@ -86,13 +86,13 @@ bool PublishPath::has_room(TopicTag tag) const {
 
 bool PublishPath::divides(TopicTag tag) const {
   const TopicState* topic = topics_.find(tag);
-  return topic && topic->multicast.divides();
+  return topic && topic->multicast.needs_divisible_batch();
 }
 
 std::uint64_t PublishPath::unacknowledged_events(TopicTag tag) const {
   const TopicState* topic = topics_.find(tag);
   if (!topic) return 0;
-  return topic->replication ? topic->replication->settling.unsettled() : topic->multicast.untaken();
+  return topic->replication ? topic->replication->settling.unsettled() : topic->multicast.unacknowledged();
 }
 
 // A guest also waits for its events to be committed: its next runs could end this stream (OrderLog::is_over).
@@ -110,7 +110,7 @@ bool PublishPath::should_stay(Time now) const {
 std::size_t PublishPath::count_recipients(TopicTag tag, std::string_view where,
                                           const wire::EventView& event) {
   TopicState* topic = topics_.find(tag);
-  return topic && topic->started ? topic->multicast.wanting(event, where).size() : 0;
+  return topic && topic->started ? topic->multicast.matching_members(event, where).size() : 0;
 }
 
 std::vector<PeerId> PublishPath::pick_recipients(TopicTag tag, Pick how, std::string_view where,
@@ -120,7 +120,7 @@ std::vector<PeerId> PublishPath::pick_recipients(TopicTag tag, Pick how, std::st
   const PeerId& self = peer_.self.id;
   const AnycastAttributes here = anycast_attributes(peer_.self.attributes);
   std::vector<TurnCandidate> candidates;
-  for (const MemberRecord* member : topic->multicast.wanting(event, where)) {
+  for (const MemberRecord* member : topic->multicast.matching_members(event, where)) {
     TurnCandidate candidate{member->id, {}, {}, {}, topic->roster.roster().suspected(member->id)};
     const LinkInfo* link = peer_.links.find(member->id);
     if (link && link->rtt > Duration{0}) candidate.rtt = link->rtt;
@@ -135,7 +135,7 @@ std::vector<PeerId> PublishPath::pick_recipients(TopicTag tag, Pick how, std::st
   std::vector<PeerId> keys = in_turn(std::move(candidates), how, peer_.rng);
   // Fallback recipients need an acknowledgement, which only selective topics send. Local delivery cannot
   // fail.
-  if (!keys.empty() && (keys.front() == self || !topic->multicast.selects())) keys.resize(1);
+  if (!keys.empty() && (keys.front() == self || !topic->multicast.routes_by_content())) keys.resize(1);
   if (keys.size() > 1) std::erase(keys, self);
   return keys;
 }

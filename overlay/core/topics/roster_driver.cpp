@@ -41,13 +41,13 @@ OwnEntry RosterDriver::own_entry(const TopicState& topic) const {
 void RosterDriver::join(Time now, TopicState& topic) {
   topic.started = true;
   if (topic.replica())
-    topic.multicast.take_all(now);
+    topic.multicast.start_from_store(now);
   else if (topic.wants_events())
-    topic.multicast.expect_events(now);
+    topic.multicast.begin_receiving(now);
   const TopicRecord* record = peer_.directory.find(topic.tag);
   const std::vector<Bytes> contacts = record ? contact_entries(*record) : std::vector<Bytes>{};
   topic.roster.start(now, own_entry(topic), contacts, peer_.fx);
-  topic.multicast.on_interest(now);
+  topic.multicast.on_own_entry_changed(now);
   apply_roster_changes(now, topic);
 }
 
@@ -131,7 +131,7 @@ void RosterDriver::announce_interest(Time now, TopicState& topic) {
   if (!topic.started || !topic.wants_events() || topic.roster.announces(own_entry(topic))) return;
   topic.roster.update_entry(now, own_entry(topic), peer_.fx);
   apply_roster_changes(now, topic);
-  topic.multicast.on_interest(now);
+  topic.multicast.on_own_entry_changed(now);
 }
 
 void RosterDriver::on_attributes_changed(Time now) {
@@ -147,7 +147,7 @@ void RosterDriver::announce_pending_attributes(Time now) {
     if (!topic->started || !topic->own_roster) continue;
     topic->roster.update_entry(now, own_entry(*topic), peer_.fx);
     apply_roster_changes(now, *topic);
-    topic->multicast.on_interest(now);
+    topic->multicast.on_own_entry_changed(now);
     topics_.reschedule(now, *topic);
   }
 }
@@ -198,8 +198,8 @@ void RosterDriver::on_roster_ready(Time now, TopicState& topic, LinkId welcomed_
   if (topic.replica()) announce_contact(now, topic);  // new members and publishers must find the replicas
   const auto welcome = welcomed_by != LinkId{} ? std::optional{welcomed_by} : std::nullopt;
   with_channel(topic, [&](TopicState& t) {
-    if (t.wants_events()) t.multicast.take_events(now, welcome, peer_.fx);
-    t.multicast.send_waiting(now, peer_.fx);
+    if (t.wants_events()) t.multicast.request_start(now, welcome, peer_.fx);
+    t.multicast.send_pending(now, peer_.fx);
   });
   delivery_.notify_ready(now, topic);
 }
@@ -235,7 +235,7 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
         replace_lost_contacts(now, topic);
         break;
       case RosterChange::Kind::joins_here:
-        with_channel(topic, [&](TopicState& t) { t.multicast.note_joiner(now, change.peer); });
+        with_channel(topic, [&](TopicState& t) { t.multicast.on_joiner(now, change.peer); });
         if (const MemberRecord* member = topic.roster.roster().find(change.peer))
           peer_.directory.offer_contact(now, topic.tag, member->statement(), member->flags,
                                         peer_.active_links(), fx);

@@ -77,7 +77,7 @@ Result<TopicTag, Errc> TopicManager::open_carrier(Time now, std::string_view nam
   const TopicTag tag = topic->tag;
   if (use == Use::subscribe && !topic->delivers()) RosterDriver::reset_interest(*topic, *wanted);
   if (taking.from_beginning) start_replay(now, *topic, record, taking.last);
-  if (taking.from_first_event && !topic->wants_events()) topic->multicast.want_early();
+  if (taking.from_first_event && !topic->wants_events()) topic->multicast.want_history();
   ++(use == Use::subscribe ? topic->subscribers : topic->publishers);
   if (taking.order) ++subscribers_in(*topic, *taking.order);
   apply_uses(now, *topic);
@@ -85,7 +85,7 @@ Result<TopicTag, Errc> TopicManager::open_carrier(Time now, std::string_view nam
 }
 
 void TopicManager::start_replay(Time now, TopicState& topic, const TopicRecord& record, std::uint64_t last) {
-  topic.multicast.want_early();
+  topic.multicast.want_history();
   topic.replay.emplace(TopicState::Replay{last});
   if (!topic.started || topic.replica()) return;
   // A member that already follows the order channel has skipped its early part, so it reopens the channel.
@@ -174,8 +174,8 @@ void TopicManager::apply_uses(Time now, TopicState& topic) {
   topic.outside =
       guest && !topic.started && !topic.wants_events() && !topic.ordering && !is_group_topic(topic.name);
   if (topic.replication) {
-    if (topic.publishers > 0 || topic.replica() || topic.multicast.wants_early() || !topic.readings.empty() ||
-        !topic.number_readers.empty())
+    if (topic.publishers > 0 || topic.replica() || topic.multicast.wants_history() ||
+        !topic.readings.empty() || !topic.number_readers.empty())
       topic.replication->links.start(now);
     else
       topic.replication->links.stop();
@@ -186,7 +186,7 @@ void TopicManager::apply_uses(Time now, TopicState& topic) {
     rosters_.find_entry(now, topic);
   else if (!topic.started)
     rosters_.join(now, topic);
-  else if (topic.wants_events() != topic.multicast.taking())
+  else if (topic.wants_events() != topic.multicast.receiving())
     update_role(now, topic);
   else if (topic.replica() && topic.own_roster)
     rosters_.announce_interest(now, topic);  // a replica gets every event, but targeting needs its interest
@@ -216,24 +216,24 @@ void TopicManager::update_delivery(TopicState& topic) {
   topic.delivering = topic.delivers();
   if (TotalOrder* total = topic.delivery.total(); total && !topic.delivers()) {
     total->end();
-    if (topic.started) topic.multicast.want_early(false);
+    if (topic.started) topic.multicast.want_history(false);
   }
 }
 
 // A member changes from publishing only to receiving, or back.
 void TopicManager::update_role(Time now, TopicState& topic) {
   topic.roster.update_entry(now, rosters_.own_entry(topic), peer_.fx);
-  topic.multicast.on_interest(now);
+  topic.multicast.on_own_entry_changed(now);
   rosters_.apply_roster_changes(now, topic);
   topic.told_ready = false;  // `ready` means more for a subscriber than for a publisher
-  if (!topic.wants_events()) return topic.multicast.stop_taking();
+  if (!topic.wants_events()) return topic.multicast.stop_receiving();
 
   if (!topic.replays())  // a replay includes the peer's own earlier events
     topic.streams.each(
         [&](StreamIndex index, const Stream& s) { topic.delivery.start_at(index, s.frontier(), peer_.fx); });
   // Multicast asks for the start positions when the roster is ready.
-  if (!topic.roster.ready()) return topic.multicast.expect_events(now);
-  topic.multicast.take_events(now, std::nullopt, peer_.fx);
+  if (!topic.roster.ready()) return topic.multicast.begin_receiving(now);
+  topic.multicast.request_start(now, std::nullopt, peer_.fx);
 }
 
 Result<bool, Errc> TopicManager::subscribe_pattern(Time now, std::string_view pattern,
@@ -314,7 +314,7 @@ void TopicManager::match_patterns(Time now, const TopicRecord& named, bool is_ne
   if (topic->patterns == 0 || &named != carrier)
     peer_.fx.tell({TopicNotice::Kind::opened, topic->tag, {}, 0, topic->name});
   if (topic->patterns > 0) return update_orders(*topic);
-  if (match.from_first_event && !topic->wants_events()) topic->multicast.want_early();
+  if (match.from_first_event && !topic->wants_events()) topic->multicast.want_history();
   topic->patterns = 1;
   apply_uses(now, *topic);
 }
