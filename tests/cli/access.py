@@ -7,7 +7,7 @@ import signal
 import subprocess
 import time
 
-from lab import LabTest, main, until
+from harness import LabTest, as_lines, main, until
 
 FIXTURE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "access-1")
 
@@ -23,13 +23,8 @@ class Fleet(LabTest):
         self.nodes[name] = self.lab.node(name, "--data-dir", name, *self.options, *more, **{"join": seed, **where})
         return self.nodes[name]
 
-    def at(self, name, *args, **more):
-        return self.lab.run(*args, env={"BOATO_NODE_NAME": name}, **more)
-
     def done(self, name, *args):
-        result = self.at(name, *args)
-        self.assertEqual(result.code, 0, result.error)
-        return result
+        return self.at(name, *args).ok()
 
     def sub(self, name, *args):
         return self.lab.sub(name, *args, env={"BOATO_NODE_NAME": name})
@@ -172,16 +167,13 @@ class Keys(Fleet):
         shutil.copy(self.lab.path("old"), self.lab.path("c.key.previous"))
         self.keyed("c", "new", join=self.nodes["b"])
         heard = self.sub("c", "load")
-        publisher = self.lab.start(
-            "pub", "pub", "load", "--lines", "--wait-subs", "1", stdin=subprocess.PIPE, env={"BOATO_NODE_NAME": "a"}
-        )
+        publisher = self.nodes["a"].spawn("pub", "load", "--lines", "--wait-subs", "1", stdin=subprocess.PIPE)
         sent = []
 
         def publish():
             lines = [str(number) for number in range(len(sent), len(sent) + 200)]
             sent.extend(lines)
-            publisher.process.stdin.write("\n".join(lines).encode() + b"\n")
-            publisher.process.stdin.flush()
+            publisher.write(as_lines(lines))
             return True
 
         for name in "ba":
@@ -193,7 +185,7 @@ class Keys(Fleet):
             publish()
             self.reload(name)
         until(lambda: publish() and not self.links("x"), "the node with only the old key is cut off")
-        publisher.process.stdin.close()
+        publisher.close_input()
         self.assertEqual(publisher.wait(), 0, publisher.err())
         heard.need(lambda: len(heard.lines()) >= len(sent), "all events")
         self.assertEqual(heard.lines(), sent)

@@ -4,14 +4,12 @@
 import json
 import shutil
 
-import lab
-from hosts import ClusterTest, payloads
-from lab import until
+from harness import LabTest, main, payloads, until
 
 ORDERS = ("fifo", "total")
 
 
-class Cluster(ClusterTest):
+class Cluster(LabTest):
     def done(self, host, *args):
         return (super().done(host.run(*args, "--json")).objects() or [None])[0]
 
@@ -31,7 +29,7 @@ class Update(Cluster):
         config = self.lab.path("declaring.toml")
         with open(config, "w") as file:
             file.write('[topics."t"]\ndurability = "disk"\nreplicas = 1\n')
-        a, b = self.cluster("--config", config, names="ab")
+        a, b = self.lab.cluster("--config", config, names="ab")
         for payload in "1234":
             self.done(a, "pub", "t", payload)
 
@@ -39,14 +37,14 @@ class Update(Cluster):
 
         self.assertEqual((updated["retain_count"], updated["retain_bytes"]), (2, 0))
         until(lambda: a.history("t") == ["3", "4"], "the replica applies the limit")
-        b.node.stop()
+        b.stop()
         a.restart()
         self.assertEqual(a.info("t")["contract"], updated)
         self.need_exit(a.run("topic", "update", "t"), 2, "--retain or --replicas")
         self.need_exit(a.run("topic", "update", "none", "--replicas", "3"), 5, "no topic")
 
     def test_the_replica_set_grows_and_shrinks(self):
-        a, b, c = self.cluster()
+        a, b, c = self.lab.cluster()
         self.fill(a, "--replicas", "1")
         for count, payload in ((3, "4"), (1, "5")):
             for topic in ORDERS:
@@ -60,22 +58,22 @@ class Update(Cluster):
 
 class LostMajority(Cluster):
     def test_a_read_that_cannot_reach_the_end_fails(self):
-        a, b = self.cluster(names="ab")
+        a, b = self.lab.cluster(names="ab")
         self.done(a, "topic", "create", "t", "--durability", "disk", "--replicas", "1")
         self.done(a, "pub", "t", "x")
         replica, other = (a, b) if a.info("t")["replicas"] == [a.id] else (b, a)
-        replica.node.stop()
+        replica.stop()
 
         read = other.run("sub", "t", "--from", "beginning", "--exit-at-end", "-W", "1s")
         # The node reports a lost quorum after a second too, so either cause may come first.
         self.need_exit(read, *((3, "0 are reachable") if read.code == 3 else (6, "timed out")))
 
     def test_a_survivor_exports_and_recovers(self):
-        a, b, c = self.cluster()
+        a, b, c = self.lab.cluster()
         self.fill(a)
         self.need_exit(c.run("topic", "recover", "fifo", "--force"), 4, "needs no recovery")
-        a.node.kill()
-        b.node.kill()
+        a.kill()
+        b.kill()
         c.join = None
         c.restart()
 
@@ -100,15 +98,15 @@ class LostMajority(Cluster):
             until(lambda: a.info(topic)["stores"][0].get("configuration", 0) > 1 << 32, "a follows the recovery")
             self.await_replicas(a, topic, 3)
             self.done(a, "pub", topic, "5", "--receipt", "all")
-        c.node.kill()
+        c.kill()
         self.assertEqual(sorted(b.history("fifo")), list("12345"))
         self.assertEqual(b.history("total"), list("12345"))
 
     def test_a_replica_without_its_data_is_the_last_resort(self):
-        a, b, c = self.cluster()
+        a, b, c = self.lab.cluster()
         self.fill(a)
         for host in (a, b, c):
-            host.node.kill()
+            host.kill()
         shutil.rmtree(self.lab.path("c/store"))
         c.join = None
         c.start()
@@ -120,7 +118,7 @@ class LostMajority(Cluster):
             self.assertEqual(c.history(topic), ["4"])
 
     def test_a_rolling_restart_without_data_folders_keeps_an_ordered_topic(self):
-        hosts = self.cluster(disk=False)
+        hosts = self.lab.cluster(disk=False)
         hosts[0].join = hosts[2].address
         self.done(hosts[0], "topic", "create", "t", "--order", "total")
         receipts = [self.done(hosts[0], "pub", "t", "x", "--receipt", "all")]
@@ -132,12 +130,12 @@ class LostMajority(Cluster):
         self.assertEqual(len({receipt["generation"] for receipt in receipts}), 1)
 
     def test_a_memory_topic_starts_a_new_generation_when_its_voters_are_gone(self):
-        a, b, c = self.cluster("--set", "replicas.replace_after=1s", disk=False)
+        a, b, c = self.lab.cluster("--set", "replicas.replace_after=1s", disk=False)
         self.done(a, "topic", "create", "t", "--order", "total")
         subscriber = a.sub("t")
         before = self.done(a, "pub", "t", "before", "--receipt", "all")
-        b.node.kill()
-        c.node.kill()
+        b.kill()
+        c.kill()
 
         self.await_replicas(a, "t", 1)
         after = self.done(a, "pub", "t", "after")
@@ -149,7 +147,7 @@ class LostMajority(Cluster):
 
 class Leave(Cluster):
     def test_nodes_leave_one_by_one_and_the_last_one_has_everything(self):
-        hosts = self.cluster(names="abcd")
+        hosts = self.lab.cluster(names="abcd")
         self.fill(hosts[0])
         for count, payload in ((3, "4"), (1, "5"), (1, "6")):
             replicas = hosts[-1].info("total")["replicas"]
@@ -160,7 +158,7 @@ class Leave(Cluster):
 
             self.assertIn({"topic": "total", "replicas": count}, [
                 {key: topic[key] for key in ("topic", "replicas")} for topic in left["topics"]], json.dumps(left))
-            self.assertEqual(leaving.node.wait(), 0)
+            self.assertEqual(leaving.wait(), 0)
             for topic in ORDERS:
                 self.done(hosts[0], "pub", topic, payload)
         last = hosts[0]
@@ -171,4 +169,4 @@ class Leave(Cluster):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

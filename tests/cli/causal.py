@@ -2,120 +2,34 @@
 # SPDX-License-Identifier: Apache-2.0
 """Causal topics with real processes. Three nodes: what near and far send each other directly crosses a slow road, both
 have the middle at hand. So an answer from the middle reaches far before its question, unless something holds it back."""
-import collections
 import json
-import select
 import signal
-import socket
-import subprocess
-import threading
-import time
-import unittest
 
-import lab
+from harness import PATIENCE, Control, LabTest, Proxy, main, program, until
 
 DELAY = 0.5
 
 
-class SlowRoad(threading.Thread):
-    """A port on which every byte arrives late at the port behind it."""
-
-    def __init__(self):
-        super().__init__(daemon=True)
-        self.listener = socket.create_server(("127.0.0.1", 0))
-        self.address = "127.0.0.1:%d" % self.listener.getsockname()[1]
-        self.target = None
-        self.ended = False
-
-    def lead_to(self, address):
-        self.target = ("127.0.0.1", int(address.rsplit(":", 1)[1]))
-        self.start()
-
-    def run(self):
-        ways = {}  # where it is read: (where it goes, what is under way)
-        while not self.ended:
-            ready, _, _ = select.select([self.listener, *ways], [], [], 0.005)
-            for end in ready:
-                if end is self.listener:
-                    near = end.accept()[0]
-                    try:
-                        far = socket.create_connection(self.target)
-                    except OSError:
-                        near.close()
-                        continue
-                    ways[near], ways[far] = (far, collections.deque()), (near, collections.deque())
-                    continue
-                try:
-                    got = end.recv(65536)
-                except OSError:
-                    got = b""
-                if end in ways:
-                    ways[end][1].append((time.monotonic() + DELAY, got))
-            for end in list(ways):
-                if end not in ways:
-                    continue
-                to, under_way = ways[end]
-                while under_way and under_way[0][0] <= time.monotonic():
-                    data = under_way.popleft()[1]
-                    try:
-                        if not data:
-                            raise OSError
-                        to.sendall(data)
-                    except OSError:  # one end has gone: the other goes as well
-                        for s in (end, to):
-                            ways.pop(s, None)
-                            s.close()
-                        break
-        for end in ways:
-            end.close()
-        self.listener.close()
+def slow_triangle(lab):
+    """Starts the nodes near, middle and far. The link between near and far delays every byte."""
+    proxies = Proxy(lab, DELAY), Proxy(lab, DELAY)
+    middle = lab.node("middle", "--set", "network.relay=false")
+    near = lab.node("near", "--set", f"network.advertise={proxies[0].address}", join=middle)
+    far = lab.node("far", "--set", f"network.advertise={proxies[1].address}", join=middle)
+    proxies[0].forward_to(near)
+    proxies[1].forward_to(far)
+    until(lambda: near.id in far.run("peers").text, "the link between near and far")
+    return near, middle, far
 
 
-class Client:
-    """Speaks with a node through its socket: no process to start, so an answer leaves within a millisecond."""
-
-    def __init__(self, test, node):
-        self.connection = socket.socket(socket.AF_UNIX)
-        test.addCleanup(self.connection.close)
-        self.connection.settimeout(lab.PATIENCE)
-        self.connection.connect(test.lab.path(f"run/boato/{node}.sock"))
-        self.answers = self.connection.makefile("r", encoding="utf-8")
-        self.last = 0
-
-    def request(self, **request):
-        self.last += 1
-        self.connection.sendall(json.dumps({"id": self.last, **request}).encode() + b"\n")
-        return self.last
-
-    def next_item(self, **like):
-        while True:
-            item = json.loads(self.answers.readline()).get("item", {})
-            if like.items() <= item.items():
-                return item
-
-    def next_event(self):
-        return self.next_item(t="event")
-
-
-class Causal(lab.LabTest):
+class Causal(LabTest):
     def three(self):
-        self.roads = SlowRoad(), SlowRoad()
-        for road in self.roads:
-            self.addCleanup(setattr, road, "ended", True)
-        self.middle = self.lab.node("middle", "--set", "network.relay=false")
-        self.near = self.lab.node("near", "--set", f"network.advertise={self.roads[0].address}", join=self.middle)
-        self.far = self.lab.node("far", "--set", f"network.advertise={self.roads[1].address}", join=self.middle)
-        self.roads[0].lead_to(self.near.address)
-        self.roads[1].lead_to(self.far.address)
-        lab.until(lambda: self.near.id in self.at("far", "peers").text, "the link between near and far")
-
-    def at(self, node, *args, **more):
-        return self.lab.run("--set", f"node.name={node}", *args, **more)
+        self.near, self.middle, self.far = slow_triangle(self.lab)
 
     def declare(self, topic, *args):
         self.assertEqual(self.at("middle", "topic", "create", topic, "--order", "causal", *args).code, 0)
         for node in ("near", "far"):
-            lab.until(lambda n=node: self.at(n, "topic", "info", topic).code == 0, f"{topic} at {node}")
+            until(lambda n=node: self.at(n, "topic", "info", topic).code == 0, f"{topic} at {node}")
 
     def read(self, node, topic, order=None):
         args = ["--order", order] if order else []
@@ -123,16 +37,16 @@ class Causal(lab.LabTest):
 
     def converse(self, topic, rounds):
         """Questions at near, each answered at the middle as soon as it is read there."""
-        middle, near = Client(self, "middle"), Client(self, "near")
+        middle, near = Control(self.lab, "middle"), Control(self.lab, "near")
         middle.request(do="sub", pattern=topic)
         middle.next_item(t="status", state="ready")  # from here on it misses nothing
         near.request(do="pub", topic=topic, payload="hello")  # the topic is open from here on
-        middle.next_event()
+        middle.next_item(t="event")
         for i in range(rounds):
             near.request(do="pub", topic=topic, payload=f"question {i}")
-            asked = middle.next_event()
+            asked = middle.next_item(t="event")
             while asked["payload"] != f"question {i}":
-                asked = middle.next_event()
+                asked = middle.next_item(t="event")
             middle.request(do="pub", topic=topic, payload=f"answer {i}")
         return 1 + 2 * rounds
 
@@ -202,11 +116,10 @@ class Causal(lab.LabTest):
         self.assertEqual([s["topic"] for s in refused], ["t/fifo"])
 
 
-class Examples(lab.LabTest):
+class Examples(LabTest):
     def example(self, name, *args):
-        done = subprocess.run([f"{lab.BIN}/example-{name}", *args], capture_output=True, env=self.lab.env(), cwd=self.lab.folder,
-                              timeout=4 * lab.PATIENCE)
-        return done.returncode, done.stdout.decode(), done.stderr.decode()
+        done = self.lab.run(*args, program=program(f"example-{name}"), within=4 * PATIENCE)
+        return done.code, done.text, done.error
 
     def goes_wrong(self, name, order):
         """A busy machine may bring the slow road's events in time: then it is tried again."""
@@ -237,7 +150,7 @@ class Examples(lab.LabTest):
         self.assertEqual(code, 0, out + err)
 
 
-class Checker(lab.LabTest):
+class Checker(LabTest):
     """What boato check-order says of logs that are written here."""
 
     PEERS = {"a": "a" * 52, "b": "b" * 51 + "a"}
@@ -291,4 +204,4 @@ class Checker(lab.LabTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    main()

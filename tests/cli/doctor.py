@@ -2,19 +2,17 @@
 # SPDX-License-Identifier: Apache-2.0
 """What boato doctor says of a data folder, sound and hurt, with and without a node on it."""
 import os
-import subprocess
 
-import lab
+from harness import LabTest, main, program
 
 
-class Doctor(lab.LabTest):
+class Doctor(LabTest):
     def data(self, store_mib=0):
         """A data folder with an identity, and a store of so many MiB."""
         folder = self.lab.path("data")
         self.assertEqual(self.lab.run("key", "new", "--identity", folder).code, 0)
         if store_mib:
-            subprocess.run([os.path.join(lab.BIN, "boato-bench-store"), "fill", os.path.join(folder, "store"), str(store_mib)],
-                           check=True, env=self.lab.env())
+            self.lab.run("fill", os.path.join(folder, "store"), str(store_mib), program=program("boato-bench-store")).ok()
         return folder
 
     def checks(self, folder, code):
@@ -135,4 +133,4 @@ class Doctor(lab.LabTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -2,18 +2,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Topics that share one order and one causality, with real processes."""
 import json
-import os
 
-import lab
-from causal import Client, SlowRoad
+from causal import slow_triangle
+from harness import SANITIZED, Control, LabTest, as_lines, main, until
 
 TOPICS = 1000
 
 
-class Domains(lab.LabTest):
-    def at(self, node, *args, **more):
-        return self.lab.run("--set", f"node.name={node}", *args, **more)
-
+class Domains(LabTest):
     def declare(self, nodes, domain, topics, *args):
         """Made at the first node, and known at all."""
         self.assertEqual(self.at(nodes[0], "topic", "create", domain, *args).code, 0)
@@ -22,7 +18,7 @@ class Domains(lab.LabTest):
             self.assertEqual(made.code, 0, made.error)
         for node in nodes[1:]:
             for topic in (domain, *topics):
-                lab.until(lambda n=node, t=topic: self.at(n, "topic", "info", t).code == 0, f"{topic} at {node}")
+                until(lambda n=node, t=topic: self.at(n, "topic", "info", t).code == 0, f"{topic} at {node}")
 
     def read(self, node, *args):
         return self.lab.sub("-".join((node, *args)).replace("/", "_"), "--json", *args, env={"BOATO_NODE_NAME": node})
@@ -33,25 +29,17 @@ class Domains(lab.LabTest):
 
     def test_no_answer_comes_before_its_question_in_another_topic(self):
         """What near and far send each other directly is late; both have the middle, which answers, at hand."""
-        roads = SlowRoad(), SlowRoad()
-        for road in roads:
-            self.addCleanup(setattr, road, "ended", True)
-        middle = self.lab.node("middle", "--set", "network.relay=false")
-        near = self.lab.node("near", "--set", f"network.advertise={roads[0].address}", join=middle)
-        far = self.lab.node("far", "--set", f"network.advertise={roads[1].address}", join=middle)
-        roads[0].lead_to(near.address)
-        roads[1].lead_to(far.address)
-        lab.until(lambda: near.id in self.at("far", "peers").text, "the link between near and far")
+        slow_triangle(self.lab)
         self.declare(["middle", "near", "far"], "forum", ["forum/questions", "forum/answers"], "--order", "causal")
         logs = [self.read("far", "forum/+"), self.read("middle", "forum/+"), self.read("far", "forum/answers")]
         fifo = self.read("far", "forum/+", "--order", "fifo")
 
-        asks, answers = Client(self, "near"), Client(self, "middle")
+        asks, answers = Control(self.lab, "near"), Control(self.lab, "middle")
         answers.request(do="sub", pattern="forum/questions")
         answers.next_item(t="status", state="ready")
         for i in range(10):
             asks.request(do="pub", topic="forum/questions", payload=f"question {i}")
-            self.assertEqual(answers.next_event()["payload"], f"question {i}")
+            self.assertEqual(answers.next_item(t="event")["payload"], f"question {i}")
             answers.request(do="pub", topic="forum/answers", payload=f"answer {i}")
 
         for log, sent in ((logs[0], 20), (logs[1], 20), (logs[2], 10), (fifo, 20)):
@@ -70,21 +58,15 @@ class Domains(lab.LabTest):
         self.assertIn("causal VIOLATED at", judged.text)
 
     def test_two_topics_have_one_row_of_numbers(self):
-        first = self.lab.node("a")
-        for name in ("b", "c"):
-            self.lab.node(name, join=first)
-        lab.until(lambda: len(self.at("a", "peers", "--json").objects()) == 2, "links between the nodes")
+        self.lab.cluster(disk=False)
         self.declare(["a", "b", "c"], "shop", ["shop/orders", "refunds"], "--order", "total")
         orders, refunds = self.read("b", "shop/orders"), self.read("c", "refunds")
         whole = [self.read(node, "shop") for node in ("a", "b")]
         each = 200
         pubs = []
         for node, topic in (("a", "shop/orders"), ("b", "refunds"), ("c", "shop/orders")):
-            path = self.lab.path(f"{node}.in")
-            with open(path, "w", encoding="utf-8") as file:
-                file.write("".join(f"{node} {i}\n" for i in range(each)))
-            with open(path, "rb") as lines:
-                pubs.append(self.lab.start(f"pub-{node}", "pub", topic, "--lines", "--json", stdin=lines, env={"BOATO_NODE_NAME": node}))
+            lines = as_lines(f"{node} {i}" for i in range(each))
+            pubs.append(self.lab.start(f"pub-{node}", "pub", topic, "--lines", "--json", stdin=lines, env={"BOATO_NODE_NAME": node}))
         receipts = []
         for pub in pubs:
             self.assertEqual(pub.wait(), 0, pub.err())
@@ -137,10 +119,8 @@ class Domains(lab.LabTest):
         verdict(7, "agreement VIOLATED at hole", both, log("hole", ("d/x", "a", 1, 1), ("d/x", "a", 3, 4)))
 
     def test_cursors_of_two_topics_may_have_one_name(self):
-        first = self.lab.node("a", "--data-dir", "a")
-        for name in ("b", "c"):
-            self.lab.node(name, "--data-dir", name, join=first)
-        lab.until(lambda: self.at("a", "topic", "create", "shop", "--order", "total", "--durability", "disk").code == 0, "the domain")
+        self.lab.start_nodes("abc", disk=True)
+        until(lambda: self.at("a", "topic", "create", "shop", "--order", "total", "--durability", "disk").code == 0, "the domain")
         for topic in ("orders", "refunds"):
             self.assertEqual(self.at("a", "topic", "create", topic, "--domain", "shop").code, 0)
         for i in range(3):
@@ -160,7 +140,7 @@ class Domains(lab.LabTest):
         """Of two that use the same keys, in a domain without numbers; and all of it goes to another overlay by file."""
         self.lab.node("a", "--data-dir", "a")
         self.lab.node("other", "--data-dir", "other")
-        lab.until(lambda: self.at("a", "topic", "create", "shop", "--durability", "disk").code == 0, "the domain")
+        until(lambda: self.at("a", "topic", "create", "shop", "--durability", "disk").code == 0, "the domain")
         for topic in ("orders", "refunds"):
             self.assertEqual(self.at("a", "topic", "create", topic, "--domain", "shop").code, 0)
         for i in range(3):
@@ -182,48 +162,35 @@ class Domains(lab.LabTest):
     def test_events_go_only_where_their_topic_is_wanted(self):
         """In a domain without causes and numbers, as in any such topic."""
         names = "abcdef"
-        first = self.lab.node("a")
-        for name in names[1:]:
-            self.lab.node(name, join=first)
+        self.lab.start_nodes(names)
         topics = [f"t/{name}" for name in names]
         self.declare(list(names), "t", topics)
         subs = {name: self.lab.sub(name, f"t/{name}", "--set", f"node.name={name}") for name in names[1:]}
-        lab.until(lambda: all(f"'t/{name}'" in self.at("a", "peers", "--topic", "t").text for name in names[1:]), "the roster of a is whole")
+        until(lambda: all(f"'t/{name}'" in self.at("a", "peers", "--topic", "t").text for name in names[1:]), "the roster of a is whole")
         for i in range(10):
             for name in "bc":
                 self.assertEqual(self.at("a", "pub", f"t/{name}", str(i)).code, 0)
         for name in "bc":
-            lab.until(lambda n=name: subs[n].out().split() == [str(i) for i in range(10)], f"all events at {name}")
+            until(lambda n=name: subs[n].out().split() == [str(i) for i in range(10)], f"all events at {name}")
         for name in "def":
             counters = self.at(name, "status", "--json").objects()[0]["counters"]
             self.assertEqual(counters["boato_core_total{counter=events_received}"], 0, name)
 
     def test_a_thousand_topics_cost_no_more_than_one(self):
         node = self.lab.node("a")
-        client = Client(self, "a")
-
-        def ask(**request):
-            number = client.request(**request)
-            while True:
-                answer = json.loads(client.answers.readline())
-                if answer["id"] == number and answer.get("done"):
-                    return answer.get("item", {})
-
-        def resident():
-            with open(f"/proc/{node.pid}/statm", encoding="ascii") as file:
-                return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
-
+        ask = Control(self.lab, "a").ask
         ask(do="topic", topic="d", create=True, contract={"order": "total"})
         ask(do="pub", topic="d", payload="first")
-        before = resident()
+        before = node.memory()
         for i in range(TOPICS):
             self.assertEqual(ask(do="topic", topic=f"d/{i}", create=True, contract={"domain": "d"})["t"], "topic")
         for i in (0, TOPICS // 2, TOPICS - 1):
             self.assertEqual(ask(do="pub", topic=f"d/{i}", payload="x")["t"], "receipt")
         info = self.at("a", "topic", "info", "d", "--json").objects()[0]
         self.assertEqual(info["order"]["number"], 4)
-        self.assertLess(resident() - before, 16 << 20)
+        if not SANITIZED:
+            self.assertLess(node.memory() - before, 16 << 20)
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

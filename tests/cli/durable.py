@@ -2,44 +2,25 @@
 # SPDX-License-Identifier: Apache-2.0
 """Topics of durability disk with real processes: receipts, kill -9 of everybody, readers from the beginning."""
 import json
-import os
 import random
 import shutil
 import signal
 import subprocess
 import time
 
-import lab
+from harness import LabTest, as_lines, create_topic, kill_all, main, until
 
 
-class Durable(lab.LabTest):
-    def nodes(self, names, ports=None):
-        """Starts nodes with stores; the first is the one that others join."""
-        started = []
-        for i, name in enumerate(names):
-            more = {"listen": f"127.0.0.1:{ports[i]}"} if ports else {}
-            started.append(self.lab.node(name, "--data-dir", f"data-{name}", join=started[0] if started else None, **more))
-        return started
-
+class Durable(LabTest):
     def read_all(self, node, topic, count, within="60s"):
         result = self.lab.run("sub", topic, "--from", "beginning", "--json", "-C", str(count), "-W", within, "--join", node.address)
         return result, [o for o in result.objects() if o.get("t") == "event"]
 
     def create(self, nodes, topic, *args):
-        """Founds the topic at the first node, and waits until all know it: else another one would found it again."""
-        node = nodes[0]
-
-        def made():
-            result = self.lab.run("--set", f"node.name={node.name[5:]}", "topic", "create", topic, "--durability", "disk", *args)
-            return result.code == 0
-        lab.until(made, f"the topic {topic}")
-        for other in nodes:
-            lab.until(lambda n=other.name[5:]: self.lab.run("--set", f"node.name={n}", "topic", "info", topic).code == 0,
-                      f"the topic {topic} at {other.name}")
+        create_topic(nodes, topic, "--durability", "disk", *args)
 
     def test_a_topic_outlives_its_publisher_and_all_nodes(self):
-        nodes = self.nodes(["a", "b", "c"])
-        self.wait_linked(nodes)
+        nodes = self.lab.cluster()
         self.create(nodes, "orders")
         info = self.lab.run("--set", "node.name=b", "topic", "info", "orders", "--json").objects()[0]
         self.assertEqual(len(info["replicas"]), 3)
@@ -50,51 +31,34 @@ class Durable(lab.LabTest):
         self.assertEqual(len(receipts), 500)
         self.assertTrue(all(r["level"] == "stored" and r["stored_by"] >= 2 for r in receipts))
 
+        kill_all(nodes)
         for node in nodes:
-            node.kill()
-        ports = [node.address.rsplit(":", 1)[1] for node in nodes]
-        again = self.nodes(["a", "b", "c"], ports)
-        result, events = self.read_all(again[2], "orders", 500)
+            node.start()
+        result, events = self.read_all(nodes[2], "orders", 500)
         self.assertEqual(result.code, 0, result.error)
         self.assertEqual([e["payload"] for e in events], [f"order {i}" for i in range(1, 501)])
 
     def test_what_was_acknowledged_survives_kill_9_of_everybody(self):
-        nodes = self.nodes(["a", "b", "c"])
-        self.wait_linked(nodes)
+        nodes = self.lab.cluster()
         self.create(nodes, "audit")
-        with open(self.lab.path("receipts"), "wb") as out:
-            feed = subprocess.Popen([lab.BOATO, "pub", "audit", "--lines", "--json", "--join", nodes[1].address], stdin=subprocess.PIPE,
-                                    stdout=out, stderr=subprocess.DEVNULL, env=self.lab.env())
+        feed = self.lab.start("feed", "pub", "audit", "--lines", "--json", "--join", nodes[1].address, stdin=subprocess.PIPE)
         seed = random.randrange(1 << 32)
-        until = time.monotonic() + random.Random(seed).uniform(1.0, 3.0)
+        end = time.monotonic() + random.Random(seed).uniform(1.0, 3.0)
         number = 0
-        try:
-            while time.monotonic() < until:
-                number += 1
-                feed.stdin.write(f"{number}\n".encode())
-                if number % 200 == 0:
-                    feed.stdin.flush()
-                    time.sleep(0.01)
-        except BrokenPipeError:
-            pass
-        for node in nodes:
-            os.kill(node.pid, signal.SIGKILL)
-        for node in nodes:
-            node.kill()
-        feed.kill()
-        try:
-            feed.communicate()  # closes the pipe
-        except BrokenPipeError:
-            pass
-        with open(self.lab.path("receipts"), encoding="utf-8") as file:
-            acked = [json.loads(line) for line in file if line.endswith("\n")]
+        while time.monotonic() < end or len(feed.lines()) <= 200:
+            feed.write(as_lines(range(number + 1, number + 201)))
+            number += 200
+            time.sleep(0.01)
+        kill_all([*nodes, feed])
+        acked = feed.objects()
         refused = [r for r in acked if r.get("t") not in ("receipt", "unknown")]
         self.assertFalse(refused[:3])
         acked = {int(r["id"].rsplit(":", 1)[1]) for r in acked if r.get("t") == "receipt" and r["level"] == "stored"}
         self.assertGreater(len(acked), 100)
 
-        again = self.nodes(["a", "b", "c"], [node.address.rsplit(":", 1)[1] for node in nodes])
-        sub = self.lab.start("reader", "sub", "audit", "--from", "beginning", "--json", "--join", again[0].address)
+        for node in nodes:
+            node.start()
+        sub = self.lab.start("reader", "sub", "audit", "--from", "beginning", "--json", "--join", nodes[0].address)
         last = max(acked)
         sub.need(lambda: f'"payload":"{last}"' in sub.out() or f'"payload":"{last + 1}"' in sub.out(), f"event {last} (seed {seed})")
         sub.stop(signal.SIGINT)
@@ -114,7 +78,7 @@ class Durable(lab.LabTest):
             return self.lab.node(name, "--data-dir", f"data-{name}", *quick, join=join)
 
         def replicas(at):
-            found = self.lab.run("--set", f"node.name={at.name[5:]}", "topic", "info", "orders", "--json")
+            found = at.run("topic", "info", "orders", "--json")
             return set(found.objects()[0]["replicas"]) if found.code == 0 else set()
 
         def publish(at, first, last):
@@ -126,22 +90,21 @@ class Durable(lab.LabTest):
         self.assertEqual(self.lab.run("topic", "create", "orders", "--durability", "disk").code, 0)
         publish(a, 1, 300)
         b, c = node("b", a), node("c", a)
-        lab.until(lambda: replicas(c) == {a.id, b.id, c.id}, "three replicas")
+        until(lambda: replicas(c) == {a.id, b.id, c.id}, "three replicas")
         publish(b, 301, 400)
 
         c.kill()
         shutil.rmtree(self.lab.path("data-c"))
         d = node("d", a)
-        lab.until(lambda: replicas(d) == {a.id, b.id, d.id}, "another replica in the place of the one that is gone")
+        until(lambda: replicas(d) == {a.id, b.id, d.id}, "another replica in the place of the one that is gone")
         result, events = self.read_all(d, "orders", 400)
         self.assertEqual(result.code, 0, result.error)
         self.assertEqual(sorted(int(e["payload"]) for e in events), list(range(1, 401)))
 
     def test_the_past_of_a_causal_topic_has_questions_before_answers(self):
-        nodes = self.nodes(["a", "b", "c"])
-        self.wait_linked(nodes)
+        nodes = self.lab.cluster()
         self.create(nodes, "forum", "--order", "causal")
-        at = [["--set", f"node.name={n.name[5:]}"] for n in nodes]  # one peer reads and answers
+        at = [["--set", f"node.name={n.name}"] for n in nodes]  # one peer reads and answers
         subs = [self.lab.sub(f"s{i}", "forum", *where) for i, where in enumerate(at)]
         talk = [f"line {i}" for i in range(1, 13)]
         for i, line in enumerate(talk):  # each by another node, which has been handed the one before
@@ -158,8 +121,7 @@ class Durable(lab.LabTest):
         self.assertEqual(read(nodes[1], "--durable", "me", "-C", "7"), talk[5:])
 
     def test_the_past_is_read_by_predicate(self):
-        nodes = self.nodes(["a", "b", "c"])
-        self.wait_linked(nodes)
+        nodes = self.lab.cluster()
         self.create(nodes, "readings")
         filler = "." * 500
         lines = "".join(json.dumps({"x": i // 40, "i": i, "filler": filler}) + "\n" for i in range(4000))
@@ -185,8 +147,7 @@ class Durable(lab.LabTest):
         self.assertEqual(json.loads(sub.text)["i"], 4007)
 
     def test_a_minority_says_so_and_who_is_missing(self):
-        nodes = self.nodes(["a", "b", "c"])
-        self.wait_linked(nodes)
+        nodes = self.lab.cluster()
         self.create(nodes, "orders")
         for node in nodes[1:]:
             node.kill()
@@ -201,13 +162,6 @@ class Durable(lab.LabTest):
         self.need_exit(result, 3, "--data-dir")
         self.assertTrue(node.running())
 
-    def wait_linked(self, nodes):
-        for node in nodes:
-            def linked(node=node):
-                result = self.lab.run("--set", f"node.name={node.name[5:]}", "peers", "--json")
-                return len(result.objects()) >= len(nodes) - 1
-            lab.until(linked, "links between the nodes")
-
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -5,12 +5,12 @@ import json
 import os
 import re
 
-import lab
+from harness import SOURCE, LabTest, main, until
 
-PAGE = os.path.join(os.environ["BOATO_SOURCE"], "overlay/interest/README.md")
+PAGE = os.path.join(SOURCE, "overlay/interest/README.md")
 
 
-class Page(lab.LabTest):
+class Page(LabTest):
     def blocks(self, kind):
         with open(PAGE, encoding="utf-8") as file:
             found = re.findall(rf"```{kind}\n(.*?)```", file.read(), re.S)
@@ -44,7 +44,7 @@ class Page(lab.LabTest):
                     self.assertEqual(self.lab.run("filter", "check", text).text, canonical + "\n")
 
 
-class Filter(lab.LabTest):
+class Filter(LabTest):
     def test_explain_says_how_a_predicate_is_read(self):
         result = self.lab.run("filter", "explain", "value > 30 and room = \"lab\" and note like '%x%'")
         self.assertEqual(result.code, 0, result.error)
@@ -118,7 +118,7 @@ class Filter(lab.LabTest):
         self.assertEqual(lines[1:], ["   b ==", "     ^"])
 
 
-class Sub(lab.LabTest):
+class Sub(LabTest):
     def setUp(self):
         super().setUp()
         self.a = self.lab.node("a")
@@ -165,14 +165,14 @@ class Sub(lab.LabTest):
             self.lab.node(name, join=self.a)
         subs = {n: self.lab.sub(name, "t", "-w", f"{'$payload.' if n % 2 else ''}n = {n}", "--format", "%a{i}\\n", "--set", f"node.name={name}")
                 for n, name in enumerate("bcdef")}
-        lab.until(lambda: "n = 4" in self.lab.run("peers", "--topic", "t", "--set", "node.name=a").text, "the roster of a is whole")
+        until(lambda: "n = 4" in self.lab.run("peers", "--topic", "t", "--set", "node.name=a").text, "the roster of a is whole")
         for i in range(30):
             result = self.lab.run("pub", "t", json.dumps({"n": i % 3}), "--type", "application/json", "-a", f"n:i64={i % 3}", "-a", f"i:i64={i}",
                                   "--set", "node.name=a")
             self.assertEqual(result.code, 0, result.error)
         for n in range(3):
             wanted = [str(i) for i in range(30) if i % 3 == n]
-            lab.until(lambda: subs[n].out().split() == wanted, f"the subscriber of n = {n} has {wanted}: {subs[n].out().split()}")
+            until(lambda: subs[n].out().split() == wanted, f"the subscriber of n = {n} has {wanted}: {subs[n].out().split()}")
         for name in "ef":
             counters = json.loads(self.lab.run("status", "--json", "--set", f"node.name={name}").text)["counters"]
             self.assertEqual(counters["boato_core_total{counter=events_received}"], 0)
@@ -199,4 +199,4 @@ class Sub(lab.LabTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -10,9 +10,8 @@ import socket
 import struct
 import threading
 
-import lab
 import msgpack
-from control import Control
+from harness import PATIENCE, Control, LabTest, main
 
 
 def frame_of(*values):
@@ -52,15 +51,13 @@ class FramedControl(Control):
         return ended
 
 
-class Frames(lab.LabTest):
+class Frames(LabTest):
     def setUp(self):
         super().setUp()
         self.node = self.lab.node("a", "--set", "limits.payload_max=500KiB")
 
     def client(self, kind=FramedControl):
-        client = kind(self.lab, "a")
-        self.addCleanup(client.close)
-        return client
+        return kind(self.lab, "a")
 
     def test_events_keep_every_field(self):
         reader, writer = self.client(), self.client()
@@ -138,7 +135,7 @@ class Frames(lab.LabTest):
             serving = threading.Thread(target=old_node, daemon=True)
             serving.start()
             pub = self.lab.run("pub", "t", "--lines", stdin=b"1\n2\n", env={"BOATO_SOCKET": self.lab.path("old.sock")})
-            serving.join(lab.PATIENCE)
+            serving.join(PATIENCE)
         self.assertEqual(pub.code, 0, pub.error)
         self.assertEqual([request["payload"] for request in requests if request["do"] == "pub"], ["1", "2"])
 
@@ -163,4 +160,4 @@ class Frames(lab.LabTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -7,8 +7,8 @@ import os
 import subprocess
 import sys
 
-import lab
 import store_lab
+from harness import SKIPPED, main, until
 
 MIB = 1 << 20
 FREE_MIN, RESERVE = 256 * MIB, 64 * MIB
@@ -33,7 +33,7 @@ class FullDisk(store_lab.StoreTest):
             with open(self.filler, "ab") as filler, contextlib.suppress(OSError):
                 os.posix_fallocate(filler.fileno(), filler.tell(), surplus)
             return surplus <= 0
-        lab.until(filled, "a full device")
+        until(filled, "a full device")
 
     def reserve(self):
         return os.stat(os.path.join(self.store, "events.reserve")).st_blocks * 512
@@ -47,18 +47,18 @@ class FullDisk(store_lab.StoreTest):
             self.lab.start(name, "topic", "create", name, "--durability", "disk", "--replicas", "1")
             self.state()  # paces the loop by the speed of the node
             return condition()
-        lab.until(write, what)
+        until(write, what)
 
     def test_retention_frees_the_space_that_the_store_filled(self):
         self.create()
         self.publish("first")
         self.fill(leave=FREE_MIN + 4 * MIB)
-        lab.until(lambda: self.lab.run("pub", "t", "-", "-W", "1s", stdin=bytes(MIB // 2)) and self.state() == "full",
-                  "a full store")
-        self.logged("store.full")
+        until(lambda: self.lab.run("pub", "t", "-", "-W", "1s", stdin=bytes(MIB // 2)) and self.state() == "full",
+              "a full store")
+        self.node.logged("store.full")
         self.assertEqual(self.lab.run("topic", "update", "t", "--retain", "1s").code, 0)
         self.publish("again")
-        self.logged("store.recovered")
+        self.node.logged("store.recovered")
         self.assertNotIn("wrong", self.lab.run("doctor", self.folder).text)
 
     def test_the_reserve_carries_a_store_over_a_full_device(self):
@@ -67,7 +67,7 @@ class FullDisk(store_lab.StoreTest):
         self.assertEqual(self.reserve(), RESERVE)
         self.fill()
         pub = self.lab.start("pub", "pub", "t", "two", "-W", "50s")
-        self.logged("store.full")
+        self.node.logged("store.full")
         self.write_until(lambda: self.reserve() == 0, "the release of the reserve")
         self.assertEqual(self.state(), "full")
         os.remove(self.filler)
@@ -80,7 +80,7 @@ class FullDisk(store_lab.StoreTest):
         os.truncate(os.path.join(self.store, "events.reserve"), 0)  # as if another program had taken its space
         self.fill()
         self.write_until(lambda: self.state() == "blocked", "a blocked store")
-        self.assertEqual(self.http("/readyz")[0], 503)
+        self.assertEqual(self.node.http("/readyz")[0], 503)
         os.remove(self.filler)
         self.publish("two")
         self.assertEqual((self.history(2), self.reserve()), (["one", "two"], RESERVE))
@@ -88,22 +88,22 @@ class FullDisk(store_lab.StoreTest):
     def test_a_store_is_created_once_there_is_space(self):
         self.fill()
         self.lab.start("create", "topic", "create", "t", "--durability", "disk", "--replicas", "1")
-        self.logged("store.blocked")
+        self.node.logged("store.blocked")
         os.remove(self.filler)
         self.publish("one")
         self.assertEqual(self.history(1), ["one"])
 
 
-def main():
+def main_with_own_mounts():
     if os.environ.get("BOATO_TEST_OWN_MOUNTS"):
-        lab.main()
+        main()
     probe = subprocess.run(["env", *UNSHARE, "mount", "-t", "tmpfs", "none", "/tmp"],
                            capture_output=True, text=True, check=False)
     if probe.returncode != 0:
         print("full_disk.py: skipped: no mount namespace with tmpfs: " + probe.stderr.strip().partition("\n")[0])
-        sys.exit(77)
+        sys.exit(SKIPPED)
     os.execvpe(UNSHARE[0], [*UNSHARE, sys.executable, *sys.argv], {**os.environ, "BOATO_TEST_OWN_MOUNTS": "1"})
 
 
 if __name__ == "__main__":
-    main()
+    main_with_own_mounts()

@@ -1,34 +1,28 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Groups and membership events on real processes. BOATO_FULL=1 runs the large sizes: 50 nodes, and 60 s of churn."""
-import os
 import random
 import time
 
-import lab
-
-FULL = os.environ.get("BOATO_FULL") == "1"
+from harness import FULL, LabTest, main, until
 
 
 def at(node):
-    return "--set", f"node.name={node.name.removeprefix('node-')}"
+    return "--set", f"node.name={node.name}"
 
 
-class Groups(lab.LabTest):
+class Groups(LabTest):
     def nodes(self, count):
-        first = self.lab.node("n0")
-        return [first, *(self.lab.node(f"n{i}", join=first) for i in range(1, count))]
+        return self.lab.start_nodes([f"n{i}" for i in range(count)])
 
     def group(self, where, *args, **more):
         return self.lab.run("group", *args, *where, **more)
 
     def done(self, where, *args, **more):
-        result = self.group(where, *args, **more)
-        self.assertEqual(result.code, 0, f"{args}: {result.error}")
-        return result
+        return self.group(where, *args, **more).ok()
 
     def join(self, where, *args):
-        return self.lab.ready(f"join-{len(self.lab.processes)}", "group", "join", "g", *args, *where)
+        return self.lab.ready("join", "group", "join", "g", *args, *where)
 
     def members(self, where):
         return set(self.done(where, "members", "g").text.split())
@@ -52,7 +46,7 @@ class Groups(lab.LabTest):
         self.done(at(b), "destroy", "g")
         self.assertEqual(stayer.wait(), 0)
         for node in nodes:
-            lab.until(lambda node=node: self.group(at(node), "send", "g", "late").code == 5, "the group is gone")
+            until(lambda node=node: self.group(at(node), "send", "g", "late").code == 5, "the group is gone")
         for action in ("join", "receive", "leave", "members", "destroy"):
             self.need_exit(self.group(at(a), action, "g"), 5, "no group g")
         self.assertEqual(self.lab.run("topic", "ls", "--json", *at(a)).objects(), [])
@@ -93,11 +87,11 @@ class Groups(lab.LabTest):
             self.assertEqual(join.lines(), [payload, "end"])
         self.assertEqual(everything.out(), "")
         for node in others:
-            counters = self.lab.run("status", "--json", *at(node)).objects()[0]["counters"]
+            counters = node.status()["counters"]
             received = sum(n for name, n in counters.items() if name.startswith("boato_bytes_total{direction=in"))
             self.assertEqual(received >= len(payload), node in inside, f"{node.name} received {received} bytes")
         self.done(at(inside[0]), "leave", "g")
-        lab.until(lambda: self.members(at(sender)) == {node.id for node in inside[1:]}, "one member less")
+        until(lambda: self.members(at(sender)) == {node.id for node in inside[1:]}, "one member less")
 
     def test_gr4_hidden_members(self):
         a, b = self.nodes(2)
@@ -125,11 +119,11 @@ class Groups(lab.LabTest):
             living[node] = self.join(at(node))
         calm = time.monotonic()
         ids = {node.id for node in living}
-        lab.until(lambda: self.members(at(seed)) == ids, "the seed lists the living")
+        until(lambda: self.members(at(seed)) == ids, "the seed lists the living")
         asking = [self.lab.start(f"members-{node.name}", "group", "members", "g", *at(node)) for node in living]
         for node, process in zip(living, asking):
             if (process.wait(), set(process.lines())) != (0, ids):
-                lab.until(lambda node=node: self.members(at(node)) == ids, f"{node.name} lists the living")
+                until(lambda node=node: self.members(at(node)) == ids, f"{node.name} lists the living")
         if FULL:
             print(f"{started} nodes started; equal lists after {time.monotonic() - calm:.1f} s")
         self.done(at(seed), "send", "g", "x")
@@ -171,4 +165,4 @@ class Groups(lab.LabTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

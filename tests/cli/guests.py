@@ -5,7 +5,7 @@ import os
 import shutil
 import subprocess
 
-import lab
+from harness import LabTest, main
 
 STREAMS, RUNS = 4, 10
 AT_NODE = {"BOATO_NODE_NAME": "a"}
@@ -15,7 +15,7 @@ def publisher_of(event_id):
     return event_id.split(":")[0]
 
 
-class Guests(lab.LabTest):
+class Guests(LabTest):
     def start_node(self, streams=STREAMS, **more):
         self.node = self.lab.node("a", "--data-dir", self.lab.path("a"), "--set", f"limits.streams_max={streams}",
                                   **more)
@@ -33,9 +33,7 @@ class Guests(lab.LabTest):
         """A guest that has published one event and waits for more input, and the ID of that event."""
         guest = self.lab.start("guest", "pub", "t", "--lines", "--join", self.node.address, "--json",
                                stdin=subprocess.PIPE)
-        self.addCleanup(guest.process.stdin.close)
-        guest.process.stdin.write(b"first\n")
-        guest.process.stdin.flush()
+        guest.write(b"first\n")
         guest.need(lambda: guest.objects("receipt"), "a receipt")
         return guest, guest.objects("receipt")[0]["id"]
 
@@ -118,4 +116,4 @@ class Guests(lab.LabTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -3,16 +3,15 @@
 """A node and its host: blocked or closed descriptors, too few of them, files of others, OpenSSL and HTTP."""
 import contextlib
 import itertools
-import json
 import os
 import pathlib
 import resource
 import select
 import socket
 import subprocess
+import unittest
 
-import lab
-from control import Control
+from harness import BOATO, PATIENCE, SANITIZED, Control, LabTest, Process, main, until
 
 NODE = ["node", "--name", "a", "--listen", "127.0.0.1:0", "--set", "node.broadcast=true"]
 
@@ -25,12 +24,10 @@ def fill(writer):
             pass
 
 
-class Descriptors(lab.LabTest):
+class Descriptors(LabTest):
     def spawn(self, *words, **streams):
-        node = subprocess.Popen(words, env=self.lab.env(), stdin=subprocess.DEVNULL, **streams)
-        self.addCleanup(node.wait)
-        self.addCleanup(node.kill)
-        lab.until(lambda: '"joined":true' in self.lab.run("--set", "node.name=a", "status", "--json").text, "the node")
+        node = Process(self.lab, "a", words, **streams)
+        until(lambda: '"joined":true' in self.lab.run("--set", "node.name=a", "status", "--json").text, "the node")
         return node
 
     def pipe(self):
@@ -46,17 +43,16 @@ class Descriptors(lab.LabTest):
 
     def test_blocked_output_blocks_neither_receipts_nor_term(self):
         _, writer = self.pipe()
-        node = self.spawn(lab.BOATO, *NODE, stdout=writer, stderr=writer)
+        node = self.spawn(BOATO, *NODE, stdout=writer, stderr=writer)
         self.broadcast(10)
         sub = self.lab.sub("s", "t", "-C", "1")
         self.assertEqual(self.lab.run("pub", "t", "after").code, 0)
         self.assertEqual((sub.wait(), sub.lines()), (0, ["after"]))
-        node.terminate()
-        self.assertEqual(node.wait(lab.PATIENCE), 0)
+        self.assertEqual(node.stop(), 0)
 
     def test_dropped_log_lines_are_counted(self):
         reader, writer = self.pipe()
-        self.spawn(lab.BOATO, *NODE, stdout=subprocess.DEVNULL, stderr=writer)
+        self.spawn(BOATO, *NODE, stdout=subprocess.DEVNULL, stderr=writer)
         sub = self.lab.sub("s", "boato/all", "-C", "2500")
         self.broadcast(2500)
         self.assertEqual(sub.wait(), 0)
@@ -67,16 +63,15 @@ class Descriptors(lab.LabTest):
             if select.select([reader], [], [], 0)[0]:
                 log.extend(os.read(reader, 1 << 20))
             return b"log.dropped" in log
-        lab.until(reported, "a count of the dropped lines")
+        until(reported, "a count of the dropped lines")
 
     def test_closed_standard_descriptors(self):
         closing = ["sh", "-c", 'exec "$@" <&- >&- 2>&-', "sh"]
-        node = self.spawn(*closing, lab.BOATO, *NODE, "--data-dir", self.lab.path("a"))
+        node = self.spawn(*closing, BOATO, *NODE, "--data-dir", self.lab.path("a"))
         self.assertEqual({os.readlink(f"/proc/{node.pid}/fd/{fd}") for fd in range(3)}, {"/dev/null"})
         self.assertEqual(self.lab.run("pub", "t", "x").code, 0)
         self.need_exit(self.lab.run("status", enter=["sh", "-c", 'exec "$@" >&-', "sh"]), 8, "stdout")
-        node.terminate()
-        self.assertEqual(node.wait(lab.PATIENCE), 0)
+        self.assertEqual(node.stop(), 0)
 
     def test_descriptors_run_out(self):
         node = self.lab.node("a", enter=["prlimit", "--nofile=100:500"])
@@ -93,23 +88,23 @@ class Descriptors(lab.LabTest):
         resource.prlimit(node.pid, resource.RLIMIT_NOFILE, limits)
         self.assertEqual(self.lab.run("pub", "t", "x").code, 0)
 
+    @unittest.skipIf(SANITIZED, "a sanitizer reserves terabytes of address space")
     def test_a_limited_address_space_serves_every_client(self):
         node = self.lab.node("a", enter=["prlimit", f"--as={512 << 20}"])
 
         def new_client():
             client = Control(self.lab, "a")
-            self.addCleanup(client.close)
             client.send(do="peers")
             return client.outcome()
         self.assertEqual([new_client() for _ in range(60)], [None] * 60)
-        in_use = int(pathlib.Path(f"/proc/{node.pid}/statm").read_text().split()[0]) * resource.getpagesize()
+        in_use = node.memory("VmSize")
         resource.prlimit(node.pid, resource.RLIMIT_AS, (in_use + (512 << 10), 512 << 20))
         self.assertIsNone(new_client())
         resource.prlimit(node.pid, resource.RLIMIT_AS, (512 << 20, 512 << 20))
         self.assertEqual(self.lab.run("pub", "t", "x").code, 0)
 
 
-class FilesOfOthers(lab.LabTest):
+class FilesOfOthers(LabTest):
     def test_a_file_at_the_socket_path_stays(self):
         path = pathlib.Path(self.lab.path("notes"))
         env = {"BOATO_SOCKET": str(path)}
@@ -142,7 +137,7 @@ class FilesOfOthers(lab.LabTest):
         self.need_exit(self.lab.run("key", "show", "key"), 2, "byte order mark")
 
 
-class Libraries(lab.LabTest):
+class Libraries(LabTest):
     def test_openssl_without_the_cipher(self):
         config = pathlib.Path(self.lab.path("openssl.cnf"))
         config.write_text("openssl_conf = init\n[init]\nalg_section = algorithms\n"
@@ -157,19 +152,15 @@ class Libraries(lab.LabTest):
         self.need_exit(self.lab.run("node", "--listen", "127.0.0.010:0"), 2, "leading zeros")
 
 
-class Http(lab.LabTest):
+class Http(LabTest):
     def setUp(self):
         super().setUp()
         self.node = self.lab.node("a", "--http", "0", "--set", "log.format=json", "--set", "node.broadcast=true")
-        host, port = self.logged("node.ready")["http"].split(":")
+        host, port = self.node.logged("node.ready")["http"].split(":")
         self.address = host, int(port)
 
-    def logged(self, event):
-        self.node.need(lambda: f'"{event}"' in self.node.err(), event)
-        return next(json.loads(line) for line in self.node.err().splitlines() if f'"{event}"' in line)
-
     def ask(self, request):
-        with socket.create_connection(self.address, lab.PATIENCE) as client, client.makefile("rb") as answer:
+        with socket.create_connection(self.address, PATIENCE) as client, client.makefile("rb") as answer:
             client.sendall(request.encode())
             text = b""
             with contextlib.suppress(ConnectionResetError):
@@ -206,8 +197,8 @@ class Http(lab.LabTest):
 
     def test_a_broadcast_is_logged_as_it_is(self):
         self.lab.run("pub", "boato/all", "two\nlines")
-        self.assertEqual(self.logged("node.broadcast")["reason"], "two\nlines")
+        self.assertEqual(self.node.logged("node.broadcast")["reason"], "two\nlines")
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -9,25 +9,20 @@ import pathlib
 import random
 import shutil
 import socket
-import subprocess
 import unicodedata
 
-import lab
-from control import Control
-from hosts import payloads
+from harness import Control, LabTest, main, payloads
 
 DEEP = "[" * 100_000 + "]" * 100_000
 
 
-class AtNode(lab.LabTest):
+class AtNode(LabTest):
     def setUp(self):
         super().setUp()
         self.node = self.lab.node("a", "--data-dir", "a", "--set", "limits.subscriptions_max=400")
 
     def done(self, *args, **how):
-        result = self.lab.run(*args, **how)
-        self.assertEqual(result.code, 0, result.error)
-        return result
+        return self.lab.run(*args, **how).ok()
 
     def received(self, sub, topic="t"):
         """The events that the subscriber gets before a last one that this function publishes."""
@@ -158,8 +153,7 @@ class Stdin(AtNode):
         folder = os.open(self.lab.folder, os.O_RDONLY)
         self.addCleanup(os.close, folder)
         for more in ([], ["--lines"]):
-            ran = subprocess.run([lab.BOATO, "pub", "t", *more], stdin=folder, capture_output=True, env=self.lab.env())
-            self.need_exit(lab.Result(ran), 2, "cannot read stdin")
+            self.need_exit(self.lab.run("pub", "t", *more, stdin=folder), 2, "cannot read stdin")
         self.assertEqual(self.received(sub), [])
 
 
@@ -167,7 +161,6 @@ class Requests(AtNode):
     def setUp(self):
         super().setUp()
         self.control = Control(self.lab, "a")
-        self.addCleanup(self.control.close)
         self.send, self.outcome = self.control.send, self.control.outcome
 
     def test_a_wrong_type_or_an_unknown_field_is_refused_by_name(self):
@@ -245,7 +238,7 @@ class Requests(AtNode):
             self.assertEqual(self.control.read()["id"], i + 1)
 
 
-class Configuration(lab.LabTest):
+class Configuration(LabTest):
     def config(self, text, *args, name="c.toml"):
         with open(self.lab.path(name), "w", encoding="utf-8") as file:
             file.write(text)
@@ -342,7 +335,7 @@ replicas = 10
                              values(self.lab.run(*args, "config", "show", "--json")))
 
 
-class Catalog(lab.LabTest):
+class Catalog(LabTest):
     def topics(self):
         return [item["topic"] for item in self.lab.run("topic", "ls", "--json").objects()]
 
@@ -370,4 +363,4 @@ class Catalog(lab.LabTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -5,20 +5,17 @@ import datetime
 import os
 import time
 
-import lab
-from control import Control
+from harness import Control, LabTest, main, until
 
 FIXTURE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "topic-2")
 
 
-class Logs(lab.LabTest):
+class Logs(LabTest):
     def ask(self, *args, node="a", stdin=b""):
-        return self.lab.run("--set", f"node.name={node}", *args, stdin=stdin)
+        return self.at(node, *args, stdin=stdin)
 
     def done(self, *args, **more):
-        result = self.ask(*args, **more)
-        self.assertEqual(result.code, 0, result.error)
-        return result
+        return self.ask(*args, **more).ok()
 
     def info(self, topic, node="a"):
         return self.done("topic", "info", topic, "--json", node=node).objects()[0]
@@ -26,12 +23,6 @@ class Logs(lab.LabTest):
     def history(self, topic, *args, node="a"):
         return self.done("sub", topic, "--exit-at-end", "-W", "60s", *(args or ("--from", "beginning")),
                          node=node).text.split()
-
-    def three_nodes(self):
-        first = self.lab.node("a", "--data-dir", "a")
-        nodes = [first] + [self.lab.node(name, "--data-dir", name, join=first) for name in "bc"]
-        lab.until(lambda: len(self.done("peers", "--json").objects()) == 2, "links between the nodes")
-        return nodes
 
     def test_a_note_and_a_floor_survive_a_restart_and_the_note_an_export(self):
         node = self.lab.node("a", "--data-dir", "a")
@@ -42,7 +33,7 @@ class Logs(lab.LabTest):
         for number in range(1, 6):
             self.done("pub", "t", str(number))
         self.done("pub", "t", "6", "--keep-from", "4")
-        lab.until(lambda: self.info("t")["kept"] == 3, "the trimmed log")
+        until(lambda: self.info("t")["kept"] == 3, "the trimmed log")
         node.kill()
         self.lab.node("a", "--data-dir", "a")
 
@@ -61,7 +52,7 @@ class Logs(lab.LabTest):
         self.assertEqual(self.history("kept"), ["one", "two"])
 
     def test_a_rolling_restart_keeps_a_log_in_memory(self):
-        nodes = self.three_nodes()
+        nodes = self.lab.cluster()
         self.done("topic", "create", "t", "--order", "total", "--hold", "checkpoint")
         lines = [str(number) for number in range(1, 501)]
         self.done("pub", "t", "--lines", stdin="\n".join(lines).encode())
@@ -83,19 +74,18 @@ class Logs(lab.LabTest):
         return events
 
     def test_seek_gives_exactly_the_tail_again(self):
-        self.three_nodes()
+        self.lab.cluster()
         for topic, order, durable in (("live", "fifo", ""), ("fifo", "fifo", "d"), ("total", "total", "d")):
             with self.subTest(topic=topic):
                 self.done("topic", "create", topic, "--order", order, "--durability", "disk")
                 control = Control(self.lab, "a")
-                self.addCleanup(control.close)
                 control.send(id=1, do="sub", pattern=topic, durable=durable)
                 while control.read()["item"].get("state") != "ready":
                     pass
                 self.done("pub", topic, "old", "--receipt", "all")
                 self.take(control, 1)
                 second = int(time.time()) + 1
-                lab.until(lambda second=second: time.time() > second + 0.05, "the next second")
+                until(lambda second=second: time.time() > second + 0.05, "the next second")
                 self.done("pub", topic, "--lines", "--receipt", "all", stdin=b"new\nnewer\n")
                 control.send(id=2, do="commit", sub=1, upto=[self.take(control, 2)[-1]["id"]], wait=True)
                 control.outcome()
@@ -137,4 +127,4 @@ class Logs(lab.LabTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -1,14 +1,12 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Prefix topics and many implicit topics, on real processes."""
-import lab
-from causal import Client
-from hosts import ClusterTest, Host, payloads
+from harness import Control, LabTest, main, payloads
 
 
-class ManyNames(ClusterTest):
+class ManyNames(LabTest):
     def test_names_are_stored_right_after_the_creation_and_survive_a_restart(self):
-        a, b, c = self.cluster()
+        a, b, c = self.lab.cluster()
         for prefix, order in (("log", "fifo"), ("ord", "total")):
             self.done(a.run("topic", "create", f"{prefix}/#", "--durability", "disk", "--order", order))
             receipt = self.done(b.run("pub", f"{prefix}/1/temp", "one", "--json")).objects()[0]
@@ -18,7 +16,7 @@ class ManyNames(ClusterTest):
             durable = ("sub", f"{prefix}/1/temp", "--durable", "d", "--from", "beginning", "-C", "1", "-W", "20s")
             self.assertIn(self.done(c.run(*durable)).text, ("one\n", "three\n"))
         for host in (a, b, c):
-            host.node.stop()
+            host.stop()
         for host in (a, b, c):
             host.start()
         for prefix in ("log", "ord"):
@@ -33,7 +31,7 @@ class ManyNames(ClusterTest):
         self.assertEqual(c.topics(), ["log/#", "ord/#"])
 
     def test_early_subscribers_are_told_and_miss_nothing(self):
-        a, b, c = self.cluster(disk=False)
+        a, b, c = self.lab.cluster(disk=False)
         for prefix, order in (("plain", "fifo"), ("ord", "total")):
             name = f"{prefix}/1"
             exact, pattern = c.sub(name), c.sub(f"{prefix}/+")
@@ -49,7 +47,7 @@ class ManyNames(ClusterTest):
         with open(self.lab.path("a.toml"), "w", encoding="utf-8") as file:
             file.write('[topics."dev/#"]\norder = "none"\n[topics."dev/eu/#"]\norder = "causal"\n'
                        '[topics."dev/admin"]\norder = "total"\n')
-        a = Host(self, "a", "--config", "a.toml")
+        a = self.lab.node("a", "--config", "a.toml", disk=True)
         a.restart()
         contracts = {name: a.info(name)["contract"] for name in ("dev/1", "dev/eu/1", "dev/admin")}
         self.assertEqual([(c["order"], c["domain"]) for c in contracts.values()],
@@ -65,7 +63,7 @@ class ManyNames(ClusterTest):
         self.need_exit(a.run("topic", "info", "dev/1"), 5, "no topic")
 
     def test_bad_uses_name_their_cause(self):
-        a = Host(self, "a", disk=False)
+        a = self.lab.node("a")
         self.done(a.run("topic", "create", "dev/#"))
         for args, words in ((("pub", "dev/#", "x"), "publish to a name under it"),
                             (("pub", "other/#", "x"), "not a valid topic name"),
@@ -79,7 +77,7 @@ class ManyNames(ClusterTest):
             self.need_exit(result, result.code, words)
 
     def test_a_prefix_topic_is_exported_and_imported_whole(self):
-        a, other = Host(self, "a"), Host(self, "other")
+        a, other = self.lab.node("a", disk=True), self.lab.node("other", disk=True)
         self.done(a.run("topic", "create", "dev/#", "--durability", "disk"))
         for name in "12":
             self.done(a.run("pub", f"dev/{name}", name))
@@ -88,9 +86,9 @@ class ManyNames(ClusterTest):
         self.assertEqual((other.history("dev/2"), other.topics()), (["2"], ["dev/#"]))
 
     def test_more_names_than_the_limit_pass_through_a_node_to_a_pattern(self):
-        a = Host(self, "a", "--set", "limits.topics_max=100", disk=False)
-        subscriber = Host(self, "b", join=a, disk=False).sub("job/#")
-        client, names = Client(self, "a"), [f"job/{i}" for i in range(150)]
+        a = self.lab.node("a", "--set", "limits.topics_max=100")
+        subscriber = self.lab.node("b", join=a).sub("job/#")
+        client, names = Control(self.lab, "a"), [f"job/{i}" for i in range(150)]
         for name in names:
             while True:  # an opening may time out while the oldest topics are still too young to be released
                 client.request(do="pub", topic=name, payload=name)
@@ -101,4 +99,4 @@ class ManyNames(ClusterTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -12,16 +12,14 @@ import socket
 import stat
 import subprocess
 import time
-import urllib.error
-import urllib.request
 
-import lab
+from harness import BOATO, PATIENCE, SANITIZED, LabTest, Process, main, until
 
 
-class NodeProcess(lab.LabTest):
+class NodeProcess(LabTest):
     def test_the_ready_line_says_who_and_where(self):
         read, write = os.pipe()
-        node = lab.Process(self.lab, "a", [lab.BOATO, "node", "--name", "a", "--listen", "127.0.0.1:0", "--ready-fd", str(write)],
+        node = Process(self.lab, "a", [BOATO, "node", "--name", "a", "--listen", "127.0.0.1:0", "--ready-fd", str(write)],
                            pass_fds=(write,))
         os.close(write)
         with os.fdopen(read) as pipe:
@@ -84,36 +82,27 @@ class NodeProcess(lab.LabTest):
 
     def test_http_serves_metrics_health_and_readiness(self):
         node = self.lab.node("a", "--http", "127.0.0.1:0", "--set", "log.format=json")
-        node.need(lambda: "node.ready" in node.err(), "its address")
-        ready = next(o for o in map(json.loads, node.err().splitlines()) if o["event"] == "node.ready")
-
-        def get(path):
-            with urllib.request.urlopen(f"http://{ready['http']}{path}", timeout=lab.PATIENCE) as answer:
-                return answer.read().decode()
-        metrics = get("/metrics")
+        code, metrics = node.http("/metrics")
+        self.assertEqual(code, 200)
         self.assertRegex(metrics, r"(?m)^# TYPE boato_events_published_total counter$")
         names = [line.split("{")[0].split(" ")[0] for line in metrics.splitlines() if not line.startswith("#")]
         blocks = [name for i, name in enumerate(names) if i == 0 or names[i - 1] != name]
         self.assertEqual(len(blocks), len(set(blocks)), "the lines of one metric stand together")
-        self.assertEqual((get("/healthz"), get("/readyz")), ("ok\n", "ready\n"))
-        with self.assertRaises(urllib.error.HTTPError):
-            get("/nothing")
+        self.assertEqual((node.http("/healthz"), node.http("/readyz")), ((200, "ok\n"), (200, "ready\n")))
+        self.assertEqual(node.http("/nothing")[0], 404)
 
         waiting = self.lab.node("b", "--http", "127.0.0.1:0", "--set", "http.listen=127.0.0.1:0", "--set", "log.format=json",
-                                join="127.0.0.1:1", wait=False)
+                                join=self.lab.address(), wait=False)
         waiting.need(lambda: os.path.exists(self.lab.path("run/boato/b.sock")), "its socket")
         (status,) = self.lab.run("--set", "node.name=b", "status", "--json").objects()
         self.assertFalse(status["joined"])
 
 
-class PubSub(lab.LabTest):
+class PubSub(LabTest):
     def setUp(self):
         super().setUp()
         self.a = self.lab.node("a")
         self.b = self.lab.node("b", join=self.a)
-
-    def at(self, node, *args, **more):
-        return self.lab.run("--set", f"node.name={node}", *args, **more)
 
     def sub_at(self, node, name, *args, **more):
         return self.lab.sub(name, *args, env={"BOATO_NODE_NAME": node}, **more)
@@ -228,25 +217,17 @@ class PubSub(lab.LabTest):
         self.assertEqual(sorted(sub.lines()), ["new/1/x new/1/x", "other other", "other/a/b other/a/b"])
 
     def test_a_closed_stdout_ends_a_sub_quietly(self):
-        sub = subprocess.Popen([lab.BOATO, "sub", "pipe", "--ready"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=self.lab.env(),
-                               cwd=self.lab.folder)
-        self.addCleanup(sub.wait)
-        self.addCleanup(sub.kill)
-        self.assertEqual(sub.stderr.readline(), b"ready topics=1\n")
-        sub.stdout.close()
-        self.assertEqual(sub.wait(lab.PATIENCE), 0)
-        self.assertEqual(sub.stderr.read(), b"")
-        sub.stderr.close()
+        sub = self.lab.start("sub", "sub", "pipe", "--ready", stdout=subprocess.PIPE)
+        sub.need(sub.err, "its ready line")
+        sub.process.stdout.close()
+        self.assertEqual((sub.wait(), sub.err()), (0, "ready topics=1\n"))
 
     def test_a_stdout_that_takes_nothing_ends_clients_with_8(self):
         with open("/dev/full", "wb") as full:
-            sub = subprocess.Popen([lab.BOATO, "sub", "full", "--set", "node.name=b"], stdout=full, stderr=subprocess.PIPE,
-                                   env=self.lab.env(), cwd=self.lab.folder)
-        self.addCleanup(sub.kill)
+            sub = self.b.spawn("sub", "full", stdout=full)
         for args in (("pub", "full", "x", "--json", "--wait-subs", "1"), ("topic", "ls")):
             self.need_exit(self.lab.run_full(*args, "--set", "node.name=a"), 8, "stdout: No space left on device")
-        error = sub.communicate(timeout=lab.PATIENCE)[1]
-        self.assertEqual((sub.returncode, error), (8, b"boato sub: stdout: No space left on device\n"))
+        self.assertEqual((sub.wait(), sub.err()), (8, "boato sub: stdout: No space left on device\n"))
 
     def test_signals_end_clients(self):
         for number, code in ((signal.SIGINT, 130), (signal.SIGTERM, 143)):
@@ -285,7 +266,7 @@ class PubSub(lab.LabTest):
         self.assertEqual(create.code, 0, create.error)
         self.assertEqual((topic["contract"]["reliability"], topic["contract"]["order"]), ("unreliable", "none"))
         self.assertEqual((topic["contract"]["retain_us"], topic["contract"]["retain_bytes"]), (300_000_000, 64 << 20))
-        lab.until(lambda: "readings" in self.at("b", "topic", "ls").text, "the topic at the other node")
+        until(lambda: "readings" in self.at("b", "topic", "ls").text, "the topic at the other node")
         (seen,) = self.at("b", "topic", "info", "readings", "--json").objects()
         self.assertEqual(seen["contract"], topic["contract"])
         self.need_exit(self.at("b", "topic", "create", "readings", "--order", "fifo"), 4, "readings")
@@ -319,20 +300,18 @@ class PubSub(lab.LabTest):
         self.sub_at("c", "s", "#")
         for topic in ("one", "two"):
             self.at("a", "pub", topic, "x")
-        drops = lab.until(lambda: self.at("c", "status", "--json").objects()[0]["drops"], "a drop")
+        drops = until(lambda: self.at("c", "status", "--json").objects()[0]["drops"], "a drop")
         (drop,) = [d for d in drops if d["reason"] == "directory_full"]
         self.assertEqual((drop["count"], drop["peer"]), (1, self.a.id))
         self.assertIn(drop["topic"], ("one", "two"))
         self.assertRegex(self.at("c", "status").text, rf"(?m)^1 +directory_full +{drop['topic']} +{self.a.id[:12]}$")
-        http = next(o for o in map(json.loads, small.err().splitlines()) if o["event"] == "node.ready")["http"]
-        with urllib.request.urlopen(f"http://{http}/metrics", timeout=lab.PATIENCE) as answer:
-            line = f'boato_drops_total{{reason="directory_full",topic="{drop["topic"]}",peer="{self.a.id}"}} 1'
-            self.assertIn(line, answer.read().decode().splitlines())
+        line = f'boato_drops_total{{reason="directory_full",topic="{drop["topic"]}",peer="{self.a.id}"}} 1'
+        self.assertIn(line, small.http("/metrics")[1].splitlines())
 
     def test_the_topology_is_what_the_peers_tell(self):
         self.lab.node("c", join=self.a)
         ids = lambda doc: {peer["id"] for peer in doc["peers"]}  # noqa: E731
-        whole = lab.until(lambda: [d for d in self.at("a", "topo", "json").objects() if len(ids(d)) == 3], "all three")
+        whole = until(lambda: [d for d in self.at("a", "topo", "json").objects() if len(ids(d)) == 3], "all three")
         self.assertEqual(whole[0]["t"], "topology")
         with open(self.lab.path("before.json"), "w", encoding="utf-8") as file:
             json.dump(whole[0], file)
@@ -355,7 +334,7 @@ class PubSub(lab.LabTest):
     def test_the_tree_of_an_event_is_who_had_it_from_whom(self):
         self.sub_at("b", "s", "news")
         self.at("a", "pub", "news", "x", "--wait-subs", "1")
-        lab.until(lambda: '"way":"tree"' in self.at("a", "topo", "tree", "news", "--json").text, "the event at b")
+        until(lambda: '"way":"tree"' in self.at("a", "topo", "tree", "news", "--json").text, "the event at b")
         tree, *peers = self.at("a", "topo", "tree", "news", "--publisher", self.a.id[:6], "--json").objects()
         self.assertEqual((tree["topic"], tree["publisher"], tree["seq"], tree["missing"]), ("news", self.a.id, 1, 0))
         self.assertEqual([(p["id"], p["way"], p["from"], p["hops"], p["depth"]) for p in peers],
@@ -371,7 +350,7 @@ class PubSub(lab.LabTest):
         self.need_exit(self.at("a", "topo", "tree"), 2, "one topic")
         self.need_exit(self.at("a", "topo", "show", "--svg", "x"), 2, "topo tree")
         self.at("b", "pub", "news", "y", "--wait-subs", "1")
-        lab.until(lambda: "2 peers have published" in self.at("a", "topo", "tree", "news").error, "the second publisher")
+        until(lambda: "2 peers have published" in self.at("a", "topo", "tree", "news").error, "the second publisher")
 
     def test_trace_says_what_became_of_an_event(self):
         self.lab.node("c", join=self.a)
@@ -380,7 +359,7 @@ class PubSub(lab.LabTest):
         (receipt,) = [o for o in self.at("a", "pub", "news", "x", "-a", "size:i64=1", "--wait-subs", "2", "--json").objects()
                       if o["t"] == "receipt"]
         fates = lambda: {o["name"]: o["fate"] for o in self.at("b", "trace", "news", receipt["id"], "--json").objects()}  # noqa: E731
-        lab.until(lambda: fates() in [{"a": "none", "b": "delivered", "c": c} for c in ("others", "passed")], "what became of it")
+        until(lambda: fates() in [{"a": "none", "b": "delivered", "c": c} for c in ("others", "passed")], "what became of it")
         text = self.at("a", "trace", "news", receipt["id"]).text
         self.assertRegex(text, r"(?m)^a +published it +has no subscriber now$")
         self.assertRegex(text, r"(?m)^b +from a +delivered$")
@@ -389,7 +368,7 @@ class PubSub(lab.LabTest):
         self.need_exit(self.at("a", "trace", "news", "17"), 2, "PEER:INCARNATION:SEQ")
 
 
-class Control(lab.LabTest):
+class Control(LabTest):
     def setUp(self):
         super().setUp()
         self.node = self.lab.node("a")
@@ -398,7 +377,7 @@ class Control(lab.LabTest):
     def connect(self):
         connection = socket.socket(socket.AF_UNIX)
         self.addCleanup(connection.close)
-        connection.settimeout(lab.PATIENCE)
+        connection.settimeout(PATIENCE)
         connection.connect(self.path)
         return connection, connection.makefile("r", encoding="utf-8")
 
@@ -478,7 +457,7 @@ class Control(lab.LabTest):
         self.assertEqual(json.loads(answers.readline())["item"]["code"], "would_block")
         connections[0][1].close()
         connections[0][0].close()
-        lab.until(lambda: self.lab.run("status").code == 0, "a place that became free")
+        until(lambda: self.lab.run("status").code == 0, "a place that became free")
 
     def test_a_client_that_does_not_read_holds_nobody_up(self):
         lazy, answers = self.connect()
@@ -486,9 +465,8 @@ class Control(lab.LabTest):
         answers.readline()
         pub = self.lab.run("pub", "flood", "--lines", stdin=(b"x" * 1000 + b"\n") * 20000)
         self.assertEqual(pub.code, 0, pub.error)
-        with open(f"/proc/{self.node.pid}/status", encoding="ascii") as file:
-            (kib,) = [int(line.split()[1]) for line in file if line.startswith("VmHWM")]
-        self.assertLess(kib, 600_000)
+        if not SANITIZED:
+            self.assertLess(self.node.memory("VmHWM"), 600_000 << 10)
 
     def test_close_ends_the_node(self):
         connection, answers = self.connect()
@@ -497,4 +475,4 @@ class Control(lab.LabTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

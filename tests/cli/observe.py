@@ -7,31 +7,13 @@ import shutil
 import socket
 import subprocess
 import unittest
-import urllib.error
-import urllib.request
 
-from lab import BOATO, PATIENCE, LabTest, main, until
-
-SOURCE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
-
-
-def fetch(node, path, **headers):
-    address = until(lambda: re.search(r"http=(127\S+)", node.err()), "the HTTP address")[1]
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    try:
-        with opener.open(
-            urllib.request.Request(f"http://{address}{path}", headers=headers), timeout=PATIENCE
-        ) as answer:
-            return answer.status, answer.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.code, error.read().decode()
+from harness import BOATO, PATIENCE, SOURCE, LabTest, main, until
 
 
 class Observing(LabTest):
     def at(self, name, *args):
-        result = self.lab.run(*args, env={"BOATO_NODE_NAME": name})
-        self.assertEqual(result.code, 0, result.error)
-        return result.text
+        return super().at(name, *args).ok().text
 
     def test_the_clients_of_all_gateways_are_counted(self):
         protocols = ("kafka", "amqp", "mqtt")
@@ -39,8 +21,8 @@ class Observing(LabTest):
         for protocol in protocols:
             self.enterContext(socket.create_connection(node.ready()[protocol].split(":")))
             until(lambda: re.search(rf"(?m)^{protocol} +1 ", self.at("alpha", "status")), f"status counts {protocol}")
-            self.assertIn(f'boato_gateway_connections{{protocol="{protocol}"}} 1', fetch(node, "/metrics")[1])
-        subprocess.run(["promtool", "check", "metrics"], input=fetch(node, "/metrics")[1], text=True, check=True)
+            self.assertIn(f'boato_gateway_connections{{protocol="{protocol}"}} 1', node.http("/metrics")[1])
+        subprocess.run(["promtool", "check", "metrics"], input=node.http("/metrics")[1], text=True, check=True)
 
     def test_metrics_names_and_log_events_of_a_small_fleet(self):
         a = self.lab.node("alpha", "--data-dir", "a", "--http", "0", "--set", "log.level=debug")
@@ -56,7 +38,7 @@ class Observing(LabTest):
         heard[0].need(lambda: heard[0].lines() == ["only for alpha", "for all"], "both events")
         heard[1].need(lambda: heard[1].lines() == ["for all"], "one event")
 
-        text = fetch(a, "/metrics")[1]
+        text = a.http("/metrics")[1]
         checked = subprocess.run(["promtool", "check", "metrics"], input=text, capture_output=True, text=True)
         self.assertEqual(checked.returncode, 0, checked.stdout + checked.stderr)
         for line in (
@@ -83,13 +65,13 @@ class Observing(LabTest):
         ):
             self.assertIn("gamma", self.at("alpha", *command))
         self.assertRegex(self.at("alpha", "top", "-C", "1"), r"orders +3 +3/3")
-        self.assertEqual(fetch(a, "/readyz")[0], 200)
-        self.assertEqual(fetch(a, "/api/node", Host="rebound.example")[0], 403)
+        self.assertEqual(a.http("/readyz")[0], 200)
+        self.assertEqual(a.http("/api/node", Host="rebound.example")[0], 403)
 
         for node in others:
             node.kill()
-        until(lambda: "no_quorum: orders" in fetch(a, "/readyz")[1], "the quorum is missed")
-        self.assertEqual(fetch(a, "/readyz")[0], 503)
+        until(lambda: "no_quorum: orders" in a.http("/readyz")[1], "the quorum is missed")
+        self.assertEqual(a.http("/readyz")[0], 503)
         a.need(lambda: "overlay.split" in a.err(), "the loss is logged")
         self.lab.node("beta", "--data-dir", "beta", join=a, wait=False)
         for event in ("topic.created", "order.epoch", "peer.dead", "overlay.merged", "member.joined", "link.dial"):
@@ -110,9 +92,7 @@ class Observing(LabTest):
     def test_bash_completes_commands_actions_and_options(self):
         def complete(*words):
             script = 'source <("$0" completion bash); COMP_WORDS=("$0" "$@"); COMP_CWORD=$#; _boato;'
-            return subprocess.run(
-                ["bash", "-c", script + "echo ${COMPREPLY[*]}", BOATO, *words], capture_output=True, text=True
-            ).stdout.split()
+            return self.lab.run("-c", script + "echo ${COMPREPLY[*]}", BOATO, *words, program="bash").text.split()
 
         self.assertEqual(complete("to"), ["top", "topic", "topo"])
         self.assertEqual(complete("access", "a"), ["allow", "authority"])
@@ -120,23 +100,14 @@ class Observing(LabTest):
 
     @unittest.skipUnless(os.geteuid() == 0, "only root can be several users")
     def test_a_system_node_serves_its_group_and_root(self):
-        os.chmod(self.lab.folder, 0o755)
-        program = shutil.copy(BOATO, self.lab.path("boato"))
+        copy = shutil.copy(BOATO, self.lab.path("boato"))
         os.mkdir(self.lab.path("system"), 0o755)
         os.chown(self.lab.path("system"), 64001, 64001)
         env = {"BOATO_NODE_SYSTEM_DIR": self.lab.path("system")}
 
         def user(uid, groups):
             # The wrapper drops the path of the built program, which other users may be unable to reach.
-            return (
-                "setpriv",
-                f"--reuid={uid}",
-                f"--regid={uid}",
-                f"--groups={groups}",
-                "sh",
-                "-c",
-                f'exec {program} "$@"',
-            )
+            return [*self.lab.as_user(uid, groups), "sh", "-c", f'exec {copy} "$@"']
 
         self.lab.node("shared", "--set", "node.socket_group=64001", env=env, enter=user(64001, 64001))
         heard = self.lab.sub("root", "news", env=env)

@@ -2,46 +2,24 @@
 # SPDX-License-Identifier: Apache-2.0
 """Topics of order total with real processes: one order everywhere, true receipts, kill -9 of the node that numbers."""
 import concurrent.futures
-import json
-import os
 import signal
 import subprocess
 
-import lab
+from harness import SLOWDOWN, LabTest, Process, as_lines, create_topic, main, program, until
 
 PUBLISHERS, EACH = 3, 1000
 
 
-class Ordered(lab.LabTest):
-    def nodes(self, names, *args):
-        started = []
-        for name in names:
-            started.append(self.lab.node(name, *args, join=started[0] if started else None))
-        for node in started:
-            lab.until(lambda n=node: len(self.ask(n, "peers")) >= len(names) - 1, "links between the nodes")
-        return started
-
+class Ordered(LabTest):
     def ask(self, node, *args):
-        return self.lab.run("--set", f"node.name={node.name[5:]}", *args, "--json").objects()
-
-    def info(self, node, topic):
-        return self.ask(node, "topic", "info", topic)[0]
+        return node.run(*args, "--json").objects()
 
     def create(self, nodes, topic, *args):
-        def made():
-            return self.lab.run("--set", f"node.name={nodes[0].name[5:]}", "topic", "create", topic, "--order", "total", *args).code == 0
-        lab.until(made, f"the topic {topic}")
-        for other in nodes:
-            lab.until(lambda n=other: self.lab.run("--set", f"node.name={n.name[5:]}", "topic", "info", topic).code == 0,
-                      f"the topic {topic} at {other.name}")
+        create_topic(nodes, topic, "--order", "total", *args)
 
     def publish(self, name, node, topic, *args):
-        lines = "".join(f"{name}-{i}\n" for i in range(1, EACH + 1))
-        path = self.lab.path(f"{name}.in")
-        with open(path, "w", encoding="utf-8") as file:
-            file.write(lines)
-        with open(path, "rb") as stdin:
-            return self.lab.start(f"pub-{name}", "pub", topic, "--lines", "--json", "-W", "60s", "--join", node.address, *args, stdin=stdin)
+        lines = as_lines(f"{name}-{i}" for i in range(1, EACH + 1))
+        return self.lab.start(f"pub-{name}", "pub", topic, "--lines", "--json", "-W", "60s", "--join", node.address, *args, stdin=lines)
 
     def subscribe(self, count, nodes, topic):
         return [self.lab.sub(f"s{i}", topic, "--json", "--join", nodes[i % len(nodes)].address) for i in range(count)]
@@ -61,7 +39,7 @@ class Ordered(lab.LabTest):
         return seen[0]
 
     def test_three_publishers_five_subscribers_one_order(self):
-        nodes = self.nodes(["a", "b", "c"])
+        nodes = self.lab.cluster(disk=False)
         self.create(nodes, "orders")
         subs = self.subscribe(5, nodes, "orders")
         pubs = [self.publish(f"p{i}", nodes[i % 3], "orders") for i in range(PUBLISHERS)]
@@ -75,13 +53,13 @@ class Ordered(lab.LabTest):
         self.assertEqual(len(self.judge(subs, receipts)), PUBLISHERS * EACH)
 
     def test_kill_9_of_the_node_that_numbers(self):
-        nodes = self.nodes(["a", "b", "c", "d"])
+        nodes = self.lab.cluster(names="abcd", disk=False)
         self.create(nodes, "orders")
         subs = self.subscribe(5, nodes, "orders")
         pubs = [self.publish(f"p{i}", nodes[i], "orders", "--rate", "300") for i in range(PUBLISHERS)]
         pubs[0].need(lambda: len(pubs[0].lines()) > EACH // 5, "some receipts")
-        holder = lab.until(lambda: self.holder(nodes, "orders"), "who numbers")
-        os.kill(holder.pid, signal.SIGKILL)
+        holder = until(lambda: self.holder(nodes, "orders"), "who numbers")
+        holder.send(signal.SIGKILL)
         receipts = []
         for pub in pubs:
             self.assertEqual(pub.wait(), 0, pub.err())
@@ -93,23 +71,23 @@ class Ordered(lab.LabTest):
         self.assertEqual(len(self.judge(subs, receipts)), PUBLISHERS * EACH)
 
     def test_centralised_events_come_from_the_holder_and_go_on_without_it(self):
-        nodes = self.nodes(["a", "b", "c", "d", "e", "f"])
+        nodes = self.lab.cluster(names="abcdef", disk=False)
         self.create(nodes, "orders", "--sequencer", "centralised")
-        info = self.info(nodes[0], "orders")
+        info = nodes[0].info("orders")
         self.assertEqual(info["contract"]["sequencer"], "centralised")
         self.need_exit(self.lab.run("topic", "create", "orders", "--order", "total", "--join", nodes[0].address), 4, "another contract")
         subs = self.subscribe(6, nodes, "orders")
 
         # Whoever is no voter has had the event from one, or from another member; nobody but voters from its publisher.
         publisher = next(n for n in nodes if n.id not in info["replicas"])
-        self.assertEqual(self.lab.run("--set", f"node.name={publisher.name[5:]}", "pub", "orders", "first").code, 0)
-        tree = lab.until(lambda: [p for p in self.ask(publisher, "topo", "tree", "orders", "--publisher", publisher.id)[1:] if p["way"] == "tree"],
+        self.assertEqual(publisher.run("pub", "orders", "first").code, 0)
+        tree = until(lambda: [p for p in self.ask(publisher, "topo", "tree", "orders", "--publisher", publisher.id)[1:] if p["way"] == "tree"],
                          "the way of the event")
         self.assertLessEqual({p["id"] for p in tree if p["from"] == publisher.id}, set(info["replicas"]), tree)
 
         pubs = [self.publish(f"p{i}", nodes[i], "orders", "--rate", "300") for i in range(PUBLISHERS)]
         pubs[0].need(lambda: len(pubs[0].lines()) > EACH // 5, "some receipts")
-        os.kill(lab.until(lambda: self.holder(nodes, "orders"), "who numbers").pid, signal.SIGKILL)
+        until(lambda: self.holder(nodes, "orders"), "who numbers").kill()
         receipts = []
         for pub in pubs:
             self.assertEqual(pub.wait(), 0, pub.err())
@@ -119,10 +97,10 @@ class Ordered(lab.LabTest):
         self.assertEqual(len(self.judge(subs, receipts)), PUBLISHERS * EACH + 1)
         came = [[e["received_us"] for e in sub.objects("event")[1:]] for sub in subs]
         pause = min(max(b - a for a, b in zip(times, times[1:])) for times in came)
-        self.assertLess(pause, 1_000_000, "numbers stood still")
+        self.assertLess(pause, 1_000_000 * SLOWDOWN, "numbers stood still")
 
     def test_what_is_printed_before_it_is_decided_ends_in_the_same_order(self):
-        nodes = self.nodes(["a", "b", "c"])
+        nodes = self.lab.cluster(disk=False)
         self.create(nodes, "orders")
         subs = self.subscribe(1, nodes, "orders")
         early = [self.lab.sub("early", "orders", "--optimistic", "--json", "--join", nodes[0].address),
@@ -155,7 +133,7 @@ class Ordered(lab.LabTest):
         self.need_exit(self.lab.run("sub", "plain", "--optimistic"), 4, "order total")
 
     def test_the_last_ones_are_read_in_memory(self):
-        nodes = self.nodes(["a", "b", "c", "d"])
+        nodes = self.lab.cluster(names="abcd", disk=False)
         self.create(nodes, "rooms")
         for i, room in enumerate(["hall", "lab", "hall", "hall", "shed"], 1):
             self.assertEqual(self.lab.run("pub", "rooms", f"{room}={i}", "-k", room).code, 0)
@@ -170,14 +148,14 @@ class Ordered(lab.LabTest):
 
     def holder(self, nodes, topic):
         for node in nodes:
-            order = self.info(node, topic).get("order", {})
+            order = node.info(topic).get("order", {})
             for other in nodes:
                 if order.get("holder") == other.id:
                     return other
         return None
 
     def test_the_number_is_in_formats_receipts_and_info(self):
-        nodes = self.nodes(["a"])
+        nodes = self.lab.cluster(names="a", disk=False)
         self.create(nodes, "orders")
         sub = self.lab.sub("s", "orders", "--format", "%n %p\\n", "-C", "2")
         self.assertEqual(self.lab.run("pub", "orders", "X = 3").code, 0)
@@ -185,7 +163,7 @@ class Ordered(lab.LabTest):
         self.assertEqual((receipt["level"], receipt["number"]), ("ordered", 2))
         self.assertEqual(sub.wait(), 0)
         self.assertEqual(sub.out(), "1 X = 3\n2 X = 5\n")
-        order = self.info(nodes[0], "orders")["order"]
+        order = nodes[0].info("orders")["order"]
         self.assertEqual((order["number"], order["voter"]), (2, True))
         late = self.lab.run("sub", "orders", "--from", "beginning", "--format", "%n %p\\n", "-C", "2", "-W", "60s", "--join", nodes[0].address)
         self.assertEqual(late.text, "1 X = 3\n2 X = 5\n", late.error)
@@ -198,7 +176,7 @@ class Ordered(lab.LabTest):
             self.create([node], "orders")
             subs.append(self.lab.sub(f"at-{node.name}", "orders", "--json", "--join", node.address))
             for i in range(3):
-                self.assertEqual(self.lab.run("pub", "orders", f"{node.name[5:]}-{i}", "--join", node.address).code, 0)
+                self.assertEqual(self.lab.run("pub", "orders", f"{node.name}-{i}", "--join", node.address).code, 0)
             subs[-1].need(lambda: len(subs[-1].objects("event")) == 3, "its three events")
         self.lab.node("between", "--join", young.address, join=old)
 
@@ -214,7 +192,7 @@ class Ordered(lab.LabTest):
         subs[1].need(lambda: subs[1].objects("event")[-1]["number"] == 7, "the last one, by its new number")
 
     def test_ten_writers_increment_by_compare_and_set(self):
-        nodes = self.nodes(["a", "b"])
+        nodes = self.lab.cluster(names="ab", disk=False)
         self.create(nodes, "counter")
         sub = self.lab.sub("s", "counter", "--format", "%n %p\\n")
         refusals = []
@@ -224,7 +202,7 @@ class Ordered(lab.LabTest):
             for _ in range(2):
                 while True:
                     result = self.lab.run("pub", "counter", str(seen + 1), "--expect", str(seen), "--json", "-W", "60s", "--set",
-                                          f"node.name={node.name[5:]}")
+                                          f"node.name={node.name}")
                     answer = result.objects()[0]
                     seen = answer["number"]
                     if result.code == 0:
@@ -237,7 +215,7 @@ class Ordered(lab.LabTest):
                 done.result()
         sub.need(lambda: len(sub.lines()) == 20, "all that were published")
         self.assertEqual(sub.lines(), [f"{i} {i}" for i in range(1, 21)])
-        self.assertEqual(self.info(nodes[0], "counter")["order"]["number"], 20)
+        self.assertEqual(nodes[0].info("counter")["order"]["number"], 20)
         self.assertTrue(refusals, "ten writers and no race")
         late = self.lab.run("pub", "counter", "x", "--expect", "3")
         self.need_exit(late, 4, "the topic is at sequence number 20")
@@ -247,11 +225,11 @@ class Ordered(lab.LabTest):
     def test_who_numbers_next_is_a_setting(self):
         node = self.lab.node("a", "--set", "replicas.rotation=sticky")
         self.create([node], "orders")
-        self.assertEqual(self.info(node, "orders")["order"]["rotation"], "sticky")
+        self.assertEqual(node.info("orders")["order"]["rotation"], "sticky")
         self.need_exit(self.lab.run("node", "--set", "replicas.rotation=never"), 2, "by-load, by-time or sticky")
 
     def test_a_reader_may_ask_for_less_and_filter(self):
-        nodes = self.nodes(["a"])
+        nodes = self.lab.cluster(names="a", disk=False)
         self.create(nodes, "orders")
         sent = [str(i) for i in range(1, 9)]
         for payload in sent[:4]:
@@ -272,38 +250,37 @@ class Ordered(lab.LabTest):
         self.assertEqual(some.out(), "7 7\n8 8\n")
 
     def test_a_guest_hears_what_replicas_keep(self):
-        nodes = self.nodes(["a", "b", "c"])
+        nodes = self.lab.cluster(disk=False)
         self.create(nodes, "orders")
-        self.assertEqual(self.lab.run("--set", f"node.name={nodes[0].name[5:]}", "pub", "orders", "x").code, 0)
+        self.assertEqual(nodes[0].run("pub", "orders", "x").code, 0)
         info = self.lab.run("topic", "info", "orders", "--join", nodes[1].address)
         self.assertEqual(info.code, 0)
         self.assertEqual(info.text.count("1 events"), 3, info.text)
         self.assertNotIn("does not answer", info.text)
 
     def test_a_minority_refuses_in_words(self):
-        nodes = self.nodes(["a", "b", "c", "d"])
+        nodes = self.lab.cluster(names="abcd", disk=False)
         self.create(nodes, "orders")
-        voters = {v for v in self.info(nodes[0], "orders")["replicas"]}
+        voters = {v for v in nodes[0].info("orders")["replicas"]}
         alive = [n for n in nodes if n.id not in voters][0] if len(voters) < len(nodes) else nodes[0]
         for node in nodes:
             if node.id in voters:
                 node.kill()
-        pub = ("--set", f"node.name={alive.name[5:]}", "pub", "orders", "x", "-W", "60s")
+        pub = ("--set", f"node.name={alive.name}", "pub", "orders", "x", "-W", "60s")
         # The node may accept the first event before it notices the loss. It then holds that event for the voters.
         first = self.lab.run(*pub)
         self.need_exit(first, 6 if "unknown" in first.error else 3, "of orders are needed", "missing")
         self.need_exit(self.lab.run(*pub), 3, "of orders are needed", "missing")
 
 
-class Register(lab.LabTest):
+class Register(LabTest):
     def start(self, name, *args):
-        replica = lab.Process(self.lab, name, [os.path.join(lab.BIN, "example-register"), *args], stdin=subprocess.PIPE)
+        replica = Process(self.lab, name, [program("example-register"), *args], stdin=subprocess.PIPE)
         replica.need(replica.lines, "its address")
         return replica
 
     def tell(self, replica, line):
-        replica.process.stdin.write(line.encode() + b"\n")
-        replica.process.stdin.flush()
+        replica.write(line.encode() + b"\n")
 
     def race(self, order, rounds, enough):
         """X = 3 and X = 5 at once from two replicas, again and again; how often they ended apart."""
@@ -312,7 +289,7 @@ class Register(lab.LabTest):
         # Each has seen a write of the other, so both take part.
         for one, other, value in ((a, b, "begin"), (b, a, "go")):
             self.tell(one, f"write {value}")
-            lab.until(lambda o=other, v=value: self.value(o) == v, "the first writes")
+            until(lambda o=other, v=value: self.value(o) == v, "the first writes")
         apart = 0
         for i in range(1, rounds + 1):
             self.tell(a, f"write 3.{i}")
@@ -321,12 +298,12 @@ class Register(lab.LabTest):
             def ends():
                 values = [self.value(a, 2 * i + 2), self.value(b, 2 * i + 2)]
                 return values if all(v.endswith(f".{i}") for v in values) else None
-            x, y = lab.until(ends, "both writes")
+            x, y = until(ends, "both writes")
             apart += x != y
             if enough(apart):
                 break
         for replica in (a, b):
-            replica.process.stdin.close()
+            replica.close_input()
             self.assertEqual(replica.wait(), 0, replica.err())
         return apart
 
@@ -345,4 +322,4 @@ class Register(lab.LabTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

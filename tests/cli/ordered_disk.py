@@ -1,48 +1,27 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Topics of order total on disk with real processes: kill -9 of everybody changes no number that was given."""
-import os
 import random
 import shutil
-import signal
 
-import lab
+from harness import PATIENCE, LabTest, as_lines, await_links, create_topic, kill_all, main, until
 
 PUBLISHERS, EACH = 2, 1000
 
 
-class OrderedOnDisk(lab.LabTest):
-    def nodes(self, names, ports=None):
-        started = []
-        for i, name in enumerate(names):
-            more = {"listen": f"127.0.0.1:{ports[i]}"} if ports else {}
-            started.append(self.lab.node(name, "--data-dir", f"data-{name}", join=started[0] if started else None, **more))
-        for node in started:
-            lab.until(lambda n=node: len(self.ask(n, "peers", "--json").objects()) >= len(names) - 1, "links between the nodes")
-        return started
-
-    def ask(self, node, *args):
-        return self.lab.run("--set", f"node.name={node.name[5:]}", *args)
-
+class OrderedOnDisk(LabTest):
     def create(self, nodes, topic, *args):
-        lab.until(lambda: self.ask(nodes[0], "topic", "create", topic, "--order", "total", "--durability", "disk", *args).code == 0,
-                  f"the topic {topic}")
-        for node in nodes:
-            lab.until(lambda n=node: self.ask(n, "topic", "info", topic).code == 0, f"the topic {topic} at {node.name}")
+        create_topic(nodes, topic, "--order", "total", "--durability", "disk", *args)
 
-    def kill_all(self, nodes):
+    def crash_and_restart(self, nodes):
+        kill_all(nodes)
         for node in nodes:
-            os.kill(node.pid, signal.SIGKILL)
-        for node in nodes:
-            node.kill()
-        return [node.address.rsplit(":", 1)[1] for node in nodes]
+            node.start()
+        await_links(nodes)
 
     def publish(self, name, node, topic, count, *args):
-        path = self.lab.path(f"{name}.in")
-        with open(path, "w", encoding="utf-8") as file:
-            file.write("".join(f"{name}-{i}\n" for i in range(1, count + 1)))
-        with open(path, "rb") as stdin:
-            return self.lab.start(f"pub-{name}", "pub", topic, "--lines", "--json", "-W", "60s", "--join", node.address, *args, stdin=stdin)
+        stdin = as_lines(f"{name}-{i}" for i in range(1, count + 1))
+        return self.lab.start(f"pub-{name}", "pub", topic, "--lines", "--json", "-W", "60s", "--join", node.address, *args, stdin=stdin)
 
     def read(self, node, topic, count, *args):
         result = self.lab.run("sub", topic, "--json", "-C", str(count), "-W", "60s", "--join", node.address, *(args or ("--from", "beginning")))
@@ -60,24 +39,24 @@ class OrderedOnDisk(lab.LabTest):
 
     def test_kill_9_of_everybody_changes_no_number(self):
         seed = random.randrange(1 << 32)
-        nodes = self.nodes(["a", "b", "c"])
+        nodes = self.lab.cluster()
         self.create(nodes, "ledger")
         pubs = [self.publish(f"p{i}", nodes[i], "ledger", EACH, "--rate", "300") for i in range(PUBLISHERS)]
         enough = random.Random(seed).randrange(50, EACH // 2)
         pubs[0].need(lambda: len(pubs[0].lines()) > enough, f"{enough} receipts (seed {seed})")
-        again = self.nodes(["a", "b", "c"], self.kill_all(nodes))
+        self.crash_and_restart(nodes)
 
         # Who published through it may have been told that there is no quorum; others go on behind it.
-        later = [self.publish(f"q{i}", again[i], "ledger", EACH // 5) for i in range(PUBLISHERS)]
+        later = [self.publish(f"q{i}", nodes[i], "ledger", EACH // 5) for i in range(PUBLISHERS)]
         receipts = []
         for pub in pubs + later:
-            self.assertIn(pub.wait(120), (0,) if pub in later else (0, 3, 6), f"seed {seed}: {pub.err()}")
+            self.assertIn(pub.wait(2 * PATIENCE), (0,) if pub in later else (0, 3, 6), f"seed {seed}: {pub.err()}")
             receipts.append(pub.objects("receipt"))
         before, behind = receipts[0] + receipts[1], receipts[2] + receipts[3]
         self.assertGreater(len(before), enough)
         self.assertEqual(len(behind), PUBLISHERS * EACH // 5)
         logs = []
-        for i, node in enumerate(again):
+        for i, node in enumerate(nodes):
             result = self.lab.run("sub", "ledger", "--json", "--from", "beginning", "--exit-at-end", "--join", node.address)
             self.assertEqual(result.code, 0, result.error)
             self.judge([o for o in result.objects() if o["t"] == "event"], before + behind)
@@ -88,35 +67,34 @@ class OrderedOnDisk(lab.LabTest):
         self.assertEqual(order.code, 0, order.text + order.error)
 
     def test_numbers_go_on_and_a_reader_begins_at_one(self):
-        nodes = self.nodes(["a", "b", "c"])
+        nodes = self.lab.cluster()
         self.create(nodes, "ledger")
         before = self.lab.run("pub", "ledger", "one", "--json", "--join", nodes[1].address)
         self.assertEqual(before.objects()[0]["number"], 1, before.error)
-        again = self.nodes(["a", "b", "c"], self.kill_all(nodes))
+        self.crash_and_restart(nodes)
         for number, word in enumerate(["two", "three"], 2):
-            receipt = self.lab.run("pub", "ledger", word, "--json", "-W", "60s", "--join", again[0].address)
+            receipt = self.lab.run("pub", "ledger", word, "--json", "-W", "60s", "--join", nodes[0].address)
             self.assertEqual(receipt.code, 0, receipt.error)
             self.assertEqual(receipt.objects()[0]["number"], number)
-        info = self.ask(again[0], "topic", "info", "ledger", "--json").objects()[0]
+        info = nodes[0].run("topic", "info", "ledger", "--json").objects()[0]
         self.assertEqual((info["order"]["number"], info["contract"]["durability"]), (3, "disk"))
-        _, events = self.read(again[2], "ledger", 2, "--from", "2")
+        _, events = self.read(nodes[2], "ledger", 2, "--from", "2")
         self.assertEqual([(e["number"], e["payload"]) for e in events], [(2, "two"), (3, "three")])
 
     def test_a_topic_is_made_again_while_a_replica_is_away(self):
         """It comes back with the former one on its disk: of that nothing is read, and no number is taken."""
-        nodes = self.nodes(["a", "b", "c", "d"])
+        nodes = self.lab.cluster(names="abcd")
         self.create(nodes, "ledger")
         self.assertEqual(self.publish("old", nodes[0], "ledger", 20).wait(), 0)
-        replicas = self.ask(nodes[0], "topic", "info", "ledger", "--json").objects()[0]["replicas"]
+        replicas = nodes[0].run("topic", "info", "ledger", "--json").objects()[0]["replicas"]
         away = next(n for n in nodes[1:] if n.id in replicas)
         away.kill()
-        removed = self.ask(nodes[0], "topic", "rm", "ledger")
+        removed = nodes[0].run("topic", "rm", "ledger")
         self.assertEqual(removed.code, 0, removed.error)
         self.create([n for n in nodes if n is not away], "ledger")
         self.assertEqual(self.publish("new", nodes[0], "ledger", 5).wait(), 0)
 
-        name = away.name[5:]
-        back = self.lab.node(name, "--data-dir", f"data-{name}", join=nodes[0])
+        back = self.lab.node(away.name, disk=True, join=nodes[0])
         self.assertEqual(self.publish("last", back, "ledger", 1).wait(), 0)
 
         _, events = self.read(back, "ledger", 6)
@@ -136,9 +114,9 @@ class OrderedOnDisk(lab.LabTest):
             wanted = {nodes[name].id for name in names}
 
             def known():
-                infos = [self.ask(nodes[name], "topic", "info", "ledger", "--json") for name in names]
+                infos = [nodes[name].run("topic", "info", "ledger", "--json") for name in names]
                 return all(info.code == 0 and set(info.objects()[0]["replicas"]) == wanted for info in infos)
-            lab.until(known, f"the voters {', '.join(names)}", 60)
+            until(known, f"the voters {', '.join(names)}")
 
         receipts = []
 
@@ -168,7 +146,7 @@ class OrderedOnDisk(lab.LabTest):
         self.assertEqual(events[0]["number"], 1)
 
     def test_a_durable_subscription_goes_on_at_its_number(self):
-        nodes = self.nodes(["a", "b", "c"])
+        nodes = self.lab.cluster()
         self.create(nodes, "ledger")
 
         def publish(*words):
@@ -185,11 +163,11 @@ class OrderedOnDisk(lab.LabTest):
         self.assertEqual(numbers(nodes[0], 2, "--from", "last:2"), [3, 4])
         self.assertEqual(numbers(nodes[2], 1, "--from", "last"), [4])
         publish("five")
-        info = self.ask(nodes[0], "topic", "info", "ledger", "--json").objects()[0]
+        info = nodes[0].run("topic", "info", "ledger", "--json").objects()[0]
         self.assertEqual([(c["name"], c["behind"]) for c in info["cursors"]], [("books", 2)])
-        again = self.nodes(["a", "b", "c"], self.kill_all(nodes))
-        self.assertEqual(numbers(again[1], 2, "--durable", "books"), [4, 5])
+        self.crash_and_restart(nodes)
+        self.assertEqual(numbers(nodes[1], 2, "--durable", "books"), [4, 5])
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -2,12 +2,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Guests, and what somebody sees who does something wrong: one clear line, what to do, and the right exit code."""
 import os
-import socket
 
-import lab
+from harness import LabTest, main
+from harness.network import isolated
 
 
-class Guests(lab.LabTest):
+class Guests(LabTest):
     def setUp(self):
         super().setUp()
         self.node = self.lab.node("a")
@@ -53,7 +53,7 @@ class Guests(lab.LabTest):
         self.assertNotEqual(status["id"], self.node.id)
 
     def test_a_dead_address_among_others_does_not_matter(self):
-        result = self.lab.run("topic", "ls", "--join", "127.0.0.1:1", "--join", self.node.address, env=self.alone)
+        result = self.lab.run("topic", "ls", "--join", self.lab.address(), "--join", self.node.address, env=self.alone)
         self.assertEqual(result.code, 0, result.error)
 
     def test_a_guest_sees_topics_and_the_overlay(self):
@@ -64,19 +64,18 @@ class Guests(lab.LabTest):
         self.assertIn(self.node.id, self.guest("topo", "json").text)
 
 
-class Mistakes(lab.LabTest):
+class Mistakes(LabTest):
     def test_no_node_and_no_address(self):
         for args in (["pub", "t", "x"], ["sub", "t"], ["topic", "ls"], ["peers"], ["status"], ["topo", "show"]):
             with self.subTest(args=args):
                 self.need_exit(self.lab.run(*args), 3, "boato node", "--join")
 
     def test_nobody_at_the_address(self):
-        self.need_exit(self.lab.run("pub", "t", "x", "--join", "127.0.0.1:1"), 3, "127.0.0.1:1", "boato node")
+        address = self.lab.address()
+        self.need_exit(self.lab.run("pub", "t", "x", "--join", address), 3, address, "boato node")
 
     def test_a_node_without_its_seed_says_so_and_goes_on_trying(self):
-        with socket.socket() as taken:
-            taken.bind(("127.0.0.1", 0))
-            address = f"127.0.0.1:{taken.getsockname()[1]}"
+        address = self.lab.address()
         node = self.lab.node("b", join=address, wait=False)
         node.need(lambda: "join.failed" in node.err(), "its warning")
         self.assertIn(address, node.err())
@@ -96,7 +95,7 @@ class Mistakes(lab.LabTest):
 
     def test_beyond_loopback_needs_a_key(self):
         self.need_exit(self.lab.run("node", "--listen", "0.0.0.0:0"), 2, "key", "network.open")
-        node = self.lab.node("a", "--set", "network.open=true", listen="0.0.0.0:0")
+        node = self.lab.node("a", "--set", "network.open=true", listen="0.0.0.0:0", enter=isolated())
         node.need(lambda: "open overlay" in node.err(), "the warning")
 
     def test_a_wrong_network_key(self):
@@ -124,4 +123,4 @@ class Mistakes(lab.LabTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -2,15 +2,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """The live page in headless Chromium. With BOATO_SCREENSHOTS set to a folder, it also saves pictures there."""
 import os
-import re
 import socket
 import subprocess
 
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
-
-from lab import BIN, LabTest, main, until
+from harness import LabTest, Process, library_variables, main, until
 
 HOSTILE = "<script>"
 MQTT_CONNECT = b"\x10\x13\0\x04MQTT\x04\x02\0\0\0\x07meter-7"
@@ -32,9 +30,9 @@ class Page(LabTest):
         ):
             options.add_argument(f"--{flag}")
         options.set_capability("goog:loggingPrefs", {"browser": "SEVERE"})
-        self.browser = webdriver.Chrome(service=Service("/usr/bin/chromedriver"), options=options)
+        self.browser = webdriver.Chrome(service=Service("/usr/bin/chromedriver", self.lab.port()), options=options)
         self.addCleanup(self.browser.quit)
-        self.browser.get("http://" + until(lambda: re.search(r"http=(127\S+)", node.err()), "the HTTP address")[1])
+        self.browser.get("http://" + node.http_address())
 
     def texts(self, selector):
         return self.browser.execute_script(
@@ -84,15 +82,8 @@ class Page(LabTest):
         self.picture("5")
 
         # The command line takes no such name for a node, but the library does.
-        program = f"import boato, sys\npeer = boato.Peer('{first.address}', name='{HOSTILE}')\nsys.stdin.read()"
-        library = {
-            "PYTHONPATH": os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../tools/python"),
-            "BOATO_LIBRARY": os.path.join(BIN, "../node/libboato_c.so.1"),
-        }
-        hostile = subprocess.Popen(
-            ["/usr/bin/python3", "-c", program], stdin=subprocess.PIPE, env=self.lab.env(library)
-        )
-        self.addCleanup(hostile.communicate)
+        script = f"import boato, sys\npeer = boato.Peer('{first.address}', name='{HOSTILE}')\nsys.stdin.read()"
+        Process(self.lab, "hostile", ["/usr/bin/python3", "-c", script], stdin=subprocess.PIPE, env=library_variables())
         self.lab.run("topic", "create", "<img src=x>", env=at)
         self.shows(".node text", HOSTILE)
         self.shows("#topics td", "<img src=x>")
@@ -105,19 +96,8 @@ class Page(LabTest):
 
         for size in (50, 1000) if "BOATO_SCREENSHOTS" in os.environ else (50,):
             with open(self.lab.path(f"{size}.json"), "wb") as file:
-                self.lab.run(
-                    "sim",
-                    "topo",
-                    "quiet-1000",
-                    "--peers",
-                    str(size),
-                    "--at",
-                    "25s",
-                    "--format",
-                    "json",
-                    stdout=file,
-                    within=300,
-                )
+                self.lab.run("sim", "topo", "quiet-1000", "--peers", str(size), "--at", "25s", "--format", "json",
+                             stdout=file, within=300)
             self.browser.find_element(By.ID, "file").send_keys(self.lab.path(f"{size}.json"))
             self.shows("#summary", f"{size} nodes")
             self.browser.find_element(By.ID, "search").clear()

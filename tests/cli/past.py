@@ -4,48 +4,32 @@
 import datetime
 import signal
 
-import lab
+from harness import LabTest, as_lines, create_topic, main, until
 
 
-class Past(lab.LabTest):
-    def node(self, name, join=None, listen="127.0.0.1:0"):
-        return self.lab.node(name, "--data-dir", f"data-{name}", join=join, listen=listen)
-
-    def at(self, node, *args, **more):
-        """Runs a command as a client of this node."""
-        return self.lab.run("--set", f"node.name={node.name[5:]}", *args, **more)
-
+class Past(LabTest):
     def create(self, nodes, topic, *args):
-        def linked():
-            return all(len(self.at(n, "peers", "--json").objects()) >= len(nodes) - 1 for n in nodes)
-        lab.until(linked, "links between the nodes")
-        lab.until(lambda: self.at(nodes[0], "topic", "create", topic, "--durability", "disk", *args).code == 0, f"the topic {topic}")
-        for node in nodes:
-            lab.until(lambda n=node: self.at(n, "topic", "info", topic).code == 0, f"the topic {topic} at {node.name}")
+        create_topic(nodes, topic, "--durability", "disk", *args)
 
     def publish(self, node, topic, payloads, *args):
-        result = self.at(node, "pub", topic, "--lines", *args, stdin="".join(f"{p}\n" for p in payloads).encode())
-        self.assertEqual(result.code, 0, result.error)
+        node.run("pub", topic, "--lines", *args, stdin=as_lines(payloads)).ok()
 
     def read(self, node, topic, *args):
         """What there was, in order; ends by itself."""
-        result = self.at(node, "sub", topic, "--exit-at-end", "--json", *args)
+        result = node.run("sub", topic, "--exit-at-end", "--json", *args)
         self.assertEqual(result.code, 0, result.error)
         return result.objects()
 
     def payloads(self, node, topic, *args):
         return [o["payload"] for o in self.read(node, topic, *args) if o["t"] == "event"]
 
-    def info(self, node, topic):
-        return self.at(node, "topic", "info", topic, "--json").objects()[0]
-
     def test_each_start_at_a_node_that_takes_the_topic_already(self):
-        node = self.node("a")
+        node = self.lab.node("a", disk=True)
         self.create([node], "orders")
         live = self.lab.sub("live", "orders", env={"BOATO_NODE_NAME": "a"})
         self.publish(node, "orders", range(1, 51))
         middle = datetime.datetime.now(datetime.timezone.utc)
-        lab.until(lambda: datetime.datetime.now(datetime.timezone.utc) > middle + datetime.timedelta(seconds=1.1), "another second")
+        until(lambda: datetime.datetime.now(datetime.timezone.utc) > middle + datetime.timedelta(seconds=1.1), "another second")
         self.publish(node, "orders", range(51, 101))
         everything = [str(i) for i in range(1, 101)]
         self.assertEqual(self.payloads(node, "orders", "--from", "beginning"), everything)
@@ -58,7 +42,7 @@ class Past(lab.LabTest):
         live.need(lambda: live.out().splitlines() == everything, "all of it, once, at the one that was there")
 
     def test_the_last_value_of_each_key_comes_to_whoever_is_late(self):
-        node = self.node("a")
+        node = self.lab.node("a", disk=True)
         self.create([node], "rooms")
         for value in range(3):
             for room in ("hall", "lab"):
@@ -69,8 +53,7 @@ class Past(lab.LabTest):
         late.need(lambda: late.out().split()[2:] == ["hall=3"], "what is new")
 
     def test_no_hole_and_no_duplicate_between_the_past_and_now(self):
-        a = self.node("a")
-        nodes = [a] + [self.node(name, join=a) for name in ("b", "c")]
+        a, _, _ = nodes = self.lab.cluster()
         self.create(nodes, "audit")
         self.publish(a, "audit", range(1, 3001))
         reader = self.lab.start("reader", "--set", "node.name=b", "sub", "audit", "--from", "beginning", "--json")
@@ -88,10 +71,10 @@ class Past(lab.LabTest):
         self.assertEqual(len({o["payload"] for o in got if o["t"] == "event"}), 9000)
 
     def test_what_retention_let_go_is_told_at_once(self):
-        node = self.node("a")
+        node = self.lab.node("a", disk=True)
         self.create([node], "orders", "--retain", "100")
         self.publish(node, "orders", range(1, 21))
-        first = self.at(node, "sub", "orders", "--durable", "billing", "--from", "beginning", "-C", "10", "--json")
+        first = node.run("sub", "orders", "--durable", "billing", "--from", "beginning", "-C", "10", "--json")
         self.assertEqual(first.code, 0, first.error)
         for part in range(10):  # many batches: retention goes by them
             self.publish(node, "orders", range(21 + part * 50, 71 + part * 50))
@@ -102,23 +85,22 @@ class Past(lab.LabTest):
         self.assertGreaterEqual(len(seqs), 100)
 
     def test_an_event_whose_time_is_over_is_not_handed_out(self):
-        node = self.node("a")
+        node = self.lab.node("a", disk=True)
         self.create([node], "doors")
         self.publish(node, "doors", ["open"], "--ttl", "1s")
         self.publish(node, "doors", ["log"])
         def over():
             got = [o for o in self.read(node, "doors", "--from", "beginning") if o["t"] in ("event", "gap")]
             return [o.get("reason", o.get("payload")) for o in got] == ["expired", "log"]
-        lab.until(over, "the end of an event's time")
+        until(over, "the end of an event's time")
 
     def test_a_durable_subscription_goes_on_at_another_host_after_kill_9(self):
-        a = self.node("a")
-        nodes = [a] + [self.node(name, join=a) for name in ("b", "c")]
+        a, _, _ = nodes = self.lab.cluster()
         self.create(nodes, "orders")
         self.publish(a, "orders", range(1, 2001))
         first = self.lab.start("first", "--set", "node.name=b", "sub", "orders", "--durable", "billing", "--from", "beginning", "--json")
         first.need(lambda: len(first.objects("event")) >= 500, "some events")
-        lab.until(lambda: any(c["name"] == "billing" and c["behind"] < 2000 for c in self.info(a, "orders")["cursors"]), "a saved cursor")
+        until(lambda: any(c["name"] == "billing" and c["behind"] < 2000 for c in a.info("orders")["cursors"]), "a saved cursor")
         nodes[1].kill()
         first.kill()
         printed = {o["seq"] for o in first.objects("event")}
@@ -129,20 +111,20 @@ class Past(lab.LabTest):
         self.assertEqual(seqs, sorted(set(seqs)))
         self.assertGreater(min(seqs, default=2001), 1, "it went on, and did not begin again")
         self.assertEqual([o["payload"] for o in second][-500:], [str(i) for i in range(2001, 2501)])
-        third = self.at(nodes[2], "sub", "orders", "--durable", "billing", "--exit-at-end", "--json")
+        third = nodes[2].run("sub", "orders", "--durable", "billing", "--exit-at-end", "--json")
         self.assertEqual([o for o in third.objects() if o["t"] == "event"], [], "all of it was taken")
-        self.assertEqual(self.info(a, "orders")["cursors"][0]["behind"], 0)
+        self.assertEqual(a.info("orders")["cursors"][0]["behind"], 0)
 
     def test_exactly_on_from_where_the_last_one_ended(self):
-        node = self.node("a")
+        node = self.lab.node("a", disk=True)
         self.create([node], "orders")
         self.publish(node, "orders", range(1, 101))
         for first in range(1, 101, 25):
-            run = self.at(node, "sub", "orders", "--durable", "billing", "--from", "beginning", "-C", "25")
+            run = node.run("sub", "orders", "--durable", "billing", "--from", "beginning", "-C", "25")
             self.assertEqual(run.text.split(), [str(i) for i in range(first, first + 25)])
 
     def test_of_two_with_one_name_the_older_is_fenced(self):
-        node = self.node("a")
+        node = self.lab.node("a", disk=True)
         self.create([node], "orders")
         self.publish(node, "orders", ["1"])
         older = self.lab.start("older", "--set", "node.name=a", "sub", "orders", "--durable", "billing", "--from", "beginning")
@@ -155,29 +137,29 @@ class Past(lab.LabTest):
         newer.stop(signal.SIGINT)
 
     def test_what_a_cursor_has_not_passed_is_kept_until_it_is_forgotten(self):
-        node = self.node("a")
+        node = self.lab.node("a", disk=True)
         self.create([node], "orders", "--retain", "10", "--hold", "cursors")
         self.publish(node, "orders", range(1, 6))
-        first = self.at(node, "sub", "orders", "--durable", "billing", "--from", "beginning", "-C", "5")
+        first = node.run("sub", "orders", "--durable", "billing", "--from", "beginning", "-C", "5")
         self.assertEqual(first.text.split(), ["1", "2", "3", "4", "5"])
         self.publish(node, "orders", range(6, 101))
         self.assertEqual(self.payloads(node, "orders", "--durable", "billing"), [str(i) for i in range(6, 101)])
         self.publish(node, "orders", range(101, 201))
 
-        self.assertEqual(self.at(node, "topic", "forget", "orders", "typo").code, 5)
-        self.assertEqual(self.at(node, "topic", "forget", "orders", "billing").code, 0)
-        self.assertEqual(self.info(node, "orders")["cursors"], [])
+        self.assertEqual(node.run("topic", "forget", "orders", "typo").code, 5)
+        self.assertEqual(node.run("topic", "forget", "orders", "billing").code, 0)
+        self.assertEqual(node.info("orders")["cursors"], [])
         self.publish(node, "orders", range(201, 221))  # batches go whole: enough must come behind the last one
-        lab.until(lambda: len(self.payloads(node, "orders", "--from", "beginning")) < 50, "the past to be let go")
+        until(lambda: len(self.payloads(node, "orders", "--from", "beginning")) < 50, "the past to be let go")
 
     def test_a_topic_to_a_file_and_into_another_overlay(self):
-        here = self.node("a")
+        here = self.lab.node("a", disk=True)
         self.create([here], "orders", "--retain", "7d")
         self.publish(here, "orders", range(1, 301), "-k", "till", "-a", "shop=4")
-        self.assertEqual(self.at(here, "topic", "export", "orders", "orders.boato").code, 0)
-        there = self.node("b")
+        self.assertEqual(here.run("topic", "export", "orders", "orders.boato").code, 0)
+        there = self.lab.node("b", disk=True)
         for _ in range(2):  # the second time nothing is added
-            done = self.at(there, "topic", "import", "orders.boato", "--json")
+            done = there.run("topic", "import", "orders.boato", "--json")
             self.assertEqual(done.code, 0, done.error)
         self.assertEqual((done.objects()[0]["events"], done.objects()[0]["duplicate"]), (0, 300))
         events = [o for o in self.read(there, "orders", "--from", "beginning") if o["t"] == "event"]
@@ -190,14 +172,14 @@ class Past(lab.LabTest):
         whole[len(whole) // 2] ^= 1
         with open(self.lab.path("bad.boato"), "wb") as file:
             file.write(whole)
-        self.need_exit(self.at(there, "topic", "import", "bad.boato", "copy"), 2, "digest", "nothing was published")
-        self.assertNotEqual(self.at(there, "topic", "info", "copy").code, 0)
+        self.need_exit(there.run("topic", "import", "bad.boato", "copy"), 2, "digest", "nothing was published")
+        self.assertNotEqual(there.run("topic", "info", "copy").code, 0)
 
     def test_the_past_of_a_topic_in_memory_is_refused_in_words(self):
-        node = self.node("a")
-        self.assertEqual(self.at(node, "topic", "create", "news").code, 0)
-        self.need_exit(self.at(node, "sub", "news", "--from", "beginning", "-W", "20s"), 4, "durability disk")
+        node = self.lab.node("a", disk=True)
+        self.assertEqual(node.run("topic", "create", "news").code, 0)
+        self.need_exit(node.run("sub", "news", "--from", "beginning", "-W", "20s"), 4, "durability disk")
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -1,73 +1,59 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A node reports network problems in its log, in `status` and in /readyz, and a restarted seed rejoins."""
-import http.client
-import re
 import shutil
 import signal
 
-import hosts
-import lab
+from harness import LabTest, main, payloads, until
 
 HTTP = ("--http", "127.0.0.1:0")
 
 
 def problems(host):
-    return {problem["kind"]: problem for problem in host.run("status", "--json").objects()[0]["problems"]}
+    return {problem["kind"]: problem for problem in host.status()["problems"]}
 
 
-def readyz(host):
-    address = lab.until(lambda: re.search(r" http=(\S+)", host.node.err()), "the HTTP address")[1]
-    connection = http.client.HTTPConnection(address, timeout=lab.PATIENCE)
-    try:
-        connection.request("GET", "/readyz")
-        response = connection.getresponse()
-        return response.status, response.read().decode()
-    finally:
-        connection.close()
-
-
-class Problems(hosts.ClusterTest):
+class Problems(LabTest):
     def need_problem(self, host, kind, code):
-        problem = lab.until(lambda: problems(host).get(kind), f"{host.name} reports {kind}")
-        status, body = readyz(host)
+        problem = until(lambda: problems(host).get(kind), f"{host.name} reports {kind}")
+        status, body = host.http("/readyz")
         self.assertEqual(status, code, body)
         self.assertIn(f"{kind}: ", body)
-        host.node.need(lambda: f"network.{kind}" in host.node.err(), "the log line")
+        host.need(lambda: f"network.{kind}" in host.err(), "the log line")
         return problem
 
     def test_a_node_is_alone_until_its_seed_returns_without_a_data_folder(self):
-        a, b = self.cluster(*HTTP, names="ab", disk=False)
-        self.assertEqual(readyz(b), (200, "ready\n"))
-        a.node.stop()
+        a, b = self.lab.cluster(*HTTP, names="ab", disk=False)
+        self.assertEqual(b.http("/readyz"), (200, "ready\n"))
+        a.stop()
         self.assertIn(a.address, self.need_problem(b, "alone", 503)["detail"])
         self.assertEqual(b.run("doctor", "net").code, 7)
         a.start()
-        b.node.need(lambda: "network.resolved" in b.node.err(), "the end of the problem")
-        self.assertEqual(readyz(b), (200, "ready\n"))
-        b.node.stop()
+        b.need(lambda: "network.resolved" in b.err(), "the end of the problem")
+        self.assertEqual(b.http("/readyz"), (200, "ready\n"))
+        b.stop()
         self.need_problem(a, "alone", 200)  # the first node stays ready when the others have left
 
     def test_a_first_node_is_dialled_by_a_neighbour_that_has_another_seed(self):
-        a = hosts.Host(self, "a", disk=False)
-        b = hosts.Host(self, "b", join=a, disk=False)
-        c = hosts.Host(self, "c", join=b, disk=False)
-        lab.until(lambda: sum(peer["active"] for peer in c.run("peers", "--json").objects()) == 2, "a full mesh")
-        b.node.stop()
-        a.node.stop(signal.SIGKILL)
+        a = self.lab.node("a")
+        b = self.lab.node("b", join=a)
+        c = self.lab.node("c", join=b)
+        until(lambda: sum(peer["active"] for peer in c.run("peers", "--json").objects()) == 2, "a full mesh")
+        b.stop()
+        a.stop(signal.SIGKILL)
         a.start()
-        lab.until(lambda: c.id in a.run("peers").text, "c has found the new a")
+        until(lambda: c.id in a.run("peers").text, "c has found the new a")
 
     def test_a_cloned_identity_is_reported_by_both_and_by_the_witness(self):
-        a, original = self.cluster(*HTTP, names="ab")
+        a, original = self.lab.cluster(*HTTP, names="ab")
         shutil.copytree(self.lab.path("b"), self.lab.path("clone"))
-        clone = hosts.Host(self, "clone", *HTTP, join=a)
+        clone = self.lab.node("clone", *HTTP, join=a, disk=True)
         self.assertIn(clone.address, self.need_problem(original, "shared_identity", 503)["detail"])
         self.assertIn(original.address, self.need_problem(clone, "shared_identity", 503)["detail"])
         self.assertEqual(self.need_problem(a, "shared_identity", 200)["peer"], original.id)
 
     def test_a_clone_that_dials_its_original_says_so(self):
-        original = hosts.Host(self, "a")
+        original = self.lab.node("a", disk=True)
         shutil.copytree(self.lab.path("a"), self.lab.path("clone"))
         clone = self.lab.node("clone", "--data-dir", "clone", join=original.address, wait=False)
         clone.need(lambda: "network.shared_identity" in clone.err(), "the log line")
@@ -78,26 +64,26 @@ class Problems(hosts.ClusterTest):
         node.need(lambda: "network.settings" in node.err(), "the log line")
 
     def test_an_oversized_event_becomes_a_gap(self):
-        a = hosts.Host(self, "a", *HTTP, "--set", "limits.payload_max=16MiB", disk=False)
-        b = hosts.Host(self, "b", *HTTP, "--set", "node.memory_max=16MiB", join=a, disk=False)
+        a = self.lab.node("a", *HTTP, "--set", "limits.payload_max=16MiB")
+        b = self.lab.node("b", *HTTP, "--set", "node.memory_max=16MiB", join=a)
         self.assertEqual(self.need_problem(b, "settings", 200)["peer"], a.id)
         self.assertIn("limits.payload_max", self.need_problem(a, "settings", 200)["detail"])
         sub = b.sub("news")
         lines = b"one\n" + b"x" * (15 << 20) + b"\nthree\n"
         self.done(self.lab.run("pub", "news", "--lines", "--wait-subs", "1", "-W", "50s", stdin=lines, env=a.env))
-        sub.need(lambda: len(hosts.payloads(sub)) == 2, "the two small events")
+        sub.need(lambda: len(payloads(sub)) == 2, "the two small events")
         self.assertEqual([item.get("payload", item.get("reason")) for item in sub.objects() if item["t"] != "status"],
                          ["one", "refused", "three"])
-        self.assertIn({"reason": "too_large", "count": 1}, b.run("status", "--json").objects()[0]["drops"])
+        self.assertIn({"reason": "too_large", "count": 1}, b.status()["drops"])
 
     def test_an_event_above_the_cache_of_its_publisher_is_refused(self):
-        a = hosts.Host(self, "a", "--set", "limits.payload_max=16MiB", "--set", "node.memory_max=16MiB", disk=False)
-        sub = hosts.Host(self, "b", join=a, disk=False).sub("news")
+        a = self.lab.node("a", "--set", "limits.payload_max=16MiB", "--set", "node.memory_max=16MiB")
+        sub = self.lab.node("b", join=a).sub("news")
         lines = b"one\n" + b"x" * (5 << 20) + b"\nthree\n"
         result = self.lab.run("pub", "news", "--lines", "--wait-subs", "1", "-W", "50s", "-q", stdin=lines, env=a.env)
         self.need_exit(result, 4, "limits.cache_bytes_max")
-        sub.need(lambda: hosts.payloads(sub) == ["one", "three"], "the two small events")
+        sub.need(lambda: payloads(sub) == ["one", "three"], "the two small events")
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

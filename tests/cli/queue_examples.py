@@ -3,8 +3,7 @@
 """The examples for queues and consumer groups do what their first lines say."""
 import os
 
-import lab
-from lab import until
+from harness import BIN, Process, main, program, until
 from queue_lab import QueueTest, numbered
 
 SIX_USES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../tools/examples/six_uses")
@@ -12,15 +11,14 @@ SIX_USES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../tools
 
 class Examples(QueueTest):
     def example(self, name, host, *args):
-        command = [os.path.join(lab.BIN, f"example-{name}"), host.address, *args]
-        return lab.Process(self.lab, f"{name}-{len(self.lab.processes)}", command)
+        return self.lab.start(name, host.address, *args, program=program(f"example-{name}"))
 
     def run_example(self, *args):
         process = self.example(*args)
         self.assertEqual(process.wait(), 0, process.err())
 
     def test_consumer_groups_in_the_style_of_kafka(self):
-        a, b, c = self.cluster()
+        a, b, c = self.lab.cluster()
         records = [f"records {value}" for value in numbered(200)]
         self.run_example("producer", a, "200")
         for group in ("first", "second"):
@@ -40,7 +38,7 @@ class Examples(QueueTest):
         self.assertCountEqual(leaving.lines() + staying.lines(), 2 * records)
 
     def test_a_sender_and_a_receiver_meet_in_either_order(self):
-        a, b = self.cluster(names="ab")
+        a, b = self.lab.cluster(names="ab")
         self.run_example("tasks", a, "send", "Hello World!")
         receiver = self.example("tasks", b, "receive", "ack-after")
         receiver.need(lambda: receiver.lines() == ["Hello World!"], "the first task")
@@ -53,7 +51,7 @@ class Examples(QueueTest):
         receiver.need(lambda: receiver.lines() == ["Hello World!"], "the second task")
 
     def test_a_task_of_a_killed_handler_comes_again_unless_it_was_acknowledged_before(self):
-        a, = self.cluster(names="a")
+        a, = self.lab.cluster(names="a")
         for when in ("ack-before", "ack-after"):
             self.run_example("tasks", a, "send", when + "." * 600)
             receiver = self.example("tasks", a, "receive", when)
@@ -64,9 +62,8 @@ class Examples(QueueTest):
         self.assertEqual(self.info(a, "tasks")["depth"], 0)
 
     def test_the_six_uses(self):
-        a, _, _ = self.cluster()
-        script = lab.Process(self.lab, "six", [SIX_USES],
-                             env={**a.env, "PATH": lab.BIN + os.pathsep + os.environ["PATH"]})
+        a, _, _ = self.lab.cluster()
+        script = Process(self.lab, "six", [SIX_USES], env={**a.env, "PATH": BIN + os.pathsep + os.environ["PATH"]})
         self.assertEqual(script.wait(), 0, script.err())
         self.assertEqual(script.lines(), [
             "work queue: 1 2 3 4 5 6", "workflow: packed shoes", "fan-out to shop: sale on Monday",
@@ -74,7 +71,7 @@ class Examples(QueueTest):
             "invocation: 144"])
 
     def test_fan_out_reaches_a_durable_subscriber_that_was_away(self):
-        hosts = self.cluster()
+        hosts = self.lab.cluster()
         self.done(hosts[0].run("topic", "create", "t", "--durability", "disk"))
         *present, away = [host.sub("t", "--durable", host.name, "-C", "3") for host in hosts]
         away.kill()
@@ -86,4 +83,4 @@ class Examples(QueueTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -2,21 +2,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """Work queues while workers and nodes are killed, restarted and added, on real processes."""
 import collections
-import os
 import random
 import signal
 import time
 
-import lab
-from hosts import Host
-from lab import until
-from queue_lab import FULL_SIZE, QueueTest, Worker, as_lines, numbered
+from harness import FULL, PATIENCE, as_lines, main, until
+from queue_lab import QueueTest, Worker, numbered
 
 
 class Workers(QueueTest):
     def test_consumers_share_the_messages_and_only_those_of_killed_ones_come_again(self):
-        count = 10000 if FULL_SIZE else 2000
-        hosts = self.cluster(disk=False)
+        count = 10000 if FULL else 2000
+        hosts = self.lab.cluster(disk=False)
         self.ok(hosts[0], "create", "q", "--lease", "1h")
         doomed = [Worker(self, host, "q", "--at-once", "20", "--hold-after", "50").ready() for host in hosts[:2]]
         steady = [Worker(self, host, "q", "--at-once", "20").ready() for host in hosts[1:]]
@@ -35,7 +32,7 @@ class Workers(QueueTest):
                               [text for worker in doomed for text in worker.said("got")[50:]])
 
     def test_a_slow_worker_takes_less(self):
-        a = Host(self, "a", disk=False)
+        a = self.lab.node("a")
         self.ok(a, "create", "q")
         workers = [Worker(self, a, "q", "--work", work).ready() for work in ("0.4", "0.1", "0.1", "0.1")]
         self.put(a, "q", numbered(65))
@@ -45,7 +42,7 @@ class Workers(QueueTest):
         self.assertLess(len(slow), sum(map(len, fast)) / 3 / 2)
 
     def test_a_workflow_passes_each_order_on_exactly_once(self):
-        hosts = self.cluster(disk=False)
+        hosts = self.lab.cluster(disk=False)
         for queue in ("s1", "s2", "done"):
             self.ok(hosts[0], "create", queue, "--tries", "0")
         self.put(hosts[0], "s1", numbered(1000))
@@ -68,15 +65,12 @@ class Workers(QueueTest):
         self.assertEqual([self.info(hosts[0], queue)["put"] for queue in ("s2", "done")], [1000, 1000])
 
     def test_each_message_is_acknowledged_once_or_dead_while_workers_and_a_replica_are_killed(self):
-        count = 100000 if FULL_SIZE else 4000
-        a, b, c = self.cluster()
+        count = 100000 if FULL else 4000
+        a, b, c = self.lab.cluster()
         self.ok(a, "create", "q", "--durable", "--tries", "3", "--dead-letter", "dead")
         self.ok(a, "create", "done", "--durable")
         texts = numbered(count, "x" * 100)
-        with open(self.lab.path("input"), "wb") as file:
-            file.write(as_lines(texts))
-        with open(self.lab.path("input"), "rb") as file:
-            producer = self.lab.start("producer", "queue", "put", "q", "--lines", "-W", "120s", env=a.env, stdin=file)
+        producer = a.spawn("queue", "put", "q", "--lines", "-W", "120s", stdin=as_lines(texts))
 
         def worker(host):
             return Worker(self, host, "q", "--next", "done", "--at-once", "50", "--refuse", "777")
@@ -84,9 +78,9 @@ class Workers(QueueTest):
         workers = [worker(host) for host in (a, b, c, c)]
         everybody = list(workers)
         for step in range(1, 9):
-            until(lambda: self.info(a, "q")["acked"] >= step * count // 10, "the next tenth is done", 10 * lab.PATIENCE)
+            until(lambda: self.info(a, "q")["acked"] >= step * count // 10, "the next tenth is done", 10 * PATIENCE)
             if step == 3:
-                c.node.kill()
+                c.kill()
             if step == 6:
                 c.start()
             for index in [step % 4] + ([2, 3] if step == 3 else []):
@@ -94,8 +88,8 @@ class Workers(QueueTest):
                 workers[index] = worker((a, b, c)[index % (2 if 3 <= step < 6 else 3)])
                 everybody.append(workers[index])
 
-        self.assertEqual(producer.wait(10 * lab.PATIENCE), 0, producer.err()[:1000])
-        self.await_figure(c, "q", "depth", 0, 10 * lab.PATIENCE)
+        self.assertEqual(producer.wait(10 * PATIENCE), 0, producer.err()[:1000])
+        self.await_figure(c, "q", "depth", 0, 10 * PATIENCE)
         self.await_figure(c, "q", "forwarding", 0)
         info = self.info(c, "q")
         done, dead = self.drain(c, "done", info["acked"]), self.drain(c, "dead", info["dead_letters"])
@@ -109,19 +103,19 @@ class Workers(QueueTest):
 
 class Nodes(QueueTest):
     def test_a_put_survives_the_kill_of_any_one_replica(self):
-        hosts = self.cluster()
+        hosts = self.lab.cluster()
         for queue, *options in (("memory",), ("disk", "--durable")):
             self.ok(hosts[0], "create", queue, *options)
         for index, victim in enumerate(hosts):
             for queue in ("memory", "disk"):
                 self.ok(victim, "put", queue, victim.name)
-            victim.node.kill()
+            victim.kill()
             for queue in ("memory", "disk"):
                 self.assertEqual(self.get(hosts[index - 1], queue, "--ack")["payload"], victim.name)
             victim.start()
 
     def test_a_disk_queue_survives_the_kill_of_all_nodes_after_it_was_trimmed(self):
-        a, b, c = hosts = self.cluster()
+        a, b, c = hosts = self.lab.cluster()
         self.ok(a, "create", "q", "--durable", "--lease", "1h")
         self.put(a, "q", ["leased"])
         self.ok(a, "put", "q", "delayed", "--delay", "1h", "--once", "k")
@@ -132,8 +126,8 @@ class Nodes(QueueTest):
         until(lambda: self.info(a, "q")["log_bytes"] < 10**7, "the log is trimmed beyond the two old messages")
 
         for host in hosts:
-            host.node.kill()
-        time.sleep(60 if FULL_SIZE else 0)
+            host.kill()
+        time.sleep(60 if FULL else 0)
         for host in hosts:
             host.start()
 
@@ -147,61 +141,59 @@ class Nodes(QueueTest):
 
     def test_a_memory_queue_survives_growth_and_a_rolling_restart(self):
         quick = "--set", "replicas.grow_after=500ms"
-        a = Host(self, "a", *quick)
+        a = self.lab.node("a", *quick, disk=True)
         self.ok(a, "create", "q")
         texts = numbered(120, "x" * 50000)
         self.put(a, "q", texts)
         self.ok(a, "watch", "q", "--ack", "-C", "100")
-        hosts = [a, Host(self, "b", *quick, join=a), Host(self, "c", *quick, join=a)]
+        hosts = [a, self.lab.node("b", *quick, join=a, disk=True), self.lab.node("c", *quick, join=a, disk=True)]
         until(lambda: len(self.info(a, "q")["replicas"]) == 3, "the queue has grown")
         for host in hosts:
             host.restart()
         self.assertEqual(self.drain(a, "q", 20), texts[100:])
 
     def test_a_memory_queue_that_lost_its_only_replica_goes_on_empty(self):
-        a = Host(self, "a")
+        a = self.lab.node("a", disk=True)
         self.ok(a, "create", "q")
-        watcher = self.start(a, "queue", "watch", "q", "--ack", "--join", a.address)
+        watcher = a.spawn("queue", "watch", "q", "--ack", "--join", a.address)
         self.put(a, "q", numbered(5))
         self.await_figure(a, "q", "acked", 5)
-        a.node.kill()
+        a.kill()
         a.start()
         self.ok(a, "put", "q", "after")
         watcher.need(lambda: "after" in watcher.lines(), "a message of the new log")
 
     def test_a_memory_queue_goes_on_when_all_replicas_stop_and_one_never_returns(self):
-        a, b, _ = hosts = self.cluster("--set", "replicas.replace_after=1s")
+        a, b, _ = hosts = self.lab.cluster("--set", "replicas.replace_after=1s")
         self.ok(a, "create", "q")
         self.assertEqual(len(self.info(a, "q")["replicas"]), 3)
         for host in hosts:
             until(lambda: host.run("queue", "ls", "--json").objects(), "every node knows the queue")
         for host in hosts:
-            host.node.stop()
+            host.stop()
         a.start()
         b.start()
         self.put(a, "q", ["after"])
         self.assertEqual(self.drain(b, "q", 1), ["after"])
 
     def test_a_put_that_had_to_be_sent_again_is_not_called_a_duplicate(self):
-        a, *others = self.cluster()
+        a, *others = self.lab.cluster()
         self.ok(a, "create", "q", "--durable")
         self.ok(a, "put", "q", "first")
         for host in others:
-            os.kill(host.node.pid, signal.SIGSTOP)
-        try:
-            put = self.start(a, "queue", "put", "q", "delayed", "--json", "-W", "60s")
-            time.sleep(2.5)
-        finally:
-            for host in others:
-                os.kill(host.node.pid, signal.SIGCONT)
+            host.send(signal.SIGSTOP)
+        put = a.spawn("queue", "put", "q", "delayed", "--json", "-W", "60s")
+        time.sleep(2.5)  # longer than the interval after which the node sends a put again
+        for host in others:
+            host.send(signal.SIGCONT)
         self.assertEqual((put.wait(), put.objects("receipt")[0]["duplicate"]), (0, False))
 
     def test_without_a_quorum_a_put_is_refused_and_the_queue_returns_with_it(self):
-        a, b, c = self.cluster()
+        a, b, c = self.lab.cluster()
         self.ok(a, "create", "q", "--durable")
         watcher = self.watch(a, "q", "--ack", "-C", "1")
-        b.node.kill()
-        c.node.kill()
+        b.kill()
+        c.kill()
         watcher.need(lambda: "no_quorum" in watcher.err(), "that there is no quorum")
         self.need_exit(self.queue(a, "put", "q", "refused"), 3, "reachable")
         b.start()
@@ -210,7 +202,7 @@ class Nodes(QueueTest):
         self.assertEqual((watcher.wait(), watcher.objects("event")[0]["payload"]), (0, "taken"))
 
     def test_a_full_store_refuses_puts_and_takes_them_again_when_the_queue_is_consumed(self):
-        a = Host(self, "a", "--set", "node.memory_max=32MiB", disk=False)
+        a = self.lab.node("a", "--set", "node.memory_max=32MiB")
         self.ok(a, "create", "q")
         payload, count = "x" * 500000, 0
         while (answer := self.queue(a, "put", "q", stdin=payload.encode())).code == 0:
@@ -223,4 +215,4 @@ class Nodes(QueueTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -3,10 +3,8 @@
 import os
 import sys
 
-import lab
-from hosts import ClusterTest
+from harness import PATIENCE, LabTest, Process, as_lines, until
 
-FULL_SIZE = os.environ.get("BOATO_FULL") == "1"
 WORKER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "queue_worker.py")
 
 
@@ -14,14 +12,9 @@ def numbered(count, prefix=""):
     return [f"{prefix}{i}" for i in range(count)]
 
 
-def as_lines(texts):
-    return "".join(f"{text}\n" for text in texts).encode()
-
-
-class Worker(lab.Process):
+class Worker(Process):
     def __init__(self, test, host, queue, *args):
-        path = test.lab.path(f"run/boato/{host.name}.sock")
-        super().__init__(test.lab, f"worker-{len(test.lab.processes)}", [sys.executable, WORKER, path, queue, *args])
+        super().__init__(test.lab, "worker", [sys.executable, WORKER, test.lab.socket_path(host.name), queue, *args])
 
     def ready(self):
         self.need(lambda: "ready" in self.lines(), "that it is ready")
@@ -31,9 +24,9 @@ class Worker(lab.Process):
         return [line.split()[1] for line in self.lines() if line.startswith(word + " ")]
 
 
-class QueueTest(ClusterTest):
+class QueueTest(LabTest):
     def queue(self, host, *args, stdin=b""):
-        return self.lab.run("queue", *args, env=host.env, stdin=stdin, within=10 * lab.PATIENCE)
+        return host.run("queue", *args, stdin=stdin, within=10 * PATIENCE)
 
     def ok(self, host, *args, stdin=b""):
         return self.done(self.queue(host, *args, stdin=stdin)).text
@@ -53,13 +46,10 @@ class QueueTest(ClusterTest):
         self.assertEqual(self.info(host, queue)["depth"], 0)
         return texts
 
-    def start(self, host, *args):
-        return self.lab.start(f"client-{len(self.lab.processes)}", *args, env=host.env)
-
     def watch(self, host, queue, *args):
-        watcher = self.start(host, "queue", "watch", queue, "--json", "--ready", *args)
+        watcher = host.spawn("queue", "watch", queue, "--json", "--ready", *args)
         watcher.need(lambda: "ready" in watcher.err(), "that it is ready")
         return watcher
 
-    def await_figure(self, host, queue, key, value, within=lab.PATIENCE):
-        lab.until(lambda: self.info(host, queue)[key] == value, f"{queue} has {key} = {value}", within)
+    def await_figure(self, host, queue, key, value, within=PATIENCE):
+        until(lambda: self.info(host, queue)[key] == value, f"{queue} has {key} = {value}", within)

@@ -5,18 +5,15 @@ import os
 import signal
 import time
 
-import lab
-from control import Control
-from hosts import Host, payloads
-from lab import until
-from queue_lab import QueueTest, Worker, as_lines, numbered
+from harness import Control, as_lines, main, payloads, until
+from queue_lab import QueueTest, Worker, numbered
 
 
 class Verbs(QueueTest):
     def test_get_blocks_poll_takes_nothing_and_watch_prints_on_arrival(self):
-        a, b, c = self.cluster(disk=False)
+        a, b, c = self.lab.cluster(disk=False)
         self.ok(a, "create", "q")
-        getter = self.start(b, "queue", "get", "q", "--ack", "-W", "60s")
+        getter = b.spawn("queue", "get", "q", "--ack", "-W", "60s")
         self.await_figure(a, "q", "consumers", 1)
         self.ok(c, "put", "q", "first")
         self.assertEqual((getter.wait(), getter.out()), (0, "first\n"))
@@ -38,7 +35,7 @@ class Verbs(QueueTest):
         self.assertEqual(self.info(b, "q")["acked"], 4)
 
     def test_a_lease_is_settled_at_any_node_and_only_once(self):
-        a, b = self.cluster(names="ab", disk=False)
+        a, b = self.lab.cluster(names="ab", disk=False)
         self.ok(a, "create", "q", "--lease", "1h")
         self.ok(a, "put", "q", "x")
         first = self.done(self.lab.run("queue", "get", "q", "--format", "%l %r", "--join", a.address)).text.split()
@@ -50,7 +47,7 @@ class Verbs(QueueTest):
         self.assertEqual((first[1], second["tries"], self.info(a, "q")["depth"]), ("1", 2, 0))
 
     def test_watch_holds_one_message_until_it_is_settled_or_the_watcher_dies(self):
-        a, b = self.cluster(names="ab", disk=False)
+        a, b = self.lab.cluster(names="ab", disk=False)
         self.ok(a, "create", "q", "--lease", "1h")
         self.put(a, "q", "12")
         watcher = self.watch(b, "q")
@@ -65,11 +62,10 @@ class Verbs(QueueTest):
         self.assertEqual((again["payload"], again["tries"]), ("2", 2))
 
     def test_a_lease_expires_unless_it_is_extended(self):
-        a = Host(self, "a", disk=False)
+        a = self.lab.node("a")
         self.ok(a, "create", "q", "--lease", "2s", "--tries", "0")
         self.put(a, "q", ["kept", "dropped"])
         control = Control(self.lab, "a")
-        self.addCleanup(control.close)
         control.send(do="queue", action="take", queue="q", count=2, at_once=2)
         kept = next(item for item in iter(lambda: control.read()["item"], None) if item["t"] == "event")
         control.send(id=2, do="queue", action="extend", queue="q", leases=[kept["lease"]], duration_us=3600 * 10**6)
@@ -81,7 +77,7 @@ class Verbs(QueueTest):
         self.ok(a, "ack", "q", kept["lease"])
 
     def test_a_delayed_message_comes_after_later_ones_and_not_before_its_time(self):
-        a = Host(self, "a", disk=False)
+        a = self.lab.node("a")
         self.ok(a, "create", "q")
         before = time.monotonic()
         self.ok(a, "put", "q", "never", "--delay", "1h")
@@ -92,7 +88,7 @@ class Verbs(QueueTest):
         self.assertEqual((info["delayed"], info["waiting"]), (1, 0))
 
     def test_once_returns_the_first_receipt_at_any_node(self):
-        a, b = self.cluster(names="ab", disk=False)
+        a, b = self.lab.cluster(names="ab", disk=False)
         self.ok(a, "create", "q")
         first, second = [self.done(self.queue(host, "put", "q", host.name, "--once", "k", "--json")).objects()[0]
                          for host in (a, b)]
@@ -101,7 +97,7 @@ class Verbs(QueueTest):
         self.assertEqual(self.drain(b, "q", 1), ["a"])
 
     def test_the_depth_limit_refuses_exactly_the_excess(self):
-        a = Host(self, "a", disk=False)
+        a = self.lab.node("a")
         self.ok(a, "create", "q", "--depth", "3")
         answers = self.queue(a, "put", "q", "--lines", "--json", stdin=as_lines("12345"))
         self.assertEqual(answers.code, 4)
@@ -111,7 +107,7 @@ class Verbs(QueueTest):
         self.assertEqual(self.drain(a, "q", 3), ["2", "3", "6"])
 
     def test_a_poison_message_becomes_a_dead_letter_with_its_cause(self):
-        a, b, c = self.cluster(disk=False)
+        a, b, c = self.lab.cluster(disk=False)
         self.ok(a, "create", "q", "--dead-letter", "dead")
         self.ok(a, "put", "q", "stale", "--ttl", "50ms", "--delay", "1h")
         self.await_figure(a, "dead", "depth", 1)
@@ -128,7 +124,7 @@ class Verbs(QueueTest):
         self.assertEqual(self.info(a, "dead")["put"], 2)
 
     def test_any_bytes_of_the_largest_size_pass_two_queues_unchanged(self):
-        a, b = self.cluster(names="ab")
+        a, b = self.lab.cluster(names="ab")
         self.ok(a, "create", "q", "--durable", "--tries", "1", "--dead-letter", "dead")
         payload = os.urandom(1 << 20)
         self.ok(a, "put", "q", "--once", "k", "--type", "application/vnd.boato.queue", stdin=payload)
@@ -139,7 +135,7 @@ class Verbs(QueueTest):
         self.need_exit(self.queue(a, "put", "q", stdin=payload + b"x"), 4, "1048576")
 
     def test_a_message_that_cannot_be_printed_is_not_acknowledged(self):
-        a = Host(self, "a", disk=False)
+        a = self.lab.node("a")
         self.ok(a, "create", "q")
         self.ok(a, "put", "q", "x")
         self.assertEqual(self.lab.run_full("queue", "get", "q", "--ack").code, 8)
@@ -148,14 +144,14 @@ class Verbs(QueueTest):
 
 class Declarations(QueueTest):
     def test_a_declaration_is_idempotent_and_another_one_is_refused(self):
-        a, b = self.cluster(names="ab")
+        a, b = self.lab.cluster(names="ab")
         self.assertIn("1 of 3; it grows", self.ok(a, "create", "q", "--durable"))
         self.ok(b, "create", "q", "--durable")
         self.need_exit(self.queue(b, "create", "q"), 4, "durability disk")
         self.need_exit(self.queue(b, "create", "q", "--durable", "--tries", "2"), 4, "5 tries")
 
     def test_only_create_makes_a_queue_and_rm_ends_its_consumers(self):
-        a, b = self.cluster(names="ab", disk=False)
+        a, b = self.lab.cluster(names="ab", disk=False)
         missing = self.queue(a, "put", "q", "--lines", stdin=as_lines(numbered(100)))
         self.assertEqual((missing.code, "no queue q" in missing.error), (5, True))
         self.ok(a, "create", "q", "--lease", "1h")
@@ -173,7 +169,7 @@ class Declarations(QueueTest):
         self.need_exit(self.queue(a, "ack", "q", old["lease"]), 4)
 
     def test_bad_input_is_refused_by_its_cause(self):
-        a = Host(self, "a", disk=False)
+        a = self.lab.node("a")
         self.ok(a, "create", "q")
         for code, word, *args in [(2, "queue name", "create", "a/#"), (2, "lease", "create", "r", "--lease", "5"),
                                   (2, "10ms", "create", "r", "--lease", "0s"),
@@ -194,7 +190,7 @@ class Declarations(QueueTest):
         self.assertEqual(self.drain(a, "q", 3), ["get", "++", "[a,b]"])
 
     def test_status_and_metrics_show_the_figures(self):
-        a = Host(self, "a", disk=False)
+        a = self.lab.node("a")
         self.ok(a, "create", "q", "--tries", "2", "--lease", "1h")
         self.put(a, "q", "123")
         for _ in range(2):
@@ -210,12 +206,12 @@ class Declarations(QueueTest):
         for name, value in (("depth", 2), ("leases", 1), ("redeliveries_total", 1), ("dead_letters_total", 1)):
             self.assertEqual(status["counters"][f"boato_queue_{name}{{queue=q}}"], value)
         self.assertRegex(self.done(a.run("status")).text, r"\nq +2 +\d+s +1 ")
-        a.node.need(lambda: "queue.discarded" in a.node.err(), "a warning about the discarded message")
+        a.need(lambda: "queue.discarded" in a.err(), "a warning about the discarded message")
 
 
 class Bindings(QueueTest):
     def test_patterns_and_predicates_select_the_messages(self):
-        a, b, c = self.cluster()
+        a, b, c = self.lab.cluster()
         self.done(a.run("topic", "create", "logs/db/error", "--durability", "disk"))
         self.done(a.run("pub", "logs/db/error", "before the queues"))
         self.ok(a, "create", "by-topic", "--bind", "logs/+/error")
@@ -235,9 +231,9 @@ class Bindings(QueueTest):
                                       [text for t in topics for text in sent[t]])
 
     def test_a_binding_resumes_in_a_disk_topic_after_all_its_replicas_were_down(self):
-        a = Host(self, "a")
+        a = self.lab.node("a", disk=True)
         self.done(a.run("topic", "create", "t", "--durability", "disk", "--replicas", "1"))
-        b = Host(self, "b", join=a)
+        b = self.lab.node("b", join=a, disk=True)
 
         def lies_at_b(name):  # the name decides where the replica is
             self.ok(b, "create", name, "--durable", "--replicas", "1", "--bind", "t")
@@ -245,7 +241,7 @@ class Bindings(QueueTest):
         queue = next(filter(lies_at_b, numbered(40, "q")))
         self.done(a.run("pub", "t", "1"))
         self.await_figure(a, queue, "put", 1)
-        b.node.kill()
+        b.kill()
         self.done(a.run("pub", "t", "2"))
         b.start()
         self.done(a.run("pub", "t", "3"))
@@ -255,12 +251,11 @@ class Bindings(QueueTest):
 class ConsumerGroups(QueueTest):
     def publish(self, host, topic, keys, count):
         control = Control(self.lab, host.name)
-        self.addCleanup(control.close)
         requests = [{"do": "pub", "topic": topic, "key": f"k{i % keys}", "payload": str(i)} for i in range(count)]
         control.exchange(requests, lambda answer: answer.get("done"))
 
     def test_members_share_the_events_in_order_per_key_and_each_group_gets_all(self):
-        a, b, c = self.cluster(disk=False)
+        a, b, c = self.lab.cluster(disk=False)
         members = [host.sub("t", "--group", "g") for host in (a, b)]
         other = c.sub("t", "--group", "other", "-C", "600")
         self.publish(c, "t", 20, 600)
@@ -275,7 +270,7 @@ class ConsumerGroups(QueueTest):
             self.assertEqual([e["payload"] for e in events if e["key"] == f"k{key}"], numbered(600)[key::20])
 
     def test_a_group_keeps_its_position_and_collects_while_it_has_no_member(self):
-        a, b, c = self.cluster()
+        a, b, c = self.lab.cluster()
         self.done(a.run("topic", "create", "t", "--durability", "disk"))
         self.publish(a, "t", 1, 4)
 
@@ -289,7 +284,7 @@ class ConsumerGroups(QueueTest):
         self.assertEqual(read(c, "new", 5), "0\n1\n2\n3\n4\n")
 
     def test_the_events_of_a_member_that_dies_go_to_another(self):
-        a, b = self.cluster(names="ab", disk=False)
+        a, b = self.lab.cluster(names="ab", disk=False)
         guest = self.lab.sub("guest", "t/+", "--group", "g", "--join", a.address)
         guest.send(signal.SIGSTOP)
         survivor = b.sub("t/+", "--group", "g", "-C", "50")
@@ -300,4 +295,4 @@ class ConsumerGroups(QueueTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -6,15 +6,12 @@ A line that ends in `&` runs in the background. `# prints: TEXT` after a line is
 anything. A node or a command with --ready-fd must print it before the next line runs, others by the end of the page.
 The usual ports of nodes and gateways are replaced by free ones, because the host may run servers of its own.
 """
-import contextlib
 import glob
 import os
 import re
-import socket
 
-import lab
+from harness import BIN, SOURCE, LabTest, Process, main
 
-SOURCE = os.environ["BOATO_SOURCE"]
 PORTS = "7470 1883 1884 5672 5673 5674 9092 9093 9094".split()
 
 
@@ -27,7 +24,7 @@ def pages(pattern):
     return sorted(glob.glob(pattern, root_dir=SOURCE, recursive=True))
 
 
-class Manual(lab.LabTest):
+class Manual(LabTest):
     def test_the_readme_and_every_guide_have_examples(self):
         # tests/embed has the programs of the page on embedding.
         guides = [page for page in pages("docs/guide/*.md") if page != "docs/guide/embedding.md"]
@@ -36,10 +33,8 @@ class Manual(lab.LabTest):
             self.assertTrue(blocks_of(page), page)
 
     def run_page(self, page):
-        env = {"PATH": lab.BIN + os.pathsep + os.environ["PATH"]}
-        with contextlib.ExitStack() as stack:
-            ports = {port: str(stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1])
-                     for port in PORTS}
+        env = {"PATH": BIN + os.pathsep + os.environ["PATH"]}
+        ports = {port: str(self.lab.port()) for port in PORTS}
         count, later = 0, []
         for block in blocks_of(page):
             for line in block.splitlines():
@@ -49,7 +44,7 @@ class Manual(lab.LabTest):
                     continue
                 count += 1
                 background = command.endswith("&")
-                process = lab.Process(self.lab, f"line-{count}", ["bash", "-c", "exec " + command.rstrip("& ")], env=env)
+                process = Process(self.lab, f"line-{count}", ["bash", "-c", "exec " + command.rstrip("& ")], env=env)
                 if not background:
                     self.assertEqual(process.wait(), 0, f"{command}\n{process.err()}")
                 if printed:
@@ -75,4 +70,4 @@ def add_page_tests():
 add_page_tests()
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -7,15 +7,13 @@ import pathlib
 import signal
 import time
 
-import lab
-from control import Control
+from harness import FULL, PATIENCE, Control, LabTest, main, until
 
-FULL = os.environ.get("BOATO_FULL") == "1"
-PATIENT = "-W", f"{lab.PATIENCE}s"
+PATIENT = "-W", f"{PATIENCE}s"
 A, B, C = (("--set", f"node.name={name}") for name in "abc")
 
 
-class RequestReply(lab.LabTest):
+class RequestReply(LabTest):
     def setUp(self):
         super().setUp()
         self.a = self.lab.node("a")
@@ -23,18 +21,16 @@ class RequestReply(lab.LabTest):
         self.guest = "--join", self.a.address
 
     def reply(self, where, pattern, *command, options=()):
-        return self.lab.ready(f"reply-{len(self.lab.processes)}", "reply", pattern, *options, *where, command=command)
+        return self.lab.ready("reply", "reply", pattern, *options, *where, command=command)
 
     def req(self, where, *args, **more):
         return self.lab.run("req", *args, *PATIENT, *where, **more)
 
     def answers(self, where, *args, **more):
-        result = self.req(where, *args, **more)
-        self.assertEqual(result.code, 0, result.error)
-        return sorted(result.text.splitlines())
+        return sorted(self.req(where, *args, **more).ok().text.splitlines())
 
     def start_req(self, where, *args):
-        return self.lab.start(f"req-{len(self.lab.processes)}", "req", *args, *PATIENT, *where)
+        return self.lab.start("req", "req", *args, *PATIENT, *where)
 
     def test_rr1_concurrent_requests_get_their_own_replies(self):
         """No reply comes before all requests have started."""
@@ -42,7 +38,7 @@ class RequestReply(lab.LabTest):
         self.reply(B, "calc/square", "sh", "-c", f"until [ -e {gate} ]; do sleep 0.1; done; awk '{{print $1*$1}}'",
                    options=("--jobs", "4"))
         requests = [self.start_req(A, "calc/square", str(n)) for n in range(1000 if FULL else 80)]
-        lab.until(lambda: len(os.listdir(f"/proc/{self.a.pid}/fd")) > 4 * len(requests), "four descriptors per client")
+        until(lambda: len(os.listdir(f"/proc/{self.a.pid}/fd")) > 4 * len(requests), "four descriptors per client")
         gate.touch()
         for n, request in enumerate(requests):
             self.assertEqual((request.wait(), request.out()), (0, f"{n * n}\n"), request.err())
@@ -62,7 +58,7 @@ class RequestReply(lab.LabTest):
         stuck = []
         while "stuck" not in pathlib.Path(self.lab.path("c.log")).read_text():
             stuck.append(self.start_req(A, "work", "stuck\n"))
-            lab.until(lambda: sum(log.read_text().count("stuck") for log in logs) == len(stuck), "it has arrived")
+            until(lambda: sum(log.read_text().count("stuck") for log in logs) == len(stuck), "it has arrived")
         c.kill()
         for request in stuck:
             self.assertEqual(request.wait(), 0, request.err())
@@ -117,14 +113,12 @@ class RequestReply(lab.LabTest):
         script = f"echo >>{made}; until [ -e {gate} ]; do sleep 0.02; done; head -c 900000 /dev/zero; echo >>{made}"
         responder = self.reply(self.guest, "large", "sh", "-c", script, options=("-C", "12", "--jobs", "12"))
         requests = [self.start_req(A, "large", "x") for _ in range(12)]
-        lab.until(lambda: made.exists() and len(made.read_text()) == 12, "all jobs run")
-        os.kill(self.a.pid, signal.SIGSTOP)
-        try:
-            gate.touch()
-            lab.until(lambda: len(made.read_text()) == 24, "all replies are made")
-            time.sleep(0.5)
-        finally:
-            os.kill(self.a.pid, signal.SIGCONT)
+        until(lambda: made.exists() and len(made.read_text()) == 12, "all jobs run")
+        self.a.send(signal.SIGSTOP)
+        gate.touch()
+        until(lambda: len(made.read_text()) == 24, "all replies are made")
+        time.sleep(0.5)  # a responder that does not wait for its replies would exit in this time
+        self.a.send(signal.SIGCONT)
         self.assertEqual([request.wait() for request in requests], [0] * 12)
         self.assertEqual(responder.wait(), 0)
 
@@ -156,4 +150,4 @@ class RequestReply(lab.LabTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -15,8 +15,7 @@ import msgpack
 from cryptography.hazmat.primitives.asymmetric import ed25519, x25519
 from cryptography.hazmat.primitives.ciphers.aead import ChaCha20Poly1305
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
-
-from lab import LabTest, main, until
+from harness import LabTest, main, until
 
 
 def digest(label, data):
@@ -181,7 +180,7 @@ class SecondDecoder(LabTest):
     def test_recorded_frames_hold_what_was_published(self):
         keys, frames = (self.key_of("b"), self.key_of("a")), []
         a = self.lab.node("a", "--data-dir", "a")
-        with socket.create_server(("127.0.0.1", 0)) as server:
+        with socket.create_server(("127.0.0.1", self.lab.port())) as server:
             b = self.lab.node("b", "--data-dir", "b", join=f"127.0.0.1:{server.getsockname()[1]}", wait=False)
             links = stand_between(
                 server.accept()[0], socket.create_connection(("127.0.0.1", int(a.address.split(":")[1]))), *keys
@@ -193,21 +192,8 @@ class SecondDecoder(LabTest):
         heard = self.lab.sub("a", "ticks", env={"BOATO_NODE_NAME": "a"})
         payloads = [b'{"price": 12.5}', b"x" * 40000]  # the second one spans records
         for payload in payloads:
-            self.lab.run(
-                "pub",
-                "ticks",
-                "-",
-                "--wait-subs",
-                "1",
-                "-k",
-                "ACME",
-                "--type",
-                "application/json",
-                "-a",
-                "lot:i64=-3",
-                stdin=payload,
-                env={"BOATO_NODE_NAME": "b"},
-            )
+            b.run("pub", "ticks", "-", "--wait-subs", "1", "-k", "ACME", "--type", "application/json",
+                  "-a", "lot:i64=-3", stdin=payload)
         heard.need(lambda: heard.lines() == [payload.decode() for payload in payloads], "the payloads")
 
         topic_id = digest(b"boato/1 topic", bytes(32) + b"ticks" + bytes(8))

@@ -7,17 +7,16 @@ import os
 import pty
 import select
 import socket
-import subprocess
 import threading
 
-import lab
+from harness import PATIENCE, LabTest, main
 
 
 def first_words(text):
     return [line.split()[0] for line in text.splitlines() if line]
 
 
-class Status(lab.LabTest):
+class Status(LabTest):
     def setUp(self):
         super().setUp()
         self.node = self.lab.node("a")
@@ -26,17 +25,16 @@ class Status(lab.LabTest):
         """Runs `boato status` with a pseudo-terminal as stdout, and returns its output."""
         master, slave = pty.openpty()
         self.addCleanup(os.close, master)
-        process = subprocess.Popen([lab.BOATO, "status", *args], stdout=slave, env=self.lab.env(env))
-        self.addCleanup(process.kill)
+        process = self.lab.start("status", "status", *args, stdout=slave, env=env)
         os.close(slave)
         output = b""
         try:
-            while select.select([master], [], [], lab.PATIENCE)[0] and (chunk := os.read(master, 65536)):
+            while select.select([master], [], [], PATIENCE)[0] and (chunk := os.read(master, 65536)):
                 output += chunk
         except OSError as error:
             if error.errno != errno.EIO:  # Linux reports the end of a pty's output as EIO.
                 raise
-        self.assertEqual(process.wait(lab.PATIENCE), 0)
+        self.assertEqual(process.wait(), 0)
         return output.decode().replace("\r\n", "\n")
 
     def summary_of(self, status):
@@ -98,4 +96,4 @@ class Status(lab.LabTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

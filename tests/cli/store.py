@@ -8,8 +8,8 @@ import resource
 import signal
 import sqlite3
 
-import lab
 import store_lab
+from harness import PATIENCE, main
 
 
 class Store(store_lab.StoreTest):
@@ -48,25 +48,26 @@ class Store(store_lab.StoreTest):
 
     def test_a_busy_lock_is_retried(self):
         self.started()
-        with contextlib.closing(sqlite3.connect(self.database, timeout=lab.PATIENCE)) as db:
+        with contextlib.closing(sqlite3.connect(self.database, timeout=PATIENCE)) as db:
             db.execute("BEGIN IMMEDIATE")
             pub = self.lab.start("pub", "pub", "t", "two", "-W", "50s")
-            self.assertIn("holds a lock", self.logged("store.blocked")["reason"])
-            self.assertEqual((self.state(), self.http("/healthz")[0], self.http("/readyz")[0]), ("blocked", 200, 503))
+            self.assertIn("holds a lock", self.node.logged("store.blocked")["reason"])
+            self.assertEqual((self.state(), self.node.http("/healthz")[0], self.node.http("/readyz")[0]),
+                             ("blocked", 200, 503))
             self.assertTrue(pub.running())
         self.assertEqual(pub.wait(), 0, pub.err())
-        self.logged("store.recovered")
-        self.assertEqual((self.history(2), self.http("/readyz")[0]), (["one", "two"], 200))
+        self.node.logged("store.recovered")
+        self.assertEqual((self.history(2), self.node.http("/readyz")[0]), (["one", "two"], 200))
 
     def test_a_failed_store_is_visible(self):
         self.started()
-        self.assertEqual((self.state(), self.http("/healthz")[0]), ("ok", 200))
+        self.assertEqual((self.state(), self.node.http("/healthz")[0]), ("ok", 200))
         resource.prlimit(self.node.pid, resource.RLIMIT_FSIZE, (16 << 10, 16 << 10))
         pub = self.lab.start("pub", "pub", "t", "x" * 100_000)
-        self.assertIn("File too large", self.logged("store.sync_failed")["reason"])
+        self.assertIn("File too large", self.node.logged("store.sync_failed")["reason"])
         self.assertEqual(self.state(), "failed")
         for path in ("/healthz", "/readyz"):
-            status, body = self.http(path)
+            status, body = self.node.http(path)
             self.assertEqual(status, 503)
             self.assertIn("File too large", body)
         self.assertNotEqual(pub.stop(), 0)
@@ -103,4 +104,4 @@ class Store(store_lab.StoreTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -1,16 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """boato's own topics, the audit trail, and the last values of unreliable topics."""
-import contextlib
 import re
-import select
-import socket
-import struct
 import sys
-import threading
 
-import lab
-from control import Control
+from harness import Control, LabTest, Proxy, main, until
 
 A, B, C = (("--set", f"node.name={name}") for name in "abc")
 UNRELIABLE = "--reliability", "unreliable", "--order", "none"
@@ -21,7 +15,7 @@ print(json.dumps({name: float(value)}))
 """
 
 
-class SystemTopics(lab.LabTest):
+class SystemTopics(LabTest):
     def setUp(self):
         super().setUp()
         self.a = self.lab.node("a")
@@ -62,7 +56,6 @@ class SystemTopics(lab.LabTest):
     def test_qu11_a_flood_of_refusals_is_counted(self):
         audit = self.lab.sub("audit", "boato/audit/#", "--json", "--join", self.a.address)
         client, sent = Control(self.lab, "b"), 0
-        self.addCleanup(client.close)
 
         def events():
             return [event["attrs"] for event in audit.objects("event")]
@@ -87,56 +80,7 @@ class SystemTopics(lab.LabTest):
         self.assertNotIn("taken_by", self.lab.run("pub", "jobs", "x", "--json", *A).objects()[0])
 
 
-class Proxy:
-    """Forwards loopback connections to one node, and can reset them all."""
-
-    def __init__(self):
-        self.listener = socket.create_server(("127.0.0.1", 0))
-        self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
-        self.pairs, self.lock, self.closed = {}, threading.Lock(), False
-        self.thread = None
-
-    def start(self, target):
-        self.thread = threading.Thread(target=self.run, args=(("127.0.0.1", int(target.split(":")[1])),), daemon=True)
-        self.thread.start()
-
-    def run(self, target):
-        while not self.closed:
-            with self.lock:
-                for ready in select.select([self.listener, *self.pairs], [], [], 0.01)[0]:
-                    self.serve(ready, target)
-
-    def serve(self, ready, target):
-        if ready is self.listener:
-            near = ready.accept()[0]
-            far = socket.socket()
-            far.connect_ex(target)  # a failure shows as the end of the connection
-            self.pairs.update({near: far, far: near})
-        elif ready in self.pairs:
-            with contextlib.suppress(OSError):
-                if data := ready.recv(65536):
-                    self.pairs[ready].sendall(data)
-                    return
-            for end in (self.pairs[ready], ready):
-                del self.pairs[end]
-                end.close()
-
-    def reset(self):
-        with self.lock:
-            for end in self.pairs:
-                end.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
-                end.close()
-            count, self.pairs = len(self.pairs), {}
-        return count
-
-    def close(self):
-        self.closed = True
-        self.thread.join()
-        self.reset()
-        self.listener.close()
-
-
-class LastValues(lab.LabTest):
+class LastValues(LabTest):
     def last(self, pattern, *where):
         result = self.lab.run("sub", pattern, "--from", "last", "--exit-at-end", "--format", "%t %k %p\\n", *where)
         self.assertEqual(result.code, 0, result.error)
@@ -146,12 +90,11 @@ class LastValues(lab.LabTest):
         self.assertEqual(self.lab.run("pub", topic, value, "-k", key, *more).code, 0)
 
     def test_rs9_a_late_joiner_has_the_newest_value_of_each_sensor(self):
-        proxies, nodes = [Proxy() for _ in "abc"], []
+        proxies, nodes = [Proxy(self.lab) for _ in "abc"], []
         for name, proxy in zip("abc", proxies):
             nodes.append(self.lab.node(name, "--set", f"network.advertise={proxy.address}",
                                        join=proxies[0].address if nodes else None))
-            proxy.start(nodes[-1].address)
-            self.addCleanup(proxy.close)
+            proxy.forward_to(nodes[-1])
         self.assertEqual(self.lab.run("topic", "create", "temp", *UNRELIABLE, *A).code, 0)
         display = self.lab.sub("display", "temp", *C)
         for value in ("1", "2"):
@@ -159,7 +102,7 @@ class LastValues(lab.LabTest):
             self.publish("temp", "hall", value, *A)
             self.publish("temp", "lab", value, *B)
         expected = ["temp hall 2", "temp lab 2"]
-        lab.until(lambda: self.last("temp", *C) == expected, "the links are back")
+        until(lambda: self.last("temp", *C) == expected, "the links are back")
         for where in (A, B, C):
             counters = self.lab.run("status", "--json", *where).objects()[0]["counters"]
             repairs = {name: n for name, n in counters.items() if "pull" in name}
@@ -168,7 +111,7 @@ class LastValues(lab.LabTest):
 
         nodes[1].kill()  # the display's node has its value
         late = self.lab.sub("late", "temp", "--from", "last", "-w", "$key = 'lab'", "--join", nodes[0].address)
-        lab.until(lambda: self.publish("temp", "lab", "3", *A) or "3" in late.lines(), "a live value")
+        until(lambda: self.publish("temp", "lab", "3", *A) or "3" in late.lines(), "a live value")
         self.assertEqual(late.lines()[:2], ["2", "3"])
         self.assertTrue(display.running())
 
@@ -182,9 +125,9 @@ class LastValues(lab.LabTest):
             self.publish("s/2/temp", "", value, "--join", node.address)
         self.publish("s/2/wind", "", "9")
         self.publish("s/3/temp", "", "expired", "--ttl", "1us")
-        lab.until(lambda: self.last("s/+/temp", "--join", node.address) == ["s/1/temp  2", "s/2/temp  2"], "the values")
+        until(lambda: self.last("s/+/temp", "--join", node.address) == ["s/1/temp  2", "s/2/temp  2"], "the values")
         self.need_exit(self.lab.run("sub", "s/1/temp", "--from", "beginning"), 4, "history")
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -3,20 +3,17 @@
 """Events for some members of a topic only: one of them, any one, or those in an area."""
 import collections
 
-import lab
+from harness import LabTest, main, until
 
 ROSSIO, BELEM, PORTO = (38.7139, -9.1394), (38.6972, -9.2064), (41.1496, -8.6110)
 NEAR_ROSSIO = "within(geo, circle(38.714, -9.139, 2000))"
 
 
-class Targets(lab.LabTest):
-    def nodes(self, names, *args):
+class Targets(LabTest):
+    def nodes(self, names):
         """The first has no subscriber; it publishes."""
         self.first = names[0]
-        found = {names[0]: self.lab.node(names[0])}
-        for name in names[1:]:
-            found[name] = self.lab.node(name, *args, join=found[names[0]])
-        return found
+        return dict(zip(names, self.lab.start_nodes(names)))
 
     def sub(self, node, *args):
         return self.lab.sub("sub-" + node, "t", *args, "--set", f"node.name={node}")
@@ -31,7 +28,7 @@ class Targets(lab.LabTest):
     def known(self, count):
         """The publisher's node knows so many members that take events."""
         self.pub("hello", "--wait-subs", str(count))
-        lab.until(lambda: sum(m["receives"] for m in self.members().values()) == count, "the members are known")
+        until(lambda: sum(m["receives"] for m in self.members().values()) == count, "the members are known")
 
     def test_to_one_member(self):
         nodes = self.nodes("abcdef")
@@ -60,18 +57,14 @@ class Targets(lab.LabTest):
         events = [f"n{i}" for i in range(1000)]
         first = self.pub("--lines", "--any", "random", stdin="\n".join(events[:600]).encode())
         self.assertEqual(first.code, 0, first.error)
-        with open(self.lab.path("rest"), "w+", encoding="utf-8") as rest:
-            rest.write("\n".join(events[600:]))
-            rest.seek(0)
-            pub = self.lab.start("pub", "pub", "t", "--lines", "--any", "random", "--rate", "400", "--set", f"node.name={self.first}",
-                                 stdin=rest)
+        pub = nodes["a"].spawn("pub", "t", "--lines", "--any", "random", "--rate", "400", stdin="\n".join(events[600:]).encode())
         subs["e"].need(lambda: len(subs["e"].out().splitlines()) > 170, "some of the rest")
         nodes["e"].kill()
         self.assertEqual(pub.wait(), 0, pub.err())
 
         def got():
             return collections.Counter(line for sub in subs.values() for line in sub.out().split())
-        lab.until(lambda: len(got()) == 1001, "each event has arrived somewhere")
+        until(lambda: len(got()) == 1001, "each event has arrived somewhere")
         each = {name: sum(line != "hello" for line in sub.out().split()) for name, sub in subs.items()}
         for name in "bcd":
             self.assertTrue(150 <= each[name] <= 380, each)
@@ -80,7 +73,7 @@ class Targets(lab.LabTest):
     def test_a_replica_is_no_subscriber(self):
         nodes = self.nodes("abc")
         self.assertEqual(self.lab.run("topic", "create", "t", "--order", "total", "--set", "node.name=a").code, 0)
-        lab.until(lambda: len(self.members()) == 3, "all three keep the topic")
+        until(lambda: len(self.members()) == 3, "all three keep the topic")
         self.need_exit(self.pub("x", "--wait-subs", "1", "-W", "200ms"), 6, "nothing was published")
         self.need_exit(self.pub("x", "--any", "random"), 5, "no member of t")
         self.need_exit(self.pub("x", "--to", nodes["b"].id), 5, "does not subscribe to t")
@@ -104,7 +97,7 @@ class Targets(lab.LabTest):
         self.assertEqual(self.pub("one", "--where-members", NEAR_ROSSIO).code, 0)
         moved = self.lab.run("set", f"lat:f64={ROSSIO[0]}", f"lon:f64={ROSSIO[1]}", "--set", "node.name=e")
         self.assertEqual(moved.code, 0, moved.error)
-        lab.until(lambda: self.members()[nodes["e"].id]["attrs"]["lon"] == ROSSIO[1], "a has heard of it")
+        until(lambda: self.members()[nodes["e"].id]["attrs"]["lon"] == ROSSIO[1], "a has heard of it")
         self.assertEqual(self.pub("two", "--where-members", NEAR_ROSSIO).code, 0)
         self.assertEqual(self.pub("end").code, 0)
         for name, sub in subs.items():
@@ -114,9 +107,7 @@ class Targets(lab.LabTest):
         self.need_exit(self.pub("x", "--where-members", "site = 'moon'"), 5, "no member of t", "site = 'moon'")
 
     def test_to_every_node(self):
-        nodes = [self.lab.node("a", "--set", "node.broadcast=true")]
-        while len(nodes) < 8:
-            nodes.append(self.lab.node("abcdefgh"[len(nodes)], "--set", "node.broadcast=true", join=nodes[0]))
+        nodes = self.lab.start_nodes("abcdefgh", "--set", "node.broadcast=true")
         words = ["maintenance at nine", "done"]
         for word in words:
             result = self.lab.run("pub", "boato/all", word, "--wait-subs", "8", "--set", "node.name=c")
@@ -141,4 +132,4 @@ class Targets(lab.LabTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

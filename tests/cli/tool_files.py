@@ -4,10 +4,9 @@
 import json
 import os
 import pathlib
-import subprocess
 from xml.etree import ElementTree
 
-import lab
+from harness import LabTest, main, program
 
 DEEP = "[" * 100_000 + "]" * 100_000
 PUBLISHER = "a" * 52
@@ -17,7 +16,7 @@ def event(seq, **more):
     return {"t": "event", "topic": "t", "publisher": PUBLISHER, "incarnation": 1, "seq": seq, "attrs": {}, **more}
 
 
-class ToolFiles(lab.LabTest):
+class ToolFiles(LabTest):
     def file(self, *objects, text=None, encoding="utf-8", name="f"):
         content = "".join(json.dumps(o) + "\n" for o in objects) if text is None else text
         pathlib.Path(self.lab.path(name)).write_bytes(content.encode(encoding))
@@ -29,10 +28,7 @@ class ToolFiles(lab.LabTest):
             self.need_exit(self.lab.run(*command), 2, *words)
 
     def topo(self, *args):
-        words = [os.path.join(lab.BIN, "boato-topo"), *args]
-        result = lab.Result(subprocess.run(words, cwd=self.lab.folder, capture_output=True))
-        self.assertEqual(result.code, 0, result.error)
-        return result.text
+        return self.lab.run(*args, program=program("boato-topo")).ok().text
 
     def test_limits(self):
         self.all_refuse(self.file(text=f'{{"peers":[],"event":{DEEP},"b":1}}'), "f:1", "limit of 16 levels")
@@ -142,4 +138,4 @@ class ToolFiles(lab.LabTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

@@ -5,15 +5,14 @@
 BOATO_ROUNDS sets how often somebody is killed in each kind of topic (6).
 """
 import os
-import signal
 
-import lab
+from harness import LabTest, as_lines, await_links, create_topic, kill_all, main, until
 
 ROUNDS = int(os.environ.get("BOATO_ROUNDS", "6"))
 EACH = 400  # events of a round, if its publisher lives to publish them
 
 
-class Uniform(lab.LabTest):
+class Uniform(LabTest):
     def setUp(self):
         super().setUp()
         self.started = {}
@@ -25,19 +24,13 @@ class Uniform(lab.LabTest):
         self.started[name] = self.lab.node(name, "--data-dir", f"data-{name}", join=join, **more)
         return self.started[name]
 
-    def at(self, node, *args):
-        return self.lab.run("--set", f"node.name={node.name[5:]}", *args)
-
     def create(self, topic, *args):
         nodes = list(self.started.values())
-        for node in nodes:
-            lab.until(lambda n=node: len(self.at(n, "peers", "--json").objects()) >= len(nodes) - 1, "links between the nodes")
-        lab.until(lambda: self.at(nodes[0], "topic", "create", topic, "--reliability", "uniform", *args).code == 0, f"the topic {topic}")
-        for node in nodes:
-            lab.until(lambda n=node: self.at(n, "topic", "info", topic).code == 0, f"the topic {topic} at {node.name}")
+        await_links(nodes)
+        create_topic(nodes, topic, "--reliability", "uniform", *args)
 
     def seated(self, node):
-        found = self.at(node, "topic", "info", "news", "--json").objects()
+        found = node.run("topic", "info", "news", "--json").objects()
         return found[0].get("order", {}).get("seated", 0) if found else 0
 
     def kill_who_prints(self, *contract):
@@ -50,19 +43,13 @@ class Uniform(lab.LabTest):
             return self.lab.sub(f"{i}-{life}", "news", "--json", "--join", self.started[names[i % 3]].address)
         subs = [subscribe(i, 0) for i in range(5)]
         for life in range(1, ROUNDS + 1):
-            path = self.lab.path(f"{life}.in")
-            with open(path, "w", encoding="utf-8") as file:
-                file.writelines(f"{life}-{i}\n" for i in range(1, EACH + 1))
+            stdin = as_lines(f"{life}-{i}" for i in range(1, EACH + 1))
             node, first = self.started[names[life % 3]], life % len(subs)
             other = next(n for n in self.started.values() if n is not node)
-            with open(path, "rb") as stdin:
-                pub = self.lab.start(f"pub-{life}", "pub", "news", "--lines", "--json", "--rate", "2000", "--join", other.address, stdin=stdin)
+            pub = self.lab.start(f"pub-{life}", "pub", "news", "--lines", "--json", "--rate", "2000", "--join", other.address, stdin=stdin)
             victim = subs[first]
             victim.need(lambda: f'"{life}-' in victim.out(), "an event of this round")
-            for process in (victim, pub, node):  # a replica as well: a majority is left
-                os.kill(process.pid, signal.SIGKILL)
-            for process in (victim, pub, node):
-                process.kill()
+            kill_all([victim, pub, node])  # a replica as well: a majority is left
             printed = {e["id"] for e in victim.objects("event") if e["payload"].startswith(f"{life}-")}
             self.assertTrue(printed)
             for sub in subs:
@@ -70,7 +57,7 @@ class Uniform(lab.LabTest):
                     sub.need(lambda s=sub: printed <= {e["id"] for e in s.objects("event")}, f"what {victim.name} had printed")
             back = self.start(names[life % 3])
             # In memory it has lost what it knew, and counts again once it has its seat: the next one that dies would be the second.
-            lab.until(lambda node=back: self.seated(node) == 3, "its seat")
+            until(lambda node=back: self.seated(node) == 3, "its seat")
             subs[first] = subscribe(first, life)
         for sub in subs:
             self.assertFalse(sub.objects("gap"), sub.name)
@@ -89,17 +76,17 @@ class Uniform(lab.LabTest):
     def test_a_minority_prints_nothing_and_refuses_in_words(self):
         nodes = [self.start(name) for name in "abcd"]
         self.create("news")
-        info = self.at(nodes[0], "topic", "info", "news", "--json").objects()[0]
+        info = nodes[0].run("topic", "info", "news", "--json").objects()[0]
         self.assertEqual((info["contract"]["reliability"], len(info["replicas"])), ("uniform", 3))
         alive = next(n for n in nodes if n.id not in info["replicas"])
-        sub = self.lab.sub("s", "news", "--set", f"node.name={alive.name[5:]}")
-        self.assertEqual(self.at(alive, "pub", "news", "one").code, 0)
+        sub = self.lab.sub("s", "news", "--set", f"node.name={alive.name}")
+        self.assertEqual(alive.run("pub", "news", "one").code, 0)
         sub.need(lambda: sub.lines() == ["one"], "the event")
         for node in [n for n in nodes if n.id in info["replicas"]][:2]:
             node.kill()
-        first = self.at(alive, "pub", "news", "two", "-W", "60s")  # accepted, unless the node already knows
+        first = alive.run("pub", "news", "two", "-W", "60s")  # accepted, unless the node already knows
         self.need_exit(first, 6 if first.error.startswith("unknown") else 3, "of news are needed", "missing")
-        self.need_exit(self.at(alive, "pub", "news", "three", "-W", "60s"), 3, "of news are needed", "missing")
+        self.need_exit(alive.run("pub", "news", "three", "-W", "60s"), 3, "of news are needed", "missing")
         self.assertEqual(sub.lines(), ["one"])
 
     def test_late_readers_weaker_orders_and_predicates(self):
@@ -126,4 +113,4 @@ class Uniform(lab.LabTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

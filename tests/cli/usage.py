@@ -7,10 +7,10 @@ import re
 import shutil
 import stat
 
-import lab
+from harness import BOATO, LabTest, Process, main
 
 
-class Help(lab.LabTest):
+class Help(LabTest):
     def test_without_arguments_it_lists_every_command_with_an_example_and_exits_2(self):
         result = self.lab.run()
         self.assertEqual(result.code, 2)
@@ -37,7 +37,7 @@ class Help(lab.LabTest):
         self.assertEqual(version["t"], "version")
 
 
-class Arguments(lab.LabTest):
+class Arguments(LabTest):
     def test_an_unknown_command_names_the_nearest(self):
         self.need_exit(self.lab.run("pbu", "t"), 2, "did you mean pub?")
 
@@ -71,9 +71,9 @@ class Arguments(lab.LabTest):
 
     def test_a_program_of_the_tools_that_is_not_there_is_named(self):
         os.mkdir(self.lab.path("bin"))
-        alone = shutil.copy(lab.BOATO, self.lab.path("bin/boato"))
+        alone = shutil.copy(BOATO, self.lab.path("bin/boato"))
         for command in ("sim", "bench", "check-order"):
-            process = lab.Process(self.lab, command, [alone, command, "run"])
+            process = Process(self.lab, command, [alone, command, "run"])
             self.assertEqual(process.wait(), 2)
             self.assertIn(f"boato-{command} cannot be run from the folder of boato", process.err())
 
@@ -99,7 +99,7 @@ class Arguments(lab.LabTest):
             self.need_exit(self.lab.run("pub", "t", "x", option, ""), 2, f"{option} is empty: omit it to publish to all subscribers")
 
 
-class Output(lab.LabTest):
+class Output(LabTest):
     def test_what_could_not_be_written_is_said(self):
         for args in (["version"], ["--help"], ["config", "default"], ["filter", "explain", "a = 1"], ["check-order", "--help"]):
             with self.subTest(args=args):
@@ -116,7 +116,7 @@ class Output(lab.LabTest):
             self.assertEqual((result.code, result.error), (0, ""), args)
 
 
-class Configuration(lab.LabTest):
+class Configuration(LabTest):
     def write(self, text, name="boato.toml"):
         with open(self.lab.path(name), "w", encoding="utf-8") as file:
             file.write(text)
@@ -196,7 +196,7 @@ class Configuration(lab.LabTest):
         self.need_exit(self.lab.run("--config", file, "config", "check"), 7, f"{file}:2:1:", "did you mean order?")
 
 
-class Keys(lab.LabTest):
+class Keys(LabTest):
     def test_a_network_key_is_made_once_and_readable_by_its_owner_alone(self):
         made = self.lab.run("key", "new", "net.key")
         self.assertEqual(made.code, 0, made.error)
@@ -231,4 +231,4 @@ class Keys(lab.LabTest):
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

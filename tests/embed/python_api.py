@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The Python package, as it is installed. BOATO_JOIN is the address of a node."""
+"""The tests of the Python package. BOATO_JOIN is the address of a node."""
 import asyncio
 import os
 import threading

@@ -16,13 +16,13 @@ from concurrent.futures import ThreadPoolExecutor
 import pika
 from kafka.protocol.metadata import MetadataRequest
 
-from gateway_lab import Cluster, main, until
+from harness import FULL, Gateways, main, until
 
 sys.path += [os.path.join(os.path.dirname(os.path.abspath(__file__)), folder) for folder in ("kafka", "mqtt")]
 import kafka_lab  # noqa: E402
 import raw  # noqa: E402
 
-slow = unittest.skipUnless(os.environ.get("BOATO_FULL"), "BOATO_FULL=1 runs it")
+slow = unittest.skipUnless(FULL, "BOATO_FULL=1 runs it")
 
 
 class Scenarios:
@@ -30,7 +30,7 @@ class Scenarios:
     values that were acknowledged, and `consume` those that have arrived."""
 
     def start(self, **more):
-        self.cluster = Cluster(self.protocol, **more)
+        self.cluster = Gateways(self.protocol, **more)
         self.addCleanup(self.cluster.close)
         self.nodes, self.acknowledged, self.numbers = self.cluster.nodes, set(), itertools.count()
 
@@ -133,10 +133,9 @@ class Scenarios:
         self.prepare(self.nodes[0].port, 0)
         self.use(0)
         for name in "bcd":
-            self.nodes.append(self.cluster.start(name, join=self.nodes[0]))
+            self.cluster.add(name)
             self.send(-1, 5)
-        left = self.cluster.run(self.nodes[0], "leave")
-        self.assertEqual(left.code, 0, left.error)
+        self.nodes[0].run("leave").ok()
         self.nodes[0].kill()
         self.use(1)
         self.need_all(2)

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Ordered topics through kills, stops, cuts, loss and clocks that jump, while four publish and eight subscribe.
 
-  ordered.py [--minutes 60] [--seed S] [--rate 2] [--keep]      as root, with iproute2 and nftables; clocks jump with faketime
+  ordered.py [--minutes 60] [--seed S] [--rate 2] [--keep]      needs iproute2, nftables and faketime
   ordered.py --short                                            half a minute of faults
 
 Ten nodes, each in a network namespace of its own; five of them may be chosen to keep topics. Four topics of order total have three
@@ -13,28 +13,22 @@ failed. 77: this machine cannot.
 """
 import argparse
 import os
-import signal
+import subprocess
 import sys
 import time
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-os.environ.setdefault("BOATO_BIN", os.path.join(HERE, "..", "..", "build", "release", "bin"))
-sys.path.insert(0, os.path.join(HERE, "..", "cli"))
-import faults  # noqa: E402
-import growing  # noqa: E402
-import lab  # noqa: E402
-import network  # noqa: E402
-import order_judge  # noqa: E402
-import storm  # noqa: E402
-from perform import perform  # noqa: E402
+import faults
+import growing
+import order_judge
+import storm
+from harness import PATIENCE, create_topic, until
+from perform import perform
 
 TOPICS = {f"order/{durability}{replicas}": (durability, replicas) for durability in ("disk", "memory") for replicas in (3, 5)}
 HOSTS, KEEPERS = 10, 5
 MORTAL = {0, 1, 2, 3, 4, 5}  # may be killed; one at a time, since memory is lost with it
 PUBLISH, SUBSCRIBE, FILTER = (1, 3, 5, 6), (0, 1, 2, 5, 6, 7, 8, 9), (8, 9)
 KINDS = faults.KINDS + ("bridge",)
-PORT = 7470
-FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
 
 
 def is_odd(line):
@@ -51,21 +45,13 @@ class Host:
 
     def start(self):
         self.lives += 1
-        run, address = self.run, self.run.network.address(self.host)
-        words = [*run.network.inside(self.host), lab.BOATO, "node", "--name", self.name, "--listen", f"{address}:{PORT}",
-                 "--data-dir", run.lab.path(self.name), "--set", f"network.key_file={run.key}", "--set", "log.level=warn"]
-        for seed in range(KEEPERS):
-            if seed != self.host:
-                words += ["--join", f"{run.network.address(seed)}:{PORT}"]
-        env = {}
-        if os.path.exists(FAKETIME):
-            self.clock += run.rng.choice((0, 0, -3600, 1800, 86400)) if self.lives > 1 else 0
-            env = {"LD_PRELOAD": FAKETIME, "FAKETIME": f"{self.clock:+d}s", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
-        self.node = lab.Process(run.lab, f"{self.name}-node-{self.lives}", words, env=env)
+        self.clock += self.run.rng.choice((0, 0, -3600, 1800, 86400)) if self.lives > 1 else 0
+        seeds = [seed for seed in range(KEEPERS) if seed != self.host]
+        self.node = storm.start_node(self.run.lab, self.run.network, self.host, seeds, self.clock)
 
     def client(self, what, *args, **more):
         self.run.started += 1
-        return lab.Process(self.run.lab, f"{self.name}-{what}-{self.run.started}", [lab.BOATO, *args], env={"BOATO_NODE_NAME": self.name}, **more)
+        return self.run.lab.start(f"{self.name}-{what}-{self.run.started}", *args, env={"BOATO_NODE_NAME": self.name}, **more)
 
     def poll(self):
         """Whatever should run here does."""
@@ -84,7 +70,7 @@ class Host:
             pub = self.pubs.get(topic)
             if pub is None or not pub.process.running():
                 if pub:
-                    pub.close()
+                    pub.process.close_input()
                     self.run.ended.append(pub)
                 self.pubs[topic] = Pub(self, topic)
 
@@ -97,52 +83,30 @@ class Host:
             self.log.update()  # the last of what it was told is judged too
         self.node = self.sub = None
 
-    def freeze(self):
-        self.node.send(signal.SIGSTOP)
-        self.frozen = True
-
-    def thaw(self):
-        self.node.send(signal.SIGCONT)
-        self.frozen = False
-
 
 class Pub:
     """One `boato pub`, fed line by line; its receipts are read as they come."""
 
     def __init__(self, host, topic):
         self.topic = host.run.topics[topic]
-        read, self.input = os.pipe()
-        os.set_blocking(self.input, False)
-        self.process = host.client("pub", "pub", topic, "--lines", "--json", "-W", "300s", "--type", "application/json", stdin=read)
-        os.close(read)
+        self.process = host.client("pub", "pub", topic, "--lines", "--json", "-W", "300s", "--type", "application/json", stdin=subprocess.PIPE)
         self.receipts = growing.Growing(self.process.out_path)
 
     def feed(self, number):
         line = f'{{"n":"{self.process.name}-{number}","odd":{number % 2}}}'
-        try:
-            if self.input is not None:
-                self.topic.written[line] = time.monotonic()
-                os.write(self.input, line.encode() + b"\n")
-        except (BlockingIOError, BrokenPipeError):
-            del self.topic.written[line]  # its window is full, or it has ended
+        written = time.monotonic()
+        if self.process.offer(line.encode() + b"\n"):
+            self.topic.written[line] = written
 
     def read(self):
         for item in self.receipts.items():
             if item["t"] == "receipt":
                 self.topic.receipt(item["number"], item["id"], time.monotonic())
 
-    def close(self):
-        if self.input is not None:
-            os.close(self.input)
-        self.input = None
-
 
 class Run(storm.Storm):
     def __init__(self, options):
-        super().__init__(options)
-        self.network, self.lab = network.Network(HOSTS), lab.Lab()
-        self.key = self.lab.path("network.key")
-        self.need(self.lab.run("key", "new", self.key).code == 0, "no network key")
+        super().__init__(options, HOSTS)
         self.topics = {name: order_judge.Topic(name) for name in TOPICS}
         self.created = self.publishes = False
         self.started, self.number, self.next_line, self.next_word, self.ended = 0, 0, 0.0, 0.0, []
@@ -184,22 +148,19 @@ class Run(storm.Storm):
             time.sleep(0.05)
         return True
 
-    def ask(self, host, *args):
-        return self.lab.run(*args, env={"BOATO_NODE_NAME": f"n{host}"})
-
     def run(self):
         for host in self.peers:
-            self.network.add(host.host)
             host.start()
-        lab.until(lambda: all(host.node.lines() for host in self.peers), "all nodes")
-        lab.until(lambda: len(self.ask(0, "peers", "--json").objects()) >= KEEPERS, "links between the nodes")
+        nodes = [host.node for host in self.peers]
+        until(lambda: all(node.lines() for node in nodes), "all nodes")
+        until(lambda: len(nodes[0].peers()) >= KEEPERS, "links between the nodes")
         for name, (durability, replicas) in TOPICS.items():
-            lab.until(lambda: self.ask(0, "topic", "create", name, "--order", "total", "--durability", durability,
-                                       "--replicas", str(replicas), "--retain", "2h").code == 0, f"the topic {name}")
-            for host in self.peers:
-                lab.until(lambda h=host: self.ask(h.host, "topic", "info", name).code == 0, f"{name} at {host.name}")
+            create_topic(nodes, name, "--order", "total", "--durability", durability, "--replicas", str(replicas), "--retain", "2h")
         self.created = True
-        self.wait(10)
+
+        def subscribed(sub):
+            return sub and {status["topic"] for status in sub.objects("status") if status["state"] == "ready"} >= set(TOPICS)
+        self.need(self.wait(PATIENCE, lambda: all(subscribed(self.peers[host].sub) for host in SUBSCRIBE)), "a subscriber is not ready")
         self.publishes = True
         self.wait(5)
         self.play(faults.draw(self.rng, self.options.minutes * 60, HOSTS, MORTAL, PUBLISH, KINDS))
@@ -214,7 +175,7 @@ class Run(storm.Storm):
         self.publishes = False
         pubs = self.pubs()
         for pub in pubs:
-            pub.close()
+            pub.process.close_input()
         self.need(self.wait(120, lambda: not any(pub.process.running() for pub in pubs)), "a publisher lacks receipts")
         self.read()
         self.upto = {name: max(topic.events, default=0) for name, topic in self.topics.items()}
@@ -271,8 +232,8 @@ def main():
     options = parser.parse_args()
     if options.short:
         options.minutes = 0.5
-    print(f"ordered: seed {options.seed}, clocks {'jump' if os.path.exists(FAKETIME) else 'stay: faketime is not installed'}", flush=True)
-    return perform("ordered", lambda: Run(options), "one order for all",
+    print(f"ordered: seed {options.seed}", flush=True)
+    return perform(lambda: Run(options), "one order for all",
                    f"--minutes {options.minutes:g} --seed {options.seed} --rate {options.rate:g} --keep")
 
 

@@ -1,22 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """How a run in network namespaces begins, is interrupted, and says how it ended."""
-import signal
 import sys
 
-import network
+from harness import clean_up_on_signals
+from harness.network import require_namespaces
 
-SKIPPED = 77
 
-
-def perform(name, begin, passed, again):
+def perform(begin, passed, again):
     """Runs what begin() makes, and says how it ended: `passed`, or its faults and the words that repeat it. The exit code."""
-    why = network.missing()
-    if why:
-        print(f"{name}: skipped: {why}")
-        return SKIPPED
-    network.sweep()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    signal.signal(signal.SIGINT, signal.default_int_handler)  # in the background it would be ignored
+    require_namespaces()
+    clean_up_on_signals()
     run = begin()
     try:
         run.run()

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """One subscriber at 1 % of the rate, and what it costs the publisher and the other subscribers.
 
-  slow.py [--only app|link] [--pairs 3] [--seconds 6] [--rate 2000] [--fast 3]       as root, with iproute2 and nftables
+  slow.py [--only app|link] [--pairs 3] [--seconds 6] [--rate 2000] [--fast 3]       needs iproute2 and nftables
 
 app: the program behind the slow peer's `boato sub` reads its pipe at 1 % of the rate. link: the slow peer's link carries 1 % of
 the rate. Turns without (A) and with (B) the slow one, all in one run; in each turn first as many events of 1 KiB as the
@@ -14,17 +14,13 @@ Exit 0: passed. 1: failed. 77: this machine cannot run it, and why.
 import argparse
 import datetime
 import os
-import subprocess
 import sys
 import time
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-os.environ.setdefault("BOATO_BIN", os.path.join(HERE, "..", "..", "build", "release", "bin"))
-sys.path.insert(0, os.path.join(HERE, "..", "cli"))
-import network  # noqa: E402
-import readers  # noqa: E402
-import swarm  # noqa: E402
-from perform import perform  # noqa: E402
+import readers
+import storm
+from harness import until
+from perform import perform
 
 TOPIC, LINE = "slow/one", b"x" * 1024
 WIRE = 1.15  # bytes on the wire for each of the payload, roughly
@@ -34,57 +30,46 @@ CATCH_UP_WITHIN = 120
 
 class Run:
     def __init__(self, options, mode):
-        self.options, self.mode, self.total, self.faults, self.pub_number = options, mode, 0, [], 0
-        self.network = network.Network(options.fast + 2)
-        self.swarm = swarm.Swarm(self.network)
+        self.options, self.mode, self.total, self.faults = options, mode, 0, []
+        self.lab, self.network = storm.lab_with_hosts(options.fast + 2)
+        self.nodes = []
         self.turns = {"A": [], "B": []}
 
     def start(self):
         """The publisher at host 0, the slow one last."""
         for host in range(self.options.fast + 2):
-            peer = self.swarm.add([], None)
-            peer.start([] if host == 0 else [0])
-            peer.node.need(peer.node.lines, "its ready line")
+            self.nodes.append(storm.start_node(self.lab, self.network, host, [] if host == 0 else [0]))
+            self.nodes[-1].ready()
         self.subs, self.readers = [], []
-        for peer in self.swarm.peers[1:]:
-            told, ready = os.pipe()
+        for node in self.nodes[1:]:
             read, write = os.pipe()
-            err = open(self.swarm.lab.path(f"{peer.name}.err"), "wb")
-            self.subs.append(subprocess.Popen([self.swarm.boato, "sub", TOPIC, "--format", readers.FORMAT, "--ready-fd", str(ready)],
-                                              stdout=write, stderr=err, env=self.swarm.lab.env(peer.env()), pass_fds=(ready,)))
+            self.subs.append(node.spawn_ready("sub", TOPIC, "--format", readers.FORMAT, stdout=write))
             os.close(write)
-            os.close(ready)
-            err.close()
-            if not os.read(told, 100).startswith(b"ready"):
-                raise AssertionError(f"the subscriber at {peer.name} is not ready")
-            os.close(told)
             self.readers.append(readers.Reader(read))
         self.fast, self.slow = self.readers[:-1], self.readers[-1]
 
     def publish(self, count, *more):
         """Publishes so many events; returns the seconds until all receipts are in, and until the fast ones have them."""
-        self.pub_number += 1
-        lines = self.swarm.lab.path("lines")
+        lines = self.lab.path("lines")
         with open(lines, "wb") as file:
             for _ in range(count):
                 file.write(LINE + b"\n")
         begun = time.monotonic()
         with open(lines, "rb") as file:
-            pub = self.swarm.process(f"pub-{self.pub_number}", [self.swarm.boato, "pub", TOPIC, "--lines", "-W", "120s", *more], stdin=file,
-                                     env=self.swarm.peers[0].env())
+            pub = self.nodes[0].spawn("pub", TOPIC, "--lines", "-W", "120s", *more, stdin=file)
         pub.wait(within=240)
         published = time.monotonic() - begun
         if pub.process.returncode != 0:
             raise AssertionError(f"pub ended with {pub.process.returncode}: {pub.err()[-300:]}")
         self.total += count
-        swarm.lab.until(lambda: all(reader.last() >= self.total for reader in self.fast), "the fast subscribers have everything", within=120)
+        until(lambda: all(reader.last() >= self.total for reader in self.fast), "the fast subscribers have everything", within=120)
         return published, time.monotonic() - begun
 
     def limit(self, events_per_s):
         if self.mode == "app":
             self.slow.bytes_per_s = None if events_per_s is None else events_per_s * SHARE * len(LINE)
         else:
-            self.network.throttle(self.swarm.peers[-1].host, None if events_per_s is None else events_per_s * SHARE * len(LINE) * WIRE * 8)
+            self.network.throttle(len(self.nodes) - 1, None if events_per_s is None else events_per_s * SHARE * len(LINE) * WIRE * 8)
 
     def turn(self, name, fastest):
         slow = name == "B"
@@ -103,8 +88,8 @@ class Run:
         self.turns[name].append(figures)
         print(f"  {name}  published {figures[0]:8.0f}/s  delivered to each of {len(self.fast)} {figures[1]:8.0f}/s  "
               f"latency at {self.options.rate}/s: median {figures[2]:7.0f} us  p99 {figures[3]:8.0f} us  "
-              f"slow one has {len(self.slow.seqs)} of {self.total}, its node {rss(self.swarm.peers[-1].node.pid)} MiB, "
-              f"its sub {rss(self.subs[-1].pid)} MiB; publisher's node {rss(self.swarm.peers[0].node.pid)} MiB", flush=True)
+              f"slow one has {len(self.slow.seqs)} of {self.total}, its node {self.nodes[-1].memory() >> 20} MiB, "
+              f"its sub {self.subs[-1].memory() >> 20} MiB; publisher's node {self.nodes[0].memory() >> 20} MiB", flush=True)
 
     def run(self):
         print(f"slow {self.mode}: {self.options.fast} fast subscribers and one {'whose program reads' if self.mode == 'app' else 'whose link carries'} "
@@ -121,12 +106,12 @@ class Run:
         def told():
             return max([self.slow.last(), *(last for _, last, _ in self.gaps(-1))]) >= self.total
         try:
-            swarm.lab.until(told, "the slow one is told of everything", within=CATCH_UP_WITHIN)
+            until(told, "the slow one is told of everything", within=CATCH_UP_WITHIN)
         except AssertionError as error:
             self.faults.append(str(error))
         took = time.monotonic() - begun
         for index, reader in enumerate(self.readers):
-            name = self.swarm.peers[index + 1].name
+            name = self.nodes[index + 1].name
             gaps = self.gaps(index)
             self.faults += [f"{name}: {wrong}" for wrong in readers.judge(reader.seqs, gaps, self.total)]
             if reader is not self.slow and gaps:
@@ -138,28 +123,18 @@ class Run:
             a, b = (sorted(turn[place] for turn in self.turns[name])[len(self.turns[name]) // 2] for name in "AB")
             print(f"  {what:12} without {a:9.0f}   with {b:9.0f}   with/without {b / a:.2f}   (medians of {self.options.pairs} turns)")
         print(f"  slow one: {len(self.slow.seqs)} delivered + {sum(gapped.values())} in gaps {gapped} of {self.total}, told {took:.1f} s after its limit went; "
-              f"most memory of its node {rss(self.swarm.peers[-1].node.pid, 'VmHWM')} MiB (node.memory_max 256 MiB)", flush=True)
+              f"most memory of its node {self.nodes[-1].memory('VmHWM') >> 20} MiB (node.memory_max 256 MiB)", flush=True)
 
     def gaps(self, index):
-        with open(self.swarm.lab.path(f"{self.swarm.peers[1:][index].name}.err"), encoding="utf-8") as file:
-            return readers.gaps_in(file.read())
+        return readers.gaps_in(self.subs[index].err())
 
     def close(self):
-        for sub in getattr(self, "subs", []):
-            sub.kill()
-            sub.wait()
-        self.swarm.close()
-        self.network.close()
+        self.lab.close()
 
 
 def late_us(stamp):
     read_at, published = stamp
     return (read_at - datetime.datetime.fromisoformat(published.decode().replace("Z", "+00:00")).timestamp()) * 1e6
-
-
-def rss(pid, row="VmRSS"):
-    with open(f"/proc/{pid}/status", encoding="ascii") as file:
-        return next(int(line.split()[1]) // 1024 for line in file if line.startswith(row))
 
 
 def main():
@@ -173,7 +148,7 @@ def main():
     again = f"--pairs {options.pairs} --seconds {options.seconds:g} --rate {options.rate} --fast {options.fast}"
     code = 0
     for mode in (options.only,) if options.only else ("app", "link"):
-        ended = perform(f"slow, {mode}", lambda mode=mode: Run(options, mode),
+        ended = perform(lambda mode=mode: Run(options, mode),
                         f"{mode}: what was handed out and what was told as gaps is everything, each once", f"--only {mode} {again}")
         if ended not in (0, 1):
             return ended

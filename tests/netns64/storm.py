@@ -1,18 +1,37 @@
 # SPDX-License-Identifier: Apache-2.0
 """What storms over nodes in network namespaces have in common: they play rounds of faults, say what they see, and are judged."""
 import random
-import shutil
 import signal
 import time
 
 import faults
+from harness import Lab
+from harness.network import Switch, endpoint
+
+
+def start_node(lab, network, host, seeds, clock=0):
+    """Starts the node of a host, and does not wait for it. `seeds` lists hosts."""
+    listen, *join = (endpoint(network.address(each)) for each in (host, *seeds))
+    return lab.node(f"n{host}", "--set", "log.level=warn", listen=listen, join=join, disk=True,
+                    enter=network.inside(host), clock=clock, wait=False)
+
+
+def lab_with_hosts(count):
+    """Returns a lab, and a switch with so many hosts that ends with the lab."""
+    lab, network = Lab(), Switch(count)
+    lab.resources.callback(network.close)
+    lab.use_network_key()
+    for host in range(count):
+        network.add(host)
+    return lab, network
 
 
 class Storm:
-    """A run of its own kind has `network`, `lab`, `peers`, run(), wait(seconds) and revive(peer, killed)."""
+    """A run of its own kind has `peers`, run(), wait(seconds) and revive(peer, killed)."""
 
-    def __init__(self, options):
+    def __init__(self, options, hosts):
         self.options, self.rng, self.begun, self.faults, self.may_gap = options, random.Random(options.seed), time.monotonic(), [], set()
+        self.lab, self.network = lab_with_hosts(hosts)
 
     def say(self, text):
         print(f"{time.monotonic() - self.begun:6.1f} s  {text}", flush=True)
@@ -38,24 +57,20 @@ class Storm:
         for peer in killed:
             peer.kill()
         for peer in stopped:
-            peer.freeze()
+            peer.frozen = True
+            peer.node.send(signal.SIGSTOP)
         self.wait(act.seconds / 2)
         for peer in killed:  # they come back while the other faults last
             self.revive(peer, killed)
         self.wait(act.seconds / 2)
         for peer in stopped:
-            peer.thaw()
+            peer.node.send(signal.SIGCONT)
+            peer.frozen = False
         for host in act.victims.get("narrow", []):
             self.network.throttle(host, None)
         self.network.heal()
         self.wait(act.settle)
 
     def close(self):
-        for process in self.lab.processes:
-            if process.running():
-                process.send(signal.SIGCONT)
-        if self.options.keep and self.faults:
-            shutil.copytree(self.lab.folder, self.lab.folder + "-kept", ignore=lambda at, names: [n for n in names if n == "run"])
-            print(f"kept: {self.lab.folder}-kept")
+        self.lab.keep = self.options.keep and self.faults
         self.lab.close()
-        self.network.close()

@@ -5,14 +5,11 @@ import ipaddress
 import socket
 import sys
 
-import topology
-from topology import PORT, endpoint, lab
+from delivery import NetworkTest, main
+from harness import Process, until
+from harness.network import PORT, endpoint
 
 DISCOVER = ("--set", "network.discover=true")
-
-
-def status(node):
-    return node.run("status", "--json").objects()[0]
 
 
 def link(node, other):
@@ -25,16 +22,16 @@ def add_bridges(machine, name):
                    f"ip link set {name}{i} up; ip link set in{i} up")
 
 
-class Addresses(topology.NetworkTest):
+class Addresses(NetworkTest):
     def setUp(self):
         super().setUp()
         self.lan = self.net.segment()
 
     def need_advertised(self, node, *addresses):
-        lab.until(lambda: status(node)["advertised"][:len(addresses)] == list(addresses), f"{addresses} are advertised")
+        until(lambda: node.status()["advertised"][:len(addresses)] == list(addresses), f"{addresses} are advertised")
 
     def need_link(self, node, other):
-        return lab.until(lambda: link(node, other), f"{node.name} is linked to {other.name}")
+        return until(lambda: link(node, other), f"{node.name} is linked to {other.name}")
 
     def give_files(self, machine, **files):
         """Programs on `machine` see these texts as files in /etc. Returns the paths by name."""
@@ -55,7 +52,7 @@ class Addresses(topology.NetworkTest):
     def test_both_wildcards_share_a_port(self):
         machine = self.net.machine("seed", self.lan, self.net.segment(ipv6=True))
         seed = machine.node("--listen", endpoint("::"))
-        advertised = [ipaddress.ip_address(text.rsplit(":", 1)[0].strip("[]")) for text in status(seed)["advertised"]]
+        advertised = [ipaddress.ip_address(text.rsplit(":", 1)[0].strip("[]")) for text in seed.status()["advertised"]]
         self.assertCountEqual(advertised, map(ipaddress.ip_address, machine.ips))
         for name, segment in zip("ab", machine.segments):
             self.need_link(self.net.machine(name, segment).node(join=[seed]), seed)
@@ -67,9 +64,9 @@ class Addresses(topology.NetworkTest):
             machine.plug(self.lan)
         seed = machines[0].node()
         a, b = (machine.node(join=[seed]) for machine in machines[1:])
-        self.assertEqual(status(b)["advertised"], [endpoint(b.machine.ip)])
+        self.assertEqual(b.status()["advertised"], [endpoint(b.machine.ip)])
         for node in (seed, a):
-            lab.until(lambda: self.need_link(b, node)["addresses"][0] == endpoint(node.machine.ip), "the real address")
+            until(lambda: self.need_link(b, node)["addresses"][0] == endpoint(node.machine.ip), "the real address")
 
     def test_a_loopback_address_stays_on_its_host(self):
         seed = self.net.machine("seed", self.lan).node()
@@ -80,7 +77,7 @@ class Addresses(topology.NetworkTest):
         seed = self.net.machine("seed", self.lan).node()
         moving = self.net.machine("moving", self.lan).node(join=[seed])
         address = endpoint(moving.machine.renumber())
-        lab.until(lambda: (link(seed, moving) or {}).get("addresses") == [address], "the seed has the new address")
+        until(lambda: (link(seed, moving) or {}).get("addresses") == [address], "the seed has the new address")
 
     def test_doctor_tells_who_can_dial_a_mapped_and_a_hidden_node(self):
         nat = self.net.nat(self.lan)
@@ -88,11 +85,11 @@ class Addresses(topology.NetworkTest):
         outside = nat.map_port(8000, inside)
         mapped = inside.node()
         public = self.net.machine("public", self.lan).node(join=[outside])
-        lab.until(lambda: outside in status(mapped)["advertised"], "the mapped address is advertised")
+        until(lambda: outside in mapped.status()["advertised"], "the mapped address is advertised")
         report = self.done(mapped.run("doctor", "net", "--json")).objects()[0]
         verdicts = {entry["address"]: (entry["reached_by"], entry["failed_for"]) for entry in report["advertised"]}
         self.assertEqual(verdicts, {outside: ([public.id], []), endpoint(inside.ip): ([], [public.id])})
-        self.assertEqual(status(mapped)["counters"]["boato_handshakes_refused_total"], 0)
+        self.assertEqual(mapped.status()["counters"]["boato_handshakes_refused_total"], 0)
 
         router = self.net.nat(self.lan)
         hidden = self.net.machine("hidden", router.inside).node(join=[public])
@@ -105,7 +102,7 @@ class Addresses(topology.NetworkTest):
         a, b = (self.net.machine(name, lan).node(join=[middle]) for name, lan in zip("ab", (self.lan, other)))
         for node in (middle, a, b):
             node.sub("news")
-        problem = lab.until(lambda: status(a)["problems"], "a reports a problem")[0]
+        problem = until(lambda: a.status()["problems"], "a reports a problem")[0]
         self.assertEqual((problem["kind"], problem["peer"]), ("unreachable", b.id))
         self.assertEqual(a.run("doctor", "net").code, 7)
 
@@ -116,7 +113,7 @@ class Addresses(topology.NetworkTest):
         seed = old.node()
         member = machine.node("--set", f"network.advertise=me.test:{PORT}", join=[f"seed.test:{PORT}"])
         self.need_advertised(member, endpoint("10.1.0.77"))
-        seed.process.stop()
+        seed.stop()
         with open(hosts, "w") as file:
             file.write(f"{new.ip} seed.test\n10.1.0.78 me.test\n")
         self.need_link(member, new.node())
@@ -124,7 +121,7 @@ class Addresses(topology.NetworkTest):
 
     def test_a_silent_name_server_does_not_delay_the_stop(self):
         machine = self.net.machine("a", self.lan)
-        server = lab.Process(self.lab, "dns", [*machine.enter, sys.executable, "-uc", (
+        server = Process(self.lab, "dns", [*machine.enter, sys.executable, "-uc", (
             f"import socket; s = socket.socket(type={int(socket.SOCK_DGRAM)}); s.bind(('127.0.0.1', 53)); print('up')\n"
             "while s.recv(512): print('query')")])
         server.need(server.lines, "the mock name server")
@@ -132,7 +129,7 @@ class Addresses(topology.NetworkTest):
                         nsswitch_conf="hosts: dns\n")
         node = self.lab.node("a", join=f"seed.test:{PORT}", wait=False, enter=machine.enter)
         server.need(lambda: "query" in server.lines(), "a query")
-        self.assertEqual(node.stop(), 0)  # the lookup takes 150 s, which is longer than stop() waits
+        self.assertEqual(node.stop(within=60), 0)  # the lookup takes 150 s
 
     def test_discovery_finds_only_its_own_network(self):
         for segment, prefix in ((self.lan, "v4"), (self.net.segment(ipv6=True), "v6")):
@@ -146,8 +143,8 @@ class Addresses(topology.NetworkTest):
             self.assertEqual(len(a.peers()), 1)
             for node in strangers:
                 self.assertEqual(node.peers(), [])
-                self.assertEqual(status(node)["counters"]["boato_core_total{counter=dials}"], 0)
+                self.assertEqual(node.status()["counters"]["boato_core_total{counter=dials}"], 0)
 
 
 if __name__ == "__main__":
-    topology.main()
+    main()

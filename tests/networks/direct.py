@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Networks in which at least one peer of each pair can dial the other."""
-import topology
+from delivery import NetworkTest, main
+from harness import until
 
 
-class Direct(topology.NetworkTest):
+class Direct(NetworkTest):
     def need_direct_link(self, node, other):
-        topology.lab.until(lambda: any(link["id"] == other.id and not link["relayed"] for link in node.peers()),
-                           f"{node.name} has a direct link to {other.name}")
+        until(lambda: any(link["id"] == other.id and not link["relayed"] for link in node.peers()),
+              f"{node.name} has a direct link to {other.name}")
 
     def test_a_node_behind_a_nat_and_a_public_node(self):
         internet = self.net.segment()
@@ -53,4 +54,4 @@ class Direct(topology.NetworkTest):
 
 
 if __name__ == "__main__":
-    topology.main()
+    main()

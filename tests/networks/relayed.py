@@ -1,15 +1,14 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Networks in which publishers and subscribers cannot dial each other. The relays subscribe to nothing."""
-import os
 import subprocess
 import time
 
-import topology
-from topology import lab, lines, payloads
+from delivery import NetworkTest, main
+from harness import FULL, as_lines, payloads, until
 
 
-class BehindNats(topology.NetworkTest):
+class BehindNats(NetworkTest):
     """Two public nodes, and six nodes behind a NAT each. Only the six have disks, so they are the replicas."""
 
     def setUp(self):
@@ -23,10 +22,10 @@ class BehindNats(topology.NetworkTest):
     def create(self, topic, *contract):
         self.done(self.homes[0].run("topic", "create", topic, *contract))
         for home in self.homes:
-            lab.until(lambda: home.run("topic", "info", topic).code == 0, f"{home.name} knows {topic}")
+            until(lambda: home.run("topic", "info", topic).code == 0, f"{home.name} knows {topic}")
 
     def publish(self, node, topic, texts, *args):
-        self.done(node.run("pub", topic, "--lines", "-W", "40s", *args, stdin=lines(texts)))
+        self.done(node.run("pub", topic, "--lines", "-W", "40s", *args, stdin=as_lines(texts)))
 
     def reliable(self):
         self.need_delivery(self.homes[0], self.homes[1:], count=200)
@@ -38,7 +37,7 @@ class BehindNats(topology.NetworkTest):
         def arrived():
             self.publish(self.homes[0], "readings", ["reading"])
             return all(payloads(sub) for sub in subs)
-        lab.until(arrived, "each subscriber has a reading")
+        until(arrived, "each subscriber has a reading")
 
     def disk(self):
         self.create("orders", "--durability", "disk")
@@ -77,28 +76,25 @@ class BehindNats(topology.NetworkTest):
         subs = [home.sub("jobs") for home in self.homes[1:4]]
         jobs = [f"job {i}" for i in range(60)]
         self.publish(self.homes[0], "jobs", jobs, "--any", "random", "--wait-subs", "3")
-        lab.until(lambda: {job for sub in subs for job in payloads(sub)} == set(jobs), "each job has a worker")
+        until(lambda: {job for sub in subs for job in payloads(sub)} == set(jobs), "each job has a worker")
         self.assertTrue(all(len(payloads(sub)) < len(jobs) for sub in subs))
 
     def groups_and_requests(self):
-        def ready(home, *args, command=()):
-            return self.lab.ready(f"ready-{len(self.lab.processes)}", *args, command=command, env=home.env,
-                                  enter=home.machine.enter)
         self.done(self.homes[0].run("group", "create", "g"))
-        members = [ready(home, "group", "join", "g") for home in self.homes[1:3]]
+        members = [home.spawn_ready("group", "join", "g") for home in self.homes[1:3]]
         self.done(self.homes[3].run("group", "send", "g", "hello", "-W", "40s"))
         for member in members:
             member.need(lambda member=member: member.lines() == ["hello"], "the message")
         for home in self.homes[1:3]:
-            ready(home, "reply", "who", command=("echo", home.name))
-        for where in ((), ("--join", self.public[1].address_for(self.homes[4].machine))):
+            home.spawn_ready("reply", "who", command=("echo", home.name))
+        for where in ((), ("--join", self.public[1].machine.address_for(self.homes[4].machine))):
             replies = self.done(self.homes[4].run("req", "who", "", "--replies", "all", "-W", "40s", *where))
             self.assertEqual(sorted(replies.text.split()), ["home1", "home2"])
 
     def queue(self):
         self.done(self.homes[0].run("queue", "create", "tasks", "--durable"))
         tasks = [f"task {i}" for i in range(50)]
-        self.done(self.homes[4].run("queue", "put", "tasks", "--lines", "-W", "40s", stdin=lines(tasks)))
+        self.done(self.homes[4].run("queue", "put", "tasks", "--lines", "-W", "40s", stdin=as_lines(tasks)))
         taken = self.done(self.homes[5].run("queue", "watch", "tasks", "--ack", "-C", "50", "-W", "40s"))
         self.assertEqual(taken.text.splitlines(), tasks)
 
@@ -108,7 +104,7 @@ class BehindNats(topology.NetworkTest):
         def survey():
             peers = self.done(self.homes[0].run("topo", "json")).objects()[0]["peers"]
             return peers if len(peers) == 8 else None
-        links = [(peer["id"], link) for peer in lab.until(survey, "all eight answer") for link in peer["links"]]
+        links = [(peer["id"], link) for peer in until(survey, "all eight answer") for link in peer["links"]]
         between_homes = [link for owner, link in links if {owner, link["peer"]} <= homes]
         self.assertTrue(between_homes and all(link["relayed"] for link in between_homes), between_homes)
         self.assertTrue(any(not link["relayed"] for _, link in links))
@@ -122,7 +118,7 @@ class BehindNats(topology.NetworkTest):
                 case()
 
 
-class Relays(topology.NetworkTest):
+class Relays(NetworkTest):
     def line(self, count):
         """Each node can only dial its neighbours. Only the first one has a disk."""
         segments = [self.net.segment() for _ in range(count - 1)]
@@ -136,14 +132,13 @@ class Relays(topology.NetworkTest):
         keeper, _, middle, _, far = self.line(5)
         self.done(keeper.run("queue", "create", "q", "--durable"))
         put = far.spawn("queue", "put", "q", "--lines", "--json", "-W", "60s", stdin=subprocess.PIPE)
-        put.process.stdin.write(b"before\n")
-        put.process.stdin.flush()
+        put.write(b"before\n")
         put.need(put.lines, "the first receipt")
 
         middle.machine.silence()
-        put.process.stdin.write(b"during\n")
-        put.process.stdin.close()
-        time.sleep(10 if os.environ.get("BOATO_FULL") == "1" else 1)
+        put.write(b"during\n")
+        put.close_input()
+        time.sleep(10 if FULL else 1)
         self.assertEqual(self.done(keeper.run("queue", "poll", "q")).text, "1\n")
         middle.machine.unsilence()
 
@@ -164,8 +159,7 @@ class Relays(topology.NetworkTest):
         def publish(count):
             texts = [f"{len(sent) + i:04}" * 256 for i in range(count)]
             sent.extend(texts)
-            pub.process.stdin.write(lines(texts))
-            pub.process.stdin.flush()
+            pub.write(as_lines(texts))
 
         publish(500)
         self.need_payloads(sub, sent)
@@ -174,17 +168,17 @@ class Relays(topology.NetworkTest):
         publish(500)
         fault(relay)
         publish(500)
-        pub.process.stdin.close()
+        pub.close_input()
         self.assertEqual(pub.wait(), 0, pub.err())
         self.need_payloads(sub, sent)
         self.assertEqual(sub.objects("gap"), [])
 
     def test_nothing_is_lost_when_the_relay_is_killed(self):
-        self.lose_the_relay_in_use(lambda relay: relay.process.kill())
+        self.lose_the_relay_in_use(lambda relay: relay.kill())
 
     def test_nothing_is_lost_when_the_relay_loses_power(self):
         self.lose_the_relay_in_use(lambda relay: relay.machine.silence())
 
 
 if __name__ == "__main__":
-    topology.main()
+    main()

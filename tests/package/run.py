@@ -7,25 +7,18 @@ boato, publishes as the user nobody, and also builds a C++ program through Fetch
 """
 import glob
 import os
-import subprocess
-import sys
 import tarfile
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-SOURCE, EMBED = os.path.normpath(f"{HERE}/../.."), os.path.normpath(f"{HERE}/../embed")
-sys.path.insert(0, f"{SOURCE}/tests/cli")
-from lab import LabTest, Process, main  # noqa: E402
+from harness import BUILD, SOURCE, LabTest, Process, main
 
+EMBED = f"{SOURCE}/tests/embed"
 INSTALL = os.environ.get("BOATO_INSTALL") == "1"
 
 
 class Packages(LabTest):
-    def call(self, *words, env=None):
-        done = subprocess.run(
-            words, cwd=self.lab.folder, env={**os.environ, **(env or {})}, capture_output=True, text=True
-        )
-        self.assertEqual(done.returncode, 0, f"{words}\n{done.stdout}{done.stderr}")
-        return done.stdout + done.stderr
+    def call(self, program, *args, env=None):
+        done = self.lab.run(*args, program=program, env={"BOATO_BUILD": BUILD, **(env or {})}, within=None).ok()
+        return done.text + done.error
 
     def packed(self, pattern):
         (path,) = glob.glob(self.lab.path(f"out/{pattern}"))
@@ -35,7 +28,7 @@ class Packages(LabTest):
         """The program publishes "from LANGUAGE", and must then receive "to LANGUAGE"."""
         process = Process(self.lab, language, program, env=env)
         process.need(lambda: f"from {language}" in self.heard.lines(), "its event")
-        self.call(*self.member, "pub", "in", f"to {language}", "--wait-subs", "1", env=self.lab.env())
+        self.call(*self.member, "pub", "in", f"to {language}", "--wait-subs", "1")
         self.assertEqual(process.wait(), 0, process.err())
         return process.out()
 

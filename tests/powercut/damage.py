@@ -4,7 +4,8 @@ import os
 import shutil
 import subprocess
 
-from hosts import lab
+from harness import until
+from harness.environment import preload_variables
 
 FOLDER = os.path.dirname(os.path.abspath(__file__))
 
@@ -51,7 +52,7 @@ class Switch:
         self.path = hosts.lab.path(f"{name}.disk")
         with open(self.path, "wb") as file:
             file.write(b" ")
-        self.env = {"BOATO_TEST_DISK": self.path, "LD_PRELOAD": build(hosts.lab)}
+        self.env = {"BOATO_TEST_DISK": self.path, **preload_variables(build(hosts.lab))}
 
     def set(self, trouble=" "):
         with open(self.path, "r+b") as file:
@@ -75,7 +76,7 @@ def start(hosts, name, join, switch):
     said = []
     for _ in range(2):
         node = hosts.launch(name, join, env=switch.env)
-        lab.until(lambda n=node: n.lines() or not n.running(), f"a word of {name}")
+        until(lambda n=node: n.lines() or not n.running(), f"a word of {name}")
         if node.running():
             node.ready()
             return said

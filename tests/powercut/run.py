@@ -17,8 +17,9 @@ import random
 import sys
 import time
 
-from hosts import NAMES, Hosts, publish, read_all
+from harness import clean_up_on_signals
 from judge import acknowledged
+from replicas import NAMES, Replicas, publish, read_all
 
 
 def main():
@@ -29,10 +30,11 @@ def main():
     parser.add_argument("--lose", action="store_true")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 32))
     options = parser.parse_args()
+    clean_up_on_signals()
     if options.cut == "power" and os.geteuid() != 0:
         sys.exit("run.py: --cut power mounts file systems: run it as root")
     rng, begun = random.Random(options.seed), time.monotonic()
-    hosts = Hosts(options)
+    hosts = Replicas(options)
     try:
         hosts.start()
         hosts.found()
@@ -57,7 +59,7 @@ def main():
         print(f"seed {options.seed}, {options.cuts} cuts by {options.cut}, {time.monotonic() - begun:.0f} s: {verdict}")
         return 0 if good else 7
     finally:
-        hosts.close()
+        hosts.lab.close()
 
 
 if __name__ == "__main__":

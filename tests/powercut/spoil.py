@@ -15,15 +15,16 @@ import sys
 import time
 
 import damage
-from hosts import NAMES, TOPIC, Hosts, lab, publish, read_all
+from harness import PATIENCE, clean_up_on_signals, until
 from judge import acknowledged
+from replicas import NAMES, TOPIC, Replicas, publish, read_all
 
 DOWN = {"bits": damage.flip, "cut off": damage.truncate, "removed": damage.remove}
 RUNNING = {"syncs fail": "s", "writes fail": "w", "disk full": "f"}
 
 
 def stores(hosts, at):
-    infos = hosts.at(at, "topic", "info", TOPIC, "--json").objects()
+    infos = hosts.nodes[at].run("topic", "info", TOPIC, "--json").objects()
     return infos[0].get("stores", []) if infos else []
 
 
@@ -41,9 +42,10 @@ def main():
     parser.add_argument("--events", type=int, default=20_000, help="acknowledged in each round, about")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 32))
     options = parser.parse_args()
+    clean_up_on_signals()
     options.cut = "kill"
     rng, begun = random.Random(options.seed), time.monotonic()
-    hosts, receipts = Hosts(options), {}
+    hosts, receipts = Replicas(options), {}
     switches = {name: damage.Switch(hosts, name) for name in NAMES}
     try:
         for name in NAMES:
@@ -80,7 +82,7 @@ def main():
             publisher.kill()
             name, numbers = acknowledged(publisher.out_path)
             receipts[name] = numbers
-            lab.until(lambda: whole(hosts), f"all of it at {victim} again: {stores(hosts, victim)}", 120)
+            until(lambda: whole(hosts), f"all of it at {victim} again: {stores(hosts, victim)}", 2 * PATIENCE)
             print(f"{number}: {victim}, {', '.join([what, *said])}; {len(numbers)} acknowledged, {time.monotonic() - begun:.0f} s", flush=True)
         verdict, good = read_all(hosts, rng.choice(NAMES), receipts)
         print(f"seed {options.seed}, {options.rounds} rounds, {time.monotonic() - begun:.0f} s: {verdict}")
@@ -89,7 +91,7 @@ def main():
         print(f"seed {options.seed}: {error}")
         return 7
     finally:
-        hosts.close()
+        hosts.lab.close()
 
 
 if __name__ == "__main__":

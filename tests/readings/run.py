@@ -12,16 +12,14 @@ does not take, gets one twice, or gets those of one publisher out of order. The 
 import argparse
 import os
 import random
-import signal
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cli"))
-import cities  # noqa: E402
-import lab  # noqa: E402
-import machine  # noqa: E402
-from judge import Judge, Verdict  # noqa: E402
-from wire import Loop, Publisher, Subscriber  # noqa: E402
+import cities
+import machine
+from harness import Lab, clean_up_on_signals
+from judge import Judge, Verdict
+from wire import Loop, Publisher, Subscriber
 
 QUIET = 60  # seconds without any event after which what is missing will not come
 
@@ -31,16 +29,14 @@ class Swarm:
 
     def __init__(self, options, topic, judge):
         self.options, self.topic, self.judge = options, topic, judge
-        self.rng, self.lab, self.loop = random.Random(options.seed), lab.Lab(), Loop()
+        self.rng, self.lab, self.loop = random.Random(options.seed), Lab(), Loop()
         self.nodes, self.publishers, self.seats, self.subscribers = {}, {}, {}, []
         self.deliveries_before, self.begun = 0, time.monotonic()
 
     def start_node(self, name):
         others = [node.address for node in self.nodes.values() if node.running()]
-        joins = [word for address in self.rng.sample(others, min(3, len(others))) for word in ("--join", address)]
-        node = self.lab.node(name, *joins, "--data-dir", self.lab.path(name), "--set", "log.level=warn", wait=False)
-        node.socket_path = self.lab.path(f"run/boato/{name}.sock")
-        return node
+        seeds = self.rng.sample(others, min(3, len(others)))
+        return self.lab.node(name, "--set", "log.level=warn", join=seeds, disk=True, wait=False)
 
     def settle(self, name, node):
         node.ready()
@@ -231,7 +227,7 @@ def main():
     parser.add_argument("--seed", type=int, default=int.from_bytes(os.urandom(4), "big"))
     parser.add_argument("--part", choices=("readings", "cities"), help="only this one")
     options = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # the nodes end too
+    clean_up_on_signals()
     passed = True
     for name, part in (("readings", Readings), ("cities", Cities)):
         if options.part not in (None, name):

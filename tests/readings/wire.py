@@ -78,7 +78,7 @@ class Publisher(Connection):
     """One stream: the events one process of a node publishes. `rows` are their numbers, in order."""
 
     def __init__(self, loop, node, probe):
-        super().__init__(loop, node.socket_path)
+        super().__init__(loop, node.lab.socket_path(node.name))
         self.peer, self.incarnation, self.probe = node.id, None, probe
         self.rows, self.done, self.refused = [], 0, []
 
@@ -101,7 +101,7 @@ class Subscriber(Connection):
     """One subscription. What it gets are numbers of rows."""
 
     def __init__(self, loop, node, topic, where):
-        super().__init__(loop, node.socket_path)
+        super().__init__(loop, node.lab.socket_path(node.name))
         self.node, self.where, self.got, self.gaps, self.errors = node, where, [], [], []
         self.topic, self.since, self.until, self.lagging = topic, None, None, False  # since, until: numbers of rows
         self.ask({"do": "sub", "pattern": topic, "where": where})

@@ -10,37 +10,41 @@ order. A failed run prints the command that repeats its choices. Exit 0 only if 
 """
 import argparse
 import collections
+import itertools
 import json
 import os
 import random
+import subprocess
 import sys
+import threading
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cli"))
-import lab  # noqa: E402
+from harness import SLOWDOWN, Lab, clean_up_on_signals
 
 TOPIC = "swarm/reliable"
-JOIN_WITHIN = 10
+JOIN_WITHIN = 10 * SLOWDOWN
 
 
 class Run:
     def __init__(self, seed, options):
-        self.rng, self.options, self.lab = random.Random(seed), options, lab.Lab()
+        self.rng, self.options, self.lab = random.Random(seed), options, Lab()
         self.nodes, self.pubs, self.subs, self.faults = {}, {}, {}, []
-        self.stop_path = self.lab.path("stop")
+        self.stopping = threading.Event()
 
     def start_node(self, name, seeds):
-        return self.lab.node(name, *[part for address in seeds for part in ("--join", address)], "--data-dir", self.lab.path(name),
-                             "--set", "log.level=warn", wait=False)
-
-    def at(self, node):
-        return {"BOATO_NODE_NAME": node}
+        return self.lab.node(name, "--set", "log.level=warn", join=seeds, disk=True, wait=False)
 
     def publish(self, name):
-        """Numbered lines at a steady rate, until the stop file is there."""
-        words = f"i=0; while [ ! -e '{self.stop_path}' ]; do i=$((i+1)); echo $i; sleep 0.02; done"
-        return lab.Process(self.lab, f"pub-{name}", ["bash", "-c", f"({words}) | exec '{lab.BOATO}' pub {TOPIC} --lines --json -W 60s"],
-                           env=self.at(name))
+        """Numbered lines at a steady rate, until `stopping` is set."""
+        pub = self.nodes[name].spawn("pub", TOPIC, "--lines", "--json", "-W", "60s", stdin=subprocess.PIPE)
+
+        def feed():
+            for number in itertools.count(1):
+                pub.offer(b"%d\n" % number)
+                if self.stopping.wait(0.02):
+                    return pub.close_input()
+        threading.Thread(target=feed, daemon=True).start()
+        return pub
 
     def run(self):
         names = [f"n{i}" for i in range(self.options.peers)]
@@ -59,9 +63,9 @@ class Run:
         subscribers = staying[:6]
         publishers = staying[4:9] + victims[:2]  # two that also subscribe, and two that will be killed
         for name in subscribers:
-            self.subs[name] = self.lab.sub(name, TOPIC, "--json", env=self.at(name))
+            self.subs[name] = self.nodes[name].sub(TOPIC)
         for name in victims[2:4]:
-            self.lab.sub(f"victim-{name}", TOPIC, env=self.at(name))
+            self.nodes[name].sub(TOPIC)
         for name in publishers:
             self.pubs[name] = self.publish(name)
         for name in publishers:
@@ -84,8 +88,7 @@ class Run:
             self.nodes[name].ready()
         time.sleep(max(0.0, deadline - time.monotonic()))
 
-        with open(self.stop_path, "w", encoding="utf-8"):
-            pass
+        self.stopping.set()
         self.correct = {self.nodes[name].id: name for name in publishers if name in staying}
         for name in self.correct.values():
             self.need(self.pubs[name].wait() == 0, f"pub at {name} ended with {self.pubs[name].process.returncode}: {self.pubs[name].err()}")
@@ -128,12 +131,9 @@ class Run:
         self.total = total
 
     def close(self):
-        if self.options.keep and self.faults:
-            print(f"kept: {self.lab.folder}")
-            for process in self.lab.processes:
-                process.kill()
-        else:
-            self.lab.close()
+        self.stopping.set()
+        self.lab.keep = self.options.keep and self.faults
+        self.lab.close()
 
 
 def main():
@@ -145,6 +145,7 @@ def main():
     parser.add_argument("--seconds", type=float, default=6)
     parser.add_argument("--keep", action="store_true", help="leave the folder of a failed run")
     options = parser.parse_args()
+    clean_up_on_signals()
     failed = 0
     for number in range(options.runs):
         seed = options.seed + number

@@ -11,7 +11,8 @@ import os
 import tarfile
 import time
 
-from hosts import FIXTURE, Host, lab
+from client import FIXTURE, Host
+from harness import Lab
 
 CREATE = {
     "orders": ["--durability", "disk"],
@@ -24,7 +25,7 @@ CURSORS = {"orders": 7, "ledger": 5}  # the cursor "billing" has read so many ev
 def fill(place, hosts):
     first = hosts[0]
     for name, options in CREATE.items():
-        first.run("topic", "create", name, *options)
+        first.call("topic", "create", name, *options)
         for host in hosts:
             host.await_replicas(name)
     for number in range(12):
@@ -33,11 +34,11 @@ def fill(place, hosts):
         host.pub("ledger", f"entry {number}", "--receipt", "all")
         first.pub("prices", f"price {number}", "--receipt", "all", "-k", f"item{number % 4}")
     batch = "".join(f"bulk {number}\n" for number in range(50)).encode()
-    first.run("pub", "orders", "--lines", "--receipt", "all", stdin=batch)
-    first.run("topic", "export", "orders", place.path("orders.export"))
+    first.call("pub", "orders", "--lines", "--receipt", "all", stdin=batch)
+    first.call("topic", "export", "orders", place.path("orders.export"))
     read = {}
     for name, count in CURSORS.items():
-        items = first.run("sub", name, "--durable", "billing", "--from", "beginning", "-C", str(count))
+        items = first.call("sub", name, "--durable", "billing", "--from", "beginning", "-C", str(count))
         read[name] = [item["id"] for item in items if item["t"] == "event"]
     return {
         "made": int(time.time()),
@@ -57,25 +58,22 @@ def anonymous(entry):
 
 
 def main():
-    place = lab.Lab()
-    try:
-        place.run("key", "new", "network.key")
-        first = Host(place, "a", lab.BOATO, 0).start()
-        hosts = [first] + [Host(place, name, lab.BOATO, 1 + i, join=first).start() for i, name in enumerate("bc")]
+    with Lab() as place:
+        place.use_network_key()
+        first = Host(place, "a", disk=True)
+        hosts = [first] + [Host(place, name, disk=True, join=first) for name in "bc"]
         for host in hosts:
             host.await_peers(2)
         expected = fill(place, hosts)
-        hosts[2].node.kill()  # one folder is left as after a crash
+        hosts[2].kill()  # one folder is left as after a crash
         for host in hosts[:2]:
-            host.node.stop()
+            host.stop()
         with open(place.path("expected.json"), "w") as file:
             json.dump(expected, file, indent=1)
         with tarfile.open(FIXTURE, "w:xz") as archive:
             for name in ("a", "b", "c", "network.key", "orders.export", "expected.json"):
                 archive.add(place.path(name), name, filter=anonymous)
         print(f"{FIXTURE}: {os.path.getsize(FIXTURE)} bytes")
-    finally:
-        place.close()
 
 
 if __name__ == "__main__":

@@ -9,10 +9,9 @@ Three replicas are upgraded one by one. One old and one new client node publish 
 import os
 import sys
 import threading
-import unittest
 
-from hosts import Host, lab, payloads
-from lab import until
+from client import Host, payloads
+from harness import BOATO, LabTest, main, until
 
 OLD = None
 CONTRACTS = {
@@ -51,25 +50,26 @@ class Traffic(threading.Thread):
         self.join()
 
 
-class Rolling(lab.LabTest):
+class Rolling(LabTest):
     def setUp(self):
         super().setUp()
-        self.lab.run("key", "new", "network.key")
-        first = Host(self.lab, "a", OLD, 0).start()
-        self.replicas = [first] + [Host(self.lab, n, OLD, 1 + i, join=first).start() for i, n in enumerate("bc")]
+        self.lab.use_network_key()
+        first = Host(self.lab, "a", program=OLD, disk=True)
+        self.replicas = [first] + [Host(self.lab, n, program=OLD, disk=True, join=first) for n in "bc"]
         for host in self.replicas:
             host.await_peers(2)
 
-    def client(self, name, program, index):
-        host = Host(self.lab, name, program, index, join=self.replicas[2], folder=False).start()
+    def client(self, name, program):
+        host = Host(self.lab, name, program=program, join=self.replicas[2])
         host.await_peers(3)
         return host
 
     def upgrade(self, host):
-        self.assertEqual(host.node.stop(), 0, host.node.err())
-        host.run("doctor", host.name)
-        before, host.program = host.id, lab.BOATO
-        self.assertEqual(host.start().id, before)
+        self.assertEqual(host.stop(), 0, host.err())
+        host.call("doctor", host.name)
+        before, host.program = host.id, BOATO
+        host.start()
+        self.assertEqual(host.id, before)
 
     def await_contract(self, host, topic, contract):
         fields = ("reliability", "order", "durability")
@@ -88,9 +88,9 @@ class Rolling(lab.LabTest):
         self.assertEqual(numbers, list(range(1, len(numbers) + 1)))
 
     def test_traffic_flows_through_the_upgrade(self):
-        contracts = {name: self.replicas[0].run("topic", "create", name, *options)[0]["contract"]
+        contracts = {name: self.replicas[0].call("topic", "create", name, *options)[0]["contract"]
                      for name, options in CONTRACTS.items()}
-        clients = [self.client("old", OLD, 3), self.client("new", lab.BOATO, 4)]
+        clients = [self.client("old", OLD), self.client("new", BOATO)]
         for host in self.replicas + clients:
             for name, contract in contracts.items():
                 self.await_contract(host, name, contract)
@@ -121,7 +121,7 @@ class Rolling(lab.LabTest):
         new.await_peers(2)
         for name, options in CONTRACTS.items():
             with self.subTest(name):
-                self.await_contract(old, name, new.run("topic", "create", name, *options)[0]["contract"])
+                self.await_contract(old, name, new.call("topic", "create", name, *options)[0]["contract"])
                 subscribers = [old.sub(name), new.sub(name)]
                 receipts = {host.name: host.pub(name, host.name) for host in (old, new)}
                 for subscriber in subscribers:
@@ -133,14 +133,14 @@ class Rolling(lab.LabTest):
         new, old, _ = self.replicas
         self.upgrade(new)
         new.await_peers(2)
-        new.run("topic", "create", "dev/#", "--durability", "disk")
+        new.call("topic", "create", "dev/#", "--durability", "disk")
         exact, pattern = new.sub("dev/1"), new.sub("dev/+")
         new.pub("dev/1", "new", "--receipt", "all")
         self.assertEqual([(e["topic"], e["payload"]) for e in old.history("boato/prefix/dev")], [("dev/1", "new")])
         old.pub("dev/1", "old")
         for subscriber in (exact, pattern):
             subscriber.need(lambda s=subscriber: sorted(payloads(s.objects("event"))) == ["new", "old"], "both events")
-        drops = [drop["reason"] for drop in old.run("status")[0]["drops"]]
+        drops = [drop["reason"] for drop in old.call("status")[0]["drops"]]
         self.assertFalse({"malformed", "forged", "unknown_kind", "directory_full"} & set(drops))
 
     def test_a_declaration_of_a_new_node_replaces_an_implicit_topic_of_old_nodes(self):
@@ -154,8 +154,8 @@ class Rolling(lab.LabTest):
                 for subscriber in subscribers:
                     subscriber.need(lambda: subscriber.objects("event"), "the first event")
                 # docs/upgrading.md: old replicas may need longer than one attempt waits.
-                until(lambda: new.attempt("topic", "create", name, *options).code != 6, "the replicas accept the topic")
-                contract = new.run("topic", "create", name, *options)[0]["contract"]
+                until(lambda: new.run("topic", "create", name, *options).code != 6, "the replicas accept the topic")
+                contract = new.call("topic", "create", name, *options)[0]["contract"]
                 for host in self.replicas:
                     self.await_contract(host, name, contract)
                 for subscriber in subscribers:
@@ -173,4 +173,4 @@ if __name__ == "__main__":
     if len(sys.argv) < 2 or not os.path.isfile(sys.argv[1]):
         sys.exit(__doc__)
     OLD = os.path.abspath(sys.argv.pop(1))
-    unittest.main(verbosity=2)
+    main()

@@ -8,7 +8,8 @@ import json
 import tarfile
 import time
 
-from hosts import FIXTURE, Host, lab, loopback, payloads
+from client import FIXTURE, Host, payloads
+from harness import LabTest, main
 
 KEPT = ("id", "number", "time_us", "key", "type", "attrs", "payload")
 
@@ -19,7 +20,7 @@ def kept(events):
     return [{field: event[field] for field in KEPT} for event in ordered]
 
 
-class Stored(lab.LabTest):
+class Stored(LabTest):
     def setUp(self):
         super().setUp()
         with tarfile.open(FIXTURE) as archive:
@@ -27,18 +28,12 @@ class Stored(lab.LabTest):
         with open(self.lab.path("expected.json")) as file:
             self.expected = json.load(file)
         self.clock = self.expected["made"] + 60 - int(time.time())
-        first = Host(self.lab, "a", lab.BOATO, 0, clock=self.clock)
-        self.hosts = [first] + [Host(self.lab, name, lab.BOATO, 1 + i, join=first, clock=self.clock)
-                                for i, name in enumerate("bc")]
-
-    def tearDown(self):
-        for process in self.lab.processes:
-            process.kill()
-            loopback.forget_clock(process.pid)
+        self.lab.use_network_key()
 
     def start(self):
-        for host in self.hosts:
-            host.launch()
+        self.hosts = []
+        for name in "abc":
+            self.hosts.append(Host(self.lab, name, join=self.hosts[:1], disk=True, clock=self.clock, wait=False))
         for host in self.hosts:
             host.ready()
         for host in self.hosts:
@@ -47,14 +42,14 @@ class Stored(lab.LabTest):
 
     def stop(self):
         for host in self.hosts:
-            self.assertEqual(host.node.stop(), 0, host.node.err())
+            self.assertEqual(host.stop(), 0, host.err())
 
     def need_clean_folders(self):
         total = sum(len(events) for events in self.expected["events"].values())
-        for host in self.hosts:
-            summary = host.run("doctor", host.name)[-1]
-            self.assertEqual(summary["wrong"], 0, host.name)
-            self.assertGreaterEqual(summary["store"]["events"], total, host.name)
+        for name in "abc":
+            summary = self.lab.run("doctor", name, "--json").ok().objects()[-1]
+            self.assertEqual(summary["wrong"], 0, name)
+            self.assertGreaterEqual(summary["store"]["events"], total, name)
 
     def test_the_folders_open_whole(self):
         self.need_clean_folders()
@@ -74,7 +69,7 @@ class Stored(lab.LabTest):
         self.start()
         for host in self.hosts:
             for name, options in self.expected["create"].items():
-                contract = host.run("topic", "create", name, *options)[0]["contract"]
+                contract = host.call("topic", "create", name, *options)[0]["contract"]
                 self.assertLessEqual(self.expected["contracts"][name].items(), contract.items())
         for number, host in enumerate(self.hosts, 13):
             receipts = {name: host.pub(name, host.name) for name in self.expected["create"]}
@@ -88,16 +83,16 @@ class Stored(lab.LabTest):
             self.assertEqual(len({event["id"] for event in history}), len(history))
 
     def test_the_export_file_is_imported(self):
-        host = Host(self.lab, "fresh", lab.BOATO, 3, clock=self.clock).start()
+        host = Host(self.lab, "fresh", disk=True, clock=self.clock)
         events = self.expected["events"]["orders"]
-        host.run("topic", "create", "orders", *self.expected["create"]["orders"])
-        self.assertEqual(host.run("topic", "import", self.lab.path("orders.export"))[0]["events"], len(events))
+        host.call("topic", "create", "orders", *self.expected["create"]["orders"])
+        self.assertEqual(host.call("topic", "import", self.lab.path("orders.export"))[0]["events"], len(events))
         imported = host.history("orders")
         self.assertCountEqual([(e["attrs"]["$origin"], e["payload"], e["attrs"].get("size")) for e in imported],
                               [(e["id"], e["payload"], e["attrs"].get("size")) for e in events])
-        host.run("topic", "import", self.lab.path("orders.export"))
+        host.call("topic", "import", self.lab.path("orders.export"))
         self.assertEqual(len(host.history("orders")), len(events))
 
 
 if __name__ == "__main__":
-    lab.main()
+    main()

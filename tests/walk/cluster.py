@@ -1,20 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """The processes of a walk: commands with timed output, and nodes that stop, pause and start again."""
 import json
-import os
 import signal
 import socket
 import subprocess
-import sys
 import threading
 import time
 
+from harness import Lab
 from plan import CONFIGURED
 from record import IMPLICIT, NEVER, Change, Record, Run, View
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cli"))
-import lab  # noqa: E402
-import loopback  # noqa: E402
 
 RETENTION_MINUTES = 1200  # far longer than any clock error; a declaration adds its mark
 CONFIGURED_MARK = 1
@@ -33,17 +28,13 @@ class Child:
     """A boato process. `items` holds its JSON lines, each with a time at or after its printing."""
 
     def __init__(self, cluster, label, args, node="", clock=0, stdin=subprocess.DEVNULL, enter=()):
-        self.cluster, self.clock, self.items, self.finished = cluster, clock, [], False
-        env = cluster.lab.env({"BOATO_NETWORK_KEY_FILE": "network.key", **loopback.clock(clock)})
-        env.update({"BOATO_NODE_NAME": node} if node else {})
+        self.cluster, self.items, self.finished = cluster, [], False
         with cluster.spawning:
             if cluster.closed:
                 raise SystemExit
-            self.err_path = cluster.lab.path(f"{len(cluster.children)}-{label}.err")
-            with open(self.err_path, "wb") as err:
-                self.process = subprocess.Popen([*enter, lab.BOATO, *args, "--json"], stdin=stdin, stderr=err,
-                                                stdout=subprocess.PIPE, env=env, cwd=cluster.lab.folder, bufsize=0)
-            cluster.children.append(self)
+            self.started = cluster.lab.start(label, *args, "--json", enter=enter, clock=clock, stdin=stdin, bufsize=0,
+                                             stdout=subprocess.PIPE, env={"BOATO_NODE_NAME": node} if node else {})
+        self.process = self.started.process
         self.changed = threading.Condition()
         threading.Thread(target=self.collect, daemon=True).start()
 
@@ -55,9 +46,7 @@ class Child:
                         self.items.append((self.cluster.now(), json.loads(line)))
                         self.changed.notify_all()
         self.process.stdout.close()
-        self.process.wait()
-        if self.clock:
-            loopback.forget_clock(self.process.pid)
+        self.started.wait(None)
         with self.changed:
             self.finished = True
             self.changed.notify_all()
@@ -72,16 +61,14 @@ class Child:
         with self.changed:
             if self.changed.wait_for(lambda: self.finished, within):
                 return self.process.returncode
-        self.process.kill()
-        self.process.wait()
+        self.started.kill()
         return None
 
     def last_error(self):
-        with open(self.err_path, errors="replace") as file:
-            return "".join(file.readlines()[-1:]).strip()
+        return "".join(self.started.err().splitlines()[-1:]).strip()
 
 
-class Node:
+class Member:
     """One machine. Each start has a new node name, so a command cannot reach a later start by mistake."""
 
     def __init__(self, cluster, machine):
@@ -198,7 +185,7 @@ class Node:
         try:
             with socket.socket(socket.AF_UNIX) as link:
                 link.settimeout(0.1 if self.paused else 5)
-                link.connect(self.cluster.lab.path(f"run/boato/{run.name}.sock"))
+                link.connect(self.cluster.lab.socket_path(run.name))
                 link.sendall("".join(json.dumps({"id": i + 1, "do": verb}) + "\n"
                                      for i, verb in enumerate(requests)).encode())
                 for line in link.makefile("rb"):
@@ -226,11 +213,11 @@ class Node:
 
 class Cluster:
     def __init__(self, plan, patience, site):
-        self.plan, self.patience, self.lab, self.record = plan, patience, lab.Lab(), Record()
+        self.plan, self.patience, self.lab, self.record = plan, patience, Lab(), Record()
         self.site = site(self.lab, plan.machines)
-        self.children, self.lines, self.gone, self.closed = [], [], set(), False
+        self.lines, self.gone, self.closed = [], set(), False
         self.spawning, self.healing, self.origin = threading.Lock(), threading.Event(), time.monotonic()
-        self.nodes = {name: Node(self, machine) for name, machine in plan.machines.items()}
+        self.nodes = {name: Member(self, machine) for name, machine in plan.machines.items()}
         with open(self.lab.path("declaring.toml"), "w") as file:
             file.write(f'[topics."{CONFIGURED}"]\nretain_for = "{retention(CONFIGURED_MARK)}"\n')
             file.writelines(f'{field} = "{value}"\n' for field, value in vars(plan.configured).items())
@@ -266,8 +253,4 @@ class Cluster:
         for node in self.nodes.values():
             if node.runs:
                 node.run.signalled = True
-        for child in self.children:
-            child.process.kill()
-        for child in self.children:
-            child.wait(None)
-        self.site.close()
+        self.lab.close()

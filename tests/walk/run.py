@@ -24,7 +24,8 @@ from operator import attrgetter
 
 import checker
 import sites
-from cluster import Child, Cluster, lab, retention
+from cluster import Child, Cluster, retention
+from harness import BIN, PATIENCE, clean_up_on_signals
 from plan import GROUP_TOPIC, QUEUES, TOPICS, Plan
 from queue_actions import QueueActions
 from queue_checker import Queue, check_queues
@@ -370,9 +371,8 @@ def walk(seed, options, site):
         faults = one.perform()
         transcript, seconds = one.transcript(), one.now()
     finally:
+        one.cluster.lab.keep = options.keep
         one.cluster.close()
-        if not options.keep:
-            one.cluster.lab.close()
     failed = bool(faults or one.errors)
     if failed or options.verbose:
         print("\n".join(transcript + one.errors))
@@ -384,9 +384,7 @@ def walk(seed, options, site):
           f"{answers['receipt']} receipts, {answers['refused']} refused, {answers['unknown']} unknown; "
           f"{sum(put.answer == 'receipt' for put in one.record.puts)} messages put, {owed} of them owed")
     if failed:
-        print(f"replay: BOATO_BIN={lab.BIN} {os.path.abspath(__file__)} --seed {seed} --seconds {options.seconds:g}")
-    if options.keep:
-        print(f"the logs and data folders are in {one.cluster.lab.folder}")
+        print(f"replay: BOATO_BIN={BIN} {os.path.abspath(__file__)} --seed {seed} --seconds {options.seconds:g}")
     sys.stdout.flush()
     return not failed
 
@@ -396,11 +394,11 @@ def main():
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 32), help="the first seed")
     parser.add_argument("--seeds", type=int, default=1, help="the number of walks")
     parser.add_argument("--seconds", type=float, default=7, help="the duration of the actions")
-    parser.add_argument("--patience", type=float, default=90, help="seconds to wait for a condition")
+    parser.add_argument("--patience", type=float, default=PATIENCE, help="seconds to wait for a condition")
     parser.add_argument("--keep", action="store_true", help="keep the logs and data folders")
     parser.add_argument("--verbose", action="store_true", help="print the action log of passed walks too")
     options = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    clean_up_on_signals()
     site = sites.choose()
     seeds = range(options.seed, options.seed + options.seeds)
     failed = [seed for seed in seeds if not walk(seed, options, site)]

@@ -1,29 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 """Where the machines of a walk are: in network namespaces that can be partitioned, or else on loopback."""
-import os
-import sys
-
-TESTS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..")
-sys.path[:0] = [os.path.join(TESTS, "cli"), os.path.join(TESTS, "networks")]
-import loopback  # noqa: E402
-import topology  # noqa: E402
+from harness.network import Network, endpoint, lacks_namespaces
 
 
 class Loopback:
     can_partition = False
 
     def __init__(self, test_lab, names):
-        self.names = list(names)
-        test_lab.run("key", "new", "network.key")
+        self.addresses = {name: test_lab.address() for name in names}
+        test_lab.use_network_key()
 
     def address(self, name):
-        return loopback.address(self.names.index(name))
+        return self.addresses[name]
 
     def enter(self, name):
         return []
-
-    def close(self):
-        pass
 
 
 class Namespaces:
@@ -31,12 +22,12 @@ class Namespaces:
     can_partition = True
 
     def __init__(self, test_lab, names):
-        self.network = topology.Network(test_lab)
+        self.network = Network(test_lab)
         segment = self.network.segment()
         self.machines = {name: self.network.machine(name, segment) for name in names}
 
     def address(self, name):
-        return topology.endpoint(self.machines[name].ip)
+        return endpoint(self.machines[name].ip)
 
     def enter(self, name):
         return self.machines[name].enter
@@ -56,12 +47,9 @@ class Namespaces:
         for name in side:
             self.machines[name].nft("delete table ip cut")
 
-    def close(self):
-        self.network.close()
-
 
 def choose():
-    why = topology.lacks_namespaces()
+    why = lacks_namespaces()
     if why:
         print(f"the walk runs without partitions: {why}")
     return Loopback if why else Namespaces

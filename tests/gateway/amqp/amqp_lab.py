@@ -4,17 +4,13 @@ import contextlib
 import os
 import socket
 import struct
-import sys
 import unittest
 
 import pika
 from pika import spec
+from harness import PATIENCE, until
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.dirname(HERE))
-from gateway_lab import PATIENCE, Cluster, main, until  # noqa: E402
-
-__all__ = ["HERE", "PATIENCE", "AmqpTest", "Cluster", "RawClient", "frame", "main", "until"]
 
 
 class AmqpTest(unittest.TestCase):

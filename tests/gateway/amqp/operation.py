@@ -7,8 +7,9 @@ import struct
 import threading
 
 import pika
-from amqp_lab import PATIENCE, AmqpTest, Cluster, RawClient, frame, main, until
+from amqp_lab import AmqpTest, RawClient, frame
 from pika import BasicProperties, spec
+from harness import PATIENCE, Gateways, main, until
 
 USERS = {"admin": ("secret", "*", "*"), "reader": ("books", "public*", "inbox*"), "robot": (None, "*", "*")}
 
@@ -18,7 +19,7 @@ class Secured(AmqpTest):
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster("amqp", users=USERS)
+        cls.cluster = Gateways("amqp", users=USERS)
         cls.addClassCleanup(cls.cluster.close)
         cls.ports = [node.port for node in cls.cluster.nodes]
 
@@ -28,9 +29,7 @@ class Secured(AmqpTest):
         return client
 
     def boato(self, *args):
-        result = self.cluster.run(self.cluster.nodes[2], *args)
-        self.assertEqual(result.code, 0, result.error)
-        return result.text
+        return self.cluster.nodes[2].run(*args).ok().text
 
     def test_login(self):
         for login in (("admin", "wrong"), ("nobody", "secret"), ("robot", "")):
@@ -133,8 +132,8 @@ class Secured(AmqpTest):
         channel = self.channel(0)
         channel.queue_declare("orders")
         channel.queue_bind("orders", "amq.topic", "order.*")
-        large = self.cluster.sub(self.cluster.nodes[1], "large", "boato/queue/orders", "--format", "%k %p\n", "-w",
-                                 "total > 100 AND amqp_app_id = 'shop'")
+        large = self.cluster.sub("large", "boato/queue/orders", "--format", "%k %p\n", "-w",
+                                 "total > 100 AND amqp_app_id = 'shop'", env=self.cluster.nodes[1].env)
         for key, total in (("order.hat", 20), ("order.coat", 300)):
             channel.basic_publish("amq.topic", key, "new", BasicProperties(app_id="shop", headers={"total": total}))
         self.assertEqual(until(large.lines, "the large order"), ["order.coat new"])
@@ -160,7 +159,7 @@ class Secured(AmqpTest):
 
 class Stop(AmqpTest):
     def test_a_client_is_told_that_its_node_stops(self):
-        cluster = Cluster("amqp", size=1)
+        cluster = Gateways("amqp", size=1)
         self.addCleanup(cluster.close)
         client = RawClient(cluster.nodes[0].port, self.login)
         self.addCleanup(client.close)
@@ -170,7 +169,7 @@ class Stop(AmqpTest):
 class Failures(AmqpTest):
     def setUp(self):
         super().setUp()
-        self.cluster = Cluster("amqp")
+        self.cluster = Gateways("amqp")
         self.addCleanup(self.cluster.close)
         self.ports = [node.port for node in self.cluster.nodes]
 

@@ -12,13 +12,14 @@ import threading
 import unittest
 
 import pika
-from amqp_lab import HERE, PATIENCE, AmqpTest, Cluster, RawClient, main, until
+from amqp_lab import HERE, AmqpTest, RawClient
 from pika import BasicProperties, spec
+from harness import PATIENCE, Gateways, main, until
 
 
 def setUpModule():
     if not AmqpTest.ports:
-        cluster = Cluster("amqp")
+        cluster = Gateways("amqp")
         unittest.addModuleCleanup(cluster.close)
         AmqpTest.ports = [node.port for node in cluster.nodes]
 

@@ -14,14 +14,15 @@ from kafka.protocol.metadata import MetadataRequest
 from kafka.protocol.offset import OffsetRequest
 from kafka.protocol.produce import ProduceRequest
 from kafka.record.legacy_records import LegacyRecordBatchBuilder
-from kafka_lab import PATIENCE, Cluster, KafkaTest, Wire, batch, main, until
+from harness import PATIENCE, Gateways, main, until
+from kafka_lab import KafkaTest, Wire, batch
 
 a = b = c = None
 
 
 def setUpModule():
     global a, b, c
-    KafkaTest.cluster = Cluster("kafka")
+    KafkaTest.cluster = Gateways("kafka")
     a, b, c = KafkaTest.cluster.nodes
 
 
@@ -131,12 +132,12 @@ class Records(KafkaTest):
 
     def test_events_cross_to_native_subscribers_and_back(self):
         self.create(a, "prices")
-        native = self.cluster.sub(b, "prices", "prices", "--where", "venue = 'XLIS'", "-C", "1",
-                                  "--format", "%n %k %p\n")
+        native = b.spawn_ready("sub", "prices", "--where", "venue = 'XLIS'", "-C", "1",
+                               "--format", "%n %k %p\n")
         self.kcat(c, "-P", "-t", "prices", "-k", "EDP", "-H", "venue=XMAD", stdin="3.9")
         self.kcat(c, "-P", "-t", "prices", "-k", "EDP", "-H", "venue=XLIS", "-H", "desk=7", stdin="4.1")
         self.assertEqual((native.wait(), native.out()), (0, "2 EDP 4.1\n"))
-        self.assertEqual(self.cluster.run(a, "pub", "prices", "4.2", "-k", "GALP", "-a", "lots=12").code, 0)
+        self.assertEqual(a.run("pub", "prices", "4.2", "-k", "GALP", "-a", "lots=12").code, 0)
         record = self.read(b, "prices", 3)[2]
         self.assertEqual((record.offset, record.key, record.value, record.headers),
                          (2, b"GALP", b"4.2", [("lots", b"12")]))
@@ -175,17 +176,17 @@ class Topics(KafkaTest):
         self.assertEqual(self.wire(a).produce("only-checked", batch([b"x"])), (3, -1))
 
     def test_native_topics(self):
-        self.cluster.run(a, "topic", "create", "clicks", "--order", "total", "--partitions", "2")
-        self.cluster.run(a, "topic", "create", "causal", "--order", "causal")
-        self.cluster.run(a, "pub", "clicks/1", "front page")
+        a.run("topic", "create", "clicks", "--order", "total", "--partitions", "2")
+        a.run("topic", "create", "causal", "--order", "causal")
+        a.run("pub", "clicks/1", "front page")
         self.assertEqual(self.kcat(b, "-C", "-t", "clicks", "-e", "-f", "%p %o %s"), "1 0 front page")
         self.assertEqual(self.wire(b).ask(MetadataRequest[1](["causal"])).topics[0][0], 17)
 
     def test_deleted_records_are_out_of_range(self):
-        self.cluster.run(a, "topic", "create", "trimmed", "--order", "total", "--hold", "checkpoint")
+        a.run("topic", "create", "trimmed", "--order", "total", "--hold", "checkpoint")
         wire = self.wire(b)
         wire.produce("trimmed", batch(numbered(5)))
-        self.cluster.run(a, "pub", "trimmed", "5", "--keep-from", "5")
+        a.run("pub", "trimmed", "5", "--keep-from", "5")
         until(lambda: wire.ask(OffsetRequest[1](-1, [("trimmed", [(0, -2)])])).topics[0][1][0][3] == 4,
               "the log starts at 4")
         self.assertEqual([wire.fetch("trimmed", offset) for offset in (3, 4, 6, 7, -5)],

@@ -8,17 +8,18 @@ from kafka import errors
 from kafka.protocol.admin import SaslHandShakeRequest
 from kafka.protocol.commit import OffsetFetchRequest
 from kafka.protocol.metadata import MetadataRequest
-from kafka_lab import PATIENCE, Cluster, KafkaTest, Process, address, batch, main, until
+from harness import PATIENCE, Gateways, Process, main, until
+from kafka_lab import KafkaTest, address, batch
 
 
 class Kill(KafkaTest):
     def setUp(self):
-        self.cluster = Cluster("kafka")
+        self.cluster = Gateways("kafka")
         self.addCleanup(self.cluster.close)
 
     def start_kcat(self, name, *args, **more):
         words = ["kcat", "-b", address(*self.cluster.nodes), "-X", "topic.metadata.refresh.interval.ms=200", *args]
-        return Process(self.cluster.lab, name, words, **more)
+        return Process(self.cluster, name, words, **more)
 
     def feed(self, process, stop):
         """Writes numbered lines until `stop` is set, and returns their count."""
@@ -73,7 +74,7 @@ class Kill(KafkaTest):
 
 class Settings(KafkaTest):
     def start(self, setting):
-        self.cluster = Cluster("kafka", "--set", setting, size=1)
+        self.cluster = Gateways("kafka", "--set", setting, size=1)
         self.addCleanup(self.cluster.close)
         return self.cluster.nodes[0]
 
@@ -82,8 +83,8 @@ class Settings(KafkaTest):
             node = self.start(f"kafka.advertise={advertised}")
             self.assertEqual(self.wire(node).ask(MetadataRequest[1]([])).brokers[0][1:3], (host, port or node.port))
         for wrong in ("PLAINTEXT://localhost:9092", "localhost:", "localhost:70000", ":9092", "::1", "a,b"):
-            result = self.cluster.lab.run("node", "--name", "b", "--listen", "127.0.0.1:0", "--kafka", "127.0.0.1:0",
-                                          "--set", f"kafka.advertise={wrong}")
+            result = self.cluster.run("node", "--name", "b", "--listen", "127.0.0.1:0", "--kafka", "127.0.0.1:0",
+                                      "--set", f"kafka.advertise={wrong}")
             self.assertNotEqual(result.code, 0)
             self.assertIn("HOST or HOST:PORT", result.error)
 
@@ -100,7 +101,7 @@ class Login(KafkaTest):
     @classmethod
     def setUpClass(cls):
         users = {"ann": ("secret", "shop.*", "shop.*"), "bob": ("hidden", "shop.*", "bob.*"), "meter": (None, "*", "*")}
-        cls.cluster = Cluster("kafka", users=users)
+        cls.cluster = Gateways("kafka", users=users)
         cls.addClassCleanup(cls.cluster.close)
         cls.a, cls.b, cls.c = cls.cluster.nodes
 

@@ -1,10 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Kafka clients for the tests: kcat, python3-kafka, and a connection that sends single requests."""
-import os
 import socket
 import struct
-import subprocess
-import sys
 import unittest
 
 from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer, TopicPartition
@@ -15,11 +12,7 @@ from kafka.protocol.metadata import MetadataRequest
 from kafka.protocol.produce import ProduceRequest
 from kafka.record.default_records import DefaultRecordBatchBuilder
 from kafka.record.memory_records import MemoryRecords
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from gateway_lab import PATIENCE, Cluster, Process, main, until  # noqa: E402
-
-__all__ = ["PATIENCE", "Cluster", "KafkaTest", "Process", "Wire", "address", "batch", "main", "until"]
+from harness import PATIENCE, until
 
 
 def address(*nodes, listener="kafka"):
@@ -152,7 +145,7 @@ class KafkaTest(unittest.TestCase):
 
     def kcat(self, node, *args, stdin="", code=0):
         brokers = node if isinstance(node, str) else address(node)
-        done = subprocess.run(["kcat", "-b", brokers, "-X", "fetch.wait.max.ms=20", *args], input=stdin, text=True,
-                              capture_output=True, timeout=PATIENCE, env=self.cluster.lab.env())
-        self.assertEqual(done.returncode, code, done.stderr)
-        return done.stdout if code == 0 else done.stderr
+        done = self.cluster.run("-b", brokers, "-X", "fetch.wait.max.ms=20", *args, stdin=stdin.encode(),
+                                program="kcat")
+        self.assertEqual(done.code, code, done.error)
+        return done.text if code == 0 else done.error

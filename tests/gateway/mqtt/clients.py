@@ -5,10 +5,8 @@
 MQTT_BROKER=mosquitto runs the class Clients against mosquitto.
 """
 import base64
-import http.client
 import os
 import queue
-import re
 import subprocess
 import unittest
 
@@ -17,7 +15,8 @@ from paho.mqtt.packettypes import PacketTypes
 from paho.mqtt.properties import Properties
 
 import raw
-from raw import PUBLISH, Process, Raw, unique, until
+from harness import Process, main, until
+from raw import PUBLISH, Raw, unique
 
 
 def setUpModule():
@@ -36,7 +35,7 @@ def mosquitto_pub(node, *args, stdin=b""):
 
 def mosquitto_sub(node, *args):
     """It has subscribed when this returns."""
-    process = Process(CLUSTER.lab, unique("sub"),
+    process = Process(CLUSTER, unique("sub"),
                       ["stdbuf", "-oL", "mosquitto_sub", "-h", "127.0.0.1", "-p", str(node.port), "-d",
                        "-F", "got %t %r %p", *args])
     process.need(lambda: "received SUBACK" in process.out(), "its SUBACK")
@@ -170,18 +169,14 @@ class Clients(Case):
 @unittest.skipIf(raw.REFERENCE, "these need boato")
 class Gateway(Case):
     def drops(self, node, reason):
-        address = re.search(r"http=(\S+)", node.err())[1]
-        connection = http.client.HTTPConnection(address, timeout=raw.TIMEOUT)
-        self.addCleanup(connection.close)
-        connection.request("GET", "/metrics")
-        lines = connection.getresponse().read().decode().splitlines()
+        lines = node.http("/metrics")[1].splitlines()
         return sum(int(float(line.split()[-1])) for line in lines if f'reason="mqtt_{reason}"' in line)
 
     def test_message_reaches_a_native_predicate(self):
         for qos, topic in ((0, "mqtt/live"), (1, "mqtt/kept")):
             publisher = self.connect(A)
             publisher.publish(self.name, "opens the topic", qos)
-            native = CLUSTER.sub(C, unique(), topic, "-w", "room = 'lab'", "--format", r"%k %a{floor} %p\n", "-C", "1")
+            native = C.spawn_ready("sub", topic, "-w", "room = 'lab'", "--format", r"%k %a{floor} %p\n", "-C", "1")
             for room in ("hall", "lab"):
                 publisher.publish(self.name, room, qos, user=[("room", room), ("floor", "3")])
             self.assertEqual((native.wait(), native.lines()), (0, [f"{self.name} 3 lab"]))
@@ -190,7 +185,7 @@ class Gateway(Case):
         client = self.subscriber(B, f"{self.name}/+", 2)
         for qos, topic in ((0, "mqtt/live"), (1, "mqtt/kept")):
             for node in (A, B):
-                self.assertEqual(CLUSTER.run(node, "pub", topic, "data", "-k", f"{self.name}/b", "-a", "floor=3").code,
+                self.assertEqual(node.run("pub", topic, "data", "-k", f"{self.name}/b", "-a", "floor=3").code,
                                  0)
                 got = client.message()
                 self.assertEqual((got.name, got.payload, got.qos, got.properties),
@@ -207,13 +202,13 @@ class Gateway(Case):
 
     def test_native_names(self):
         name = f"plant/{self.name}"
-        client, native = self.subscriber(B, "plant/+", 1), CLUSTER.sub(C, unique(), name, "-C", "2")
+        client, native = self.subscriber(B, "plant/+", 1), C.spawn_ready("sub", name, "-C", "2")
         for qos in (0, 1):
             self.assertEqual(self.connect(A).publish(name, f"qos {qos}", qos), 0)
             got = client.message()
             self.assertEqual((got.name, got.qos), (name, qos))
         self.assertEqual((native.wait(), native.lines()), (0, ["qos 0", "qos 1"]))
-        CLUSTER.run(C, "pub", name, "from boato")
+        C.run("pub", name, "from boato")
         self.assertEqual(client.message().payload, b"from boato")
         self.assertEqual(self.connect(A).publish("plant//x", "", 1), 0x90)
 
@@ -226,7 +221,7 @@ class Gateway(Case):
         first.close()
         self.assertEqual(second.message().payload, b"job")
         second.close()
-        until(lambda: "mqtt-share" not in CLUSTER.run(A, "queue", "ls").text, "the queue is removed")
+        until(lambda: "mqtt-share" not in A.run("queue", "ls").text, "the queue is removed")
 
     def test_stalled_member_holds_only_what_it_was_sent(self):
         text, publisher = f"$share/g/{self.name}", self.connect(A)
@@ -278,7 +273,7 @@ class Gateway(Case):
     def test_native_control_characters_do_not_end_a_subscriber(self):
         subscriber = mosquitto_sub(B, "-V", "5", "-t", f"{self.name}/#", "-q", "1", "-C", "1")
         for args in (("-k", f"{self.name}/a\tb"), ("-k", f"{self.name}/c", "-a", "note=two\nlines")):
-            self.assertEqual(CLUSTER.run(A, "pub", "mqtt/kept", "x", *args).code, 0)
+            self.assertEqual(A.run("pub", "mqtt/kept", "x", *args).code, 0)
         self.assertEqual(printed(subscriber), [f"{self.name}/c 0 x"])
 
     def open_websocket(self, protocol):
@@ -313,4 +308,4 @@ class Gateway(Case):
 
 
 if __name__ == "__main__":
-    raw.main()
+    main()

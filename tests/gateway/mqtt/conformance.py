@@ -8,6 +8,7 @@ To show that a message does not come, a test publishes a later one and receives 
 import time
 
 import raw
+from harness import main
 from one_node import MESSAGE_PROPERTIES, PROTOCOL_ERROR, Case
 from raw import (CONNACK, DISCONNECT, PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, SUBACK, Raw, connect_packet, packet,
                  unique)
@@ -388,4 +389,4 @@ class Version311(Case):
 
 
 if __name__ == "__main__":
-    raw.main()
+    main()

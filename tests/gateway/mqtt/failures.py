@@ -10,7 +10,8 @@ import unittest
 import paho.mqtt.publish
 
 import raw
-from raw import PUBACK, Cluster, Raw, until
+from harness import Gateways, main, until
+from raw import PUBACK, Raw
 
 
 class Case(unittest.TestCase):
@@ -31,7 +32,7 @@ class Kills(Case):
         return connection
 
     def test_nothing_acknowledged_is_lost(self):
-        cluster = Cluster("mqtt")
+        cluster = Gateways("mqtt")
         self.addCleanup(cluster.close)
         a, b, c = cluster.nodes
         watcher = self.connect(c)
@@ -70,7 +71,7 @@ class Kills(Case):
 
 class Administration(Case):
     def test_removed_topics_and_an_orderly_stop(self):
-        cluster = Cluster("mqtt", size=1)
+        cluster = Gateways("mqtt", size=1)
         self.addCleanup(cluster.close)
         node, = cluster.nodes
         will = dict(name="will", payload="gone", qos=1, retain=True)
@@ -82,7 +83,7 @@ class Administration(Case):
         offline.disconnect()
         late.disconnect()
         for topic in ("mqtt/live", "mqtt/kept"):
-            self.assertEqual(cluster.run(node, "topic", "rm", topic).code, 0)
+            self.assertEqual(node.run("topic", "rm", topic).code, 0)
 
         def published(qos):
             client = self.connect(node)
@@ -106,7 +107,7 @@ class Administration(Case):
 
     def test_sessions_of_each_stored_format_resume(self):
         """Each fixture is a session that subscribed to "news" with QoS 1 while mqtt/kept was empty."""
-        cluster = Cluster("mqtt", size=1)
+        cluster = Gateways("mqtt", size=1)
         self.addCleanup(cluster.close)
         node, = cluster.nodes
         self.connect(node, session_expiry=60).publish("news", "missed", 1)
@@ -114,14 +115,14 @@ class Administration(Case):
             with open(os.path.join(os.path.dirname(__file__), f"{client}.bin"), "rb") as file:
                 key, record = (struct.pack("!I", len(data)) + data for data in (b"c/" + client.encode(), file.read()))
             write = b"\1\0" + key + b"\1" + record + bytes(8)
-            self.assertEqual(cluster.run(node, "pub", "boato/mqtt/state", stdin=write).code, 0)
+            self.assertEqual(node.run("pub", "boato/mqtt/state", stdin=write).code, 0)
             resumed = self.connect(node, client, clean=False)
             self.assertEqual((resumed.connack.present, resumed.message().payload), (1, b"missed"))
 
 
 class Limits(Case):
     def start(self, setting, size=1):
-        cluster = Cluster("mqtt", "--set", setting, size=size)
+        cluster = Gateways("mqtt", "--set", setting, size=size)
         self.addCleanup(cluster.close)
         return cluster.nodes
 
@@ -159,8 +160,8 @@ class Limits(Case):
 class Logins(Case):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster("mqtt", "--set", "mqtt.wss_listen=127.0.0.1:0", size=1,
-                              users={"ana": ("secret", "home/*", "home/ana/*"), "sensor": ("", "*", "home/sensor")})
+        cls.cluster = Gateways("mqtt", "--set", "mqtt.wss_listen=127.0.0.1:0", size=1,
+                               users={"ana": ("secret", "home/*", "home/ana/*"), "sensor": ("", "*", "home/sensor")})
         cls.addClassCleanup(cls.cluster.close)
         cls.node = cls.cluster.nodes[0]
 
@@ -210,4 +211,4 @@ class Logins(Case):
 
 
 if __name__ == "__main__":
-    raw.main()
+    main()

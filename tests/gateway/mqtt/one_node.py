@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 """The base of the conformance tests. They share one broker, which the first of them starts."""
-import atexit
 import functools
 import unittest
 
@@ -13,9 +12,7 @@ MESSAGE_PROPERTIES = dict(utf8=1, content_type="text/plain", response_topic="an/
 
 @functools.cache
 def port():
-    brokers = start_brokers(size=1)
-    atexit.register(brokers.close)
-    return brokers.nodes[0].port
+    return start_brokers(size=1).nodes[0].port
 
 
 class Case(unittest.TestCase):

@@ -4,13 +4,9 @@ import itertools
 import os
 import socket
 import struct
-import sys
 import types
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from gateway_lab import PATIENCE, Cluster, Lab, Process, main, until  # noqa: E402
-
-__all__ = ["Cluster", "Process", "main", "until"]
+from harness import PATIENCE, Gateways, Lab, Process
 
 CONNECT, CONNACK, PUBLISH, PUBACK, PUBREC, PUBREL, PUBCOMP, SUBSCRIBE, SUBACK = range(1, 10)
 UNSUBSCRIBE, UNSUBACK, PINGREQ, PINGRESP, DISCONNECT, AUTH = range(10, 16)
@@ -242,28 +238,20 @@ class Raw:
         return early
 
 
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
-
-
-class Mosquitto:
+class Mosquitto(Lab):
     """It stands in for a cluster: all of its nodes are the one broker."""
 
     def __init__(self, *settings):
-        self.lab, port, ws_port = Lab(), free_port(), free_port()
-        with open(self.lab.path("mosquitto.conf"), "w") as file:
+        super().__init__()
+        port, ws_port = self.port(), self.port()
+        with open(self.path("mosquitto.conf"), "w") as file:
             print("allow_anonymous true", "set_tcp_nodelay true", *settings, f"listener {port} 127.0.0.1",
                   f"listener {ws_port} 127.0.0.1",
                   "protocol websockets", "socket_domain ipv4", sep="\n", file=file)
-        broker = Process(self.lab, "mosquitto", ["/usr/sbin/mosquitto", "-c", "mosquitto.conf"])
+        broker = Process(self, "mosquitto", ["/usr/sbin/mosquitto", "-c", "mosquitto.conf"])
         broker.need(lambda: "running" in broker.err(), "it runs")
         broker.port, broker.ports, self.nodes = port, {"mqtt_ws": ws_port}, [broker] * 3
 
-    def close(self):
-        self.lab.close()
-
 
 def start_brokers(*options, **more):
-    return Mosquitto() if REFERENCE else Cluster("mqtt", "--set", "mqtt.ws_listen=127.0.0.1:0", *options, **more)
+    return Mosquitto() if REFERENCE else Gateways("mqtt", "--set", "mqtt.ws_listen=127.0.0.1:0", *options, **more)

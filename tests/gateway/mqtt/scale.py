@@ -6,20 +6,16 @@ import time
 import unittest
 
 import raw
-from raw import PUBACK, SUBACK, Cluster, Raw
+from harness import SANITIZED, Gateways, main
+from raw import PUBACK, SUBACK, Raw
 
 CONNECTIONS, NAMES, BATCH = 5000, 100000, 1000
-
-
-def resident_bytes(node):
-    with open(f"/proc/{node.pid}/statm") as file:
-        return int(file.read().split()[1]) * resource.getpagesize()
 
 
 class Scale(unittest.TestCase):
     def setUp(self):
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-        cluster = Cluster("mqtt")
+        cluster = Gateways("mqtt")
         self.addCleanup(cluster.close)
         self.nodes = cluster.nodes
 
@@ -32,14 +28,15 @@ class Scale(unittest.TestCase):
         """Each has a subscription and a will."""
         node, publisher = self.nodes[0], self.connect(self.nodes[0])
         publisher.publish("first", "x", 1, retain=True)
-        before, clients = resident_bytes(node), []
+        before, clients = node.memory(), []
         for number in range(CONNECTIONS):
             clients.append(self.connect(node, will=dict(name=f"device/{number}/state", payload="offline")))
             clients[-1].subscribe(f"device/{number}/command", 1)
         publisher.publish("last", "x", 1, retain=True)
-        each = (resident_bytes(node) - before) / CONNECTIONS
+        each = (node.memory() - before) / CONNECTIONS
         print(f"{each / 1024:.1f} KiB for each of {CONNECTIONS} connections")
-        self.assertLessEqual(each, 16 * 1024)
+        if not SANITIZED:
+            self.assertLessEqual(each, 16 * 1024)
         self.connect(self.nodes[1]).publish("device/4321/command", "on")
         self.assertEqual(clients[4321].message().payload, b"on")
 
@@ -85,8 +82,8 @@ class Scale(unittest.TestCase):
         late.subscribe("site/#", 1)
         self.assertEqual({late.message().name for _ in range(NAMES)}, {name for names in batches for name in names})
         print(f"{NAMES} names in {time.monotonic() - began:.1f} s; MiB per node:",
-              *(resident_bytes(node) >> 20 for node in self.nodes))
+              *(node.memory() >> 20 for node in self.nodes))
 
 
 if __name__ == "__main__":
-    raw.main()
+    main()

@@ -4,17 +4,18 @@
 Every device and rule lives in an unnamed network namespace, so the network of the real machine is never touched.
 A namespace ends with its processes. A user other than root gets a user namespace first.
 """
+import contextlib
 import itertools
+import json
 import os
 import shutil
 import subprocess
 import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cli"))
-import lab  # noqa: E402
+from .environment import SKIPPED
+from .node import Node
 
 PORT = 7470
-SKIPPED = 77
 os.environ["PATH"] += ":/usr/sbin:/sbin"
 
 
@@ -23,11 +24,11 @@ def endpoint(ip, port=PORT):
 
 
 class Namespace:
-    def __init__(self, network):
-        self.network = network
+    def __init__(self, resources):
+        """`resources` is the ExitStack that closes the namespace."""
         self.holder = subprocess.Popen(["unshare", "--net", "sh", "-c", "echo; exec cat"],
                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        network.namespaces.append(self)
+        resources.callback(self.close)
         if not self.holder.stdout.readline():
             raise OSError("unshare --net failed")
         self.enter = ["nsenter", f"--net=/proc/{self.holder.pid}/ns/net"]
@@ -50,8 +51,8 @@ class Namespace:
 class Segment(Namespace):
     """One Ethernet segment. Machines on it get the addresses prefix + 1, prefix + 2 and so on."""
 
-    def __init__(self, network, prefix):
-        super().__init__(network)
+    def __init__(self, resources, prefix):
+        super().__init__(resources)
         self.prefix, self.numbers, self.gateway = prefix, itertools.count(1), None
         self.length = 64 if ":" in prefix else 24
         self.sh("ip link add br0 type bridge forward_delay 0 mcast_snooping 0; ip link set br0 up")
@@ -64,8 +65,8 @@ class Machine(Namespace):
     """A host with the devices eth0, eth1 and so on. It does not route between them."""
 
     def __init__(self, network, name, segments):
-        super().__init__(network)
-        self.name, self.segments, self.ips = name, [], []
+        super().__init__(network.lab.resources)
+        self.lab, self.name, self.segments, self.ips = network.lab, name, [], []
         self.sh("ip link set lo up; echo 0 > /proc/sys/net/ipv4/ip_forward")
         for segment in segments:
             self.plug(segment)
@@ -109,17 +110,18 @@ class Machine(Namespace):
         with open(f"/proc/{self.holder.pid}/net/dev", encoding="ascii") as file:
             return next(int(line.split()[9]) for line in file if line.split()[0] == "eth0:")
 
-    def node(self, *args, **how):
-        return Node(self, *args, **how)
+    def address_for(self, other):
+        """The address of this machine's node on a segment that it shares with `other`, or else its first address."""
+        shared = [ip for ip, segment in zip(self.ips, self.segments) if segment in other.segments]
+        return endpoint((shared or self.ips)[0])
 
-    def run(self, *args, **how):
-        """Runs a command of boato on this machine, for example a guest with --join."""
-        return self.network.lab.run(*args, env=self.network.env, enter=self.enter, **how)
-
-    def sub(self, *args):
-        """A guest subscriber on this machine; `args` contains --join."""
-        name = f"{self.name}-{len(self.network.lab.processes)}"
-        return self.network.lab.sub(name, *args, "--json", env=self.network.env, enter=self.enter)
+    def node(self, *args, join=(), listen=None, disk=False):
+        """Starts this machine's node. `join` lists nodes on other machines, or addresses."""
+        seeds = [seed.machine.address_for(self) if isinstance(seed, Node) else seed for seed in join]
+        node = self.lab.node(self.name, *args, join=seeds, disk=disk, enter=self.enter,
+                             listen=listen or endpoint("::" if ":" in self.ip else "0.0.0.0"))
+        node.machine = self
+        return node
 
 
 class Nat(Machine):
@@ -146,57 +148,16 @@ class Nat(Machine):
         return endpoint(self.ip, port)
 
 
-class Node:
-    """A node on a machine. It keeps its arguments across restarts. `join` lists nodes or addresses."""
-
-    def __init__(self, machine, *args, join=(), listen=None, disk=False, name=None):
-        self.machine, self.lab, self.name = machine, machine.network.lab, name or machine.name
-        self.listen = listen or endpoint("::" if ":" in machine.ip else "0.0.0.0")
-        self.env = {**machine.network.env, "BOATO_NODE_NAME": self.name}
-        self.args = list(args) + (["--data-dir", self.lab.path(self.name)] if disk else [])
-        for seed in join:
-            self.args += ["--join", seed if isinstance(seed, str) else seed.address_for(machine)]
-        self.start()
-
-    def start(self):
-        self.process = self.lab.node(self.name, *self.args, listen=self.listen, env=self.machine.network.env,
-                                     enter=self.machine.enter)
-        self.id = self.process.id
-
-    def address_for(self, other):
-        """This node's address on a segment that it shares with the machine `other`, or else its first address."""
-        shared = [ip for ip, segment in zip(self.machine.ips, self.machine.segments) if segment in other.segments]
-        return endpoint((shared or self.machine.ips)[0], self.listen.rsplit(":", 1)[1])
-
-    def run(self, *args, **how):
-        return self.lab.run(*args, env=self.env, enter=self.machine.enter, **how)
-
-    def sub(self, *args):
-        name = f"{self.name}-{len(self.lab.processes)}"
-        return self.lab.sub(name, *args, "--json", env=self.env, enter=self.machine.enter)
-
-    def spawn(self, *args, **how):
-        """Starts a client command of this node in the background."""
-        name = f"{self.name}-{len(self.lab.processes)}"
-        return lab.Process(self.lab, name, [*self.machine.enter, lab.BOATO, *args], env=self.env, **how)
-
-    def peers(self):
-        return self.run("peers", "--json").objects()
-
-
 class Network:
-    """The namespaces of one test. All nodes and guests share one network key."""
+    """Builds segments and machines, which end with the lab. All nodes and guests share one network key."""
 
-    def __init__(self, test_lab):
-        self.lab, self.namespaces, self.numbers = test_lab, [], itertools.count(1)
-        self.env = {"BOATO_NETWORK_KEY_FILE": self.lab.path("network.key")}
-        made = self.lab.run("key", "new", self.lab.path("network.key"))
-        if made.code != 0:
-            raise AssertionError(made.error)
+    def __init__(self, lab):
+        self.lab, self.numbers = lab, itertools.count(1)
+        lab.use_network_key()
 
     def segment(self, ipv6=False):
         number = next(self.numbers)
-        return Segment(self, f"fd00:{number}::" if ipv6 else f"10.{number}.0.")
+        return Segment(self.lab.resources, f"fd00:{number}::" if ipv6 else f"10.{number}.0.")
 
     def machine(self, name, *segments):
         return Machine(self, name, segments)
@@ -215,41 +176,78 @@ class Network:
         relays = [first, self.machine("public2", internet).node(join=[first])]
         return *(self.behind_nat(name, internet).node(join=[first]) for name in ("home1", "home2")), relays
 
+
+class Switch:
+    """Up to `count` numbered hosts on one bridge, which cuts, loses and throttles their traffic."""
+    CUT_RULE = "add rule bridge faults forward ip saddr . ip daddr @cut drop"
+
+    def __init__(self, count):
+        self.count, self._hosts, self._resources = count, {}, contextlib.ExitStack()
+        self._bridge = Segment(self._resources, "10.77.")
+        self._bridge.nft("""table bridge faults {
+                              set cut { type ipv4_addr . ipv4_addr; }
+                              chain forward { type filter hook forward priority 0; }
+                            }\n""" + self.CUT_RULE)
+
+    @staticmethod
+    def address(host):
+        return f"10.77.{host // 250}.{host % 250 + 1}"
+
+    @staticmethod
+    def _mac(host):
+        return f"02:00:00:00:{host // 256:02x}:{host % 256:02x}"
+
+    def inside(self, host):
+        """The command prefix that runs a program on this host. The program keeps the process id."""
+        return self._hosts[host].enter
+
+    def add(self, host):
+        space = self._hosts[host] = Namespace(self._resources)
+        self._bridge.sh(f"ip link add p{host} type veth peer name eth0 address {self._mac(host)} "
+                        f"netns {space.holder.pid}; ip link set p{host} master br0 up")
+        # The neighbours are static, because all namespaces share one ARP table and 64 times 63 entries overflow it.
+        neighbours = "".join(f"neigh add {self.address(other)} lladdr {self._mac(other)} dev eth0 nud permanent\n"
+                             for other in range(self.count) if other != host)
+        space.sh(f"ip -batch - <<END\nlink set lo up\naddr add {self.address(host)}/16 dev eth0\n"
+                 f"link set eth0 up\n{neighbours}END")
+
+    def cut(self, pairs):
+        """Silently drops the packets from the first to the second host of each pair."""
+        if elements := ", ".join(f"{self.address(a)} . {self.address(b)}" for a, b in sorted(pairs)):
+            self._bridge.nft(f"add element bridge faults cut {{ {elements} }}")
+
+    def lose(self, percent):
+        self._bridge.nft(f"add rule bridge faults forward ether type ip numgen random mod 100 < {percent} drop")
+
+    def heal(self):
+        """Ends all cuts and losses."""
+        self._bridge.nft(f"flush chain bridge faults forward\nflush set bridge faults cut\n{self.CUT_RULE}")
+
+    def _at_both_ends(self, host, command):
+        for space, device in ((self._bridge, f"p{host}"), (self._hosts[host], "eth0")):
+            space.sh(command.format(device))
+
+    def throttle(self, host, bits_per_s):
+        """Limits both directions of a host's link. None removes the limit."""
+        self._at_both_ends(host, "tc qdisc del dev {} root" if bits_per_s is None else
+                           f"tc qdisc replace dev {{}} root tbf rate {int(bits_per_s)}bit burst 16kb latency 200ms")
+
+    def enlarge(self, host, frame_bytes):
+        self._at_both_ends(host, f"ip link set {{}} mtu {frame_bytes}")
+
+    def sent_bytes(self):
+        """What all hosts have sent so far, including the headers of TCP and IP."""
+        links = json.loads(self._bridge.sh("ip -s -j link show master br0"))
+        return sum(link["stats64"]["rx"]["bytes"] for link in links)
+
     def close(self):
-        for namespace in self.namespaces:
-            namespace.close()
+        self._resources.close()
 
 
-class NetworkTest(lab.LabTest):
-    def setUp(self):
-        super().setUp()
-        self.net = Network(self.lab)
-        self.addCleanup(self.net.close)
-
-    def done(self, result):
-        self.assertEqual(result.code, 0, result.error)
-        return result
-
-    def need_delivery(self, publisher, subscribers, topic="news", count=5):
-        """Each of the nodes `subscribers` receives what the node `publisher` publishes, once and in order."""
-        subs = [node.sub(topic) for node in subscribers]
-        sent = [f"{publisher.name}-{i}" for i in range(count)]
-        self.done(publisher.run("pub", topic, "--lines", "--wait-subs", str(len(subs)), "-W", "40s", stdin=lines(sent)))
-        for sub in subs:
-            self.need_payloads(sub, sent)
-            sub.stop()
-
-    def need_payloads(self, sub, expected):
-        sub.need(lambda: len(payloads(sub)) >= len(expected), f"{len(expected)} events")
-        self.assertEqual(payloads(sub), expected)
-
-
-def lines(texts):
-    return "".join(f"{text}\n" for text in texts).encode()
-
-
-def payloads(subscriber):
-    return [event["payload"] for event in subscriber.objects("event")]
+def isolated():
+    """Returns a command prefix that gives a program a network without devices. It is empty where that is forbidden."""
+    words = ["unshare", "--map-root-user", "--net"] if os.geteuid() else ["unshare", "--net"]
+    return words if subprocess.run(["env", *words, "true"], capture_output=True, check=False).returncode == 0 else []
 
 
 def lacks_namespaces():
@@ -257,7 +255,7 @@ def lacks_namespaces():
     as_root = [] if os.geteuid() == 0 else ["unshare", "--map-root-user"]
     probe = ("ip link add br0 type bridge; ip link add p0 type veth peer name p1; nft 'add table ip t; "
              "add chain ip t c { type nat hook postrouting priority 100; }; add rule ip t c masquerade'")
-    absent = [program for program in ("unshare", "nsenter", "ip", "nft") if not shutil.which(program)]
+    absent = [program for program in ("unshare", "nsenter", "ip", "tc", "nft") if not shutil.which(program)]
     if absent:
         why = f"{absent[0]} is missing: run tools/dev/bootstrap"
     else:
@@ -276,8 +274,3 @@ def require_namespaces():
     if why := lacks_namespaces():
         print(f"{os.path.basename(sys.argv[0])}: skipped: {why}")
         sys.exit(SKIPPED)
-
-
-def main():
-    require_namespaces()
-    lab.main()

@@ -1,18 +1,22 @@
 # SPDX-License-Identifier: Apache-2.0
 """A client of a node's control socket (docs/control.md)."""
+import itertools
 import json
 import socket
 import threading
 
-import lab
+from .environment import PATIENCE
 
 
 class Control:
-    def __init__(self, place, name):
-        self.socket = socket.socket(socket.AF_UNIX)
-        self.socket.settimeout(lab.PATIENCE)
-        self.socket.connect(place.path(f"run/boato/{name}.sock"))
-        self.answers = self.socket.makefile("rb")
+    """A connection that ends with its lab at the latest."""
+
+    def __init__(self, lab, name):
+        self.socket = lab.resources.enter_context(socket.socket(socket.AF_UNIX))
+        self.socket.settimeout(PATIENCE)
+        self.socket.connect(lab.socket_path(name))
+        self.answers = lab.resources.enter_context(self.socket.makefile("rb"))
+        self._ids = itertools.count(1)
 
     def close(self):
         self.answers.close()
@@ -26,6 +30,24 @@ class Control:
 
     def read(self):
         return json.loads(self.answers.readline())
+
+    def request(self, **fields):
+        """Sends a request with a new id, and returns that id."""
+        self.send(id=(number := next(self._ids)), **fields)
+        return number
+
+    def ask(self, **fields):
+        """Sends a request, and returns the item that ends it."""
+        number = self.request(**fields)
+        while (answer := self.read())["id"] != number or not answer.get("done"):
+            pass
+        return answer.get("item", {})
+
+    def next_item(self, **like):
+        """The next item that has these fields."""
+        while not like.items() <= (item := self.read().get("item", {})).items():
+            pass
+        return item
 
     def outcome(self):
         """The item of the next answer that ends a request."""
