@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """The Kafka gateway with killed nodes, and with login, TLS and rights."""
+import itertools
 import subprocess
 import threading
 
@@ -118,8 +119,10 @@ class Login(KafkaTest):
     def test_passwords_with_and_without_tls(self):
         self.as_user(self.a, "ann", "secret", "-P", "-t", "shop.orders", stdin="shoes")
         self.assertEqual(self.read(self.b, "shop.orders", 1, **self.plain("bob", "hidden"))[0].value, b"shoes")
-        self.assertIn("password is wrong",
-                      self.as_user(self.c, "ann", "hidden", "-C", "-t", "shop.orders", "-m", "1", code=1))
+        # kcat always uses up its time for metadata. On a busy machine, the check of the password takes longer.
+        seconds = (str(2 ** n) for n in itertools.count())
+        until(lambda: "password is wrong" in self.as_user(self.c, "ann", "hidden", "-C", "-t", "shop.orders",
+                                                          "-m", next(seconds), code=1), "the refusal")
 
     def test_a_certificate_names_the_user(self):
         certificate, key = self.cluster.certificate("meter")
