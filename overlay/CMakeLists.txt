@@ -115,6 +115,7 @@ target_sources(boato PRIVATE
   interest/subject.cpp
   interest/syntax_error.cpp
   interest/values.cpp
+  stream/checkpoint_assembler.cpp
   stream/event_cache.cpp
   stream/have_codec.cpp
   stream/retired_streams.cpp

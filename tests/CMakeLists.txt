@@ -101,6 +101,7 @@ if(BOATO_BUILD_TESTS)
   )
   boato_test(stream SHORT
     stream/allocation_test.cpp
+    stream/checkpoint_assembler_test.cpp
     stream/event_cache_test.cpp
     stream/have_codec_test.cpp
     stream/range_set_test.cpp

@@ -7,7 +7,7 @@ void LogFollower::continue_from(State state) {
   state_ = std::move(state);
   read_from_ = state_.place().number + 1;
   searching_ = live_ = false;
-  parts_.clear();
+  assembler_.clear();
 }
 
 void LogFollower::start_over() {
@@ -70,13 +70,11 @@ bool LogFollower::on_event(const LogEvent& event, Changes& changes) {
 }
 
 void LogFollower::collect(const StreamKey& keeper, const Checkpoint& checkpoint) {
-  Parts& parts = parts_[keeper];
-  if (checkpoint.part == 0) parts = {checkpoint.version, 0, {}};
-  if (checkpoint.version != parts.version || checkpoint.part != parts.next) return;
-  Writer{parts.bytes}.raw(checkpoint.bytes);
-  if (++parts.next < checkpoint.parts) return;
-  std::optional<State> restored = State::restore(state_.settings(), parts.bytes);
-  parts_.erase(keeper);
+  const bool is_last = checkpoint.part + 1 == checkpoint.parts;
+  const auto snapshot = assembler_.add(
+      keeper, {checkpoint.version, checkpoint.part, checkpoint.part + 1, is_last, checkpoint.bytes});
+  if (!snapshot) return;
+  std::optional<State> restored = State::restore(state_.settings(), std::as_bytes(std::span{*snapshot}));
   if (restored && restored->place().number == checkpoint.version) continue_from(std::move(*restored));
 }
 

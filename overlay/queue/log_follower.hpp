@@ -4,6 +4,7 @@
 #pragma once
 
 #include "overlay/queue/state.hpp"
+#include "overlay/stream/checkpoint_assembler.hpp"
 
 namespace boato::queue {
 
@@ -42,10 +43,6 @@ class LogFollower {
   struct Hole {
     std::uint64_t first = 0, last = 0;
   };
-  struct Parts {
-    std::uint64_t version = 0, next = 0;
-    Buffer bytes;
-  };
 
   void continue_from(State state);
   void collect(const StreamKey& keeper, const Checkpoint& checkpoint);
@@ -57,8 +54,8 @@ class LogFollower {
   std::uint64_t checked_generation_;
   LogPlace void_from_;  // events of earlier generations are void from this number on
   bool searching_ = false, live_ = false;
-  std::size_t harmless_holes_ = 0;    // the state needs nothing in so many of the first holes
-  std::map<StreamKey, Parts> parts_;  // by the keeper that publishes them
+  std::size_t harmless_holes_ = 0;  // the state needs nothing in so many of the first holes
+  CheckpointAssembler assembler_;
 };
 
 }  // namespace boato::queue

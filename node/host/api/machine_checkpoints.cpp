@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <string_view>
+#include <utility>
 #include <variant>
 
 namespace boato {
@@ -60,18 +61,14 @@ void CheckpointSchedule::on_checkpoint(std::uint64_t state_bytes) {
 std::optional<Machine::Snapshot> CheckpointSearch::add(const Event& event) {
   events_.push_back(event);
   bytes_ += event.payload().size() + stored_event_overhead;
-  const auto last = CheckpointPart::of(event);
-  if (!last || !last->last || last->version + 1 < events_.front().number()) return std::nullopt;
-  Machine::Snapshot snapshot{last->version, {}};
-  const EventId writer = event.id();
-  for (const Event& other : events_) {
-    const auto part = CheckpointPart::of(other);
-    if (part && other.id().publisher == writer.publisher && other.id().incarnation == writer.incarnation &&
-        part->version == last->version && part->offset == snapshot.state.size())
-      snapshot.state += other.text();
-  }
-  if (snapshot.state.size() != last->size) return std::nullopt;
-  return snapshot;
+  const auto part = CheckpointPart::of(event);
+  if (!part || part->version + 1 < events_.front().number()) return std::nullopt;
+  const EventId id = event.id();
+  const Bytes data = event.payload();
+  auto state = assembler_.add({id.publisher, Incarnation{id.incarnation}},
+                              {part->version, part->offset, part->offset + data.size(), part->last, data});
+  if (!state) return std::nullopt;
+  return Machine::Snapshot{part->version, std::move(*state)};
 }
 
 }  // namespace boato

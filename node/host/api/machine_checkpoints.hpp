@@ -5,6 +5,8 @@
 #include <boato/machine.hpp>
 #include <boato/topic.hpp>
 
+#include "overlay/stream/checkpoint_assembler.hpp"
+
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -52,6 +54,7 @@ class CheckpointSearch {
  private:
   std::vector<Event> events_;
   std::uint64_t bytes_ = 0;
+  CheckpointAssembler assembler_;
 };
 
 }  // namespace boato
