@@ -18,6 +18,7 @@ set(host_sources
   host/api/machine_checkpoints.cpp
   host/api/network_state.cpp
   host/api/peer.cpp
+  host/api/pending_batch.cpp
   host/api/queue.cpp
   host/api/queue_events.cpp
   host/api/queue_opening.cpp
@@ -28,11 +29,13 @@ set(host_sources
   host/api/subscription.cpp
   host/api/system_topics.cpp
   host/api/topic.cpp
+  host/api/topic_calls.cpp
   host/api/transfer.cpp
   host/base/addresses.cpp
   host/base/drop_table.cpp
   host/base/durable_files.cpp
   host/base/loop_lender.cpp
+  host/base/pending_calls.cpp
   host/config/admission.cpp
   host/config/identity_file.cpp
   host/config/key_print.cpp
@@ -103,6 +106,7 @@ set(host_sources
   host/topics/subscription_table.cpp
   host/topics/topic_errors.cpp
   host/topics/topic_opener.cpp
+  loop/loop.cpp
   util/nearest.cpp
   util/unicode.cpp
   util/units.cpp
@@ -187,7 +191,7 @@ set(program_sources
   server/access_requests.cpp
   server/admin_requests.cpp
   server/client_connection.cpp
-  server/client_loop.cpp
+  server/client_scheduler.cpp
   server/control_path.cpp
   server/control_server.cpp
   server/declaration.cpp
@@ -238,7 +242,7 @@ if(host_sources)
     target_compile_definitions(boato_host PRIVATE BOATO_OPENSSL)
   endif()
   boato_unity(boato_host)
-  boato_unit(boato_host api host/api host/base util)
+  boato_unit(boato_host api host/api host/base loop util)
   boato_unit(boato_host frames host/api/control_frames.cpp)
   boato_unit(boato_host io host/config host/delivery host/net host/storage)
   boato_unit(boato_host node_host host/access host/inspect host/publish host/requests)

@@ -204,6 +204,7 @@ if(BOATO_BUILD_TESTS)
 
   boato_test(host SHORT
     host/addresses_test.cpp
+    host/completion_test.cpp
     host/domain_test.cpp
     host/drops_test.cpp
     host/filter_test.cpp
@@ -213,6 +214,7 @@ if(BOATO_BUILD_TESTS)
     host/limits_test.cpp
     host/log_test.cpp
     host/loop_lender_test.cpp
+    host/loop_test.cpp
     host/messaging_test.cpp
     host/order_test.cpp
     host/ordered_test.cpp

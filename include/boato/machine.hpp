@@ -18,6 +18,7 @@
 // behind restores that state by itself. Each part of a checkpoint is a version of its own.
 #pragma once
 
+#include <boato/completion.hpp>
 #include <boato/event.hpp>
 #include <boato/result.hpp>
 #include <boato/types.hpp>
@@ -73,6 +74,9 @@ class Machine {
   // apply).
   static Result<Machine> start(Peer& peer, std::string_view topic, Options options,
                                Duration within = std::chrono::seconds{10});
+  // restore() for `from` runs where `done` runs. apply() may run before `done`.
+  static void start(Peer& peer, std::string_view topic, Options options, Duration within,
+                    Completion<Machine> done);
   Machine(Machine&&) noexcept;
   Machine& operator=(Machine&&) noexcept;
   ~Machine();  // never from one of its own callbacks

@@ -3,10 +3,10 @@
 find_package(OpenSSL 3 REQUIRED COMPONENTS SSL)
 
 add_library(boato_gateway STATIC
+  common/async_peer.cpp
   common/connection.cpp
   common/credentials.cpp
   common/gateway.cpp
-  common/loop.cpp
   common/metadata.cpp
   common/presence.cpp
   common/stream.cpp

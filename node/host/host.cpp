@@ -16,7 +16,7 @@
 namespace boato {
 namespace {
 
-constexpr std::uint64_t tick_ms = 100;
+constexpr Duration tick_interval = std::chrono::milliseconds{100};
 
 Key32 entropy() {
   Key32 key;
@@ -127,23 +127,20 @@ Host::Host(HostParts parts) : parts_{std::move(parts)}, common_{parts_.common} {
 }
 
 Host::~Host() {
-  if (thread_.joinable()) close(Duration{0});
+  if (loop_ && loop_->started()) close(Duration{0});
   requests_.reset();
   inspector_.reset();
   queues_.reset();
   topics_.reset();
   network_.reset();
   core_.reset();
-  if (loop_open_) {
-    uv_run(&loop_, UV_RUN_NOWAIT);  // the callbacks of what was closed
-    uv_loop_close(&loop_);
-  }
+  loop_.reset();
   common_->outboxes->drop_spares();
 }
 
 Result<void> Host::start() {
-  if (uv_loop_init(&loop_) != 0) return Error{Errc::internal, "the event loop could not be created"};
-  loop_open_ = true;
+  loop_ = Loop::make({common_, &common_->inbox}, [this] { now_ = monotonic_now(); });
+  if (!loop_) return Error{Errc::internal, "the event loop could not be created"};
   now_ = monotonic_now();
   if (!parts_.store_folder.empty()) {
     auto store = HostStore::open(parts_.store_folder, self_.incarnation.raw(), common_->inbox);
@@ -175,7 +172,8 @@ Result<void> Host::start() {
     if (!catalog) return catalog.error();
     remembers_peers = !catalog->peers.empty();
     core_->remember(now_, catalog->declarations, catalog->peers);
-    catalog_ = std::make_unique<CatalogKeeper>(loop_, *log_, parts_.catalog_path, std::move(*catalog));
+    catalog_ =
+        std::make_unique<CatalogKeeper>(loop_->native(), *log_, parts_.catalog_path, std::move(*catalog));
   }
 
   access_ =
@@ -192,10 +190,11 @@ Result<void> Host::start() {
   setup.slabs = &common_->home->slabs();
   setup.knocks = knocks_.get();
   core_->secure_relayed_links(setup, entropy());
-  network_ = std::make_unique<Network>(Network::Parts{&loop_, &parts_.settings, core_.get(), log_.get(),
-                                                      [this] { now_ = monotonic_now(), carry_out(); },
-                                                      entropy, [this](const Drop& drop) { note_drop(drop); }},
-                                       setup);
+  network_ =
+      std::make_unique<Network>(Network::Parts{&loop_->native(), &parts_.settings, core_.get(), log_.get(),
+                                               [this] { now_ = monotonic_now(), carry_out(); }, entropy,
+                                               [this](const Drop& drop) { note_drop(drop); }},
+                                setup);
   topics_ = std::make_unique<LocalTopics>(*common_, *core_, *log_, drops_);
   queues_ = std::make_unique<LocalQueues>(common_, *core_, *topics_, *log_, parts_.options.memory_max,
                                           [this](TopicTag tag) { return lacks_room(tag); });
@@ -204,9 +203,10 @@ Result<void> Host::start() {
   requests_ = std::make_unique<LocalRequests>(common_, *core_, Rng{seed()});
 
   if (auto opened = open_network(remembers_peers); !opened) return opened;
-  open_handles();
+  timer_ = loop_->after(tick_interval, [] {});  // it only causes a turn
+  tick_timer_ = loop_->every(tick_interval, [this] { tick(); });
   common_->home->on_pressure([common = common_.get()] { common->inbox.wake(); });
-  thread_ = std::thread{[this] { run(); }};
+  loop_->start([this] { run(); });
   return {};
 }
 
@@ -291,20 +291,6 @@ void Host::note_drop(const Drop& drop) {
                           Error{Errc::not_allowed, "invalid signature in data from " + to_text(drop.peer)});
 }
 
-void Host::open_handles() {
-  uv_async_init(&loop_, &async_, [](uv_async_t* async) {
-    Host& host = *static_cast<Host*>(async->data);
-    host.now_ = monotonic_now();
-    host.common_->inbox.run();
-  });
-  uv_timer_init(&loop_, &timer_);
-  uv_timer_init(&loop_, &tick_timer_);
-  async_.data = timer_.data = tick_timer_.data = this;
-  uv_timer_start(
-      &tick_timer_, [](uv_timer_t* t) { static_cast<Host*>(t->data)->tick(); }, tick_ms, tick_ms);
-  common_->inbox.open(&async_);
-}
-
 void Host::run() {
   now_ = monotonic_now();
   core_->start(now_, seeds_->addresses());
@@ -316,7 +302,7 @@ void Host::run() {
     return phase_ != Phase::ended;
   };
   // An executor is the application's code. It may need a lock that the publishing thread holds.
-  common_->loop.run(loop_, async_, turns, !common_->delivery->has_executor());
+  common_->loop.run(loop_->native(), loop_->native_wake(), turns, !common_->delivery->has_executor());
   end();
 }
 
@@ -342,6 +328,7 @@ void Host::turn() {
     carry_out();
   }
   topics_->wake();
+  if (calls_.resume_due(now_)) again_ = true;
   common_->home->collect();
   note_joined();
   step_close();
@@ -384,17 +371,11 @@ Result<void, Errc> Host::remove_topic(std::string_view name) {
 
 void Host::arm() {
   if (phase_ == Phase::ended) return;
-  const Time due = std::min({core_->next_deadline(), queues_->next_deadline(), requests_->next_deadline()});
+  const Time due = std::min(
+      {core_->next_deadline(), queues_->next_deadline(), requests_->next_deadline(), calls_.next_deadline()});
   if (armed_ <= due && armed_ > now_) return;  // a timer that comes too early costs one empty turn
   armed_ = due;
-  if (due == never) {
-    uv_timer_stop(&timer_);
-    return;
-  }
-  const auto left = std::max<std::int64_t>(0, (due - now_).count());
-  uv_update_time(&loop_);
-  uv_timer_start(
-      &timer_, [](uv_timer_t*) {}, static_cast<std::uint64_t>((left + 999) / 1000), 0);
+  if (due != never) Loop::restart(timer_, due - now_);
 }
 
 void Host::tick() {

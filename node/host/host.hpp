@@ -9,6 +9,7 @@
 
 #include "node/host/access/access_keeper.hpp"
 #include "node/host/base/drop_table.hpp"
+#include "node/host/base/pending_calls.hpp"
 #include "node/host/config/secrets.hpp"
 #include "node/host/config/settings.hpp"
 #include "node/host/inspect/descriptor_watch.hpp"
@@ -25,6 +26,7 @@
 #include "node/host/storage/host_store.hpp"
 #include "node/host/topics/local_topics.hpp"
 #include "node/host/topics/peer_common.hpp"
+#include "node/loop/loop.hpp"
 #include "overlay/link/knock_filter.hpp"
 #include "overlay/roster/record_pool.hpp"
 
@@ -32,7 +34,6 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <thread>
 #include <variant>
 #include <vector>
 
@@ -73,6 +74,7 @@ class Host {
   // --- loop thread (by PeerCommon::inbox)
   [[nodiscard]] Time now() const { return now_; }
   [[nodiscard]] PeerCore& core() { return *core_; }
+  [[nodiscard]] PendingCalls& calls() { return calls_; }
   [[nodiscard]] LocalTopics& topics() { return *topics_; }
   [[nodiscard]] LocalQueues& queues() { return *queues_; }
   [[nodiscard]] HostInspector& inspector() { return *inspector_; }
@@ -100,7 +102,6 @@ class Host {
 
   void run();
   void note_drop(const Drop& drop);
-  void open_handles();
   Result<void> open_network(bool remembers_peers);
   void start_discovery();
   void advertise(const wire::AddressList& addresses);
@@ -118,10 +119,9 @@ class Host {
 
   HostParts parts_;
   std::shared_ptr<PeerCommon> common_;
-  uv_loop_t loop_{};
-  uv_async_t async_{};
-  uv_timer_t timer_{}, tick_timer_{};
-  bool loop_open_ = false;
+  std::unique_ptr<Loop> loop_;
+  Loop::Handle timer_, tick_timer_;
+  PendingCalls calls_;
 
   std::vector<Address> addresses_;  // where we can be dialled
   Self self_;
@@ -155,7 +155,6 @@ class Host {
   Time close_by_ = never, phase_by_ = never;
   CloseReport report_;
 
-  std::thread thread_;
   std::mutex mutex_;
   std::condition_variable changed_;
   bool joined_ = false, ended_ = false;  // guarded by mutex_

@@ -10,12 +10,12 @@ namespace boato {
 
 CloseReport Host::close(Duration within) {
   std::lock_guard one{closing_};
-  if (!thread_.joinable()) return report_;
+  if (!loop_->started()) return report_;
   const auto deadline = std::chrono::steady_clock::now() + bounded(within);
   common_->refusals.wait_idle(std::min<Duration>(bounded(within) / 2, std::chrono::seconds{1}));
   common_->outboxes->close();
   common_->inbox.post([this, within] { begin_close(within); });
-  thread_.join();
+  loop_->join();
   common_->delivery->stop(std::max(deadline, std::chrono::steady_clock::now()));
   return report_;
 }
@@ -82,6 +82,7 @@ void Host::end() {
   queues_->close();
   queues_.reset();
   topics_->close();
+  calls_.cancel_all();
   topics_.reset();
   network_.reset();
   core_.reset();
@@ -90,12 +91,9 @@ void Host::end() {
   common_->outboxes->drop_spares();
   common_->home->close();
 
-  for (auto* handle : {reinterpret_cast<uv_handle_t*>(&async_), reinterpret_cast<uv_handle_t*>(&timer_),
-                       reinterpret_cast<uv_handle_t*>(&tick_timer_)})
-    uv_close(handle, nullptr);
-  uv_run(&loop_, UV_RUN_DEFAULT);  // until the last handle is gone
-  uv_loop_close(&loop_);
-  loop_open_ = false;
+  timer_.reset();
+  tick_timer_.reset();
+  loop_->close();
   std::lock_guard lock{mutex_};
   ended_ = true;
   changed_.notify_all();

@@ -52,7 +52,7 @@ Result<void> give_to_group(const std::string& path, const std::string& name) {
 constexpr const char* no_descriptors = "the node has run out of file descriptors (ulimit -n)";
 
 bool has_descriptors_for_a_client() {
-  std::array<FileHandle, ClientLoop::descriptors_per_client> probes;
+  std::array<FileHandle, ClientScheduler::descriptors_per_client> probes;
   return std::ranges::all_of(probes, [](FileHandle& probe) {
     return static_cast<bool>(probe = FileHandle{::eventfd(0, EFD_CLOEXEC)});
   });
@@ -97,14 +97,16 @@ Result<std::unique_ptr<ControlServer>> ControlServer::start(const Config& config
       ::listen(server->listener_.get(), clients_max) != 0) {
     return Error{Errc::bad_config, "cannot open the control socket " + *path + ": " + std::strerror(errno)};
   }
-  server->loop_ = ClientLoop::start(hub, server->listener_.get(),
-                                    [raw = server.get()](ClientLoop& loop) { raw->accept_client(loop); });
-  if (!server->loop_) return Error{Errc::bad_config, no_descriptors};
+  auto loop = Loop::make();
+  if (!loop) return Error{Errc::bad_config, no_descriptors};
+  server->scheduler_ = std::make_unique<ClientScheduler>(
+      hub, std::move(loop), server->listener_.get(),
+      [raw = server.get()](ClientScheduler& scheduler) { raw->accept_client(scheduler); });
   return server;
 }
 
 ControlServer::~ControlServer() {
-  loop_.reset();
+  scheduler_.reset();
   remove_socket();
 }
 
@@ -127,13 +129,13 @@ void ControlServer::refuse_for_descriptors() {
   spare_ = FileHandle{::eventfd(0, EFD_CLOEXEC)};
 }
 
-void ControlServer::accept_client(ClientLoop& loop) {
+void ControlServer::accept_client(ClientScheduler& scheduler) {
   FileHandle client{::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC)};
   if (!client && (errno == EMFILE || errno == ENFILE)) return refuse_for_descriptors();
   if (!client || !(shared_ || same_user_or_root(client.get()))) return;
-  const bool full = loop.clients() >= clients_max;
-  if (!full && has_descriptors_for_a_client()) return loop.add(std::move(client));
-  loop.run_on_worker([refused = std::make_shared<FileHandle>(std::move(client)), full] {
+  const bool full = scheduler.clients() >= clients_max;
+  if (!full && has_descriptors_for_a_client()) return scheduler.add(std::move(client));
+  scheduler.run_on_worker([refused = std::make_shared<FileHandle>(std::move(client)), full] {
     turn_away(*refused, full ? "the node has reached its limit of 2048 clients" : no_descriptors);
   });
 }

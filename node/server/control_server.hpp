@@ -4,7 +4,7 @@
 
 #include <boato/result.hpp>
 
-#include "node/server/client_loop.hpp"
+#include "node/server/client_scheduler.hpp"
 #include "node/server/hub.hpp"
 #include "node/util/file_handle.hpp"
 
@@ -30,14 +30,14 @@ class ControlServer {
 
  private:
   ControlServer() = default;
-  void accept_client(ClientLoop& loop);
+  void accept_client(ClientScheduler& scheduler);
   void refuse_for_descriptors();
 
   std::string path_;
   bool shared_ = false;  // the socket's mode admits a group
   struct stat socket_file_ {};
   FileHandle listener_, spare_;
-  std::unique_ptr<ClientLoop> loop_;
+  std::unique_ptr<ClientScheduler> scheduler_;
 };
 
 }  // namespace boato

@@ -6,6 +6,8 @@ target_compile_options(boato_warnings INTERFACE
   -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wold-style-cast -Wnon-virtual-dtor
   # In GCC's -Wconversion for C++ it is not included, in clang's it is.
   $<$<CXX_COMPILER_ID:Clang>:-Wno-sign-conversion>
+  # GCC reports every lambda in the frame of a coroutine, if the source is part of a unity build.
+  $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>
   # These flags make Clang agree with GCC on shadowed names and on a class that is declared as a struct.
   $<$<CXX_COMPILER_ID:Clang>:-Wshadow-field-in-constructor -Wshadow-uncaptured-local -Wno-mismatched-tags>)
 

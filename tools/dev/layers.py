@@ -43,11 +43,12 @@ ROOMS = {
     "overlay/core": CORE[:-4],
     "overlay/peer_core": CORE[:-3],
     "node/store": ["overlay/link", "overlay/stream", "node/util"],
-    "node/host": ["include", "node/store", "node/util"] + CORE,
+    "node/host": ["include", "node/loop", "node/store", "node/util"] + CORE,
     "node/util": ["include"],
-    "node/gateway": ["node/util"],
+    "node/loop": ["include"],
+    "node/gateway": ["node/loop", "node/util"],
     "node/c": ["node/util"],
-    "node": ["node/util", "node/gateway", "node/host", "node/store", "include"],
+    "node": ["node/util", "node/loop", "node/gateway", "node/host", "node/store", "include"],
     "tools/topo": ["node/util"],
     "tools/order": CORE,
     "tools/sim": ["tools/topo"] + CORE,
@@ -121,7 +122,7 @@ def room_of(path):
     if parts[0] in ("include", "tests"):
         return parts[0]
     if parts[0] == "node":
-        return "/".join(parts[:2]) if parts[1] in ("host", "store", "util", "gateway", "c") else "node"
+        return "/".join(parts[:2]) if parts[1] in ("host", "store", "util", "loop", "gateway", "c") else "node"
     if parts[0] == "tools":
         return "/".join(parts[:2]) if parts[1] in ("sim", "topo") else "tools"
     return "/".join(parts[:2])

@@ -5,10 +5,10 @@ namespace boato::gateway::amqp {
 
 struct Link::Epoch {
   ~Epoch() {
-    if (on_end) mailbox->post(std::move(on_end));
+    if (on_end) inbox->post(std::move(on_end));
   }
 
-  std::shared_ptr<Loop::Mailbox> mailbox;
+  std::shared_ptr<Inbox> inbox;
   Loop::Task on_end;
 };
 
@@ -71,7 +71,7 @@ Done Link::pending_done() {
 
 void Link::after_pending(Loop::Task task) {
   if (epoch_.use_count() <= 1) return task();
-  epoch_->mailbox = broker.context.loop.mailbox();
+  epoch_->inbox = broker.context.loop.inbox();
   epoch_->on_end = std::move(task);
   epoch_.reset();
 }

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "node/gateway/amqp/store.hpp"
-#include "node/gateway/common/loop.hpp"
+#include "node/loop/loop.hpp"
 
 #include <deque>
 

@@ -25,23 +25,28 @@ struct Created {
   bool with_target = false;  // boato has also created the dead-letter queue
 };
 
-// It waits. An `implied` queue with other options is replaced, if it has never had a message.
-Result<Created> create_native(Peer& peer, const QueueRecord& wanted, bool implied) {
-  const QueueOptions options = options_for(wanted);
-  const bool with_target = !options.dead_letter.empty() &&
-                           std::ranges::count(peer.queues(), options.dead_letter, &QueueInfo::name) == 0;
-  auto queue = peer.queue(wanted.name, options);
-  if (!queue && queue.error().code == Errc::conflict) {
-    const auto existing = peer.queue(wanted.name);
-    if (!existing) return existing.error();
-    if (satisfies(existing->options(), options)) return Created{*existing};
-    if (!implied) return queue.error();
-    if (const auto info = existing->info(); !info || info->put > 0) return queue.error();
-    if (const auto removed = peer.remove_queue(wanted.name); !removed) return removed.error();
-    queue = peer.queue(wanted.name, options);
+// An `implied` queue with other options is replaced, if it has never had a message.
+Async<Result<Created>> create_native(AsyncPeer& peer, std::string name, QueueOptions options, bool implied) {
+  Created created;
+  if (!options.dead_letter.empty()) {
+    const auto known = co_await peer.queues();
+    created.with_target = std::ranges::count(known, options.dead_letter, &QueueInfo::name) == 0;
   }
-  if (!queue) return queue.error();
-  return Created{*queue, with_target};
+  auto queue = co_await peer.queue(name, options);
+  if (!queue && queue.error().code == Errc::conflict) {
+    const auto existing = co_await peer.queue(name, std::nullopt);
+    if (!existing) co_return existing.error();
+    if (satisfies(existing->options(), options)) co_return Created{*existing};
+    if (!implied) co_return queue.error();
+    const auto info = co_await peer.info(*existing);
+    if (!info || info->put > 0) co_return queue.error();
+    const auto removed = co_await peer.remove_queue(name);
+    if (!removed) co_return removed.error();
+    queue = co_await peer.queue(name, options);
+  }
+  if (!queue) co_return queue.error();
+  created.queue = *queue;
+  co_return created;
 }
 
 Outcome<> check_redeclaration(const QueueRecord& existing, const QueueRecord& wanted) {
@@ -137,8 +142,7 @@ void QueueAdmin::create(const QueueRecord& wanted, std::uint64_t connection, con
     if (made->with_target) changes.push_back({implied_kind + wanted.arguments.dead_letter, std::string{}});
     record(wanted, changes, connection, finish, reply);
   };
-  context_.loop.work(
-      [&peer = context_.peer, wanted, implied] { return create_native(peer, wanted, implied); }, created);
+  context_.loop.spawn(create_native(context_.calls, wanted.name, options_for(wanted), implied), created);
 }
 
 // If another declaration has come first, this one begins again.
@@ -193,7 +197,7 @@ void QueueAdmin::erase(const QueueRecord& queue, const Reply<>& reply) {
     result || result.error().code == Errc::no_such ? erase_entry(queue, finish)
                                                    : finish(refusal_for(result.error()));
   };
-  context_.loop.work([&peer = context_.peer, name = queue.name] { return peer.remove_queue(name); }, removed);
+  context_.loop.spawn(context_.calls.remove_queue(queue.name), removed);
 }
 
 void QueueAdmin::erase_entry(const QueueRecord& queue, const Reply<>& reply) {

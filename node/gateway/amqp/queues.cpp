@@ -7,12 +7,12 @@ namespace boato::gateway::amqp {
 namespace {
 
 // A name without an entry is most often no queue at all, so the first attempt is short.
-Result<Queue> open_native(Peer& peer, const std::string& name, bool expected) {
+Async<Result<Queue>> open_native(AsyncPeer& peer, std::string name, bool expected) {
   if (!expected) {
-    auto queue = peer.queue(name, std::nullopt, std::chrono::milliseconds{200});
-    if (queue || queue.error().code != Errc::timeout) return queue;
+    const auto queue = co_await peer.queue(name, std::nullopt, std::chrono::milliseconds{200});
+    if (queue || queue.error().code != Errc::timeout) co_return queue;
   }
-  return peer.queue(name);
+  co_return co_await peer.queue(name, std::nullopt);
 }
 
 QueueRecord record_of(const Queue& queue) {
@@ -68,7 +68,7 @@ StorePtr Queues::keep(const Queue& queue) {
   const QueueRecord* record = catalog_.queue(queue.name());
   if (StorePtr kept = store(queue.name()); kept || (record && record->owner)) return kept;
   return stores_[queue.name()] =
-             std::make_shared<ReplicatedQueue>(context_.loop, record ? *record : record_of(queue), queue);
+             std::make_shared<ReplicatedQueue>(context_.calls, record ? *record : record_of(queue), queue);
 }
 
 const QueueRecord* Queues::remote(std::string_view name) const {
@@ -102,11 +102,7 @@ void Queues::open(const std::string& name, const Reply<QueueRecord>& answer) {
     missing_.insert(name);
     reply(Refusal{AMQP_NOT_FOUND, named("no queue", name)});
   };
-  context_.loop.work(
-      [&peer = context_.peer, name, expected = catalog_.queue(name) != nullptr] {
-        return open_native(peer, name, expected);
-      },
-      opened);
+  context_.loop.spawn(open_native(context_.calls, name, catalog_.queue(name) != nullptr), opened);
 }
 
 Result<void> Queues::put(std::string_view name, const Message& message, const Done& done) {

@@ -20,17 +20,19 @@ bool was_removed(const Queue& queue) {
   return why && why->code == Errc::no_such;
 }
 
-Outcome<std::uint64_t> as_outcome(const Result<std::uint64_t>& count) {
-  return count ? Outcome<std::uint64_t>{*count} : refusal_for(count.error());
+auto reply_with_count(const Reply<std::uint64_t>& reply) {
+  return [reply](const Result<std::uint64_t>& count) {
+    reply(count ? Outcome<std::uint64_t>{*count} : refusal_for(count.error()));
+  };
 }
 
-// Acknowledges as many messages as wait now, unless consumers take them first. It waits.
-Result<std::uint64_t> drain(Queue queue) {
+// Acknowledges as many messages as wait now, unless consumers take them first.
+Async<Result<std::uint64_t>> drain(AsyncPeer& peer, Queue queue) {
   struct Progress {
     std::atomic<std::uint64_t> taken{0}, answered{0}, acked{0};
   };
-  auto waiting = queue.poll();
-  if (!waiting || *waiting == 0) return waiting;
+  const auto waiting = co_await peer.poll(queue);
+  if (!waiting || *waiting == 0) co_return waiting;
   const auto progress = std::make_shared<Progress>();
   const auto discard = [progress](Lease lease) {
     ++progress->taken;
@@ -40,14 +42,37 @@ Result<std::uint64_t> drain(Queue queue) {
     });
   };
   const auto consumer = queue.notify(discard, {.at_once = 1024, .count = *waiting});
-  if (!consumer) return consumer.error();
+  if (!consumer) co_return consumer.error();
   for (int quiet_polls = 0; progress->answered < *waiting && quiet_polls < 20;) {
-    std::this_thread::sleep_for(std::chrono::milliseconds{5});
-    auto left = queue.poll();
-    if (!left) return left;
+    co_await peer.loop().sleep(std::chrono::milliseconds{5});
+    const auto left = co_await peer.poll(queue);
+    if (!left) co_return left;
     quiet_polls = *left == 0 && progress->answered == progress->taken ? quiet_polls + 1 : 0;
   }
-  return progress->acked.load();
+  co_return progress->acked.load();
+}
+
+struct FirstMessage {
+  std::optional<Lease> lease;
+  std::uint64_t waiting = 0;  // behind it
+};
+
+Async<Result<FirstMessage>> take_first(AsyncPeer& peer, Queue queue) {
+  FirstMessage first;
+  for (;;) {
+    const auto waiting = co_await peer.poll(queue);
+    if (!waiting) co_return waiting.error();
+    if (*waiting == 0) break;
+    auto lease = co_await peer.get(queue, Duration{0});
+    if (lease) {
+      first.lease = std::move(*lease);
+      first.waiting = *waiting - 1;
+      break;
+    }
+    if (lease.error().code != Errc::timeout) co_return lease.error();
+    if (queue.options().keyed) break;  // its messages may wait for their keys
+  }
+  co_return std::move(first);
 }
 
 }  // namespace
@@ -99,9 +124,8 @@ Result<void> ReplicatedQueue::put(const Message& message, const Done& done) {
   PutOptions options{std::move(event.options())};
   // For boato, a time to live of 0 is none.
   if (const auto ttl = ttl_of(message)) options.publish.ttl = std::max(*ttl, Duration{1});
-  options.publish.on_receipt = [mailbox = loop_.mailbox(), queue = queue_,
-                                done](const Result<Receipt>& receipt) {
-    mailbox->post(
+  options.publish.on_receipt = [inbox = loop_.inbox(), queue = queue_, done](const Result<Receipt>& receipt) {
+    inbox->post(
         [done, result = receipt || was_removed(queue) ? Result<void>{} : receipt.error()] { done(result); });
   };
   const auto put = queue_.try_put(event.payload(), options);
@@ -117,8 +141,8 @@ std::shared_ptr<Tap> ReplicatedQueue::tap(const TapOptions& options) {
   tap->options = options;
   tap->adopt = [self = shared_from_this()](Lease lease) { return self->adopt(std::move(lease)); };
   const std::weak_ptr<SubscriptionTap> weak = tap;
-  const auto on_lease = [weak, mailbox = loop_.mailbox()](Lease lease) {
-    mailbox->post([weak, held = std::make_shared<Lease>(std::move(lease))] {
+  const auto on_lease = [weak, inbox = loop_.inbox()](Lease lease) {
+    inbox->post([weak, held = std::make_shared<Lease>(std::move(lease))] {
       const auto live = weak.lock();
       live ? live->options.on_delivery(live->adopt(std::move(*held))) : held->release();
     });
@@ -139,22 +163,7 @@ std::shared_ptr<Tap> ReplicatedQueue::tap(const TapOptions& options) {
 }
 
 void ReplicatedQueue::get(const Reply<Taken>& reply) {
-  struct Got {
-    std::optional<Lease> lease;
-    std::uint64_t waiting = 0;
-  };
-  const auto take_one = [queue = queue_]() mutable -> Result<Got> {
-    for (;;) {
-      const auto waiting = queue.poll();
-      if (!waiting) return waiting.error();
-      if (*waiting == 0) return Got{};
-      auto lease = queue.get(Duration{0});
-      if (lease) return Got{std::move(*lease), *waiting - 1};
-      if (lease.error().code != Errc::timeout) return lease.error();
-      if (queue.options().keyed) return Got{};  // its messages may wait for their keys
-    }
-  };
-  loop_.work(take_one, [weak = weak_from_this(), reply](Result<Got> got) {
+  loop_.spawn(take_first(peer_, queue_), [weak = weak_from_this(), reply](Result<FirstMessage> got) {
     if (!got) return reply(refusal_for(got.error()));
     const auto self = weak.lock();
     if (got->lease && !self) got->lease->release();
@@ -163,11 +172,11 @@ void ReplicatedQueue::get(const Reply<Taken>& reply) {
 }
 
 void ReplicatedQueue::count(const Reply<std::uint64_t>& reply) {
-  loop_.work([queue = queue_] { return as_outcome(queue.poll()); }, reply);
+  loop_.spawn(peer_.poll(queue_), reply_with_count(reply));
 }
 
 void ReplicatedQueue::purge(const Reply<std::uint64_t>& reply) {
-  loop_.work([queue = queue_] { return as_outcome(drain(queue)); }, reply);
+  loop_.spawn(drain(peer_, queue_), reply_with_count(reply));
 }
 
 }  // namespace boato::gateway::amqp

@@ -5,7 +5,7 @@
 #include <boato/queue.hpp>
 
 #include "node/gateway/amqp/store.hpp"
-#include "node/gateway/common/loop.hpp"
+#include "node/gateway/common/async_peer.hpp"
 
 #include <list>
 
@@ -13,8 +13,8 @@ namespace boato::gateway::amqp {
 
 class ReplicatedQueue final : public QueueStore, public std::enable_shared_from_this<ReplicatedQueue> {
  public:
-  ReplicatedQueue(Loop& loop, QueueRecord record, Queue queue)
-      : QueueStore{std::move(record)}, loop_{loop}, queue_{std::move(queue)} {}
+  ReplicatedQueue(AsyncPeer& peer, QueueRecord record, Queue queue)
+      : QueueStore{std::move(record)}, peer_{peer}, loop_{peer.loop()}, queue_{std::move(queue)} {}
 
   [[nodiscard]] bool is_deleted() const override { return queue_.closed().has_value(); }
   Result<void> put(const Message& message, const Done& done) override;
@@ -29,6 +29,7 @@ class ReplicatedQueue final : public QueueStore, public std::enable_shared_from_
   DeliveryPtr adopt(Lease lease);
   void extend_leases();
 
+  AsyncPeer& peer_;
   Loop& loop_;
   Queue queue_;
   std::list<Lease> leases_;  // unsettled

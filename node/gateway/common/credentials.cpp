@@ -48,7 +48,7 @@ void Credentials::check_next() {
     if (!user) static_cast<void>(hash_password(password));
     return user && (proven || user->has_password(password));
   };
-  loop_.work(verify, [this, user](bool passed) {
+  loop_.spawn(loop_.work(verify), [this, user](bool passed) {
     const Attempt attempt = std::move(waiting_.front());
     waiting_.pop_front();
     const std::shared_ptr<const User> current = find(attempt.name);  // the file may have been reloaded

@@ -2,8 +2,8 @@
 // Checks logins against the users file, one password at a time. Loop thread only.
 #pragma once
 
-#include "node/gateway/common/loop.hpp"
 #include "node/gateway/common/users.hpp"
+#include "node/loop/loop.hpp"
 
 #include <array>
 #include <deque>

@@ -154,7 +154,7 @@ void Gateway::call(const Loop::Task& task) {
   const std::lock_guard lock{calls_};
   if (!running_) return task();
   std::promise<void> done;
-  loop_->mailbox()->post([&] {
+  loop_->inbox()->post([&] {
     task();
     done.set_value();
   });
@@ -175,7 +175,8 @@ void Gateway::stop() {
     if (idle) break;
   }
   const std::lock_guard lock{calls_};
-  loop_->stop([this] { service_.reset(); });
+  loop_->stop();  // its coroutines refer to the service, so they end first
+  service_.reset();
   running_ = false;
 }
 

@@ -22,17 +22,14 @@ Result<std::unique_ptr<Presence>> Presence::join(Context& context, std::string_v
 }
 
 void Presence::read_members() {
-  context_.loop.work([topic = topic_] { return topic.members(); },
-                     [this, number = ++reads_](std::vector<Member> members) {
-                       if (number < last_read_) return;
-                       last_read_ = number;
-                       std::erase_if(members, [](const Member& member) { return !member.receives; });
-                       gateways_ = std::move(members);
-                       std::erase_if(versions_, [&](const auto& entry) {
-                         return std::ranges::count(gateways_, entry.first, &Member::id) == 0;
-                       });
-                       release_waiters();
-                     });
+  topic_.members(context_.loop.here([this](const Result<std::vector<Member>>& members) {
+    gateways_ = members ? *members : std::vector<Member>{};
+    std::erase_if(gateways_, [](const Member& member) { return !member.receives; });
+    std::erase_if(versions_, [&](const auto& entry) {
+      return std::ranges::count(gateways_, entry.first, &Member::id) == 0;
+    });
+    release_waiters();
+  }));
 }
 
 void Presence::on_item(const Item& item) {

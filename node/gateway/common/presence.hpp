@@ -43,7 +43,6 @@ class Presence {
   std::list<Waiter> waiters_;
   Loop::Task on_announcement_;
   Loop::Handle seconds_;
-  std::uint64_t reads_ = 0, last_read_ = 0;  // of the members; answers may overtake each other
 };
 
 }  // namespace boato::gateway

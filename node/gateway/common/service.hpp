@@ -4,9 +4,10 @@
 
 #include <boato/peer.hpp>
 
+#include "node/gateway/common/async_peer.hpp"
 #include "node/gateway/common/client.hpp"
-#include "node/gateway/common/loop.hpp"
 #include "node/gateway/common/settings.hpp"
+#include "node/loop/loop.hpp"
 
 #include <functional>
 #include <map>
@@ -25,7 +26,7 @@ struct Counts {
   std::map<std::string, std::uint64_t> drops;  // messages that a client was owed and does not get, by reason
 };
 
-// It outlives the service.
+// It outlives the service. All state of a gateway belongs to the loop thread, which never waits for the peer.
 struct Context {
   Peer& peer;
   Loop& loop;
@@ -33,6 +34,7 @@ struct Context {
   LogLine log;
   std::map<std::string, std::string> addresses{};  // "host:port" by key, such as "listen", with the real port
   Counts counts{};
+  AsyncPeer calls{peer, loop};
 };
 
 class Service {

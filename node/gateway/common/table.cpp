@@ -10,22 +10,32 @@ constexpr std::string_view write_done = "done";
 
 }  // namespace
 
-// The machine and its state. The machine's thread owns the state, and tells the loop of its changes.
+// The state of the machine. The machine's thread owns it, and tells the loop of its changes.
 struct Table::Replica {
   TableState state;
   bool live = false;  // false: it is reading the log, and the loop will get the result as a whole
   std::uint64_t version = 0;
   std::function<void(const TableState::Applied&, std::uint64_t)> on_applied;
   std::function<void(const TableEntries&, std::uint64_t)> on_restored;
-  std::optional<Machine> machine;
-};
 
-Result<Topic> find_or_declare(Peer& peer, std::string_view name, const Contract& contract) {
-  auto found = peer.find_topic(name);
-  if (found ? found->contract() != Contract{} : found.error().code != Errc::no_such) return found;
-  auto declared = peer.topic(name, contract);
-  return declared || declared.error().code != Errc::conflict ? declared : peer.find_topic(name);
-}
+  // The options own the replica, so it lives as long as the machine.
+  static Machine::Options machine_options(const std::shared_ptr<Replica>& own, const Contract& contract) {
+    Machine::Options options;
+    options.contract = contract;
+    options.apply = [own](const Event& operation) {
+      const TableState::Applied applied =
+          own->state.apply(operation.text(), own->version = operation.number());
+      if (own->live && applied.done) own->on_applied(applied, own->version);
+      return applied.done ? std::string{write_done} : std::string{};
+    };
+    options.snapshot = [own] { return own->state.snapshot(); };
+    options.restore = [own](std::string_view snapshot) {
+      own->state.restore(snapshot);
+      if (own->live) own->on_restored(own->state.entries(), own->version);
+    };
+    return options;
+  }
+};
 
 Table::Table(Context& context, std::string topic, std::unique_ptr<Presence> presence)
     : context_{context}, topic_{std::move(topic)}, presence_{std::move(presence)} {
@@ -44,41 +54,36 @@ Result<std::unique_ptr<Table>> Table::open(Context& context, std::string_view pr
       new Table{context, "boato/" + std::string{protocol} + "/state", std::move(*presence)}};
 }
 
-Table::Opened Table::open_replica(Peer& peer, const std::string& topic,
-                                  const std::optional<Contract>& contract, std::shared_ptr<Replica> replica) {
-  const auto found = contract ? find_or_declare(peer, topic, *contract) : peer.find_topic(topic);
+Async<Table::Opened> Table::open_machine(std::optional<Contract> contract, std::shared_ptr<Replica> replica) {
+  constexpr auto within = std::chrono::seconds{10};
+  AsyncPeer& peer = context_.calls;
+  auto finding = contract ? peer.find_or_declare(topic_, *contract) : peer.find_topic(topic_);
+  const auto found = co_await finding;
   if (found ? found->contract() == Contract{} : found.error().code == Errc::no_such)
-    return std::shared_ptr<Replica>{};
-  if (!found) return found.error();
-  Replica* own = replica.get();
-  Machine::Options options;
-  options.contract = found->contract();
-  options.apply = [own](const Event& operation) {
-    const TableState::Applied applied = own->state.apply(operation.text(), own->version = operation.number());
-    if (own->live && applied.done) own->on_applied(applied, own->version);
-    return applied.done ? std::string{write_done} : std::string{};
-  };
-  options.snapshot = [own] { return own->state.snapshot(); };
-  options.restore = [own](std::string_view snapshot) {
-    own->state.restore(snapshot);
-    if (own->live) own->on_restored(own->state.entries(), own->version);
-  };
-  auto machine = Machine::start(peer, topic, std::move(options));
-  if (!machine) return machine.error();
-  const auto go_live = [own] {
-    own->live = true;
-    own->on_restored(own->state.entries(), own->version);
+    co_return std::optional<Machine>{};
+  if (!found) co_return found.error();
+  auto machine = co_await context_.loop.call<Result<Machine>>([&](auto done) {
+    Machine::start(context_.peer, topic_, Replica::machine_options(replica, found->contract()), within, done);
+  });
+  if (!machine) co_return machine.error();
+  const auto go_live = [&] {
+    replica->live = true;
+    replica->on_restored(replica->state.entries(), replica->version);
   };
   // Without a quorum, what the reachable replicas have is better than nothing.
-  const auto bounds = found->bounds({}, std::chrono::seconds{2});
-  if (const auto read = machine->read(bounds ? bounds->last : 0, go_live, std::chrono::seconds{10}); !read)
-    return read.error();
-  replica->machine.emplace(std::move(*machine));
-  return replica;
+  const auto bounds = co_await peer.bounds(*found, std::nullopt, std::chrono::seconds{2});
+  const auto deadline = std::chrono::steady_clock::now() + within;
+  for (;;) {
+    const auto read = machine->read(bounds ? bounds->last : 0, go_live, Duration{0});
+    if (read) co_return std::optional<Machine>{std::move(*machine)};
+    if (read.error().code != Errc::timeout || std::chrono::steady_clock::now() >= deadline)
+      co_return read.error();
+    co_await context_.loop.sleep(std::chrono::milliseconds{2});
+  }
 }
 
 void Table::connect() {
-  if (replica_ || std::exchange(connecting_, true)) return;
+  if (machine_ || std::exchange(connecting_, true)) return;
   announced_meanwhile_ = false;
   auto replica = std::make_shared<Replica>();
   replica->on_applied = context_.loop.here([this](const TableState::Applied& applied, std::uint64_t version) {
@@ -93,21 +98,20 @@ void Table::connect() {
   if (std::ranges::any_of(unsent_, &Write::creates))
     contract = {
         .order = Order::total, .durability = context_.settings.durability(), .hold = Hold::checkpoint};
-  context_.loop.work([&peer = context_.peer, topic = topic_, contract,
-                      replica] { return open_replica(peer, topic, contract, replica); },
-                     [this, asked = unsent_.size()](const Opened& opened) { on_opened(opened, asked); });
+  context_.loop.spawn(open_machine(std::move(contract), std::move(replica)),
+                      [this, asked = unsent_.size()](Opened opened) { on_opened(std::move(opened), asked); });
 }
 
 // A failure, or the absence of a table, answers only the requests that are older than the attempt.
-void Table::on_opened(const Opened& opened, std::size_t asked_before) {
+void Table::on_opened(Opened opened, std::size_t asked_before) {
   connecting_ = false;
-  if (opened) replica_ = *opened;
-  const auto end = replica_ ? unsent_.end() : unsent_.begin() + static_cast<std::ptrdiff_t>(asked_before);
+  if (opened) machine_ = std::move(*opened);
+  const auto end = machine_ ? unsent_.end() : unsent_.begin() + static_cast<std::ptrdiff_t>(asked_before);
   std::vector<Write> answered{std::make_move_iterator(unsent_.begin()), std::make_move_iterator(end)};
   unsent_.erase(unsent_.begin(), end);
-  if (opened && !replica_) on_restored({});
+  if (opened && !machine_) on_restored({});
   for (Write& write : answered) {
-    if (replica_)
+    if (machine_)
       send(std::move(write));
     else if (write.done)
       write.done(opened && !write.creates ? Result<std::uint64_t>{0}
@@ -119,12 +123,12 @@ void Table::on_opened(const Opened& opened, std::size_t asked_before) {
 
 // A machine is fenced when its topic was removed or founded anew.
 void Table::on_second() {
-  if (replica_) {
-    const auto read = replica_->machine->read(
+  if (machine_) {
+    const auto read = machine_->read(
         0, [] {}, Duration{0});
     if (read || read.error().code == Errc::timeout) return;
     context_.log("warn", "table.restarted", topic_ + ": " + read.error().detail);
-    replica_.reset();
+    machine_.reset();
   }
   connect();
 }
@@ -134,7 +138,7 @@ void Table::write(const std::vector<TableChange>& changes, Done done, Visible vi
 }
 
 void Table::send(Write write) {
-  if (!replica_) {
+  if (!machine_) {
     unsent_.push_back(std::move(write));
     return connect();
   }
@@ -150,7 +154,7 @@ void Table::send(Write write) {
     presence_->await(outcome->version, [done, version = outcome->version] { done(version); });
   };
   const auto later = context_.loop.here(answer);
-  if (const auto posted = replica_->machine->post(bytes(write.operation), later); !posted)
+  if (const auto posted = machine_->post(bytes(write.operation), later); !posted)
     later(Result<Machine::Done>{posted.error()});
 }
 

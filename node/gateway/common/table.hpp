@@ -10,10 +10,6 @@
 
 namespace boato::gateway {
 
-// Opens a topic under whatever contract it has. An unknown or implicit one is declared with this contract. It
-// waits.
-[[nodiscard]] Result<Topic> find_or_declare(Peer& peer, std::string_view name, const Contract& contract);
-
 class Table {
  public:
   enum class Visible : std::uint8_t {
@@ -57,14 +53,12 @@ class Table {
     bool creates = true;  // false: it is a refresh
   };
   struct Replica;
-  using Opened = Result<std::shared_ptr<Replica>>;  // null: there is no table
+  using Opened = Result<std::optional<Machine>>;  // empty: there is no table
 
   Table(Context& context, std::string topic, std::unique_ptr<Presence> presence);
   void connect();
-  [[nodiscard]] static Opened open_replica(Peer& peer, const std::string& topic,
-                                           const std::optional<Contract>& contract,
-                                           std::shared_ptr<Replica> replica);
-  void on_opened(const Opened& opened, std::size_t asked_before);
+  Async<Opened> open_machine(std::optional<Contract> contract, std::shared_ptr<Replica> replica);
+  void on_opened(Opened opened, std::size_t asked_before);
   void send(Write write);
   void send_refresh();
   void on_changes(const TableEntries& changed);
@@ -74,9 +68,9 @@ class Table {
   Context& context_;
   const std::string topic_;
   std::unique_ptr<Presence> presence_;
-  std::shared_ptr<Replica> replica_;
+  std::optional<Machine> machine_;
   bool connecting_ = false, announced_meanwhile_ = false, refreshing_ = false;
-  std::vector<Write> unsent_;  // until there is a replica
+  std::vector<Write> unsent_;  // until there is a machine
   std::vector<std::function<void(const Result<void>&)>> refreshes_;
   std::size_t unanswered_ = 0;
   TableEntries entries_;

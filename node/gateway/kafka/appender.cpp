@@ -26,51 +26,59 @@ Code write_error_code(Errc error, bool published) {
 
 }  // namespace
 
-std::vector<Appended> Appender::append(PartitionLog& log, const std::vector<Append>& batches) {
+Async<std::vector<Appended>> Appender::append(std::vector<Append> batches) {
   std::vector<Appended> results(batches.size());
   failure_ = {};
-  auto topic = log.open();
+  auto topic = co_await log_.open();
   if (!topic) fail(topic.error(), false);
   for (std::size_t i = 0; i < batches.size(); ++i) {
     Appended& result = results[i];
-    result.refusal = batch_.open(batches[i].batch, limits_.request_max);
+    result.refusal = co_await open_batch(batches[i].batch);
     if (result.refusal.code != Code::none) continue;
     result.count = batch_.stamp().count;
     if (batch_.stamp().id >= 0)
       producers_.try_emplace(batch_.stamp().id, Producer{Sequences{batch_.stamp()}});
-    if (failure_.code == Code::none) append_one(*topic, batches[i], result);
+    if (failure_.code == Code::none) co_await append_one(*topic, batches[i], result);
   }
-  await_receipts();
+  co_await await_receipts();
   for (Appended& result : results)
     if (result.refusal.code == Code::none && result.stored < result.count) result.refusal = failure_;
   if (producers_.size() > producers_max) producers_.clear();
   batch_.release();
-  return results;
+  co_return std::move(results);
 }
 
-void Appender::append_one(Topic& topic, const Append& append, Appended& result) {
+// The thread pool decompresses and checks a batch, unless that takes less time than the thread switches.
+Async<Refusal> Appender::open_batch(std::string_view batch) {
+  constexpr std::size_t small_bytes = std::size_t{64} << 10;
+  if (batch.size() <= small_bytes && !is_compressed(batch)) co_return batch_.open(batch, limits_.request_max);
+  co_return co_await log_.peer().loop().work([&] { return batch_.open(batch, limits_.request_max); });
+}
+
+Async<> Appender::append_one(Topic& topic, const Append& append, Appended& result) {
   if (batch_.largest() + envelope_bytes_max > limits_.payload_max) {
     result.refusal = {Code::message_too_large, "a record is larger than limits.payload_max"};
-    return;
+    co_return;
   }
-  if (batch_.stamp().id >= 0) check_sequence(topic, append.origin, result);
-  if (result.refusal.code == Code::none && failure_.code == Code::none) publish_records(topic, result);
+  if (batch_.stamp().id >= 0) co_await check_sequence(topic, append.origin, result);
+  if (result.refusal.code == Code::none && failure_.code == Code::none)
+    co_await publish_records(topic, result);
 }
 
-void Appender::check_sequence(const Topic& topic, const Origin& origin, Appended& result) {
+Async<> Appender::check_sequence(const Topic& topic, const Origin& origin, Appended& result) {
   const ProducerStamp& stamp = batch_.stamp();
   Producer& producer = producers_.at(stamp.id);
-  if (producer.checked == origin && producer.sequences.expects(stamp)) return;
-  await_receipts();
-  if (failure_.code != Code::none) return;
+  if (producer.checked == origin && producer.sequences.expects(stamp)) co_return;
+  co_await await_receipts();
+  if (failure_.code != Code::none) co_return;
   if (in_doubt_) {
-    const auto receipt = in_doubt_->wait(receipt_within);
+    const auto receipt = co_await log_.peer().wait(*in_doubt_, receipt_within);
     if (!receipt && (receipt.error().code == Errc::timeout || receipt.error().code == Errc::no_quorum))
-      return fail(receipt.error(), false);
+      co_return fail(receipt.error(), false);
     in_doubt_.reset();
   }
-  auto found = find_sequences(topic, stamp);
-  if (!found) return fail(found.error(), false);
+  auto found = co_await find_sequences(log_.peer(), topic, stamp);
+  if (!found) co_return fail(found.error(), false);
   if (*found && ((*found)->reaches(stamp) || !producer.sequences.reaches(stamp)))
     producer.sequences = std::move(**found);
   producer.checked = origin;
@@ -80,39 +88,43 @@ void Appender::check_sequence(const Topic& topic, const Origin& origin, Appended
   result.stored = verdict.written;
 }
 
-void Appender::publish_records(Topic& topic, Appended& result) {
+Async<> Appender::publish_records(Topic& topic, Appended& result) {
   ProducerStamp stamp = batch_.stamp();
   if (stamp.id >= 0) stamp.sequence = sequence_after(stamp.sequence, result.stored);
   for (std::int32_t i = 0; i < result.count; ++i) {
     const Record record = batch_.next();
     if (i < result.stored || chunk_.add(record)) continue;
-    if (!publish_chunk(topic, stamp, result)) return;
+    const bool published = co_await publish_chunk(topic, stamp, result);
+    if (!published) co_return;
     chunk_.add(record);
   }
-  if (!chunk_.events().empty()) publish_chunk(topic, stamp, result);
+  if (!chunk_.events().empty()) co_await publish_chunk(topic, stamp, result);
 }
 
-bool Appender::publish_chunk(Topic& topic, ProducerStamp& stamp, Appended& result) {
+Async<bool> Appender::publish_chunk(Topic& topic, ProducerStamp& stamp, Appended& result) {
   stamp.count = static_cast<std::int32_t>(chunk_.events().size());
   if (stamp.id >= 0) chunk_.stamp(stamp);
-  auto publication = topic.publish_all(chunk_.events(), {.receipt = ReceiptLevel::ordered});
+  const PublishOptions options{.receipt = ReceiptLevel::ordered};
+  auto publication = co_await log_.peer().publish_all(topic, chunk_.events(), options);
   chunk_.clear();
   if (!publication) {
     fail(publication.error(), false);
-    return false;
+    co_return false;
   }
   unconfirmed_.push_back({std::move(*publication), stamp, &result});
   if (stamp.id >= 0) producers_.at(stamp.id).sequences.published(stamp);
   stamp.sequence = sequence_after(stamp.sequence, stamp.count);
-  return true;
+  co_return true;
 }
 
-void Appender::await_receipts() {
+Async<> Appender::await_receipts() {
   bool failed = false;
-  for (const auto& [publication, stamp, result] : unconfirmed_) {
+  for (const Unconfirmed& chunk : unconfirmed_) {
+    const ProducerStamp& stamp = chunk.stamp;
+    Appended* result = chunk.result;
     Producer* producer = stamp.id >= 0 ? &producers_.at(stamp.id) : nullptr;
     if (!failed) {
-      const auto receipt = publication.wait(receipt_within);
+      const auto receipt = co_await log_.peer().wait(chunk.publication, receipt_within);
       if (receipt) {
         const std::int64_t offset = static_cast<std::int64_t>(receipt->number) - stamp.count;
         if (producer) producer->sequences.note(stamp, offset);
@@ -125,7 +137,7 @@ void Appender::await_receipts() {
       fail(receipt.error(), true);
       failed = true;
     }
-    in_doubt_ = publication;
+    in_doubt_ = chunk.publication;
     if (!producer) continue;
     producer->sequences.withdraw(stamp);
     producer->checked.reset();

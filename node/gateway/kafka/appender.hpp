@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Publishes the batches of one partition in order, and waits for their receipts. One worker thread at a time
-// uses it.
+// Publishes the batches of one partition in order, and waits for their receipts. Loop thread only.
 #pragma once
 
 #include "node/gateway/kafka/catalog.hpp"
@@ -34,9 +33,11 @@ struct Appended {
 
 class Appender {
  public:
-  explicit Appender(const BatchLimits& limits) : limits_{limits}, chunk_{limits.payload_max} {}
+  Appender(PartitionLog& log, const BatchLimits& limits)
+      : log_{log}, limits_{limits}, chunk_{limits.payload_max} {}
 
-  [[nodiscard]] std::vector<Appended> append(PartitionLog& log, const std::vector<Append>& batches);
+  // One call at a time.
+  Async<std::vector<Appended>> append(std::vector<Append> batches);
 
  private:
   struct Producer {
@@ -49,13 +50,15 @@ class Appender {
     Appended* result;
   };
 
-  void append_one(Topic& topic, const Append& append, Appended& result);
-  void check_sequence(const Topic& topic, const Origin& origin, Appended& result);
-  void publish_records(Topic& topic, Appended& result);
-  bool publish_chunk(Topic& topic, ProducerStamp& stamp, Appended& result);
-  void await_receipts();
+  Async<Refusal> open_batch(std::string_view batch);
+  Async<> append_one(Topic& topic, const Append& append, Appended& result);
+  Async<> check_sequence(const Topic& topic, const Origin& origin, Appended& result);
+  Async<> publish_records(Topic& topic, Appended& result);
+  Async<bool> publish_chunk(Topic& topic, ProducerStamp& stamp, Appended& result);
+  Async<> await_receipts();
   void fail(const Error& error, bool published);
 
+  PartitionLog& log_;
   BatchLimits limits_;
   BatchReader batch_;
   EventChunk chunk_;

@@ -22,10 +22,10 @@ std::int32_t partitions_in(const Contract& contract) {
 }
 
 // An implicit topic counts as absent, because a declaration replaces it.
-Result<Topic> find_declared(Peer& peer, std::string_view name) {
-  auto found = peer.find_topic(name);
-  if (found ? found->contract() == Contract{} : found.error().code == Errc::closed) return Errc::no_such;
-  return found;
+Async<Result<Topic>> find_declared(AsyncPeer& peer, std::string name) {
+  const auto found = co_await peer.find_topic(std::move(name));
+  if (found ? found->contract() == Contract{} : found.error().code == Errc::closed) co_return Errc::no_such;
+  co_return found;
 }
 
 }  // namespace
@@ -42,21 +42,21 @@ std::string TopicLayout::log_name(std::string_view topic, std::int32_t index) co
   return split ? std::string{topic} + '/' + std::to_string(index) : std::string{topic};
 }
 
-Result<TopicLayout> find_layout(Peer& peer, std::string_view topic) {
-  const auto whole = find_declared(peer, topic);
-  if (whole && is_log(whole->contract())) return TopicLayout{};
-  if (whole)
-    return Error{Errc::bad_name, std::string{topic} + " is a boato topic without a total order of its own"};
-  if (whole.error().code != Errc::no_such) return whole.error();
-  const auto first = find_declared(peer, std::string{topic} + "/0");
-  if (!first) return first.error();
-  if (const std::int32_t count = partitions_in(first->contract()); count > 0) return TopicLayout{count, true};
-  return Error{Errc::bad_name, first->name() + " is a boato topic, but no totally ordered partition"};
+Async<Result<TopicLayout>> find_layout(AsyncPeer& peer, std::string topic) {
+  const auto whole = co_await find_declared(peer, topic);
+  if (whole && is_log(whole->contract())) co_return TopicLayout{};
+  if (whole) co_return Error{Errc::bad_name, topic + " is a boato topic without a total order of its own"};
+  if (whole.error().code != Errc::no_such) co_return whole.error();
+  const auto first = co_await find_declared(peer, topic + "/0");
+  if (!first) co_return first.error();
+  if (const std::int32_t count = partitions_in(first->contract()); count > 0)
+    co_return TopicLayout{count, true};
+  co_return Error{Errc::bad_name, first->name() + " is a boato topic, but no totally ordered partition"};
 }
 
-std::map<std::string, std::int32_t> list_topics(const Peer& peer) {
+std::map<std::string, std::int32_t> list_topics(const std::vector<TopicInfo>& known) {
   std::map<std::string, std::int32_t> topics;
-  for (const TopicInfo& info : peer.topics()) {
+  for (const TopicInfo& info : known) {
     if (!is_log(info.contract)) continue;
     if (is_legal_topic(info.name)) topics[info.name] = 1;
     if (!info.name.ends_with("/0")) continue;
@@ -68,42 +68,43 @@ std::map<std::string, std::int32_t> list_topics(const Peer& peer) {
 }
 
 // Partition 0 comes last here and in delete_topic(), because it makes the others count as partitions.
-Result<void> create_topic(Peer& peer, std::string_view topic, std::int32_t partitions, Contract contract) {
+Async<Result<void>> create_topic(AsyncPeer& peer, std::string topic, std::int32_t partitions,
+                                 Contract contract) {
   const TopicLayout layout{partitions, partitions > 1};
   if (layout.split) contract.note = std::string{partitions_note} + std::to_string(partitions);
-  for (std::int32_t index = partitions; index-- > 0;)
-    if (const auto made = peer.topic(layout.log_name(topic, index), contract); !made) return made.error();
-  return {};
-}
-
-Result<void> delete_topic(Peer& peer, std::string_view topic) {
-  const auto layout = find_layout(peer, topic);
-  if (!layout) return layout.error();
-  for (std::int32_t index = layout->partitions; index-- > 0;)
-    if (auto removed = peer.remove_topic(layout->log_name(topic, index));
-        !removed && removed.error().code != Errc::no_such)
-      return removed;
-  return {};
-}
-
-Result<Topic> PartitionLog::open() {
-  std::unique_lock lock{mutex_};
-  std::string name = name_;
-  lock.unlock();
-  Result<Topic> found = name.empty() ? Result<Topic>{Errc::no_such} : find_declared(peer_, name);
-  if (!found && found.error().code == Errc::no_such) {
-    const auto layout = find_layout(peer_, topic_);
-    if (!layout) return layout.error();
-    if (index_ >= layout->partitions) return Errc::no_such;
-    name = layout->log_name(topic_, index_);
-    found = find_declared(peer_, name);
+  for (std::int32_t index = partitions; index-- > 0;) {
+    const auto made = co_await peer.topic(layout.log_name(topic, index), contract);
+    if (!made) co_return made.error();
   }
-  if (!found) return found;
-  if (!is_log(found->contract())) return Error{Errc::bad_name, name + " has no total order of its own"};
-  lock.lock();
+  co_return {};
+}
+
+Async<Result<void>> delete_topic(AsyncPeer& peer, std::string topic) {
+  const auto layout = co_await find_layout(peer, topic);
+  if (!layout) co_return layout.error();
+  for (std::int32_t index = layout->partitions; index-- > 0;) {
+    const auto removed = co_await peer.remove_topic(layout->log_name(topic, index));
+    if (!removed && removed.error().code != Errc::no_such) co_return removed;
+  }
+  co_return {};
+}
+
+Async<Result<Topic>> PartitionLog::open() {
+  std::string name = name_;
+  Result<Topic> found{Errc::no_such};
+  if (!name.empty()) found = co_await find_declared(peer_, name);
+  if (!found && found.error().code == Errc::no_such) {
+    const auto layout = co_await find_layout(peer_, topic_);
+    if (!layout) co_return layout.error();
+    if (index_ >= layout->partitions) co_return Errc::no_such;
+    name = layout->log_name(topic_, index_);
+    found = co_await find_declared(peer_, name);
+  }
+  if (!found) co_return found;
+  if (!is_log(found->contract())) co_return Error{Errc::bad_name, name + " has no total order of its own"};
   name_ = std::move(name);
   held_ = *found;
-  return found;
+  co_return found;
 }
 
 }  // namespace boato::gateway::kafka

@@ -58,7 +58,7 @@ Result<std::shared_ptr<Partition>, Code> LogApi::partition(const PartitionName& 
   auto& partition = partitions_[{std::string{name.topic}, name.index}];
   if (!partition)
     partition = std::make_shared<Partition>(
-        context_.loop, std::make_shared<PartitionLog>(context_.peer, name.topic, name.index), limits_,
+        context_.loop, std::make_shared<PartitionLog>(context_.calls, name.topic, name.index), limits_,
         budget_);
   return partition;
 }
@@ -140,7 +140,7 @@ struct LogApi::OffsetSearch {
   std::size_t started = 0;
 };
 
-// One request takes only a few of the worker threads.
+// One request takes only a few of the reads that may run at once.
 void LogApi::list_offsets(const CallPtr& call, const ListOffsetsRequest& request) {
   constexpr int searches_at_once = 8;
   const auto answer = [call, &request](const auto& all) {

@@ -14,18 +14,18 @@ constexpr auto scan_within = std::chrono::seconds{20}, clock_skew_max = std::chr
 constexpr int producer_random_bits = 31;
 
 // Calls `visit` for the events with the numbers `first` to `last`, until it returns false.
-template <class F>
-Result<void> scan_log(const Topic& topic, std::uint64_t first, std::uint64_t last, const F& visit) {
+Async<Result<void>> scan_log(AsyncPeer& peer, const Topic& topic, std::uint64_t first, std::uint64_t last,
+                             std::function<bool(const Event&)> visit) {
   const auto deadline = std::chrono::steady_clock::now() + scan_within;
   while (first <= last) {
     if (std::chrono::steady_clock::now() > deadline)
-      return Error{Errc::timeout, "the log is too long to search"};
-    const auto page = topic.read(first, scan_page_bytes);
-    if (!page) return page.error();
+      co_return Error{Errc::timeout, "the log is too long to search"};
+    const auto page = co_await peer.read(topic, first, scan_page_bytes);
+    if (!page) co_return page.error();
     if (!std::ranges::all_of(page->events, visit) || page->end) break;
     first = page->next;
   }
-  return {};
+  co_return {};
 }
 
 std::uint64_t number_before(std::uint64_t number, std::uint64_t distance, std::uint64_t lowest) {
@@ -43,19 +43,20 @@ Code read_error_code(const Error& error) {
   }
 }
 
-Fetched read_history(PartitionLog& log, std::int64_t offset, std::size_t bytes_max) {
-  if (offset < 0) return {Code::offset_out_of_range};
-  const auto topic = log.open();
-  if (!topic) return {read_error_code(topic.error())};
+Async<Fetched> read_history(PartitionLog& log, std::int64_t offset, std::size_t bytes_max) {
+  if (offset < 0) co_return Fetched{Code::offset_out_of_range};
+  const auto topic = co_await log.open();
+  if (!topic) co_return Fetched{read_error_code(topic.error())};
   const std::uint64_t number = static_cast<std::uint64_t>(offset) + 1;
-  auto page = topic->read(number, bytes_max);
-  if (!page) return {Code::not_leader_or_follower};
+  auto page = co_await log.peer().read(*topic, number, bytes_max);
+  if (!page) co_return Fetched{Code::not_leader_or_follower};
   if (page->events.empty() || page->events.front().number() != number) {
-    const auto bounds = topic->bounds();
-    if (!bounds) return {Code::not_leader_or_follower};
-    if (number < bounds->first || number > bounds->last + 1) return {Code::offset_out_of_range};
+    const auto bounds = co_await log.peer().bounds(*topic, std::nullopt);
+    if (!bounds) co_return Fetched{Code::not_leader_or_follower};
+    if (number < bounds->first || number > bounds->last + 1) co_return Fetched{Code::offset_out_of_range};
   }
-  return {Code::none, std::move(page->events), !page->end};
+  Fetched fetched{Code::none, std::move(page->events), !page->end};
+  co_return std::move(fetched);
 }
 
 FetchedBatch encode_fetched(const Fetched& fetched, std::size_t bytes_max) {
@@ -69,24 +70,25 @@ FetchedBatch encode_fetched(const Fetched& fetched, std::size_t bytes_max) {
 
 // The replicas index the time of the commit, which is usually a little later than a record's timestamp. The
 // search therefore starts shortly before the first commit at that time.
-TimedOffset find_offset(PartitionLog& log, std::int64_t time) {
+Async<TimedOffset> find_offset(PartitionLog& log, std::int64_t time) {
   constexpr std::int64_t latest = -1, earliest = -2, time_max = INT64_MAX / 2000;
-  if (time < earliest) return {Code::unsupported_version};
-  const auto topic = log.open();
-  if (!topic) return {read_error_code(topic.error())};
+  if (time < earliest) co_return TimedOffset{Code::unsupported_version};
+  const auto topic = co_await log.open();
+  if (!topic) co_return TimedOffset{read_error_code(topic.error())};
   std::optional<WallTime> committed;
   if (time >= 0) committed = WallTime{std::chrono::milliseconds{std::min(time, time_max)}};
-  const auto bounds = topic->bounds(committed);
-  if (!bounds) return {Code::not_leader_or_follower};
+  const auto bounds = co_await log.peer().bounds(*topic, committed);
+  if (!bounds) co_return TimedOffset{Code::not_leader_or_follower};
   if (time < 0)
-    return {Code::none, static_cast<std::int64_t>(time == latest ? bounds->last : bounds->first - 1)};
+    co_return TimedOffset{Code::none,
+                          static_cast<std::int64_t>(time == latest ? bounds->last : bounds->first - 1)};
   TimedOffset found;
   const std::uint64_t first = number_before(bounds->at_time, look_back_records, bounds->first);
-  const auto scanned = scan_log(*topic, first, bounds->last, [&](const Event& event) {
+  const auto scanned = co_await scan_log(log.peer(), *topic, first, bounds->last, [&](const Event& event) {
     if (time_of(event) >= time) found = {Code::none, offset_of(event), time_of(event)};
     return found.offset < 0;
   });
-  return scanned ? found : TimedOffset{Code::not_leader_or_follower};
+  co_return scanned ? found : TimedOffset{Code::not_leader_or_follower};
 }
 
 std::int64_t new_producer_id() {
@@ -95,23 +97,25 @@ std::int64_t new_producer_id() {
          (std::random_device{}() & INT32_MAX);
 }
 
-Result<std::optional<Sequences>> find_sequences(const Topic& topic, const ProducerStamp& batch) {
+Async<Result<std::optional<Sequences>>> find_sequences(AsyncPeer& peer, const Topic& topic,
+                                                       const ProducerStamp& batch) {
   const std::chrono::seconds created{batch.id >> producer_random_bits};
-  const auto bounds = topic.bounds(WallTime{std::max(created, clock_skew_max) - clock_skew_max});
-  if (!bounds) return bounds.error();
+  const WallTime since{std::max(created, clock_skew_max) - clock_skew_max};
+  const auto bounds = co_await peer.bounds(topic, since);
+  if (!bounds) co_return bounds.error();
   std::optional<Sequences> found;
   for (std::uint64_t records = look_back_records / 64; records <= look_back_records; records *= 8) {
     found.reset();
     const std::uint64_t first = number_before(bounds->last + 1, records, bounds->at_time);
-    const auto scanned = scan_log(topic, first, bounds->last, [&](const Event& event) {
+    const auto scanned = co_await scan_log(peer, topic, first, bounds->last, [&](const Event& event) {
       if (const auto stamp = stamp_of(event); stamp && stamp->id == batch.id)
         (found ? *found : found.emplace(*stamp)).note(*stamp, offset_of(event));
       return true;
     });
-    if (!scanned) return scanned.error();
+    if (!scanned) co_return scanned.error();
     if (first == bounds->at_time || (found && found->reaches(batch))) break;
   }
-  return found;
+  co_return found;
 }
 
 }  // namespace boato::gateway::kafka

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads of a partition's history. They wait for the replicas, and belong on a worker thread.
+// Reads of a partition's history. Loop thread only, except for encode_fetched().
 #pragma once
 
 #include "node/gateway/kafka/catalog.hpp"
@@ -16,7 +16,7 @@ struct Fetched {
   bool more = false;  // the log has further events
 };
 // The events from an offset on, until their payloads reach about `bytes_max`.
-[[nodiscard]] Fetched read_history(PartitionLog& log, std::int64_t offset, std::size_t bytes_max);
+Async<Fetched> read_history(PartitionLog& log, std::int64_t offset, std::size_t bytes_max);
 
 struct FetchedBatch {
   Code code = Code::none;
@@ -33,11 +33,12 @@ struct TimedOffset {
   std::int64_t offset = -1, time = -1;
 };
 // The first record with this timestamp or a later one. -1 asks for the end of the log, and -2 for its start.
-[[nodiscard]] TimedOffset find_offset(PartitionLog& log, std::int64_t time);
+Async<TimedOffset> find_offset(PartitionLog& log, std::int64_t time);
 
 // A producer id contains the time of its creation, which bounds the search for the producer's records.
 [[nodiscard]] std::int64_t new_producer_id();
 // Searches the end of the log for the records of this batch's producer.
-[[nodiscard]] Result<std::optional<Sequences>> find_sequences(const Topic& topic, const ProducerStamp& batch);
+Async<Result<std::optional<Sequences>>> find_sequences(AsyncPeer& peer, const Topic& topic,
+                                                       const ProducerStamp& batch);
 
 }  // namespace boato::gateway::kafka

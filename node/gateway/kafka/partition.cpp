@@ -14,21 +14,21 @@ void Partition::append(const Append& append, std::function<void(const Appended&)
   if (!std::exchange(publishing_, true)) loop_.defer([self = shared_from_this()] { self->publish_queued(); });
 }
 
+// In this class, the callback of Loop::spawn keeps the partition alive for the coroutine.
 void Partition::publish_queued() {
   publishing_ = !queued_.empty();
   if (!publishing_) return;
-  loop_.work([log = log_, appender = appender_,
-              batches = std::exchange(queued_, {})] { return appender->append(*log, batches); },
-             [self = shared_from_this(),
-              answers = std::exchange(queued_answers_, {})](const std::vector<Appended>& results) {
-               const bool exists = results.back().refusal.code != Code::unknown_topic_or_partition;
-               self->appends_wanted_ = exists ? appender_sweeps : 0;
-               for (std::size_t i = 0; i < results.size(); ++i) {
-                 if (results[i].offset >= 0) self->acknowledged_end_ = results[i].offset + results[i].stored;
-                 answers[i](results[i]);
-               }
-               self->publish_queued();
-             });
+  loop_.spawn(appender_.append(std::exchange(queued_, {})),
+              [self = shared_from_this(),
+               answers = std::exchange(queued_answers_, {})](const std::vector<Appended>& results) {
+                const bool exists = results.back().refusal.code != Code::unknown_topic_or_partition;
+                self->appends_wanted_ = exists ? appender_sweeps : 0;
+                for (std::size_t i = 0; i < results.size(); ++i) {
+                  if (results[i].offset >= 0) self->acknowledged_end_ = results[i].offset + results[i].stored;
+                  answers[i](results[i]);
+                }
+                self->publish_queued();
+              });
 }
 
 void Partition::follow(std::function<void(Code)> done) {
@@ -38,30 +38,35 @@ void Partition::follow(std::function<void(Code)> done) {
   followers_.push_back(std::move(done));
   if (followers_.size() > 1) return;
   acknowledged_end_ = 0;  // it may be that of a removed topic
+  loop_.spawn(subscribe_to_tail(), [self = shared_from_this()](Result<Following> following) {
+    self->on_followed(std::move(following));
+  });
+}
+
+Async<Result<Partition::Following>> Partition::subscribe_to_tail() {
+  const auto topic = co_await log_->open();
+  if (!topic) co_return topic.error();
+  const auto bounds = co_await log_->peer().bounds(*topic, std::nullopt);
+  if (!bounds) co_return Errc::timeout;
+  Following following;
+  following.tail = std::make_shared<LogTail>(static_cast<std::int64_t>(bounds->last), budget_);
   const auto wake = loop_.here([weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->wake_watchers();
   });
-  loop_.work(
-      [log = log_, budget = budget_, wake]() -> Result<Following> {
-        const auto topic = log->open();
-        if (!topic) return topic.error();
-        const auto bounds = topic->bounds();
-        if (!bounds) return Errc::timeout;
-        const auto tail = std::make_shared<LogTail>(static_cast<std::int64_t>(bounds->last), budget);
-        auto subscription = log->peer().subscribe(topic->name(), {.from = Start::number(bounds->last + 1)},
-                                                  [tail, wake](const Item& item) {
-                                                    if (tail->add(item)) wake();
-                                                  });
-        if (!subscription) return subscription.error();
-        return Following{tail, std::make_shared<Subscription>(std::move(*subscription))};
-      },
-      [self = shared_from_this()](const Result<Following>& following) { self->on_followed(following); });
+  std::function<void(const Item&)> handler = [filled = following.tail, wake](const Item& item) {
+    if (filled->add(item)) wake();
+  };
+  SubscribeOptions options{.from = Start::number(bounds->last + 1)};
+  auto subscription = co_await log_->peer().subscribe(topic->name(), std::move(options), std::move(handler));
+  if (!subscription) co_return subscription.error();
+  following.subscription = std::move(*subscription);
+  co_return std::move(following);
 }
 
-void Partition::on_followed(const Result<Following>& following) {
+void Partition::on_followed(Result<Following> following) {
   if (following) {
     tail_ = following->tail;
-    subscription_ = following->subscription;
+    subscription_ = std::move(following->subscription);
     tail_->woken();
   } else {
     tail_wanted_ = 0;
@@ -84,52 +89,31 @@ void Partition::wake_watchers() {
     if (const auto task = watcher.lock()) (*task)();
 }
 
-// Cancelling waits for the subscription's handler.
+// Cancelling waits for the subscription's handler, which only adds one item to the tail.
 void Partition::unfollow() {
   tail_.reset();
-  discard(std::exchange(readers_, {}));
-  discard(std::exchange(older_readers_, {}));
-  loop_.work(
-      [subscription = std::exchange(subscription_, nullptr)] {
-        subscription->cancel();
-        return true;
-      },
-      [](bool) {});
+  readers_.clear();
+  older_readers_.clear();
+  subscription_ = {};
 }
 
 void Partition::read(std::int64_t offset, std::size_t bytes_max, std::function<void(FetchedBatch)> done) {
   const auto idle = (readers_.contains(offset) ? readers_ : older_readers_).extract(offset);
-  const auto reader = idle ? idle.mapped() : std::make_shared<ReadAhead>(budget_);
-  const auto prepare = [reader, bytes_max] {
-    reader->prepare(bytes_max);
-    return true;
-  };
-  loop_.work(
-      [log = log_, reader, offset, bytes_max] { return reader->read(*log, offset, bytes_max); },
-      [self = shared_from_this(), tail = tail_, reader, prepare, done = std::move(done)](FetchedBatch batch) {
-        // With another tail, the reader may belong to a removed topic.
-        if (batch.more && tail == self->tail_) {
-          self->readers_.emplace(batch.next, reader);
-          self->loop_.work(prepare, [](bool) {});
-        } else {
-          self->discard({{batch.next, reader}});
-        }
-        done(std::move(batch));
-      });
-}
-
-void Partition::discard(ReadAheads readers) {
-  if (readers.empty()) return;
-  loop_.work(
-      [readers = std::move(readers)] {
-        for (const auto& [offset, reader] : readers) reader->stop();
-        return true;
-      },
-      [](bool) {});
+  const auto reader = idle ? idle.mapped() : std::make_shared<ReadAhead>(log_, budget_);
+  loop_.spawn(reader->read(offset, bytes_max), [self = shared_from_this(), tail = tail_, reader, bytes_max,
+                                                done = std::move(done)](FetchedBatch batch) {
+    // With another tail, the reader may belong to a removed topic.
+    if (batch.more && tail == self->tail_) {
+      self->readers_.emplace(batch.next, reader);
+      self->loop_.spawn(ReadAhead::prepare(reader, bytes_max));
+    }
+    done(std::move(batch));
+  });
 }
 
 void Partition::find(std::int64_t time, std::function<void(const TimedOffset&)> done) {
-  loop_.work([log = log_, time] { return find_offset(*log, time); }, std::move(done));
+  loop_.spawn(find_offset(*log_, time),
+              [self = shared_from_this(), done = std::move(done)](const TimedOffset& found) { done(found); });
 }
 
 bool Partition::sweep() {
@@ -137,7 +121,7 @@ bool Partition::sweep() {
   if (appends_wanted_ > 0) --appends_wanted_;
   if (tail_wanted_ > 0 && watchers_.empty()) --tail_wanted_;
   if (tail_) tail_->age();
-  discard(std::exchange(older_readers_, std::exchange(readers_, {})));
+  older_readers_ = std::exchange(readers_, {});
   if (tail_ && tail_wanted_ == 0) unfollow();
   return !tail_ && followers_.empty() && !publishing_ && appends_wanted_ == 0;
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// A partition that clients use at this node. It passes their requests to worker threads. Loop thread only.
+// A partition that clients use at this node. Loop thread only.
 #pragma once
 
-#include "node/gateway/common/loop.hpp"
 #include "node/gateway/kafka/appender.hpp"
 #include "node/gateway/kafka/read_ahead.hpp"
+#include "node/loop/loop.hpp"
 
 namespace boato::gateway::kafka {
 
@@ -12,10 +12,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
  public:
   Partition(Loop& loop, std::shared_ptr<PartitionLog> log, const BatchLimits& limits,
             std::shared_ptr<CacheBudget> budget)
-      : loop_{loop},
-        log_{std::move(log)},
-        budget_{std::move(budget)},
-        appender_{std::make_shared<Appender>(limits)} {}
+      : loop_{loop}, log_{std::move(log)}, budget_{std::move(budget)}, appender_{*log_, limits} {}
 
   // Batches are published in the order of the calls. `done` must keep the batch's memory alive.
   void append(const Append& append, std::function<void(const Appended&)> done);
@@ -37,28 +34,28 @@ class Partition : public std::enable_shared_from_this<Partition> {
  private:
   struct Following {
     std::shared_ptr<LogTail> tail;
-    std::shared_ptr<Subscription> subscription;
+    Subscription subscription;
   };
 
   using ReadAheads =
       std::multimap<std::int64_t, std::shared_ptr<ReadAhead>>;  // by the offset that each expects
 
   void publish_queued();
-  void on_followed(const Result<Following>& following);
+  Async<Result<Following>> subscribe_to_tail();
+  void on_followed(Result<Following> following);
   void wake_watchers();
   void unfollow();
-  void discard(ReadAheads readers);
 
   Loop& loop_;
   const std::shared_ptr<PartitionLog> log_;
   const std::shared_ptr<CacheBudget> budget_;
-  const std::shared_ptr<Appender> appender_;
+  Appender appender_;
   std::vector<Append> queued_;
   std::vector<std::function<void(const Appended&)>> queued_answers_;
   bool publishing_ = false;
   std::int64_t acknowledged_end_ = 0;
   std::shared_ptr<LogTail> tail_;
-  std::shared_ptr<Subscription> subscription_;
+  Subscription subscription_;
   ReadAheads readers_, older_readers_;  // between two fetches; the older ones since before the last sweep
   std::vector<std::function<void(Code)>> followers_;
   std::vector<std::weak_ptr<Loop::Task>> watchers_;

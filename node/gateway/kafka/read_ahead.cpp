@@ -11,45 +11,52 @@ constexpr std::size_t reader_bytes = 3 * ahead_bytes;  // with the prepared batc
 
 }  // namespace
 
-FetchedBatch ReadAhead::read(PartitionLog& log, std::int64_t offset, std::size_t bytes_max) {
-  const std::lock_guard lock{mutex_};
+Async<FetchedBatch> ReadAhead::read(std::int64_t offset, std::size_t bytes_max) {
+  const Semaphore::Permit permit = co_await exclusive_.acquire();
   FetchedBatch batch = std::exchange(prepared_, {});
-  if (batch.count == 0 || batch.bytes.size() > bytes_max) batch = next_batch(bytes_max);
+  if (batch.count == 0 || batch.bytes.size() > bytes_max) batch = co_await next_batch(bytes_max);
   if (batch.count == 0 || offset != next_) {
     unsubscribe();
-    const Fetched page = read_history(log, offset, bytes_max);
-    if (page.more && !page.events.empty()) start(log, page.events);
-    batch = encode_fetched(page, bytes_max);
+    const Fetched page = co_await read_history(*log_, offset, bytes_max);
+    if (page.more && !page.events.empty()) co_await start(page.events);
+    batch = co_await encode(page, bytes_max);
   }
   next_ = batch.next;
-  return batch;
+  co_return std::move(batch);
 }
 
-void ReadAhead::prepare(std::size_t bytes_max) {
-  const std::lock_guard lock{mutex_};
-  if (prepared_.count == 0) prepared_ = next_batch(bytes_max);
+Async<> ReadAhead::prepare(std::shared_ptr<ReadAhead> reader, std::size_t bytes_max) {
+  const Semaphore::Permit permit = co_await reader->exclusive_.acquire();
+  if (reader->prepared_.count == 0) reader->prepared_ = co_await reader->next_batch(bytes_max);
 }
 
-FetchedBatch ReadAhead::next_batch(std::size_t bytes_max) {
-  if (!subscription_) return {};
+Async<FetchedBatch> ReadAhead::next_batch(std::size_t bytes_max) {
+  if (!subscription_) co_return FetchedBatch{};
   while (!events_.empty() && offset_of(events_.front()) < next_) events_.pop_front();
   Fetched page{.more = true};
   for (std::size_t size = 0; subscription_ && size <= std::min(bytes_max, ahead_bytes);) {
-    if (page.events.size() < events_.size())
+    if (page.events.size() < events_.size()) {
       size += record_bytes_min + page.events.emplace_back(events_[page.events.size()]).payload().size();
-    else if (!poll())
-      unsubscribe();
+      continue;
+    }
+    const auto items = co_await log_->peer().poll(*subscription_, std::chrono::seconds{1}, 256);
+    if (!items || !take(*items)) unsubscribe();
   }
-  return encode_fetched(page, bytes_max);
+  co_return co_await encode(page, bytes_max);
 }
 
-void ReadAhead::start(PartitionLog& log, const std::vector<Event>& page) {
-  if (budget_->bytes + reader_bytes > budget_->bytes_max / 2) return;
-  const auto topic = log.open();
-  if (!topic) return;
-  auto subscription = log.peer().subscribe(
-      topic->name(), {.from = Start::number(page.back().number() + 1), .queue_bytes_max = ahead_bytes});
-  if (!subscription) return;
+Async<FetchedBatch> ReadAhead::encode(const Fetched& page, std::size_t bytes_max) {
+  co_return co_await log_->peer().loop().work([&] { return encode_fetched(page, bytes_max); });
+}
+
+Async<> ReadAhead::start(const std::vector<Event>& page) {
+  const auto has_budget = [&] { return budget_->bytes + reader_bytes <= budget_->bytes_max / 2; };
+  if (!has_budget()) co_return;
+  const auto topic = co_await log_->open();
+  if (!topic) co_return;
+  SubscribeOptions options{.from = Start::number(page.back().number() + 1), .queue_bytes_max = ahead_bytes};
+  auto subscription = co_await log_->peer().subscribe(topic->name(), std::move(options), nullptr);
+  if (!subscription || !has_budget()) co_return;  // other readers may have started meanwhile
   subscription_ = std::move(*subscription);
   budget_->bytes += reader_bytes;
   events_.assign(page.begin(), page.end());
@@ -57,10 +64,8 @@ void ReadAhead::start(PartitionLog& log, const std::vector<Event>& page) {
 }
 
 // False: the history has ended, has a gap, or does not arrive.
-bool ReadAhead::poll() {
-  const auto items = subscription_->poll(std::chrono::seconds{1});
-  if (!items || items->empty()) return false;
-  for (const Item& item : *items) {
+bool ReadAhead::take(const std::vector<Item>& items) {
+  for (const Item& item : items) {
     if (const auto* event = std::get_if<Event>(&item); event && offset_of(*event) >= end_) {
       events_.push_back(*event);
       end_ = offset_of(*event) + 1;
@@ -72,12 +77,7 @@ bool ReadAhead::poll() {
                     status->kind != Kind::member_joined && status->kind != Kind::member_left))
       return false;
   }
-  return true;
-}
-
-void ReadAhead::stop() {
-  const std::lock_guard lock{mutex_};
-  unsubscribe();
+  return !items.empty();
 }
 
 void ReadAhead::unsubscribe() {

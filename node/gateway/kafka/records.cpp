@@ -68,6 +68,11 @@ std::string encode_headers(const std::vector<RecordHeader>& headers) {
   return out;
 }
 
+bool is_compressed(std::string_view batch) {
+  Reader attributes{batch.substr(std::min(batch.size(), batch_checked_at))};
+  return (attributes.int16() & compression_bits) != 0;
+}
+
 Refusal BatchReader::open(std::string_view input, std::size_t bytes_max) {
   Reader in{input};
   in.int64();  // base offset

@@ -41,6 +41,9 @@ struct ProducerStamp {
   std::int32_t sequence = 0, count = 0;
 };
 
+// It does not check the batch.
+[[nodiscard]] bool is_compressed(std::string_view batch);
+
 // Reads the one batch that a Produce request has for a partition.
 class BatchReader {
  public:

@@ -25,18 +25,38 @@ Refusal topic_refusal(const Error& error, Code otherwise) {
   }
 }
 
-// It waits. A missing topic is created if there is a plan.
-Described describe_topic(Peer& peer, const User& user, std::string_view name, const TopicPlan* plan) {
-  const auto failed = [&](Code code) { return Described{std::string{name}, code}; };
-  if (!user.may_read(name) && !user.may_write(name)) return failed(Code::topic_authorization_failed);
-  if (!is_legal_topic(name)) return failed(Code::invalid_topic);
-  auto layout = find_layout(peer, name);
+// A missing topic is created if there is a plan.
+Async<Described> describe_topic(AsyncPeer& peer, const User& user, std::string name,
+                                const std::optional<TopicPlan>& plan) {
+  const auto failed = [&](Code code) { return Described{name, code}; };
+  if (!user.may_read(name) && !user.may_write(name)) co_return failed(Code::topic_authorization_failed);
+  if (!is_legal_topic(name)) co_return failed(Code::invalid_topic);
+  auto layout = co_await find_layout(peer, name);
   if (!layout && layout.error().code == Errc::no_such && plan && user.may_write(name)) {
-    const auto created = create_topic(peer, name, plan->partitions, plan->contract);
-    layout = created || created.error().code == Errc::conflict ? find_layout(peer, name) : created.error();
+    const auto created = co_await create_topic(peer, name, plan->partitions, plan->contract);
+    if (created || created.error().code == Errc::conflict)
+      layout = co_await find_layout(peer, name);
+    else
+      layout = created.error();
   }
-  if (!layout) return failed(topic_refusal(layout.error(), Code::leader_not_available).code);
-  return {std::string{name}, Code::none, layout->partitions};
+  if (!layout) co_return failed(topic_refusal(layout.error(), Code::leader_not_available).code);
+  co_return Described{name, Code::none, layout->partitions};
+}
+
+Async<std::vector<Described>> describe_topics(AsyncPeer& peer, User user, const MetadataRequest& request,
+                                              std::optional<TopicPlan> plan) {
+  std::vector<Described> topics;
+  if (request.all) {
+    const auto known = co_await peer.topics();
+    for (const auto& [name, partitions] : list_topics(known))
+      if (user.may_read(name) || user.may_write(name)) topics.push_back({name, Code::none, partitions});
+  }
+  const std::set names(request.topics.begin(), request.topics.end());
+  for (const std::string_view name : names) {
+    Described topic = co_await describe_topic(peer, user, std::string{name}, plan);
+    topics.push_back(std::move(topic));
+  }
+  co_return std::move(topics);
 }
 
 std::string metadata_response(const Call& call, const Brokers& brokers,
@@ -85,8 +105,8 @@ bool apply_topic_config(std::string_view name, std::string_view value, Contract&
   return true;
 }
 
-// It waits.
-Refusal create_requested(Peer& peer, const NewTopic& topic, TopicPlan plan, bool validate_only) {
+// Applies what the request says about the topic to the plan.
+Refusal plan_requested(const NewTopic& topic, TopicPlan& plan) {
   if (!is_legal_topic(topic.name))
     return {Code::invalid_topic, "a name has 1 to 249 letters, digits, dots, underscores and hyphens"};
   if (topic.assigned) return {Code::invalid_replica_assignment, "boato chooses the replicas itself"};
@@ -101,14 +121,34 @@ Refusal create_requested(Peer& peer, const NewTopic& topic, TopicPlan plan, bool
       return {Code::invalid_config,
               std::string{name} + '=' + std::string{value} +
                   " is not offered: only retention.ms, retention.bytes and cleanup.policy=delete are"};
-  const auto existing = find_layout(peer, topic.name);
-  if (existing) return {Code::topic_already_exists, "the topic already exists"};
-  if (existing.error().code != Errc::no_such) return topic_refusal(existing.error(), Code::request_timed_out);
-  if (validate_only) return {};
-  const auto created = create_topic(peer, topic.name, plan.partitions, plan.contract);
-  if (created) return {};
-  return topic_refusal(created.error(), created.error().code == Errc::conflict ? Code::topic_already_exists
-                                                                               : Code::request_timed_out);
+  return {};
+}
+
+Async<Refusal> create_requested(AsyncPeer& peer, const NewTopic& topic, TopicPlan plan, bool validate_only) {
+  if (const Refusal invalid = plan_requested(topic, plan); invalid.code != Code::none) co_return invalid;
+  const std::string name{topic.name};
+  const auto existing = co_await find_layout(peer, name);
+  if (existing) co_return Refusal{Code::topic_already_exists, "the topic already exists"};
+  if (existing.error().code != Errc::no_such)
+    co_return topic_refusal(existing.error(), Code::request_timed_out);
+  if (validate_only) co_return Refusal{};
+  const auto created = co_await create_topic(peer, name, plan.partitions, plan.contract);
+  if (created) co_return Refusal{};
+  const bool exists = created.error().code == Errc::conflict;
+  co_return topic_refusal(created.error(), exists ? Code::topic_already_exists : Code::request_timed_out);
+}
+
+Async<std::vector<Refusal>> create_all_requested(AsyncPeer& peer, User user,
+                                                 const CreateTopicsRequest& request, TopicPlan plan) {
+  std::vector<Refusal> results;
+  results.reserve(request.topics.size());
+  for (const NewTopic& topic : request.topics) {
+    Refusal result{Code::topic_authorization_failed};
+    if (user.may_write(topic.name))
+      result = co_await create_requested(peer, topic, plan, request.validate_only);
+    results.push_back(std::move(result));
+  }
+  co_return std::move(results);
 }
 
 }  // namespace
@@ -127,44 +167,26 @@ Brokers TopicApi::brokers(const Call& call) const {
   return {table_.gateways(), context_.peer.id(), call.tls, call.client->local_address()};
 }
 
-// In this class, the second function of Loop::work keeps the request alive for the first.
+// In this class, the callback of Loop::spawn keeps the request alive for the coroutine.
 void TopicApi::metadata(const CallPtr& call, const MetadataRequest& request) {
-  context_.loop.work(
-      [&peer = context_.peer, &request, user = call->client->user(), plan = defaults_,
-       creates = auto_create_ && request.may_create] {
-        std::vector<Described> topics;
-        if (request.all)
-          for (const auto& [name, partitions] : list_topics(peer))
-            if (user.may_read(name) || user.may_write(name)) topics.push_back({name, Code::none, partitions});
-        for (const std::string_view name : std::set(request.topics.begin(), request.topics.end()))
-          topics.push_back(describe_topic(peer, user, name, creates ? &plan : nullptr));
-        return topics;
-      },
-      [this, call](const std::vector<Described>& topics) {
-        call->answer(metadata_response(*call, brokers(*call), topics));
-      });
+  const auto plan = auto_create_ && request.may_create ? std::optional{defaults_} : std::nullopt;
+  context_.loop.spawn(describe_topics(context_.calls, call->client->user(), request, plan),
+                      [this, call](const std::vector<Described>& topics) {
+                        call->answer(metadata_response(*call, brokers(*call), topics));
+                      });
 }
 
 void TopicApi::create_topics(const CallPtr& call, const CreateTopicsRequest& request) {
-  context_.loop.work(
-      [&peer = context_.peer, &request, user = call->client->user(), plan = defaults_] {
-        std::vector<Refusal> results;
-        results.reserve(request.topics.size());
-        for (const NewTopic& topic : request.topics)
-          results.push_back(user.may_write(topic.name)
-                                ? create_requested(peer, topic, plan, request.validate_only)
-                                : Refusal{Code::topic_authorization_failed});
-        return results;
-      },
-      [call, &request](const std::vector<Refusal>& results) {
-        Writer out;
-        out.throttle(call->since(2)).count(results.size());
-        for (std::size_t i = 0; i < results.size(); ++i) {
-          out.string(request.topics[i].name).code(results[i].code);
-          if (call->since(1)) out.string_or_null(results[i].detail);
-        }
-        call->answer(out.take());
-      });
+  context_.loop.spawn(create_all_requested(context_.calls, call->client->user(), request, defaults_),
+                      [call, &request](const std::vector<Refusal>& results) {
+                        Writer out;
+                        out.throttle(call->since(2)).count(results.size());
+                        for (std::size_t i = 0; i < results.size(); ++i) {
+                          out.string(request.topics[i].name).code(results[i].code);
+                          if (call->since(1)) out.string_or_null(results[i].detail);
+                        }
+                        call->answer(out.take());
+                      });
 }
 
 void TopicApi::delete_topics(const CallPtr& call, const DeleteTopicsRequest& request,
@@ -181,9 +203,8 @@ void TopicApi::delete_topics(const CallPtr& call, const DeleteTopicsRequest& req
       delete_topics(call, request, std::move(more));
     };
     // A repeated request also erases offsets that an interrupted one has left.
-    return context_.loop.work(
-        [&peer = context_.peer, name] { return delete_topic(peer, name); },
-        [this, name, next](const Result<void>& deleted) {
+    return context_.loop.spawn(
+        delete_topic(context_.calls, name), [this, name, next](const Result<void>& deleted) {
           const Code code = deleted ? Code::none
                             : deleted.error().code == Errc::conflict
                                 ? Code::invalid_request

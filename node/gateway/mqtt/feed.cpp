@@ -3,16 +3,17 @@
 
 namespace boato::gateway::mqtt {
 
-Result<Subscription> subscribe_ready(Peer& peer, std::string_view topic, const std::string& where) {
-  auto subscription = peer.subscribe(topic, {.where = where});
+Async<Result<Subscription>> subscribe_ready(AsyncPeer& peer, std::string topic, std::string where) {
+  SubscribeOptions options{.where = std::move(where)};
+  auto subscription = co_await peer.subscribe(std::move(topic), std::move(options), nullptr);
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{2};
   while (subscription && std::chrono::steady_clock::now() < deadline) {
-    const auto items = subscription->poll(std::chrono::milliseconds{200}, 1);
-    if (!items) return items.error();
+    const auto items = co_await peer.poll(*subscription, std::chrono::milliseconds{200}, 1);
+    if (!items) co_return items.error();
     const auto* status = items->empty() ? nullptr : std::get_if<Status>(&items->front());
     if (status != nullptr && status->kind == Status::Kind::ready) break;
   }
-  return subscription;
+  co_return std::move(subscription);
 }
 
 Feed::Feed(Loop& loop, Subscription subscription, std::function<void(const Item&)> handler)

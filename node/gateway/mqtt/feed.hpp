@@ -2,16 +2,13 @@
 // Hands the items of a boato subscription to the loop thread.
 #pragma once
 
-#include <boato/peer.hpp>
-
-#include "node/gateway/common/loop.hpp"
+#include "node/gateway/common/async_peer.hpp"
 
 namespace boato::gateway::mqtt {
 
 // Subscribes, and waits for the status `ready`, or for at most two seconds. It discards the items before that
 // status.
-[[nodiscard]] Result<Subscription> subscribe_ready(Peer& peer, std::string_view topic,
-                                                   const std::string& where);
+Async<Result<Subscription>> subscribe_ready(AsyncPeer& peer, std::string topic, std::string where);
 
 class Feed {
  public:

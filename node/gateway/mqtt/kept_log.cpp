@@ -1,24 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/mqtt/kept_log.hpp"
 
-#include "node/gateway/common/table.hpp"
 #include "node/gateway/mqtt/events.hpp"
 
 namespace boato::gateway::mqtt {
 
-Result<KeptLog::Opened> KeptLog::open_topic(Peer& peer, const Contract& contract) {
-  auto topic = find_or_declare(peer, kept_topic, contract);
-  if (!topic) return topic.error();
-  auto subscription = subscribe_ready(peer, kept_topic, "");
-  if (!subscription) return subscription.error();
-  const auto bounds = topic->bounds({}, std::chrono::seconds{3});
-  if (!bounds) return bounds.error();
-  Landmark last{bounds->last};
-  const auto page = last.number > 0 ? topic->read(last.number, 0) : LogPage{};
-  if (!page) return page.error();
-  if (!page->events.empty() && page->events.front().number() == last.number)
-    last.time = page->events.front().time();
-  return Opened{std::move(*topic), std::move(*subscription), last};
+Async<Result<KeptLog::Opened>> KeptLog::open_topic(AsyncPeer& peer, Contract contract) {
+  const std::string name{kept_topic};
+  auto topic = co_await peer.find_or_declare(name, std::move(contract));
+  if (!topic) co_return topic.error();
+  auto subscription = co_await subscribe_ready(peer, name, "");
+  if (!subscription) co_return subscription.error();
+  const auto bounds = co_await peer.bounds(*topic, std::nullopt, std::chrono::seconds{3});
+  if (!bounds) co_return bounds.error();
+  Opened opened{*topic, std::move(*subscription), {bounds->last}};
+  if (bounds->last > 0) {
+    const auto page = co_await peer.read(*topic, bounds->last, 0);
+    if (!page) co_return page.error();
+    if (!page->events.empty() && page->events.front().number() == bounds->last)
+      opened.last.time = page->events.front().time();
+  }
+  co_return std::move(opened);
 }
 
 void KeptLog::open(Done done) {
@@ -30,23 +32,20 @@ void KeptLog::open(Done done) {
                           .durability = settings.durability(),
                           .retain_for = settings.duration("mqtt.retain_for"),
                           .retain_bytes = settings.number("mqtt.retain_bytes")};
-  context_.loop.work([&peer = context_.peer, contract] { return open_topic(peer, contract); },
-                     [this](Result<Opened> opened) {
-                       opening_ = false;
-                       if (opened) {
-                         topic_ = std::move(opened->topic);
-                         pages_ = std::make_shared<KeptPages>(context_.loop, topic_);
-                         landmark_ = opened->last;
-                         handled_ = committed_ = landmark_.number;
-                         feed_ = std::make_unique<Feed>(context_.loop, std::move(opened->subscription),
-                                                        [this](const Item& item) { on_item(item); });
-                       } else {
-                         context_.log("warn", "mqtt.open",
-                                      std::string{kept_topic} + ": " + opened.error().detail);
-                       }
-                       for (const Done& waiter : std::exchange(waiting_, {}))
-                         waiter(opened ? Result<void>{} : opened.error());
-                     });
+  context_.loop.spawn(open_topic(context_.calls, contract), [this](Result<Opened> opened) {
+    opening_ = false;
+    if (opened) {
+      topic_ = std::move(opened->topic);
+      pages_ = std::make_shared<KeptPages>(context_.calls, topic_);
+      landmark_ = opened->last;
+      handled_ = committed_ = landmark_.number;
+      feed_ = std::make_unique<Feed>(context_.loop, std::move(opened->subscription),
+                                     [this](const Item& item) { on_item(item); });
+    } else {
+      context_.log("warn", "mqtt.open", std::string{kept_topic} + ": " + opened.error().detail);
+    }
+    for (const Done& waiter : std::exchange(waiting_, {})) waiter(opened ? Result<void>{} : opened.error());
+  });
 }
 
 void KeptLog::on_committed(std::uint64_t number) {
@@ -55,13 +54,7 @@ void KeptLog::on_committed(std::uint64_t number) {
 }
 
 void KeptLog::find_change(const Landmark& landmark, std::function<void(Result<std::uint64_t>)> done) {
-  const auto first_since_landmark = [topic = topic_, landmark]() -> Result<std::uint64_t> {
-    constexpr auto clock_skew_max = std::chrono::minutes{1};
-    const auto bounds = topic.bounds(std::max(landmark.time - clock_skew_max, WallTime{}));
-    if (!bounds) return bounds.error();
-    return bounds->at_time;
-  };
-  read(landmark.number, [this, landmark, first_since_landmark,
+  read(landmark.number, [this, topic = topic_, landmark,
                          done = std::move(done)](const Result<KeptPagePtr>& page) {
     if (!page) return done(page.error());
     // An event that has expired proves nothing. The session then counts a gap when it reads.
@@ -69,7 +62,11 @@ void KeptLog::find_change(const Landmark& landmark, std::function<void(Result<st
     const auto at = std::ranges::find(entries, landmark.number, &KeptPage::Entry::number);
     const bool replaced = at != entries.end() && landmark.time != WallTime{} && landmark.time != at->time;
     if ((*page)->covers(landmark.number) && !replaced) return done(std::uint64_t{0});
-    context_.loop.work(first_since_landmark, done);
+    constexpr auto clock_skew_max = std::chrono::minutes{1};
+    context_.loop.spawn(context_.calls.bounds(topic, std::max(landmark.time - clock_skew_max, WallTime{})),
+                        [done](const Result<LogBounds>& bounds) {
+                          done(bounds ? Result<std::uint64_t>{bounds->at_time} : bounds.error());
+                        });
   });
 }
 

@@ -45,7 +45,7 @@ class KeptLog {
     Subscription subscription;
     Landmark last;
   };
-  [[nodiscard]] static Result<Opened> open_topic(Peer& peer, const Contract& contract);
+  static Async<Result<Opened>> open_topic(AsyncPeer& peer, Contract contract);
   void on_item(const Item& item);
 
   Context& context_;

@@ -11,17 +11,16 @@ namespace {
 constexpr std::size_t page_payload_bytes = std::size_t{256} << 10, cached_bytes_max = std::size_t{16} << 20;
 constexpr std::size_t cached_pages_max = 64, page_reads_max = 4;
 
-// It waits.
-Result<KeptPagePtr> read_kept_page(const Topic& topic, std::uint64_t first) {
-  auto read = topic.read(first, page_payload_bytes);
-  if (!read) return read.error();
+Async<Result<KeptPagePtr>> read_kept_page(AsyncPeer& peer, Topic topic, std::uint64_t first) {
+  auto read = co_await peer.read(std::move(topic), first, page_payload_bytes);
+  if (!read) co_return read.error();
   KeptPage page{.first = first, .next = read->next, .gaps = std::move(read->gaps)};
   for (const Event& event : read->events) {
     const MessagePtr message = message_of(event);
     page.entries.push_back({event.number(), event.time(), message});
     page.bytes += sizeof(KeptPage::Entry) + (message ? message->size() : 0);
   }
-  return std::make_shared<const KeptPage>(std::move(page));
+  co_return std::make_shared<const KeptPage>(std::move(page));
 }
 
 }  // namespace
@@ -32,14 +31,14 @@ void KeptPages::read(std::uint64_t number, Done done) {
   if (cached != cache_.end()) return answer(std::move(done), *cached);
   if (reading_ == page_reads_max) return waiting_.push_back({number, std::move(done)});
   ++reading_;
-  loop_.work([topic = topic_, number] { return read_kept_page(topic, number); },
-             [self = shared_from_this(), done = std::move(done)](const Result<KeptPagePtr>& page) {
-               --self->reading_;
-               if (page) self->keep(*page);
-               self->answer(done, page);
-               for (Request& request : std::exchange(self->waiting_, {}))
-                 self->read(request.number, std::move(request.done));
-             });
+  peer_.loop().spawn(read_kept_page(peer_, topic_, number),
+                     [self = shared_from_this(), done = std::move(done)](const Result<KeptPagePtr>& page) {
+                       --self->reading_;
+                       if (page) self->keep(*page);
+                       self->answer(done, page);
+                       for (Request& request : std::exchange(self->waiting_, {}))
+                         self->read(request.number, std::move(request.done));
+                     });
 }
 
 void KeptPages::keep(const KeptPagePtr& page) {
@@ -51,7 +50,7 @@ void KeptPages::keep(const KeptPagePtr& page) {
 }
 
 void KeptPages::answer(Done done, Result<KeptPagePtr> page) {
-  loop_.defer([self = shared_from_this(), done = std::move(done), page = std::move(page)] {
+  peer_.loop().defer([self = shared_from_this(), done = std::move(done), page = std::move(page)] {
     done(self->closed_ ? Result<KeptPagePtr>{Errc::closed} : page);
   });
 }

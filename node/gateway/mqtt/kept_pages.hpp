@@ -29,7 +29,7 @@ class KeptPages : public std::enable_shared_from_this<KeptPages> {
  public:
   using Done = std::function<void(Result<KeptPagePtr>)>;
 
-  KeptPages(Loop& loop, Topic topic) : loop_{loop}, topic_{std::move(topic)} {}
+  KeptPages(AsyncPeer& peer, Topic topic) : peer_{peer}, topic_{std::move(topic)} {}
 
   // The page may begin before the number. `done` runs later.
   void read(std::uint64_t number, Done done);
@@ -45,7 +45,7 @@ class KeptPages : public std::enable_shared_from_this<KeptPages> {
   void keep(const KeptPagePtr& page);
   void answer(Done done, Result<KeptPagePtr> page);
 
-  Loop& loop_;
+  AsyncPeer& peer_;
   Topic topic_;
   std::deque<KeptPagePtr> cache_;
   std::vector<Request> waiting_;

@@ -50,18 +50,18 @@ void LiveFeed::subscribe() {
   subscribing_ = true;
   const std::string where = "(" + predicate_of(summary) + ") AND ($publisher <> '" +
                             to_text(context_.peer.id()) + "' OR mqtt.client IS NULL)";
-  context_.loop.work([&peer = context_.peer, where] { return subscribe_ready(peer, live_topic, where); },
-                     [this, summary, asked = waiting_.size()](Result<Subscription> subscription) {
-                       const Result<void> outcome = subscription ? Result<void>{} : subscription.error();
-                       on_subscribed(std::move(subscription), summary);
-                       std::vector<Done> waiting = std::exchange(waiting_, {});
-                       for (std::size_t index = 0; index < waiting.size(); ++index) {
-                         if (index < asked)
-                           waiting[index](outcome);
-                         else
-                           when_ready(std::move(waiting[index]));
-                       }
-                     });
+  context_.loop.spawn(subscribe_ready(context_.calls, std::string{live_topic}, where),
+                      [this, summary, asked = waiting_.size()](Result<Subscription> subscription) {
+                        const Result<void> outcome = subscription ? Result<void>{} : subscription.error();
+                        on_subscribed(std::move(subscription), summary);
+                        std::vector<Done> waiting = std::exchange(waiting_, {});
+                        for (std::size_t index = 0; index < waiting.size(); ++index) {
+                          if (index < asked)
+                            waiting[index](outcome);
+                          else
+                            when_ready(std::move(waiting[index]));
+                        }
+                      });
 }
 
 void LiveFeed::on_subscribed(Result<Subscription> subscription, std::vector<KeyTerm> summary) {

@@ -56,8 +56,8 @@ Result<Topic*> Outlets::named(std::string_view name) {
     return at->second ? Result<Topic*>{&*at->second} : at->second.error();
   const std::string key{name};
   topics_.emplace(key, Errc::would_block);
-  context_.loop.work([&peer = context_.peer, key] { return peer.topic(key); },
-                     [this, key](Result<Topic> topic) { topics_.insert_or_assign(key, std::move(topic)); });
+  context_.loop.spawn(context_.calls.topic(key, std::nullopt),
+                      [this, key](Result<Topic> topic) { topics_.insert_or_assign(key, std::move(topic)); });
   return Errc::would_block;
 }
 

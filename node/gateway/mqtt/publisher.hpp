@@ -6,8 +6,8 @@
 
 #include <boato/topic.hpp>
 
-#include "node/gateway/common/loop.hpp"
 #include "node/gateway/mqtt/wire.hpp"
+#include "node/loop/loop.hpp"
 
 #include <deque>
 

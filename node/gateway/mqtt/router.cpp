@@ -5,20 +5,22 @@
 #include "node/gateway/mqtt/subscriber.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace boato::gateway::mqtt {
 namespace {
 
 constexpr std::size_t predicates_max = 256;
 
-Result<std::vector<Subscription>> subscribe_where(Peer& peer, const std::string& where) {
+Async<Result<std::vector<Subscription>>> subscribe_where(AsyncPeer& peer, std::string where) {
+  const std::array<std::string_view, 2> topics{live_topic, kept_topic};
   std::vector<Subscription> subscriptions;
-  for (const std::string_view topic : {live_topic, kept_topic}) {
-    auto subscription = subscribe_ready(peer, topic, where);
-    if (!subscription) return subscription.error();
+  for (const std::string_view topic : topics) {
+    auto subscription = co_await subscribe_ready(peer, std::string{topic}, where);
+    if (!subscription) co_return subscription.error();
     subscriptions.push_back(std::move(*subscription));
   }
-  return subscriptions;
+  co_return std::move(subscriptions);
 }
 
 }  // namespace
@@ -29,18 +31,18 @@ void Router::select(const std::string& where, std::function<void(const Selected&
     return done(known->second.lock());
   if (selections_.size() >= predicates_max)
     return done(Error{Errc::too_large, "the clients use too many predicates"});
-  context_.loop.work([&peer = context_.peer, where] { return subscribe_where(peer, where); },
-                     [this, where, done = std::move(done)](Result<std::vector<Subscription>> subscriptions) {
-                       if (!subscriptions) return done(subscriptions.error());
-                       const auto selection = std::make_shared<Selection>();
-                       const std::shared_ptr<FilterTree> tree{selection, &selection->tree};
-                       for (Subscription& subscription : *subscriptions)
-                         selection->feeds.push_back(std::make_unique<Feed>(
-                             context_.loop, std::move(subscription),
-                             [this, target = tree.get()](const Item& item) { on_item(*target, item); }));
-                       selections_[where] = tree;
-                       done(tree);
-                     });
+  context_.loop.spawn(subscribe_where(context_.calls, where),
+                      [this, where, done = std::move(done)](Result<std::vector<Subscription>> subscriptions) {
+                        if (!subscriptions) return done(subscriptions.error());
+                        const auto selection = std::make_shared<Selection>();
+                        const std::shared_ptr<FilterTree> tree{selection, &selection->tree};
+                        for (Subscription& subscription : *subscriptions)
+                          selection->feeds.push_back(std::make_unique<Feed>(
+                              context_.loop, std::move(subscription),
+                              [this, target = tree.get()](const Item& item) { on_item(*target, item); }));
+                        selections_[where] = tree;
+                        done(tree);
+                      });
 }
 
 void Router::on_item(const FilterTree& tree, const Item& item) {

@@ -13,6 +13,14 @@ namespace {
 
 std::string share_key(const std::string& filter) { return "g/" + filter; }
 
+Async<Result<Queue>> open_share_queue(AsyncPeer& peer, std::string name, bool is_new, QueueOptions options) {
+  Result<Queue> queue{Errc::no_such};
+  if (!is_new) queue = co_await peer.queue(name, std::nullopt);
+  if (!queue && queue.error().code == Errc::no_such) queue = co_await peer.queue(name, std::move(options));
+  if (!queue && queue.error().code == Errc::conflict) queue = co_await peer.queue(name, std::nullopt);
+  co_return queue;
+}
+
 }  // namespace
 
 std::string random_digits() {
@@ -58,16 +66,11 @@ void ShareQueues::create(const std::string& filter, const std::string& name, boo
                              .depth_max = 100000,
                              .pattern = "mqtt/+",
                              .where = predicate_of({KeyTerm::of(plain_filter(filter))})};
-  context_.loop.work(
-      [&peer = context_.peer, name, is_new, options] {
-        auto queue = is_new ? Result<Queue>{Errc::no_such} : peer.queue(name);
-        if (!queue && queue.error().code == Errc::no_such) queue = peer.queue(name, options);
-        return queue || queue.error().code != Errc::conflict ? queue : peer.queue(name);
-      },
-      [this, filter, name, done](const Result<Queue>& queue) {
-        if (!is_current(filter, name)) remove_queue(name);
-        done(queue);
-      });
+  context_.loop.spawn(open_share_queue(context_.calls, name, is_new, options),
+                      [this, filter, name, done](const Result<Queue>& queue) {
+                        if (!is_current(filter, name)) remove_queue(name);
+                        done(queue);
+                      });
 }
 
 void ShareQueues::on_record(const std::string& client, const Record* record) {
@@ -98,12 +101,10 @@ void ShareQueues::remove_if_unused(const std::string& filter) {
 }
 
 void ShareQueues::remove_queue(const std::string& name) {
-  context_.loop.work([&peer = context_.peer, name] { return peer.remove_queue(name); },
-                     [this, name](const Result<void>& removed) {
-                       if (!removed && removed.error().code != Errc::no_such)
-                         context_.log("warn", "mqtt.share",
-                                      name + " was not removed: " + removed.error().detail);
-                     });
+  context_.loop.spawn(context_.calls.remove_queue(name), [this, name](const Result<void>& removed) {
+    if (!removed && removed.error().code != Errc::no_such)
+      context_.log("warn", "mqtt.share", name + " was not removed: " + removed.error().detail);
+  });
 }
 
 }  // namespace boato::gateway::mqtt

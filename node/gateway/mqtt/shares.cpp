@@ -59,21 +59,18 @@ void Shares::consume(const std::weak_ptr<Group>& weak, const Queue& queue) {
   const auto hand_over = context_.loop.here([weak](const std::shared_ptr<Lease>& lease) {
     if (const auto group = weak.lock()) on_lease(*group, lease);
   });
-  context_.loop.work(
-      [consumed = queue, hand_over]() mutable {
-        return consumed.notify(
-            [hand_over](Lease lease) { hand_over(std::make_shared<Lease>(std::move(lease))); }, leases_max);
-      },
-      [weak, queue](Result<Subscription> consumer) {
-        const auto group = weak.lock();
-        if (!group) return;
-        group->queue.reset();
-        if (!consumer) return on_opened(*group, consumer.error());
-        group->consumer = std::move(*consumer);
-        group->queue = queue;
-        group->stalled = false;
-        on_opened(*group, {});
-      });
+  context_.loop.defer([weak, queue, hand_over] {
+    const auto group = weak.lock();
+    if (!group) return;
+    auto consumer = Queue{queue}.notify(
+        [hand_over](Lease lease) { hand_over(std::make_shared<Lease>(std::move(lease))); }, leases_max);
+    group->queue.reset();
+    if (!consumer) return on_opened(*group, consumer.error());
+    group->consumer = std::move(*consumer);
+    group->queue = queue;
+    group->stalled = false;
+    on_opened(*group, {});
+  });
 }
 
 void Shares::on_opened(Group& group, const Result<void>& outcome) {

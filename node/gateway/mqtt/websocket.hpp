@@ -3,7 +3,7 @@
 #pragma once
 
 #include "node/gateway/common/client.hpp"
-#include "node/gateway/common/loop.hpp"
+#include "node/loop/loop.hpp"
 
 struct wslay_event_context;
 

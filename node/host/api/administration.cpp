@@ -6,6 +6,7 @@
 #include "node/host/api/lookup.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/system_topics.hpp"
+#include "node/host/api/topic_calls.hpp"
 #include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/wire/contract.hpp"
@@ -22,7 +23,9 @@ constexpr Duration admin_poll_interval = std::chrono::milliseconds{20};
 // A peer that has just started needs this long to link to the replicas.
 constexpr Duration linking_time = std::chrono::seconds{3};
 
-Error peer_closed() { return {Errc::closed, "the peer is closed"}; }
+Result<void> await_catalog(const PeerImpl& peer) {
+  return await_call(*peer.common, store_catalog(*peer.common));
+}
 
 Error unknown_topic(std::string_view topic) {
   return {Errc::no_such, "there is no topic " + std::string{topic} + ": see boato topic ls"};
@@ -90,20 +93,6 @@ Error handover_error(const HandoverStep& step) {
 
 }  // namespace
 
-Result<void> await_catalog(const PeerImpl& peer) {
-  const auto deadline = AdminClock::now() + std::chrono::seconds{10};
-  const auto unstored = [](const std::string& cause) {
-    return Error{Errc::timeout, "the change is in force, but a restart of this node may undo it: " + cause};
-  };
-  while (!peer.common->inbox.call([&] { return peer.host->catalog_current(); }).value_or(true)) {
-    if (AdminClock::now() >= deadline) return unstored("the data folder is too slow");
-    std::this_thread::sleep_for(std::chrono::milliseconds{1});
-  }
-  const auto failure = peer.common->inbox.call([&] { return peer.host->catalog_failure(); });
-  if (failure && *failure) return unstored((*failure)->detail);
-  return {};
-}
-
 bool has_quorum(const std::vector<ReplicaInfo>& replicas) {
   return static_cast<std::size_t>(std::ranges::count_if(replicas, is_intact)) > replicas.size() / 2;
 }
@@ -135,7 +124,7 @@ Result<Contract> update_topic(Peer& peer, std::string_view topic, const Contract
                  "negative"};
   const auto updated = impl.common->inbox.call(
       [&] { return impl.host->core().update_topic(impl.host->now(), topic, contract); });
-  if (!updated) return peer_closed();
+  if (!updated) return peer_closed_error();
   if (!*updated && updated->error() == Errc::no_such) return unknown_topic(topic);
   if (!*updated) {  // the topic is implicit
     if (const auto declared = open_any_topic(peer, topic, contract); !declared) return declared.error();
@@ -193,7 +182,7 @@ Result<void> recover_topic(Peer& peer, const RecoveryPlan& plan, Duration within
                          plan.topic + " cannot be recovered: remove it and create it again"};
     return core.directory().find(plan.topic)->configuration();
   });
-  if (!configuration) return peer_closed();
+  if (!configuration) return peer_closed_error();
   if (!*configuration) return configuration->error();
   if (const auto stored = await_catalog(impl); !stored) return stored.error();
   const auto follows = [&](const ReplicaInfo& replica) {
@@ -219,7 +208,7 @@ Result<std::vector<HandedOver>> hand_over(Peer& peer, Duration within) {
   auto blocked_since = start;
   for (;; std::this_thread::sleep_for(admin_poll_interval)) {
     const auto steps = impl.common->inbox.call([&] { return impl.host->core().hand_over(impl.host->now()); });
-    if (!steps) return peer_closed();
+    if (!steps) return peer_closed_error();
     const auto slowest = std::ranges::min_element(*steps, {}, &HandoverStep::state);
     if (slowest == steps->end() || slowest->state == HandoverStep::State::done) {
       std::vector<HandedOver> topics;

@@ -9,9 +9,6 @@
 
 namespace boato {
 
-// Waits until a restart cannot undo the changes of the directory so far. Errors: timeout.
-[[nodiscard]] Result<void> await_catalog(const PeerImpl& peer);
-
 // Asks the replicas of a topic until a quorum has answered, for a few seconds at most. Errors: no_such.
 [[nodiscard]] Result<std::vector<ReplicaInfo>> poll_replicas(const Peer& peer, std::string_view topic);
 // The replica has answered, and has not lost its data.

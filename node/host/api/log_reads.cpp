@@ -8,13 +8,12 @@
 #include "overlay/wire/contract.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <limits>
 
 namespace boato {
 namespace {
 
-using ReadDeadline = std::chrono::steady_clock::time_point;
+Error closed_for_reading() { return {Errc::closed, "this topic handle is closed"}; }
 
 // The history is read by number, so a start at 1 also reports the numbers that are gone.
 void add_to_page(LogPage& page, const std::string& topic, const Item& item) {
@@ -31,74 +30,112 @@ void add_to_page(LogPage& page, const std::string& topic, const Item& item) {
     page.gaps.push_back(*gap);
 }
 
-Result<LogPage> read_page(const std::shared_ptr<TopicHandle>& handle, Start from, std::size_t bytes_max,
-                          ReadDeadline deadline) {
-  if (!handle || handle->gone) return Error{Errc::closed, "this topic handle is closed"};
-  if (!wire::is_total(handle->contract().order))
-    return Error{Errc::not_allowed, handle->name + " has no sequence numbers: it needs a total order"};
+ApiCall<LogPage> fill_page(const TopicHandle& topic, Subscription& history, std::uint64_t first,
+                           std::size_t bytes_max, Time deadline) {
+  Host& host = *topic.peer->host;
+  LogPage page;
+  page.next = first;
+  Result<std::vector<Item>> items{Errc::timeout};
+  const auto arrived = [&] {
+    items = history.poll(Duration{0});
+    return !items || !items->empty();
+  };
+  for (std::size_t bytes = 0; host.now() < deadline;) {
+    co_await host.calls().until(arrived, deadline);
+    if (!items) co_return items.error();
+    for (const Item& item : *items) {
+      if (const auto* status = std::get_if<Status>(&item)) {
+        if (status->kind == Status::Kind::no_quorum) co_return Error{Errc::no_quorum, status->detail};
+        if (status->kind == Status::Kind::topic_refused) co_return Error{Errc::not_allowed, status->detail};
+        page.end = status->kind == Status::Kind::live;
+      }
+      add_to_page(page, topic.name, item);
+      if (const auto* event = std::get_if<Event>(&item)) bytes += event->payload().size();
+      if (page.end || (!page.events.empty() && bytes >= bytes_max)) co_return std::move(page);
+    }
+  }
+  co_return Error{Errc::timeout, "the replicas of " + topic.name + " did not answer in time"};
+}
+
+ApiCall<LogPage> read_page(const TopicHandle& topic, Start from, std::size_t bytes_max, Time deadline) {
+  Host& host = *topic.peer->host;
+  if (topic.gone) co_return closed_for_reading();
+  if (!wire::is_total(topic.contract().order))
+    co_return Error{Errc::not_allowed, topic.name + " has no sequence numbers: it needs a total order"};
   // A subscription would create a removed topic again.
-  if (!handle->peer->inbox
-           .call([&] { return handle->peer->host->core().directory().find(handle->tag) != nullptr; })
-           .value_or(false))
-    return Error{Errc::closed, handle->name + " was removed, or the peer is closed"};
+  if (host.core().directory().find(topic.tag) == nullptr)
+    co_return Error{Errc::closed, topic.name + " was removed, or the peer is closed"};
   SubscribeOptions options;
   options.from = from;
   options.show_filtered = true;
-  auto subscription = start_subscription(handle->peer, handle->name, std::move(options));
-  if (!subscription) return subscription.error();
-  LogPage page;
-  if (from.kind() == Start::Kind::number) page.next = from.value();
-  for (std::size_t bytes = 0; std::chrono::steady_clock::now() < deadline;) {
-    const auto items =
-        subscription->poll(std::chrono::ceil<Duration>(deadline - std::chrono::steady_clock::now()));
-    if (!items) return items.error();
-    for (const Item& item : *items) {
-      if (const auto* status = std::get_if<Status>(&item)) {
-        if (status->kind == Status::Kind::no_quorum) return Error{Errc::no_quorum, status->detail};
-        if (status->kind == Status::Kind::topic_refused) return Error{Errc::not_allowed, status->detail};
-        page.end = status->kind == Status::Kind::live;
-      }
-      add_to_page(page, handle->name, item);
-      if (const auto* event = std::get_if<Event>(&item)) bytes += event->payload().size();
-      if (page.end || (!page.events.empty() && bytes >= bytes_max)) return page;
-    }
-  }
-  return Error{Errc::timeout, "the replicas of " + handle->name + " did not answer in time"};
+  auto history = start_subscription(*topic.peer, topic.name, std::move(options));
+  if (!history) co_return history.error();
+  const std::uint64_t first = from.kind() == Start::Kind::number ? from.value() : 0;
+  auto page = co_await fill_page(topic, *history, first, bytes_max, deadline);
+  // The reader is closed at once, so that the next read does not count as a second one.
+  host.topics().unsubscribe(host.now(), &SubscriptionAccess::state(*history));
+  co_return std::move(page);
 }
 
 OrderView order_of(const TopicHandle& handle) {
-  const auto view = handle.peer->inbox.call([&] { return handle.peer->host->core().topic(handle.tag); });
-  return view && *view ? (*view)->order.value_or(OrderView{}) : OrderView{};
+  const auto view = handle.peer->host->core().topic(handle.tag);
+  return view ? view->order.value_or(OrderView{}) : OrderView{};
+}
+
+ApiCall<LogPage> read_call(std::shared_ptr<TopicHandle> handle, std::uint64_t first, std::size_t bytes_max,
+                           Duration within) {
+  constexpr std::uint64_t highest = std::uint64_t{1} << 62;
+  const Start from = Start::number(std::clamp<std::uint64_t>(first, 1, highest));
+  co_return co_await read_page(*current(handle), from, bytes_max, deadline_after(*handle->peer, within));
+}
+
+ApiCall<LogBounds> bounds_call(std::shared_ptr<TopicHandle> handle, std::optional<WallTime> time,
+                               Duration within) {
+  const TopicHandle& topic = *current(handle);
+  const Time deadline = deadline_after(*topic.peer, within);
+  auto oldest = co_await read_page(topic, Start::number(1), 0, deadline);
+  if (!oldest) co_return oldest.error();
+  // This peer may not have heard the newest numbers yet.
+  const Start unheard = Start::number(std::max(order_of(topic).number + 1, oldest->next));
+  const auto newest = co_await read_page(topic, unheard, std::numeric_limits<std::size_t>::max(), deadline);
+  if (!newest) co_return newest.error();
+  // An empty page stands for the end of the log only if it was read after the end.
+  if (oldest->events.empty() && newest->next > oldest->next)
+    oldest = co_await read_page(topic, Start::number(1), 0, deadline);
+  if (!oldest) co_return oldest.error();
+  const auto first_of = [&](const LogPage& page) {
+    return page.events.empty() ? newest->next : std::min(page.events.front().number(), newest->next);
+  };
+  std::uint64_t at_time = 0;
+  if (time) {
+    const auto timed = co_await read_page(topic, Start::time(*time), 0, deadline);
+    if (!timed) co_return timed.error();
+    at_time = first_of(*timed);
+  }
+  co_return LogBounds{first_of(*oldest), newest->next - 1, order_of(topic).floor.checkpoint, at_time};
 }
 
 }  // namespace
 
 Result<LogPage> Topic::read(std::uint64_t first, std::size_t bytes_max, Duration within) const {
-  constexpr std::uint64_t highest = std::uint64_t{1} << 62;
-  return read_page(current(handle_), Start::number(std::clamp<std::uint64_t>(first, 1, highest)), bytes_max,
-                   std::chrono::steady_clock::now() + bounded(within));
+  if (!handle_) return closed_for_reading();
+  return await_call(*handle_->peer, read_call(handle_, first, bytes_max, within));
+}
+
+void Topic::read(std::uint64_t first, std::size_t bytes_max, Duration within,
+                 Completion<LogPage> done) const {
+  if (!handle_) return complete_at_once(done, closed_for_reading());
+  start_call(*handle_->peer, read_call(handle_, first, bytes_max, within), std::move(done));
 }
 
 Result<LogBounds> Topic::bounds(std::optional<WallTime> time, Duration within) const {
-  const ReadDeadline deadline = std::chrono::steady_clock::now() + bounded(within);
-  const std::shared_ptr<TopicHandle>& handle = current(handle_);
-  auto oldest = read_page(handle, Start::number(1), 0, deadline);
-  if (!oldest) return oldest.error();
-  // This peer may not have heard the newest numbers yet.
-  const auto newest = read_page(handle, Start::number(std::max(order_of(*handle).number + 1, oldest->next)),
-                                std::numeric_limits<std::size_t>::max(), deadline);
-  if (!newest) return newest.error();
-  // An empty page stands for the end of the log only if it was read after the end.
-  if (oldest->events.empty() && newest->next > oldest->next)
-    oldest = read_page(handle, Start::number(1), 0, deadline);
-  if (!oldest) return oldest.error();
-  const auto timed = time ? read_page(handle, Start::time(*time), 0, deadline) : LogPage{};
-  if (!timed) return timed.error();
-  const auto first_of = [&](const LogPage& page) {
-    return page.events.empty() ? newest->next : std::min(page.events.front().number(), newest->next);
-  };
-  return LogBounds{first_of(*oldest), newest->next - 1, order_of(*handle).floor.checkpoint,
-                   time ? first_of(*timed) : 0};
+  if (!handle_) return closed_for_reading();
+  return await_call(*handle_->peer, bounds_call(handle_, time, within));
+}
+
+void Topic::bounds(std::optional<WallTime> time, Duration within, Completion<LogBounds> done) const {
+  if (!handle_) return complete_at_once(done, closed_for_reading());
+  start_call(*handle_->peer, bounds_call(handle_, time, within), std::move(done));
 }
 
 }  // namespace boato

@@ -2,6 +2,7 @@
 #include "node/host/api/lookup.hpp"
 
 #include "node/host/api/peer_impl.hpp"
+#include "node/host/api/topic_calls.hpp"
 #include "node/util/unicode.hpp"
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/text.hpp"
@@ -33,24 +34,13 @@ bool is_known_name(const Peer& peer, std::string_view name) {
 
 void fetch_record(const Peer& peer, std::string_view name, Duration within) {
   if (!is_topic_name(name)) return;
-  const auto request = std::make_shared<TopicRequest>();
-  request->name = name;
-  request->within = within;
-  request->find_only = true;
-  const auto& common = PeerAccess::impl(peer).common;
-  if (common->inbox.post(
-          [common, request] { common->host->topics().open(common->host->now(), request, common); }))
-    static_cast<void>(request->answer.take());
+  PeerCommon& common = *PeerAccess::impl(peer).common;
+  static_cast<void>(await_call(common, look_up_topic(common, std::string{name}, within)));
 }
 
-Result<void> check_no_lookalike(const Peer& peer, std::string_view pattern) {
-  const PeerImpl& impl = PeerAccess::impl(peer);
+Result<void> check_no_lookalike(const PeerCore& core, std::string_view pattern) {
   for (const std::string& other : {composed(pattern), decomposed(pattern)}) {
-    const auto only_other_is_known = [&] {
-      return matches_known_topic(impl.host->core(), other) &&
-             !matches_known_topic(impl.host->core(), pattern);
-    };
-    if (other == pattern || !impl.common->inbox.call(only_other_is_known).value_or(false)) continue;
+    if (other == pattern || !matches_known_topic(core, other) || matches_known_topic(core, pattern)) continue;
     const char* form = other == composed(pattern) ? "composed form (NFC)" : "decomposed form (NFD)";
     return Error{Errc::bad_name, "'" + std::string{pattern} + "' would be another topic than the existing '" +
                                      other + "', which is in Unicode's " + form + ": use that form"};

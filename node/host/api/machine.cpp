@@ -5,6 +5,8 @@
 #include "node/host/api/machine_checkpoints.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/state_comparison.hpp"
+#include "node/host/api/subscribing.hpp"
+#include "node/host/api/topic_calls.hpp"
 #include "node/host/base/answer.hpp"
 #include "node/host/base/process.hpp"
 #include "node/util/units.hpp"
@@ -73,6 +75,12 @@ struct Machine::State {
   Subscription subscription;
   std::thread thread;
 
+  // The steps of start(), in order.
+  ApiCall<Topic> open_topic(PeerCommon& peer, std::string name, Duration within) const;
+  void begin(Topic opened);
+  ApiCall<Subscription> subscribe(PeerCommon& peer);
+  void follow(Subscription subscribed);
+
   void run();
   void on_item(const Item& item);
   void take(const Item& item);
@@ -87,6 +95,44 @@ struct Machine::State {
   [[nodiscard]] Callback take_waiting(std::uint64_t seq);
   Result<Publication> send(Bytes operation, const PublishOptions& how, Callback done);
 };
+
+ApiCall<Topic> Machine::State::open_topic(PeerCommon& peer, std::string name, Duration within) const {
+  if (!options.apply) co_return Error{Errc::not_allowed, "a machine needs apply()"};
+  if (options.contract.order != Order::total && options.contract.order != Order::total_causal)
+    co_return Error{Errc::not_allowed, "a replicated state machine needs order total or total_causal"};
+  if (options.from && !options.restore)
+    co_return Error{Errc::not_allowed, "starting from a snapshot needs restore()"};
+  if (options.contract.hold == Hold::checkpoint &&
+      (!options.snapshot || !options.restore || !options.contract.domain.empty()))
+    co_return Error{Errc::not_allowed,
+                    "a machine with checkpoints needs snapshot(), restore() and a topic outside any domain"};
+  std::optional<Contract> contract = options.contract;
+  co_return co_await open_topic_call(peer, std::move(name), std::move(contract), within);
+}
+
+void Machine::State::begin(Topic opened) {
+  topic = std::move(opened);
+  has_checkpoints = options.contract.hold == Hold::checkpoint && topic.contract().domain.empty();
+  comparison.emplace(options.compare_every, 0);
+  if (options.from) begin_at(*options.from);
+}
+
+ApiCall<Subscription> Machine::State::subscribe(PeerCommon& peer) {
+  SubscribeOptions how;
+  how.from = Start::beginning();
+  how.show_filtered = !topic.contract().domain.empty();  // it has some of the numbers
+  std::function<void(const Item&)> handler;
+  if (peer.delivery->has_executor()) handler = [this](const Item& item) { on_item(item); };
+  return subscribe_call(peer, topic.name(), std::move(how), std::move(handler));
+}
+
+// Without an executor the subscription has no handler, and the machine's own thread polls it.
+void Machine::State::follow(Subscription subscribed) {
+  subscription = std::move(subscribed);
+  if (subscription.poll_fd() < 0) return;
+  const SignalBlock blocked;
+  thread = std::thread{[this] { run(); }};
+}
 
 void Machine::State::run() {
   for (;;) {
@@ -253,37 +299,33 @@ Machine::~Machine() {
 }
 
 Result<Machine> Machine::start(Peer& peer, std::string_view name, Options options, Duration within) {
-  if (!options.apply) return Error{Errc::not_allowed, "a machine needs apply()"};
-  if (options.contract.order != Order::total && options.contract.order != Order::total_causal)
-    return Error{Errc::not_allowed, "a replicated state machine needs order total or total_causal"};
-  if (options.from && !options.restore)
-    return Error{Errc::not_allowed, "starting from a snapshot needs restore()"};
-  const bool has_checkpoints = options.contract.hold == Hold::checkpoint;
-  if (has_checkpoints && (!options.snapshot || !options.restore || !options.contract.domain.empty()))
-    return Error{Errc::not_allowed,
-                 "a machine with checkpoints needs snapshot(), restore() and a topic outside any domain"};
-  auto topic = peer.topic(name, options.contract, within);
-  if (!topic) return topic.error();
-  const PeerCommon& common = *PeerAccess::impl(peer).common;
+  PeerCommon& common = *PeerAccess::impl(peer).common;
   auto state = std::make_shared<State>(std::move(options), common);
-  state->topic = std::move(*topic);
-  state->has_checkpoints = has_checkpoints && state->topic.contract().domain.empty();
-  state->comparison.emplace(state->options.compare_every, 0);
-  if (const auto& from = state->options.from) state->begin_at(*from);
-  SubscribeOptions subscribe;
-  subscribe.from = Start::beginning();
-  subscribe.show_filtered = !state->topic.contract().domain.empty();  // it has some of the numbers
-  std::function<void(const Item&)> handler;
-  if (common.delivery->has_executor())
-    handler = [raw = state.get()](const Item& item) { raw->on_item(item); };
-  auto subscription = peer.subscribe(name, subscribe, handler);
+  auto topic = await_call(common, state->open_topic(common, std::string{name}, within));
+  if (!topic) return topic.error();
+  state->begin(std::move(*topic));
+  auto subscription = await_call(common, state->subscribe(common));
   if (!subscription) return subscription.error();
-  state->subscription = std::move(*subscription);
-  if (!handler) {
-    const SignalBlock blocked;
-    state->thread = std::thread{[raw = state.get()] { raw->run(); }};
-  }
+  state->follow(std::move(*subscription));
   return Machine{std::move(state)};
+}
+
+// begin() runs the application's restore(), so the two steps cannot be one call on the loop thread.
+void Machine::start(Peer& peer, std::string_view name, Options options, Duration within,
+                    Completion<Machine> done) {
+  const std::shared_ptr<PeerCommon> common = PeerAccess::impl(peer).common;
+  const auto state = std::make_shared<State>(std::move(options), *common);
+  auto on_opened = [common, state, callback = std::move(done)](Result<Topic> topic) {
+    if (!topic) return complete_at_once(callback, topic.error());
+    state->begin(std::move(*topic));
+    start_call<Subscription>(*common, state->subscribe(*common),
+                             [state, callback](Result<Subscription> subscription) {
+                               if (!subscription) return complete_at_once(callback, subscription.error());
+                               state->follow(std::move(*subscription));
+                               complete_at_once(callback, Machine{state});
+                             });
+  };
+  start_call<Topic>(*common, state->open_topic(*common, std::string{name}, within), std::move(on_opened));
 }
 
 Result<Machine::Done> Machine::submit(Bytes operation, Duration within, std::optional<std::uint64_t> expect) {

@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <boato/peer.hpp>
 
-#include "node/host/api/administration.hpp"
-#include "node/host/api/lookup.hpp"
 #include "node/host/api/peer_impl.hpp"
-#include "node/host/api/queue_opening.hpp"
 #include "node/host/api/subscribing.hpp"
 #include "node/host/api/system_topics.hpp"
+#include "node/host/api/topic_calls.hpp"
 #include "node/host/api/validation.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/base/process.hpp"
-#include "node/host/delivery/subscription_state.hpp"
 #include "node/host/queues/descriptions.hpp"
 #include "node/host/topics/topic_errors.hpp"
 #include "overlay/base/prefix.hpp"
@@ -24,54 +21,8 @@ namespace boato {
 
 namespace {
 
-const Error closed_error{Errc::closed, "the peer is closed"};
-
-Result<std::shared_ptr<TopicHandle>> request_topic(const PeerImpl& peer,
-                                                   const std::shared_ptr<TopicRequest>& request) {
-  const bool posted = peer.common->inbox.post(
-      [common = peer.common, request] { common->host->topics().open(common->host->now(), request, common); });
-  return posted ? request->answer.take() : closed_error;
-}
-
-std::shared_ptr<TopicRequest> request_for_existing(std::string_view name, Duration within) {
-  auto request = std::make_shared<TopicRequest>();
-  request->name = std::string{name};
-  request->within = within;
-  request->existing = true;
-  return request;
-}
-
-Result<Topic> topic_from(Result<std::shared_ptr<TopicHandle>> handle) {
-  if (!handle) return handle.error();
-  return TopicAccess::make(std::move(*handle));
-}
-
-// History belongs to one carrier, so a pattern can read it only within a prefix topic.
-Result<void> require_prefix_topic(const PeerImpl& peer, std::string_view pattern) {
-  auto request = std::make_shared<TopicRequest>();
-  request->name = std::string{pattern};
-  request->within = std::chrono::seconds{5};
-  request->find_only = true;
-  const auto found = request_topic(peer, request);
-  if (found) return {};
-  if (found.error().code == Errc::closed) return found.error();
-  return Error{Errc::not_allowed,
-               "history and durable subscriptions need an exact topic name, or a pattern within a prefix "
-               "topic, not " +
-                   request->name};
-}
-
-// Declaring a topic again as it is needs no right.
-Result<void> check_may_declare(const Peer& peer, std::string_view name, Duration within) {
-  const PeerImpl& impl = PeerAccess::impl(peer);
-  const auto allowed = impl.common->rights.check(Right::administer, name);
-  if (allowed) return {};
-  fetch_record(peer, name, within);
-  const auto declared = impl.common->inbox.call([&] {
-    const TopicRecord* record = impl.host->core().directory().find(name);
-    return record && !record->implicit;
-  });
-  return declared.value_or(false) ? Result<void>{} : allowed;
+ApiCall<std::vector<TopicInfo>> list_topics_call(PeerCommon& peer) {
+  co_return peer.host->inspector().topics();
 }
 
 Result<void> read_options(Options& options, HostParts& parts) {
@@ -197,76 +148,42 @@ std::vector<std::string> Peer::addresses() const { return impl_->common->address
 
 Result<void> Peer::set_attribute(const Attribute& attribute) {
   const auto set = impl_->common->inbox.call([&] { return impl_->host->set_attribute(attribute); });
-  return set ? *set : closed_error;
+  return set ? *set : peer_closed_error();
 }
 
 Result<Topic> Peer::topic(std::string_view name, std::optional<Contract> contract, Duration within) {
-  if (const auto allowed = check_not_reserved(name); !allowed) return allowed.error();
-  return open_any_topic(*this, name, std::move(contract), within);
+  return await_call(*impl_->common,
+                    open_topic_call(*impl_->common, std::string{name}, std::move(contract), within));
 }
 
-Result<Topic> open_any_topic(Peer& peer, std::string_view name, std::optional<Contract> contract,
-                             Duration within) {
-  PeerImpl& impl = PeerAccess::impl(peer);
-  if (!is_topic_name(name) && !is_prefix_name(name)) return open_error(Errc::bad_name, std::string{name});
-  if (const auto distinct = check_no_lookalike(peer, name); !distinct) return distinct.error();
-  if (contract)
-    if (const auto allowed = check_may_declare(peer, name, within); !allowed) return allowed.error();
-  auto request = std::make_shared<TopicRequest>();
-  request->name = std::string{name};
-  request->contract = std::move(contract);
-  request->within = within;
-  auto handle = request_topic(impl, request);
-  if (!handle) return handle.error();
-  if (request->contract)
-    if (const auto stored = await_catalog(impl); !stored && request->declared) return stored.error();
-  return TopicAccess::make(std::move(*handle));
+void Peer::topic(std::string_view name, std::optional<Contract> contract, Duration within,
+                 Completion<Topic> done) {
+  start_call(*impl_->common, open_topic_call(*impl_->common, std::string{name}, std::move(contract), within),
+             std::move(done));
 }
 
 Result<Topic> Peer::find_topic(std::string_view name, Duration within) {
-  if (const auto allowed = check_not_reserved(name); !allowed) return allowed.error();
-  return topic_from(request_topic(*impl_, request_for_existing(name, within)));
+  return await_call(*impl_->common, find_topic_call(*impl_->common, std::string{name}, within));
 }
 
-void Peer::find_topic(std::string_view name, std::function<void(Result<Topic>)> found, Duration within) {
-  if (const auto allowed = check_not_reserved(name); !allowed)
-    return impl_->common->delivery->post([found, error = allowed.error()] { found(error); });
-  const auto request = request_for_existing(name, within);
-  request->on_answer = [delivery = impl_->common->delivery, found](TopicRequest& answered) {
-    delivery->post([found, topic = topic_from(answered.answer.take())] { found(topic); });
-  };
-  const bool posted = impl_->common->inbox.post([common = impl_->common, request] {
-    common->host->topics().open(common->host->now(), request, common);
-  });
-  if (!posted) found(closed_error);
+void Peer::find_topic(std::string_view name, Completion<Topic> found, Duration within) {
+  start_call(*impl_->common, find_topic_call(*impl_->common, std::string{name}, within), std::move(found));
 }
 
 Result<void> Peer::remove_topic(std::string_view name) {
-  if (auto allowed = impl_->common->rights.check(Right::administer, name); !allowed) return allowed;
-  auto lookup = std::make_shared<TopicRequest>();
-  lookup->name = std::string{name};
-  lookup->within = std::chrono::seconds{5};
-  lookup->find_only = lookup->removes = true;
-  static_cast<void>(request_topic(*impl_, lookup));  // it only brings the neighbours' records here
-  const auto removed = impl_->common->inbox.call([&] { return impl_->host->remove_topic(name); });
-  if (!removed) return closed_error;
-  if (*removed) return await_catalog(*impl_);
-  const auto prefix = impl_->common->inbox.call([&] {
-    const TopicRecord* record = impl_->host->core().domains().prefix_of(name);
-    return record ? record->name : std::string{};
-  });
-  if (prefix && !prefix->empty())
-    return Error{Errc::not_allowed,
-                 std::string{name} + " has no state of its own: it belongs to the prefix topic " + *prefix};
-  if (removed->error() == Errc::no_such)
-    return Error{Errc::no_such, "there is no topic " + std::string{name} + ": see boato topic ls"};
-  return Error{Errc::conflict,
-               "other topics belong to the domain " + std::string{name} + ": remove them first"};
+  return await_call(*impl_->common, remove_topic_call(*impl_->common, std::string{name}));
+}
+
+void Peer::remove_topic(std::string_view name, Completion<void> done) {
+  start_call(*impl_->common, remove_topic_call(*impl_->common, std::string{name}), std::move(done));
 }
 
 std::vector<TopicInfo> Peer::topics() const {
-  return impl_->common->inbox.call([&] { return impl_->host->inspector().topics(); })
-      .value_or(std::vector<TopicInfo>{});
+  return await_list(*impl_->common, list_topics_call(*impl_->common));
+}
+
+void Peer::topics(Completion<std::vector<TopicInfo>> done) const {
+  start_call(*impl_->common, list_topics_call(*impl_->common), std::move(done));
 }
 
 Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions options) {
@@ -275,45 +192,25 @@ Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions 
 
 Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions options,
                                      std::function<void(const Item&)> handler) {
-  if (!is_topic_pattern(pattern))
-    return Error{Errc::bad_name,
-                 "'" + std::string{pattern} +
-                     "' is not a topic name or pattern: it needs 1 to 16 non-empty levels and at "
-                     "most 255 bytes of UTF-8 without control characters; '+' must be a whole level, and '#' "
-                     "must be the whole last level"};
-  if (const auto distinct = check_no_lookalike(*this, pattern); !distinct) return distinct.error();
-  if (!options.group.empty()) return join_consumer_group(*this, pattern, options, std::move(handler));
-  std::optional<EventFilter> filter;
-  if (!options.where.empty()) {
-    auto predicate = Predicate::parse(options.where);
-    if (!predicate) return Error{Errc::bad_predicate, to_text(predicate.error(), options.where)};
-    if (!predicate->takes_all()) filter.emplace(std::move(*predicate));
-  }
-  if ((options.from.kind() != Start::Kind::now || !options.durable.empty()) && has_wildcard(pattern))
-    if (const auto within = require_prefix_topic(*impl_, pattern); !within) return within.error();
-  if (options.optimistic &&
-      (pattern.find_first_of("+#") != std::string_view::npos || options.from.kind() != Start::Kind::now ||
-       !options.durable.empty() || options.order.value_or(Order::total) < Order::total ||
-       options.when_full != WhenFull::lag || options.show_filtered))
-    return Error{Errc::not_allowed,
-                 "an optimistic subscription needs an exact topic name, the topic's own order and "
-                 "WhenFull::lag, and cannot use history, a durable name or show_filtered"};
-  if (options.durable.size() > 255 || !is_utf8(options.durable))
-    return Error{Errc::bad_name,
-                 "the name of a durable subscription must be UTF-8 without NUL, of at most 255 bytes"};
-  return start_subscription(impl_->common, pattern, std::move(options), std::move(handler), std::move(filter),
-                            hold_audit_topic(*this, pattern));
+  return await_call(*impl_->common, subscribe_call(*impl_->common, std::string{pattern}, std::move(options),
+                                                   std::move(handler)));
+}
+
+void Peer::subscribe(std::string_view pattern, SubscribeOptions options,
+                     std::function<void(const Item&)> handler, Completion<Subscription> done) {
+  start_call(*impl_->common,
+             subscribe_call(*impl_->common, std::string{pattern}, std::move(options), std::move(handler)),
+             std::move(done));
 }
 
 Result<void> Peer::forget(std::string_view topic, std::string_view durable, Duration within) {
-  if (durable.empty()) return Error{Errc::bad_name, "the name of the durable subscription is empty"};
-  if (auto allowed = impl_->common->rights.check(Right::administer, topic); !allowed) return allowed;
-  SubscribeOptions options;
-  options.durable = durable;
-  options.commit = Commit::manual;
-  const auto subscription = subscribe(topic, std::move(options));
-  if (!subscription) return subscription.error();
-  return SubscriptionAccess::state(*subscription).forget(within);
+  return await_call(*impl_->common,
+                    forget_call(*impl_->common, std::string{topic}, std::string{durable}, within));
+}
+
+void Peer::forget(std::string_view topic, std::string_view durable, Duration within, Completion<void> done) {
+  start_call(*impl_->common, forget_call(*impl_->common, std::string{topic}, std::string{durable}, within),
+             std::move(done));
 }
 
 Topology Peer::topology() const {

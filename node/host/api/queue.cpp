@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <boato/queue.hpp>
 
+#include "node/host/api/calls.hpp"
 #include "node/host/api/queue_events.hpp"
 #include "node/host/base/answer.hpp"
 #include "node/host/queues/lease_feed.hpp"
@@ -9,57 +10,78 @@
 namespace boato {
 namespace {
 
-using QueueClock = std::chrono::steady_clock;
-
 // A get() with less time than this still returns a message that was waiting when it began.
 constexpr Duration get_grace = std::chrono::seconds{1};
 
-// One call of get().
+// One call of get(). Loop thread only.
 class SingleTaker final : public Taker {
  public:
   [[nodiscard]] std::optional<std::uint64_t> demand() override {
-    const std::lock_guard lock{mutex_};
     return result_ || ended_ ? std::nullopt : std::optional<std::uint64_t>{1};
   }
-  void take(std::vector<Lease>& leases) override {
-    const std::lock_guard lock{mutex_};
-    if (!ended_) result_.emplace(std::move(leases.front()));
-    answered_.notify_all();
-  }
+  void take(std::vector<Lease>& leases) override { result_.emplace(std::move(leases.front())); }
   void on_closed(const Error& why) override {
-    const std::lock_guard lock{mutex_};
     if (!result_) result_.emplace(why);
-    answered_.notify_all();
   }
 
-  [[nodiscard]] bool wait_until(QueueClock::time_point deadline) {
-    std::unique_lock lock{mutex_};
-    return answered_.wait_until(lock, deadline, [this] { return result_.has_value(); });
-  }
+  [[nodiscard]] bool answered() const { return result_.has_value(); }
   std::optional<Result<Lease>> end() {
-    const std::lock_guard lock{mutex_};
     ended_ = true;
     return std::move(result_);
   }
 
  private:
-  std::mutex mutex_;
-  std::condition_variable answered_;
   std::optional<Result<Lease>> result_;
   bool ended_ = false;
 };
 
 // The number counts the grants that are on their way to this peer.
-Result<std::pair<QueueInfo, std::uint64_t>> measure(QueueHandle& queue, Duration within) {
+ApiCall<std::pair<QueueInfo, std::uint64_t>> measure(QueueHandle& queue, Duration within) {
   using Measured = Result<std::pair<QueueInfo, std::uint64_t>>;
-  if (auto no_quorum = queue.topic()->receipts->minority()) return std::move(*no_quorum);
+  if (auto no_quorum = queue.topic()->receipts->minority()) co_return std::move(*no_quorum);
   const auto answer = std::make_shared<Answer<Measured>>();
   const auto done = [answer](const Result<QueueInfo>& info, std::uint64_t coming) {
     answer->give(info ? Measured{std::pair{*info, coming}} : Measured{info.error()});
   };
-  if (!queue.submit(InfoRequest{done})) return queue.closed_error();
-  if (auto measured = answer->take_until(QueueClock::now() + bounded(within))) return std::move(*measured);
-  return queue.timeout_error("no replica of the queue " + *queue.name() + " answered in time");
+  if (!queue.submit(InfoRequest{done})) co_return queue.closed_error();
+  const bool answered = co_await queue.peer().host->calls().until([&] { return answer->given(); },
+                                                                  deadline_after(queue.peer(), within));
+  if (answered) co_return answer->take();
+  co_return queue.timeout_error("no replica of the queue " + *queue.name() + " answered in time");
+}
+
+ApiCall<Lease> get_call(std::shared_ptr<QueueHandle> queue, Duration within) {
+  Host& host = *queue->peer().host;
+  const Time begun = host.now();
+  const auto taker = std::make_shared<SingleTaker>();
+  if (!queue->submit(taker)) co_return queue->closed_error();
+  const bool answered =
+      co_await host.calls().until([&] { return taker->answered(); }, begun + bounded(within));
+  if (!answered && within < get_grace) {
+    const auto measured = co_await measure(*queue, get_grace);
+    // In a keyed queue, a waiting message may have to wait for its key.
+    const Time last_chance = begun + (queue->options().keyed ? get_grace / 10 : get_grace);
+    if (measured && measured->second + measured->first.waiting > 0)
+      co_await host.calls().until([&] { return taker->answered(); }, last_chance);
+  }
+  std::optional<Result<Lease>> result = taker->end();
+  if (!result)
+    co_return queue->timeout_error("the queue " + *queue->name() + " had no message within " +
+                                   to_text(within));
+  if (*result) QueueAccess::hand_out(**result);
+  co_return std::move(*result);
+}
+
+ApiCall<QueueInfo> info_call(std::shared_ptr<QueueHandle> queue, Duration within) {
+  auto measured = co_await measure(*queue, within);
+  if (!measured) co_return measured.error();
+  co_return std::move(measured->first);
+}
+
+ApiCall<std::uint64_t> poll_call(std::shared_ptr<QueueHandle> queue, Duration within) {
+  const auto measured = co_await measure(*queue, within);
+  if (!measured) co_return measured.error();
+  co_return measured->first.waiting;
 }
 
 Result<Publication> put_message(const std::shared_ptr<QueueHandle>& queue, Bytes payload,
@@ -110,34 +132,32 @@ Result<Publication> Queue::try_put(Bytes payload, const PutOptions& options) {
 
 Result<Lease> Queue::get(Duration within) {
   if (!handle_) return empty_queue();
-  const auto begun = QueueClock::now();
-  const auto taker = std::make_shared<SingleTaker>();
-  if (!handle_->submit(taker)) return handle_->closed_error();
-  if (!taker->wait_until(begun + bounded(within)) && within < get_grace) {
-    const auto measured = measure(*handle_, get_grace);
-    // In a keyed queue, a waiting message may have to wait for its key.
-    if (measured && measured->second + measured->first.waiting > 0)
-      static_cast<void>(taker->wait_until(begun + (options().keyed ? get_grace / 10 : get_grace)));
-  }
-  std::optional<Result<Lease>> result = taker->end();
-  handle_->poke();
-  if (!result)
-    return handle_->timeout_error("the queue " + name() + " had no message within " + to_text(within));
-  if (*result) QueueAccess::hand_out(**result);
-  return std::move(*result);
+  return await_call(handle_->peer(), get_call(handle_, within));
+}
+
+void Queue::get(Duration within, Completion<Lease> done) {
+  if (!handle_) return complete_at_once(done, empty_queue());
+  start_call(handle_->peer(), get_call(handle_, within), std::move(done));
 }
 
 Result<QueueInfo> Queue::info(Duration within) const {
   if (!handle_) return empty_queue();
-  auto measured = measure(*handle_, within);
-  if (!measured) return measured.error();
-  return std::move(measured->first);
+  return await_call(handle_->peer(), info_call(handle_, within));
+}
+
+void Queue::info(Duration within, Completion<QueueInfo> done) const {
+  if (!handle_) return complete_at_once(done, empty_queue());
+  start_call(handle_->peer(), info_call(handle_, within), std::move(done));
 }
 
 Result<std::uint64_t> Queue::poll(Duration within) const {
-  const auto figures = info(within);
-  if (!figures) return figures.error();
-  return figures->waiting;
+  if (!handle_) return empty_queue();
+  return await_call(handle_->peer(), poll_call(handle_, within));
+}
+
+void Queue::poll(Duration within, Completion<std::uint64_t> done) const {
+  if (!handle_) return complete_at_once(done, empty_queue());
+  start_call(handle_->peer(), poll_call(handle_, within), std::move(done));
 }
 
 Result<Subscription> Queue::notify(std::function<void(Lease)> handler, std::uint32_t at_once) {

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/api/queue_opening.hpp"
 
-#include "node/host/api/administration.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/queue_events.hpp"
+#include "node/host/api/subscribing.hpp"
+#include "node/host/api/topic_calls.hpp"
 #include "node/host/queues/binding.hpp"
 #include "node/host/queues/descriptions.hpp"
 #include "node/host/queues/group_feed.hpp"
@@ -12,20 +13,14 @@
 #include "overlay/base/text.hpp"
 #include "overlay/wire/contract.hpp"
 
-#include <thread>
-
 namespace boato {
 namespace {
-
-using OpeningClock = std::chrono::steady_clock;
 
 constexpr Duration unknown_after = std::chrono::seconds{1};
 constexpr Duration lease_least = std::chrono::milliseconds{10};
 
-Error closed_for_queues() { return {Errc::closed, "the peer is closed"}; }
-
-Duration time_until(OpeningClock::time_point deadline) {
-  return std::max(Duration{0}, std::chrono::duration_cast<Duration>(deadline - OpeningClock::now()));
+Duration time_until(const PeerCommon& peer, Time deadline) {
+  return std::max(Duration{0}, deadline - peer.host->now());
 }
 
 Result<void> check_queue_name(std::string_view name) {
@@ -68,38 +63,18 @@ Result<void> check_queue_options(std::string_view name, QueueOptions& options) {
   return {};
 }
 
-Result<std::shared_ptr<TopicHandle>> ask_opener(const PeerImpl& peer,
-                                                const std::shared_ptr<TopicRequest>& request) {
-  const bool posted = peer.common->inbox.post(
-      [common = peer.common, request] { common->host->topics().open(common->host->now(), request, common); });
-  return posted ? request->answer.take() : closed_for_queues();
-}
-
-// Asks the neighbours about a name that this peer does not know.
-Result<void> look_up(const PeerImpl& peer, std::string topic, Duration within) {
-  auto request = std::make_shared<TopicRequest>();
-  request->name = std::move(topic);
-  request->within = within;
-  request->find_only = true;
-  const auto found = ask_opener(peer, request);
-  if (!found && found.error().code == Errc::closed) return found.error();
-  return {};
-}
-
-// Errors: no_such (it stayed unknown for `patience`), closed.
-Result<QueueInfo> find_queue(const PeerImpl& peer, std::string_view name, Duration patience,
-                             Duration within) {
+// Errors: no_such (it stayed unknown for `patience`).
+ApiCall<QueueInfo> find_queue(PeerCommon& peer, const std::string& name, Duration patience, Duration within) {
+  Host& host = *peer.host;
   const std::string topic = queue::topic_of(name);
-  for (const auto give_up = OpeningClock::now() + std::min(patience, bounded(within));;) {
-    if (const auto asked = look_up(peer, topic, within); !asked) return asked.error();
-    auto info =
-        peer.common->inbox.call([&] { return describe_queue(peer.host->core().directory().find(topic)); });
-    if (!info) return closed_for_queues();
-    if (*info) return std::move(**info);
-    if (OpeningClock::now() >= give_up)
-      return Error{Errc::no_such,
-                   "there is no queue " + std::string{name} + ": 'boato queue create' makes one"};
-    std::this_thread::sleep_for(std::min(time_until(give_up), unknown_after / 20));
+  const Time give_up = deadline_after(peer, std::min(patience, within));
+  for (;;) {
+    std::ignore = co_await look_up_topic(peer, topic, within);
+    if (auto info = describe_queue(host.core().directory().find(topic))) co_return std::move(*info);
+    if (host.now() >= give_up)
+      co_return Error{Errc::no_such, "there is no queue " + name + ": 'boato queue create' makes one"};
+    const Time retry = std::min(give_up, host.now() + unknown_after / 20);
+    co_await host.calls().sleep_until(retry);
   }
 }
 
@@ -125,112 +100,145 @@ Error queue_conflict(const QueueInfo& existing, const QueueOptions& declared) {
 }
 
 // Only disk topics and ordered ones have a history.
-Result<void> check_history(const PeerImpl& peer, const QueueOptions& options, Duration within) {
-  if (options.from.kind() == Start::Kind::now || has_wildcard(options.pattern)) return {};
-  if (auto asked = look_up(peer, options.pattern, within); !asked) return asked;
-  const auto has_history = peer.common->inbox.call([&] {
-    const TopicRecord* carrier = peer.host->core().domains().carrier(options.pattern);
-    return carrier &&
-           (carrier->contract.durability == Durability::disk ||
-            (wire::is_total(carrier->contract.order) && options.from.kind() == Start::Kind::beginning));
-  });
-  if (has_history.value_or(true)) return {};
-  return Error{Errc::not_allowed,
-               options.pattern + " has no history to start in: create it with durability disk"};
+ApiCall<void> check_history(PeerCommon& peer, const QueueOptions& options, Duration within) {
+  if (options.from.kind() == Start::Kind::now || has_wildcard(options.pattern)) co_return {};
+  std::ignore = co_await look_up_topic(peer, options.pattern, within);
+  const TopicRecord* carrier = peer.host->core().domains().carrier(options.pattern);
+  if (carrier && (carrier->contract.durability == Durability::disk ||
+                  (wire::is_total(carrier->contract.order) && options.from.kind() == Start::Kind::beginning)))
+    co_return {};
+  co_return Error{Errc::not_allowed,
+                  options.pattern + " has no history to start in: create it with durability disk"};
 }
 
 // Afterwards the peer knows whether the queue has room, and its binding misses no further event.
-Result<void> await_keeper(QueueHandle& queue, OpeningClock::time_point deadline) {
+ApiCall<void> await_keeper(QueueHandle& queue, Time deadline) {
   const auto answer = std::make_shared<Answer<Result<QueueInfo>>>();
   const auto done = [answer](Result<QueueInfo> info, std::uint64_t) { answer->give(std::move(info)); };
-  if (!queue.submit(InfoRequest{done, false})) return queue.closed_error();
-  const auto info = answer->take_until(deadline);
-  if (!info) return queue.timeout_error("no replica of the queue " + *queue.name() + " was ready in time");
-  if (!*info) return info->error();
-  return {};
+  if (!queue.submit(InfoRequest{done, false})) co_return queue.closed_error();
+  const bool answered = co_await queue.peer().host->calls().until([&] { return answer->given(); }, deadline);
+  if (!answered)
+    co_return queue.timeout_error("no replica of the queue " + *queue.name() + " was ready in time");
+  if (const auto info = answer->take(); !info) co_return info.error();
+  co_return {};
 }
 
-Result<Queue> open_queue(const PeerImpl& peer, std::string_view name,
-                         const std::optional<QueueOptions>& declared, OpeningClock::time_point deadline) {
-  auto request = std::make_shared<TopicRequest>();
+ApiCall<Queue> open_queue(PeerCommon& peer, const std::string& name,
+                          const std::optional<QueueOptions>& declared, Time deadline) {
+  const auto request = std::make_shared<TopicRequest>();
   request->name = queue::topic_of(name);
   if (declared) request->contract = contract_of(*declared);
-  request->within = time_until(deadline);
-  auto topic = ask_opener(peer, request);
-  if (!topic && topic.error().code == Errc::conflict && declared)
-    if (const auto existing = find_queue(peer, name, {}, time_until(deadline)))
-      return queue_conflict(*existing, *declared);
-  if (!topic) return topic.error();
-  if (request->declared)
-    if (const auto stored = await_catalog(peer); !stored) return stored.error();
-  const auto handle = peer.common->inbox.call([&] { return peer.host->queues().open(std::move(*topic)); });
-  if (!handle) return closed_for_queues();
-  if (!*handle) return Error{Errc::no_such, "the queue " + std::string{name} + " was removed"};
-  if (const auto served = await_keeper(**handle, deadline); !served) return served.error();
-  return QueueAccess::make(*handle);
+  request->within = time_until(peer, deadline);
+  auto topic = co_await ask_opener(peer, request);
+  if (!topic && topic.error().code == Errc::conflict && declared) {
+    const auto existing = co_await find_queue(peer, name, Duration{0}, time_until(peer, deadline));
+    if (existing) co_return queue_conflict(*existing, *declared);
+  }
+  if (!topic) co_return topic.error();
+  if (request->declared) {
+    const auto stored = co_await store_catalog(peer);
+    if (!stored) co_return stored.error();
+  }
+  const auto handle = peer.host->queues().open(std::move(*topic));
+  if (!handle) co_return Error{Errc::no_such, "the queue " + name + " was removed"};
+  const auto served = co_await await_keeper(*handle, deadline);
+  if (!served) co_return served.error();
+  co_return QueueAccess::make(handle);
 }
 
+ApiCall<Queue> queue_call(PeerCommon& peer, std::string name, std::optional<QueueOptions> options,
+                          Duration within);
+
 // Opens the queue as it is, or creates it.
-Result<Queue> ensure_queue(Peer& peer, const std::string& name, const QueueOptions& options,
-                           Duration within) {
-  const bool exists = find_queue(PeerAccess::impl(peer), name, {}, within).has_value();
-  if (auto created = peer.queue(name, exists ? std::nullopt : std::optional{options}, within);
-      created || created.error().code != Errc::conflict)
-    return created;
-  return peer.queue(name, std::nullopt, within);
+ApiCall<Queue> ensure_queue(PeerCommon& peer, const std::string& name, const QueueOptions& options,
+                            Duration within) {
+  const auto existing = co_await find_queue(peer, name, Duration{0}, within);
+  std::optional<QueueOptions> declared;
+  if (!existing) declared = options;
+  const auto created = co_await queue_call(peer, name, std::move(declared), within);
+  if (created || created.error().code != Errc::conflict) co_return created;
+  co_return co_await queue_call(peer, name, std::nullopt, within);
+}
+
+// Checks what only a new queue needs, and provides its dead-letter queue.
+ApiCall<void> prepare_creation(PeerCommon& peer, const std::string& name, const QueueOptions& options,
+                               Duration within) {
+  if (const auto allowed = peer.rights.check(Right::administer, queue::topic_of(name)); !allowed)
+    co_return allowed;
+  const auto valid = co_await check_history(peer, options, within);
+  if (!valid || options.dead_letter.empty()) co_return valid;
+  const QueueOptions letters{.durability = options.durability, .replicas = options.replicas, .tries_max = 0};
+  const auto made = co_await ensure_queue(peer, options.dead_letter, letters, within);
+  if (!made) co_return made.error();
+  co_return {};
+}
+
+ApiCall<Queue> queue_call(PeerCommon& peer, std::string name, std::optional<QueueOptions> options,
+                          Duration within) {
+  const Time deadline = deadline_after(peer, within);
+  if (const auto valid = check_queue_name(name); !valid) co_return valid.error();
+  if (options)
+    if (const auto valid = check_queue_options(name, *options); !valid) co_return valid.error();
+  if (const auto allowed = peer.rights.check(Right::publish, queue::topic_of(name)); !allowed)
+    co_return allowed.error();
+  const Duration patience = options ? Duration{0} : unknown_after;
+  const auto existing = co_await find_queue(peer, name, patience, within);
+  if (!existing && !options) co_return existing.error();
+  if (!existing) {
+    const auto prepared = co_await prepare_creation(peer, name, *options, within);
+    if (!prepared) co_return prepared.error();
+  }
+  co_return co_await open_queue(peer, name, options, deadline);
+}
+
+ApiCall<void> remove_queue_call(PeerCommon& peer, std::string name) {
+  if (const auto valid = check_queue_name(name); !valid) co_return valid;
+  const auto existing = co_await find_queue(peer, name, unknown_after, std::chrono::seconds{5});
+  if (!existing) co_return existing.error();
+  const PeerCore& core = peer.host->core();
+  const std::string topic = queue::topic_of(name);
+  const std::string cursor = binding_cursor(core.directory().find(topic)->tag);
+  std::vector<std::string> sources;
+  if (!existing->options.pattern.empty()) sources = disk_sources(core, existing->options.pattern);
+  const auto removed = co_await remove_topic_call(peer, topic);
+  if (!removed) co_return removed;
+  // A cursor that stays behind only matters to a topic with hold cursors, whose info lists it.
+  for (const std::string& source : sources)
+    std::ignore = co_await forget_call(peer, source, cursor, std::chrono::seconds{2});
+  co_return {};
+}
+
+ApiCall<std::vector<QueueInfo>> list_queues_call(PeerCommon& peer) {
+  co_return peer.host->queues().list(peer.host->now());
 }
 
 }  // namespace
 
 Result<Queue> Peer::queue(std::string_view name, std::optional<QueueOptions> options, Duration within) {
-  const auto deadline = OpeningClock::now() + bounded(within);
-  if (const auto valid = check_queue_name(name); !valid) return valid.error();
-  if (options)
-    if (const auto valid = check_queue_options(name, *options); !valid) return valid.error();
-  const OwnRights& rights = impl_->common->rights;
-  if (const auto allowed = rights.check(Right::publish, queue::topic_of(name)); !allowed)
-    return allowed.error();
-  const auto existing = find_queue(*impl_, name, options ? Duration{0} : unknown_after, within);
-  if (!existing && (!options || existing.error().code == Errc::closed)) return existing.error();
-  if (!existing) {
-    if (const auto allowed = rights.check(Right::administer, queue::topic_of(name)); !allowed)
-      return allowed.error();
-    if (const auto valid = check_history(*impl_, *options, within); !valid) return valid.error();
-    if (!options->dead_letter.empty()) {
-      const QueueOptions letters{
-          .durability = options->durability, .replicas = options->replicas, .tries_max = 0};
-      if (const auto made = ensure_queue(*this, options->dead_letter, letters, within); !made)
-        return made.error();
-    }
-  }
-  return open_queue(*impl_, name, options, deadline);
+  return await_call(*impl_->common,
+                    queue_call(*impl_->common, std::string{name}, std::move(options), within));
+}
+
+void Peer::queue(std::string_view name, std::optional<QueueOptions> options, Duration within,
+                 Completion<Queue> done) {
+  start_call(*impl_->common, queue_call(*impl_->common, std::string{name}, std::move(options), within),
+             std::move(done));
 }
 
 Result<void> Peer::remove_queue(std::string_view name) {
-  if (auto valid = check_queue_name(name); !valid) return valid;
-  const auto existing = find_queue(*impl_, name, unknown_after, std::chrono::seconds{5});
-  if (!existing) return existing.error();
-  const std::string topic = queue::topic_of(name);
-  const std::string& pattern = existing->options.pattern;
-  std::string cursor;
-  std::vector<std::string> sources;
-  impl_->common->inbox.call([&] {
-    const PeerCore& core = impl_->host->core();
-    const TopicRecord* record = core.directory().find(topic);
-    if (!record || pattern.empty()) return;
-    cursor = binding_cursor(record->tag);
-    sources = disk_sources(core, pattern);
-  });
-  if (auto removed = remove_topic(topic); !removed) return removed;
-  // A cursor that stays behind only matters to a topic with hold cursors, whose info lists it.
-  for (const std::string& source : sources)
-    static_cast<void>(forget(source, cursor, std::chrono::seconds{2}));
-  return {};
+  return await_call(*impl_->common, remove_queue_call(*impl_->common, std::string{name}));
+}
+
+void Peer::remove_queue(std::string_view name, Completion<void> done) {
+  start_call(*impl_->common, remove_queue_call(*impl_->common, std::string{name}), std::move(done));
 }
 
 std::vector<QueueInfo> Peer::queues() const {
-  return impl_->common->inbox.call([&] { return impl_->host->queues().list(impl_->host->now()); })
-      .value_or(std::vector<QueueInfo>{});
+  return await_list(*impl_->common, list_queues_call(*impl_->common));
+}
+
+void Peer::queues(Completion<std::vector<QueueInfo>> done) const {
+  start_call(*impl_->common, list_queues_call(*impl_->common), std::move(done));
 }
 
 std::string group_queue_name(std::string_view group, std::string_view pattern, std::string_view where) {
@@ -238,45 +246,42 @@ std::string group_queue_name(std::string_view group, std::string_view pattern, s
   return "group/" + std::string{group} + '/' + lease_text(hash[1]);
 }
 
-Result<Subscription> join_consumer_group(Peer& peer, std::string_view pattern,
-                                         const SubscribeOptions& options,
-                                         std::function<void(const Item&)> handler) {
+ApiCall<Subscription> join_consumer_group(PeerCommon& peer, const std::string& pattern,
+                                          const SubscribeOptions& options,
+                                          std::function<void(const Item&)> handler) {
   constexpr Duration within = std::chrono::seconds{10};
   if (!options.durable.empty() || options.optimistic || options.show_filtered || options.order ||
       options.also_for_others || options.from_minority || options.when_full != WhenFull::lag)
-    return Error{
+    co_return Error{
         Errc::not_allowed,
         "a consumer group has its own position and order: it cannot be durable, optimistic or lossy, show "
         "filtered events, or ask for another order"};
   const auto where = canonical_predicate(options.where);
-  if (!where) return where.error();
+  if (!where) co_return where.error();
   const std::string name = group_queue_name(options.group, pattern, *where);
   if (!check_queue_name(name))
-    return Error{Errc::bad_name,
-                 "'" + options.group +
-                     "' is not a group name: it needs 1 to 12 non-empty levels and at most 220 bytes "
-                     "of UTF-8 without control characters, '+' and '#'"};
-  const PeerImpl& impl = PeerAccess::impl(peer);
-  if (const auto asked = look_up(impl, std::string{pattern}, within); !asked) return asked.error();
-  const auto on_disk =
-      impl.common->inbox.call([&] { return !disk_sources(impl.host->core(), pattern).empty(); });
-  const QueueOptions queue_options{
-      .durability = on_disk.value_or(false) ? Durability::disk : Durability::memory,
-      .tries_max = 0,
-      .pattern = std::string{pattern},
-      .where = *where,
-      .from = options.from,
-      .keyed = true};
-  const auto queue = ensure_queue(peer, name, queue_options, within);
-  if (!queue) return queue.error();
+    co_return Error{Errc::bad_name,
+                    "'" + options.group +
+                        "' is not a group name: it needs 1 to 12 non-empty levels and at most 220 bytes "
+                        "of UTF-8 without control characters, '+' and '#'"};
+  std::ignore = co_await look_up_topic(peer, pattern, within);
+  const bool on_disk = !disk_sources(peer.host->core(), pattern).empty();
+  const QueueOptions queue_options{.durability = on_disk ? Durability::disk : Durability::memory,
+                                   .tries_max = 0,
+                                   .pattern = pattern,
+                                   .where = *where,
+                                   .from = options.from,
+                                   .keyed = true};
+  const auto queue = co_await ensure_queue(peer, name, queue_options, within);
+  if (!queue) co_return queue.error();
   const bool polled = !handler;
   const auto& handle = QueueAccess::handle(*queue);
-  const auto feed = std::make_shared<GroupFeed>(handle, std::string{pattern}, options, std::move(handler));
+  const auto feed = std::make_shared<GroupFeed>(handle, pattern, options, std::move(handler));
   if (polled && feed->poll_fd() < 0)
-    return Error{Errc::too_large,
-                 "the process has run out of file descriptors for subscriptions (ulimit -n)"};
-  if (!handle->submit(std::shared_ptr<Taker>{feed})) return handle->closed_error();
-  return SubscriptionAccess::make(feed);
+    co_return Error{Errc::too_large,
+                    "the process has run out of file descriptors for subscriptions (ulimit -n)"};
+  if (!handle->submit(std::shared_ptr<Taker>{feed})) co_return handle->closed_error();
+  co_return SubscriptionAccess::make(feed);
 }
 
 }  // namespace boato

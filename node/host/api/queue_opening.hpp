@@ -2,7 +2,7 @@
 // Consumer groups are queues, so Peer::subscribe opens them here.
 #pragma once
 
-#include <boato/peer.hpp>
+#include "node/host/api/calls.hpp"
 
 namespace boato {
 
@@ -10,8 +10,8 @@ namespace boato {
 [[nodiscard]] std::string group_queue_name(std::string_view group, std::string_view pattern,
                                            std::string_view where);
 // The pattern is valid, and options.group is set.
-[[nodiscard]] Result<Subscription> join_consumer_group(Peer& peer, std::string_view pattern,
-                                                       const SubscribeOptions& options,
-                                                       std::function<void(const Item&)> handler);
+ApiCall<Subscription> join_consumer_group(PeerCommon& peer, const std::string& pattern,
+                                          const SubscribeOptions& options,
+                                          std::function<void(const Item&)> handler);
 
 }  // namespace boato

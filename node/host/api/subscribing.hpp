@@ -1,22 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-// Creates a subscription from checked arguments, and connects it to the loop thread.
+// The calls that create subscriptions and delete their cursors. Peer documents their errors.
 #pragma once
 
+#include "node/host/api/calls.hpp"
 #include "node/host/delivery/event_filter.hpp"
-#include "node/host/topics/peer_common.hpp"
 
 #include <functional>
 #include <memory>
 #include <optional>
-#include <string_view>
+#include <string>
 
 namespace boato {
 
-// Without a handler, the subscription is polled. `companion` is cancelled together with it.
-[[nodiscard]] Result<Subscription> start_subscription(const std::shared_ptr<PeerCommon>& common,
-                                                      std::string_view pattern, SubscribeOptions options,
+// Creates a subscription from checked arguments. Without a handler, it is polled. `companion` is cancelled
+// together with it. Loop thread only.
+[[nodiscard]] Result<Subscription> start_subscription(PeerCommon& peer, std::string_view pattern,
+                                                      SubscribeOptions options,
                                                       std::function<void(const Item&)> handler = {},
                                                       std::optional<EventFilter> filter = {},
                                                       std::shared_ptr<Subscription> companion = {});
+
+ApiCall<Subscription> subscribe_call(PeerCommon& peer, std::string pattern, SubscribeOptions options,
+                                     std::function<void(const Item&)> handler);
+ApiCall<void> forget_call(PeerCommon& peer, std::string topic, std::string durable, Duration within);
 
 }  // namespace boato

@@ -2,12 +2,11 @@
 #include "node/host/api/system_topics.hpp"
 
 #include "node/host/api/peer_impl.hpp"
+#include "node/host/api/topic_calls.hpp"
 #include "overlay/base/system_topics.hpp"
 #include "overlay/base/text.hpp"
 
 #include <array>
-#include <chrono>
-#include <thread>
 #include <utility>
 
 namespace boato {
@@ -33,16 +32,10 @@ void audit_refusal(Peer& peer, std::string_view topic, const Error& error) {
   PeerAccess::impl(peer).common->refusals.add(topic, error);
 }
 
-std::shared_ptr<Subscription> hold_audit_topic(Peer& peer, std::string_view pattern) {
-  if (!has_wildcard(pattern) || !pattern_takes(pattern, audit_topic)) return nullptr;
-  auto held = peer.subscribe(audit_topic, {}, [](const Item&) {});
-  if (!held) return nullptr;
-  const PeerImpl& impl = PeerAccess::impl(peer);
-  const auto is_known = [&] { return impl.host->core().directory().find(audit_topic) != nullptr; };
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{5};
-  while (!impl.common->inbox.call(is_known).value_or(true) && std::chrono::steady_clock::now() < deadline)
-    std::this_thread::sleep_for(std::chrono::milliseconds{2});
-  return std::make_shared<Subscription>(std::move(*held));
+Result<Topic> open_any_topic(Peer& peer, std::string_view name, std::optional<Contract> contract,
+                             Duration within) {
+  PeerCommon& common = *PeerAccess::impl(peer).common;
+  return await_call(common, open_any_topic_call(common, std::string{name}, std::move(contract), within));
 }
 
 }  // namespace boato

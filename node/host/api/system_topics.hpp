@@ -4,7 +4,6 @@
 
 #include <boato/peer.hpp>
 
-#include <memory>
 #include <optional>
 #include <string_view>
 
@@ -23,9 +22,5 @@ namespace boato {
 
 // Adds a publish to the audit trail that was refused before it reached Topic::publish. It never waits.
 void audit_refusal(Peer& peer, std::string_view topic, const Error& error);
-
-// Peers publish refusals only while the audit topic exists, and a pattern creates no topic. If the pattern
-// matches the audit topic, the result keeps that topic open. Otherwise it is null.
-[[nodiscard]] std::shared_ptr<Subscription> hold_audit_topic(Peer& peer, std::string_view pattern);
 
 }  // namespace boato

@@ -2,6 +2,8 @@
 #include <boato/topic.hpp>
 
 #include "node/host/api/aiming.hpp"
+#include "node/host/api/calls.hpp"
+#include "node/host/api/pending_batch.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/host.hpp"
 #include "node/host/publish/lone_events.hpp"
@@ -154,16 +156,20 @@ wire::EventView event_with(Bytes payload, const PublishOptions& options) {
   return event;
 }
 
+// A peer sends its own events from the cache. One that does not fit would hold up its stream.
+std::optional<Error> check_fits_cache(const PeerCommon& peer, std::size_t size) {
+  if (size + wire::batch_header_bytes <= peer.cache_bytes_max) return std::nullopt;
+  return too_large("the event", size + wire::batch_header_bytes, peer.cache_bytes_max,
+                   " (limits.cache_bytes_max; by default a quarter of memory_max)");
+}
+
 std::optional<Error> reserve_room(PeerCommon& peer, std::size_t size, const PublishOptions& options,
-                                  bool wait, std::size_t events = 1) {
-  // A peer sends its own events from the cache. One that does not fit would hold up its stream.
-  if (size + wire::batch_header_bytes > peer.cache_bytes_max)
-    return too_large("the event", size + wire::batch_header_bytes, peer.cache_bytes_max,
-                     " (limits.cache_bytes_max; by default a quarter of memory_max)");
+                                  bool wait) {
+  if (auto error = check_fits_cache(peer, size)) return error;
   OutboxHub& hub = *peer.outboxes;
   if (hub.closed()) return Error{Errc::closed, "the peer is closed"};
   const bool in_turn =
-      !peer.pace || peer.pace->wait(events, size, wait ? bounded(options.room_within) : Duration{0});
+      !peer.pace || peer.pace->wait(1, size, wait ? bounded(options.room_within) : Duration{0});
   bool reserved = in_turn && hub.reserve(size);
   if (!reserved && wait && in_turn)
     reserved = hub.reserve_until(size, std::chrono::steady_clock::now() + bounded(options.room_within));
@@ -235,29 +241,11 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
   return publication_of(handle, *seq, options);
 }
 
-// A leader numbers whole batches, unless they reach beyond the longest run. So the batch waits until few
-// enough of this peer's events before it lack a number.
-Result<Seq> add_within_one_run(TopicHandle& topic, std::span<const wire::EventView> events, Duration within) {
-  constexpr std::uint64_t run_events = SequencerConfig{}.run_events;
-  const auto deadline = std::chrono::steady_clock::now() + bounded(within);
-  for (Seq ordered;;) {
-    const auto last = topic.outbox->add_batch(events, Seq{ordered.raw() + run_events});
-    if (last) return *last;
-    if (last.error() == Errc::closed) return Error{Errc::closed, topic.name + " is closed for publishing"};
-    if (ordered > Seq{} && std::chrono::steady_clock::now() >= deadline) return Error{Errc::would_block};
-    ordered = Seq{topic.outbox->last().raw() - run_events / 2};
-    const auto receipt =
-        topic.receipts->wait(ordered, ReceiptBook::ordered,
-                             std::chrono::ceil<Duration>(deadline - std::chrono::steady_clock::now()));
-    if (receipt || receipt.error().code == Errc::expect_failed) continue;
-    return receipt.error().code == Errc::timeout ? Error{Errc::would_block} : receipt.error();
-  }
-}
-
-Result<Publication> publish_batch(const std::shared_ptr<TopicHandle>& handle,
-                                  std::span<const BatchEvent> events, const PublishOptions& options) {
+Result<std::unique_ptr<PendingBatch>> encode_batch(const std::shared_ptr<TopicHandle>& handle,
+                                                   std::span<const BatchEvent> events,
+                                                   const PublishOptions& options) {
   constexpr std::size_t overhead_max = std::size_t{32} << 10;  // what a frame has beyond the payload limit
-  std::size_t payload_bytes = 0, size = 0;
+  std::size_t payload_bytes = 0;
   for (const BatchEvent& event : events) payload_bytes += event.payload.size();
   if (auto error = check_publishing(handle, payload_bytes, options)) return std::move(*error);
   if (!wire::is_total(handle->contract().order) || options.expect ||
@@ -267,10 +255,7 @@ Result<Publication> publish_batch(const std::shared_ptr<TopicHandle>& handle,
   if (events.empty() || events.size() > wire::batch_events_max)
     return Error{events.empty() ? Errc::not_allowed : Errc::too_large, "publish_all takes 1 to 256 events"};
 
-  std::vector<wire::EventView> views;
-  std::vector<std::vector<std::byte>> encoded;  // the extras and attributes of the views
-  views.reserve(events.size());
-  encoded.reserve(2 * events.size());
+  auto batch = std::make_unique<PendingBatch>(handle, options.room_within, events.size());
   PublishOptions own;
   Encoded room;
   for (const BatchEvent& event : events) {
@@ -278,25 +263,85 @@ Result<Publication> publish_batch(const std::shared_ptr<TopicHandle>& handle,
     own.key = event.key.empty() ? options.key : event.key;
     own.content_type = event.content_type.empty() ? options.content_type : event.content_type;
     if (&event == &events.back()) own.keep_from = options.keep_from;
-    wire::EventView& view = views.emplace_back(event_with(event.payload, options));
+    wire::EventView view = event_with(event.payload, options);
     if (auto error = encode(*handle, own, room, Bytes{}, view)) return std::move(*error);
-    view.ext = encoded.emplace_back(view.ext.begin(), view.ext.end());
-    view.attributes = encoded.emplace_back(view.attributes.begin(), view.attributes.end());
-    size += wire::BatchBuilder::event_bytes(view);
+    batch->add(view);
   }
-  PeerCommon& peer = *handle->peer;
-  if (size > peer.payload_max + overhead_max)
-    return too_large("the batch", size, peer.payload_max + overhead_max, " (limits.payload_max)");
-  if (auto error = reserve_room(peer, size, options, true, events.size())) return std::move(*error);
-  const auto last = add_within_one_run(*handle, views, options.room_within);
-  if (last) return publication_of(handle, *last, options);
-  peer.outboxes->release(size);
-  return last.error();
+  const PeerCommon& peer = *handle->peer;
+  if (batch->size() > peer.payload_max + overhead_max)
+    return too_large("the batch", batch->size(), peer.payload_max + overhead_max, " (limits.payload_max)");
+  if (auto error = check_fits_cache(peer, batch->size())) return std::move(*error);
+  return batch;
 }
 
 Result<Publication> audited(const std::shared_ptr<TopicHandle>& handle, Result<Publication> result) {
   if (!result && handle) handle->peer->refusals.add(handle->name, result.error());
   return result;
+}
+
+Result<Publication> batch_outcome(const PendingBatch& batch, const Result<Seq>& last,
+                                  const PublishOptions& options) {
+  if (!last) return audited(batch.topic(), last.error());
+  return publication_of(batch.topic(), *last, options);
+}
+
+// The part of publish_all that runs in the caller's thread. If the result is empty, `waiting` has the batch.
+std::optional<Result<Publication>> begin_batch(const std::shared_ptr<TopicHandle>& handle,
+                                               std::span<const BatchEvent> events,
+                                               const PublishOptions& options,
+                                               std::unique_ptr<PendingBatch>& waiting) {
+  auto batch = encode_batch(handle, events, options);
+  if (!batch) return audited(handle, batch.error());
+  if (const auto last = (*batch)->try_publish(monotonic_now())) return batch_outcome(**batch, *last, options);
+  waiting = std::move(*batch);
+  return std::nullopt;
+}
+
+ApiCall<Publication> finish_batch(std::unique_ptr<PendingBatch> batch, PublishOptions options) {
+  Host& host = *batch->topic()->peer->host;
+  std::optional<Result<Seq>> last;
+  const auto ended = [&] { return (last = batch->try_publish(host.now())).has_value(); };
+  while (!last) co_await host.calls().until(ended, batch->next_deadline(host.now()));
+  co_return batch_outcome(*batch, *last, options);
+}
+
+// Waits until the condition holds or the time is over. The caller finds out which.
+ApiCall<void> condition_call(PeerCommon& peer, std::function<bool()> condition, Duration within) {
+  co_await peer.host->calls().until(std::move(condition), deadline_after(peer, within));
+  co_return {};
+}
+
+ApiCall<std::vector<Member>> members_call(std::shared_ptr<TopicHandle> opened) {
+  std::vector<Member> out;
+  const TopicHandle& handle = *current(opened);
+  const Roster* roster = handle.peer->host->core().roster(handle.tag);
+  if (!roster) co_return out;
+  const bool shared = !handle.own_name().empty() || handle.peer->host->core().domains().has(handle.name);
+  for (const RingMember& m : roster->all()) {
+    const bool receives = may_receive(*m.record, shared ? std::string_view{opened->name} : "");
+    const std::string_view text = m.record->interest_text();
+    Member& member = out.emplace_back();
+    member.id = m.record->id;
+    member.receives = receives;
+    member.interest = text.empty() ? interest_everything : text;
+    const Bytes said = m.record->attributes();
+    if (said.empty()) continue;
+    member.memory = std::make_shared<const std::vector<std::byte>>(said.begin(), said.end());
+    static_cast<void>(wire::decode_attributes(*member.memory, member.attributes));
+  }
+  co_return std::move(out);
+}
+
+ApiCall<void> wait_members_call(std::shared_ptr<TopicHandle> handle, std::size_t count, Duration within) {
+  Host& host = *handle->peer->host;
+  const auto request = std::make_shared<MembersRequest>();
+  request->topic = current(handle)->tag;
+  request->name = handle->name;
+  request->count = count;
+  request->within = within;
+  host.topics().wait_members(host.now(), request);
+  co_await host.calls().until([&] { return request->answer.given(); });
+  co_return request->answer.take();
 }
 
 }  // namespace
@@ -315,6 +360,25 @@ Result<Receipt> Publication::wait(Duration within) const {
   if (!ordered) return ordered;
   return verdicts_->wait(*ordered,
                          std::chrono::duration_cast<Duration>(deadline - std::chrono::steady_clock::now()));
+}
+
+// The blocking form waits at the receipt book itself, which saves a thread switch for each event.
+void Publication::wait(Duration within, Completion<Receipt> done) const {
+  if (!topic_ || !done) return complete_at_once(done, wait(Duration{0}));
+  const auto answered = [self = *this] {
+    if (self.level_ == ReceiptLevel::accepted) return true;
+    ReceiptBook& receipts = *self.topic_->receipts;
+    const Seq seq{self.id_.seq};
+    return receipts.answered(seq, self.copies_) &&
+           (!self.verdicts_ || self.verdicts_->answered(seq.raw()) || !receipts.wait(seq, self.copies_, {}));
+  };
+  start_call<void>(*topic_->peer, condition_call(*topic_->peer, answered, within),
+                   [self = *this, callback = std::move(done)](const Result<void>& waited) {
+                     Result<Receipt> receipt = self.wait(Duration{0});
+                     if (!waited && !receipt && receipt.error().code == Errc::timeout)
+                       receipt = waited.error();
+                     callback(std::move(receipt));
+                   });
 }
 
 Result<Publication> TopicAccess::put(const std::shared_ptr<TopicHandle>& queue, Bytes payload,
@@ -339,7 +403,18 @@ Result<Publication> Topic::try_publish(Bytes payload, const PublishOptions& opti
 }
 
 Result<Publication> Topic::publish_all(std::span<const BatchEvent> events, const PublishOptions& options) {
-  return audited(handle_, publish_batch(current(handle_), events, options));
+  std::unique_ptr<PendingBatch> waiting;
+  if (auto result = begin_batch(current(handle_), events, options, waiting)) return std::move(*result);
+  return await_call(*handle_->peer, finish_batch(std::move(waiting), options));
+}
+
+void Topic::publish_all(std::span<const BatchEvent> events, const PublishOptions& options,
+                        Completion<Publication> done) {
+  std::unique_ptr<PendingBatch> waiting;
+  if (auto result = begin_batch(current(handle_), events, options, waiting))
+    return complete_at_once(done, std::move(*result));
+  waiting->copy_payloads();
+  start_call(*handle_->peer, finish_batch(std::move(waiting), options), std::move(done));
 }
 
 const std::string& Topic::name() const {
@@ -353,40 +428,23 @@ const Contract& Topic::contract() const {
 }
 
 std::vector<Member> Topic::members() const {
-  std::vector<Member> out;
-  if (!handle_) return out;
-  handle_->peer->inbox.call([&] {
-    const TopicHandle& handle = *current(handle_);
-    const Roster* roster = handle.peer->host->core().roster(handle.tag);
-    if (!roster) return;
-    const bool shared = !handle.own_name().empty() || handle.peer->host->core().domains().has(handle.name);
-    for (const RingMember& m : roster->all()) {
-      const bool receives = may_receive(*m.record, shared ? std::string_view{handle_->name} : "");
-      const std::string_view text = m.record->interest_text();
-      Member& member = out.emplace_back();
-      member.id = m.record->id;
-      member.receives = receives;
-      member.interest = text.empty() ? interest_everything : text;
-      const Bytes said = m.record->attributes();
-      if (said.empty()) continue;
-      member.memory = std::make_shared<const std::vector<std::byte>>(said.begin(), said.end());
-      static_cast<void>(wire::decode_attributes(*member.memory, member.attributes));
-    }
-  });
-  return out;
+  if (!handle_) return {};
+  return await_list(*handle_->peer, members_call(handle_));
+}
+
+void Topic::members(Completion<std::vector<Member>> done) const {
+  if (!handle_) return complete_at_once(done, peer_closed_error());
+  start_call(*handle_->peer, members_call(handle_), std::move(done));
 }
 
 Result<void> Topic::wait_members(std::size_t count, Duration within) {
-  const Error closed{Errc::closed, "the peer is closed"};
-  if (!handle_) return closed;
-  auto request = std::make_shared<MembersRequest>();
-  request->topic = current(handle_)->tag;
-  request->name = handle_->name;
-  request->count = count;
-  request->within = within;
-  const bool posted = handle_->peer->inbox.post(
-      [peer = handle_->peer, request] { peer->host->topics().wait_members(peer->host->now(), request); });
-  return posted ? request->answer.take() : closed;
+  if (!handle_) return peer_closed_error();
+  return await_call(*handle_->peer, wait_members_call(handle_, count, within));
+}
+
+void Topic::wait_members(std::size_t count, Duration within, Completion<void> done) {
+  if (!handle_) return complete_at_once(done, peer_closed_error());
+  start_call(*handle_->peer, wait_members_call(handle_, count, within), std::move(done));
 }
 
 }  // namespace boato

@@ -17,6 +17,10 @@ class Answer {
     if (!value_) value_.emplace(std::move(value));
     given_.notify_all();
   }
+  [[nodiscard]] bool given() {
+    std::lock_guard lock{mutex_};
+    return value_.has_value();
+  }
   // Waits until it is given.
   T take() {
     std::unique_lock lock{mutex_};

@@ -40,6 +40,18 @@ void DeliveryThread::stop(std::chrono::steady_clock::time_point deadline) {
   work_.notify_all();
   if (in_own_handler()) return;
   ended_.wait_until(lock, deadline + std::chrono::milliseconds{100}, [this] { return has_ended_; });
+  run_completions(lock);
+}
+
+// They are taken one by one, so that stop() finds the rest if one of them does not return.
+void DeliveryThread::run_completions(std::unique_lock<std::mutex>& lock) {
+  for (std::size_t left = completions_.size(); left > 0 && !completions_.empty(); --left) {
+    Task callback = std::move(completions_.front());
+    completions_.pop_front();
+    lock.unlock();
+    call(std::exchange(callback, nullptr));
+    lock.lock();
+  }
 }
 
 bool DeliveryThread::in_own_handler() const { return handlers_of == this; }
@@ -64,6 +76,18 @@ void DeliveryThread::post(Task callback) {
   tasks_.push_back(std::move(callback));
   lock.unlock();
   work_.notify_one();
+}
+
+void DeliveryThread::post_completion(Task callback) {
+  std::unique_lock lock{mutex_};
+  const bool stopping = stopping_;
+  if (!stopping && !executor_) {
+    completions_.push_back(std::move(callback));
+    lock.unlock();
+    return work_.notify_one();
+  }
+  lock.unlock();
+  stopping ? call(callback) : post(std::move(callback));
 }
 
 void DeliveryThread::post_log(Task line) {
@@ -96,9 +120,12 @@ void DeliveryThread::run() {
   std::vector<std::shared_ptr<SubscriptionState>> ready, again;
   std::unique_lock lock{mutex_};
   for (;;) {
-    const auto has_work = [this] { return !tasks_.empty() || !log_.empty() || !ready_.empty(); };
+    const auto has_work = [this] {
+      return !tasks_.empty() || !completions_.empty() || !log_.empty() || !ready_.empty();
+    };
     work_.wait(lock, [&] { return stopping_ || has_work(); });
     if (stopping_ && (!has_work() || std::chrono::steady_clock::now() >= give_up_)) break;
+    run_completions(lock);
     tasks.swap(tasks_);
     log.swap(log_);
     ready.swap(ready_);

@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <condition_variable>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -29,6 +30,9 @@ class DeliveryThread : public std::enable_shared_from_this<DeliveryThread> {
 
   // Any thread. Callbacks and handlers keep their own order each.
   void post(Task callback);
+  // Like post(), but the callback is never dropped. stop() runs those that the thread has not reached, and
+  // later ones run at once.
+  void post_completion(Task callback);
   void post_log(Task line);
   void schedule(std::span<const std::shared_ptr<SubscriptionState>> subscriptions);
 
@@ -39,6 +43,7 @@ class DeliveryThread : public std::enable_shared_from_this<DeliveryThread> {
  private:
   static constexpr std::size_t log_lines_max = 4096;  // waiting; what comes on top is dropped
   void run();
+  void run_completions(std::unique_lock<std::mutex>& lock);
   void call(const Task& task) const noexcept;
   [[nodiscard]] bool deliver(SubscriptionState& subscription) const noexcept;
 
@@ -46,6 +51,7 @@ class DeliveryThread : public std::enable_shared_from_this<DeliveryThread> {
   std::mutex mutex_;
   std::condition_variable work_, ended_;
   std::vector<Task> tasks_;  // guarded by mutex_, as all below
+  std::deque<Task> completions_;
   std::vector<Task> log_;
   std::vector<std::shared_ptr<SubscriptionState>> ready_;
   bool started_ = false, stopping_ = false, has_ended_ = false;

@@ -9,7 +9,7 @@
 #include <boato/result.hpp>
 
 #include "node/host/base/fifo.hpp"
-#include "node/host/base/inbox.hpp"
+#include "node/loop/inbox.hpp"
 #include "overlay/base/slab.hpp"
 #include "overlay/effects/self.hpp"
 #include "overlay/link/prepared_signature.hpp"

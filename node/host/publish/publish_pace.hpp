@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <mutex>
+#include <optional>
 #include <thread>
 
 namespace boato {
@@ -20,16 +21,21 @@ class PublishPace {
 
   // Waits until it is the turn of these events. False: that would take longer than `within`.
   [[nodiscard]] bool wait(std::size_t events, std::size_t size, Clock::duration within) {
+    const auto delay = reserve(events, size, within);
+    if (delay) std::this_thread::sleep_for(*delay);
+    return delay.has_value();
+  }
+  // The same without waiting. The result is the time until their turn.
+  [[nodiscard]] std::optional<Clock::duration> reserve(std::size_t events, std::size_t size,
+                                                       Clock::duration within) {
     const std::chrono::duration<double> cost{
         std::max(static_cast<double>(events) / events_per_s_, static_cast<double>(size) / bytes_per_s_)};
     const Clock::time_point now = Clock::now();
-    std::unique_lock lock{mutex_};
+    const std::lock_guard lock{mutex_};
     const Clock::time_point turn = std::max(next_turn_, now - std::chrono::seconds{1});
-    if (turn - now > within) return false;
+    if (turn - now > within) return std::nullopt;
     next_turn_ = turn + std::chrono::duration_cast<Clock::duration>(cost);
-    lock.unlock();
-    std::this_thread::sleep_until(turn);
-    return true;
+    return std::max(turn - now, Clock::duration{0});
   }
 
  private:

@@ -227,6 +227,11 @@ Result<Receipt> ReceiptBook::wait(Seq seq, std::uint32_t copies, Duration within
   return Error{Errc::timeout, "the event is not acknowledged yet; this peer keeps retrying"};
 }
 
+bool ReceiptBook::answered(Seq seq, std::uint32_t copies) const {
+  std::lock_guard lock{mutex_};
+  return closed_ || minority_ || answer(seq, copies);
+}
+
 void ReceiptBook::when(Seq seq, std::uint32_t copies, Callback callback) {
   std::lock_guard lock{mutex_};
   if (auto receipt = answer(seq, copies)) {

@@ -81,6 +81,8 @@ class ReceiptBook {
   // Any thread. `copies` is 1 to copies_max, or a level above. Errors: timeout, closed, no_quorum (the event
   // is out all the same, and this peer goes on trying), expect_failed.
   Result<Receipt> wait(Seq seq, std::uint32_t copies, Duration within);
+  // Whether wait() would return at once.
+  [[nodiscard]] bool answered(Seq seq, std::uint32_t copies) const;
   void when(Seq seq, std::uint32_t copies, Callback callback);
 
  private:

@@ -5,7 +5,7 @@
 
 #include <boato/result.hpp>
 
-#include "node/host/base/inbox.hpp"
+#include "node/loop/inbox.hpp"
 
 #include <atomic>
 #include <chrono>

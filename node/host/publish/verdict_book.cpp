@@ -48,6 +48,11 @@ Result<Receipt> VerdictBook::wait(const Receipt& ordered, Duration within) {
       Error{Errc::timeout, "no replica has said yet whether the queue took the message"});
 }
 
+bool VerdictBook::answered(std::uint64_t seq) {
+  const std::lock_guard lock{mutex_};
+  return seq <= decided_ || closed_;
+}
+
 void VerdictBook::when(const Receipt& ordered, Callback callback) {
   std::unique_lock lock{mutex_};
   const auto result = answer(ordered);

@@ -30,6 +30,8 @@ class VerdictBook {
 
   // Any thread. `ordered` is the receipt of the put's event.
   Result<Receipt> wait(const Receipt& ordered, Duration within);
+  // Any thread. Whether wait() would return at once.
+  [[nodiscard]] bool answered(std::uint64_t seq);
   // Delivery thread.
   void when(const Receipt& ordered, Callback callback);
 

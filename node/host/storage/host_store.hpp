@@ -7,8 +7,8 @@
 #include <boato/result.hpp>
 #include <boato/storage.hpp>
 
-#include "node/host/base/inbox.hpp"
 #include "node/host/delivery/log.hpp"
+#include "node/loop/inbox.hpp"
 #include "node/store/store.hpp"
 #include "overlay/effects/effects.hpp"
 #include "overlay/replica/stored.hpp"

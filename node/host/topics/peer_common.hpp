@@ -7,7 +7,6 @@
 #include <boato/topic.hpp>
 
 #include "node/host/access/own_rights.hpp"
-#include "node/host/base/inbox.hpp"
 #include "node/host/base/loop_lender.hpp"
 #include "node/host/delivery/delivery_thread.hpp"
 #include "node/host/delivery/shared_batch.hpp"
@@ -16,6 +15,7 @@
 #include "node/host/publish/receipts.hpp"
 #include "node/host/publish/refusal_log.hpp"
 #include "node/host/publish/timings.hpp"
+#include "node/loop/inbox.hpp"
 
 #include <atomic>
 #include <forward_list>

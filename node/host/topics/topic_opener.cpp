@@ -116,20 +116,14 @@ bool TopicOpener::process_pending(Time now) {
   }
   for (PendingOpen& pending : std::exchange(pending_, {})) {
     const bool finished = pending.feed ? advance_feed(now, pending) : advance_request(now, pending);
-    if (!finished)
-      pending_.push_back(std::move(pending));
-    else if (pending.request && pending.request->on_answer)
-      pending.request->on_answer(*pending.request);
+    if (!finished) pending_.push_back(std::move(pending));
   }
   return has_work;
 }
 
 void TopicOpener::fail_all(const Error& error) {
-  for (const PendingOpen& pending : pending_) {
-    if (!pending.request) continue;
-    pending.request->answer.give(error);
-    if (const auto on_answer = std::exchange(pending.request->on_answer, {})) on_answer(*pending.request);
-  }
+  for (const PendingOpen& pending : pending_)
+    if (pending.request) pending.request->answer.give(error);
 }
 
 bool TopicOpener::advance_request(Time now, PendingOpen& pending) {

@@ -13,7 +13,6 @@
 #include "node/host/topics/prefix_mover.hpp"
 #include "overlay/membership/topic_record.hpp"
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -34,7 +33,6 @@ struct TopicRequest {
   bool existing = false;   // an unknown name is an error
   bool declared = false;   // set before the answer: this request has created the declaration
   Answer<Result<std::shared_ptr<TopicHandle>>> answer;
-  std::function<void(TopicRequest&)> on_answer;  // optional; runs on the loop thread when the answer is there
 };
 
 class TopicOpener {

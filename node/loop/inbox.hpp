@@ -19,7 +19,7 @@ class Inbox {
  public:
   using Task = std::function<void()>;
 
-  // False: the loop has ended, the task is dropped. An accepted task runs in any case.
+  // False: the loop has ended, the task is dropped. An accepted task runs, unless discard() follows.
   bool post(Task task) {
     {
       std::lock_guard lock{mutex_};
@@ -85,6 +85,13 @@ class Inbox {
       async_ = nullptr;
     }
     run();
+  }
+  // Like close(), but destroys the accepted tasks without running them.
+  void discard() {
+    std::vector<Task> discarded;  // their destructors may post, so they run after the lock is released
+    std::lock_guard lock{mutex_};
+    async_ = nullptr;
+    discarded.swap(tasks_);
   }
 
  private:

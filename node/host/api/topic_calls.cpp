@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/api/topic_calls.hpp"
+
+#include "node/host/api/lookup.hpp"
+#include "node/host/api/system_topics.hpp"
+#include "node/host/topics/topic_errors.hpp"
+#include "overlay/base/prefix.hpp"
+#include "overlay/base/text.hpp"
+
+namespace boato {
+namespace {
+
+std::shared_ptr<TopicRequest> topic_request(std::string name, Duration within) {
+  auto request = std::make_shared<TopicRequest>();
+  request->name = std::move(name);
+  request->within = within;
+  return request;
+}
+
+// Declaring a topic again as it is needs no right.
+ApiCall<void> check_may_declare(PeerCommon& peer, const std::string& name, Duration within) {
+  const auto allowed = peer.rights.check(Right::administer, name);
+  if (allowed) co_return allowed;
+  if (is_topic_name(name)) std::ignore = co_await look_up_topic(peer, name, within);
+  const TopicRecord* record = peer.host->core().directory().find(name);
+  co_return record && !record->implicit ? Result<void>{} : allowed;
+}
+
+Error topic_removal_error(const PeerCore& core, const std::string& name, Errc code) {
+  if (const TopicRecord* prefix = core.domains().prefix_of(name))
+    return {Errc::not_allowed,
+            name + " has no state of its own: it belongs to the prefix topic " + prefix->name};
+  if (code == Errc::no_such) return {Errc::no_such, "there is no topic " + name + ": see boato topic ls"};
+  return {Errc::conflict, "other topics belong to the domain " + name + ": remove them first"};
+}
+
+}  // namespace
+
+ApiCall<std::shared_ptr<TopicHandle>> ask_opener(PeerCommon& peer, std::shared_ptr<TopicRequest> request) {
+  peer.host->topics().open(peer.host->now(), request, peer.shared_from_this());
+  co_await peer.host->calls().until([&] { return request->answer.given(); });
+  co_return request->answer.take();
+}
+
+ApiCall<void> look_up_topic(PeerCommon& peer, std::string name, Duration within) {
+  const auto request = topic_request(std::move(name), within);
+  request->find_only = true;
+  const auto found = co_await ask_opener(peer, request);
+  if (!found) co_return found.error();
+  co_return {};
+}
+
+ApiCall<void> store_catalog(PeerCommon& peer) {
+  Host& host = *peer.host;
+  const bool current = co_await host.calls().until([&] { return host.catalog_current(); },
+                                                   deadline_after(peer, std::chrono::seconds{10}));
+  const std::optional<Error> failure = host.catalog_failure();
+  if (current && !failure) co_return {};
+  const std::string cause = current ? failure->detail : "the data folder is too slow";
+  co_return Error{Errc::timeout, "the change is in force, but a restart of this node may undo it: " + cause};
+}
+
+ApiCall<Topic> open_topic_call(PeerCommon& peer, std::string name, std::optional<Contract> contract,
+                               Duration within) {
+  if (const auto allowed = check_not_reserved(name); !allowed) co_return allowed.error();
+  co_return co_await open_any_topic_call(peer, std::move(name), std::move(contract), within);
+}
+
+ApiCall<Topic> open_any_topic_call(PeerCommon& peer, std::string name, std::optional<Contract> contract,
+                                   Duration within) {
+  if (!is_topic_name(name) && !is_prefix_name(name)) co_return open_error(Errc::bad_name, name);
+  if (const auto distinct = check_no_lookalike(peer.host->core(), name); !distinct)
+    co_return distinct.error();
+  if (contract) {
+    const auto allowed = co_await check_may_declare(peer, name, within);
+    if (!allowed) co_return allowed.error();
+  }
+  const auto request = topic_request(std::move(name), within);
+  request->contract = std::move(contract);
+  auto handle = co_await ask_opener(peer, request);
+  if (!handle) co_return handle.error();
+  if (request->contract) {
+    const auto stored = co_await store_catalog(peer);
+    if (!stored && request->declared) co_return stored.error();
+  }
+  co_return TopicAccess::make(std::move(*handle));
+}
+
+ApiCall<Topic> find_topic_call(PeerCommon& peer, std::string name, Duration within) {
+  if (const auto allowed = check_not_reserved(name); !allowed) co_return allowed.error();
+  const auto request = topic_request(std::move(name), within);
+  request->existing = true;
+  auto handle = co_await ask_opener(peer, request);
+  if (!handle) co_return handle.error();
+  co_return TopicAccess::make(std::move(*handle));
+}
+
+ApiCall<void> remove_topic_call(PeerCommon& peer, std::string name) {
+  if (const auto allowed = peer.rights.check(Right::administer, name); !allowed) co_return allowed;
+  const auto lookup = topic_request(name, std::chrono::seconds{5});
+  lookup->find_only = lookup->removes = true;
+  std::ignore = co_await ask_opener(peer, lookup);  // it only brings the neighbours' records here
+  const auto removed = peer.host->remove_topic(name);
+  if (!removed) co_return topic_removal_error(peer.host->core(), name, removed.error());
+  co_return co_await store_catalog(peer);
+}
+
+}  // namespace boato

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+// The calls that open, find and remove topics. Peer documents their errors.
+#pragma once
+
+#include "node/host/api/calls.hpp"
+
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace boato {
+
+// The result is null if the request only finds a topic.
+ApiCall<std::shared_ptr<TopicHandle>> ask_opener(PeerCommon& peer, std::shared_ptr<TopicRequest> request);
+// Asks the neighbours about a name that this peer does not know, and opens nothing. Errors: no_such.
+ApiCall<void> look_up_topic(PeerCommon& peer, std::string name, Duration within);
+// Waits until a restart cannot undo the changes of the directory so far. Errors: timeout.
+ApiCall<void> store_catalog(PeerCommon& peer);
+
+ApiCall<Topic> open_topic_call(PeerCommon& peer, std::string name, std::optional<Contract> contract,
+                               Duration within);
+// The same without check_not_reserved().
+ApiCall<Topic> open_any_topic_call(PeerCommon& peer, std::string name, std::optional<Contract> contract,
+                                   Duration within);
+ApiCall<Topic> find_topic_call(PeerCommon& peer, std::string name, Duration within);
+ApiCall<void> remove_topic_call(PeerCommon& peer, std::string name);
+
+}  // namespace boato
