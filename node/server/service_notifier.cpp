@@ -23,9 +23,9 @@ ServiceNotifier::ServiceNotifier(std::function<void()> probe) {
   if (interval == Duration{0}) return;
   watchdog_ = std::jthread{[this, interval, probe = std::move(probe)](const std::stop_token& stop) {
     std::mutex mutex;
-    std::condition_variable_any never;
+    std::condition_variable_any unsignalled;
     for (std::unique_lock lock{mutex}; !stop.stop_requested();
-         never.wait_for(lock, stop, interval, [] { return false; })) {
+         unsignalled.wait_for(lock, stop, interval, [] { return false; })) {
       probe();
       send("WATCHDOG=1");
     }
