@@ -204,6 +204,7 @@ target_sources(boato PRIVATE
   core/access/access_checks.cpp
   core/access/access_gossip.cpp
   core/base/peer_context.cpp
+  core/base/topic_state.cpp
   core/base/topic_table.cpp
   core/consensus/reconfigurator.cpp
   core/consensus/sequencer_driver.cpp
@@ -229,6 +230,9 @@ target_sources(boato PRIVATE
   core/links/link_manager.cpp
   core/links/relay_driver.cpp
   core/links/stragglers.cpp
+  core/per_topic/announced_runs.cpp
+  core/per_topic/own_stream.cpp
+  core/per_topic/topic_readers.cpp
   core/replicas/handover.cpp
   core/replicas/local_replicas.cpp
   core/replicas/lost_replicas.cpp

@@ -17,8 +17,8 @@
 #include "overlay/core/inspect/topic_view.hpp"
 #include "overlay/core/inspect/vital_signs.hpp"
 #include "overlay/core/links/direct_message.hpp"
+#include "overlay/core/per_topic/topic_use.hpp"
 #include "overlay/core/replicas/handover_step.hpp"
-#include "overlay/core/topics/topic_use.hpp"
 #include "overlay/effects/effects.hpp"
 #include "overlay/effects/link_table.hpp"
 #include "overlay/effects/self.hpp"
@@ -288,7 +288,11 @@ class PeerCore {
   void check_invariants() const;
 
  private:
-  [[nodiscard]] CoreParts& parts() { return *parts_; }
+  class Step;
+
+  // Every function that changes the peer does so through a Step.
+  [[nodiscard]] Step step(Time now);
+  [[nodiscard]] Step step();  // for a function that has no time
   [[nodiscard]] const CoreParts& parts() const { return *parts_; }
   [[nodiscard]] Effects& prepare_effects();
   void end_iteration();

@@ -200,6 +200,7 @@ if(BOATO_BUILD_TESTS)
     core/release_test.cpp
     core/request_test.cpp
     core/retirement_test.cpp
+    core/topic_table_test.cpp
   )
 
   boato_test(host SHORT

@@ -89,7 +89,7 @@ Time CoreParts::next_deadline() const {
 void CoreParts::on_deadline(Time now) {
   if (expected_deadline_ != never && now - expected_deadline_ >= peer.config.slept_least)
     for (const auto& topic : topics.all())
-      if (topic->started && topic->own_roster) topic->roster.on_process_paused(now);
+      if (topic->role.joined() && !topic->is_channel()) topics.edit(*topic).roster().on_process_paused(now);
   if (peer.membership.next_deadline() <= now) peer.membership.on_deadline(now, peer.fx);
   if (peer.directory.next_deadline() <= now) peer.directory.on_deadline(now, peer.active_links(), peer.fx);
   if (peer.cache.next_deadline() <= now) peer.cache.on_deadline(now, peer.fx);
@@ -108,6 +108,7 @@ void CoreParts::on_deadline(Time now) {
     manager.stream_ends().fold_ended(peer.directory);
   }
   finish_step(now);
+  topics.reschedule(now);
   expected_deadline_ = std::max(now, next_deadline());
 }
 

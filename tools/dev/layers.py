@@ -59,7 +59,7 @@ STRICT = {"node"}
 # "." stands for the files directly in the room's folder.
 FOLDERS = {
     "overlay/multicast": ["base", "tree", "repair", "selective", "start", "receive", "publish", "."],
-    "overlay/core": ["base", "access", "streams", "replicas", "delivery", "topics", "consensus",
+    "overlay/core": ["per_topic", "base", "access", "streams", "replicas", "delivery", "topics", "consensus",
                      "directory", "links", "inspect", "dispatch", "."],
     "node/host": ["base", "delivery", "publish", "config", "access", "net", "storage", "topics", "queues", "requests", "inspect", ".", "api"],
     "node": ["format", "config", "server", "http", "cli", "commands", "."],

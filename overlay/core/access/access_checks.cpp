@@ -53,7 +53,7 @@ bool may_publish(Time now, const PeerContext& peer, const TopicRecord& carrier,
 bool admit_batch(Time now, PeerContext& peer, const LinkInfo& from, const TopicState& topic, Bytes batch,
                  BatchRoute route) {
   // On an order channel only the batches of voters count.
-  if (!peer.access.restricts() || topic.numbers || from.peer == peer.self.id) return true;
+  if (!peer.access.restricts() || topic.is_channel() || from.peer == peer.self.id) return true;
   const auto parsed = wire::parse_batch(batch, wire::payload_bytes_limit);
   const TopicRecord* record = peer.directory.find(topic.tag);
   if (!parsed || (record && may_publish(now, peer, *record, *parsed))) return true;
@@ -64,7 +64,7 @@ bool admit_batch(Time now, PeerContext& peer, const LinkInfo& from, const TopicS
 }
 
 bool admit_reader(Time now, PeerContext& peer, const LinkInfo& from, const TopicState& topic) {
-  if (!peer.access.has_authority() || topic.numbers || from.peer == peer.self.id ||
+  if (!peer.access.has_authority() || topic.is_channel() || from.peer == peer.self.id ||
       was_replica(peer, from.peer, topic))
     return true;
   const Rights* rights = peer.access.valid_grant(now, from.peer);

@@ -51,7 +51,7 @@ Directory::Active PeerContext::active_links() {
 }
 
 wire::AddressList PeerContext::addresses_of(const TopicState& topic, const PeerId& peer) const {
-  if (const MemberRecord* member = topic.roster.roster().find(peer)) return member->addresses();
+  if (const MemberRecord* member = topic.members().find(peer)) return member->addresses();
   const TopicRecord* record = directory.find(topic.tag);
   if (record)
     for (const TopicContact& contact : record->contacts)

@@ -21,7 +21,7 @@
 namespace boato {
 
 class RecordPool;
-struct TopicState;
+class TopicState;
 
 class PeerContext {
  public:

@@ -13,82 +13,133 @@ TopicTable::TopicTable(PeerContext& peer) : peer_{peer} {}
 
 TopicTable::~TopicTable() = default;
 
-TopicState* TopicTable::find(TopicTag tag) const {
-  const auto at = std::ranges::lower_bound(topics_, tag, {}, [](const auto& t) { return t->tag; });
-  return at != topics_.end() && (*at)->tag == tag ? at->get() : nullptr;
+TopicTable::Schedule& TopicTable::schedule_of(const TopicState& topic) {
+  return schedules_[topic.slot.raw()];
 }
 
-TopicState& TopicTable::insert(const TopicRecord& record, TopicState* ordered) {
-  const auto at = std::ranges::lower_bound(topics_, record.tag, {}, [](const auto& t) { return t->tag; });
-  TopicSlot slot{slots_};
+const TopicTable::Schedule& TopicTable::schedule_of(const TopicState& topic) const {
+  return schedules_[topic.slot.raw()];
+}
+
+const TopicState* TopicTable::find(TopicTag tag) const {
+  const auto at = std::ranges::lower_bound(topics_, tag, {}, [](const auto& t) { return t->tag; });
+  return at != topics_.end() && (*at)->tag == tag ? &**at : nullptr;
+}
+
+TopicState* TopicTable::edit(TopicTag tag) {
+  const TopicState* topic = find(tag);
+  return topic ? &edit(*topic) : nullptr;
+}
+
+TopicState& TopicTable::edit(const TopicState& topic) {
+  const TopicState& owner = topic.application_topic();
+  if (!std::exchange(schedule_of(owner).marked, true)) marked_.push_back(owner.slot);
+  return *schedule_of(topic).topic;
+}
+
+TopicState& TopicTable::insert(Time now, const TopicRecord& record, TopicState* ordered) {
+  TopicSlot slot{static_cast<std::uint32_t>(schedules_.size())};
   if (free_slots_.empty()) {
-    ++slots_;
+    schedules_.emplace_back();
   } else {
     slot = free_slots_.back();
     free_slots_.pop_back();
   }
   const TopicState::World world{peer_.config, peer_.self,  peer_.links, peer_.records,         peer_.slabs,
                                 peer_.cache,  peer_.casts, peer_.holds, peer_.isolated_until()};
-  return **topics_.insert(
-      at, std::make_unique<TopicState>(world, record, slot, peer_.rng.fork("topic"), ordered));
+  const TopicState::Opening opening{now, !peer_.membership.active().empty(), record.implicit,
+                                    record.created_us};
+  Owned<TopicState> created;
+  TopicState& topic = created.emplace(world, record, slot, opening, peer_.rng.fork("topic"), ordered);
+  const auto at = std::ranges::lower_bound(topics_, record.tag, {}, [](const auto& t) { return t->tag; });
+  topics_.insert(at, std::move(created));
+  schedule_of(topic).topic = &topic;
+  return edit(topic);
 }
 
 void TopicTable::erase(TopicState& topic) {
   peer_.cache.forget(topic.slot);
+  schedule_of(topic) = {};
   free_slots_.push_back(topic.slot);
-  topics_.erase(std::ranges::find(topics_, &topic, &std::unique_ptr<TopicState>::get));
+  topics_.erase(std::ranges::find(topics_, &topic, [](auto& t) { return &*t; }));
 }
 
 bool TopicTable::ready(TopicTag tag) const {
   const TopicState* topic = find(tag);
   if (!topic) return false;
-  if (topic->outside) return topic->multicast.caster().entry().has_value();
-  if (topic->ordering && topic->ordering->unaware_until != never && topic->delivers()) return false;
-  return topic->started && topic->roster.ready() && (!topic->wants_events() || topic->multicast.started()) &&
-         (!topic->ordering || topic->ordering->channel->multicast.started());
+  if (topic->role.outside()) return topic->multicast.caster().entry().has_value();
+  if (topic->ordering && topic->ordering->position_deadline() != never && topic->uses.delivers())
+    return false;
+  return topic->role.joined() && topic->roster().ready() &&
+         (!topic->wants_events() || topic->multicast.started()) &&
+         (!topic->ordering || topic->channel().multicast.started());
 }
 
-void TopicTable::reschedule(Time now, TopicState& topic) {
-  if (const std::uint64_t activity = topic.activity(); topic.started && activity != topic.active_at) {
-    topic.active_at = activity;
-    peer_.reconciler.on_change(now);
+void TopicTable::reschedule_marked(Time now) {
+  for (const TopicSlot slot : marked_) {
+    Schedule& schedule = schedules_[slot.raw()];
+    if (!std::exchange(schedule.marked, false)) continue;  // the topic was erased
+    update(now, schedule);
+    if (schedule.topic->ordering) update(now, schedule_of(schedule.topic->channel()));
   }
+  marked_.clear();
+}
+
+void TopicTable::update(Time now, Schedule& schedule) {
+  const TopicState& topic = *schedule.topic;
+  if (const std::uint64_t activity = topic.activity();
+      topic.role.joined() && std::exchange(schedule.notified_activity, activity) != activity)
+    peer_.reconciler.on_change(now);
   const Time at = topic.next_deadline();
-  if (at >= topic.queued) return;
-  topic.queued = at;
+  if (at >= schedule.timer) return;
+  schedule.timer = at;
   timers_.push_back({at, topic.tag});
   std::ranges::push_heap(timers_, std::greater{});
 }
 
 TopicState* TopicTable::pop_due(Time now) {
+  reschedule(now);
   while (!timers_.empty() && timers_.front().at <= now) {
     const Timer timer = timers_.front();
     std::ranges::pop_heap(timers_, std::greater{});
     timers_.pop_back();
-    TopicState* topic = find(timer.topic);
-    if (!topic || topic->queued != timer.at) continue;
-    topic->queued = never;
-    return topic;
+    const TopicState* topic = find(timer.topic);
+    if (!topic || schedule_of(*topic).timer != timer.at) continue;
+    schedule_of(*topic).timer = never;
+    return &edit(*topic);
   }
   return nullptr;
 }
 
-void TopicTable::schedule_sequencer(TopicState& topic) {
-  if (!topic.voter() || std::exchange(topic.ordering->due, true)) return;
-  due_sequencers_.push_back(topic.tag);
+void TopicTable::schedule_sequencer(const TopicState& topic) {
+  if (topic.voter() && schedule_of(topic).topic->ordering->queue_voter())
+    due_sequencers_.push_back(topic.tag);
 }
 
+OrderVoter* TopicTable::edit_voter(const TopicState& topic) {
+  schedule_sequencer(topic);
+  return schedule_of(topic).topic->voter();
+}
+
+bool TopicTable::changed_since_round(const TopicState& topic) const {
+  return topic.activity() != schedule_of(topic).round_activity;
+}
+
+void TopicTable::note_round(const TopicState& topic) { schedule_of(topic).round_activity = topic.activity(); }
+
 void TopicTable::check_invariants() const {
+  BOATO_CHECK(marked_.empty());
+  std::vector<bool> in_heap(schedules_.size());
+  for (const Timer& timer : timers_)
+    if (const TopicState* topic = find(timer.topic); topic && schedule_of(*topic).timer == timer.at)
+      in_heap[topic->slot.raw()] = true;
   for (const auto& topic : topics_) {
-    topic->roster.check_invariants();
-    topic->streams.check_invariants();
-    topic->delivery.check_invariants();
-    for (const auto& reader : topic->number_readers) reader->check_invariants();
-    topic->multicast.check_invariants();
-    if (topic->replication) topic->replication->check_invariants();
-    for (const auto& reading : topic->readings)
-      if (reading->takes()) reading->reader.check_invariants();
-    BOATO_CHECK(topic->queued <= topic->next_deadline());
+    topic->check_invariants();
+    const Schedule& schedule = schedule_of(*topic);
+    BOATO_CHECK(schedule.topic == &*topic && !schedule.marked);
+    BOATO_CHECK(schedule.timer <= topic->next_deadline());
+    BOATO_CHECK(schedule.timer == never || in_heap[topic->slot.raw()]);
+    BOATO_CHECK(!topic->role.joined() || schedule.notified_activity == topic->activity());
   }
 }
 

@@ -12,7 +12,7 @@ namespace boato {
 
 void Reconfigurator::on(Time now, const LinkInfo& from, const wire::Nominate& message) {
   if (message.step == wire::NominateStep::ready) return prepare_as_nominee(now, from, message);
-  TopicState* topic = topics_.find(message.topic);
+  TopicState* topic = topics_.edit(message.topic);
   if (!topic || !topic->replica() || !topic->replication->succession)
     return peer_.drop_unknown_topic(from, message.topic);
   Replication& r = *topic->replication;
@@ -23,13 +23,12 @@ void Reconfigurator::on(Time now, const LinkInfo& from, const wire::Nominate& me
 }
 
 void Reconfigurator::on(Time now, const LinkInfo& from, const wire::Nominated& message) {
-  TopicState* topic = topics_.find(message.topic);
+  TopicState* topic = topics_.edit(message.topic);
   if (!topic || !topic->replication || !topic->replication->succession)
     return peer_.drop_unknown_topic(from, message.topic);
   const std::vector<std::byte> certificate = topic->replication->succession->on(now, from, message, peer_.fx);
   if (!certificate.empty())
     peer_.directory.configure(now, message.topic, certificate, peer_.active_links(), peer_.fx);
-  topics_.reschedule(now, *topic);
 }
 
 // A nominee answers only when it has caught up. The nominating replica repeats its request until then.
@@ -49,14 +48,13 @@ void Reconfigurator::prepare_as_nominee(Time now, const LinkInfo& from, const wi
   bool ready = replicas_.catch_up(now, *topic, record->replicas);
   if (ready && topic->ordering) {
     channels_.become_voter(now, *topic, *record);
-    TopicState& channel = *topic->ordering->channel;
+    TopicState& channel = topic->channel();
     ready = channel.replica() && replicas_.catch_up(now, channel, record->replicas);
   }
   if (ready)
     peer_.fx.send(from.id, Flow::control,
                   wire::Nominated{message.topic, message.number, message.step, message.round, true, 0, {}});
   manager_.apply_uses(now, *topic);
-  topics_.reschedule(now, *topic);
 }
 
 // Signs a configuration that the log has committed. Otherwise proposes it to the log.
@@ -79,17 +77,17 @@ void Reconfigurator::propose_voters(Time now, TopicState& topic, const LinkInfo&
 void Reconfigurator::on_deadline(Time now, TopicState& topic) {
   Replication& r = *topic.replication;
   replicas_.advance_state_transfer(now, topic);
-  if (!topic.numbers) review_lost_replicas(now, peer_, topic, replicas_);
+  if (!topic.is_channel()) review_lost_replicas(now, peer_, topic, replicas_);
   if (!r.succession || r.succession->next_deadline() > now) return;
   bool caught_up = r.is_whole();
   if (r.succession->by_log()) {
     const Seats* committed = topic.voter() ? topic.voter()->configuration() : nullptr;
     if (committed) sequencers_.certify_configuration(now, topic);
-    caught_up = caught_up && committed && committed->number == r.number &&
-                topic.ordering->channel->replication->is_whole();
+    caught_up =
+        caught_up && committed && committed->number == r.number && topic.channel().replication->is_whole();
   }
   const auto choose = [&](std::span<const PeerId> stay) {
-    return replicas_.choose(topic.id, topic.contract, stay);
+    return replicas_.choose(topic.id, topic.contract(), stay);
   };
   r.succession->on_deadline(now, caught_up, choose, peer_.fx);
   r.succession->each_far([&](const PeerId& nominee) {
@@ -103,7 +101,7 @@ void Reconfigurator::become_replica(Time now, TopicState& topic, const TopicReco
   if (!topic.replica()) return;
   ReplicaManager::fetch_passed_events(now, topic);
   manager_.apply_uses(now, topic);  // a replica receives every event, whatever the application wants
-  if (topic.started) topic.multicast.start_from_store(now);
+  if (topic.role.joined()) topic.multicast.start_from_store(now);
   rosters_.announce_interest(now, topic);
 }
 
@@ -114,17 +112,18 @@ void Reconfigurator::apply_configuration(Time now, TopicState& topic, const Topi
   const bool named = r.set.has(peer_.self.id);
   r.number = record.configuration();
   r.settling.reseat(before, peer_.fx);
-  if (!topic.numbers) peer_.fx.tell({TopicNotice::Kind::reconfigured, topic.tag, {}, r.set.size(), {}});
-  for (auto& reading : topic.readings) reading->ask_anew(now);
+  if (!topic.is_channel()) peer_.fx.tell({TopicNotice::Kind::reconfigured, topic.tag, {}, r.set.size(), {}});
+  topic.readers.on_replicas_changed(now);
   if (r.succession) r.succession->on_change(now);
   if (r.succession && wire::is_recovery(r.number)) r.succession->hurry(now);
   r.wake(now);
   replicas_.report_quorum(topic);
-  if (!r.holder && named && !topic.numbers) become_replica(now, topic, record);
+  if (!r.holder && named && !topic.is_channel()) become_replica(now, topic, record);
   if (!topic.transfers_state()) r.whole = r.number;
-  if (!topic.on_disk() && topic.telling && !named) {  // it starts a new transfer if it is nominated again
+  if (!topic.on_disk() && topic.history_server &&
+      !named) {  // it starts a new transfer if it is nominated again
     r.lost = false;
-    topic.telling->inheritance.reset();
+    topic.history_server->inheritance.reset();
   }
   if (topic.replica()) {
     replicas_.save_record(topic, &record);
@@ -133,22 +132,20 @@ void Reconfigurator::apply_configuration(Time now, TopicState& topic, const Topi
     storage_.count_own_copy(topic);
   }
   if (topic.ordering) apply_voters(now, topic, record);
-  topics_.reschedule(now, topic);
 }
 
 void Reconfigurator::apply_contract(Time now, TopicState& topic, const TopicRecord& record) {
   replicas_.apply_contract(now, topic, record);
   topic.multicast.set_retention(wire::retention_in_caches(record.contract));
-  if (topic.ordering)
-    replicas_.apply_contract(now, *topic.ordering->channel, channels_.channel_record(record));
+  if (topic.ordering) replicas_.apply_contract(now, topic.channel(), channels_.channel_record(record));
   peer_.fx.tell({TopicNotice::Kind::reconfigured, topic.tag, {}, record.replicas.size(), {}});
 }
 
 void Reconfigurator::apply_voters(Time now, TopicState& topic, const TopicRecord& record) {
-  TopicState& channel = *topic.ordering->channel;
+  TopicState& channel = topic.channel();
   const wire::ReplicaSet former = channel.replication->set;
   apply_configuration(now, channel, channels_.channel_record(record));
-  if (topic.voter() && channels_.is_outdated(*topic.voter(), record)) topic.ordering->sequencer.reset();
+  if (topic.voter() && channels_.is_outdated(*topic.voter(), record)) topic.ordering->stop_voter();
   if (topic.replica() && record.replicas.has(peer_.self.id)) channels_.become_voter(now, topic, record);
   if (OrderVoter* voter = topic.voter())
     voter->propose_voters(now, record.configuration(), record.replicas, true);
@@ -158,7 +155,7 @@ void Reconfigurator::apply_voters(Time now, TopicState& topic, const TopicRecord
 }
 
 bool Reconfigurator::same_channel(const TopicState& topic, const TopicRecord& record) const {
-  return !topic.ordering || topic.ordering->channel->id == channels_.channel_record(record).id;
+  return !topic.ordering || topic.channel().id == channels_.channel_record(record).id;
 }
 
 void Reconfigurator::adopt_record(Time now, TopicState& topic, const TopicRecord& record) {
@@ -175,7 +172,7 @@ void Reconfigurator::adopt_record(Time now, TopicState& topic, const TopicRecord
     return;
   }
   replicas_.discard_voter_journal(topic);
-  if (topic.telling) topic.telling->trimmer = {};
+  if (topic.history_server) topic.history_server->trimmer = {};
   r.set = record.replicas;
   const bool named = r.set.has(peer_.self.id);
   r.number = record.configuration();
@@ -186,13 +183,12 @@ void Reconfigurator::adopt_record(Time now, TopicState& topic, const TopicRecord
   r.wake(now);
   r.settling.restart();
   peer_.fx.tell({TopicNotice::Kind::reconfigured, topic.tag, {}, r.set.size(), {}});
-  for (auto& reading : topic.readings) reading->ask_anew(now);
-  if (const auto own = topic.streams.find(topic.multicast.own_tag()); own && topic.next_own > Seq{1})
-    peer_.cache.each(topic.slot, *own, {Seq{1}, Seq{topic.next_own.raw() - 1}},
-                     [&](const CachedBatch& batch) {
-                       r.settling.published(now, batch.first, batch.last, batch.bytes);
-                       return true;
-                     });
+  topic.readers.on_replicas_changed(now);
+  if (const auto own = topic.streams.find(topic.multicast.own_tag()); own && !topic.own_stream.empty())
+    peer_.cache.each(topic.slot, *own, {Seq{1}, topic.own_stream.last()}, [&](const CachedBatch& batch) {
+      r.settling.published(now, batch.first, batch.last, batch.bytes);
+      return true;
+    });
   if (!r.holder && named) become_replica(now, topic, record);
   if (topic.replica()) {
     replicas_.save_record(topic, &record);
@@ -210,13 +206,13 @@ void Reconfigurator::adopt_voters(Time now, TopicState& topic, const TopicRecord
   if (TotalOrder* total = topic.delivery.total()) total->follow_others();
   if (UniformGate* gate = topic.delivery.gate()) gate->follow_others();
   channels_.open(now, topic, record);
-  for (auto& reader : topic.number_readers) {
+  for (auto& reader : topic.readers.numbered()) {
     reader->begin_anew(now);
     readers_.read_channel(now, topic, *reader);
   }
   if (topic.replica()) topic.replication->holder->raise_all();
-  if (topic.started) channels_.start(now, topic);
-  topic.told_ready = false;
+  if (topic.role.joined()) channels_.start(now, topic);
+  topic.progress.repeat_ready();
   const char* consequence = topic.delivery.total()
                                 ? "the sequence numbers so far are void, and events may be "
                                   "missing until the subscription is ready again"

@@ -17,17 +17,16 @@ constexpr std::size_t repeated_runs_max = 64;
 
 // Removes the committed runs that the order channel has already carried.
 void discard_announced(Ordering& o) {
-  OrderVoter& voter = *o.sequencer;
+  OrderVoter& voter = *o.voter();
   // A restarted voter does not know which committed runs were announced. It keeps only the last ones to
   // announce again: a leader may have crashed before it sent them.
   if (const std::size_t committed = voter.committed().size();
       committed > repeated_runs_max && !voter.has_committed_slot())
     voter.consume(committed - repeated_runs_max);
   const auto announced = [&](const OrderedRun& run) {
-    if (run.count == 0 && run.generation == o.generation) return std::erase(o.refused, run.lsn) > 0;
-    return run.generation < o.generation ||
-           (run.generation == o.generation &&
-            o.seen.accounted(SeqRange{Seq{run.number}, Seq{run.number + run.count - 1}}));
+    if (run.count == 0 && run.generation == o.announced.generation())
+      return o.announced.take_rejection(run.lsn);
+    return o.announced.covers(run.generation, {Seq{run.number}, Seq{run.number + run.count - 1}});
   };
   std::size_t count = 0;
   for (const OrderedRun& run : voter.committed()) {
@@ -37,17 +36,17 @@ void discard_announced(Ordering& o) {
   if (BOATO_MUTANT(mutant::new_leader_does_not_repeat) && !voter.is_leader())
     count = voter.committed().size();
   voter.consume(count);
-  std::erase_if(o.refused, [&](std::uint64_t lsn) { return lsn <= voter.consumed_lsn(); });
+  o.announced.forget_rejections(voter.consumed_lsn());
 }
 
 // The leader announces every run that it has not seen on the channel. A leader that started from a snapshot
 // does not know what its predecessor failed to announce. A follower therefore announces a run when it has
 // seen a later sequence number and misses nothing on the channel.
 std::vector<OrderedRun> runs_to_announce(const Ordering& o) {
-  const OrderVoter& voter = *o.sequencer;
-  const std::uint64_t newest = o.channel->multicast.mark();
-  bool caught_up = o.recovered == 0;
-  o.channel->streams.each(
+  const OrderVoter& voter = *o.voter();
+  const std::uint64_t newest = o.channel().multicast.mark();
+  bool caught_up = !o.announced.resuming();
+  o.channel().streams.each(
       [&](StreamIndex, const Stream& s) { caught_up = caught_up && s.frontier() == s.highest(); });
   const auto end = std::ranges::find_if(voter.committed(), [&](const OrderedRun& run) {
     return !voter.is_leader() && (!caught_up || run.number > newest);
@@ -63,37 +62,32 @@ void SequencerDriver::run(Time now) {
     storage_.flush_memory(now);
     topics_.take_due_sequencers(running_);
     for (const TopicTag tag : running_)
-      if (TopicState* topic = topics_.find(tag); topic && topic->ordering) step(now, *topic);
+      if (TopicState* topic = topics_.edit(tag); topic && topic->ordering) step(now, *topic);
     running_.clear();
   }
 }
 
 void SequencerDriver::step(Time now, TopicState& topic) {
   Ordering& o = *topic.ordering;
-  o.due = false;
-  if (!o.sequencer || !topic.replica()) return;
-  if (peer_.leaving) return topics_.reschedule(now, topic);  // a peer that has left cannot announce anything
-  if (const TopicRecord* record = peer_.directory.find(topic.tag); record && o.sequencer->is_superseded()) {
-    o.sequencer.reset();
+  o.dequeue_voter();
+  if (!o.voter() || !topic.replica()) return;
+  if (peer_.leaving) return;  // a peer that has left cannot announce anything
+  if (const TopicRecord* record = peer_.directory.find(topic.tag); record && o.voter()->is_superseded()) {
+    o.stop_voter();
     channels_.become_voter(now, topic, *record);
   }
-  o.sequencer->on_known_generation(topic.known_generation());
+  o.voter()->on_known_generation(topic.known_generation());
   flush_voter(now, topic);
   certify_configuration(now, topic);
-  if (o.sequencer->has_committed_slot()) delivery_.on_position_known(now, topic);
+  if (o.voter()->has_committed_slot()) delivery_.on_position_known(now, topic);
   // A restarted voter gets the log at once, but repair would find the missing payloads only later. Their last
   // holder could fail in that time.
-  if (const auto lacks = o.sequencer->missing_payload())
-    fetch_payload(now, topic, lacks->first, lacks->second);
+  if (const auto lacks = o.voter()->missing_payload()) fetch_payload(now, topic, lacks->first, lacks->second);
   discard_announced(o);
   const std::vector<OrderedRun> runs = runs_to_announce(o);
-  const TopicTag tag = topic.tag;
-  if (!runs.empty()) {
-    o.sequencer->consume(runs.size());
-    announce(now, topic, runs);
-  }
-  if (TopicState* open = topics_.find(tag))
-    topics_.reschedule(now, *open);  // publishing can destroy the topic
+  if (runs.empty()) return;
+  o.voter()->consume(runs.size());
+  announce(now, topic, runs);  // this can destroy the topic
 }
 
 // The leader may also have numbered a stream that this voter has refused or has taken for retired.
@@ -131,17 +125,17 @@ void SequencerDriver::certify_configuration(Time now, TopicState& topic) {
   const Seats* committed = topic.voter()->configuration();
   if (!r.succession || !committed || committed->number != r.number + 1) return;
   r.succession->gather(now, committed->peers(), peer_.fx);
-  topics_.reschedule(now, topic);
 }
 
 void SequencerDriver::announce(Time now, TopicState& topic, std::span<const OrderedRun> runs) {
   // With a centralised sequencer, publishers send to the voters only, and the leader forwards the events.
-  if (TopicState::centralised(topic.contract) && !BOATO_MUTANT(mutant::central_leader_does_not_forward))
+  if (topic.contract().sequencer == Sequencer::centralised &&
+      !BOATO_MUTANT(mutant::central_leader_does_not_forward))
     for (const OrderedRun& run : runs)
       topic.multicast.forward_sequenced(now, peer_.stream_tag(topic.id, run.stream),
                                         {run.first, Seq{run.first.raw() + std::max(run.count, 1U) - 1}},
                                         peer_.fx);
-  TopicState& channel = *topic.ordering->channel;
+  TopicState& channel = topic.channel();
   std::array<std::byte, announcement_bytes_max> buffer;
   while (!runs.empty()) {
     RunWriter writer{buffer};
@@ -159,7 +153,7 @@ void SequencerDriver::announce(Time now, TopicState& topic, std::span<const Orde
     auto [slab, begin] = slab_.take(wire::batch_header_bytes + wire::BatchBuilder::event_bytes(event));
     wire::BatchBuilder batch{std::move(slab), begin};
     BOATO_CHECK(batch.add(event));
-    if (!publisher_.publish(now, channel, batch, channel.next_own)) return;
+    if (!publisher_.publish(now, channel, batch, next(channel.own_stream.last()))) return;
   }
 }
 

@@ -14,21 +14,6 @@
 namespace boato {
 namespace {
 
-// A later leader announces again the rejections that a voter does not remember.
-constexpr std::size_t remembered_rejections_max = 4096;
-
-// Records at a voter that a run was announced, so that the voter does not repeat it as leader.
-void note_announced(Ordering& o, const NumberedRun& run) {
-  // The sender of a sequence number has announced all lower ones, or has seen them announced.
-  if (o.recovered > 0) o.seen.skip(Seq{std::min(run.number - 1, o.recovered)});
-  if (run.number > o.recovered) o.recovered = 0;
-  Fresh unseen;
-  if (!run.refused())
-    o.seen.account({Seq{run.number}, Seq{run.end() - 1}}, unseen);
-  else if (run.lsn > o.sequencer->consumed_lsn() && o.refused.size() < remembered_rejections_max)
-    o.refused.push_back(run.lsn);
-}
-
 // Raises a replica's floor if the run commits a stored checkpoint.
 void note_committed(Time now, TopicState& topic, const NumberedRun& run) {
   for (const auto& event :
@@ -37,7 +22,7 @@ void note_committed(Time now, TopicState& topic, const NumberedRun& run) {
     const std::uint64_t number = run.number + event.seq.raw() - run.first.raw();
     // A higher floor was meant for an earlier log, whose checkpoint has got a new number.
     if (event.keep_from <= number)
-      topic.telling->trimmer.raise(now, {run.generation, number, event.keep_from});
+      topic.history_server->trimmer.raise(now, {run.generation, number, event.keep_from});
   }
 }
 
@@ -52,15 +37,15 @@ void DeliveryPipeline::resume_revived(TopicState& topic) {
 
 void DeliveryPipeline::on_batch(Time now, TopicState& topic, const Arrived& arrived) {
   resume_revived(topic);
-  if (topic.numbers) return on_channel_batch(now, topic, arrived);
+  if (topic.is_channel()) return on_channel_batch(now, topic, arrived);
   const Stream& stream = topic.streams[arrived.stream];
   const Stream* filtered = stream.sparse() && !topic.replica() ? &stream : nullptr;
-  for (auto& reading : topic.readings)
+  for (auto& reading : topic.readers.plain())
     if (reading->takes())
       reading->reader.on_live(now, arrived.batch, arrived.bytes, arrived.hops, peer_.fx, filtered);
-  for (auto& reader : topic.number_readers) reader->on_payload(now);
-  if (!topic.delivers()) return;
-  topic.delivered += arrived.fresh.events();
+  for (auto& reader : topic.readers.numbered()) reader->on_payload(now);
+  if (!topic.uses.delivers()) return;
+  topic.progress.count(arrived.fresh.events());
   topic.delivery.on_batch(now, {arrived.stream, &arrived.batch, &arrived.bytes, arrived.hops},
                           arrived.fresh.ranges(), peer_.fx);
   release(now, topic);
@@ -68,10 +53,10 @@ void DeliveryPipeline::on_batch(Time now, TopicState& topic, const Arrived& arri
 
 // Any member can publish on the channel, but only the batches of current and former voters count.
 void DeliveryPipeline::on_channel_batch(Time now, TopicState& channel, const Arrived& arrived) {
-  TopicState& topic = *channel.numbers;
-  for (auto& reading : channel.readings)
+  TopicState& topic = channel.application_topic();
+  for (auto& reading : channel.readers.plain())
     if (reading->takes()) reading->reader.on_live(now, arrived.batch, arrived.bytes, arrived.hops, peer_.fx);
-  if (!channel.readings.empty()) readers_.pass_numbers(now, channel);
+  if (!channel.readers.plain().empty()) readers_.pass_numbers(now, channel);
   const PeerId& sender = arrived.batch.publisher;
   const TopicRecord* record = peer_.directory.find(topic.tag);
   if (!channel.replication->set.has(sender) && !(record && record->had(sender)))
@@ -80,8 +65,7 @@ void DeliveryPipeline::on_channel_batch(Time now, TopicState& channel, const Arr
   if (arrived.hops > 0) on_position_known(now, topic);  // a repaired batch may be old
   topics_.schedule_sequencer(topic);
   release(now, topic);
-  if (topic.replay) start_total_order(now, topic);
-  topics_.reschedule(now, topic);
+  if (topic.progress.replaying()) start_total_order(now, topic);
 }
 
 void DeliveryPipeline::apply_runs(Time now, TopicState& topic, const wire::BatchView& batch,
@@ -97,35 +81,32 @@ void DeliveryPipeline::apply_runs(Time now, TopicState& topic, const wire::Batch
     RunReader reader{event.payload};
     for (NumberedRun run; reader.next(run);) {
       apply_run(topic, run);
-      if (topic.contract.hold == Hold::checkpoint && topic.replica()) note_committed(now, topic, run);
+      if (topic.contract().hold == Hold::checkpoint && topic.replica()) note_committed(now, topic, run);
     }
   }
 }
 
 // The voters have started a new log, so sequence numbers restart. TotalOrder sends its own notice.
 void DeliveryPipeline::begin_generation(TopicState& topic, std::uint64_t generation) {
-  Ordering& o = *topic.ordering;
-  if (!topic.delivery.total() && o.generation > 0 && topic.delivers())
+  AnnouncedRuns& announced = topic.ordering->announced;
+  if (!topic.delivery.total() && announced.generation() > 0 && topic.uses.delivers())
     peer_.fx.tell({TopicNotice::Kind::renumbered,
                    topic.tag,
                    {},
                    generation,
                    "too many replicas of " + topic.name +
                        " lost their state: other subscribers may miss the events delivered just before"});
-  o.generation = generation;
-  o.seen = Stream{};
-  o.refused.clear();
-  o.recovered = 0;
+  announced.begin_generation(generation);
 }
 
 void DeliveryPipeline::apply_run(TopicState& topic, const NumberedRun& run) {
   Ordering& o = *topic.ordering;
-  if (run.generation > o.generation) begin_generation(topic, run.generation);
+  if (run.generation > o.announced.generation()) begin_generation(topic, run.generation);
   // The run is either late, or comes from a new log that does not know the earlier one.
-  if (run.generation < topic.known_generation() && o.report_at == never) o.report_at = {};
-  if (run.generation == o.generation) {
-    o.channel->multicast.raise_mark({run.generation, run.end() - 1});
-    if (o.sequencer) note_announced(o, run);
+  if (run.generation < topic.known_generation()) o.report.request();
+  if (run.generation == o.announced.generation()) {
+    o.channel().multicast.raise_mark({run.generation, run.end() - 1});
+    if (const OrderVoter* voter = o.voter()) o.announced.add(run, voter->consumed_lsn());
   }
   if (UniformGate* gate = topic.delivery.gate()) gate->decide(run.stream, run.last());
   if (run.stream == topic.multicast.own_tag()) {
@@ -133,10 +114,11 @@ void DeliveryPipeline::apply_run(TopicState& topic, const NumberedRun& run) {
     const std::uint64_t number = run.number + (BOATO_MUTANT(mutant::receipt_names_next_number) ? 1U : 0U);
     topic.replication->settling.on_generation(run.first, run.generation);
     topic.replication->settling.on_decided(last);
-    if (wire::is_total(topic.contract.order))
+    if (wire::is_total(topic.contract().order))
       peer_.fx.ordered({topic.tag, run.first, last, number, run.generation, run.lsn, run.refused()});
   }
-  if (TotalOrder* total = topic.delivery.total(); total && topic.delivers()) total->on_run(run, peer_.fx);
+  if (TotalOrder* total = topic.delivery.total(); total && topic.uses.delivers())
+    total->on_run(run, peer_.fx);
 }
 
 void DeliveryPipeline::apply_early_numbers(Time now, TopicState& channel, const wire::ReplicaSet& former) {
@@ -152,10 +134,9 @@ void DeliveryPipeline::apply_early_numbers(Time now, TopicState& channel, const 
   });
   for (const EventRef& bytes : early)
     if (const auto batch = wire::parse_batch(bytes.bytes(), wire::payload_bytes_limit))
-      apply_runs(now, *channel.numbers, *batch, std::array{SeqRange{batch->first, batch->last()}});
+      apply_runs(now, channel.application_topic(), *batch, std::array{SeqRange{batch->first, batch->last()}});
   if (early.empty()) return;
-  release(now, *channel.numbers);
-  topics_.reschedule(now, *channel.numbers);
+  release(now, channel.application_topic());
 }
 
 bool DeliveryPipeline::restore_evicted(Time now, const LinkInfo& from, TopicState& topic,
@@ -180,7 +161,7 @@ bool DeliveryPipeline::restore_evicted(Time now, const LinkInfo& from, TopicStat
 }
 
 void DeliveryPipeline::on(Time now, const LinkInfo& from, const wire::Decided& message) {
-  TopicState* topic = topics_.find(message.topic);
+  TopicState* topic = topics_.edit(message.topic);
   if (!topic || !topic->ordering) return peer_.drop_unknown_topic(from, message.topic);
   if (!well_formed_have(message.streams)) return peer_.reject_malformed(from);
   if (message.asks) return queries_.answer_commit_state(from, *topic, message);
@@ -189,15 +170,13 @@ void DeliveryPipeline::on(Time now, const LinkInfo& from, const wire::Decided& m
   HaveReader reader{message.streams};
   for (HaveEntry entry; reader.next(entry);) gate->decide(entry.tag, entry.upto);
   release(now, *topic);
-  topics_.reschedule(now, *topic);
 }
 
-void DeliveryPipeline::on(Time now, const LinkInfo& from, const wire::KnownGeneration& message) {
-  TopicState* channel = topics_.find(message.channel);
-  if (!channel || !channel->numbers) return peer_.drop_unknown_topic(from, message.channel);
-  queries_.on_generation(from, *channel->numbers, message);
-  topics_.schedule_sequencer(*channel->numbers);
-  topics_.reschedule(now, *channel->numbers);
+void DeliveryPipeline::on(const LinkInfo& from, const wire::KnownGeneration& message) {
+  TopicState* channel = topics_.edit(message.channel);
+  if (!channel || !channel->is_channel()) return peer_.drop_unknown_topic(from, message.channel);
+  queries_.on_generation(from, channel->application_topic(), message);
+  topics_.schedule_sequencer(channel->application_topic());
 }
 
 void DeliveryPipeline::on_deadline(Time now, TopicState& topic) {
@@ -215,13 +194,13 @@ void DeliveryPipeline::report_gap(TopicState& topic, StreamIndex stream, const S
     peer_.fx.count(Counter::events_lost, range.count());
     peer_.fx.drop(DropReason::lost, topic.tag, key.publisher, range.count());
   }
-  if (topic.delivers())
+  if (topic.uses.delivers())
     topic.delivery.on_gap(stream, key, range, expired ? GapReason::expired : GapReason::lost, peer_.fx);
 }
 
-void DeliveryPipeline::report_lost(TopicState& topic) {
+void DeliveryPipeline::report_lost(TopicState& topic, std::span<const Puller::Lost> ranges) {
   resume_revived(topic);
-  for (const Puller::Lost& lost : topic.lost) {
+  for (const Puller::Lost& lost : ranges) {
     if (lost.why == Puller::Lost::Why::before_us)
       topic.delivery.start_at(lost.stream, lost.range.last, peer_.fx);
     else
@@ -236,7 +215,7 @@ void DeliveryPipeline::apply_skips(TopicState& topic) {
   for (const Voucher::Moved& skip : skips)
     if (skip.lost.last != Seq{})
       report_gap(topic, skip.stream, topic.streams[skip.stream].key(), skip.lost, skip.expired);
-  if (topic.delivers())
+  if (topic.uses.delivers())
     for (const Voucher::Moved& skip : skips) {
       const Stream& stream = topic.streams[skip.stream];
       topic.delivery.advance(skip.stream, stream.key(), stream.frontier(), peer_.fx);
@@ -246,13 +225,10 @@ void DeliveryPipeline::apply_skips(TopicState& topic) {
 
 void DeliveryPipeline::notify_ready(Time now, TopicState& topic) {
   start_total_order(now, topic);
-  if (topic.told_ready || topic.subscribers + topic.publishers + topic.patterns == 0 ||
-      !topics_.ready(topic.tag))
-    return;
-  topic.told_ready = true;
+  if (topic.progress.ready_sent() || !topic.uses.any() || !topics_.ready(topic.tag)) return;
+  topic.progress.note_ready_sent();
   peer_.fx.tell({TopicNotice::Kind::ready, topic.tag, {}, 0, {}});
-  for (const RingMember& member : topic.roster.roster().all())
-    start_resumed_stream(now, topic, *member.record);
+  for (const RingMember& member : topic.members().all()) start_resumed_stream(now, topic, *member.record);
 }
 
 void DeliveryPipeline::start_resumed_stream(Time now, TopicState& topic, const MemberRecord& member) {
@@ -272,14 +248,14 @@ void DeliveryPipeline::start_resumed_stream(Time now, TopicState& topic, const M
 }
 
 void DeliveryPipeline::on_position_known(Time now, TopicState& topic) {
-  if (std::exchange(topic.ordering->unaware_until, never) != never) notify_ready(now, topic);
+  if (topic.ordering->end_position_wait()) notify_ready(now, topic);
 }
 
 // Fixes the first sequence number to deliver: the next one, or an earlier one for a replay.
 void DeliveryPipeline::start_total_order(Time now, TopicState& topic) {
   TotalOrder* const total = topic.delivery.total();
-  if (!total || !topic.delivers() || total->begun() || !topics_.ready(topic.tag)) return;
-  TopicState& channel = *topic.ordering->channel;
+  if (!total || !topic.uses.delivers() || total->begun() || !topics_.ready(topic.tag)) return;
+  TopicState& channel = topic.channel();
   // A voter does not ask other members for the current sequence number. It reads its log.
   if (const OrderVoter* voter = topic.voter()) {
     const OrderVoterView log = voter->view();
@@ -287,8 +263,8 @@ void DeliveryPipeline::start_total_order(Time now, TopicState& topic) {
   }
   const std::uint64_t newest = channel.multicast.mark();
   if (topic.multicast.wants_history()) {
-    const std::uint64_t last = topic.replay ? topic.replay->last : 0;
-    if (last > 0 && !channel.whole()) return;  // the newest sequence number is not known yet
+    const std::uint64_t last = topic.progress.replay_length();
+    if (last > 0 && !channel.caught_up()) return;  // the newest sequence number is not known yet
     if (channel.replica()) replay_stored_numbers(topic);
     total->begin(last > 0 ? newest - std::min(last, newest) + 1 : 1, 0);
   } else {
@@ -296,12 +272,11 @@ void DeliveryPipeline::start_total_order(Time now, TopicState& topic) {
     total->begin(newest + 1 + skipped, channel.multicast.mark_generation());
   }
   release(now, topic);
-  topics_.reschedule(now, topic);
 }
 
 // A replica reads from its own store the announcements that arrived before the subscription.
 void DeliveryPipeline::replay_stored_numbers(TopicState& topic) {
-  const TopicState& channel = *topic.ordering->channel;
+  const TopicState& channel = topic.channel();
   std::vector<EventRef> batches;
   for (const KeptStream& kept : channel.replication->holder->kept().all()) {
     SeqRange left{Seq{1}, kept.stored.highest()};
@@ -344,17 +319,16 @@ void DeliveryPipeline::release(Time now, TopicState& topic) {
   }
   if (topic.delivery.gate()) topic.delivery.release(now, payload_lookup(topic), peer_.fx);
   topic.delivery.refill(topic.slot, peer_.cache, peer_.fx);
-  if (topic.replay) notify_live(topic);
+  if (topic.progress.replaying()) notify_live(topic);
 }
 
 // A replay ends when every event that was committed before it has been delivered.
 void DeliveryPipeline::notify_live(TopicState& topic) {
   const TotalOrder* const total = topic.delivery.total();
-  const TopicState& channel = *topic.ordering->channel;
-  if (!total || !total->begun() || (!topic.replay->upto && !channel.whole())) return;
-  if (!topic.replay->upto) topic.replay->upto = channel.multicast.mark();
-  if (total->next_number() <= *topic.replay->upto) return;
-  topic.replay.reset();
+  const TopicState& channel = topic.channel();
+  if (!total || !total->begun()) return;
+  if (channel.caught_up()) topic.progress.end_replay_at(channel.multicast.mark());
+  if (!topic.progress.finish_replay(total->next_number())) return;
   peer_.fx.tell({TopicNotice::Kind::live, topic.tag, {}, 0, {}, {}});
 }
 

@@ -6,6 +6,7 @@
 #include "overlay/core/delivery/history_readers.hpp"
 #include "overlay/core/delivery/voter_queries.hpp"
 #include "overlay/core/replicas/replica_storage.hpp"
+#include "overlay/multicast/repair/puller.hpp"
 #include "overlay/wire/batch.hpp"
 
 #include <span>
@@ -30,12 +31,12 @@ class DeliveryPipeline {
   bool restore_evicted(Time now, const LinkInfo& from, TopicState& topic, const EventRef& bytes);
   // Applies frontiers that advanced without events, because the events were filtered, expired or lost.
   void apply_skips(TopicState& topic);
-  // Reports the ranges that repair has given up on (TopicState::lost).
-  void report_lost(TopicState& topic);
+  // Reports the ranges that repair has given up on.
+  void report_lost(TopicState& topic, std::span<const Puller::Lost> ranges);
   // Applies announcements of new voters that arrived before this peer learned of the reconfiguration.
   void apply_early_numbers(Time now, TopicState& channel, const wire::ReplicaSet& former);
   void on(Time now, const LinkInfo& from, const wire::Decided& message);
-  void on(Time now, const LinkInfo& from, const wire::KnownGeneration& message);
+  void on(const LinkInfo& from, const wire::KnownGeneration& message);
   void on_deadline(Time now, TopicState& topic);
 
   // Sends the `ready` notice once, when the topic has become ready.

@@ -15,10 +15,10 @@ constexpr Duration final_save_timeout = std::chrono::seconds{5};
 
 // In-memory replicas of release 0.1.0 serve no history.
 bool serves_from_memory(const LinkTable& links, const TopicState& topic) {
-  return wire::is_total(topic.contract.order) &&
+  return wire::is_total(topic.contract().order) &&
          std::ranges::none_of(topic.replication->set.voters(), [&](const PeerId& replica) {
            const LinkInfo* link = links.find(replica);
-           const MemberRecord* member = topic.roster.roster().find(replica);
+           const MemberRecord* member = topic.members().find(replica);
            return (link && (link->flags & wire::flag_lifecycle) == 0) ||
                   (member && (member->flags & wire::flag_lifecycle) == 0);
          });
@@ -29,21 +29,11 @@ bool supports_numbered_start(const LinkTable& links, const TopicState& topic, co
   bool has_position = start.kind != PastKind::last;
   if (start.kind == PastKind::now) has_position = durable;
   // A uniform topic does not show its sequence numbers to the application.
-  if (start.kind == PastKind::number) has_position = wire::is_total(topic.contract.order);
+  if (start.kind == PastKind::number) has_position = wire::is_total(topic.contract().order);
   return has_position && (topic.on_disk() || (!durable && serves_from_memory(links, topic)));
 }
 
 }  // namespace
-
-Reading* HistoryReaders::find(const TopicState& topic, ReaderId id) {
-  const auto at = std::ranges::find(topic.readings, id, [](const auto& r) { return r->reader.id(); });
-  return at == topic.readings.end() ? nullptr : at->get();
-}
-
-NumberedReader* HistoryReaders::find_numbered(const TopicState& topic, ReaderId id) {
-  const auto at = std::ranges::find(topic.number_readers, id, [](const auto& r) { return r->id(); });
-  return at == topic.number_readers.end() ? nullptr : at->get();
-}
 
 Result<ReaderId, Errc> HistoryReaders::open(Time now, TopicState& topic, PastStart start, std::string durable,
                                             std::string where) {
@@ -51,7 +41,7 @@ Result<ReaderId, Errc> HistoryReaders::open(Time now, TopicState& topic, PastSta
   if (topic.ordering && !supports_numbered_start(peer_.links, topic, start, !durable.empty()))
     return Errc::not_allowed;
   if (topic.ordering && durable.empty() && start.kind != PastKind::events) {
-    if (topic.number_readers.size() >= config.readers_max) return Errc::too_large;
+    if (topic.readers.numbered().size() >= config.readers_max) return Errc::too_large;
     const ReaderId id{++last_id_};
     add_numbered(now, topic, id, start.kind == PastKind::number ? std::max<std::uint64_t>(start.value, 1) : 1,
                  start);
@@ -59,21 +49,18 @@ Result<ReaderId, Errc> HistoryReaders::open(Time now, TopicState& topic, PastSta
   }
   if (!topic.replication) return Errc::not_allowed;
   // A causal reader needs every event: a filtered one may link two events that match.
-  const bool causal = topic.contract.order == Order::causal && !topic.ordering;
+  const bool causal = topic.contract().order == Order::causal && !topic.ordering;
   if (causal || !peer_.config.interest_routed) where.clear();
-  if (topic.readings.size() >= config.readers_max) return Errc::too_large;
+  if (topic.readers.plain().size() >= config.readers_max) return Errc::too_large;
   const ReaderId id{++last_id_};
   const wire::ReplicaSet& replicas = topic.replication->set;
   const auto by_number = topic.ordering ? std::optional{start} : std::nullopt;
-  topic.readings.push_back(std::make_unique<Reading>(
-      Reading{PastReader{{config, peer_.self, peer_.links, replicas, topic.tag, topic.id, nullptr,
-                          std::move(where), causal ? &topic.delivery : nullptr},
-                         id,
-                         std::move(start),
-                         peer_.rng.fork("reader")},
-              std::nullopt}));
-  Reading& reading = *topic.readings.back();
-  reading.opened = reading.look_at = now;
+  Reading& reading =
+      topic.readers.add(now, PastReader{{config, peer_.self, peer_.links, replicas, topic.tag, topic.id,
+                                         nullptr, std::move(where), causal ? &topic.delivery : nullptr},
+                                        id,
+                                        std::move(start),
+                                        peer_.rng.fork("reader")});
   reading.by_number = by_number;
   if (!durable.empty()) {
     reading.cursor.emplace(Attachment::Context{config, peer_.self, peer_.links, replicas, topic.tag}, id,
@@ -84,7 +71,7 @@ Result<ReaderId, Errc> HistoryReaders::open(Time now, TopicState& topic, PastSta
 }
 
 bool HistoryReaders::close(Time now, TopicState& topic, ReaderId id) {
-  Reading* reading = find(topic, id);
+  Reading* reading = topic.readers.find(id);
   if (!reading || reading->closing()) return false;
   reading->close_by = reading->cursor && !reading->cursor->clean() ? now + final_save_timeout : now;
   if (reading->close_by > now) reading->cursor->save(now);
@@ -93,16 +80,15 @@ bool HistoryReaders::close(Time now, TopicState& topic, ReaderId id) {
 }
 
 void HistoryReaders::close_numbered(TopicState& topic, ReaderId id) {
-  if (topic.ordering)
-    std::erase_if(topic.ordering->channel->readings, [&](const auto& r) { return r->reader.id() == id; });
-  std::erase_if(topic.number_readers, [&](const auto& r) { return r->id() == id; });
+  if (topic.ordering) topic.channel().readers.remove(id);
+  topic.readers.remove_numbered(id);
 }
 
 void HistoryReaders::set_room(Time now, TopicTag tag, ReaderId id, bool room) {
-  TopicState* topic = topics_.find(tag);
+  TopicState* topic = topics_.edit(tag);
   if (!topic) return;
-  Reading* reading = find(*topic, id);
-  NumberedReader* numbered = find_numbered(*topic, id);
+  Reading* reading = topic->readers.find(id);
+  NumberedReader* numbered = topic->readers.find_numbered(id);
   if (!reading && !numbered) return;
   if (reading) {
     reading->room = room;
@@ -110,39 +96,37 @@ void HistoryReaders::set_room(Time now, TopicTag tag, ReaderId id, bool room) {
   }
   if (numbered) numbered->set_room(now, room);
   if (reading) reading->reader.set_room(now, room);
-  topics_.reschedule(now, *topic);
 }
 
 void HistoryReaders::acknowledge(Time now, TopicTag tag, ReaderId id, std::span<const StreamSpan> taken) {
-  TopicState* topic = topics_.find(tag);
-  Reading* reading = topic ? find(*topic, id) : nullptr;
+  TopicState* topic = topics_.edit(tag);
+  Reading* reading = topic ? topic->readers.find(id) : nullptr;
   if (!reading || !reading->cursor) return;
   if (!reading->by_number)
     reading->cursor->take(now, taken);
   else if (!taken.empty() && taken.front().publisher == PeerId{})
     reading->cursor->take(now, taken.first(1));
-  topics_.reschedule(now, *topic);
 }
 
 std::uint64_t HistoryReaders::save(Time now, TopicTag tag, ReaderId id, bool forget) {
-  TopicState* topic = topics_.find(tag);
-  Reading* reading = topic ? find(*topic, id) : nullptr;
+  TopicState* topic = topics_.edit(tag);
+  Reading* reading = topic ? topic->readers.find(id) : nullptr;
   if (!reading || !reading->cursor) return 0;
   const std::uint64_t number = forget ? reading->cursor->forget(now) : reading->cursor->save(now);
-  topics_.reschedule(now, *topic);
   return number;
 }
 
 bool HistoryReaders::has_unsaved_cursor() const {
   return std::ranges::any_of(topics_.all(), [](const auto& topic) {
-    return std::ranges::any_of(
-        topic->readings, [](const auto& reading) { return reading->cursor && !reading->cursor->clean(); });
+    return std::ranges::any_of(topic->readers.plain(), [](const auto& reading) {
+      return reading->cursor && !reading->cursor->clean();
+    });
   });
 }
 
 bool HistoryReaders::position_is_durable(TopicTag tag, ReaderId id) const {
   const TopicState* topic = topics_.find(tag);
-  const Reading* reading = topic ? find(*topic, id) : nullptr;
+  const Reading* reading = topic ? topic->readers.find(id) : nullptr;
   if (!reading || !reading->cursor) return true;
   const Attachment& cursor = *reading->cursor;
   return cursor.fenced() || (cursor.begun() && (cursor.saved() > 0 || cursor.clean()));
@@ -182,7 +166,7 @@ void HistoryReaders::advance(Time now, TopicState& topic, Reading& reading) {
 
 // Starts a reader that is durable or wants the last N events. Both need the current sequence number.
 void HistoryReaders::start_numbered(Time now, TopicState& topic, Reading& reading) {
-  const std::uint64_t newest = topic.ordering->channel->multicast.mark();
+  const std::uint64_t newest = topic.channel().multicast.mark();
   const PastStart& start = *reading.by_number;
   std::uint64_t from = 1;
   if (start.kind == PastKind::now) from = newest + 1;
@@ -201,67 +185,59 @@ void HistoryReaders::start_numbered(Time now, TopicState& topic, Reading& readin
 
 void HistoryReaders::add_numbered(Time now, TopicState& topic, ReaderId id, std::uint64_t from,
                                   const PastStart& start) {
-  topic.number_readers.push_back(std::make_unique<NumberedReader>(
-      NumberedReader::Context{peer_.config.past, peer_.self, peer_.links, topic.replication->set, topic.tag,
-                              topic.id, topic.contract.order},
-      id, from));
+  NumberedReader& reader =
+      topic.readers.add_numbered({peer_.config.past, peer_.self, peer_.links, topic.replication->set,
+                                  topic.tag, topic.id, topic.contract().order},
+                                 id, from);
   // A start time is resolved by the time at which the replicas stored the sequence numbers.
   if (start.kind == PastKind::time)
-    topic.number_readers.back()->begin_at(start);
+    reader.begin_at(start);
   else if (start.minority)
-    topic.number_readers.back()->begin_at({PastKind::beginning, from, {}, true});
-  read_channel(now, topic, *topic.number_readers.back());
+    reader.begin_at({PastKind::beginning, from, {}, true});
+  read_channel(now, topic, reader);
 }
 
 void HistoryReaders::read_channel(Time now, TopicState& topic, NumberedReader& reader) {
-  TopicState& channel = *topic.ordering->channel;
-  channel.readings.push_back(std::make_unique<Reading>(
-      Reading{PastReader{{peer_.config.past, peer_.self, peer_.links, channel.replication->set, channel.tag,
-                          channel.id, &reader.channel()},
-                         reader.id(),
-                         reader.channel_start(),
-                         peer_.rng.fork("reader")},
-              std::nullopt}));
-  channel.readings.back()->opened = channel.readings.back()->look_at = now;
-  topics_.reschedule(now, channel);
+  TopicState& channel = topic.channel();
+  channel.readers.add(now, PastReader{{peer_.config.past, peer_.self, peer_.links, channel.replication->set,
+                                       channel.tag, channel.id, &reader.channel()},
+                                      reader.id(),
+                                      reader.channel_start(),
+                                      peer_.rng.fork("reader")});
 }
 
 void HistoryReaders::pass_numbers(Time now, TopicState& channel) {
-  TopicState& topic = *channel.numbers;
+  TopicState& topic = channel.application_topic();
   const TopicRecord* record = peer_.directory.find(topic.tag);
   const auto was_voter = [&](const PeerId& peer) {
     return channel.replication->set.has(peer) || (record && record->had(peer));
   };
-  for (auto& reader : topic.number_readers) {
-    Reading* reading = find(channel, reader->id());
+  for (auto& reader : topic.readers.numbered()) {
+    Reading* reading = channel.readers.find(reader->id());
     if (!reading || (reader->channel().empty() && reading->reader.live() == reader->has_read())) continue;
     const bool from_the_start = reading->reader.knows_starts() && reading->reader.starts().empty();
     reader->take_numbers(now, from_the_start, reading->reader.live(), was_voter);
     reading->reader.set_room(now, reader->wants_numbers());
   }
-  topics_.reschedule(now, topic);
 }
 
 void HistoryReaders::on_deadline(Time now, TopicState& topic) {
-  for (auto& reading : topic.readings) {
+  for (auto& reading : topic.readers.plain()) {
     if (reading->next_deadline() > now) continue;
     if (reading->cursor) reading->cursor->on_deadline(now, peer_.fx);
     advance(now, topic, *reading);
     if (reading->takes()) reading->reader.on_deadline(now, topic.slot, topic.streams, peer_.cache, peer_.fx);
     advance(now, topic, *reading);
   }
-  std::erase_if(topic.readings, [&](const auto& reading) {
-    return reading->closing() && (reading->close_by <= now || !reading->cursor || reading->cursor->clean());
-  });
+  topic.readers.remove_closed(now);
 }
 
 void HistoryReaders::on_numbered_deadline(Time now, TopicState& topic) {
-  for (auto& reader : topic.number_readers) {
+  for (auto& reader : topic.readers.numbered()) {
     reader->on_deadline(now, topic.slot, topic.streams, peer_.cache, peer_.fx);
-    if (Reading* reading = find(*topic.ordering->channel, reader->id()))
+    if (Reading* reading = topic.channel().readers.find(reader->id()))
       reading->reader.set_room(now, reader->wants_numbers());
   }
-  topics_.reschedule(now, *topic.ordering->channel);
 }
 
 }  // namespace boato

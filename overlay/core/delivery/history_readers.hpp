@@ -20,9 +20,6 @@ class HistoryReaders {
  public:
   HistoryReaders(PeerContext& peer, TopicTable& topics) : peer_{peer}, topics_{topics} {}
 
-  [[nodiscard]] static Reading* find(const TopicState& topic, ReaderId id);
-  [[nodiscard]] static NumberedReader* find_numbered(const TopicState& topic, ReaderId id);
-
   // PeerCore documents the arguments of these functions.
   Result<ReaderId, Errc> open(Time now, TopicState& topic, PastStart start, std::string durable,
                               std::string where);

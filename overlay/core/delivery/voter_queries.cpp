@@ -81,34 +81,32 @@ void VoterQueries::answer_commit_state(const LinkInfo& from, const TopicState& t
 }
 
 void VoterQueries::report_generation(Time now, TopicState& topic) {
-  Ordering& o = *topic.ordering;
-  if (o.report_at > now) return;
-  o.report_at = never;
+  GenerationReport& report = topic.ordering->report;
+  if (report.next_deadline() > now) return;
+  report.cancel();
   const bool votes = topic.voter() && topic.replication->set.has(peer_.self.id);
   if (votes && topic.voter()->view().generation >= topic.known_generation()) return;
   const LinkInfo* voter = pick_voter(topic);
   if (voter && (voter->flags & wire::flag_lifecycle) == 0) return;
-  o.report_at = now + report_interval;
+  report.repeat_at(now + report_interval);
   if (voter)
     peer_.fx.send(voter->id, Flow::control,
-                  wire::KnownGeneration{o.channel->tag, true, topic.known_generation()});
+                  wire::KnownGeneration{topic.channel().tag, true, topic.known_generation()});
 }
 
 // The member may have no link to the leader, so a follower repeats the report as its own.
 void VoterQueries::on_generation(const LinkInfo& from, TopicState& topic,
                                  const wire::KnownGeneration& message) {
-  Ordering& o = *topic.ordering;
+  GenerationReport& report = topic.ordering->report;
   if (!message.asks) {
     if (topic.replication->set.has(from.peer) && message.generation >= topic.known_generation())
-      o.report_at = never;
+      report.cancel();
     return;
   }
   if (!topic.voter() || wire::is_of_later_lineage(message.generation, topic.replication->number)) return;
   if (const std::uint64_t own = topic.voter()->view().generation; own >= message.generation)
     return peer_.fx.send(from.id, Flow::control, wire::KnownGeneration{message.channel, false, own});
-  if (message.generation <= o.reported_generation) return;
-  o.reported_generation = message.generation;
-  o.report_at = {};
+  report.receive(message.generation);
 }
 
 }  // namespace boato

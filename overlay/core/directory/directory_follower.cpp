@@ -16,7 +16,7 @@ void DirectoryFollower::apply_changes(Time now) {
   directory.clear_changes();
   for (const DirectoryChange& change : changes) {
     const TopicRecord* record = directory.find(change.topic);
-    TopicState* topic = topics_.find(change.topic);
+    TopicState* topic = topics_.edit(change.topic);
     switch (change.kind) {
       case DirectoryChange::Kind::added:
         if (!record) break;
@@ -48,27 +48,26 @@ void DirectoryFollower::open_if_replica(Time now, const TopicRecord& record) {
 }
 
 void DirectoryFollower::on_contacts(Time now, TopicState& topic, const TopicRecord& record) {
-  if (topic.outside) rosters_.find_entry(now, topic);
-  if (!topic.started) return;
-  for (const Bytes entry : contact_entries(record)) topic.roster.on_contact(now, entry, peer_.fx);
+  if (topic.role.outside()) rosters_.find_entry(now, topic);
+  if (!topic.role.joined()) return;
+  for (const Bytes entry : contact_entries(record)) topic.roster().on_contact(now, entry, peer_.fx);
   rosters_.apply_roster_changes(now, topic);
-  topics_.reschedule(now, topic);
 }
 
 // The notices here and in on_removed are also sent for a topic that is not open. It may belong to a domain,
 // and only the host knows whether the application uses it.
 void DirectoryFollower::on_conflict_lost(Time now, TopicTag tag, const TopicRecord* winner) {
   peer_.fx.count(Counter::directory_conflicts);
-  TopicState* topic = topics_.find(tag);
+  TopicState* topic = topics_.edit(tag);
   if (winner && !winner->understood()) {
     peer_.fx.tell({TopicNotice::Kind::refused, tag, winner->creator, 0,
                    winner->name + " needs a later release of boato"});
     if (topic) manager_.destroy(now, *topic);
     return;
   }
-  if (winner && topic && winner->accepts(topic->contract)) {
+  if (winner && topic && winner->accepts(topic->contract())) {
     if (topic->replication) reconfigurator_.adopt_record(now, *topic, *winner);
-    return topics_.reschedule(now, *topic);
+    return;
   }
   if (winner && topic && TopicManager::is_supported(winner->contract)) {
     mover_.move(now, *topic, *winner);
@@ -88,16 +87,16 @@ void DirectoryFollower::on_conflict_lost(Time now, TopicTag tag, const TopicReco
 // The name may have been used again after its implicit topic was removed. A declaration that arrives late
 // takes the name back.
 void DirectoryFollower::close_successor(Time now, const TopicRecord& record) {
-  TopicState* successor = topics_.find(tag_of(topic_id(*peer_.self.crypto, record.name, record.life + 1)));
+  TopicState* successor = topics_.edit(tag_of(topic_id(*peer_.self.crypto, record.name, record.life + 1)));
   if (!successor) return;
   peer_.fx.tell({TopicNotice::Kind::refused, successor->tag, record.creator, 0,
                  "another declaration of " + record.name + " is older: open it again with its contract"});
-  manager_.stream_ends().note(now, record.tag, Seq{successor->next_own.raw() - 1});
+  manager_.stream_ends().note(now, record.tag, successor->own_stream.last());
   manager_.destroy(now, *successor);
 }
 
 void DirectoryFollower::on_removed(Time now, TopicTag tag) {
-  TopicState* topic = topics_.find(tag);
+  TopicState* topic = topics_.edit(tag);
   if (topic && topic->replica()) replicas_.save_record(*topic, nullptr);
   peer_.fx.tell(
       {TopicNotice::Kind::refused, tag, {}, 0, (topic ? topic->name : "the topic") + " was removed"});

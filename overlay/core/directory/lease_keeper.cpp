@@ -38,8 +38,8 @@ bool caches_events(const TopicState& topic, const EventCache& cache) {
 
 // A member that vanished within the retention may return with events.
 bool awaits_lost_member(Time now, const TopicState& topic) {
-  return std::ranges::any_of(topic.roster.roster().gone(), [&](const Gone& gone) {
-    return (gone.last->flags & wire::flag_leaving) == 0 && now - gone.since < topic.contract.retain_for;
+  return std::ranges::any_of(topic.members().gone(), [&](const Gone& gone) {
+    return (gone.last->flags & wire::flag_leaving) == 0 && now - gone.since < topic.contract().retain_for;
   });
 }
 
@@ -49,17 +49,17 @@ bool LeaseKeeper::enabled() const { return (peer_.self.flags & wire::flag_lifecy
 
 // Retained events give way when the table is crowded, as they do when the cache is full.
 bool LeaseKeeper::is_used(Time now, const TopicState& topic) const {
-  if (topic.subscribers + topic.publishers > 0 || topic.multicast.puller().missing() > 0) return true;
+  if (topic.uses.named() || topic.multicast.puller().missing() > 0) return true;
   return !topics_.crowded() && (caches_events(topic, peer_.cache) || awaits_lost_member(now, topic));
 }
 
 // The lease grows with the time of use. A short-lived name then ends soon, and a long-lived one needs few
 // renewals and outlasts a partition.
 bool LeaseKeeper::renew(Time now, const TopicState& topic) {
-  const TopicRecord* record = topic.implicit ? peer_.directory.find(topic.tag) : nullptr;
+  const TopicRecord* record = topic.opening.implicit ? peer_.directory.find(topic.tag) : nullptr;
   if (!record || !record->implicit) return false;
   const DirectoryConfig& config = peer_.config.directory;
-  const Duration length = std::clamp((now - topic.opened_at) / 4, config.lease_min, config.lease_max);
+  const Duration length = std::clamp((now - topic.opening.at) / 4, config.lease_min, config.lease_max);
   Leases& leases = peer_.directory.leases();
   if (3 * leases.remaining(now, topic.tag) > 2 * length || !is_used(now, topic)) return false;
   leases.grant(now, topic.tag, length);
@@ -112,7 +112,7 @@ void LeaseKeeper::sweep(Time now) {
   if (was_suspended || now < peer_.isolated_until()) hold_until_ = now + lease_min;
   std::vector<TopicTag> renewed;
   for (const auto& topic : topics_.all())
-    if (!topic->numbers && renew(now, *topic)) renewed.push_back(topic->tag);
+    if (!topic->is_channel() && renew(now, *topic)) renewed.push_back(topic->tag);
   send(now, renewed, peer_.active_links());
   if (now >= hold_until_) release_expired(now);
   manager_.retry_patterns(now);
@@ -128,7 +128,7 @@ void LeaseKeeper::release_expired(Time now) {
   for (const TopicTag tag : expired) {
     // The record goes first. A farewell in it would be pushed to peers that have released it already.
     peer_.directory.release(tag);
-    if (TopicState* topic = topics_.find(tag)) manager_.destroy(now, *topic);
+    if (TopicState* topic = topics_.edit(tag)) manager_.destroy(now, *topic);
     peer_.fx.tell({TopicNotice::Kind::ended, tag, {}, 0, {}});
   }
 }

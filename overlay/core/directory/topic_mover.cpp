@@ -12,8 +12,7 @@
 namespace boato {
 
 struct TopicMover::Snapshot {
-  std::uint32_t subscribers = 0, publishers = 0, patterns = 0;
-  decltype(TopicState::readers) readers{};
+  UseCounts uses;
   std::string interest;
   struct Delivered {
     StreamKey key;
@@ -26,11 +25,11 @@ struct TopicMover::Snapshot {
 };
 
 TopicMover::Snapshot TopicMover::take_snapshot(const TopicState& old) const {
-  Snapshot snapshot{old.subscribers, old.publishers, old.patterns, old.readers, old.interest, {}, {}, {}};
+  Snapshot snapshot{old.uses, old.interest.wanted(), {}, {}, {}};
   old.streams.each([&](StreamIndex index, const Stream& stream) {
-    if (!old.delivers() || !stream.named()) return;
+    if (!old.uses.delivers() || !stream.named()) return;
     // A publisher of release 0.1.0 restarts its stream at 1, so its old positions mean nothing.
-    const MemberRecord* publisher = old.roster.roster().find(stream.key().publisher);
+    const MemberRecord* publisher = old.members().find(stream.key().publisher);
     const bool restarts = publisher && (publisher->flags & wire::flag_lifecycle) == 0;
     if (restarts || old.ordering) return;
     snapshot.delivered.push_back({stream.key(), stream.frontier(), {}});
@@ -40,7 +39,7 @@ TopicMover::Snapshot TopicMover::take_snapshot(const TopicState& old) const {
       return true;
     });
   });
-  const Seq last{old.next_own.raw() - 1};
+  const Seq last = old.own_stream.last();
   Seq held;
   if (const auto own = old.streams.find(old.multicast.own_tag()); own && last > Seq{})
     peer_.cache.each(old.slot, *own, {Seq{1}, last}, [&](const CachedBatch& batch) {
@@ -61,11 +60,11 @@ TopicMover::Snapshot TopicMover::take_snapshot(const TopicState& old) const {
 
 void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
   const Snapshot snapshot = take_snapshot(old);
-  const bool implicit = old.implicit;
+  const bool implicit = old.opening.implicit;
   // Subscribers are owed all events of a topic that was declared while they waited. They are not owed the
   // history of an older topic, which only a peer without neighbours can have missed.
   const bool from_first_event =
-      implicit && (old.opened_with_neighbours || winner.created_us >= old.created_us);
+      implicit && (old.opening.had_neighbours || winner.created_us >= old.opening.created_us);
   replicas_.discard_voter_journal(old);
   if (old.replica()) replicas_.save_record(old, nullptr);
   manager_.destroy(now, old);
@@ -76,12 +75,9 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
 
   // The topic takes the place of the old one. Order channels can keep the table full all the same.
   TopicState* topic = &manager_.instantiate(now, winner);
-  topic->subscribers = snapshot.subscribers;
-  topic->publishers = snapshot.publishers;
-  topic->patterns = snapshot.patterns;
-  topic->readers = snapshot.readers;
-  topic->interest = topic->announced = snapshot.interest;
-  if (from_first_event && topic->delivers()) topic->multicast.want_history();
+  topic->uses = snapshot.uses;
+  topic->interest.reset(snapshot.interest);
+  if (from_first_event && topic->uses.delivers()) topic->multicast.want_history();
   if (!topic->ordering) resume_delivery(now, *topic, snapshot);
   const bool in_use = topic->in_use();
   manager_.apply_uses(now, *topic);
@@ -115,7 +111,7 @@ void TopicMover::resume_delivery(Time now, TopicState& topic, const Snapshot& sn
 void TopicMover::resume_stream(Time now, TopicState& topic, const Snapshot& snapshot) {
   if (snapshot.evicted > Seq{}) manager_.start_own_stream_after(now, topic, snapshot.evicted);
   for (const EventRef& batch : snapshot.own_batches)
-    if (!publisher_.send(now, topic, batch, topic.ordering != nullptr)) return;
+    if (!publisher_.send(now, topic, batch, static_cast<bool>(topic.ordering))) return;
 }
 
 }  // namespace boato

@@ -71,8 +71,8 @@ void FrameRouter::process_waiting_repairs(Time now) {
 }
 
 TopicState* FrameRouter::find_started(const LinkInfo& from, TopicTag tag) {
-  TopicState* topic = topics_.find(tag);
-  if (topic && topic->started) return topic;
+  TopicState* topic = topics_.edit(tag);
+  if (topic && topic->role.joined()) return topic;
   peer_.drop_unknown_topic(from, tag);
   return nullptr;
 }
@@ -121,13 +121,12 @@ void FrameRouter::to_roster(Incoming& f) {
   if (!peer_.decode(f.from, f.in, f.fields, m)) return;
   TopicState* topic = find_started(f.from, m.topic);
   if (!topic) return;
-  if (!topic->own_roster) return peer_.drop_unknown_topic(f.from, m.topic);
+  if (topic->is_channel()) return peer_.drop_unknown_topic(f.from, m.topic);
   if constexpr (std::is_same_v<M, wire::RosterSpread>)
-    topic->roster.on(f.now, f.from, m, peer_.body_of(f.frame, f.in), peer_.fx);
+    topic->roster().on(f.now, f.from, m, peer_.body_of(f.frame, f.in), peer_.fx);
   else
-    topic->roster.on(f.now, f.from, m, f.body(), peer_.fx);
+    topic->roster().on(f.now, f.from, m, f.body(), peer_.fx);
   rosters_.apply_roster_changes(f.now, *topic);
-  topics_.reschedule(f.now, *topic);
 }
 
 // The sender takes this peer for a member. If the peer has closed the topic, it repeats that it has left.
@@ -174,7 +173,6 @@ void FrameRouter::to_multicast(Incoming& f) {
     if constexpr (std::is_same_v<M, wire::Pull>) storage_.serve_pull(f.from, *topic);
     delivery_.apply_skips(*topic);
   }
-  topics_.reschedule(f.now, *topic);
 }
 
 template <class M>
@@ -182,11 +180,10 @@ void FrameRouter::to_sequencer(Incoming& f) {
   wire::WithGenesis<M> m;
   const bool named = f.fields > wire::width<M>;
   if (named ? !peer_.decode(f.from, f.in, f.fields, m) : !peer_.decode<M>(f.from, f.in, f.fields, m)) return;
-  TopicState* topic = topics_.find(m.topic);
+  const TopicState* topic = topics_.find(m.topic);
   if (!topic || !topic->voter() || (named && m.genesis != topic->voter()->genesis()))
     return peer_.drop_unknown_topic(f.from, m.topic);
-  topic->voter()->on(f.now, f.from, m, peer_.fx);
-  topics_.schedule_sequencer(*topic);
+  topics_.edit_voter(*topic)->on(f.now, f.from, m, peer_.fx);
 }
 
 template <class M>
@@ -195,7 +192,7 @@ void FrameRouter::on_cast(Incoming& f) {
   if (!peer_.decode(f.from, f.in, f.fields, m)) return;
   TopicState* topic = find_started(f.from, m.topic);
   if (!topic) return decline_cast(f, m.topic, m.number);
-  if ((f.from.flags & wire::flag_guest) != 0) topic->guest_cast_at = f.now;
+  if ((f.from.flags & wire::flag_guest) != 0) topic->role.note_guest_batch(f.now);
   const EventRef batch = peer_.body_of(f.frame, f.in);
   if (!admit(f.now, f.from, *topic, batch.bytes(), BatchRoute::multicast))
     return peer_.casts.declined(f.from.id, m.number, peer_.fx);
@@ -223,7 +220,7 @@ bool FrameRouter::admit(Time now, const LinkInfo& from, const TopicState& topic,
                         BatchRoute route) {
   if (!admit_batch(now, peer_, from, topic, batch, route)) return false;
   const auto header = wire::parse_header(batch);
-  if (!header || topic.numbers || (route == BatchRoute::stored && header->publisher != from.peer) ||
+  if (!header || topic.is_channel() || (route == BatchRoute::stored && header->publisher != from.peer) ||
       rates_.admit(now, header->publisher, header->count, batch.size()))
     return true;
   peer_.fx.drop(DropReason::over_rate, topic.tag, header->publisher, header->count);
@@ -237,7 +234,6 @@ void FrameRouter::on_batch(Time now, const LinkInfo& from, TopicState& topic, co
   delivery_.apply_skips(topic);
   if (arrived) retirer_.on_events(now, topic, arrived->batch.publisher);
   retirer_.schedule(now, topic);
-  topics_.reschedule(now, topic);
 }
 
 void FrameRouter::on_taken(Incoming& f) {
@@ -245,7 +241,7 @@ void FrameRouter::on_taken(Incoming& f) {
   if (!peer_.decode(f.from, f.in, f.fields, m)) return;
   std::vector<Duty> lost;
   const bool valid = peer_.casts.on_taken(f.from.id, m, lost, [&](Duty&& duty) {
-    if (TopicState* topic = topics_.find(duty.topic)) topic->multicast.on_acknowledged(duty, peer_.fx);
+    if (TopicState* topic = topics_.edit(duty.topic)) topic->multicast.on_acknowledged(duty, peer_.fx);
   });
   if (!valid) peer_.reject_malformed(f.from);
   links_.reassign_declined(f.now, lost);
@@ -259,13 +255,12 @@ void FrameRouter::on_vouch(Incoming& f) {
   if (!topic) return;
   Bytes entry = f.body();
   if (m.to == ring_place(peer_.self.id) && !entry.empty()) {
-    const std::uint64_t before = topic->roster.roster().revision();
-    if (!topic->roster.merge_entry(f.now, f.from, entry, peer_.fx)) return;
-    if (topic->roster.roster().revision() == before) entry = {};  // recipients were already chosen with it
+    const std::uint64_t before = topic->members().revision();
+    if (!topic->roster().merge_entry(f.now, f.from, entry, peer_.fx)) return;
+    if (topic->members().revision() == before) entry = {};  // recipients were already chosen with it
     rosters_.apply_roster_changes(f.now, *topic);
   }
   topic->multicast.on(f.now, f.from, m, entry.empty() ? EventRef{} : peer_.body_of(f.frame, f.in), peer_.fx);
-  topics_.reschedule(f.now, *topic);
 }
 
 void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {

@@ -7,14 +7,14 @@
 namespace boato {
 
 TopicState* HistoryRouter::find_open(const LinkInfo& from, TopicTag tag) {
-  TopicState* topic = topics_.find(tag);
+  TopicState* topic = topics_.edit(tag);
   if (!topic) peer_.drop_unknown_topic(from, tag);
   return topic;
 }
 
 TopicState* HistoryRouter::find_served(const LinkInfo& from, TopicTag tag) {
-  TopicState* topic = topics_.find(tag);
-  if (topic && topic->telling) return topic;
+  TopicState* topic = topics_.edit(tag);
+  if (topic && topic->history_server) return topic;
   peer_.drop_unknown_topic(from, tag);
   return nullptr;
 }
@@ -29,16 +29,15 @@ void HistoryRouter::send_floor(const LinkInfo& to, TopicState& topic) {
 void HistoryRouter::on(Time now, const LinkInfo& from, const wire::Trimmed& message) {
   TopicState* topic = find_open(from, message.topic);
   const TopicRecord* record = peer_.directory.find(message.topic);
-  if (!topic || !record || !topic->ordering || topic->contract.hold != Hold::checkpoint ||
+  if (!topic || !record || !topic->ordering || topic->contract().hold != Hold::checkpoint ||
       !record->had(from.peer))
     return;
   if (message.keep_from > message.checkpoint || message.checkpoint >> 62 != 0)
     return peer_.reject_malformed(from);
   const LogFloor floor{message.generation, message.checkpoint, message.keep_from};
-  topic->ordering->floor = std::max(topic->ordering->floor, floor);
-  if (topic->telling) topic->telling->trimmer.raise(now, floor);
-  for (auto& reader : topic->number_readers) reader->on_floor(now, floor);
-  topics_.reschedule(now, *topic);
+  topic->ordering->raise_floor(floor);
+  if (topic->history_server) topic->history_server->trimmer.raise(now, floor);
+  for (auto& reader : topic->readers.numbered()) reader->on_floor(now, floor);
 }
 
 // A replica that has not caught up cannot tell a reader where streams begin. It does answer a state transfer,
@@ -48,16 +47,16 @@ void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastAsk& mess
   if (!topic || !admit_reader(now, peer_, from, *topic)) return;
   send_floor(from, *topic);
   const bool state_transfer = message.reader == wire::heir_reader;
-  if (state_transfer) topic->telling->cursors.tell_heir(from, peer_.fx);
+  if (state_transfer) topic->history_server->cursors.tell_heir(from, peer_.fx);
   if (state_transfer || topic->replication->is_whole())
-    topic->telling->teller.on(from, message, topic->replication->holder->kept(), peer_.fx);
+    topic->history_server->teller.on(from, message, topic->replication->holder->kept(), peer_.fx);
 }
 
 void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastRead& message) {
   TopicState* topic = find_served(from, message.topic);
   if (!topic || !admit_reader(now, peer_, from, *topic)) return;
   send_floor(from, *topic);
-  if (!topic->telling->teller.on(from, message, topic->replication->holder->kept(), peer_.fx))
+  if (!topic->history_server->teller.on(from, message, topic->replication->holder->kept(), peer_.fx))
     peer_.reject_malformed(from);
 }
 
@@ -67,9 +66,8 @@ void HistoryRouter::on(Time now, const LinkInfo& from, const wire::CursorAsk& me
   if (message.verb == wire::CursorVerb::drop && !admit_administrator(now, peer_, from, *topic)) return;
   // A replica that has not caught up may have an old position.
   if (message.verb == wire::CursorVerb::look && !topic->replication->is_whole()) return;
-  if (!topic->telling->cursors.on(now, from, message, storage_.disk_journal(), peer_.fx))
+  if (!topic->history_server->cursors.on(now, from, message, storage_.disk_journal(), peer_.fx))
     peer_.reject_malformed(from);
-  topics_.reschedule(now, *topic);
 }
 
 template <class M, class... Body>
@@ -83,19 +81,18 @@ void HistoryRouter::route_answer(Time now, const LinkInfo& from, const M& messag
       return machine.on(now, from, message);
   };
   const ReaderId id{message.reader};
-  if (NumberedReader* numbered = HistoryReaders::find_numbered(*topic, id)) {
+  if (NumberedReader* numbered = topic->readers.find_numbered(id)) {
     if (!pass(*numbered)) peer_.reject_malformed(from);
   } else if (message.reader == wire::heir_reader) {
-    if (!topic->telling || !topic->telling->inheritance) return;
-    if (!pass(*topic->telling->inheritance)) peer_.reject_malformed(from);
+    if (!topic->history_server || !topic->history_server->inheritance) return;
+    if (!pass(*topic->history_server->inheritance)) peer_.reject_malformed(from);
   } else {
-    Reading* reading = HistoryReaders::find(*topic, id);
+    Reading* reading = topic->readers.find(id);
     if (!reading) return;  // closed since it sent the request
     if (reading->takes() && !reading->reader.on(now, from, message, body..., peer_.fx))
       peer_.reject_malformed(from);
-    if (topic->numbers) readers_.pass_numbers(now, *topic);
+    if (topic->is_channel()) readers_.pass_numbers(now, *topic);
   }
-  topics_.reschedule(now, *topic);
 }
 
 void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastTell& message) {
@@ -112,13 +109,13 @@ void HistoryRouter::on(Time now, const LinkInfo& from, const wire::CursorTell& m
   TopicState* topic = find_open(from, message.topic);
   if (!topic) return;
   if (message.reader == wire::heir_reader) {
-    if (topic->telling && topic->on_disk() && admit_replica(peer_, from, *topic) &&
-        !topic->telling->cursors.inherit(now, message, storage_.disk_journal()))
+    if (topic->history_server && topic->on_disk() && admit_replica(peer_, from, *topic) &&
+        !topic->history_server->cursors.inherit(now, message, storage_.disk_journal()))
       peer_.reject_malformed(from);
     return;
   }
   // The match is by name, because a fencing message carries no reader id.
-  for (auto& reading : topic->readings) {
+  for (auto& reading : topic->readers.plain()) {
     if (!reading->cursor || reading->cursor->name() != message.name) continue;
     if (message.reader != 0 && message.reader != reading->reader.id().raw()) continue;
     if (!reading->cursor->on(now, from, message)) return peer_.reject_malformed(from);
@@ -129,7 +126,6 @@ void HistoryRouter::on(Time now, const LinkInfo& from, const wire::CursorTell& m
                      reading->reader.id()});
     readers_.advance(now, *topic, *reading);
   }
-  topics_.reschedule(now, *topic);
 }
 
 }  // namespace boato

@@ -6,25 +6,21 @@
 namespace boato {
 
 void TopicTimers::run_due(Time now, const WaitingRepairs& repairs) {
-  while (TopicState* topic = topics_.pop_due(now)) {
-    const TopicTag tag = topic->tag;
-    if (topic->next_deadline() <= now) run(now, *topic, repairs.any_of(tag));
-    if (TopicState* open = topics_.find(tag)) topics_.reschedule(now, *open);
-  }
+  while (TopicState* topic = topics_.pop_due(now))
+    if (topic->next_deadline() <= now) run(now, *topic, repairs.any_of(topic->tag));
 }
 
 void TopicTimers::run(Time now, TopicState& topic, bool repairs_waiting) {
   Effects& fx = peer_.fx;
   fx.count(Counter::topic_deadlines);
-  if (topic.own_roster && topic.roster.next_deadline() <= now) topic.roster.on_deadline(now, fx);
+  if (!topic.is_channel() && topic.roster().next_deadline() <= now) topic.roster().on_deadline(now, fx);
   rosters_.apply_roster_changes(now, topic);
-  topic.lost.clear();
-  if (topic.multicast.next_deadline() <= now)
-    topic.multicast.on_deadline(now, repairs_waiting, fx, topic.lost);
-  delivery_.report_lost(topic);
+  lost_.clear();
+  if (topic.multicast.next_deadline() <= now) topic.multicast.on_deadline(now, repairs_waiting, fx, lost_);
+  delivery_.report_lost(topic, lost_);
   delivery_.apply_skips(topic);
   retirer_.on_deadline(now, topic);
-  if (topic.narrow_at <= now) rosters_.announce_interest(now, topic);
+  if (topic.interest.next_deadline() <= now) rosters_.announce_interest(now, topic);
   delivery_.on_deadline(now, topic);
   if (topic.ordering) run_ordering(now, topic);
   if (topic.replicas_deadline() <= now) {
@@ -41,17 +37,17 @@ void TopicTimers::run_ordering(Time now, TopicState& topic) {
     voter->on_deadline(now, peer_.fx);
     topics_.schedule_sequencer(topic);
   }
-  if (topic.ordering->unaware_until <= now) delivery_.on_position_known(now, topic);
-  if (topic.ordering->read_at <= now) channels_.request_scan(topic);
+  if (topic.ordering->position_deadline() <= now) delivery_.on_position_known(now, topic);
+  if (topic.ordering->scan.next_deadline() <= now) channels_.request_scan(topic);
 }
 
 void TopicTimers::run_readers(Time now, TopicState& topic) {
-  if (!topic.number_readers.empty()) readers_.on_numbered_deadline(now, topic);
-  if (topic.readings.empty()) return;
+  if (!topic.readers.numbered().empty()) readers_.on_numbered_deadline(now, topic);
+  if (topic.readers.plain().empty()) return;
   readers_.on_deadline(now, topic);
-  if (topic.numbers)
+  if (topic.is_channel())
     readers_.pass_numbers(now, topic);
-  else if (topic.readings.empty())
+  else if (topic.readers.plain().empty())
     manager_.apply_uses(now, topic);  // the last reader may have been the topic's last use
 }
 

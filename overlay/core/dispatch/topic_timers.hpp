@@ -41,6 +41,7 @@ class TopicTimers {
   TopicManager& manager_;
   Reconfigurator& reconfigurator_;
   StreamRetirer retirer_{peer_};
+  std::vector<Puller::Lost> lost_;  // scratch space
 };
 
 }  // namespace boato

@@ -74,18 +74,17 @@ void describe_replication(const TopicState& topic, TopicView& view) {
   if (view.keeps)
     for (const KeptStream& s : r.holder->kept().all())
       view.kept_events += s.stored.frontier().raw() - std::min(s.floor, s.stored.frontier()).raw();
-  if (topic.telling)
-    view.cursors = topic.telling->cursors.cursors(
-        r.holder->kept(),
-        topic.ordering ? std::optional{topic.ordering->channel->multicast.mark()} : std::nullopt);
+  if (topic.history_server)
+    view.cursors = topic.history_server->cursors.cursors(
+        r.holder->kept(), topic.ordering ? std::optional{topic.channel().multicast.mark()} : std::nullopt);
 }
 
 OrderView describe_order(const TopicState& topic, const PeerId& self) {
   OrderView view;
-  view.number = topic.ordering->channel->multicast.mark();
+  view.number = topic.channel().multicast.mark();
   view.floor = topic.own_floor();
-  if (topic.ordering->floor.generation >= topic.ordering->generation)
-    view.floor = std::max(view.floor, topic.ordering->floor);
+  if (topic.ordering->reported_floor().generation >= topic.ordering->announced.generation())
+    view.floor = std::max(view.floor, topic.ordering->reported_floor());
   if (const TotalOrder* total = topic.delivery.total()) {
     view.next = total->next_number();
     view.waits_for = total->waits_for();
@@ -105,12 +104,12 @@ std::optional<StreamHead> settled_event(std::vector<StreamHead> told) {
 }
 
 const PeerView& Inspector::own_view(const ViewQuestion& question) {
-  TopicState* const asked = question.topic == TopicTag{} ? nullptr : topics_.find(question.topic);
+  const TopicState* const asked = question.topic == TopicTag{} ? nullptr : topics_.find(question.topic);
   view_ = {};
   view_.peer = peer_.self.id;
   view_.name = peer_.self.name;
   view_.topics = static_cast<std::uint32_t>(
-      std::ranges::count_if(topics_.all(), [](const auto& topic) { return !topic->numbers; }));
+      std::ranges::count_if(topics_.all(), [](const auto& topic) { return !topic->is_channel(); }));
   view_.passive = static_cast<std::uint32_t>(peer_.membership.passive().size());
   for (const LinkInfo& link : peer_.links.all()) {
     std::uint32_t roles = link.relays > 0 ? wire::view_relayed : 0U;
@@ -123,7 +122,7 @@ const PeerView& Inspector::own_view(const ViewQuestion& question) {
     view_.links.push_back({link.peer, roles, link.rtt, link.addresses});
   }
   if (!asked) return view_;
-  const bool takes_part = asked->started || asked->outside;
+  const bool takes_part = asked->role.takes_part();
   if (question.seq == Seq{}) {
     if (takes_part) describe_streams(*asked, question, view_);
   } else {
@@ -152,14 +151,14 @@ void Inspector::describe_route(const TopicState& topic, const ViewQuestion& ques
 }
 
 // Whether one event was delivered here, and if not, why.
-void Inspector::describe_outcome(TopicState& topic, const ViewQuestion& question) {
+void Inspector::describe_outcome(const TopicState& topic, const ViewQuestion& question) {
   const StreamTag tag = peer_.stream_tag(topic.id, question.stream);
   if (topic.replica()) {
     const KeptStream* kept = topic.replication->holder->kept().find(tag);
     view_.configuration = topic.replication->number;
     view_.kept = kept && question.seq > kept->floor && kept->stored.accounted(question.seq) ? 1 : 0;
   }
-  if (!topic.delivers()) return;
+  if (!topic.uses.delivers()) return;
   const auto stream = topic.streams.find(tag);
   view_.fate = wire::ViewFate::away;
   if (!stream || !topic.streams[*stream].accounted(question.seq)) return;
@@ -168,7 +167,7 @@ void Inspector::describe_outcome(TopicState& topic, const ViewQuestion& question
     view_.fate = wire::ViewFate::waits;
     view_.waits = describe_wait(topic, *waiting);
   } else if (cached) {
-    const bool matches = topic.multicast.matches_self(cached->bytes.bytes(), question.seq);
+    const bool matches = topics_.edit(topic).multicast.matches_self(cached->bytes.bytes(), question.seq);
     view_.fate = matches ? wire::ViewFate::out : wire::ViewFate::others;
   } else {
     view_.fate = wire::ViewFate::passed;
@@ -178,14 +177,14 @@ void Inspector::describe_outcome(TopicState& topic, const ViewQuestion& question
 std::optional<TopicView> Inspector::topic(TopicTag tag) const {
   const TopicState* topic = topics_.find(tag);
   if (!topic) return std::nullopt;
-  const Roster& roster = topic->roster.roster();
+  const Roster& roster = topic->members();
   TopicView view;
   view.tag = tag;
   view.id = topic->id;
   view.name = topic->name;
-  view.contract = topic->contract;
+  view.contract = topic->contract();
   view.ready = topics_.ready(tag);
-  view.subscribed = topic->delivers();
+  view.subscribed = topic->uses.delivers();
   view.members = roster.size();
   view.receivers = roster.receivers().size();
   view.filtered = roster.filtered();
@@ -194,7 +193,7 @@ std::optional<TopicView> Inspector::topic(TopicTag tag) const {
   view.streams = topic->streams.size();
   view.missing_ranges = topic->multicast.puller().missing();
   view.received = topic->multicast.counts().received;
-  view.delivered = topic->delivered;
+  view.delivered = topic->progress.events();
   view.duplicates = topic->multicast.counts().duplicates;
   view.lost = topic->multicast.counts().lost;
   view.selective = topic->multicast.selective();
@@ -208,21 +207,21 @@ std::optional<TopicView> Inspector::topic(TopicTag tag) const {
 std::vector<TopicView> Inspector::topics() const {
   std::vector<TopicView> views;
   for (const auto& state : topics_.all())
-    if (!state->numbers) views.push_back(*topic(state->tag));
+    if (!state->is_channel()) views.push_back(*topic(state->tag));
   return views;
 }
 
 std::vector<std::pair<PeerId, bool>> Inspector::members(TopicTag tag) const {
   std::vector<std::pair<PeerId, bool>> result;
   if (const TopicState* topic = topics_.find(tag))
-    for (const RingMember& member : topic->roster.roster().all())
+    for (const RingMember& member : topic->members().all())
       result.emplace_back(member.record->id, member.record->interest != Interest::nothing);
   return result;
 }
 
 const Roster* Inspector::roster(TopicTag tag) const {
   const TopicState* topic = topics_.find(tag);
-  return topic && topic->started ? &topic->roster.roster() : nullptr;
+  return topic && topic->role.joined() ? &topic->members() : nullptr;
 }
 
 Seq Inspector::stored_upto(TopicTag tag, const StreamKey& stream) const {

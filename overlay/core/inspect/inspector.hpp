@@ -18,7 +18,7 @@ class Roster;
 // PeerCore documents the public functions.
 class Inspector {
  public:
-  Inspector(const PeerContext& peer, const TopicTable& topics, const RosterDriver& rosters)
+  Inspector(const PeerContext& peer, TopicTable& topics, const RosterDriver& rosters)
       : peer_{peer}, topics_{topics}, rosters_{rosters} {}
 
   // The reference is valid until the next call.
@@ -33,10 +33,10 @@ class Inspector {
 
  private:
   void describe_route(const TopicState& topic, const ViewQuestion& question);
-  void describe_outcome(TopicState& topic, const ViewQuestion& question);
+  void describe_outcome(const TopicState& topic, const ViewQuestion& question);
 
   const PeerContext& peer_;
-  const TopicTable& topics_;
+  TopicTable& topics_;
   const RosterDriver& rosters_;
   PeerView view_;
 };

@@ -33,7 +33,7 @@ bool replicas_have_accepted(const PeerContext& peer, const TopicState& topic) {
   const wire::ReplicaSet& set = topic.replication->set;
   const auto accepted = std::ranges::count_if(set.voters(), [&](const PeerId& replica) {
     if (replica == peer.self.id) return topic.replica();
-    const MemberRecord* member = topic.roster.roster().find(replica);
+    const MemberRecord* member = topic.members().find(replica);
     return member && (member->flags & wire::flag_replica) != 0;
   });
   // Voters can start their log only when all of them are present.
@@ -43,13 +43,13 @@ bool replicas_have_accepted(const PeerContext& peer, const TopicState& topic) {
 std::vector<Recovery> pending_recoveries(const PeerContext& peer, const TopicTable& topics) {
   std::vector<Recovery> pending;
   for (const auto& topic : topics.all()) {
-    if (topic->numbers || !topic->replica() || !topic->replication->set.has(peer.self.id)) continue;
+    if (topic->is_channel() || !topic->replica() || !topic->replication->set.has(peer.self.id)) continue;
     const Replication& r = *topic->replication;
     Recovery recovery{topic->name, r.links.reachable(), r.set.size()};
     const OrderVoter* voter = topic->voter();
     if (recovery.reachable < r.set.quorum()) {
       recovery.progressing = false;
-    } else if (!r.is_whole() || (topic->ordering && !topic->ordering->channel->replication->is_whole())) {
+    } else if (!r.is_whole() || (topic->ordering && !topic->channel().replication->is_whole())) {
       recovery.progressing =
           recovery.reachable == r.set.size();  // a state transfer may wait for all replicas
     } else if (voter && !voter->has_committed_slot()) {
@@ -71,7 +71,7 @@ std::vector<UnreachableMember> unreachable_members(Time now, const PeerContext& 
   std::vector<UnreachableMember> members;
   for (const PeerId& id : peer.membership.dial_failures().lasting(now))
     for (const auto& topic : topics.all()) {
-      const MemberRecord* member = topic->own_roster ? topic->roster.roster().find(id) : nullptr;
+      const MemberRecord* member = !topic->is_channel() ? topic->members().find(id) : nullptr;
       if (!member) continue;
       members.push_back({id, topic->name, member->addresses()});
       break;

@@ -12,7 +12,7 @@ namespace boato {
 
 class PeerContext;
 class TopicTable;
-struct TopicState;
+class TopicState;
 
 // A topic in which this peer is a replica that does not count fully yet.
 struct Recovery {

@@ -9,7 +9,7 @@ namespace boato {
 VitalSigns vital_signs(const TopicTable& topics) {
   VitalSigns signs;
   for (const auto& topic : topics.all()) {
-    for (const Suspect& suspect : topic->roster.roster().suspects()) signs.suspects.insert(suspect.entry->id);
+    for (const Suspect& suspect : topic->members().suspects()) signs.suspects.insert(suspect.entry->id);
     if (const OrderVoter* voter = topic->voter()) {
       const OrderVoterView log = voter->view();
       signs.sequencers[topic->tag] = {log.round, log.turn, log.holder};

@@ -18,7 +18,7 @@ bool DirectMessages::send(const PeerId& to, TopicTag topic, wire::Service servic
     return true;
   }
   const TopicState* state = topics_.find(topic);
-  const MemberRecord* member = state ? state->roster.roster().find(to) : nullptr;
+  const MemberRecord* member = state ? state->members().find(to) : nullptr;
   if (member && member->dialable) peer_.fx.dial(dial_member(*member, true));
   return false;
 }

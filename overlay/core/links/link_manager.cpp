@@ -30,7 +30,7 @@ SearchEffort search_effort(Time now, const DialWish& dial, const Membership& mem
   bool given_up = membership.dial_failures().failing_for(now, dial.peer) >= given_up_after ||
                   std::ranges::count(membership.ghosts(), dial.peer, &KnownPeer::id) > 0;
   for (const auto& topic : topics.all()) {
-    const Roster& roster = topic->roster.roster();
+    const Roster& roster = topic->members();
     if (roster.find(dial.peer)) return SearchEffort::thorough;
     given_up = given_up || roster.find_gone(dial.peer) != nullptr;
   }
@@ -69,7 +69,7 @@ std::optional<LinkInfo> LinkManager::on_link_up(Time now, const LinkUp& up) {
   peer_.dialer.on_link_up(now, link);
   relays_.on_link_up(now, link);
   peer_.membership.on_link_up(now, link, fx);
-  for (const auto& topic : topics_.all()) report_link_up(now, *topic, link);
+  for (const auto& topic : topics_.all()) report_link_up(now, topics_.edit(*topic), link);
   return link;
 }
 
@@ -87,22 +87,20 @@ void LinkManager::refuse(Time now, const LinkUp& up) {
 }
 
 void LinkManager::report_link_up(Time now, TopicState& topic, const LinkInfo& link) {
-  if (topic.started) {
-    if (topic.own_roster) topic.roster.on_link_up(now, link, peer_.fx);
+  if (topic.role.joined()) {
+    if (!topic.is_channel()) topic.roster().on_link_up(now, link, peer_.fx);
     topic.multicast.on_link_up(now, link, peer_.fx);
     rosters_.apply_roster_changes(now, topic);
   }
-  if (topic.outside) rosters_.find_entry(now, topic);
+  if (topic.role.outside()) rosters_.find_entry(now, topic);
   if (topic.replication) topic.replication->on_link_up(now, link.peer);
   if (topic.replica()) {
     topic.replication->holder->on_link_up(link);
     topic.replication->holder->tell(peer_.fx);
   }
-  for (auto& reading : topic.readings)
-    if (reading->cursor) reading->cursor->on_link_up(now);
+  topic.readers.on_link_up(now);
   if (OrderVoter* voter = topic.voter()) voter->on_link_up(now, link);
   topics_.schedule_sequencer(topic);
-  topics_.reschedule(now, topic);
 }
 
 bool LinkManager::on_link_down(Time now, LinkId id, CloseReason why) {
@@ -123,13 +121,13 @@ void LinkManager::remove_link(Time now, const LinkInfo& link, CloseReason why) {
   relays_.on_link_down(now, link, why);
   peer_.note_link_down(now, link, why);
   peer_.membership.on_link_down(now, link, why, peer_.fx);
-  for (const auto& topic : topics_.all()) report_link_down(now, *topic, link, why);
+  for (const auto& topic : topics_.all()) report_link_down(now, topics_.edit(*topic), link, why);
   reassign(now, duties);
-  for (const auto& topic : topics_.all()) {
-    rosters_.apply_mesh_changes(now, *topic);
-    rosters_.apply_roster_changes(now, *topic);
-    if (topic->outside) rosters_.find_entry(now, *topic);
-    topics_.reschedule(now, *topic);
+  for (const auto& open : topics_.all()) {
+    TopicState& topic = topics_.edit(*open);
+    rosters_.apply_mesh_changes(now, topic);
+    rosters_.apply_roster_changes(now, topic);
+    if (topic.role.outside()) rosters_.find_entry(now, topic);
   }
 }
 
@@ -137,14 +135,11 @@ void LinkManager::report_link_down(Time now, TopicState& topic, const LinkInfo& 
   topic.multicast.on_link_down(now, link.id);
   if (topic.replica()) topic.replication->holder->on_link_down(link.id);
   if (topic.replication) topic.replication->on_link_down(now, link.peer);
-  if (topic.telling) topic.telling->teller.on_link_down(link.id);
-  if (topic.telling && topic.telling->inheritance) topic.telling->inheritance->on_link_down(now, link.id);
-  for (auto& reading : topic.readings) {
-    reading->reader.on_link_down(now, link.id);
-    if (reading->cursor) reading->cursor->on_link_down(now, link.peer);
-  }
-  for (auto& reader : topic.number_readers) reader->on_link_down(now, link.id);
-  if (topic.started && topic.own_roster) topic.roster.on_link_down(now, link, why, peer_.fx);
+  if (topic.history_server) topic.history_server->teller.on_link_down(link.id);
+  if (topic.history_server && topic.history_server->inheritance)
+    topic.history_server->inheritance->on_link_down(now, link.id);
+  topic.readers.on_link_down(now, link);
+  if (topic.role.joined() && !topic.is_channel()) topic.roster().on_link_down(now, link, why, peer_.fx);
   if (OrderVoter* voter = topic.voter()) voter->on_link_down(now, link.peer);
   topics_.schedule_sequencer(topic);
 }
@@ -154,13 +149,13 @@ void LinkManager::on_dial_failed(Time now, const DialWish& dial) {
   peer_.dialer.on_result(now, dial, false);
   peer_.membership.on_dial_failed(now, dial, peer_.fx);
   if (dial.peer == PeerId{}) return;
-  for (const auto& topic : topics_.all()) {
-    if (topic->replication) topic->replication->links.on_dial_failed(now, dial);
-    if (!topic->started) continue;
-    if (topic->own_roster) topic->roster.on_dial_failed(now, dial.peer, peer_.fx);
-    topic->multicast.on_dial_failed(now, dial.peer, peer_.fx);
-    rosters_.apply_roster_changes(now, *topic);
-    topics_.reschedule(now, *topic);
+  for (const auto& open : topics_.all()) {
+    TopicState& topic = topics_.edit(*open);
+    if (topic.replication) topic.replication->links.on_dial_failed(now, dial);
+    if (!topic.role.joined()) continue;
+    if (!topic.is_channel()) topic.roster().on_dial_failed(now, dial.peer, peer_.fx);
+    topic.multicast.on_dial_failed(now, dial.peer, peer_.fx);
+    rosters_.apply_roster_changes(now, topic);
   }
 }
 
@@ -176,7 +171,7 @@ void LinkManager::on_backlog(Time now, LinkId id, const LinkBacklog& backlog) {
   } else if (link->lagging && link->backlog < limit / 2) {
     link->lagging = false;
     peer_.casts.on_lag_ended(id);
-    for (const auto& topic : topics_.all()) topic->multicast.on_lag_ended(now, id, peer_.fx);
+    for (const auto& topic : topics_.all()) topics_.edit(*topic).multicast.on_lag_ended(now, id, peer_.fx);
   }
   stragglers_.on_backlog(now, *link);
 }
@@ -184,20 +179,19 @@ void LinkManager::on_backlog(Time now, LinkId id, const LinkBacklog& backlog) {
 void LinkManager::report_deaths(Time now) {
   if (peer_.membership.deaths().empty()) return;
   for (const PeerId& dead : peer_.membership.deaths())
-    for (const auto& topic : topics_.all()) {
-      if (!topic->started || !topic->own_roster) continue;
-      topic->roster.on_unreachable(now, dead, peer_.fx);
-      rosters_.apply_roster_changes(now, *topic);
-      topics_.reschedule(now, *topic);
+    for (const auto& open : topics_.all()) {
+      if (!open->role.joined() || open->is_channel()) continue;
+      TopicState& topic = topics_.edit(*open);
+      topic.roster().on_unreachable(now, dead, peer_.fx);
+      rosters_.apply_roster_changes(now, topic);
     }
   peer_.membership.clear_deaths();
 }
 
 void LinkManager::reassign(Time now, Duty& duty) {
-  TopicState* topic = topics_.find(duty.topic);
+  TopicState* topic = topics_.edit(duty.topic);
   if (!topic) return;
   topic->multicast.reroute(now, std::move(duty), peer_.fx);
-  topics_.reschedule(now, *topic);
 }
 
 void LinkManager::reassign(Time now, std::vector<Duty>& duties) {
@@ -207,7 +201,7 @@ void LinkManager::reassign(Time now, std::vector<Duty>& duties) {
 void LinkManager::reassign_declined(Time now, std::vector<Duty>& duties) {
   reassign(now, duties);
   for (const Duty& duty : duties)
-    if (TopicState* topic = topics_.find(duty.topic)) rosters_.give_up_entry(now, *topic);
+    if (TopicState* topic = topics_.edit(duty.topic)) rosters_.give_up_entry(now, *topic);
 }
 
 void LinkManager::reassign_overdue(Time now) {
@@ -277,7 +271,7 @@ void LinkManager::sweep(Time now) {
     for (const LinkId link : transit) peer_.fx.close(link, CloseReason::full);
   }
   for (const auto& topic : topics_.all())
-    if (topic->outside) rosters_.find_entry(now, *topic);
+    if (topic->role.outside()) rosters_.find_entry(now, topics_.edit(*topic));
 }
 
 }  // namespace boato

@@ -12,8 +12,7 @@ namespace {
 bool has_caught_up(const TopicState& topic) {
   if (!topic.replica() || !topic.replication->is_whole()) return false;
   if (!topic.ordering) return true;
-  return topic.voter() && topic.voter()->has_committed_slot() &&
-         topic.ordering->channel->replication->is_whole();
+  return topic.voter() && topic.voter()->has_committed_slot() && topic.channel().replication->is_whole();
 }
 
 }  // namespace
@@ -23,7 +22,7 @@ std::vector<HandoverStep> Handover::advance(Time now) {
   peer_.handing_over = true;
   std::vector<HandoverStep> steps;
   for (const auto& topic : topics_.all()) {
-    if (topic->numbers || !topic->replica()) continue;
+    if (topic->is_channel() || !topic->replica()) continue;
     const Replication& r = *topic->replication;
     const bool named = r.set.has(peer_.self.id);
     // A replica that was replaced earlier may still have data that the new ones lack.
@@ -50,13 +49,12 @@ void Handover::cancel(Time now) {
 void Handover::set_resigning(Time now, bool resigning) {
   for (const auto& topic : topics_.all()) {
     if (!topic->replication || !topic->replication->succession) continue;
-    topic->replication->succession->set_resigning(now, resigning);
-    topics_.reschedule(now, *topic);
+    topics_.edit(*topic).replication->succession->set_resigning(now, resigning);
   }
 }
 
 bool Handover::has_successor(const TopicState& topic) const {
-  return replicas_.choose(topic.id, topic.contract).size() >= std::max(topic.contract.min_replicas, 1U);
+  return replicas_.choose(topic.id, topic.contract()).size() >= std::max(topic.contract().min_replicas, 1U);
 }
 
 // Every reachable replica must confirm. Nodes of release 0.1.0 cannot, so at least one other replica must.

@@ -9,7 +9,8 @@ namespace boato {
 std::vector<TopicTag> LocalReplicas::find(std::string_view prefix) const {
   std::vector<TopicTag> tags;
   for (const auto& topic : topics_.all())
-    if (topic->replica() && !topic->numbers && topic->name.starts_with(prefix)) tags.push_back(topic->tag);
+    if (topic->replica() && !topic->is_channel() && topic->name.starts_with(prefix))
+      tags.push_back(topic->tag);
   return tags;
 }
 
@@ -25,8 +26,8 @@ std::optional<ReplicaStanding> LocalReplicas::standing(TopicTag tag) const {
     if (peer_.links.find(replica)) ++standing.rank;
   }
   if (topic->ordering) {
-    standing.generation = topic->ordering->generation;
-    standing.number = topic->ordering->channel->multicast.mark();
+    standing.generation = topic->ordering->announced.generation();
+    standing.number = topic->channel().multicast.mark();
   }
   return standing;
 }

@@ -49,7 +49,7 @@ void review_lost_replicas(Time now, PeerContext& peer, TopicState& topic, const 
   } else if (r.set.size() - lost.size() >= r.set.quorum()) {
     return;
   } else if (lost.size() == r.set.size()) {
-    Contract alone = topic.contract;
+    Contract alone = topic.contract();
     alone.replicas = 1;
     const wire::ReplicaSet chosen = replicas.choose(topic.id, alone);
     if (chosen.empty()) return;

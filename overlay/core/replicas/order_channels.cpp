@@ -16,10 +16,6 @@ namespace {
 constexpr std::uint64_t channel_spare_bytes = std::uint64_t{1} << 20;
 // A restarted voter waits this long to learn the current sequence number. The other voters may be gone.
 constexpr Duration position_timeout = std::chrono::seconds{3};
-// A busy store answers some reads with nothing. A store that keeps doing so has failed.
-constexpr Duration scan_retry = std::chrono::milliseconds{100};
-constexpr unsigned scan_attempts_max = 100;
-
 }  // namespace
 
 // The id depends on the first voters. A competing creation record therefore has another channel, and a
@@ -51,15 +47,15 @@ TopicRecord OrderChannels::channel_record(const TopicRecord& topic) const {
 
 void OrderChannels::open(Time now, TopicState& topic, const TopicRecord& record) {
   const TopicRecord channel = channel_record(record);
-  topic.ordering = std::make_unique<Ordering>();
-  topic.ordering->channel = &topics_.insert(channel, &topic);
-  replicas_.open_log(now, *topic.ordering->channel, channel);
+  topic.ordering.emplace(topics_.insert(now, channel, &topic));
+  replicas_.open_log(now, topic.channel(), channel);
   if (topic.replica() && topic.replication->set.has(peer_.self.id)) start_voter(now, topic, record);
 }
 
 void OrderChannels::start(Time now, TopicState& topic) {
-  TopicState& channel = *topic.ordering->channel;
-  if (std::exchange(channel.started, true)) return;
+  TopicState& channel = topic.channel();
+  if (channel.role.joined()) return;
+  channel.role.join();
   if (topic.multicast.wants_history()) channel.multicast.want_history();
   if (channel.replica()) {
     channel.multicast.start_from_store(now);
@@ -67,34 +63,32 @@ void OrderChannels::start(Time now, TopicState& topic) {
   } else {
     channel.multicast.begin_receiving(now);
   }
-  if (topic.roster.ready()) {  // otherwise RosterDriver does this when the roster is ready
+  if (topic.roster().ready()) {  // otherwise RosterDriver does this when the roster is ready
     for (const LinkInfo& link : peer_.links.all())
       channel.multicast.on_member_changed(now, link.peer, peer_.fx);
     channel.multicast.start(now);
     channel.multicast.request_start(now, std::nullopt, peer_.fx);
   }
-  topics_.reschedule(now, channel);
 }
 
 void OrderChannels::close(TopicState& topic) {
-  TopicState& channel = *topic.ordering->channel;
-  if (channel.started) channel.multicast.leave(peer_.fx);
+  TopicState& channel = topic.channel();
+  if (channel.role.joined()) channel.multicast.leave(peer_.fx);
   storage_.release(channel);
   topics_.erase(channel);
   topic.ordering.reset();
 }
 
 void OrderChannels::become_voter(Time now, TopicState& topic, const TopicRecord& record) {
-  TopicState& channel = *topic.ordering->channel;
+  TopicState& channel = topic.channel();
   if (!channel.replica()) {
     replicas_.open_log(now, channel, channel_record(record), true);
     if (!channel.replica()) return;
     ReplicaManager::fetch_passed_events(now, channel);
-    if (channel.started) {
+    if (channel.role.joined()) {
       channel.multicast.start_from_store(now);
       channel.replication->links.start(now);
     }
-    topics_.reschedule(now, channel);
   }
   if (!topic.voter()) start_voter(now, topic, record);
 }
@@ -110,9 +104,9 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
   SequencerConfig config = peer_.config.sequencer;
   config.disk = topic.on_disk();
   const auto create = [&] {
-    o.sequencer.emplace(config, topic.replication->set, peer_.self, peer_.links, topic.tag,
-                        peer_.rng.fork("order"), topic.replication->number);
-    o.sequencer->set_genesis(record.genesis_hash);
+    o.start_voter(config, topic.replication->set, peer_.self, peer_.links, topic.tag, peer_.rng.fork("order"),
+                  topic.replication->number);
+    o.voter()->set_genesis(record.genesis_hash);
   };
   create();
   // The journal must belong to this creation record. It is used only once: a voter that is reopened in the
@@ -122,39 +116,39 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
   const auto journal = same_record ? std::exchange(stored->order, {}) : StoredTopic{}.order;
   if (!journal.empty() && !BOATO_MUTANT(mutant::voter_ignores_its_journal)) {
     // A damaged or outdated journal makes it a new incarnation.
-    if (!o.sequencer->recover(journal) || is_outdated(*o.sequencer, record)) create();
-    const OrderVoterView view = o.sequencer->view();
-    o.generation = view.generation;
-    o.recovered = view.number;
-    o.channel->multicast.raise_mark({view.generation, view.number});
+    if (!o.voter()->recover(journal) || is_outdated(*o.voter(), record)) create();
+    const OrderVoterView view = o.voter()->view();
+    o.announced.resume(view.generation, view.number);
+    o.channel().multicast.raise_mark({view.generation, view.number});
   } else {
-    o.recovered = o.channel->multicast.mark();  // a late voter has not seen the earlier announcements
-    const bool restarted = record.predates(peer_.self.id, peer_.self.incarnation) && o.recovered == 0;
+    const std::uint64_t newest = o.channel().multicast.mark();
+    o.announced.resume(o.announced.generation(), newest);  // a late voter has not seen the earlier runs
+    const bool restarted = record.predates(peer_.self.id, peer_.self.incarnation) && newest == 0;
     if (restarted && topic.delivery.total() && !topic.delivery.total()->begun() &&
         !BOATO_MUTANT(mutant::restarted_voter_starts_at_one))
-      o.unaware_until = now + position_timeout;
+      o.await_position(now + position_timeout);
   }
   // The topic's record may have a newer configuration than the voter's log.
-  o.sequencer->propose_voters(now, topic.replication->number, topic.replication->set, true);
+  o.voter()->propose_voters(now, topic.replication->number, topic.replication->set, true);
   start_scan(now, topic);
   report_stored(now, topic);
   topics_.schedule_sequencer(topic);
 }
 
 void OrderChannels::report_stored(Time now, TopicState& topic) {
-  if (!topic.ordering->unread.empty()) return;
+  if (topic.ordering->scan.running()) return;
   topic.replication->holder->take_risen([&](const StreamKey& stream, SeqRange held,
                                             std::span<const wire::Condition> conditions) {
     // A retired stream has had its numbers. Only a running publisher continues it, behind the expired
     // events.
     if (topic.voter()->log().may_be_retired(stream)) {
-      if (!publisher_is_present(topic.roster.roster(), peer_.links, stream)) return;
+      if (!publisher_is_present(topic.members(), peer_.links, stream)) return;
       const KeptStream* kept = topic.replication->holder->kept().find(peer_.stream_tag(topic.id, stream));
       held.first = std::max(held.first, next(kept->floor));
       if (held.first > held.last) return;
     }
     // A voter that has lost the log must not number trimmed events again.
-    if (topic.contract.hold == Hold::checkpoint)
+    if (topic.contract().hold == Hold::checkpoint)
       held.first =
           std::max(held.first,
                    next(topic.replication->holder->kept().find(peer_.stream_tag(topic.id, stream))->floor));
@@ -167,24 +161,24 @@ void OrderChannels::report_stored(Time now, TopicState& topic) {
 void OrderChannels::start_scan(Time now, TopicState& topic) {
   Ordering& o = *topic.ordering;
   const KeptStreams& stored = topic.replication->holder->kept();
-  o.unread.clear();
+  std::vector<StreamSpan> unread;
   for (const KeptStream& kept : stored.all()) {
-    const Seq from = std::max(o.sequencer->log().numbered(kept.key), kept.floor);
-    if (from < kept.stored.highest() && !o.sequencer->log().is_over(kept.key))
-      o.unread.push_back({kept.key.publisher, kept.key.incarnation, from, kept.stored.highest()});
+    const Seq from = std::max(o.voter()->log().numbered(kept.key), kept.floor);
+    if (from < kept.stored.highest() && !o.voter()->log().is_over(kept.key))
+      unread.push_back({kept.key.publisher, kept.key.incarnation, from, kept.stored.highest()});
   }
-  if (o.unread.empty()) return;
+  o.scan.start(std::move(unread));
+  if (!o.scan.running()) return;
   if (topic.on_disk()) {
     // Events that the voter's log names are reported at once: other voters rely on its acknowledgements.
     for (const KeptStream& kept : stored.all()) {
-      const SeqRange held{kept.begins,
-                          std::min(o.sequencer->log().numbered(kept.key), kept.stored.frontier())};
-      if (held.first <= held.last) o.sequencer->on_payload(now, kept.key, held, peer_.fx);
+      const SeqRange held{kept.begins, std::min(o.voter()->log().numbered(kept.key), kept.stored.frontier())};
+      if (held.first <= held.last) o.voter()->on_payload(now, kept.key, held, peer_.fx);
     }
     return request_scan(topic);
   }
-  while (!o.unread.empty()) {
-    const StreamSpan span = o.unread.back();
+  while (o.scan.running()) {
+    const StreamSpan span = o.scan.current();
     ReadAnswer answer;
     storage_.memory().read(topic.id, {span.publisher, span.incarnation}, {next(span.from), span.upto},
                            answer.batches);
@@ -194,30 +188,26 @@ void OrderChannels::start_scan(Time now, TopicState& topic) {
 }
 
 void OrderChannels::request_scan(TopicState& topic) {
-  topic.ordering->read_at = never;
-  peer_.fx.read({{}, topic.tag, topic.id, scan_reader, {topic.ordering->unread.back()}});
+  topic.ordering->scan.note_requested();
+  peer_.fx.read({{}, topic.tag, topic.id, scan_reader, {topic.ordering->scan.current()}});
 }
 
 void OrderChannels::on_scanned(Time now, TopicState& topic, const StreamSpan& requested,
                                const ReadAnswer& answer) {
   if (!topic.voter()) return;
-  Ordering& o = *topic.ordering;
-  if (o.unread.empty() || o.unread.back() != requested) return;  // the voter was replaced during the read
-  if (topic.on_disk() && answer.batches.empty() && answer.expired.empty() && o.reads < scan_attempts_max) {
-    ++o.reads;
-    o.read_at = now + scan_retry;
-    return topics_.reschedule(now, topic);
-  }
-  StreamSpan& span = o.unread.back();
-  const StreamTag tag = peer_.stream_tag(topic.id, {span.publisher, span.incarnation});
+  ConditionScan& scan = topic.ordering->scan;
+  if (!scan.running() || scan.current() != requested) return;  // the voter was replaced during the read
+  if (topic.on_disk() && answer.batches.empty() && answer.expired.empty() && scan.retry_later(now)) return;
+  const StreamTag tag = peer_.stream_tag(topic.id, {requested.publisher, requested.incarnation});
+  Seq last;
   for (const EventRef& bytes : answer.batches) {
     const auto batch = wire::parse_batch(bytes.bytes(), wire::payload_bytes_limit);
     if (!batch) continue;
     topic.replication->holder->note_conditions(tag, *batch);
-    span.from = std::max(span.from, batch->last());
+    last = std::max(last, batch->last());
   }
-  if (!answer.more || span.from == requested.from || span.from >= span.upto) o.unread.pop_back();
-  if (o.unread.empty()) {
+  scan.advance(last, answer.more);
+  if (!scan.running()) {
     topic.replication->holder->raise_all();
     topics_.schedule_sequencer(topic);
   } else if (topic.on_disk()) {

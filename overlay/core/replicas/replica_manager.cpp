@@ -29,10 +29,10 @@ std::uint64_t host_of(const wire::AddressList& addresses) {
 }
 
 Retention retention_of(const TopicState& topic) {
-  const Contract& contract = topic.contract;
+  const Contract& contract = topic.contract();
   if (contract.hold == Hold::checkpoint) return {.pinned = true};
   // Where voters decide, `--from last` reads the log, so its newest batch must stay there.
-  const bool evicts_newest = topic.on_disk() && !wire::is_decided(contract) && !topic.numbers;
+  const bool evicts_newest = topic.on_disk() && !wire::is_decided(contract) && !topic.is_channel();
   return {contract.retain_for, contract.retain_bytes, contract.retain_count, contract.hold == Hold::cursors,
           evicts_newest};
 }
@@ -92,7 +92,7 @@ bool ReplicaManager::lost_its_copy(const TopicRecord& record) const {
 
 void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& record, bool nominated) {
   Replication& r = *topic.replication;
-  const Contract& contract = topic.contract;
+  const Contract& contract = topic.contract();
   const Self& self = peer_.self;
   if (!topic.on_disk()) r.settling.set_in_memory();
   if (!topic.on_disk() && topic.transfers_state()) r.settling.set_copied();
@@ -109,10 +109,10 @@ void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& re
   start_reconfiguration_machine(now, topic, record);
   if (stored && !stored->order.empty() && !stored->genesis.starts_with(text(record.genesis)))
     discard_voter_journal(topic);
-  if (topic.on_disk() || wire::is_total(topic.application_topic().contract.order))
+  if (topic.on_disk() || wire::is_total(topic.application_topic().contract().order))
     start_history_server(topic);
   if (stored && stored->genesis.starts_with(text(record.genesis)))
-    topic.telling->trimmer.raise(now, stored->floor);
+    topic.history_server->trimmer.raise(now, stored->floor);
   save_record(topic, &record);
   topic.multicast.set_kept(&r.holder->kept());
   if (topic.transfers_state() && r.set.has(self.id) && !r.is_whole())
@@ -123,7 +123,7 @@ void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& re
 void ReplicaManager::start_history_server(TopicState& topic) {
   const Replication& r = *topic.replication;
   const auto expects = [&topic, &links = peer_.links](const StreamKey& stream) {
-    return !topic.replication->is_whole() || publisher_is_present(topic.roster.roster(), links, stream);
+    return !topic.replication->is_whole() || publisher_is_present(topic.members(), links, stream);
   };
   PastTeller::Context teller{peer_.config.past, peer_.self, topic.tag, topic.id, topic.name,
                              r.number,          r.whole,    r.lost,    expects};
@@ -131,8 +131,8 @@ void ReplicaManager::start_history_server(TopicState& topic) {
     teller.read_memory = [&store = storage_.memory()](const ReadWish& wish) {
       return read_memory(store, wish);
     };
-  const bool held_by_cursors = topic.contract.hold == Hold::cursors;
-  topic.telling = std::make_unique<Telling>(
+  const bool held_by_cursors = topic.contract().hold == Hold::cursors;
+  topic.history_server.emplace(
       Telling{PastTeller{std::move(teller)},
               CursorKeeper{{peer_.config.past, peer_.self, peer_.links, topic.tag, topic.id, held_by_cursors},
                            r.holder->log()}});
@@ -141,7 +141,7 @@ void ReplicaManager::start_history_server(TopicState& topic) {
 void ReplicaManager::start_reconfiguration_machine(Time now, TopicState& topic, const TopicRecord& record) {
   Replication& r = *topic.replication;
   const StoredTopic* stored = topic.on_disk() ? storage_.recovered(record.id) : nullptr;
-  const bool by_log = wire::is_decided(topic.contract);
+  const bool by_log = wire::is_decided(topic.contract());
   r.lost = lost_its_copy(record);
   // A rescued store counts as incomplete, unless this peer is the only present and former replica.
   const bool alone = r.set.size() == 1 && r.set.has(peer_.self.id);
@@ -155,10 +155,10 @@ void ReplicaManager::start_reconfiguration_machine(Time now, TopicState& topic, 
   else
     r.whole = r.number == 1 ? 1 : 0;
   // An order channel needs no machine of its own: it has the replicas of its topic.
-  if ((!topic.on_disk() && !by_log) || topic.numbers) return;
+  if ((!topic.on_disk() && !by_log) || topic.is_channel()) return;
   r.succession.emplace(
       Succession::Context{peer_.config.replication.succession, peer_.self, peer_.links, r.set, r.number,
-                          r.founding, topic.tag, topic.contract.replicas, by_log},
+                          r.founding, topic.tag, topic.contract().replicas, by_log},
       Rng{mix(topic.tag.raw() + ring_place(peer_.self.id))});
   if (stored) r.succession->recover(stored->promised, bytes(stored->genesis));
   r.succession->start(now);
@@ -166,17 +166,16 @@ void ReplicaManager::start_reconfiguration_machine(Time now, TopicState& topic, 
 }
 
 void ReplicaManager::apply_contract(Time now, TopicState& topic, const TopicRecord& record) {
-  topic.contract = record.contract;
+  topic.update_contract(record.contract);
   if (!topic.replica()) return;
   Replication& r = *topic.replication;
   storage_.journal_of(topic).set_retention(r.holder->log(), topic.id, retention_of(topic));
   save_record(topic, &record);
-  if (r.succession) r.succession->want(now, topic.contract.replicas);
-  topics_.reschedule(now, topic);
+  if (r.succession) r.succession->want(now, topic.contract().replicas);
 }
 
 void ReplicaManager::restore(Time now, TopicState& topic, const StoredTopic& stored) {
-  for (const DurableCursor& cursor : stored.cursors) topic.telling->cursors.recover(now, cursor);
+  for (const DurableCursor& cursor : stored.cursors) topic.history_server->cursors.recover(now, cursor);
   StreamRetirer{peer_}.restore(now, topic, stored.streams);
 }
 
@@ -185,7 +184,7 @@ void ReplicaManager::save_record(TopicState& topic, const TopicRecord* record, s
   LogMeta meta;
   meta.cid = r.number;
   meta.applied = r.whole;
-  if (topic.telling) meta.set_floor(topic.telling->trimmer.floor());
+  if (topic.history_server) meta.set_floor(topic.history_server->trimmer.floor());
   if (r.succession) meta.promised = r.succession->promised();
   if (record) {
     std::vector<std::byte> encoded;
@@ -197,7 +196,7 @@ void ReplicaManager::save_record(TopicState& topic, const TopicRecord* record, s
 }
 
 void ReplicaManager::discard_voter_journal(TopicState& topic) {
-  if (topic.replica() && topic.on_disk() && wire::is_decided(topic.contract))
+  if (topic.replica() && topic.on_disk() && wire::is_decided(topic.contract()))
     storage_.disk_journal().discard_order(topic.replication->holder->log());
 }
 
@@ -213,34 +212,33 @@ void ReplicaManager::start_state_transfer(Time now, TopicState& topic, const wir
   Inheritance::Own own = r.whole > 0 ? Inheritance::Own::former : Inheritance::Own::nothing;
   if (r.lost) own = Inheritance::Own::lost;
   if (wire::is_recovery(number)) own = Inheritance::Own::former;  // the survivor has all that is left
-  topic.telling->inheritance.emplace(
+  topic.history_server->inheritance.emplace(
       Inheritance::Context{peer_.config.past, peer_.self, peer_.links, topic.tag, topic.id, *r.holder,
                            storage_.journal_of(topic)},
       former, r.set, number, own);
-  topic.telling->inheritance->start(now);
+  topic.history_server->inheritance->start(now);
 }
 
 bool ReplicaManager::catch_up(Time now, TopicState& topic, const wire::ReplicaSet& former) {
   if (!topic.transfers_state()) return !topic.replication->holder->fetches();
-  if (!topic.telling->inheritance) start_state_transfer(now, topic, former, 0);
-  topics_.reschedule(now, topic);
-  return topic.telling->inheritance->done();
+  if (!topic.history_server->inheritance) start_state_transfer(now, topic, former, 0);
+  return topic.history_server->inheritance->done();
 }
 
 void ReplicaManager::advance_state_transfer(Time now, TopicState& topic) {
-  if (!topic.telling || !topic.telling->inheritance) return;
+  if (!topic.history_server || !topic.history_server->inheritance) return;
   Replication& r = *topic.replication;
-  Inheritance& transfer = *topic.telling->inheritance;
+  Inheritance& transfer = *topic.history_server->inheritance;
   transfer.on_deadline(now, peer_.fx);
   if (!transfer.done() || transfer.number() != r.number) return;
   r.whole = r.number;
   r.lost = false;
-  topic.telling->inheritance.reset();
+  topic.history_server->inheritance.reset();
   save_record(topic, peer_.directory.find(topic.tag));
 }
 
 void ReplicaManager::on(const LinkInfo& from, const wire::Held& message) {
-  TopicState* topic = topics_.find(message.topic);
+  TopicState* topic = topics_.edit(message.topic);
   if (!topic || !topic->replication) return peer_.drop_unknown_topic(from, message.topic);
   if (!well_formed_have(message.streams)) return peer_.reject_malformed(from);
   Replication& r = *topic->replication;
@@ -252,14 +250,14 @@ void ReplicaManager::on(const LinkInfo& from, const wire::Held& message) {
 }
 
 void ReplicaManager::on(const LinkInfo& from, const wire::Settled& message) {
-  TopicState* topic = topics_.find(message.topic);
+  TopicState* topic = topics_.edit(message.topic);
   if (!topic || !topic->replica()) return peer_.drop_unknown_topic(from, message.topic);
   const StreamKey key{from.peer, from.incarnation};
   start_stream_after(*topic, key, message.upto);
 }
 
 void ReplicaManager::on(const LinkInfo& from, const wire::SettledBefore& message) {
-  TopicState* topic = topics_.find(message.topic);
+  TopicState* topic = topics_.edit(message.topic);
   if (!topic || !topic->voter() || topic->on_disk()) return peer_.drop_unknown_topic(from, message.topic);
   if (!topic->replication->is_whole() || topic->voter()->view().generation <= message.generation) return;
   const StreamKey key{from.peer, from.incarnation};
@@ -278,7 +276,7 @@ void ReplicaManager::start_stream_after(TopicState& topic, const StreamKey& stre
 }
 
 void ReplicaManager::on(const LinkInfo& from, const wire::Expired& message) {
-  TopicState* topic = topics_.find(message.topic);
+  TopicState* topic = topics_.edit(message.topic);
   if (!topic || !topic->replica() || !topic->replication->set.has(from.peer)) return;
   if (!topic->transfers_state()) return;  // such a replica learns the start of a stream from SETTLED
   HaveReader reader{message.streams};
@@ -290,9 +288,9 @@ void ReplicaManager::on(const LinkInfo& from, const wire::Expired& message) {
 void ReplicaManager::on_deadline(Time now, TopicState& topic) {
   Replication& r = *topic.replication;
   if (r.settling.next_deadline() <= now) r.settling.on_deadline(now, peer_.fx);
-  if (topic.telling && topic.telling->cursors.next_deadline() <= now)
-    topic.telling->cursors.on_deadline(now, storage_.journal_of(topic));
-  if (topic.telling && topic.telling->trimmer.next_deadline() <= now) trim(now, topic);
+  if (topic.history_server && topic.history_server->cursors.next_deadline() <= now)
+    topic.history_server->cursors.on_deadline(now, storage_.journal_of(topic));
+  if (topic.history_server && topic.history_server->trimmer.next_deadline() <= now) trim(now, topic);
   if (r.holder && r.holder->next_deadline() <= now)
     r.holder->on_deadline(now, topic.slot, topic.streams, peer_.cache, storage_.journal_of(topic), peer_.fx);
   r.links.on_deadline(
@@ -301,7 +299,7 @@ void ReplicaManager::on_deadline(Time now, TopicState& topic) {
 }
 
 void ReplicaManager::trim(Time now, TopicState& topic) {
-  Trimmer& trimmer = topic.telling->trimmer;
+  Trimmer& trimmer = topic.history_server->trimmer;
   const LogFloor floor = topic.own_floor();
   const TopicRecord* record = peer_.directory.find(topic.tag);
   if (floor.checkpoint == 0 || !record) return trimmer.suspend();
@@ -314,7 +312,7 @@ void ReplicaManager::trim(Time now, TopicState& topic) {
         peer_.fx.send(link->id, Flow::repair,
                       wire::Trimmed{topic.tag, floor.generation, floor.checkpoint, floor.keep_from});
   }
-  TopicState& channel = *topic.ordering->channel;
+  TopicState& channel = topic.channel();
   if (!channel.replica()) return trimmer.suspend();
   const Holder& numbers = *channel.replication->holder;
   const Trimmer::Step step =
@@ -338,7 +336,7 @@ void ReplicaManager::trim(Time now, TopicState& topic) {
 // Notifies publishers and history readers when the quorum is lost or regained.
 void ReplicaManager::report_quorum(TopicState& topic) {
   Replication& r = *topic.replication;
-  const bool needed = topic.publishers > 0 || !topic.readings.empty();
+  const bool needed = topic.uses.publishes() || !topic.readers.plain().empty();
   const bool minority = needed && r.links.minority() && r.links.reachable() < r.set.quorum();
   if (std::exchange(r.told_minority, minority) == minority || !needed) return;
   const auto reachable = r.links.reachable();

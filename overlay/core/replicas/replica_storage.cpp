@@ -84,18 +84,16 @@ bool ReplicaStorage::on_read(Time now, TopicState& topic, const ReadWish& wish, 
   static_assert(VouchServer::store_reader != Trimmer::reader);
   if (wish.reader == VouchServer::store_reader) {
     topic.multicast.on_store_read(now, wish.ranges.front(), answer, peer_.fx);
-    topics_.reschedule(now, topic);
     return true;
   }
   if (wish.reader == Trimmer::reader && wish.to == LinkId{}) {
     TopicState& trimmed = topic.application_topic();
-    if (trimmed.telling) trimmed.telling->trimmer.on_read(now, wish.ranges.front(), answer);
-    topics_.reschedule(now, trimmed);
+    if (trimmed.history_server) trimmed.history_server->trimmer.on_read(now, wish.ranges.front(), answer);
     return true;
   }
   if (wish.reader != ReaderId{}) {
     if (wish.to == LinkId{} || peer_.links.find(wish.to))
-      topic.telling->teller.on_read(wish, answer, topic.replication->holder->kept(), peer_.fx);
+      topic.history_server->teller.on_read(wish, answer, topic.replication->holder->kept(), peer_.fx);
     return true;
   }
   topic.replication->holder->on_read(wish.to);
@@ -113,9 +111,8 @@ bool ReplicaStorage::on_read(Time now, TopicState& topic, const ReadWish& wish, 
 void ReplicaStorage::on_store_failed(Time now) {
   disk_journal_.fail();
   for (const auto& topic : topics_.all()) {
-    if (!topic->voter() || !topic->on_disk()) continue;
-    topic->voter()->set_can_store(now, false);
-    topics_.schedule_sequencer(*topic);
+    if (!topic->on_disk()) continue;
+    if (OrderVoter* voter = topics_.edit_voter(*topic)) voter->set_can_store(now, false);
   }
 }
 
@@ -136,22 +133,22 @@ void ReplicaStorage::on_deadline(Time now) {
 void ReplicaStorage::apply(Time now, Journal& journal, const Persisted& answer) {
   std::vector<TopicState*> advanced;
   const auto on_write = [&](const Journal::Asked& write, std::optional<Refusal> refused) {
-    TopicState* topic = topics_.find(write.topic);
-    if (!topic || !topic->replica()) return;
-    OrderVoter* const voter = topic->voter();
+    const TopicState* found = topics_.find(write.topic);
+    if (!found || !found->replica()) return;
     if (write.order != 0) {  // the voter may acknowledge a record of its log once it is on disk
-      if (voter) voter->on_synced(now, write.order, peer_.fx);
-      return topics_.schedule_sequencer(*topic);
+      if (OrderVoter* voter = topics_.edit_voter(*found)) voter->on_synced(now, write.order, peer_.fx);
+      return;
     }
+    TopicState* const topic = &topics_.edit(*found);
     if (write.word > 0) return topic->replication->succession->on_saved(write.word, !refused, peer_.fx);
     topic->replication->holder->on_stored(now, write, refused);
-    if (voter) voter->set_can_store(now, refused != Refusal::disk_full);
+    if (OrderVoter* voter = topic->voter()) voter->set_can_store(now, refused != Refusal::disk_full);
     if (refused) peer_.fx.drop(DropReason::store_refused, write.topic, peer_.self.id, write.range.count());
     if (std::ranges::find(advanced, topic) == advanced.end()) advanced.push_back(topic);
   };
   const auto on_cursor = [&](const Journal::Saved& saved, bool kept) {
-    TopicState* topic = topics_.find(saved.topic);
-    if (topic && topic->telling) topic->telling->cursors.on_saved(saved, kept, peer_.fx);
+    TopicState* topic = topics_.edit(saved.topic);
+    if (topic && topic->history_server) topic->history_server->cursors.on_saved(saved, kept, peer_.fx);
   };
   journal.on_persisted(answer, on_write, on_cursor);
   apply_retention(now, answer);
@@ -160,20 +157,19 @@ void ReplicaStorage::apply(Time now, Journal& journal, const Persisted& answer) 
     count_own_copy(*topic);
     topic->replication->holder->tell(peer_.fx);
     topics_.schedule_sequencer(*topic);
-    topics_.reschedule(now, *topic);
   }
 }
 
 // A replica neither fetches nor offers events that retention has evicted.
 void ReplicaStorage::apply_retention(Time now, const Persisted& answer) {
   for (const FloorRaised& raised : answer.floors) {
-    TopicState* topic = topics_.find(tag_of(raised.topic));
+    TopicState* topic = topics_.edit(tag_of(raised.topic));
     if (!topic || !topic->replica()) continue;
     const StreamKey key{raised.publisher, raised.incarnation};
     const StreamTag tag = peer_.stream_tag(raised.topic, key);
     if (topic->transfers_state()) {
       topic->replication->holder->on_floor(tag, raised.floor);
-      if (topic->contract.hold != Hold::checkpoint) continue;
+      if (topic->contract().hold != Hold::checkpoint) continue;
       if (OrderVoter* voter = topic->voter(); voter && !topic->on_disk())
         voter->set_can_store(now, !memory_.is_full());
       topics_.schedule_sequencer(*topic);

@@ -11,16 +11,14 @@
 namespace boato {
 namespace {
 
-constexpr std::size_t refusals_max = 64;
-
 // How many refusals rule out a receipt. It is 0 if the refusal of this peer does not matter.
 std::size_t refusals_needed(const TopicState& topic, const LinkInfo& from) {
   if (topic.replication) {
     const wire::ReplicaSet& set = topic.replication->set;
     return set.has(from.peer) ? set.size() - set.quorum() + 1 : 0;
   }
-  if (topic.outside) return topic.multicast.caster().entry() == from.id ? 1 : 0;
-  const Roster& roster = topic.roster.roster();
+  if (topic.role.outside()) return topic.multicast.caster().entry() == from.id ? 1 : 0;
+  const Roster& roster = topic.members();
   if (!roster.find(from.peer) || roster.receivers().empty()) return 0;
   return roster.receivers().size() - (topic.multicast.receiving() ? 1U : 0U);
 }
@@ -37,22 +35,15 @@ std::string limit_name(wire::StreamLimit limit) {
 }  // namespace
 
 void StreamRefusals::on(const LinkInfo& from, const wire::NoRoom& message) {
-  TopicState* topic = topics_.find(message.topic);
+  TopicState* topic = topics_.edit(message.topic);
   if (!topic) return peer_.drop_unknown_topic(from, message.topic);
   const std::size_t needed = refusals_needed(*topic, from);
-  if (needed == 0 || message.last >= topic->next_own) return;
+  if (needed == 0 || message.last > topic->own_stream.last()) return;
 
-  using Refused = std::pair<PeerId, Seq>;
-  std::vector<Refused>& refusals = topic->refusals;
-  const auto known = std::ranges::find(refusals, from.peer, &Refused::first);
-  if (known == refusals.end())
-    refusals.emplace_back(from.peer, message.last);
-  else
-    known->second = std::max(known->second, message.last);
-  std::ranges::sort(refusals, std::greater{}, &Refused::second);
-  if (refusals.size() > refusals_max) refusals.pop_back();
-  if (refusals.size() < needed) return;
-  peer_.fx.tell({TopicNotice::Kind::no_room, topic->tag, from.peer, refusals[needed - 1].second.raw(),
+  topic->own_stream.add_refusal(from.peer, message.last);
+  const auto refused = topic->own_stream.refused_by(needed);
+  if (!refused) return;
+  peer_.fx.tell({TopicNotice::Kind::no_room, topic->tag, from.peer, refused->raw(),
                  "peer " + to_text(from.peer).substr(0, 12) + " has no room for another publisher in " +
                      topic->name + ": it tracks " + std::to_string(message.streams) + " streams (" +
                      limit_name(message.limit) + ")"});

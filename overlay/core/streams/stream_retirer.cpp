@@ -24,13 +24,12 @@ bool is_legacy(const MemberRecord& member) { return (member.flags & wire::flag_l
 
 // A peer of release 0.1.0 keeps advertising the streams that others have retired.
 bool has_legacy_member(const TopicState& topic) {
-  return std::ranges::any_of(topic.roster.roster().all(),
-                             [](const RingMember& m) { return is_legacy(*m.record); });
+  return std::ranges::any_of(topic.members().all(), [](const RingMember& m) { return is_legacy(*m.record); });
 }
 
 // A voter of release 0.1.0 ignores the horizon, so it could number a retired stream again.
 bool has_legacy_voter(const TopicState& topic) {
-  const Roster& roster = topic.roster.roster();
+  const Roster& roster = topic.members();
   const auto is_legacy_voter = [&](const MemberRecord& m) {
     return is_legacy(m) && topic.replication->set.has(m.id);
   };
@@ -62,17 +61,17 @@ class StreamRetirer::FinishedCheck {
 
   bool operator()(StreamIndex index) {
     const Stream& stream = topic_.streams[index];
-    if (stream.tag() == topic_.multicast.own_tag() || !stream.complete() || topic_.replay ||
+    if (stream.tag() == topic_.multicast.own_tag() || !stream.complete() || topic_.progress.replaying() ||
         topic_.multicast.puller().misses(index))
       return false;
-    if (topic_.delivers() && topic_.delivery.explain(index, stream.frontier())) return false;
+    if (topic_.uses.delivers() && topic_.delivery.explain(index, stream.frontier())) return false;
     return !publisher_present(stream);
   }
 
  private:
   // The tag of an unnamed stream is a hash, so it is compared with the tags of all members.
   bool publisher_present(const Stream& stream) {
-    const Roster& roster = topic_.roster.roster();
+    const Roster& roster = topic_.members();
     if (stream.named()) return publisher_is_present(roster, peer_.links, stream.key());
     if (member_tags_.empty()) {
       for (const RingMember& m : roster.all())
@@ -103,7 +102,7 @@ bool StreamRetirer::has_expired(const TopicState& topic, StreamIndex stream) con
 
 // After this time other members have normally dropped the same events from their caches.
 Duration StreamRetirer::quiet_period(const TopicState& topic) const {
-  return 2 * peer_.config.cache.age_max + wire::retention_in_caches(topic.contract);
+  return 2 * peer_.config.cache.age_max + wire::retention_in_caches(topic.contract());
 }
 
 // False: there is no room for its tombstone.
@@ -145,7 +144,7 @@ void StreamRetirer::restore(Time now, TopicState& topic, std::span<const StoredS
 
 void StreamRetirer::make_room(Time now, TopicState& topic) {
   StreamSet& streams = topic.streams;
-  if (!streams.full() || now < topic.room_search_after) return;
+  if (!streams.full() || !topic.retirement.may_make_room(now)) return;
   FinishedCheck finished{peer_, topic};
   // A cached event may still be needed for a write to the store, or for its announcement.
   const auto is_settled = [&](StreamIndex index) {
@@ -167,7 +166,7 @@ void StreamRetirer::make_room(Time now, TopicState& topic) {
     --wanted;
   }
   if (streams.full())
-    topic.room_search_after = now + room_search_pause * static_cast<Duration::rep>(streams.size());
+    topic.retirement.pause_making_room(now + room_search_pause * static_cast<Duration::rep>(streams.size()));
 }
 
 // A peer of release 0.1.0 forgets the older streams of a publisher. It would report them as gaps if they were
@@ -185,13 +184,12 @@ void StreamRetirer::on_events(Time now, TopicState& topic, const PeerId& publish
 
 void StreamRetirer::schedule(Time now, TopicState& topic) const {
   const bool many = topic.streams.size() + topic.streams.retired().size() > peer_.config.streams.expired_kept;
-  if (many && topic.retire_at == never) topic.retire_at = now + peer_.config.cache.age_max / 2;
+  if (many) topic.retirement.plan_search(now + peer_.config.cache.age_max / 2);
 }
 
 void StreamRetirer::on_deadline(Time now, TopicState& topic) {
   make_room(now, topic);
-  if (topic.retire_at <= now) {
-    topic.retire_at = never;
+  if (topic.retirement.take_search(now)) {
     if (!has_legacy_member(topic)) retire_expired(now, topic);
     prune_tombstones(now, topic);
     if (topic.replica()) prune_replica(now, topic);
@@ -232,11 +230,11 @@ void StreamRetirer::prune_tombstones(Time now, TopicState& topic) {
 void StreamRetirer::prune_replica(Time now, TopicState& topic) {
   const StreamSet& streams = topic.streams;
   const auto is_unused = [&](StreamTag tag, const StreamKey& key) {
-    return !streams.find(tag) && !publisher_is_present(topic.roster.roster(), peer_.links, key);
+    return !streams.find(tag) && !publisher_is_present(topic.members(), peer_.links, key);
   };
   Holder& holder = *topic.replication->holder;
   // A stream that is still being fetched has no stored events either.
-  if (holder.owed() > 0 || (topic.telling && topic.telling->inheritance)) return;
+  if (holder.owed() > 0 || (topic.history_server && topic.history_server->inheritance)) return;
   if (holder.kept().size() > peer_.config.streams.tombstones_kept)
     holder.forget_expired([&](const KeptStream& kept) {
       return !streams.retired().find(kept.tag) && is_unused(kept.tag, kept.key);

@@ -22,7 +22,7 @@ class StreamRetirer {
   void make_room(Time now, TopicState& topic);
   // Call after a batch of this publisher has brought new events.
   void on_events(Time now, TopicState& topic, const PeerId& publisher);
-  // Call after streams may have been added, and before the topic is rescheduled.
+  // Call after streams may have been added.
   void schedule(Time now, TopicState& topic) const;
   void on_deadline(Time now, TopicState& topic);
   void on(Time now, const LinkInfo& from, TopicState& topic, const wire::Retired& message);

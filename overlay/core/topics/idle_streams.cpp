@@ -11,7 +11,8 @@ namespace {
 
 Time last_use(const TopicState& topic) {
   const auto own = topic.streams.find(topic.multicast.own_tag());
-  return std::max({topic.opened_at, topic.guest_cast_at, own ? topic.streams.last_change(*own) : Time{}});
+  return std::max(
+      {topic.opening.at, topic.role.last_guest_batch(), own ? topic.streams.last_change(*own) : Time{}});
 }
 
 }  // namespace
@@ -33,7 +34,7 @@ std::vector<TopicTag> IdleStreams::release(Time now, std::span<const TopicTag> u
   for (const auto& [since, tag] : idle) {
     const TopicState& topic = *topics_.find(tag);
     const bool early = topics_.all().size() > keep;
-    if (now - since < (early ? peer_.config.idle_when_crowded : topic.contract.retain_for)) break;
+    if (now - since < (early ? peer_.config.idle_when_crowded : topic.contract().retain_for)) break;
     manager_.close(now, tag, Use::publish, std::nullopt);
     tags.push_back(tag);
   }
@@ -41,17 +42,16 @@ std::vector<TopicTag> IdleStreams::release(Time now, std::span<const TopicTag> u
 }
 
 void IdleStreams::resume(Time now, TopicTag tag) {
-  TopicState* topic = topics_.find(tag);
+  TopicState* topic = topics_.edit(tag);
   if (!topic) return;
-  const wire::Resumption resumption = manager_.stream_ends().take(now, tag, topic->implicit);
-  if (resumption.after == 0 || topic->next_own > Seq{1}) return;
+  const wire::Resumption resumption = manager_.stream_ends().take(now, tag, topic->opening.implicit);
+  if (resumption.after == 0 || !topic->own_stream.empty()) return;
   manager_.start_own_stream_after(now, *topic, Seq{resumption.after});
-  topic->resumption = resumption;
-  if (topic->started) {
-    topic->roster.update_entry(now, rosters_.own_entry(*topic), peer_.fx);
+  topic->own_stream.note_resumed(resumption);
+  if (topic->role.joined()) {
+    topic->roster().update_entry(now, rosters_.own_entry(*topic), peer_.fx);
     rosters_.apply_roster_changes(now, *topic);
   }
-  topics_.reschedule(now, *topic);
 }
 
 }  // namespace boato

@@ -50,7 +50,7 @@ PatternSet::Match PatternSet::match(Time now, const TopicRecord& named, Order of
 }
 
 bool PatternSet::matches(const Pattern& pattern, const TopicState& topic) const {
-  return gives(topic.contract.order, pattern.order.value_or(Order::none)) &&
+  return gives(topic.contract().order, pattern.order.value_or(Order::none)) &&
          peer_.domains.takes_any(pattern.text, topic.name);
 }
 
@@ -63,8 +63,8 @@ OrderSet PatternSet::orders_for(const TopicState& topic) const {
   // Any pattern may match the next topic of a domain, and must then get that topic's first event.
   const bool domain = peer_.domains.has(topic.name);
   for (const Pattern& pattern : patterns_)
-    if (pattern.order && gives(topic.contract.order, *pattern.order) && (domain || matches(pattern, topic)))
-      orders.add(served_as(topic.contract.order, *pattern.order));
+    if (pattern.order && gives(topic.contract().order, *pattern.order) && (domain || matches(pattern, topic)))
+      orders.add(served_as(topic.contract().order, *pattern.order));
   return orders;
 }
 

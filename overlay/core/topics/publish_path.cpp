@@ -40,7 +40,7 @@ AnycastAttributes anycast_attributes(Bytes encoded) {
 }  // namespace
 
 bool PublishPath::publish(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first) {
-  BOATO_CHECK(first == topic.next_own);
+  BOATO_CHECK(first == next(topic.own_stream.last()));
   const Self& self = peer_.self;
   Effects& fx = peer_.fx;
   const std::uint16_t count = batch.count();
@@ -67,13 +67,12 @@ bool PublishPath::send(Time now, TopicState& topic, const EventRef& bytes, bool 
     manager_.destroy(now, topic.application_topic());
     return false;
   }
-  topic.next_own = next(view.last());
+  topic.own_stream.continue_after(view.last());
 
   topic.delivery.published(now, own, view.last());
   if (topic.replication) topic.replication->settling.published(now, view.first, view.last(), bytes);
   if (topic.replica()) topic.replication->holder->keep(now, own, view, bytes, storage_.journal_of(topic), fx);
   if (deliver_locally) delivery_.on_batch(now, topic, *arrived);
-  topics_.reschedule(now, topic);
   return true;
 }
 
@@ -81,7 +80,7 @@ bool PublishPath::has_room(TopicTag tag) const {
   const TopicState* topic = topics_.find(tag);
   return topic && topic->multicast.caster().has_room() &&
          (!topic->replication || (topic->replication->settling.has_room() &&
-                                  topic->replication->set.size() >= topic->contract.min_replicas));
+                                  topic->replication->set.size() >= topic->contract().min_replicas));
 }
 
 bool PublishPath::divides(TopicTag tag) const {
@@ -99,29 +98,29 @@ std::uint64_t PublishPath::unacknowledged_events(TopicTag tag) const {
 bool PublishPath::should_stay(Time now) const {
   const bool guest = (peer_.self.flags & wire::flag_guest) != 0;
   return peer_.links.size() > 0 && std::ranges::any_of(topics_.all(), [&](const auto& topic) {
-           if (guest && topic->ordering && next(topic->replication->settling.decided()) < topic->next_own)
+           if (guest && topic->ordering && topic->replication->settling.decided() < topic->own_stream.last())
              return true;
            const TopicRecord* record = peer_.directory.find(topic->tag);
-           return record && record->creator == peer_.self.id && topic->next_own > Seq{1} &&
-                  now < topic->opened_at + peer_.config.stay_after_founding;
+           return record && record->creator == peer_.self.id && !topic->own_stream.empty() &&
+                  now < topic->opening.at + peer_.config.stay_after_founding;
          });
 }
 
 std::size_t PublishPath::count_recipients(TopicTag tag, std::string_view where,
                                           const wire::EventView& event) {
-  TopicState* topic = topics_.find(tag);
-  return topic && topic->started ? topic->multicast.matching_members(event, where).size() : 0;
+  TopicState* topic = topics_.edit(tag);
+  return topic && topic->role.joined() ? topic->multicast.matching_members(event, where).size() : 0;
 }
 
 std::vector<PeerId> PublishPath::pick_recipients(TopicTag tag, Pick how, std::string_view where,
                                                  const wire::EventView& event) {
-  TopicState* topic = topics_.find(tag);
-  if (!topic || !topic->started) return {};
+  TopicState* topic = topics_.edit(tag);
+  if (!topic || !topic->role.joined()) return {};
   const PeerId& self = peer_.self.id;
   const AnycastAttributes here = anycast_attributes(peer_.self.attributes);
   std::vector<TurnCandidate> candidates;
   for (const MemberRecord* member : topic->multicast.matching_members(event, where)) {
-    TurnCandidate candidate{member->id, {}, {}, {}, topic->roster.roster().suspected(member->id)};
+    TurnCandidate candidate{member->id, {}, {}, {}, topic->members().suspected(member->id)};
     const LinkInfo* link = peer_.links.find(member->id);
     if (link && link->rtt > Duration{0}) candidate.rtt = link->rtt;
     if (member->id == self) candidate.rtt = Duration{0};

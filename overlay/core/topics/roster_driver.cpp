@@ -27,34 +27,35 @@ std::string entry_text(const Predicate& wanted) {
 template <class F>
 void with_channel(TopicState& topic, F apply) {
   apply(topic);
-  if (topic.ordering) apply(*topic.ordering->channel);
+  if (topic.ordering) apply(topic.channel());
 }
 
 }  // namespace
 
 OwnEntry RosterDriver::own_entry(const TopicState& topic) const {
-  const std::string_view shown = peer_.config.interest_routed ? topic.announced : interest_everything;
-  return {topic.delivers() ? shown : interest_nothing, peer_.self.attributes, topic.replica(),
-          topic.resumption, left_version_};
+  const std::string_view shown =
+      peer_.config.interest_routed ? topic.interest.announced() : interest_everything;
+  return {topic.uses.delivers() ? shown : interest_nothing, peer_.self.attributes, topic.replica(),
+          topic.own_stream.resumption(), left_version_};
 }
 
 void RosterDriver::join(Time now, TopicState& topic) {
-  topic.started = true;
+  topic.role.join();
   if (topic.replica())
     topic.multicast.start_from_store(now);
   else if (topic.wants_events())
     topic.multicast.begin_receiving(now);
   const TopicRecord* record = peer_.directory.find(topic.tag);
   const std::vector<Bytes> contacts = record ? contact_entries(*record) : std::vector<Bytes>{};
-  topic.roster.start(now, own_entry(topic), contacts, peer_.fx);
+  topic.roster().start(now, own_entry(topic), contacts, peer_.fx);
   topic.multicast.on_own_entry_changed(now);
   apply_roster_changes(now, topic);
 }
 
 void RosterDriver::leave(Time now, TopicState& topic) {
-  if (topic.own_roster) {
-    const Bytes goodbye = topic.roster.leave(now, peer_.fx);
-    left_version_ = std::max(left_version_, topic.roster.own_version());
+  if (!topic.is_channel()) {
+    const Bytes goodbye = topic.roster().leave(now, peer_.fx);
+    left_version_ = std::max(left_version_, topic.roster().own_version());
     if (!goodbye.empty())
       peer_.directory.withdraw_contact(now, topic.tag, goodbye, peer_.active_links(), peer_.fx);
   }
@@ -90,46 +91,42 @@ void RosterDriver::find_entry(Time now, TopicState& topic) {
 }
 
 void RosterDriver::give_up_entry(Time now, TopicState& topic) {
-  if (!topic.outside || topic.replication || peer_.leaving || (peer_.self.flags & wire::flag_circuits) == 0)
+  if (!topic.role.outside() || topic.replication || peer_.leaving ||
+      (peer_.self.flags & wire::flag_circuits) == 0)
     return;
-  topic.outside = false;
+  topic.role.set_outside(false);
   topic.multicast.set_entry(now, std::nullopt, peer_.fx);
   join(now, topic);
-  topics_.reschedule(now, topic);
 }
 
 void RosterDriver::reset_interest(TopicState& topic, const Predicate& wanted) {
-  topic.interest = topic.announced = entry_text(wanted);
-  topic.narrow_at = never;
+  topic.interest.reset(entry_text(wanted));
 }
 
 Result<void, Errc> RosterDriver::set_interest(Time now, TopicTag tag, std::string_view predicate) {
-  TopicState* topic = topics_.find(tag);
+  TopicState* topic = topics_.edit(tag);
   if (!topic) return Errc::no_such;
   const auto wanted = Predicate::parse(predicate);
   if (!wanted) return Errc::bad_predicate;
-  topic->interest = entry_text(*wanted);
-  topic->narrow_at = never;
-  if (topic->interest != topic->announced) {
-    const auto announced = Predicate::parse(topic->announced);
+  topic->interest.want(entry_text(*wanted));
+  if (topic->interest.wanted() != topic->interest.announced()) {
+    const auto announced = Predicate::parse(topic->interest.announced());
     BOATO_CHECK(announced.has_value());
     const bool can_wait =
-        topic->started && topic->delivers() &&
+        topic->role.joined() && topic->uses.delivers() &&
         (provably_narrower(*announced, *wanted) || BOATO_MUTANT(mutant::wider_interest_announced_late));
     if (can_wait)
-      topic->narrow_at = now + peer_.config.narrow_after;
+      topic->interest.announce_at(now + peer_.config.narrow_after);
     else
       announce_interest(now, *topic);
   }
-  topics_.reschedule(now, *topic);
   return {};
 }
 
 void RosterDriver::announce_interest(Time now, TopicState& topic) {
-  topic.narrow_at = never;
-  topic.announced = topic.interest;
-  if (!topic.started || !topic.wants_events() || topic.roster.announces(own_entry(topic))) return;
-  topic.roster.update_entry(now, own_entry(topic), peer_.fx);
+  topic.interest.announce();
+  if (!topic.role.joined() || !topic.wants_events() || topic.roster().announces(own_entry(topic))) return;
+  topic.roster().update_entry(now, own_entry(topic), peer_.fx);
   apply_roster_changes(now, topic);
   topic.multicast.on_own_entry_changed(now);
 }
@@ -143,12 +140,12 @@ void RosterDriver::announce_pending_attributes(Time now) {
   if (!attributes_pending_) return;
   attributes_pending_ = false;
   attributes_announced_ = now;
-  for (const auto& topic : topics_.all()) {
-    if (!topic->started || !topic->own_roster) continue;
-    topic->roster.update_entry(now, own_entry(*topic), peer_.fx);
-    apply_roster_changes(now, *topic);
-    topic->multicast.on_own_entry_changed(now);
-    topics_.reschedule(now, *topic);
+  for (const auto& open : topics_.all()) {
+    if (!open->role.joined() || open->is_channel()) continue;
+    TopicState& topic = topics_.edit(*open);
+    topic.roster().update_entry(now, own_entry(topic), peer_.fx);
+    apply_roster_changes(now, topic);
+    topic.multicast.on_own_entry_changed(now);
   }
 }
 
@@ -157,14 +154,14 @@ void RosterDriver::on_addresses_changed(Time now) {
   announce_pending_attributes(now);
   for (const auto& topic : topics_.all()) {
     const TopicRecord* record =
-        topic->started && topic->own_roster ? peer_.directory.find(topic->tag) : nullptr;
+        topic->role.joined() && !topic->is_channel() ? peer_.directory.find(topic->tag) : nullptr;
     if (record && std::ranges::count(contact_entries(*record), peer_.self.id, issuer_of) > 0)
       announce_contact(now, *topic);
   }
 }
 
 void RosterDriver::announce_contact(Time now, const TopicState& topic) {
-  const Bytes own = topic.roster.own_statement();
+  const Bytes own = topic.roster().own_statement();
   peer_.directory.announce_contact(now, topic.tag, own, peer_.active_links(), peer_.fx);
   const TopicRecord* record = peer_.directory.find(topic.tag);
   if (!record) return;
@@ -172,7 +169,7 @@ void RosterDriver::announce_contact(Time now, const TopicState& topic) {
   const auto leads_here = [&](Bytes entry) {
     const PeerId contact = issuer_of(entry);
     return contact == peer_.self.id ? std::ranges::equal(entry, own)
-                                    : topic.roster.roster().find(contact) != nullptr;
+                                    : topic.members().find(contact) != nullptr;
   };
   if (record->contacts.size() < contacts_max || std::ranges::any_of(contact_entries(*record), leads_here))
     return;
@@ -184,7 +181,7 @@ void RosterDriver::announce_contact(Time now, const TopicState& topic) {
 // member with the smallest key then names itself.
 void RosterDriver::replace_lost_contacts(Time now, const TopicState& topic) {
   const TopicRecord* record = peer_.directory.find(topic.tag);
-  const Roster& roster = topic.roster.roster();
+  const Roster& roster = topic.members();
   if (!record || roster.all().empty() || roster.all().front().record->id != peer_.self.id) return;
   if (std::ranges::none_of(record->contacts, [&](const TopicContact& c) { return roster.find(c.peer); }))
     announce_contact(now, topic);
@@ -205,12 +202,12 @@ void RosterDriver::on_roster_ready(Time now, TopicState& topic, LinkId welcomed_
 }
 
 void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
-  if (!topic.own_roster || topic.roster.changes().empty()) return;
+  if (topic.is_channel() || topic.roster().changes().empty()) return;
   Effects& fx = peer_.fx;
-  const std::vector<RosterChange> changes{topic.roster.changes().begin(), topic.roster.changes().end()};
-  topic.roster.clear_changes();
+  const std::vector<RosterChange> changes{topic.roster().changes().begin(), topic.roster().changes().end()};
+  topic.roster().clear_changes();
   for (const RosterChange& change : changes) {
-    if (const MemberRecord* member = topic.roster.roster().find(change.peer))
+    if (const MemberRecord* member = topic.members().find(change.peer))
       delivery_.start_resumed_stream(now, topic, *member);
     switch (change.kind) {
       case RosterChange::Kind::ready: on_roster_ready(now, topic, change.link); break;
@@ -236,7 +233,7 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
         break;
       case RosterChange::Kind::joins_here:
         with_channel(topic, [&](TopicState& t) { t.multicast.on_joiner(now, change.peer); });
-        if (const MemberRecord* member = topic.roster.roster().find(change.peer))
+        if (const MemberRecord* member = topic.members().find(change.peer))
           peer_.directory.offer_contact(now, topic.tag, member->statement(), member->flags,
                                         peer_.active_links(), fx);
         break;
@@ -244,19 +241,19 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
       case RosterChange::Kind::announce_contact: announce_contact(now, topic); break;
     }
   }
-  if (topic.ordering) topics_.reschedule(now, *topic.ordering->channel);
 }
 
 void RosterDriver::apply_mesh_changes(Time now, TopicState& topic) {
-  if (!topic.own_roster) return;
+  if (topic.is_channel()) return;
   const auto links = topic.multicast.mesh().links();
-  if (std::ranges::equal(links, topic.mesh_told)) return;
+  const auto reported = topic.role.reported_mesh();
+  if (std::ranges::equal(links, reported)) return;
   const auto in = [](const auto& list, LinkId link) { return std::ranges::find(list, link) != list.end(); };
-  for (const LinkId link : topic.mesh_told)
-    if (!in(links, link)) topic.roster.on_mesh_down(link);
+  for (const LinkId link : reported)
+    if (!in(links, link)) topic.roster().on_mesh_down(link);
   for (const LinkId link : links)
-    if (!in(topic.mesh_told, link)) topic.roster.on_mesh_up(now, link, peer_.fx);
-  topic.mesh_told.assign(links.begin(), links.end());
+    if (!in(reported, link)) topic.roster().on_mesh_up(now, link, peer_.fx);
+  topic.role.note_mesh_reported(links);
 }
 
 }  // namespace boato

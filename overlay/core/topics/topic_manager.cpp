@@ -16,13 +16,8 @@ constexpr std::size_t closed_contexts_max = 256;
 
 // Only the first local subscriber can replay a total order.
 bool can_replay(const TopicRecord& record, const TopicState* topic) {
-  return wire::is_total(record.contract.order) && (!topic || (topic->ordering && !topic->delivers()));
+  return wire::is_total(record.contract.order) && (!topic || (topic->ordering && !topic->uses.delivers()));
 }
-
-std::uint32_t& subscribers_in(TopicState& topic, Order order) {
-  return topic.readers[static_cast<std::size_t>(order)];
-}
-
 }  // namespace
 
 bool TopicManager::is_supported(const Contract& c) {
@@ -71,23 +66,22 @@ Result<TopicTag, Errc> TopicManager::open_carrier(Time now, std::string_view nam
   if (!declared) return declared.error();
   const TopicRecord& record = **declared;
   if (!record.understood() || !is_supported(record.contract)) return Errc::not_allowed;
-  TopicState* topic = topics_.find(record.tag);
+  TopicState* topic = topics_.edit(record.tag);
   if (taking.from_beginning && !can_replay(record, topic)) return Errc::not_allowed;
   if (!topic) topic = &instantiate(now, record);
   const TopicTag tag = topic->tag;
-  if (use == Use::subscribe && !topic->delivers()) RosterDriver::reset_interest(*topic, *wanted);
+  if (use == Use::subscribe && !topic->uses.delivers()) RosterDriver::reset_interest(*topic, *wanted);
   if (taking.from_beginning) start_replay(now, *topic, record, taking.last);
   if (taking.from_first_event && !topic->wants_events()) topic->multicast.want_history();
-  ++(use == Use::subscribe ? topic->subscribers : topic->publishers);
-  if (taking.order) ++subscribers_in(*topic, *taking.order);
+  topic->uses.add(use, taking.order);
   apply_uses(now, *topic);
   return tag;
 }
 
 void TopicManager::start_replay(Time now, TopicState& topic, const TopicRecord& record, std::uint64_t last) {
   topic.multicast.want_history();
-  topic.replay.emplace(TopicState::Replay{last});
-  if (!topic.started || topic.replica()) return;
+  topic.progress.start_replay(last);
+  if (!topic.role.joined() || topic.replica()) return;
   // A member that already follows the order channel has skipped its early part, so it reopens the channel.
   channels_.close(topic);
   channels_.open(now, topic, record);
@@ -95,18 +89,14 @@ void TopicManager::start_replay(Time now, TopicState& topic, const TopicRecord& 
 }
 
 bool TopicManager::close(Time now, TopicTag tag, Use use, std::optional<Order> order) {
-  TopicState* topic = topics_.find(tag);
-  if (!topic) return false;
-  std::uint32_t& uses = use == Use::subscribe ? topic->subscribers : topic->publishers;
-  if (uses == 0) return false;
-  --uses;
-  if (order) --subscribers_in(*topic, *order);
+  TopicState* topic = topics_.edit(tag);
+  if (!topic || !topic->uses.remove(use, order)) return false;
   apply_uses(now, *topic);
   return true;
 }
 
 TopicState* TopicManager::ensure_open(Time now, const TopicRecord& record, const PeerId& cause) {
-  if (TopicState* topic = topics_.find(record.tag)) return topic;
+  if (TopicState* topic = topics_.edit(record.tag)) return topic;
   if (!record.understood()) return nullptr;
   if (!topics_.full()) return &instantiate(now, record);
   peer_.fx.count(Counter::directory_refused);
@@ -115,9 +105,7 @@ TopicState* TopicManager::ensure_open(Time now, const TopicRecord& record, const
 }
 
 TopicState& TopicManager::instantiate(Time now, const TopicRecord& record) {
-  TopicState& topic = topics_.insert(record, nullptr);
-  topic.opened_at = now;
-  topic.opened_with_neighbours = !peer_.membership.active().empty();
+  TopicState& topic = topics_.insert(now, record, nullptr);
   if (topic.replication) replicas_.open_log(now, topic, record);
   const auto context = std::ranges::find(closed_contexts_, record.tag, &std::pair<TopicTag, Heads>::first);
   if (context != closed_contexts_.end()) {
@@ -135,15 +123,15 @@ void TopicManager::start_own_stream_after(Time now, TopicState& topic, Seq last)
     topic.streams.skip(now, place.index, last);
     topic.delivery.start_at(place.index, last, peer_.fx);
   }
-  topic.next_own = next(last);
+  topic.own_stream.continue_after(last);
   if (topic.replication) topic.replication->settling.start_after(last);
   if (topic.replica()) replicas_.start_stream_after(topic, own, last);
 }
 
 void TopicManager::destroy(Time now, TopicState& topic) {
-  stream_ends_.note(now, topic.tag, Seq{topic.next_own.raw() - 1});
+  stream_ends_.note(now, topic.tag, topic.own_stream.last());
   if (topic.ordering) channels_.close(topic);
-  if (topic.started) rosters_.leave(now, topic);
+  if (topic.role.joined()) rosters_.leave(now, topic);
   if (auto heads = topic.delivery.take_heads(); heads && !heads->empty()) {
     if (closed_contexts_.size() >= closed_contexts_max) closed_contexts_.erase(closed_contexts_.begin());
     closed_contexts_.emplace_back(topic.tag, std::move(*heads));
@@ -153,15 +141,16 @@ void TopicManager::destroy(Time now, TopicState& topic) {
 }
 
 void TopicManager::leave_all(Time now) {
-  for (const auto& topic : topics_.all()) {
-    topic->subscribers = topic->publishers = topic->patterns = 0;
-    topic->readings.clear();
-    if (!topic->started) continue;
-    rosters_.leave(now, *topic);
-    if (TotalOrder* total = topic->delivery.total()) total->end();
+  for (const auto& open : topics_.all()) {
+    TopicState& topic = topics_.edit(*open);
+    topic.uses.clear();
+    topic.readers.remove_all_plain();
+    if (!topic.role.joined()) continue;
+    rosters_.leave(now, topic);
+    if (TotalOrder* total = topic.delivery.total()) total->end();
     // Events that wait behind a hole would otherwise be delivered when the wait times out.
-    topic->streams.each([&](StreamIndex index, const Stream&) { topic->delivery.forget(index); });
-    topic->started = false;
+    topic.streams.each([&](StreamIndex index, const Stream&) { topic.delivery.forget(index); });
+    topic.role.leave();
   }
 }
 
@@ -171,68 +160,67 @@ void TopicManager::apply_uses(Time now, TopicState& topic) {
   update_orders(topic);
   // A guest must be in the roster to receive events or sequence numbers, or to address a group.
   const bool guest = (peer_.self.flags & wire::flag_guest) != 0;
-  topic.outside =
-      guest && !topic.started && !topic.wants_events() && !topic.ordering && !is_group_topic(topic.name);
+  topic.role.set_outside(guest && !topic.wants_events() && !topic.ordering && !is_group_topic(topic.name));
   if (topic.replication) {
-    if (topic.publishers > 0 || topic.replica() || topic.multicast.wants_history() ||
-        !topic.readings.empty() || !topic.number_readers.empty())
+    if (topic.uses.publishes() || topic.replica() || topic.multicast.wants_history() ||
+        !topic.readers.empty())
       topic.replication->links.start(now);
     else
       topic.replication->links.stop();
   }
   update_delivery(topic);
   if (topic.ordering) channels_.start(now, topic);
-  if (topic.outside)
+  if (topic.role.outside())
     rosters_.find_entry(now, topic);
-  else if (!topic.started)
+  else if (!topic.role.joined())
     rosters_.join(now, topic);
   else if (topic.wants_events() != topic.multicast.receiving())
     update_role(now, topic);
-  else if (topic.replica() && topic.own_roster)
+  else if (topic.replica() && !topic.is_channel())
     rosters_.announce_interest(now, topic);  // a replica gets every event, but targeting needs its interest
   delivery_.notify_ready(now, topic);
-  topics_.reschedule(now, topic);
 }
 
 // Delivers the topic's events in every order that a subscriber has requested.
 void TopicManager::update_orders(TopicState& topic) {
   OrderSet orders = patterns_.orders_for(topic);
-  for (std::size_t i = 0; i < topic.readers.size(); ++i)
-    if (const auto order = static_cast<Order>(i); topic.readers[i] > 0 && gives(topic.contract.order, order))
-      orders.add(served_as(topic.contract.order, order));
+  for (std::size_t i = 0; i < UseCounts::order_count; ++i)
+    if (const auto order = static_cast<Order>(i);
+        topic.uses.requests(order) && gives(topic.contract().order, order))
+      orders.add(served_as(topic.contract().order, order));
   topic.delivery.serve(orders, peer_.fx);
 }
 
 // Discards the events that wait for an ended subscription. A replica receives events all the time, so its
 // first subscriber starts behind the newest one.
 void TopicManager::update_delivery(TopicState& topic) {
-  if (topic.started && topic.delivers() != topic.delivering && (topic.replica() || topic.delivering)) {
+  const bool was_subscribed = topic.progress.set_subscribed(topic.uses.delivers());
+  if (topic.role.joined() && topic.uses.delivers() != was_subscribed && (topic.replica() || was_subscribed)) {
     topic.streams.each([&](StreamIndex index, const Stream&) { topic.delivery.forget(index); });
     if (!topic.replays())
       topic.streams.each(
           [&](StreamIndex index, const Stream& s) { topic.delivery.start_at(index, s.highest(), peer_.fx); });
-    topic.told_ready = false;
+    topic.progress.repeat_ready();
   }
-  topic.delivering = topic.delivers();
-  if (TotalOrder* total = topic.delivery.total(); total && !topic.delivers()) {
+  if (TotalOrder* total = topic.delivery.total(); total && !topic.uses.delivers()) {
     total->end();
-    if (topic.started) topic.multicast.want_history(false);
+    if (topic.role.joined()) topic.multicast.want_history(false);
   }
 }
 
 // A member changes from publishing only to receiving, or back.
 void TopicManager::update_role(Time now, TopicState& topic) {
-  topic.roster.update_entry(now, rosters_.own_entry(topic), peer_.fx);
+  topic.roster().update_entry(now, rosters_.own_entry(topic), peer_.fx);
   topic.multicast.on_own_entry_changed(now);
   rosters_.apply_roster_changes(now, topic);
-  topic.told_ready = false;  // `ready` means more for a subscriber than for a publisher
+  topic.progress.repeat_ready();  // `ready` means more for a subscriber than for a publisher
   if (!topic.wants_events()) return topic.multicast.stop_receiving();
 
   if (!topic.replays())  // a replay includes the peer's own earlier events
     topic.streams.each(
         [&](StreamIndex index, const Stream& s) { topic.delivery.start_at(index, s.frontier(), peer_.fx); });
   // Multicast asks for the start positions when the roster is ready.
-  if (!topic.roster.ready()) return topic.multicast.begin_receiving(now);
+  if (!topic.roster().ready()) return topic.multicast.begin_receiving(now);
   topic.multicast.request_start(now, std::nullopt, peer_.fx);
 }
 
@@ -247,7 +235,7 @@ Result<bool, Errc> TopicManager::subscribe_pattern(Time now, std::string_view pa
   for (const TopicTag tag : matching)
     if (const TopicRecord* record = peer_.directory.find(tag)) match_patterns(now, *record);
   for (const auto& topic : topics_.all())
-    if (!topic->numbers && peer_.domains.has(topic->name)) update_orders(*topic);
+    if (!topic->is_channel() && peer_.domains.has(topic->name)) update_orders(topics_.edit(*topic));
   return true;
 }
 
@@ -255,14 +243,14 @@ bool TopicManager::unsubscribe_pattern(Time now, std::string_view pattern, std::
   if (!patterns_.remove(pattern, order)) return false;
   std::vector<TopicTag> matched;
   for (const auto& topic : topics_.all())
-    if (topic->patterns > 0) matched.push_back(topic->tag);
+    if (topic->uses.matched()) matched.push_back(topic->tag);
   for (const TopicTag tag : matched) {
-    TopicState* topic = topics_.find(tag);
+    TopicState* topic = topics_.edit(tag);
     if (!topic) continue;
     if (patterns_.wants(*topic)) {
       update_orders(*topic);
     } else {
-      topic->patterns = 0;
+      topic->uses.set_matched(false);
       apply_uses(now, *topic);
     }
   }
@@ -289,7 +277,7 @@ void TopicManager::retry_patterns(Time now) {
   peer_.directory.each([&](const TopicRecord& record) {
     const TopicRecord* carrier = peer_.domains.carrier(record);
     const TopicState* topic = carrier ? topics_.find(carrier->tag) : nullptr;
-    if (!topic || topic->patterns == 0) closed.push_back(record.tag);
+    if (!topic || !topic->uses.matched()) closed.push_back(record.tag);
   });
   for (const TopicTag tag : closed) {
     if (topics_.full()) return;
@@ -311,11 +299,11 @@ void TopicManager::match_patterns(Time now, const TopicRecord& named, bool is_ne
   patterns_lacked_room_ |= !topic;
   if (!topic) return peer_.fx.tell({TopicNotice::Kind::over_limit, carrier->tag, {}, 0, named.name});
   // The notice repeats for each topic of a domain, because each may match another subscription.
-  if (topic->patterns == 0 || &named != carrier)
+  if (!topic->uses.matched() || &named != carrier)
     peer_.fx.tell({TopicNotice::Kind::opened, topic->tag, {}, 0, topic->name});
-  if (topic->patterns > 0) return update_orders(*topic);
+  if (topic->uses.matched()) return update_orders(*topic);
   if (match.from_first_event && !topic->wants_events()) topic->multicast.want_history();
-  topic->patterns = 1;
+  topic->uses.set_matched(true);
   apply_uses(now, *topic);
 }
 

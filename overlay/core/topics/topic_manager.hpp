@@ -4,11 +4,11 @@
 
 #include <boato/result.hpp>
 
+#include "overlay/core/per_topic/topic_use.hpp"
 #include "overlay/core/replicas/order_channels.hpp"
 #include "overlay/core/streams/stream_ends.hpp"
 #include "overlay/core/topics/pattern_set.hpp"
 #include "overlay/core/topics/roster_driver.hpp"
-#include "overlay/core/topics/topic_use.hpp"
 #include "overlay/order/heads.hpp"
 
 #include <optional>

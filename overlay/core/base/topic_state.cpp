@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/base/topic_state.hpp"
+
+#include <algorithm>
+#include <memory>
+
+namespace boato {
+namespace {
+// Causes and sequence numbers can make any member wait for any event, so every member must receive it.
+bool allows_selective_routing(const Contract& contract) {
+  return contract.order != Order::causal && !wire::is_decided(contract);
+}
+}  // namespace
+
+TopicState::TopicState(const World& world, const TopicRecord& record, TopicSlot topic_slot,
+                       const Opening& how, Rng rng, TopicState* ordered)
+    : tag{record.tag},
+      id{record.id},
+      slot{topic_slot},
+      name{record.name},
+      opening{how},
+      contract_{record.contract},
+      ordered_{ordered},
+      roster_{ordered
+                  ? nullptr
+                  : std::make_unique<RosterMachine>(world.config.roster, record.id, world.self, world.records,
+                                                    world.slabs, world.links, rng.fork("roster"))},
+      streams{world.config.streams, record.id, *world.self.crypto},
+      delivery{world.config.fifo, record.tag, record.contract, streams, world.holds, world.config.total},
+      replication{record.replicas.empty()
+                      ? nullptr
+                      : std::make_unique<Replication>(
+                            world.config.replication,
+                            Replication::Seats{record.replicas, record.configuration(), record.genesis_hash},
+                            record.tag, world.self, world.links)},
+      multicast{MulticastContext{
+                    world.config.multicast,
+                    world.self,
+                    world.links,
+                    members(),
+                    streams,
+                    world.cache,
+                    world.slabs,
+                    record.tag,
+                    record.id,
+                    topic_slot,
+                    name,
+                    record.contract.reliability != Reliability::unreliable,
+                    replication ? &replication->set : nullptr,
+                    nullptr,
+                    allows_selective_routing(record.contract) && !is_channel(),
+                    is_channel(),
+                    replication && record.contract.sequencer == Sequencer::centralised && !is_channel(),
+                    record.contract.order == Order::causal && !wire::is_decided(record.contract),
+                    is_channel() ? Duration{0} : wire::retention_in_caches(record.contract),
+                    &world.isolated_until},
+                world.casts, rng.fork("multicast")} {}
+
+LogFloor TopicState::own_floor() const {
+  if (!history_server || !ordering) return {};
+  const LogFloor& floor = history_server->trimmer.floor();
+  if (floor.checkpoint == 0 || floor.generation < ordering->announced.generation()) return {};
+  return voter() && floor.generation < voter()->view().generation ? LogFloor{} : floor;
+}
+
+std::uint64_t TopicState::known_generation() const {
+  return std::max(channel().multicast.mark_generation(), ordering->report.received());
+}
+
+bool TopicState::caught_up() const {
+  return replica() || (multicast.started() && multicast.puller().missing() == 0);
+}
+
+Time TopicState::replicas_deadline() const {
+  return std::min(replication ? replication->next_deadline() : never,
+                  history_server ? history_server->next_deadline() : never);
+}
+
+Time TopicState::next_deadline() const {
+  return std::min({roster_ ? roster_->next_deadline() : never, multicast.next_deadline(),
+                   delivery.next_deadline(), interest.next_deadline(), retirement.next_deadline(),
+                   replicas_deadline(), readers.next_deadline(),
+                   ordering ? ordering->next_deadline() : never});
+}
+
+void TopicState::check_invariants() const {
+  roster().check_invariants();
+  streams.check_invariants();
+  delivery.check_invariants();
+  readers.check_invariants();
+  multicast.check_invariants();
+  if (replication) replication->check_invariants();
+}
+
+}  // namespace boato

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+// What the application has received of one topic. DeliveryPipeline derives its notices from this.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+namespace boato {
+
+class DeliveryProgress {
+ public:
+  [[nodiscard]] std::uint64_t events() const { return events_; }
+  void count(std::uint64_t delivered) { events_ += delivered; }
+
+  // Records whether the topic has a subscriber, and returns the previous value.
+  bool set_subscribed(bool subscribed) { return std::exchange(subscribed_, subscribed); }
+
+  [[nodiscard]] bool ready_sent() const { return ready_sent_; }
+  void note_ready_sent() { ready_sent_ = true; }
+  // The `ready` notice is sent again as soon as the topic is ready.
+  void repeat_ready() { ready_sent_ = false; }
+
+  // A replay delivers the `length` newest events of a total order before the live ones. 0 means all events.
+  void start_replay(std::uint64_t length) { replay_ = Replay{length}; }
+  [[nodiscard]] bool replaying() const { return replay_.has_value(); }
+  [[nodiscard]] std::uint64_t replay_length() const { return replay_ ? replay_->length : 0; }
+  // Only the first call of a replay counts, so that live events do not extend the replay.
+  void end_replay_at(std::uint64_t number) {
+    if (!replay_->end) replay_->end = number;
+  }
+  // True: the replay has ended with this call, because all of its events precede `next_number`.
+  bool finish_replay(std::uint64_t next_number) {
+    if (!replay_->end || next_number <= *replay_->end) return false;
+    replay_.reset();
+    return true;
+  }
+
+ private:
+  struct Replay {
+    std::uint64_t length = 0;
+    std::optional<std::uint64_t> end{};
+  };
+
+  std::uint64_t events_ = 0;
+  std::optional<Replay> replay_;
+  bool subscribed_ = false;
+  bool ready_sent_ = false;
+};
+
+}  // namespace boato

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+// The additional state of a topic whose voters commit its events (wire::is_decided).
+// The committed sequence numbers travel on the order channel. The channel is a topic of its own, except that
+// it shares the roster of the topic that it orders.
+#pragma once
+
+#include "overlay/core/per_topic/announced_runs.hpp"
+#include "overlay/core/per_topic/condition_scan.hpp"
+#include "overlay/core/per_topic/generation_report.hpp"
+#include "overlay/sequencer/order_voter.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace boato {
+
+class TopicState;
+
+class Ordering {
+ public:
+  explicit Ordering(TopicState& order_channel) : channel_{order_channel} {}
+
+  [[nodiscard]] TopicState& channel() { return channel_; }
+  [[nodiscard]] const TopicState& channel() const { return channel_; }
+
+  // Null unless this peer is a voter.
+  [[nodiscard]] OrderVoter* voter() { return voter_ ? &*voter_ : nullptr; }
+  [[nodiscard]] const OrderVoter* voter() const { return voter_ ? &*voter_ : nullptr; }
+  // Replaces an existing voter.
+  template <class... Args>
+  OrderVoter& start_voter(Args&&... args) {
+    return voter_.emplace(std::forward<Args>(args)...);
+  }
+  void stop_voter() { voter_.reset(); }
+
+  // The voter runs once at the end of a loop iteration. False: it is already queued.
+  bool queue_voter() { return !std::exchange(voter_queued_, true); }
+  void dequeue_voter() { voter_queued_ = false; }
+
+  // A voter that has lost its state does not know the current sequence number. Subscribers wait for it.
+  void await_position(Time until) { position_deadline_ = until; }
+  // It is `never` unless the position is awaited.
+  [[nodiscard]] Time position_deadline() const { return position_deadline_; }
+  // False: the position was not awaited.
+  bool end_position_wait() { return std::exchange(position_deadline_, never) != never; }
+
+  // The highest floor that a replica has reported.
+  [[nodiscard]] const LogFloor& reported_floor() const { return reported_floor_; }
+  void raise_floor(const LogFloor& floor) { reported_floor_ = std::max(reported_floor_, floor); }
+
+  [[nodiscard]] Time next_deadline() const {
+    return std::min({voter_ ? voter_->next_deadline() : never, position_deadline_, scan.next_deadline(),
+                     report.next_deadline()});
+  }
+
+  AnnouncedRuns announced;
+  ConditionScan scan;
+  GenerationReport report;
+
+ private:
+  TopicState& channel_;
+  std::optional<OrderVoter> voter_;
+  Time position_deadline_ = never;
+  LogFloor reported_floor_;
+  bool voter_queued_ = false;
+};
+
+}  // namespace boato

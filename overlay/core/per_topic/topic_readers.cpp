@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/per_topic/topic_readers.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace boato {
+
+Reading* TopicReaders::find(ReaderId id) { return const_cast<Reading*>(std::as_const(*this).find(id)); }
+
+const Reading* TopicReaders::find(ReaderId id) const {
+  const auto at = std::ranges::find(plain_, id, [](const auto& r) { return r->reader.id(); });
+  return at == plain_.end() ? nullptr : &**at;
+}
+
+NumberedReader* TopicReaders::find_numbered(ReaderId id) {
+  const auto at = std::ranges::find(numbered_, id, [](const auto& r) { return r->id(); });
+  return at == numbered_.end() ? nullptr : &**at;
+}
+
+Reading& TopicReaders::add(Time now, PastReader reader) {
+  Reading& reading = plain_.emplace_back().emplace(Reading{std::move(reader), std::nullopt});
+  reading.opened = reading.look_at = now;
+  return reading;
+}
+
+NumberedReader& TopicReaders::add_numbered(const NumberedReader::Context& context, ReaderId id,
+                                           std::uint64_t from) {
+  return numbered_.emplace_back().emplace(context, id, from);
+}
+
+void TopicReaders::remove(ReaderId id) {
+  std::erase_if(plain_, [&](const auto& r) { return r->reader.id() == id; });
+}
+
+void TopicReaders::remove_numbered(ReaderId id) {
+  std::erase_if(numbered_, [&](const auto& r) { return r->id() == id; });
+}
+
+void TopicReaders::remove_closed(Time now) {
+  std::erase_if(plain_, [&](const auto& reading) {
+    return reading->closing() && (reading->close_by <= now || !reading->cursor || reading->cursor->clean());
+  });
+}
+
+void TopicReaders::on_link_up(Time now) {
+  for (auto& reading : plain_)
+    if (reading->cursor) reading->cursor->on_link_up(now);
+}
+
+void TopicReaders::on_link_down(Time now, const LinkInfo& link) {
+  for (auto& reading : plain_) {
+    reading->reader.on_link_down(now, link.id);
+    if (reading->cursor) reading->cursor->on_link_down(now, link.peer);
+  }
+  for (auto& reader : numbered_) reader->on_link_down(now, link.id);
+}
+
+void TopicReaders::on_replicas_changed(Time now) {
+  for (auto& reading : plain_) reading->ask_anew(now);
+}
+
+Time TopicReaders::next_deadline() const {
+  Time soonest = never;
+  for (const auto& reading : plain_) soonest = std::min(soonest, reading->next_deadline());
+  for (const auto& reader : numbered_) soonest = std::min(soonest, reader->next_deadline());
+  return soonest;
+}
+
+void TopicReaders::check_invariants() const {
+  for (const auto& reading : plain_)
+    if (reading->takes()) reading->reader.check_invariants();
+  for (const auto& reader : numbered_) reader->check_invariants();
+}
+
+}  // namespace boato
