@@ -333,6 +333,13 @@ void PeerCore::set_roster(Time now, TopicTag tag, std::span<const MemberRecord* 
   core->rosters.apply_roster_changes(now, *topic);
 }
 
+void PeerCore::prefetch() const {
+  constexpr std::size_t cache_line = 64;
+  const auto memory = std::as_bytes(std::span{&parts(), 1});
+  for (std::size_t offset = 0; offset < memory.size(); offset += cache_line)
+    __builtin_prefetch(&memory[offset]);
+}
+
 bool PeerCore::topic_accepted(TopicTag tag) const {
   const TopicState* topic = parts().topics.find(tag);
   return topic && (topic->role.outside() || replicas_have_accepted(parts().peer, *topic));

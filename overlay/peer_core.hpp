@@ -285,6 +285,8 @@ class PeerCore {
   // Replaces a roster, for simulations of diverging rosters. `records` belong to the peer's pool. The peer's
   // own entry always stays.
   void set_roster(Time now, TopicTag topic, std::span<const MemberRecord* const> records);
+  // Loads the state that most calls use into the processor's cache, for simulations of many peers.
+  void prefetch() const;
   void check_invariants() const;
 
  private:

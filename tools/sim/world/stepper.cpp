@@ -101,7 +101,7 @@ void Stepper::prefetch() const {
   prefetch_object(peer_of(upcoming[1]));
   const EventHeap::Entry& first = upcoming[0];
   if (first.what == Happening::timer && timers_[first.subject].due != first.at) return;
-  if (const SimPeer* peer = peer_of(first); peer && peer->up()) prefetch_object(&peer->core());
+  if (const SimPeer* peer = peer_of(first); peer && peer->up()) peer->core().prefetch();
 }
 
 }  // namespace boato::sim
