@@ -62,14 +62,14 @@ class Membership {
   // Another module begins or ends its use of the link. The use decides how often the link is pinged.
   void set_busy(LinkId link, bool busy, bool watched) { liveness_.set_busy(link, busy, watched); }
   // The other end last reported that it uses the link.
-  [[nodiscard]] bool used_there(LinkId link) const { return liveness_.used_there(link); }
+  [[nodiscard]] bool used_by_peer(LinkId link) const { return liveness_.used_there(link); }
   // Turns `dead` into `timeout` if the other end has declared this peer dead. That end is alive, and only the
   // link has ended. A process that wakes from a pause receives this reason from all its neighbours.
-  [[nodiscard]] CloseReason seen_here(LinkId link, CloseReason why) const {
+  [[nodiscard]] CloseReason local_close_reason(LinkId link, CloseReason why) const {
     return monitor_.local_close_reason(link, why);
   }
   // Pings the link soon, whatever its use. Others cannot reach its peer, or the peer does not respond.
-  void doubt_link(LinkId link) { liveness_.doubt(link); }
+  void suspect_link(LinkId link) { liveness_.doubt(link); }
   // A frame with events has arrived. The link's last_work must still be that of the previous frame.
   void on_work(Time now, const LinkInfo& link) { monitor_.on_work(now, link); }
 
@@ -84,9 +84,9 @@ class Membership {
   [[nodiscard]] bool uses(LinkId link) const { return edges_.uses(link); }
   [[nodiscard]] std::span<const KnownPeer> passive() const { return passive_.known().all(); }
   // These peers have failed, or were evicted from the passive view.
-  [[nodiscard]] std::span<const KnownPeer> ghosts() const { return passive_.lost().all(); }
+  [[nodiscard]] std::span<const KnownPeer> lost_peers() const { return passive_.lost().all(); }
   // Many links failed a moment ago. Callers then flood events, dial faster and accuse no peer.
-  [[nodiscard]] bool mass_death(Time now) const { return mass_failure_.ongoing(now); }
+  [[nodiscard]] bool mass_failure(Time now) const { return mass_failure_.ongoing(now); }
   [[nodiscard]] std::uint32_t health() const { return liveness_.health(); }
   // The peers declared dead since clear_deaths(): after silence and an indirect probe, or after a cut link
   // and failed dials.

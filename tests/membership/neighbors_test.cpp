@@ -256,16 +256,16 @@ TEST(Neighbor, AGhostComesBackOnlyWithNewerEvidence) {
   DialWish dead{Lab::peer(7), {}};
   dead.addresses.push_back(Lab::address(7));
   lab.m->on_dial_failed(lab.now, dead, lab.fx);
-  ASSERT_THAT(lab.m->ghosts(), SizeIs(1));
+  ASSERT_THAT(lab.m->lost_peers(), SizeIs(1));
 
   lab.now += 10s;
   told.samples[0].age_s = 15;
   lab.hear(a, told);
-  EXPECT_THAT(lab.m->ghosts(), SizeIs(1));
+  EXPECT_THAT(lab.m->lost_peers(), SizeIs(1));
   told.samples[0].age_s = 2;
   lab.hear(a, told);
 
-  EXPECT_THAT(lab.m->ghosts(), IsEmpty());
+  EXPECT_THAT(lab.m->lost_peers(), IsEmpty());
 }
 
 TEST(Neighbor, LeavingTellsEveryLinkWithSamplesAndThenIsSilent) {

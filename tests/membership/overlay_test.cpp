@@ -221,10 +221,10 @@ TEST(Overlay, ManyDeathsAtOnceAreAMassDeathForAWhile) {
   for (std::size_t i = 1; i < 32; ++i)
     if (i % 4 != 0) world.kill(i);
   world.run(500ms);
-  EXPECT_TRUE(world[0].membership->mass_death(world.now));
+  EXPECT_TRUE(world[0].membership->mass_failure(world.now));
   world.run(20s);
 
-  EXPECT_FALSE(world[0].membership->mass_death(world.now));
+  EXPECT_FALSE(world[0].membership->mass_failure(world.now));
   EXPECT_EQ(world.components(), 1u);
 }
 

@@ -40,14 +40,14 @@ TEST(Liveness, SilenceLeadsToPingThenProbesThenDeath) {
   pass(500ms);
 
   EXPECT_THAT(lab.fx.closes(), ElementsAre(std::pair{others[0].id, CloseReason::dead}));
-  EXPECT_EQ(lab.m->seen_here(others[0].id, CloseReason::dead), CloseReason::dead);
+  EXPECT_EQ(lab.m->local_close_reason(others[0].id, CloseReason::dead), CloseReason::dead);
 }
 
 TEST(Liveness, WhoCallsUsDeadLives) {
   Lab lab;
   const LinkInfo a = lab.neighbours(1, 1)[0];
 
-  const CloseReason why = lab.m->seen_here(a.id, CloseReason::dead);
+  const CloseReason why = lab.m->local_close_reason(a.id, CloseReason::dead);
   lab.drop(a, why);
 
   EXPECT_THAT(lab.m->deaths(), IsEmpty());
@@ -76,7 +76,7 @@ TEST(Liveness, ALinkWithoutARoleIsAskedAtOnceWhenOthersDoubtThePeer) {
       lab.hear(*lab.links.find(link), wire::Pong{ping.token, 8, 0});
     lab.fx.clear();
 
-    if (doubted) lab.m->doubt_link(spare.id);
+    if (doubted) lab.m->suspect_link(spare.id);
     lab.pass(1100ms);
     EXPECT_THAT(lab.sent<wire::Ping>(), SizeIs(doubted ? 1 : 0));
     lab.pass(2s);
@@ -106,7 +106,7 @@ TEST(Liveness, ADoubtedPeerThatSpeaksIsLeftInPeace) {
   lab.pass(10ms);
   for (const auto& [link, ping] : lab.sent<wire::Ping>())
     lab.hear(*lab.links.find(link), wire::Pong{ping.token, 8, 0});
-  lab.m->doubt_link(spare.id);
+  lab.m->suspect_link(spare.id);
   for (int i = 0; i < 60; ++i) {
     lab.pass(50ms);
     for (const auto& [link, ping] : lab.sent<wire::Ping>())
@@ -213,10 +213,10 @@ TEST(Liveness, EachEndTellsTheOtherWhetherItUsesTheLink) {
   lab.hear(a, wire::Ping{7, 3, wire::role_used});
   ASSERT_THAT(lab.sent<wire::Pong>(), SizeIs(1));
   EXPECT_EQ(lab.sent<wire::Pong>()[0].second.roles, 0U);
-  EXPECT_TRUE(lab.m->used_there(a.id));
+  EXPECT_TRUE(lab.m->used_by_peer(a.id));
 
   lab.hear(a, wire::Ping{8, 3, 0});
-  EXPECT_FALSE(lab.m->used_there(a.id));
+  EXPECT_FALSE(lab.m->used_by_peer(a.id));
 }
 
 TEST(Probe, IsAnsweredByAPingOnAnOwnLinkOrByADial) {

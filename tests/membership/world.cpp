@@ -88,7 +88,7 @@ void World::settle(Node& node) {
   node.directory->clear_changes();
   node.deaths.insert(node.deaths.end(), node.membership->deaths().begin(), node.membership->deaths().end());
   node.membership->clear_deaths();
-  node.dialer->set_mass_death(node.membership->mass_death(now));
+  node.dialer->set_mass_death(node.membership->mass_failure(now));
   std::vector<DialWish> wishes;
   wishes.swap(node.fx.dials());
   for (const DialWish& wish : wishes) node.dialer->on_wish(now, wish);

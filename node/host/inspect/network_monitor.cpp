@@ -115,7 +115,7 @@ void NetworkMonitor::tick(Time now) {
     awaited_until_ = never;
   } else if (awaited_until_ == never) {
     // A peer that said goodbye is in neither view.
-    const bool lost = !core_.membership().passive().empty() || !core_.membership().ghosts().empty();
+    const bool lost = !core_.membership().passive().empty() || !core_.membership().lost_peers().empty();
     awaited_until_ = lost ? now + settings_.core.expect_neighbours_for : now;
   }
   if (now < next_report_) return;

@@ -36,7 +36,7 @@ void StateLog::follow_peers(Time now, const VitalSigns& signs) {
     if (!signs_.suspects.contains(peer)) line(now, "peer.suspect", {.peer = &peer});
   const Membership& membership = core_.membership();
   std::set<PeerId> dead;
-  for (const KnownPeer& ghost : membership.ghosts()) dead.insert(ghost.id);
+  for (const KnownPeer& ghost : membership.lost_peers()) dead.insert(ghost.id);
   const auto is_new = [&](const PeerId& peer) { return !dead_.contains(peer); };
   for (const PeerId& peer : dead)
     if (is_new(peer)) line(now, "peer.dead", {.level = "warn", .peer = &peer});
@@ -46,7 +46,7 @@ void StateLog::follow_peers(Time now, const VitalSigns& signs) {
     split_ = false;
     line(now, "overlay.merged", {.reason = "peers that were unreachable are linked again"});
   } else if (!split_ && std::ranges::any_of(dead, is_new) &&
-             (membership.mass_death(now) || membership.active().empty())) {
+             (membership.mass_failure(now) || membership.active().empty())) {
     split_ = true;
     line(now, "overlay.split",
          {.level = "warn", .reason = "many neighbours are unreachable", .n = dead.size()});

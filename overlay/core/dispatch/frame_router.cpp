@@ -199,7 +199,7 @@ void FrameRouter::on_cast(Incoming& f) {
   retirer_.make_room(f.now, *topic);
   if constexpr (std::is_same_v<M, wire::Cast>)
     on_batch(f.now, f.from, *topic,
-             topic->multicast.on(f.now, f.from, m, batch, peer_.membership.mass_death(f.now), peer_.fx));
+             topic->multicast.on(f.now, f.from, m, batch, peer_.membership.mass_failure(f.now), peer_.fx));
   else
     on_batch(f.now, f.from, *topic, topic->multicast.on(f.now, f.from, m, batch, peer_.fx));
 }

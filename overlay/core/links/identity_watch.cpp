@@ -32,7 +32,7 @@ void IdentityWatch::before_link_up(Time now, const LinkUp& up) {
   if (!conflict) return;
   // The existing link may be half-open, if its peer has restarted with a lower incarnation. A ping tells.
   conflict->proven = conflict->proven || newer->last_heard > conflict->first;
-  peer_.membership.doubt_link(newer->id);
+  peer_.membership.suspect_link(newer->id);
   if (!conflict->proven) return;
   if (both_introduce(peer_.self, newer->flags))
     peer_.fx.send(newer->id, Flow::control, wire::SharedIdentity{up.addresses});

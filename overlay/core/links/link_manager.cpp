@@ -28,7 +28,7 @@ bool new_link_wins(const LinkInfo& old, const LinkUp& up, const PeerId& self, Ti
 SearchEffort search_effort(Time now, const DialWish& dial, const Membership& membership,
                            const TopicTable& topics) {
   bool given_up = membership.dial_failures().failing_for(now, dial.peer) >= given_up_after ||
-                  std::ranges::count(membership.ghosts(), dial.peer, &KnownPeer::id) > 0;
+                  std::ranges::count(membership.lost_peers(), dial.peer, &KnownPeer::id) > 0;
   for (const auto& topic : topics.all()) {
     const Roster& roster = topic->members();
     if (roster.find(dial.peer)) return SearchEffort::thorough;
@@ -107,7 +107,7 @@ bool LinkManager::on_link_down(Time now, LinkId id, CloseReason why) {
   const LinkInfo* link = peer_.links.find(id);
   if (!link) return false;
   const LinkInfo gone = *link;
-  remove_link(now, gone, peer_.membership.seen_here(id, why));
+  remove_link(now, gone, peer_.membership.local_close_reason(id, why));
   return true;
 }
 
@@ -208,14 +208,14 @@ void LinkManager::reassign_overdue(Time now) {
   if (peer_.casts.next_deadline() > now) return;
   peer_.casts.on_deadline(now, peer_.links, peer_.fx, overdue_);
   for (Overdue& overdue : overdue_) {
-    peer_.membership.doubt_link(overdue.link);  // the next keep-alive may be seconds away
+    peer_.membership.suspect_link(overdue.link);  // the next keep-alive may be seconds away
     reassign(now, overdue.duty);
   }
   overdue_.clear();
 }
 
 void LinkManager::pace_dials(Time now) {
-  peer_.dialer.set_mass_death(peer_.membership.mass_death(now));
+  peer_.dialer.set_mass_death(peer_.membership.mass_failure(now));
   if (!peer_.fx.dials().empty()) {
     requested_.swap(peer_.fx.dials());
     for (const DialWish& dial : requested_)
@@ -262,7 +262,7 @@ void LinkManager::sweep(Time now) {
     peer_.membership.set_busy(link.id, used, watched);
     const bool needed =
         used || peer_.membership.uses(link.id) || link.backlog > 0 || peer_.casts.open(link.id);
-    uses_.push_back({link.id, link.since, link.last_work, needed, peer_.membership.used_there(link.id)});
+    uses_.push_back({link.id, link.since, link.last_work, needed, peer_.membership.used_by_peer(link.id)});
   }
   if (!peer_.leaving) {
     const std::vector<LinkId> spare = spare_links(now, peer_.config.links, uses_);

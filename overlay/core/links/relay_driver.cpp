@@ -101,7 +101,7 @@ bool RelayDriver::may_reach(const DialWish& wish) const {
 
 // Failures of relayed links are detected hop by hop, because only a carrier's pings overtake queued data.
 void RelayDriver::watch_written_carriers() {
-  for (const LinkId carrier : circuits_.written()) peer_.membership.doubt_link(carrier);
+  for (const LinkId carrier : circuits_.written()) peer_.membership.suspect_link(carrier);
   circuits_.clear_written();
 }
 

@@ -60,7 +60,7 @@ bool PublishPath::send(Time now, TopicState& topic, const EventRef& bytes, bool 
   Effects& fx = peer_.fx;
   const StreamTag own = topic.multicast.own_tag();
   const wire::BatchView view = wire::view_of(bytes.bytes());
-  const Arrived* arrived = topic.multicast.publish(now, view, bytes, peer_.membership.mass_death(now), fx);
+  const Arrived* arrived = topic.multicast.publish(now, view, bytes, peer_.membership.mass_failure(now), fx);
   if (!arrived) {
     fx.tell({TopicNotice::Kind::refused, topic.application_topic().tag, peer_.self.id, 0,
              "another process has started with this peer's identity: give each its own data folder"});

@@ -237,7 +237,7 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
           peer_.directory.offer_contact(now, topic.tag, member->statement(), member->flags,
                                         peer_.active_links(), fx);
         break;
-      case RosterChange::Kind::doubted: peer_.membership.doubt_link(change.link); break;
+      case RosterChange::Kind::doubted: peer_.membership.suspect_link(change.link); break;
       case RosterChange::Kind::announce_contact: announce_contact(now, topic); break;
     }
   }
