@@ -7,7 +7,7 @@ import signal
 import subprocess
 import time
 
-from harness import LabTest, as_lines, main, until
+from harness import Control, LabTest, as_lines, main, until
 
 FIXTURE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "access-1")
 
@@ -212,10 +212,16 @@ class Rates(Fleet):
         heard.need(lambda: len(heard.lines()) == 200, "all events")
 
         self.add("b", "--set", "limits.verifications_per_s=10")
-        for number in range(12):
-            self.done("a", "topic", "create", f"t{number}")
-        self.nodes["b"].need(lambda: "verifications_per_s" in self.nodes["b"].err(), "the limit is hit")
-        until(lambda: "t11" in self.done("b", "topic", "ls").text, "the link is read again")
+        control, topics = Control(self.lab, "a"), []
+
+        def limit_is_hit():
+            """Commands would be too slow for that on a busy machine."""
+            topics.extend(burst := [f"t{len(topics) + number}" for number in range(12)])
+            control.exchange([{"do": "topic", "topic": topic, "create": True} for topic in burst],
+                             lambda answer: answer.get("done"))
+            return "verifications_per_s" in self.nodes["b"].err()
+        self.nodes["b"].need(limit_is_hit, "the limit is hit")
+        until(lambda: topics[-1] in self.nodes["b"].topics(), "the link is read again")
 
 
 if __name__ == "__main__":
