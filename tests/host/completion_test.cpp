@@ -55,41 +55,45 @@ Result<T> completion_of(Call call) {
   return completed.take();
 }
 
-const Contract total_order{.order = Order::total};
+Contract total_order_contract() { return {.order = Order::total}; }
 
 TEST(Completions, TopicsAreOpenedWrittenReadAndRemoved) {
   Peer peer = started();
-  auto topic = completion_of<Topic>([&](auto done) { peer.topic("log", total_order, patience, done); });
+  auto topic = completion_of<Topic>(
+      [&](const auto& done) { peer.topic("log", total_order_contract(), patience, done); });
   ASSERT_TRUE(topic);
-  auto polled = completion_of<Subscription>([&](auto done) { peer.subscribe("log", {}, {}, done); });
+  auto polled = completion_of<Subscription>([&](const auto& done) { peer.subscribe("log", {}, {}, done); });
   ASSERT_TRUE(polled);
   const std::vector<BatchEvent> events{{bytes("a")}, {bytes("b")}};
-  const auto sent = completion_of<Publication>([&](auto done) { topic->publish_all(events, {}, done); });
+  const auto sent =
+      completion_of<Publication>([&](const auto& done) { topic->publish_all(events, {}, done); });
   ASSERT_TRUE(sent);
-  EXPECT_EQ(completion_of<Receipt>([&](auto done) { sent->wait(patience, done); })->number, 2U);
-  const auto page = completion_of<LogPage>([&](auto done) { topic->read(1, 1000, patience, done); });
+  EXPECT_EQ(completion_of<Receipt>([&](const auto& done) { sent->wait(patience, done); })->number, 2U);
+  const auto page = completion_of<LogPage>([&](const auto& done) { topic->read(1, 1000, patience, done); });
   EXPECT_THAT(texts(page->events), testing::ElementsAre("a", "b"));
-  EXPECT_EQ(completion_of<LogBounds>([&](auto done) { topic->bounds({}, patience, done); })->last, 2U);
-  EXPECT_EQ(completion_of<std::vector<Member>>([&](auto done) { topic->members(done); })->size(), 1U);
-  EXPECT_EQ(completion_of<std::vector<TopicInfo>>([&](auto done) { peer.topics(done); })->size(), 1U);
+  EXPECT_EQ(completion_of<LogBounds>([&](const auto& done) { topic->bounds({}, patience, done); })->last, 2U);
+  EXPECT_EQ(completion_of<std::vector<Member>>([&](const auto& done) { topic->members(done); })->size(), 1U);
+  EXPECT_EQ(completion_of<std::vector<TopicInfo>>([&](const auto& done) { peer.topics(done); })->size(), 1U);
   polled->cancel();
-  EXPECT_TRUE(completion_of<void>([&](auto done) { peer.remove_topic("log", done); }));
-  EXPECT_EQ(code(completion_of<Topic>([&](auto done) { peer.find_topic("log", done); })), Errc::no_such);
+  EXPECT_TRUE(completion_of<void>([&](const auto& done) { peer.remove_topic("log", done); }));
+  EXPECT_EQ(code(completion_of<Topic>([&](const auto& done) { peer.find_topic("log", done); })),
+            Errc::no_such);
 }
 
 TEST(Completions, QueuesAreOpenedUsedAndRemoved) {
   Peer peer = started();
-  auto queue = completion_of<Queue>([&](auto done) { peer.queue("jobs", QueueOptions{}, patience, done); });
+  auto queue =
+      completion_of<Queue>([&](const auto& done) { peer.queue("jobs", QueueOptions{}, patience, done); });
   ASSERT_TRUE(queue);
   Completed<Lease> got;
   queue->get(patience, got.callback());
   for (const char* text : {"first", "second"}) ASSERT_TRUE(queue->put(bytes(text))->wait(patience));
   auto lease = got.take();
   EXPECT_EQ(lease->event().text(), "first");
-  EXPECT_EQ(*completion_of<std::uint64_t>([&](auto done) { queue->poll(patience, done); }), 1U);
-  EXPECT_EQ(completion_of<QueueInfo>([&](auto done) { queue->info(patience, done); })->leased, 1U);
-  EXPECT_EQ(completion_of<std::vector<QueueInfo>>([&](auto done) { peer.queues(done); })->size(), 1U);
-  EXPECT_TRUE(completion_of<void>([&](auto done) { peer.remove_queue("jobs", done); }));
+  EXPECT_EQ(*completion_of<std::uint64_t>([&](const auto& done) { queue->poll(patience, done); }), 1U);
+  EXPECT_EQ(completion_of<QueueInfo>([&](const auto& done) { queue->info(patience, done); })->leased, 1U);
+  EXPECT_EQ(completion_of<std::vector<QueueInfo>>([&](const auto& done) { peer.queues(done); })->size(), 1U);
+  EXPECT_TRUE(completion_of<void>([&](const auto& done) { peer.remove_queue("jobs", done); }));
 }
 
 TEST(Completions, AMachineStartsAndApplies) {
@@ -97,11 +101,12 @@ TEST(Completions, AMachineStartsAndApplies) {
   Machine::Options options;
   options.apply = [](const Event& operation) { return std::string{operation.text()} + "!"; };
   auto machine =
-      completion_of<Machine>([&](auto done) { Machine::start(peer, "m", options, patience, done); });
+      completion_of<Machine>([&](const auto& done) { Machine::start(peer, "m", options, patience, done); });
   ASSERT_TRUE(machine);
   EXPECT_EQ(machine->submit(bytes("x"), patience)->result, "x!");
-  EXPECT_EQ(code(completion_of<Machine>([&](auto done) { Machine::start(peer, "n", {}, patience, done); })),
-            Errc::not_allowed);
+  EXPECT_EQ(
+      code(completion_of<Machine>([&](const auto& done) { Machine::start(peer, "n", {}, patience, done); })),
+      Errc::not_allowed);
 }
 
 TEST(Completions, ARefusalAndATimeoutArriveOnceOnTheDeliveryThread) {
@@ -161,7 +166,7 @@ TEST(Completions, TheClosingThreadRunsThoseBehindABlockedHandler) {
 
 TEST(Completions, AClosedPeerAndAnEmptyHandleAnswerAtOnce) {
   std::optional<Peer> peer = started();
-  const Topic topic = opened(*peer, "log", total_order);
+  const Topic topic = opened(*peer, "log", total_order_contract());
   peer.reset();
   Completed<LogBounds> closed, empty;
   topic.bounds({}, patience, closed.callback());
@@ -179,13 +184,13 @@ TEST(Completions, AnExecutorRunsThem) {
     task();
   };
   Peer peer = started(options);
-  EXPECT_TRUE(completion_of<Topic>([&](auto done) { peer.topic("t", {}, patience, done); }));
+  EXPECT_TRUE(completion_of<Topic>([&](const auto& done) { peer.topic("t", {}, patience, done); }));
   EXPECT_EQ(executed, 1);
 }
 
 TEST(Completions, ABatchThatHasToWaitKeepsACopyOfItsEvents) {
   Peer peer = started();
-  Topic topic = opened(peer, "log", total_order);
+  Topic topic = opened(peer, "log", total_order_contract());
   std::deque<Completed<Publication>> sent;
   std::size_t published = 0;
   {

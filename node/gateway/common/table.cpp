@@ -62,7 +62,7 @@ Async<Table::Opened> Table::open_machine(std::optional<Contract> contract, std::
   if (found ? found->contract() == Contract{} : found.error().code == Errc::no_such)
     co_return std::optional<Machine>{};
   if (!found) co_return found.error();
-  auto machine = co_await context_.loop.call<Result<Machine>>([&](auto done) {
+  auto machine = co_await context_.loop.call<Result<Machine>>([&](const auto& done) {
     Machine::start(context_.peer, topic_, Replica::machine_options(replica, found->contract()), within, done);
   });
   if (!machine) co_return machine.error();
