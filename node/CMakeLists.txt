@@ -73,7 +73,6 @@ set(host_sources
   host/net/network_dial.cpp
   host/net/own_addresses.cpp
   host/net/seed_list.cpp
-  host/publish/lone_events.cpp
   host/publish/outbox.cpp
   host/publish/receipts.cpp
   host/publish/refusal_log.cpp

@@ -34,11 +34,9 @@ target_sources(boato PRIVATE
   link/link.cpp
   link/noise.cpp
   link/openssl.cpp
-  link/prepared_signature.cpp
   link/send_queue.cpp
   link/sodium.cpp
   link/toy_crypto.cpp
-  link/wide_aes.cpp
   membership/active_view.cpp
   membership/administration.cpp
   membership/amendments.cpp

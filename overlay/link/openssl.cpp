@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // ChaCha20-Poly1305 by libcrypto: the same bytes as libsodium's. On processors with AVX2 and AVX-512 it has
 // vector code for both halves, which libsodium 1.0.18 has for the cipher only. Everything else of the table
-// stays libsodium's. Crypto::aes is libcrypto's too, except for what wide_aes.hpp does faster.
+// stays libsodium's. Crypto::aes is libcrypto's too.
 #include "overlay/link/sodium.hpp"
 
 #include <cstring>
@@ -9,7 +9,6 @@
 #ifdef BOATO_OPENSSL
 
 #include "overlay/base/check.hpp"
-#include "overlay/link/wide_aes.hpp"
 
 #include <openssl/err.h>
 #include <openssl/evp.h>
@@ -89,11 +88,9 @@ bool openssl_takes(std::size_t bytes) {
 
 template <Aead Which>
 void seal(const Key32& key, std::uint64_t counter, Bytes ad, Bytes plain, std::byte* cipher) {
-  const auto nonce = nonce_of(Which, counter);
-  if (Which == Aead::aes && wide_aes_takes(plain.size())) return wide_aes_seal(key, nonce, ad, plain, cipher);
   if (!openssl_takes<Which>(plain.size())) return sodium_seal(Which, key, counter, ad, plain, cipher);
   EVP_CIPHER_CTX* ctx = context<Which>(1);
-  start(ctx, key, nonce, ad);
+  start(ctx, key, nonce_of(Which, counter), ad);
   int written = 0;
   if (!plain.empty())
     BOATO_CHECK(
@@ -107,13 +104,11 @@ template <Aead Which>
 bool open(const Key32& key, std::uint64_t counter, Bytes ad, Bytes cipher, std::byte* plain) {
   if (cipher.size() < seal_tag_bytes) return false;
   const std::size_t size = cipher.size() - seal_tag_bytes;
-  const auto nonce = nonce_of(Which, counter);
-  if (Which == Aead::aes && wide_aes_takes(size)) return wide_aes_open(key, nonce, ad, cipher, plain);
   if (!openssl_takes<Which>(size)) return sodium_open(Which, key, counter, ad, cipher, plain);
   std::array<unsigned char, seal_tag_bytes> tag{};
   std::memcpy(tag.data(), cipher.data() + size, tag.size());
   EVP_CIPHER_CTX* ctx = context<Which>(0);
-  start(ctx, key, nonce, ad);
+  start(ctx, key, nonce_of(Which, counter), ad);
   int written = 0;
   BOATO_CHECK(EVP_CIPHER_CTX_ctrl(ctx, EVP_CTRL_AEAD_SET_TAG, seal_tag_bytes, tag.data()) == 1);
   if (size > 0 && EVP_CipherUpdate(ctx, out(plain), &written, in(cipher.data()), static_cast<int>(size)) != 1)

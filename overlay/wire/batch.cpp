@@ -189,7 +189,7 @@ BatchBuilder BatchBuilder::with_ext(Bytes ext, SlabRef slab, std::uint32_t begin
   return copy;
 }
 
-void BatchBuilder::sign(const Stamp& stamp, const std::function<void(Bytes, Signature&)>& signer) {
+void BatchBuilder::sign(const Stamp& stamp) {
   BOATO_CHECK(count_ > 0);
   divisible_ = stamp.divisible && count_ > 1;
   BatchView batch;
@@ -205,10 +205,7 @@ void BatchBuilder::sign(const Stamp& stamp, const std::function<void(Bytes, Sign
   else
     root.root = *root_;
   const auto message = what_is_signed(*stamp.network, *stamp.topic, root);
-  if (signer)
-    signer(message, batch.signature);
-  else
-    stamp.crypto->sign(*stamp.secret, message, batch.signature);
+  stamp.crypto->sign(*stamp.secret, message, batch.signature);
   ByteWriter out{{slab_.data() + begin_, batch_header_bytes}};
   write_header(batch, out);
   BOATO_CHECK(out.ok() && out.left() == 0);

@@ -25,7 +25,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <span>
 
@@ -140,8 +139,7 @@ class BatchBuilder {
   };
   // Writes header and signature in front of the events; nothing may be added any more. Touches no reference
   // counts, so any thread that has the builder to itself may do it.
-  // `signer` replaces Crypto::sign, if it is given.
-  void sign(const Stamp& stamp, const std::function<void(Bytes, Signature&)>& signer = {});
+  void sign(const Stamp& stamp);
   [[nodiscard]] bool is_signed() const { return signed_; }
   // Signs unless that has been done, or anew if it is to be divisible and is not; the builder is empty
   // afterwards.

@@ -101,24 +101,21 @@ TEST(Outboxes, WhoPublishesLeavesSigningToTheLoopWhenLittleWaits) {
   while (lab.outbox->take(batch, lab.slabs)) EXPECT_FALSE(batch.builder.is_signed());
 }
 
-TEST(Outboxes, ALoneEventIsSignedWithThePreparedSignature) {
+TEST(Outboxes, LoneEventsShareASlab) {
   SigningLab lab;
   lab.hub->release(1000);
   Outbox::Batch batch;
-  PreparedSignature prepared;
   std::uint64_t slabs = 0;
   const std::byte* last = nullptr;
   for (std::uint8_t i = 1; i <= 10; ++i) {
-    prepared.prepare(Hash64{i});
-    ASSERT_TRUE(lab.outbox->add_lone({}, prepared));
-    EXPECT_FALSE(prepared.ready());
+    ASSERT_TRUE(lab.outbox->add_lone({}));
     EXPECT_TRUE(lab.marked());
     ASSERT_TRUE(lab.outbox->take(batch, lab.slabs));
     EXPECT_EQ(batch.first, Seq{i});
-    ASSERT_TRUE(batch.builder.is_signed());
     slabs += last != batch.builder.slab().data();
     last = batch.builder.slab().data();
-    const EventRef bytes = batch.builder.finish({});
+    const EventRef bytes = batch.builder.finish({lab.self.crypto, &lab.secret, &lab.self.network, &lab.topic,
+                                                 lab.self.id, lab.self.incarnation, batch.first});
     EXPECT_TRUE(
         wire::signature_holds(sodium_crypto(), lab.self.network, lab.topic, wire::view_of(bytes.bytes())));
     EXPECT_FALSE(lab.outbox->take(batch, lab.slabs));
@@ -128,15 +125,12 @@ TEST(Outboxes, ALoneEventIsSignedWithThePreparedSignature) {
 
 TEST(Outboxes, ALoneEventJoinsTheEventsThatWait) {
   SigningLab lab;
-  PreparedSignature prepared;
-  prepared.prepare(Hash64{1});
   ASSERT_TRUE(lab.outbox->add({}));
-  ASSERT_TRUE(lab.outbox->add_lone({}, prepared));
+  ASSERT_TRUE(lab.outbox->add_lone({}));
 
   Outbox::Batch batch;
   ASSERT_TRUE(lab.outbox->take(batch, lab.slabs));
   EXPECT_EQ(batch.count, 2);
-  EXPECT_TRUE(prepared.ready());
 }
 
 TEST(Outboxes, NothingOvertakesBatchesThatAreBeingSigned) {
@@ -179,16 +173,14 @@ TEST(Outboxes, DroppingTakesBatchesAlongThatAreBeingSigned) {
 TEST(Outboxes, AnEventRightBehindALoneOneCostsNoSlab) {
   SigningLab lab;
   std::vector<Outbox::Batch> cached;
-  PreparedSignature prepared;
   for (std::uint8_t round = 1; round <= 100; ++round) {
-    prepared.prepare(Hash64{round});
-    ASSERT_TRUE(lab.outbox->add_lone({}, prepared));
+    ASSERT_TRUE(lab.outbox->add_lone({}));
     ASSERT_TRUE(lab.outbox->add({}));
     ASSERT_TRUE(lab.marked());
     for (Outbox::Batch batch; lab.outbox->take(batch, lab.slabs);) cached.push_back(std::move(batch));
   }
 
-  EXPECT_GT(cached.size(), 190U);  // signed ahead, so the two are batches of their own
+  EXPECT_EQ(cached.size(), 100U);
   EXPECT_LE(lab.slabs.live_bytes(), 2 * Outbox::small_slab_bytes);
 }
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// AES-GCM as the record cipher, and prepared signatures, both judged by libsodium.
-#include "overlay/link/prepared_signature.hpp"
+// AES-GCM as the record cipher, judged by libsodium.
 #include "tests/link/lab.hpp"
 
 #include <gtest/gtest.h>
@@ -9,23 +8,7 @@
 namespace boato {
 namespace {
 
-TEST(PreparedSignature, VerifiesAsEd25519AndIsUsedOnce) {
-  PreparedSignature prepared;
-  for (std::uint8_t i = 0; i < 100; ++i) {
-    PeerId id;
-    SignSecret secret;
-    sodium_crypto().sign_keypair(lab::key(i), id, secret);
-    const lab::Buffer message = lab::pattern(i + 1U, i), other = lab::pattern(i + 2U, i);
-    prepared.prepare(sodium_crypto().hash512(std::array{Bytes{other}}));
-    Signature signature;
-    prepared.sign(secret, message, signature);
-    EXPECT_TRUE(sodium_crypto().verify(id, message, signature));
-    EXPECT_FALSE(sodium_crypto().verify(id, other, signature));
-    EXPECT_FALSE(prepared.ready());
-  }
-}
-
-// The larger sizes take the vector code, where the host has it.
+// Sizes from 2,048 bytes on are sealed by OpenSSL.
 TEST(AesGcm, SealsAsLibsodiumDoesAndRefusesForgeries) {
   const Crypto* aes = fast_crypto().aes;
   if (!aes) GTEST_SKIP() << "no AES hardware, or no OpenSSL";

@@ -15,9 +15,6 @@ if(BOATO_OPENSSL)
   find_package(OpenSSL 3 COMPONENTS Crypto)
   set(BOATO_WITH_OPENSSL ${OPENSSL_FOUND})
 endif()
-# Only the header is needed: the library is loaded at run time, if the host has it.
-find_path(BOATO_IPSEC_MB_INCLUDE_DIR intel-ipsec-mb.h)
-mark_as_advanced(BOATO_IPSEC_MB_INCLUDE_DIR)
 
 # A project that uses only the core (boato::boato) need not have the libraries of boato::host.
 set(need)

@@ -85,11 +85,9 @@ BANNED = [
 ]
 # Third-party headers and who may include them; everywhere else in include/ and overlay/ only std is allowed.
 ALLOWED_HEADERS = {
-    "sodium.h": re.compile(r"overlay/(link/(sodium|identity|openssl|prepared_signature|wide_aes)|base/text)\.cpp$"),
+    "sodium.h": re.compile(r"overlay/(link/(sodium|identity|openssl)|base/text)\.cpp$"),
     "arpa/inet.h": re.compile(r"overlay/base/text\.cpp$"),
     "openssl/": re.compile(r"overlay/link/openssl\w*\.cpp$"),
-    "intel-ipsec-mb.h": re.compile(r"overlay/link/wide_aes\.cpp$"),
-    "dlfcn.h": re.compile(r"overlay/link/wide_aes\.cpp$"),
     "msgpack.hpp": re.compile(r"overlay/wire/packer\.cpp$"),
 }
 STD_HEADER = re.compile(r"^[a-z_0-9]+$")

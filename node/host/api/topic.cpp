@@ -208,13 +208,13 @@ Publication publication_of(const std::shared_ptr<TopicHandle>& handle, Seq seq,
   return publication;
 }
 
-// At a low rate the publishing thread sends the event itself, and then prepares the next signature.
+// At a low rate the publishing thread sends the event itself.
 Result<Seq, Errc> send_or_queue(TopicHandle& topic, const wire::EventView& event) {
   LoneEvents& lone = LoneEvents::of_this_thread();
   if (!lone.is_lone(event.time_us)) return topic.outbox->add(event);
-  const auto seq = topic.outbox->add_lone(event, lone.signature());
+  const auto seq = topic.outbox->add_lone(event);
   if (!topic.peer->loop.borrow()) topic.peer->inbox.wake();
-  lone.prepare_next();
+  lone.on_sent(wall_now_us());
   return seq;
 }
 

@@ -40,7 +40,7 @@ std::uint64_t LoopLender::next_wake_ms() const {
 }
 
 bool LoopLender::borrow() {
-  // A forked child shares the sockets and nonces of its parent, so it must not send.
+  // A forked child shares the sockets and session keys of its parent, so it must not send.
   if (!idle_ || process_ != ::getpid()) return false;
   const std::unique_lock lock{mutex_, std::try_to_lock};
   if (!lock || !idle_.exchange(false)) return false;

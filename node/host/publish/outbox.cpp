@@ -108,10 +108,6 @@ void Outbox::begin(std::size_t bytes, bool aimed) {
     open.builder = wire::BatchBuilder{SlabRef{open_.fresh}};
     return;
   }
-  if (rest_ && alone <= rest_.capacity() - rest_from_) {
-    open.builder = wire::BatchBuilder{std::move(rest_), rest_from_};
-    return;
-  }
   const bool small = wire::batch_header_bytes + wire::batch_events_max * bytes <= small_slab_bytes;
   open.builder = wire::BatchBuilder{hub_->take_spare(small ? small_slab_bytes : slab_bytes, open_.fresh)};
 }
@@ -123,11 +119,11 @@ Result<Seq, Errc> Outbox::add(const wire::EventView& event) {
   return put(lock, event, target);
 }
 
-Result<Seq, Errc> Outbox::add_lone(const wire::EventView& event, PreparedSignature& prepared) {
+Result<Seq, Errc> Outbox::add_lone(const wire::EventView& event) {
   const Bytes target = wire::target_of(event);
   std::unique_lock lock{mutex_};
   if (closed_) return Errc::closed;
-  return put(lock, event, target, &prepared);
+  return put(lock, event, target, false);
 }
 
 Result<Seq, Errc> Outbox::add_batch(std::span<const wire::EventView> events, Seq last_max) {
@@ -166,8 +162,7 @@ Seq Outbox::add_again(const wire::EventView& event) {
   return put(lock, event, target);
 }
 
-Seq Outbox::put(std::unique_lock<std::mutex>& lock, const wire::EventView& event, Bytes target,
-                PreparedSignature* lone) {
+Seq Outbox::put(std::unique_lock<std::mutex>& lock, const wire::EventView& event, Bytes target, bool wake) {
   const std::size_t bytes = wire::BatchBuilder::event_bytes(event);
   Batch& open = open_.batch;
   const bool goes_on = std::ranges::equal(target, target_);
@@ -185,26 +180,16 @@ Seq Outbox::put(std::unique_lock<std::mutex>& lock, const wire::EventView& event
   ++waiting_;
   const Seq seq{++last_};
   const bool mark = !std::exchange(marked_, true);
-  if (may_sign_ && !signing_ && lone && lone->ready() && waiting_ == 1) {
-    Entry entry = std::exchange(open_, Entry{});
-    entry.ahead = true;
-    sign(lock, std::span{&entry, 1}, lone);
-  } else if (may_sign_ && !signing_ && full_.size() >= signed_at_once && hub_->much_waits()) {
-    sign_some(lock);
-  }
+  if (may_sign_ && !signing_ && full_.size() >= signed_at_once && hub_->much_waits()) sign_some(lock);
   lock.unlock();
-  if (mark) hub_->mark(shared_from_this(), !lone);
+  if (mark) hub_->mark(shared_from_this(), wake);
   return seq;
 }
 
 // The oldest full batches, with the lock released meanwhile.
 void Outbox::sign_some(std::unique_lock<std::mutex>& lock) {
-  std::array<Entry, signed_at_once> some;
-  for (Entry& entry : some) entry = full_.pop();
-  sign(lock, some);
-}
-
-void Outbox::sign(std::unique_lock<std::mutex>& lock, std::span<Entry> entries, PreparedSignature* prepared) {
+  std::array<Entry, signed_at_once> entries;
+  for (Entry& entry : entries) entry = full_.pop();
   signing_ = true;
   lock.unlock();
   std::array<wire::BatchBuilder*, signed_at_once> builders;
@@ -214,13 +199,10 @@ void Outbox::sign(std::unique_lock<std::mutex>& lock, std::span<Entry> entries, 
   const Self& self = *signer_.self;
   const bool divisible = divisible_.load(std::memory_order_relaxed);
   if (!divisible) wire::BatchBuilder::hash(*self.crypto, std::span{builders}.first(count));
-  std::function<void(Bytes, Signature&)> signer;
-  if (prepared) signer = [&](Bytes message, Signature& out) { prepared->sign(*self.secret, message, out); };
   for (Entry& entry : entries)
     if (entry.batch.count > 0)
       entry.batch.builder.sign({self.crypto, self.secret, &self.network, &signer_.topic, self.id,
-                                self.incarnation, entry.batch.first, divisible},
-                               signer);
+                                self.incarnation, entry.batch.first, divisible});
   lock.lock();
   for (Entry& entry : entries) signed_.push(std::move(entry));
   signing_ = false;
@@ -239,7 +221,6 @@ bool Outbox::take(Batch& batch, SlabPool& slabs) {
     Entry entry = signed_.empty() ? full_.pop() : signed_.pop();
     adopt(entry, slabs);
     if (entry.batch.count == 0) continue;
-    if (entry.ahead) use_rest(entry.batch.builder);
     batch = std::move(entry.batch);
     waiting_ -= batch.count;
     return true;
@@ -260,19 +241,13 @@ bool Outbox::take(Batch& batch, SlabPool& slabs) {
   return false;
 }
 
-// The rest of the slab takes the next batch, unless little is left of it. If that has begun elsewhere, it
-// takes a later one: the cache counts a batch's bytes, and would hold a whole slab for each lone event
-// unawares.
+// The rest of the slab takes the next batch, unless little is left of it. The cache counts a batch's bytes,
+// and would hold a whole slab for each lone event unawares.
 void Outbox::use_rest(const wire::BatchBuilder& taken) {
   const std::uint32_t end = (taken.end() + 7U) & ~7U;
   const std::uint32_t whole = taken.slab().capacity();
   if (closed_ || whole > slab_bytes || whole - taken.end() <= whole / 16) return;
-  if (!open_.batch.builder) {
-    open_.batch.builder = wire::BatchBuilder{taken.slab().share(), end};
-  } else if (!rest_ || whole - end > rest_.capacity() - rest_from_) {
-    rest_ = taken.slab().share();
-    rest_from_ = end;
-  }
+  open_.batch.builder = wire::BatchBuilder{taken.slab().share(), end};
 }
 
 void Outbox::stop_signing() {
@@ -299,7 +274,6 @@ std::uint64_t Outbox::drop(SlabPool& slabs) {
   std::lock_guard lock{mutex_};
   adopt(open_, slabs);
   open_ = Entry{};
-  rest_ = SlabRef{};
   return events;
 }
 

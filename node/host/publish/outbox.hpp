@@ -12,7 +12,6 @@
 #include "node/loop/inbox.hpp"
 #include "overlay/base/slab.hpp"
 #include "overlay/effects/self.hpp"
-#include "overlay/link/prepared_signature.hpp"
 #include "overlay/wire/batch.hpp"
 
 #include <array>
@@ -93,9 +92,8 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   // Any thread. The event's number; the room for it has been reserved in the hub, and goes back when the loop
   // takes it. Errors: closed.
   Result<Seq, Errc> add(const wire::EventView& event);
-  // As add(), but the caller has to run or wake the loop. An event that is alone in the outbox is signed with
-  // `prepared`, if that is ready.
-  Result<Seq, Errc> add_lone(const wire::EventView& event, PreparedSignature& prepared);
+  // As add(), but the caller has to run or wake the loop.
+  Result<Seq, Errc> add_lone(const wire::EventView& event);
   // Adds the events as a batch of their own, and returns the last number. Errors: closed; would_block if that
   // number would be above `last_max`.
   Result<Seq, Errc> add_batch(std::span<const wire::EventView> events, Seq last_max);
@@ -131,15 +129,11 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   struct Entry {
     Batch batch;
     Slab* fresh = nullptr;
-    bool ahead = false;  // was taken from open_: the rest of its slab is to be used
   };
   static constexpr std::size_t signed_at_once = 8;  // as many as are hashed at once
   static void adopt(Entry& entry, SlabPool& slabs);
-  Seq put(std::unique_lock<std::mutex>& lock, const wire::EventView& event, Bytes target,
-          PreparedSignature* lone = nullptr);
+  Seq put(std::unique_lock<std::mutex>& lock, const wire::EventView& event, Bytes target, bool wake = true);
   void begin(std::size_t bytes, bool aimed);
-  void sign(std::unique_lock<std::mutex>& lock, std::span<Entry> entries,
-            PreparedSignature* prepared = nullptr);
   void sign_some(std::unique_lock<std::mutex>& lock);
   void use_rest(const wire::BatchBuilder& taken);
 
@@ -153,8 +147,6 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   Fifo<Entry> full_;               // those, which come before
   Entry open_;                     // this one: it takes events
   std::vector<std::byte> target_;  // of the events in it; a batch for some is for the same members as a whole
-  SlabRef rest_;  // a slab with room from rest_from_ on; publishers move it, only the loop thread lets it go
-  std::uint32_t rest_from_ = 0;
   bool starts_small_ = false;
   bool signing_ = false;    // some thread has batches that belong between signed_ and full_
   bool awaited_ = false;    // by the loop
