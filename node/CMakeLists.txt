@@ -290,7 +290,15 @@ if(BOATO_BUILD_FUZZ AND TARGET boato_program_needs)
 elseif(TARGET boato_program_needs)
   add_executable(boato_node ${program_sources})
   set_target_properties(boato_node PROPERTIES OUTPUT_NAME boato)
-  target_link_libraries(boato_node PRIVATE boato_program_needs)
+  # The commit can change without a change of any source, so every build looks it up.
+  add_custom_target(boato_find_commit BYPRODUCTS build_commit.cpp VERBATIM
+    COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DOUTPUT=build_commit.cpp
+      -P ${PROJECT_SOURCE_DIR}/tools/cmake/boato_commit.cmake)
+  add_library(boato_commit OBJECT build_commit.cpp)
+  add_dependencies(boato_commit boato_find_commit)
+  target_include_directories(boato_commit PRIVATE ${PROJECT_SOURCE_DIR})
+  target_compile_features(boato_commit PRIVATE cxx_std_20)
+  target_link_libraries(boato_node PRIVATE boato_program_needs boato_commit)
   boato_unity(boato_node)
   # Every unit instantiates the JSON library again, so the program has only three.
   boato_unit(boato_node node_server commands cli/store_rescue.cpp)

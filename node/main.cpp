@@ -5,6 +5,7 @@
 #include "node/cli/beside.hpp"
 #include "node/commands/commands.hpp"
 #include "node/host/base/process.hpp"
+#include "node/util/build_commit.hpp"
 #include "node/util/embedded.hpp"
 
 #include <signal.h>
@@ -16,8 +17,12 @@ namespace boato {
 namespace {
 
 Exit run_version(Report& report) {
-  report.out.line(report.json() ? to_line(Json{{"t", "version"}, {"version", version}, {"protocol", 1}})
-                                : "boato " + std::string{version});
+  const std::string commit = build_commit();
+  Json object{{"t", "version"}, {"version", version}, {"protocol", 1}};
+  if (!commit.empty()) object["commit"] = commit;
+  report.out.line(report.json()
+                      ? to_line(object)
+                      : "boato " + std::string{version} + (commit.empty() ? "" : " (commit " + commit + ")"));
   report.out.flush();
   return Exit::done;
 }

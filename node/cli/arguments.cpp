@@ -346,7 +346,7 @@ void ArgumentParser::add_tools() {
   config->add_subcommand("check", "validate the configuration; exit code 7 if it is invalid");
   config->add_subcommand("show", "print every key with its value and the source of that value");
   command("version");
-  app_.add_flag("--version")->description("print the version");
+  app_.add_flag("--version")->description("print the version and the commit");
   // Run before the parser, by run_program_beside; here for the list of commands.
   command("sim");
   command("bench");

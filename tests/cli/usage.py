@@ -31,7 +31,7 @@ class Help(LabTest):
             self.assertRegex(self.lab.run(command, "--help").text, rf"Examples:\n  .*boato.* ?{command}")
 
     def test_version(self):
-        self.assertRegex(self.lab.run("version").text, r"^boato \d+\.\d+\.\d+\n$")
+        self.assertRegex(self.lab.run("version").text, r"^boato \d+\.\d+\.\d+( \(commit [0-9a-f]+(-modified)?\))?\n$")
         self.assertEqual(self.lab.run("--version").text, self.lab.run("version").text)
         (version,) = self.lab.run("version", "--json").objects()
         self.assertEqual(version["t"], "version")

@@ -32,7 +32,8 @@ endforeach()
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/boato)
 install(EXPORT boato FILE boatoTargets.cmake NAMESPACE boato:: DESTINATION ${package_dir})
 configure_package_config_file(tools/cmake/boatoConfig.cmake.in boatoConfig.cmake INSTALL_DESTINATION ${package_dir})
-write_basic_package_version_file(boatoConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+# Every release offers what the earlier ones did.
+write_basic_package_version_file(boatoConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES ${PROJECT_BINARY_DIR}/boatoConfig.cmake ${PROJECT_BINARY_DIR}/boatoConfigVersion.cmake
   DESTINATION ${package_dir})
 # Relative to the file itself, so that an installed tree may be moved.
