@@ -11,15 +11,19 @@ constexpr std::size_t scrap_bytes = 64;  // less room than this is not worth the
 
 void SendQueue::push(Bytes envelope, EventRef body, std::uint32_t stamp) {
   bytes_ += cost(envelope.size() + body.size());
-  const std::uint64_t at = envelopes_.push(envelope);
-  frames_.push({at, static_cast<std::uint32_t>(envelope.size()), stamp, std::move(body)});
+  const std::uint64_t at = envelopes_from_ + envelopes_.size();
+  envelopes_.append(envelope);
+  frames_.push_back({at, static_cast<std::uint32_t>(envelope.size()), stamp, std::move(body)});
 }
 
 void SendQueue::pop() {
   bytes_ -= cost(frames_.front().size());
-  frames_.pop();
+  frames_.pop_front();
   sent_ = 0;
-  envelopes_.forget_until(frames_.empty() ? envelopes_.head() : frames_.front().envelope_at);
+  const std::size_t unused =
+      frames_.empty() ? envelopes_.size() : frames_.front().envelope_at - envelopes_from_;
+  envelopes_.drop_front(unused);
+  envelopes_from_ += unused;
 }
 
 bool SendQueue::drop_oldest() {
@@ -32,7 +36,7 @@ bool SendQueue::drop_oldest() {
   // The first frame is half sent and stays: it takes the place of the second.
   bytes_ -= cost(frames_[1].size());
   frames_[1] = std::move(frames_.front());
-  frames_.pop();
+  frames_.pop_front();
   return true;
 }
 
@@ -49,7 +53,7 @@ void SendQueue::copy(const Frame& frame, std::size_t from, std::span<std::byte> 
   const std::size_t envelope_end = length_bytes + frame.envelope_bytes;
   if (from < envelope_end) {
     const std::size_t n = std::min(envelope_end - from, out.size());
-    envelopes_.read(frame.envelope_at + (from - length_bytes), out.first(n));
+    envelopes_.copy(frame.envelope_at - envelopes_from_ + (from - length_bytes), out.first(n));
     out = out.subspan(n);
     from += n;
   }
@@ -81,8 +85,8 @@ std::size_t SendQueue::take(std::span<std::byte> room, std::size_t record_max,
 
 void SendQueue::trim() {
   if (!frames_.empty()) return;
-  if (frames_.capacity() * sizeof(Frame) > idle_memory_max) frames_.free_memory();
-  if (envelopes_.capacity() > idle_memory_max) envelopes_.free_memory();
+  if (frames_.capacity() * sizeof(Frame) > idle_memory_max) frames_ = {};
+  if (envelopes_.capacity() > idle_memory_max) envelopes_ = {};
 }
 
 }  // namespace boato

@@ -4,8 +4,8 @@
 // passed is the link's choice.
 #pragma once
 
+#include "overlay/base/ring.hpp"
 #include "overlay/base/slab.hpp"
-#include "overlay/link/ring.hpp"
 
 namespace boato {
 
@@ -49,8 +49,9 @@ class SendQueue {
   void copy(const Frame& frame, std::size_t from, std::span<std::byte> out) const;
   void pop();
 
-  FrameRing<Frame> frames_;
-  ByteRing envelopes_;
+  Ring<Frame> frames_;
+  Ring<std::byte> envelopes_;
+  std::uint64_t envelopes_from_ = 0;  // the Frame::envelope_at of the first byte in envelopes_
   std::size_t bytes_ = 0;
   std::size_t sent_ = 0;  // of the first frame, its length included
 };

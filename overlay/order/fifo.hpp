@@ -9,11 +9,11 @@
 // `next`; (3) the budget counts exactly what is held.
 #pragma once
 
+#include "overlay/base/ring.hpp"
 #include "overlay/effects/effects.hpp"
 #include "overlay/order/hold_budget.hpp"
 #include "overlay/order/outlet.hpp"
 #include "overlay/order/waiting.hpp"
-#include "overlay/stream/ring.hpp"
 #include "overlay/stream/stream_key.hpp"
 #include "overlay/wire/batch.hpp"
 

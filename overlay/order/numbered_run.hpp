@@ -9,7 +9,7 @@
 #pragma once
 
 #include "overlay/base/bytes.hpp"
-#include "overlay/stream/ring.hpp"
+#include "overlay/base/ring.hpp"
 #include "overlay/stream/stream_key.hpp"
 
 #include <cstddef>

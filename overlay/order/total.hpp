@@ -12,13 +12,13 @@
 // (2) events of one stream go out in their order; (3) runs are disjoint, rising and not below `next`.
 #pragma once
 
+#include "overlay/base/ring.hpp"
 #include "overlay/effects/effects.hpp"
 #include "overlay/order/fifo.hpp"
 #include "overlay/order/hold_budget.hpp"
 #include "overlay/order/numbered_run.hpp"
 #include "overlay/order/outlet.hpp"
 #include "overlay/order/shelf.hpp"
-#include "overlay/stream/ring.hpp"
 #include "overlay/stream/stream_set.hpp"
 
 #include <algorithm>

@@ -11,11 +11,11 @@
 // and rising; (3) the budget counts exactly what is held.
 #pragma once
 
+#include "overlay/base/ring.hpp"
 #include "overlay/effects/effects.hpp"
 #include "overlay/order/fifo.hpp"
 #include "overlay/order/hold_budget.hpp"
 #include "overlay/order/shelf.hpp"
-#include "overlay/stream/ring.hpp"
 #include "overlay/stream/stream_set.hpp"
 
 #include <cstddef>

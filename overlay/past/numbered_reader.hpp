@@ -10,6 +10,7 @@
 // the beginning; (2) it asks for nothing while its owner has no room. Knows no voters' log.
 #pragma once
 
+#include "overlay/base/ring.hpp"
 #include "overlay/base/rng.hpp"
 #include "overlay/effects/effects.hpp"
 #include "overlay/effects/link_table.hpp"
@@ -17,7 +18,6 @@
 #include "overlay/order/numbered_run.hpp"
 #include "overlay/past/config.hpp"
 #include "overlay/stream/event_cache.hpp"
-#include "overlay/stream/ring.hpp"
 #include "overlay/stream/stream_set.hpp"
 #include "overlay/wire/past_messages.hpp"
 #include "overlay/wire/replica_set.hpp"

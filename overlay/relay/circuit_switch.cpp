@@ -157,7 +157,7 @@ void CircuitSwitch::lose(Time now, LegId id) {
 void CircuitSwitch::close(Time now, LegId id) {
   Leg* leg = find(id);
   if (!leg) return;
-  if (leg->buffered > 0 && now < leg->close_by) {
+  if (!leg->buffer.empty() && now < leg->close_by) {
     leg->close_by = std::min(leg->close_by, now + drain_within);
     deadline_ = std::min(deadline_, leg->close_by);
     return;
@@ -175,7 +175,7 @@ void CircuitSwitch::on_link_down(Time now, LinkId link) {
 
 std::size_t CircuitSwitch::room(LegId id) const {
   const auto at = legs_.find(id);
-  if (at == legs_.end() || at->second.buffered > 0) return 0;
+  if (at == legs_.end() || at->second.buffer.size() > 0) return 0;
   return std::clamp<std::uint64_t>(at->second.limit - at->second.sent, chunk_bytes_min, chunk_bytes_max);
 }
 
@@ -189,11 +189,10 @@ void CircuitSwitch::write(Time now, LegId id, const EventRef& bytes) {
   Leg& leg = *find(id);
   const Carrier& carrier = carriers_.at(id.carrier);
   std::size_t at_once = 0;
-  if (leg.buffered == 0 && carrier.waiting.empty())
+  if (leg.buffer.empty() && carrier.waiting.empty())
     at_once =
         std::min<std::uint64_t>({bytes.size(), leg.limit - leg.sent, carrier_room(id.carrier, carrier)});
-  leg.buffer.push(bytes.bytes().subspan(at_once));
-  leg.buffered += bytes.size() - at_once;
+  leg.buffer.append(bytes.bytes().subspan(at_once));
   if (at_once > 0) transmit(now, id, leg, bytes.part(0, static_cast<std::uint32_t>(at_once)));
   schedule(id, leg);
   pump(now, id.carrier);
@@ -216,10 +215,11 @@ void CircuitSwitch::transmit(Time now, LegId id, Leg& leg, const EventRef& bytes
 
 // A new circuit goes first, because its handshake has a time limit.
 void CircuitSwitch::schedule(LegId id, Leg& leg) {
-  if (leg.scheduled || leg.buffered == 0 || leg.sent == leg.limit) return;
+  if (leg.scheduled || leg.buffer.empty() || leg.sent == leg.limit) return;
   leg.scheduled = true;
   auto& waiting = carriers_.at(id.carrier).waiting;
-  waiting.insert(leg.sent + leg.buffered <= handshake_bytes ? waiting.begin() : waiting.end(), id.circuit);
+  waiting.insert(leg.sent + leg.buffer.size() <= handshake_bytes ? waiting.begin() : waiting.end(),
+                 id.circuit);
 }
 
 void CircuitSwitch::pump(Time now, LinkId link) {
@@ -232,13 +232,12 @@ void CircuitSwitch::pump(Time now, LinkId link) {
     Leg& leg = *find(id);
     leg.scheduled = false;
     const std::size_t size =
-        std::min<std::uint64_t>({leg.buffered, leg.limit - leg.sent, space, chunk_bytes_max});
+        std::min<std::uint64_t>({leg.buffer.size(), leg.limit - leg.sent, space, chunk_bytes_max});
     const SlabRef slab = context_.slabs.take(size);
-    leg.buffer.read(leg.buffer.head() - leg.buffered, {slab.data(), size});
-    leg.buffered -= size;
-    leg.buffer.forget_until(leg.buffer.head() - leg.buffered);
+    leg.buffer.copy(0, {slab.data(), size});
+    leg.buffer.drop_front(size);
     transmit(now, id, leg, slab.slice(0, static_cast<std::uint32_t>(size)));
-    if (leg.buffered > 0)
+    if (!leg.buffer.empty())
       schedule(id, leg);
     else if (leg.close_by != never)
       close(now, id);
@@ -317,18 +316,18 @@ bool CircuitSwitch::carries_own(LinkId link) const {
 
 bool CircuitSwitch::flushed() const {
   return std::ranges::all_of(legs_,
-                             [](const auto& at) { return at.second.transit || at.second.buffered == 0; });
+                             [](const auto& at) { return at.second.transit || at.second.buffer.empty(); });
 }
 
 RelayLoad CircuitSwitch::load() const {
   RelayLoad load{circuits_, 0};
-  for (const auto& [id, leg] : legs_) load.buffered_bytes += leg.transit ? leg.buffered : 0;
+  for (const auto& [id, leg] : legs_) load.buffered_bytes += leg.transit ? leg.buffer.size() : 0;
   return load;
 }
 
 void CircuitSwitch::trim() {
   for (auto& [id, leg] : legs_)
-    if (leg.buffered == 0 && leg.buffer.capacity() > 0) leg.buffer = ByteRing{};
+    if (leg.buffer.empty() && leg.buffer.capacity() > 0) leg.buffer = {};
 }
 
 void CircuitSwitch::check_invariants() const {
@@ -338,7 +337,7 @@ void CircuitSwitch::check_invariants() const {
   for (const auto& [id, leg] : legs_) {
     BOATO_CHECK(leg.sent <= leg.limit && leg.received <= leg.granted);
     BOATO_CHECK(leg.granted - leg.consumed <= leg.window);
-    BOATO_CHECK(!leg.other || legs_.at(*leg.other).buffered == leg.received - leg.consumed);
+    BOATO_CHECK(!leg.other || legs_.at(*leg.other).buffer.size() == leg.received - leg.consumed);
   }
 }
 

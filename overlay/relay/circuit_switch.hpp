@@ -6,7 +6,7 @@
 // has passed the bytes on. A stalled circuit therefore puts nothing on its carriers.
 #pragma once
 
-#include "overlay/link/ring.hpp"
+#include "overlay/base/ring.hpp"
 #include "overlay/relay/carrier_window.hpp"
 #include "overlay/relay/link_events.hpp"
 #include "overlay/relay/rate_limit.hpp"
@@ -82,8 +82,7 @@ class CircuitSwitch {
     Time close_by = never;       // set: the leg ends when its buffer is empty, at the latest then
     bool scheduled = false;      // it is in its carrier's queue
     // Sending
-    ByteRing buffer;
-    std::size_t buffered = 0;
+    Ring<std::byte> buffer;
     std::uint64_t sent = 0, limit = wire::circuit_first_window;
     // Receiving
     std::uint64_t received = 0, consumed = 0, granted = wire::circuit_first_window;

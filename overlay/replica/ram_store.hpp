@@ -7,9 +7,9 @@
 // is used up, the largest of them loses its oldest events.
 #pragma once
 
+#include "overlay/base/ring.hpp"
 #include "overlay/effects/effects.hpp"
 #include "overlay/replica/config.hpp"
-#include "overlay/stream/ring.hpp"
 #include "overlay/stream/stream_key.hpp"
 
 #include <cstddef>

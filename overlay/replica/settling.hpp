@@ -7,10 +7,10 @@
 // come back without its disk.
 #pragma once
 
+#include "overlay/base/ring.hpp"
 #include "overlay/effects/effects.hpp"
 #include "overlay/effects/link_table.hpp"
 #include "overlay/replica/config.hpp"
-#include "overlay/stream/ring.hpp"
 #include "overlay/wire/replica_set.hpp"
 
 #include <algorithm>

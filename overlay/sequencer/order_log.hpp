@@ -8,8 +8,8 @@
 // founding: two logs with the same chain at the same lsn are the same up to there.
 #pragma once
 
+#include "overlay/base/ring.hpp"
 #include "overlay/sequencer/entry.hpp"
-#include "overlay/stream/ring.hpp"
 #include "overlay/wire/condition.hpp"
 
 #include <cstddef>

@@ -8,12 +8,12 @@
 //   2, nothing: only the promise is new
 #pragma once
 
+#include "overlay/base/ring.hpp"
 #include "overlay/sequencer/committer.hpp"
 #include "overlay/sequencer/entry_codec.hpp"
 #include "overlay/sequencer/epoch_state.hpp"
 #include "overlay/sequencer/order_log.hpp"
 #include "overlay/sequencer/voter_slots.hpp"
-#include "overlay/stream/ring.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -8,10 +8,10 @@
 // oldest one and is gone.
 #pragma once
 
+#include "overlay/base/ring.hpp"
 #include "overlay/base/slab.hpp"
 #include "overlay/base/slab_rest.hpp"
 #include "overlay/effects/effects.hpp"
-#include "overlay/stream/ring.hpp"
 #include "overlay/stream/stream_key.hpp"
 #include "overlay/wire/batch.hpp"
 

@@ -3,7 +3,7 @@
 // for and has not answered yet. By tag, since the store keeps streams that a peer has long closed in memory.
 #pragma once
 
-#include "overlay/stream/ring.hpp"
+#include "overlay/base/ring.hpp"
 #include "overlay/stream/stream.hpp"
 #include "overlay/wire/condition.hpp"
 

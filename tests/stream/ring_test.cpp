@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "overlay/stream/ring.hpp"
+#include "overlay/base/ring.hpp"
 
 #include "overlay/base/rng.hpp"
 

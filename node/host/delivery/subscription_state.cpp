@@ -41,7 +41,7 @@ SubscriptionState::SubscriptionState(std::string pattern, SubscribeOptions optio
 
 SubscriptionState::~SubscriptionState() {
   while (!queue_.empty()) {
-    const Entry entry = queue_.pop();
+    const Entry entry = queue_.take_front();
     if (entry.batch) BatchHome::drop(entry.batch);
   }
   if (current_.batch) BatchHome::drop(current_.batch);
@@ -59,7 +59,7 @@ bool SubscriptionState::offer(SharedBatch* batch, std::uint32_t index, std::uint
     if (cancelled_ || closed_) return true;
     if (!make_room(bytes, dropped)) return false;
     BatchHome::add(*batch);
-    queue_.push({batch, index, count, bytes, nullptr, false});
+    queue_.push_back({batch, index, count, bytes, nullptr, false});
     bytes_ += bytes;
   }
   account(dropped, drops);
@@ -87,7 +87,8 @@ bool SubscriptionState::pass_over(Gap gap, DropTable& drops) {
       }
     }
     if (!make_room(item_bytes, dropped)) return false;
-    queue_.push({nullptr, 0, 1, item_bytes, std::make_unique<Item>(std::move(gap)), !options_.show_filtered});
+    queue_.push_back(
+        {nullptr, 0, 1, item_bytes, std::make_unique<Item>(std::move(gap)), !options_.show_filtered});
     bytes_ += item_bytes;
   }
   account(dropped, drops);
@@ -111,7 +112,7 @@ bool SubscriptionState::make_room(std::size_t bytes, std::vector<Entry>& dropped
 
 void SubscriptionState::drop_oldest(std::size_t bytes, std::vector<Entry>& dropped) {
   while (!queue_.empty() && bytes_ + bytes > options_.queue_bytes_max) {
-    Entry entry = queue_.pop();
+    Entry entry = queue_.take_front();
     bytes_ -= entry.bytes;
     if (!entry.batch) {
       auto* gap = std::get_if<Gap>(entry.item.get());
@@ -144,7 +145,7 @@ void SubscriptionState::state_overflow(Gap gap) {
 void SubscriptionState::tell(Item item) {
   std::lock_guard lock{mutex_};
   if (cancelled_ || closed_) return;
-  queue_.push({nullptr, 0, 1, item_bytes, std::make_unique<Item>(std::move(item)), false});
+  queue_.push_back({nullptr, 0, 1, item_bytes, std::make_unique<Item>(std::move(item)), false});
   bytes_ += item_bytes;
 }
 
@@ -230,11 +231,11 @@ void SubscriptionState::restart(Start from) {
   std::lock_guard lock{mutex_};
   options_.from = from;
   entries.push_back(std::exchange(current_, Entry{}));
-  while (!queue_.empty()) entries.push_back(queue_.pop());
+  while (!queue_.empty()) entries.push_back(queue_.take_front());
   for (Entry& entry : entries) {
     const Status* status = entry.item ? std::get_if<Status>(entry.item.get()) : nullptr;
     if (status && status->kind != Status::Kind::live && status->kind != Status::Kind::lagging) {
-      queue_.push(std::move(entry));
+      queue_.push_back(std::move(entry));
       continue;
     }
     bytes_ -= std::min(bytes_, entry.bytes);
@@ -293,7 +294,7 @@ bool SubscriptionState::take(Entry& entry) {
     entry = {nullptr, 0, 1, 0, std::make_unique<Item>(std::move(gaps_.front())), false};
     gaps_.erase(gaps_.begin());
   } else if (!queue_.empty()) {
-    entry = queue_.pop();
+    entry = queue_.take_front();
   } else {
     return false;
   }
@@ -468,7 +469,7 @@ void SubscriptionState::cancel() {
   {
     std::unique_lock lock{mutex_};
     if (!cancelled_.exchange(true)) {
-      while (!queue_.empty()) rest.push_back(queue_.pop());
+      while (!queue_.empty()) rest.push_back(queue_.take_front());
       rest.push_back(std::exchange(current_, Entry{}));
       gaps_.clear();
       bytes_ = 0;

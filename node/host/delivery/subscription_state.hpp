@@ -11,10 +11,10 @@
 #include <boato/subscription.hpp>
 
 #include "node/host/base/drop_table.hpp"
-#include "node/host/base/fifo.hpp"
 #include "node/host/delivery/item_source.hpp"
 #include "node/host/delivery/shared_batch.hpp"
 #include "node/host/delivery/taken_book.hpp"
+#include "overlay/base/ring.hpp"
 
 #include <atomic>
 #include <condition_variable>
@@ -127,7 +127,7 @@ class SubscriptionState final : public ItemSource {
 
   mutable std::mutex mutex_;
   std::condition_variable changed_;
-  Fifo<Entry> queue_;      // guarded by mutex_, as all below
+  Ring<Entry> queue_;      // guarded by mutex_, as all below
   Entry current_;          // begun, and put down again when it was paused
   std::vector<Gap> gaps_;  // of dropped events, due before the queue
   std::size_t bytes_ = 0;

@@ -100,7 +100,7 @@ void OutboxHub::take_marked(std::vector<std::shared_ptr<Outbox>>& out) {
 void Outbox::begin(std::size_t bytes, bool aimed) {
   Batch& open = open_.batch;
   // Even one that has taken nothing, only a rest of a slab: that may be freed by the loop thread alone.
-  if (open.builder) full_.push(std::exchange(open_, Entry{}));
+  if (open.builder) full_.push_back(std::exchange(open_, Entry{}));
   const std::size_t alone = wire::batch_header_bytes + bytes;
   const bool tiny = std::exchange(starts_small_, false) || aimed;
   if (alone > slab_bytes || tiny) {
@@ -141,8 +141,8 @@ Result<Seq, Errc> Outbox::add_batch(std::span<const wire::EventView> events, Seq
   }
   batch.first = Seq{last_ + 1};
   batch.count = batch.builder.count();
-  if (open_.batch.count > 0) full_.push(std::exchange(open_, Entry{}));
-  full_.push(std::move(entry));
+  if (open_.batch.count > 0) full_.push_back(std::exchange(open_, Entry{}));
+  full_.push_back(std::move(entry));
   waiting_ += events.size();
   const Seq last{last_ += events.size()};
   const bool mark = !std::exchange(marked_, true);
@@ -189,7 +189,7 @@ Seq Outbox::put(std::unique_lock<std::mutex>& lock, const wire::EventView& event
 // The oldest full batches, with the lock released meanwhile.
 void Outbox::sign_some(std::unique_lock<std::mutex>& lock) {
   std::array<Entry, signed_at_once> entries;
-  for (Entry& entry : entries) entry = full_.pop();
+  for (Entry& entry : entries) entry = full_.take_front();
   signing_ = true;
   lock.unlock();
   std::array<wire::BatchBuilder*, signed_at_once> builders;
@@ -204,7 +204,7 @@ void Outbox::sign_some(std::unique_lock<std::mutex>& lock) {
       entry.batch.builder.sign({self.crypto, self.secret, &self.network, &signer_.topic, self.id,
                                 self.incarnation, entry.batch.first, divisible});
   lock.lock();
-  for (Entry& entry : entries) signed_.push(std::move(entry));
+  for (Entry& entry : entries) signed_.push_back(std::move(entry));
   signing_ = false;
   signed_some_.notify_all();
   if (std::exchange(awaited_, false)) hub_->mark(shared_from_this());
@@ -218,7 +218,7 @@ bool Outbox::take(Batch& batch, SlabPool& slabs) {
   batch = Batch{};
   std::unique_lock lock{mutex_};
   while (!signed_.empty() || (!signing_ && !full_.empty())) {
-    Entry entry = signed_.empty() ? full_.pop() : signed_.pop();
+    Entry entry = signed_.empty() ? full_.take_front() : signed_.take_front();
     adopt(entry, slabs);
     if (entry.batch.count == 0) continue;
     batch = std::move(entry.batch);

@@ -8,8 +8,8 @@
 
 #include <boato/result.hpp>
 
-#include "node/host/base/fifo.hpp"
 #include "node/loop/inbox.hpp"
+#include "overlay/base/ring.hpp"
 #include "overlay/base/slab.hpp"
 #include "overlay/effects/self.hpp"
 #include "overlay/wire/batch.hpp"
@@ -143,8 +143,8 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   std::atomic<bool> divisible_{false};
   std::mutex mutex_;
   std::condition_variable signed_some_;
-  Fifo<Entry> signed_;             // guarded by mutex_, as all below; come before
-  Fifo<Entry> full_;               // those, which come before
+  Ring<Entry> signed_;             // guarded by mutex_, as all below; come before
+  Ring<Entry> full_;               // those, which come before
   Entry open_;                     // this one: it takes events
   std::vector<std::byte> target_;  // of the events in it; a batch for some is for the same members as a whole
   bool starts_small_ = false;

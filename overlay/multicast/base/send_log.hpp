@@ -3,9 +3,9 @@
 // In a topic without replicas, these counts are the publisher's receipts.
 #pragma once
 
+#include "overlay/base/ring.hpp"
 #include "overlay/effects/effects.hpp"
 #include "overlay/multicast/base/context.hpp"
-#include "overlay/stream/ring.hpp"
 
 #include <cstdint>
 #include <span>

@@ -4,8 +4,8 @@
 // ids and numbers. Bounded: the newest stay.
 #pragma once
 
+#include "overlay/base/ring.hpp"
 #include "overlay/multicast/selective/roster_interests.hpp"
-#include "overlay/stream/ring.hpp"
 
 #include <algorithm>
 #include <cstdint>

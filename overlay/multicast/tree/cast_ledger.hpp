@@ -5,12 +5,12 @@
 // rosters or what a part contains. Invariant: entries of a link rise in number.
 #pragma once
 
+#include "overlay/base/ring.hpp"
 #include "overlay/base/slab.hpp"
 #include "overlay/effects/effects.hpp"
 #include "overlay/effects/link_table.hpp"
 #include "overlay/multicast/base/config.hpp"
 #include "overlay/roster/member.hpp"
-#include "overlay/stream/ring.hpp"
 #include "overlay/wire/event_messages.hpp"
 
 #include <algorithm>
