@@ -3,6 +3,7 @@
 
 #include "node/server/topic_lookup.hpp"
 #include "node/util/text.hpp"
+#include "overlay/parse/topic_pattern.hpp"
 
 #include <signal.h>
 #include <unistd.h>
@@ -68,7 +69,7 @@ void Hub::remove_subscription(std::uint64_t token) {
 std::size_t Hub::subscriptions(std::string_view topic, std::string_view domain) const {
   const std::lock_guard lock{mutex_};
   return static_cast<std::size_t>(std::count_if(patterns_.begin(), patterns_.end(), [&](const auto& entry) {
-    return entry.second == domain || takes(entry.second, topic);
+    return entry.second == domain || pattern_takes(entry.second, topic);
   }));
 }
 

@@ -4,26 +4,13 @@
 #include "node/host/api/lookup.hpp"
 #include "node/util/text.hpp"
 #include "node/util/unicode.hpp"
+#include "overlay/parse/topic_pattern.hpp"
 
 #include <algorithm>
 #include <utility>
 #include <vector>
 
 namespace boato {
-namespace {
-
-// Whether the pattern matches the topic, or some name under a prefix topic.
-bool may_match(std::string_view pattern, std::string_view topic) {
-  if (!topic.ends_with('#')) return takes(pattern, topic);
-  // Only the pattern's levels that lie within the prefix decide.
-  topic.remove_suffix(2);
-  std::size_t end = pattern.find('/');
-  for (auto more = std::ranges::count(topic, '/'); more > 0 && end != std::string_view::npos; --more)
-    end = pattern.find('/', end + 1);
-  return takes(pattern.substr(0, end), topic);
-}
-
-}  // namespace
 
 std::optional<TopicInfo> lookup_topic(const Peer& peer, const std::string& name) {
   constexpr std::size_t name_bytes_max = 255;
@@ -41,7 +28,7 @@ std::optional<TopicInfo> lookup_topic(const Peer& peer, const std::string& name)
 Result<void> check_composed(const Peer& peer, std::string_view pattern) {
   const std::string normal = composed(pattern);
   const auto is_meant = [&](const TopicInfo& info) {
-    return composed(info.name) != info.name && may_match(pattern, info.name);
+    return composed(info.name) != info.name && pattern_reaches(pattern, info.name);
   };
   if (normal == pattern || std::ranges::any_of(peer.topics(), is_meant)) return {};
   return Error{Errc::bad_name,
@@ -54,8 +41,9 @@ bool all_topics_ready(const Peer& peer, std::string_view pattern) {
   // An entry without a topic means that the peer is still learning which topics exist.
   const auto unnamed = [](const Recovering& entry) { return entry.topic.empty(); };
   if (std::ranges::any_of(peer.recovering(), unnamed) && !peer.topology().links.empty()) return false;
-  return std::ranges::all_of(
-      peer.topics(), [&](const TopicInfo& info) { return info.ready || !may_match(pattern, info.name); });
+  return std::ranges::all_of(peer.topics(), [&](const TopicInfo& info) {
+    return info.ready || !pattern_reaches(pattern, info.name);
+  });
 }
 
 }  // namespace boato

@@ -13,13 +13,6 @@ const unsigned char* as_unsigned(std::string_view bytes) {
 }
 unsigned char* as_unsigned(std::string& bytes) { return reinterpret_cast<unsigned char*>(bytes.data()); }
 
-std::string_view next_level(std::string_view& rest) {
-  const std::size_t slash = rest.find('/');
-  const std::string_view level = rest.substr(0, slash);
-  rest = slash == std::string_view::npos ? std::string_view{} : rest.substr(slash + 1);
-  return level;
-}
-
 }  // namespace
 
 std::string to_base64(std::string_view bytes) {
@@ -54,21 +47,6 @@ std::optional<std::string> from_hex(std::string_view text) {
       sodium_hex2bin(as_unsigned(out), out.size(), text.data(), text.size(), nullptr, nullptr, nullptr) != 0)
     return std::nullopt;
   return out;
-}
-
-bool takes(std::string_view pattern, std::string_view topic) {
-  const bool own = topic == "boato" || topic.substr(0, 6) == "boato/";
-  if (own && pattern.substr(0, 5) != "boato") return false;
-  bool pattern_left = true, topic_left = true;
-  while (pattern_left && topic_left) {
-    const std::size_t pattern_slash = pattern.find('/'), topic_slash = topic.find('/');
-    const std::string_view want = next_level(pattern), have = next_level(topic);
-    if (want == "#") return true;
-    if (want != "+" && want != have) return false;
-    pattern_left = pattern_slash != std::string_view::npos;
-    topic_left = topic_slash != std::string_view::npos;
-  }
-  return (!pattern_left && !topic_left) || (pattern_left && pattern == "#");
 }
 
 std::string to_text(const EventId& id) {

@@ -17,10 +17,6 @@ namespace boato {
 [[nodiscard]] std::string to_hex(std::string_view bytes);
 [[nodiscard]] std::optional<std::string> from_hex(std::string_view text);
 
-// Whether a pattern (`+` one level, `#` the rest) takes a topic name. Topics under "boato/" need a pattern
-// that begins so.
-[[nodiscard]] bool takes(std::string_view pattern, std::string_view topic);
-
 // "PEER:INCARNATION:SEQ"
 [[nodiscard]] std::string to_text(const EventId& id);
 

@@ -4,6 +4,7 @@
 
 #include "overlay/base/check.hpp"
 #include "overlay/base/strong.hpp"
+#include "overlay/parse/byte_reader.hpp"
 
 #include <array>
 #include <cstddef>
@@ -41,57 +42,6 @@ template <class Tag>
 [[nodiscard]] inline std::string_view text(Bytes b) {
   return {reinterpret_cast<const char*>(b.data()), b.size()};
 }
-
-// Reads fixed layouts front to back. The first read past the end fails it for good; callers check ok() once
-// at the end.
-class ByteReader {
- public:
-  explicit ByteReader(Bytes in) : in_{in} {}
-
-  template <std::unsigned_integral T>
-  T be() {
-    const std::byte* at = take(sizeof(T));
-    return at ? get_be<T>(at) : T{0};
-  }
-  template <std::size_t N>
-  void array(std::array<std::uint8_t, N>& out) {
-    if (const std::byte* at = take(N)) std::memcpy(out.data(), at, N);
-  }
-  Bytes bytes(std::size_t n) {
-    const std::byte* at = take(n);
-    return at ? Bytes{at, n} : Bytes{};
-  }
-  // LEB128, at most 64 bits, in the shortest form only: one number, one text.
-  std::uint64_t varint() {
-    std::uint64_t value = 0;
-    for (int shift = 0; shift < 64; shift += 7) {
-      const auto byte = be<std::uint8_t>();
-      if (!ok_) return 0;
-      if ((shift == 63 && byte > 1) || (shift > 0 && byte == 0)) break;
-      value |= static_cast<std::uint64_t>(byte & 0x7f) << shift;
-      if (byte < 0x80) return value;
-    }
-    ok_ = false;
-    return 0;
-  }
-  [[nodiscard]] bool ok() const { return ok_; }
-  [[nodiscard]] bool done() const { return ok_ && in_.empty(); }
-  [[nodiscard]] std::size_t left() const { return in_.size(); }
-  [[nodiscard]] Bytes rest() const { return in_; }
-
- private:
-  const std::byte* take(std::size_t n) {
-    if (!ok_ || n > in_.size()) {
-      ok_ = false;
-      return nullptr;
-    }
-    const std::byte* at = in_.data();
-    in_ = in_.subspan(n);
-    return at;
-  }
-  Bytes in_;
-  bool ok_ = true;
-};
 
 // Writes fixed layouts into room the caller has sized. Overflow is remembered, nothing is written past the
 // end.

@@ -12,14 +12,6 @@ std::string_view stem_of(std::string_view prefix) {
   return prefix.substr(0, prefix.size() - prefix_ending.size());
 }
 
-// Removes the first level from `rest` and returns it.
-std::string_view pop_level(std::string_view& rest) {
-  const std::size_t slash = rest.find('/');
-  const std::string_view level = rest.substr(0, slash);
-  rest.remove_prefix(slash == std::string_view::npos ? rest.size() : slash + 1);
-  return level;
-}
-
 }  // namespace
 
 bool is_prefix_name(std::string_view text) {
@@ -35,16 +27,6 @@ std::string from_wire_name(std::string_view name) {
   if (!name.starts_with(wire_beginning)) return std::string{name};
   const std::string prefix = std::string{name.substr(wire_beginning.size())}.append(prefix_ending);
   return is_prefix_name(prefix) ? prefix : std::string{name};
-}
-
-bool pattern_reaches(std::string_view pattern, std::string_view topic) {
-  if (!topic.ends_with(prefix_ending)) return pattern_takes(pattern, topic);
-  for (std::string_view stem = stem_of(topic); !stem.empty();) {
-    const std::string_view wanted = pop_level(pattern), level = pop_level(stem);
-    if (wanted == "#") return true;
-    if (wanted != "+" && wanted != level) return false;
-  }
-  return true;
 }
 
 }  // namespace boato

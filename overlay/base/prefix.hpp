@@ -2,6 +2,8 @@
 // The names of prefix topics. A prefix topic such as "dev/#" carries the events of every name under it.
 #pragma once
 
+#include "overlay/parse/topic_pattern.hpp"
+
 #include <string>
 #include <string_view>
 
@@ -15,8 +17,5 @@ namespace boato {
 // Release 0.1.0 accepts it as an ordinary name, so its nodes relay the record and can be replicas.
 [[nodiscard]] std::string to_wire_name(std::string_view name);
 [[nodiscard]] std::string from_wire_name(std::string_view name);
-
-// Whether a pattern matches the topic or, for a prefix topic, some name under it.
-[[nodiscard]] bool pattern_reaches(std::string_view pattern, std::string_view topic);
 
 }  // namespace boato

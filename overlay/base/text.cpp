@@ -20,22 +20,11 @@ namespace {
 constexpr std::string_view alphabet = "abcdefghijklmnopqrstuvwxyz234567";
 constexpr std::size_t id_letters = 52;  // 256 bits / 5, rounded up
 
-// Takes the first level off `rest`; false when none is left.
-bool next_level(std::string_view& rest, bool& more, std::string_view& level) {
-  if (!more) return false;
-  const std::size_t slash = rest.find('/');
-  level = rest.substr(0, slash);
-  more = slash != std::string_view::npos;
-  rest = more ? rest.substr(slash + 1) : std::string_view{};
-  return true;
-}
-
 bool is_topic_text(std::string_view text, bool wildcards) {
   if (text.empty() || text.size() > topic_name_bytes_max || !is_utf8(text)) return false;
-  bool more = true;
   std::size_t levels = 0;
-  std::string_view level;
-  while (next_level(text, more, level)) {
+  for (Levels more = text; more;) {
+    const std::string_view level = take_level(more);
     if (level.empty() || ++levels > topic_levels_max) return false;
     for (char c : level)
       if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) return false;
@@ -101,19 +90,6 @@ bool is_topic_name(std::string_view name) { return is_topic_text(name, false); }
 bool is_topic_pattern(std::string_view pattern) { return is_topic_text(pattern, true); }
 
 bool has_wildcard(std::string_view pattern) { return pattern.find_first_of("+#") != std::string_view::npos; }
-
-bool pattern_takes(std::string_view pattern, std::string_view name) {
-  constexpr std::string_view own = "boato/";
-  if (name.starts_with(own) && !pattern.starts_with(own)) return false;
-  bool more_pattern = true, more_name = true;
-  std::string_view want, level;
-  while (next_level(pattern, more_pattern, want)) {
-    if (want == "#") return true;
-    if (!next_level(name, more_name, level)) return false;
-    if (want != "+" && want != level) return false;
-  }
-  return !more_name;
-}
 
 bool is_utf8(std::string_view text) {
   std::size_t i = 0;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "overlay/base/strong.hpp"
+#include "overlay/parse/topic_pattern.hpp"
 
 #include <string>
 #include <string_view>
@@ -20,10 +21,6 @@ inline constexpr std::size_t topic_levels_max = 16;
 // included).
 [[nodiscard]] bool is_topic_pattern(std::string_view pattern);
 [[nodiscard]] bool has_wildcard(std::string_view pattern);
-
-// Whether a valid pattern takes a valid name. Topics under "boato/" are only taken by patterns that begin
-// with "boato/".
-[[nodiscard]] bool pattern_takes(std::string_view pattern, std::string_view name);
 
 [[nodiscard]] bool is_utf8(std::string_view text);
 

@@ -21,11 +21,8 @@ std::string condition_of(std::string_view pattern) {
   std::string out;
   const auto also = [&](const std::string& condition) { out += (out.empty() ? "" : " AND ") + condition; };
   std::size_t levels = 0;
-  for (bool more = true; more;) {
-    const std::size_t slash = pattern.find('/');
-    const std::string_view level = pattern.substr(0, slash);
-    more = slash != std::string_view::npos;
-    if (more) pattern.remove_prefix(slash + 1);
+  for (Levels rest = pattern; rest;) {
+    const std::string_view level = take_level(rest);
     if (level == "#") {
       also("$levels >= " + std::to_string(levels));
       return out;

@@ -56,16 +56,14 @@ class Writer {
   Buffer& out_;
 };
 
-// The first error fails the reader for good, and later reads return zeros.
-class Reader {
+class Reader : public ByteReader {
  public:
-  explicit Reader(Bytes in) : in_{in} {}
+  using BasicReader::BasicReader;
 
-  std::uint64_t number() { return in_.varint(); }
+  std::uint64_t number() { return varint(); }
   std::uint64_t at_most(std::uint64_t most) {
     const std::uint64_t value = number();
-    require(value <= most);
-    return ok() ? value : 0;
+    return require(value <= most) ? value : 0;
   }
   template <class... Values>
   void numbers(Values&... values) {
@@ -77,13 +75,13 @@ class Reader {
     return static_cast<E>(at_most(static_cast<std::uint64_t>(last)));
   }
   // The length of a list whose elements take at least one byte each.
-  std::uint64_t count() { return at_most(in_.left()); }
+  std::uint64_t count() { return at_most(left()); }
   Duration duration() { return Duration{static_cast<Duration::rep>(at_most(duration_max.count()))}; }
-  Bytes blob() { return in_.bytes(count()); }
+  Bytes blob() { return bytes(count()); }
   std::string_view text() { return boato::text(blob()); }
   StreamKey stream() {
     StreamKey key;
-    in_.array(key.publisher.raw);
+    array(key.publisher.raw);
     key.incarnation = Incarnation{number()};
     return key;
   }
@@ -91,14 +89,6 @@ class Reader {
     const StreamKey key = stream();
     return {key.publisher, key.incarnation.raw(), number()};
   }
-
-  void require(bool condition) { valid_ = valid_ && condition; }
-  [[nodiscard]] bool ok() const { return valid_ && in_.ok(); }
-  [[nodiscard]] bool done() const { return valid_ && in_.done(); }
-
- private:
-  ByteReader in_;
-  bool valid_ = true;
 };
 
 }  // namespace boato::queue

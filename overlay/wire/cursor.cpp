@@ -22,147 +22,91 @@ std::int64_t sign_extend(std::uint64_t value, std::size_t bytes) {
 
 }  // namespace
 
-bool Cursor::fail() {
-  ok_ = false;
-  return false;
-}
-
-const std::byte* Cursor::take(std::size_t n) {
-  if (!ok_ || n > in_.size() - at_) {
-    ok_ = false;
-    return nullptr;
-  }
-  const std::byte* p = in_.data() + at_;
-  at_ += n;
-  return p;
-}
-
 std::uint8_t Cursor::peek() const {
-  return ok_ && at_ < in_.size() ? static_cast<std::uint8_t>(in_[at_]) : token_none;
+  return in_.left() > 0 ? static_cast<std::uint8_t>(in_.rest().front()) : token_none;
 }
 
 bool Cursor::array(std::uint32_t& count) {
-  const std::byte* first = take(1);
-  if (!first) return false;
-  const auto token = static_cast<std::uint8_t>(*first);
+  const auto token = in_.be<std::uint8_t>();
   if ((token & 0xf0) == fix_array) {
     count = token & 0x0f;
   } else if (token == array16) {
-    const std::byte* p = take(2);
-    if (!p) return false;
-    count = get_be<std::uint16_t>(p);
-    if (count < 16) return fail();
-  } else if (token == array32) {
-    const std::byte* p = take(4);
-    if (!p) return false;
-    count = get_be<std::uint32_t>(p);
-    if (count <= 0xffff) return fail();
-  } else {
-    return fail();
+    count = in_.be<std::uint16_t>();
+    require(count >= 16);
+  } else if (require(token == array32)) {
+    count = in_.be<std::uint32_t>();
+    require(count > 0xffff);
   }
   // Every element takes at least one byte: a count that cannot be true fails before anything is kept for it.
-  if (count > in_.size() - at_ || count > elements_max - elements_) return fail();
+  if (!ok() || !require(count <= in_.left() && count <= elements_max - elements_)) return false;
   elements_ += count;
   return true;
 }
 
 bool Cursor::uint(std::uint64_t& value) {
-  const std::byte* first = take(1);
-  if (!first) return false;
-  const auto token = static_cast<std::uint8_t>(*first);
+  const auto token = in_.be<std::uint8_t>();
+  if (!ok()) return false;
   if (token < 0x80) return value = token, true;
-  if (token < uint8 || token > uint8 + 3) return fail();
+  if (!require(token >= uint8 && token <= uint8 + 3)) return false;
   const std::size_t bytes = std::size_t{1} << (token - uint8);
-  const std::byte* p = take(bytes);
-  if (!p) return false;
-  value = 0;
-  for (std::size_t i = 0; i < bytes; ++i) value = value << 8 | static_cast<std::uint64_t>(p[i]);
-  const bool shortest = bytes == 1 ? value >= 0x80 : value >> (4 * bytes) != 0;
-  return shortest || fail();
+  value = in_.be<std::uint64_t>(bytes);
+  return require(bytes == 1 ? value >= 0x80 : value >> (4 * bytes) != 0);  // the shortest form
 }
 
 bool Cursor::integer(std::int64_t& value) {
   const auto token = peek();
-  if (token >= negative_fix) {
-    static_cast<void>(take(1));
-    return value = static_cast<std::int8_t>(token), true;
-  }
+  if (token >= negative_fix) return value = in_.be<std::int8_t>(), true;
   if (token < int8 || token > int8 + 3) {
     std::uint64_t u = 0;
-    if (!uint(u)) return false;
-    if (u >> 63 != 0) return fail();
+    if (!uint(u) || !require(u >> 63 == 0)) return false;
     return value = static_cast<std::int64_t>(u), true;
   }
-  static_cast<void>(take(1));
+  in_.bytes(1);
   const std::size_t bytes = std::size_t{1} << (token - int8);
-  const std::byte* p = take(bytes);
-  if (!p) return false;
-  std::uint64_t raw = 0;
-  for (std::size_t i = 0; i < bytes; ++i) raw = raw << 8 | static_cast<std::uint64_t>(p[i]);
-  value = sign_extend(raw, bytes);
-  const bool shortest = bytes == 1 ? value < -32 : value < -(std::int64_t{1} << (4 * bytes - 1));
-  return shortest || fail();
+  value = sign_extend(in_.be<std::uint64_t>(bytes), bytes);
+  return require(bytes == 1 ? value < -32 : value < -(std::int64_t{1} << (4 * bytes - 1)));
 }
 
 bool Cursor::boolean(bool& value) {
-  const auto token = peek();
-  if (token != token_false && token != token_true) return fail();
-  static_cast<void>(take(1));
+  const auto token = in_.be<std::uint8_t>();
+  if (!require(token == token_false || token == token_true)) return false;
   value = token == token_true;
   return true;
 }
 
 bool Cursor::real(double& value) {
-  const std::byte* p = take(9);
-  if (!p) return false;
-  if (static_cast<std::uint8_t>(*p) != float64) return fail();
-  value = std::bit_cast<double>(get_be<std::uint64_t>(p + 1));
-  return true;
+  if (!require(in_.be<std::uint8_t>() == float64)) return false;
+  value = std::bit_cast<double>(in_.be<std::uint64_t>());
+  return ok();
 }
 
-bool Cursor::nil() {
-  if (peek() != token_nil) return fail();
-  return take(1) != nullptr;
-}
+bool Cursor::nil() { return require(in_.be<std::uint8_t>() == token_nil); }
 
 // Length of a bin or str: `base` is the token of its 8-bit form, the 16- and 32-bit forms follow it.
 bool Cursor::lengths(std::uint8_t base, std::size_t least8, std::uint64_t& length) {
-  const std::byte* first = take(1);
-  if (!first) return false;
-  const auto token = static_cast<std::uint8_t>(*first);
-  if (token < base || token > base + 2) return fail();
+  const auto token = in_.be<std::uint8_t>();
+  if (!require(token >= base && token <= base + 2)) return false;
   const std::size_t bytes = std::size_t{1} << (token - base);
-  const std::byte* p = take(bytes);
-  if (!p) return false;
-  length = 0;
-  for (std::size_t i = 0; i < bytes; ++i) length = length << 8 | static_cast<std::uint64_t>(p[i]);
-  const bool shortest = bytes == 1 ? length >= least8 : length >> (4 * bytes) != 0;
-  return shortest || fail();
+  length = in_.be<std::uint64_t>(bytes);
+  return require(bytes == 1 ? length >= least8 : length >> (4 * bytes) != 0);
 }
 
 bool Cursor::bin(Bytes& value) {
   std::uint64_t length = 0;
   if (!lengths(bin8, 0, length)) return false;
-  const std::byte* p = take(length);
-  if (!p) return false;
-  value = Bytes{p, static_cast<std::size_t>(length)};
-  return true;
+  value = in_.bytes(length);
+  return ok();
 }
 
 bool Cursor::str(std::string_view& value) {
   std::uint64_t length = 0;
-  const auto token = peek();
-  if ((token & 0xe0) == fix_str) {
-    static_cast<void>(take(1));
-    length = token & 0x1f;
-  } else if (!lengths(str8, 32, length)) {
+  if ((peek() & 0xe0) == fix_str)
+    length = in_.be<std::uint8_t>() & 0x1f;
+  else if (!lengths(str8, 32, length))
     return false;
-  }
-  if (length > string_bytes_max) return fail();
-  const std::byte* p = take(length);
-  if (!p) return false;
-  value = text(Bytes{p, static_cast<std::size_t>(length)});
-  return is_utf8(value) || fail();
+  if (!require(length <= string_bytes_max)) return false;
+  value = text(in_.bytes(length));
+  return require(is_utf8(value));
 }
 
 bool Cursor::skip(int around) {
@@ -177,7 +121,7 @@ bool Cursor::skip(int around) {
     --left;
     const auto token = peek();
     if ((token & 0xf0) == fix_array || token == array16 || token == array32) {
-      if (around + depth == depth_max) return fail();
+      if (around + depth == depth_max) return require(false);
       std::uint32_t count = 0;
       if (!array(count)) return false;
       open[static_cast<std::size_t>(depth++)] = left;

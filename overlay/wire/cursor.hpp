@@ -6,6 +6,7 @@
 #pragma once
 
 #include "overlay/base/strong.hpp"
+#include "overlay/parse/byte_reader.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -19,7 +20,7 @@ inline constexpr int depth_max = 4;
 
 class Cursor {
  public:
-  explicit Cursor(Bytes in) : in_{in} {}
+  explicit Cursor(Bytes in) : in_{in}, size_{in.size()} {}
 
   bool array(std::uint32_t& count);
   bool uint(std::uint64_t& value);
@@ -34,18 +35,17 @@ class Cursor {
 
   // What the next token is, without taking it; 0xc1 (never used by msgpack) at the end or after a failure.
   [[nodiscard]] std::uint8_t peek() const;
-  [[nodiscard]] bool ok() const { return ok_; }
-  [[nodiscard]] Bytes rest() const { return in_.subspan(at_); }
-  [[nodiscard]] std::size_t used() const { return at_; }
+  [[nodiscard]] bool ok() const { return in_.ok(); }
+  [[nodiscard]] Bytes rest() const { return in_.rest(); }
+  [[nodiscard]] std::size_t used() const { return size_ - in_.left(); }
+  // Fails the cursor unless the condition holds. Returns ok().
+  bool require(bool condition) { return in_.require(condition); }
 
  private:
-  bool fail();
-  const std::byte* take(std::size_t n);
   bool lengths(std::uint8_t base, std::size_t least8, std::uint64_t& length);
-  Bytes in_;
-  std::size_t at_ = 0;
+  ByteReader in_;
+  std::size_t size_;
   std::size_t elements_ = 0;
-  bool ok_ = true;
 };
 
 }  // namespace boato::wire

@@ -23,7 +23,8 @@ OVERLAY = ["base", "wire", "effects", "access", "link", "relay", "membership", "
 CORE = ["overlay/" + room for room in OVERLAY] + ["overlay/peer_core"]
 ROOMS = {
     "include": [],
-    "overlay/base": ["include"],
+    "overlay/parse": [],
+    "overlay/base": ["include", "overlay/parse"],
     "overlay/wire": ["overlay/base"],
     "overlay/effects": ["overlay/wire"],
     "overlay/access": ["overlay/effects"],
@@ -44,11 +45,11 @@ ROOMS = {
     "overlay/peer_core": CORE[:-3],
     "node/store": ["overlay/link", "overlay/stream", "node/util"],
     "node/host": ["include", "node/loop", "node/store", "node/util"] + CORE,
-    "node/util": ["include"],
+    "node/util": ["include", "overlay/parse"],
     "node/loop": ["include"],
     "node/gateway": ["node/loop", "node/util"],
     "node/c": ["node/util"],
-    "node": ["node/util", "node/loop", "node/gateway", "node/host", "node/store", "include"],
+    "node": ["node/util", "node/loop", "node/gateway", "node/host", "node/store", "include", "overlay/parse"],
     "tools/topo": ["node/util"],
     "tools/order": CORE,
     "tools/sim": ["tools/topo"] + CORE,

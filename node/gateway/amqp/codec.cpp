@@ -9,7 +9,7 @@
 namespace boato::gateway::amqp {
 namespace {
 
-void skip_short_string(FieldReader& reader) { reader.take(reader.number<std::uint8_t>()); }
+void skip_short_string(FieldReader& reader) { reader.bytes(reader.be<std::uint8_t>()); }
 
 // Reads a table, or an array, with everything in it.
 // NOLINTNEXTLINE(misc-no-recursion): the depth is bounded
@@ -18,21 +18,21 @@ void check_container(FieldReader& outer, bool has_names, int depth) {
   if (depth > table_depth_max) return outer.fail();
   while (!reader.rest().empty()) {
     if (has_names) skip_short_string(reader);
-    switch (reader.number<char>()) {
+    switch (reader.be<char>()) {
       case 'V': break;
       case 't':
       case 'b':
-      case 'B': reader.take(1); break;
+      case 'B': reader.bytes(1); break;
       case 's':
-      case 'u': reader.take(2); break;
+      case 'u': reader.bytes(2); break;
       case 'I':
       case 'i':
-      case 'f': reader.take(4); break;
-      case 'D': reader.take(5); break;
+      case 'f': reader.bytes(4); break;
+      case 'D': reader.bytes(5); break;
       case 'l':
       case 'L':
       case 'd':
-      case 'T': reader.take(8); break;
+      case 'T': reader.bytes(8); break;
       case 'S':
       case 'x': reader.field(); break;
       case 'A': check_container(reader, false, depth + 1); break;
@@ -61,7 +61,7 @@ std::string_view layout_of(amqp_method_number_t id) {
 
 bool has_safe_table(FieldReader reader, std::string_view layout) {
   for (const char field : layout) {
-    if (field == 'o') reader.take(1);
+    if (field == 'o') reader.bytes(1);
     if (field == 's') skip_short_string(reader);
     if (field == 'F') check_container(reader, true, 1);
   }
@@ -96,17 +96,17 @@ amqp_field_value_t field_of_kind(char kind) {
 Outcome<std::optional<Frame>> read_frame(std::string_view input, std::size_t frame_max) {
   FieldReader reader{input};
   Frame frame;
-  frame.type = reader.number<std::uint8_t>();
-  frame.channel = reader.number<std::uint16_t>();
-  const std::size_t size = reader.number<std::uint32_t>();
+  frame.type = reader.be<std::uint8_t>();
+  frame.channel = reader.be<std::uint16_t>();
+  const std::size_t size = reader.be<std::uint32_t>();
   if (!reader.ok()) return std::optional<Frame>{};
   if ((frame.type < AMQP_FRAME_METHOD || frame.type > AMQP_FRAME_BODY) && frame.type != AMQP_FRAME_HEARTBEAT)
     return Refusal{AMQP_FRAME_ERROR, "unknown frame type " + std::to_string(frame.type)};
   if (size + frame_overhead > frame_max)
     return Refusal{AMQP_FRAME_ERROR, "a frame has " + std::to_string(size + frame_overhead) +
                                          " bytes, at most " + std::to_string(frame_max) + " are allowed"};
-  frame.payload = reader.take(size);
-  const auto end = reader.number<std::uint8_t>();
+  frame.payload = reader.bytes(size);
+  const auto end = reader.be<std::uint8_t>();
   if (!reader.ok()) return std::optional<Frame>{};
   if (end != AMQP_FRAME_END) return Refusal{AMQP_FRAME_ERROR, "a frame lacks its end marker"};
   return std::optional{frame};
@@ -114,7 +114,7 @@ Outcome<std::optional<Frame>> read_frame(std::string_view input, std::size_t fra
 
 Outcome<Method> decode_method(Pool& pool, std::string_view payload) {
   FieldReader reader{payload};
-  const auto id = reader.number<amqp_method_number_t>();
+  const auto id = reader.be<amqp_method_number_t>();
   if (!has_safe_table(reader, layout_of(id)))
     return Refusal{AMQP_SYNTAX_ERROR, "a method is malformed, or has a table with more than 8 levels"};
   if (amqp_method_name(id) == nullptr)
@@ -128,9 +128,9 @@ Outcome<Method> decode_method(Pool& pool, std::string_view payload) {
 
 Outcome<ContentHeader> decode_header(Pool& pool, std::string_view payload) {
   FieldReader reader{payload};
-  const auto class_id = reader.number<std::uint16_t>();
-  reader.take(2);
-  const auto body_size = reader.number<std::uint64_t>();
+  const auto class_id = reader.be<std::uint16_t>();
+  reader.bytes(2);
+  const auto body_size = reader.be<std::uint64_t>();
   const auto properties = decode_properties(pool, reader.rest());
   if (class_id != AMQP_BASIC_CLASS || !properties)
     return Refusal{AMQP_SYNTAX_ERROR,
@@ -141,7 +141,7 @@ Outcome<ContentHeader> decode_header(Pool& pool, std::string_view payload) {
 std::optional<amqp_basic_properties_t> decode_properties(Pool& pool, std::string_view encoded) {
   constexpr unsigned unused_flags = 3;
   FieldReader reader{encoded};
-  const auto flags = reader.number<std::uint16_t>();
+  const auto flags = reader.be<std::uint16_t>();
   const auto has = [flags](int flag) { return (flags & flag) != 0; };
   if (has(AMQP_BASIC_CONTENT_TYPE_FLAG)) skip_short_string(reader);
   if (has(AMQP_BASIC_CONTENT_ENCODING_FLAG)) skip_short_string(reader);

@@ -93,31 +93,31 @@ bool Courier::send(const PeerId& to, Batch& batch) {
 void Courier::on_part(const Event& event) {
   const PeerId from = event.id().publisher;
   FieldReader part{event.text()};
-  const auto number = part.number<std::uint64_t>();
-  const std::size_t offset = part.number<std::uint32_t>(), size = part.number<std::uint32_t>();
+  const auto number = part.be<std::uint64_t>();
+  const std::size_t offset = part.be<std::uint32_t>(), size = part.be<std::uint32_t>();
   Batch& batch = incoming_[from];
   if (offset == 0) batch = {number};
   if (batch.number != number || batch.records.size() != offset || size > batch_bytes_max) return;
   if (batch.records.append(part.rest()).size() < size) return;
   const auto complete = incoming_.extract(from);
   for (FieldReader reader{complete.mapped().records}; !reader.rest().empty();) {
-    const char kind = reader.number<char>();
-    const auto ticket = reader.number<std::uint64_t>();
+    const char kind = reader.be<char>();
+    const auto ticket = reader.be<std::uint64_t>();
     if (kind == 'p') {
       on_put(from, ticket, reader);
       continue;
     }
-    const bool full = reader.number<std::uint8_t>() != 0;
+    const bool full = reader.be<std::uint8_t>() != 0;
     if (kind != 'a' || !reader.ok()) return;
     answer(ticket, full ? Errc::queue_full : Result<void>{});
   }
 }
 
 void Courier::on_put(const PeerId& from, std::uint64_t ticket, FieldReader& reader) {
-  const auto id = reader.number<std::uint64_t>();
+  const auto id = reader.be<std::uint64_t>();
   const std::string_view queue = reader.field();
   Message message;
-  if (const auto ttl = reader.number<std::int64_t>(); ttl >= 0)
+  if (const auto ttl = reader.be<std::int64_t>(); ttl >= 0)
     message.ttl = std::min(Duration{ttl}, ttl_from_ms(UINT64_MAX));
   for (std::string* field : {&message.exchange, &message.routing_key, &message.properties, &message.body})
     *field = reader.field();

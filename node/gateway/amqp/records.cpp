@@ -10,7 +10,7 @@ namespace boato::gateway::amqp {
 namespace {
 
 void put_flag(std::string& out, bool flag) { out.push_back(flag ? '\1' : '\0'); }
-bool read_flag(FieldReader& reader) { return reader.number<std::uint8_t>() != 0; }
+bool read_flag(FieldReader& reader) { return reader.be<std::uint8_t>() != 0; }
 
 void put_owner(std::string& out, const Owner& owner) {
   for (const std::uint8_t byte : owner.peer.raw) put_number(out, byte);
@@ -19,8 +19,8 @@ void put_owner(std::string& out, const Owner& owner) {
 
 Owner read_owner(FieldReader& reader) {
   Owner owner;
-  for (std::uint8_t& byte : owner.peer.raw) byte = reader.number<std::uint8_t>();
-  owner.run = reader.number<std::uint64_t>();
+  for (std::uint8_t& byte : owner.peer.raw) byte = reader.be<std::uint8_t>();
+  owner.run = reader.be<std::uint64_t>();
   return owner;
 }
 
@@ -62,8 +62,8 @@ std::string encode(const ExchangeRecord& exchange) {
 
 ExchangeRecord decode_exchange(std::string_view value) {
   FieldReader reader{value};
-  return {reader.number<std::uint64_t>(), static_cast<ExchangeType>(reader.number<std::uint8_t>()),
-          read_flag(reader), read_flag(reader), read_flag(reader)};
+  return {reader.be<std::uint64_t>(), static_cast<ExchangeType>(reader.be<std::uint8_t>()), read_flag(reader),
+          read_flag(reader), read_flag(reader)};
 }
 
 std::string encode(const QueueRecord& queue) {
@@ -85,12 +85,12 @@ std::string encode(const QueueRecord& queue) {
 
 QueueRecord decode_queue(std::string_view name, std::string_view value) {
   FieldReader reader{value};
-  QueueRecord queue{std::string{name}, reader.number<std::uint64_t>(), read_flag(reader), read_flag(reader)};
+  QueueRecord queue{std::string{name}, reader.be<std::uint64_t>(), read_flag(reader), read_flag(reader)};
   for (auto* limit : {&queue.arguments.ttl_ms, &queue.arguments.max_length, &queue.arguments.delivery_limit})
-    if (read_flag(reader)) *limit = reader.number<std::uint64_t>();
+    if (read_flag(reader)) *limit = reader.be<std::uint64_t>();
   queue.arguments.dead_letter = reader.field();
   if (read_flag(reader)) queue.owner = read_owner(reader);
-  queue.exclusive_to = reader.number<std::uint64_t>();
+  queue.exclusive_to = reader.be<std::uint64_t>();
   return queue;
 }
 
@@ -104,7 +104,7 @@ std::string encode(const ConsumersRecord& consumers) {
 
 ConsumersRecord decode_consumers(std::string_view value) {
   FieldReader reader{value};
-  return {read_owner(reader), reader.number<std::uint32_t>(), read_flag(reader)};
+  return {read_owner(reader), reader.be<std::uint32_t>(), read_flag(reader)};
 }
 
 std::string consumers_prefix(std::string_view queue) {
@@ -128,10 +128,10 @@ std::string key_of(const Binding& binding) {
 
 Binding decode_binding(std::string_view key) {
   FieldReader reader{key};
-  reader.take(1);
-  Binding binding{reader.number<std::uint64_t>(), reader.number<std::uint64_t>()};
+  reader.bytes(1);
+  Binding binding{reader.be<std::uint64_t>(), reader.be<std::uint64_t>()};
   for (std::string* text : {&binding.exchange, &binding.queue, &binding.key}) *text = reader.field();
-  for (auto left = reader.number<std::uint32_t>(); left > 0 && reader.ok(); --left) {
+  for (auto left = reader.be<std::uint32_t>(); left > 0 && reader.ok(); --left) {
     const std::string_view name = reader.field();
     binding.arguments.emplace(name, reader.field());
   }

@@ -26,13 +26,13 @@ std::string encode_table_write(const std::vector<TableChange>& changes, bool con
 
 TableState::Applied TableState::apply(std::string_view operation, std::uint64_t version) {
   FieldReader reader{operation};
-  if (reader.number<std::uint8_t>() != table_format) return {};
-  Applied applied{true, reader.number<std::uint8_t>() != 0, {}};
+  if (reader.be<std::uint8_t>() != table_format) return {};
+  Applied applied{true, reader.be<std::uint8_t>() != 0, {}};
   while (!reader.rest().empty()) {
     const std::string key{reader.field()};
-    const auto flags = reader.number<std::uint8_t>();
+    const auto flags = reader.be<std::uint8_t>();
     const std::string_view value = reader.field();
-    const auto expected = reader.number<std::uint64_t>();
+    const auto expected = reader.be<std::uint64_t>();
     const auto at = entries_.find(key);
     if ((flags & has_condition) != 0 && expected != (at == entries_.end() ? 0 : at->second->version))
       return {};
@@ -64,10 +64,10 @@ std::string TableState::snapshot() const {
 void TableState::restore(std::string_view snapshot) {
   entries_.clear();
   FieldReader reader{snapshot};
-  if (reader.number<std::uint8_t>() != table_format) return;
+  if (reader.be<std::uint8_t>() != table_format) return;
   while (!reader.rest().empty()) {
     const std::string key{reader.field()};
-    const TableEntry entry{std::string{reader.field()}, reader.number<std::uint64_t>()};
+    const TableEntry entry{std::string{reader.field()}, reader.be<std::uint64_t>()};
     if (reader.ok()) entries_[key] = std::make_shared<const TableEntry>(entry);
   }
 }

@@ -9,7 +9,7 @@ namespace {
 
 Broker broker_at(const PeerId& peer, std::string_view address) {
   FieldReader key{{reinterpret_cast<const char*>(peer.raw.data()), peer.raw.size()}};
-  Broker broker{key.number<std::int32_t>() & INT32_MAX};
+  Broker broker{key.be<std::int32_t>() & INT32_MAX};
   const std::size_t colon = address.rfind(':');
   if (colon == std::string_view::npos) return broker;
   std::string_view host = address.substr(0, colon);

@@ -97,7 +97,7 @@ Code decompress_snappy(std::string_view input, std::size_t bytes_max, std::strin
   constexpr std::string_view framing{"\x82SNAPPY\0", 8};
   if (!input.starts_with(framing)) return append_snappy_block(input, bytes_max, out);
   FieldReader in{input};
-  in.take(framing.size() + 8);  // and two version numbers
+  in.bytes(framing.size() + 8);  // and two version numbers
   while (!in.rest().empty())
     if (const Code code = append_snappy_block(in.field(), bytes_max, out); code != Code::none) return code;
   return in.ok() ? Code::none : Code::corrupt_message;

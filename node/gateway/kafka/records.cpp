@@ -76,7 +76,7 @@ bool is_compressed(std::string_view batch) {
 Refusal BatchReader::open(std::string_view input, std::size_t bytes_max) {
   Reader in{input};
   in.int64();  // base offset
-  const std::size_t size = in.number<std::uint32_t>() + batch_prefix_bytes;
+  const std::size_t size = in.be<std::uint32_t>() + batch_prefix_bytes;
   in.int32();  // leader epoch
   if (in.int8() != batch_format && in.ok())
     return {Code::unsupported_for_message_format, "only record format 2 is offered"};
@@ -84,7 +84,7 @@ Refusal BatchReader::open(std::string_view input, std::size_t bytes_max) {
     return {Code::corrupt_message, "the batch is truncated"};
   if (size < input.size())
     return {Code::invalid_record, "a request may have only one batch for each partition"};
-  if (in.number<std::uint32_t>() != crc32c(input.substr(batch_checked_at)))
+  if (in.be<std::uint32_t>() != crc32c(input.substr(batch_checked_at)))
     return {Code::corrupt_message, "the checksum of the batch is wrong"};
   const int attributes = in.int16();
   if ((attributes & transaction_bits) != 0) return {Code::invalid_record, "transactions are not offered"};

@@ -34,7 +34,7 @@ Sender read_sender(Reader& in, bool with_instance) {
 
 // The body only names the client's software.
 RequestBody read_api_versions(Reader& in, int /*version*/) {
-  in.take(in.rest().size());
+  in.bytes(in.rest().size());
   return ApiVersionsRequest{};
 }
 
@@ -47,7 +47,7 @@ RequestBody read_metadata(Reader& in, int version) {
   const bool listed = in.array([&] { request.topics.push_back(in.string()); });
   request.all = !listed || (version == 0 && request.topics.empty());
   if (version >= 4) request.may_create = in.int8() != 0;
-  if (version >= 8) in.take(2);  // whether to include authorized operations
+  if (version >= 8) in.bytes(2);  // whether to include authorized operations
   return request;
 }
 

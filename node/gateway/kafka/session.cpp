@@ -13,7 +13,7 @@ constexpr std::string_view login_refused = "the user name or the password is wro
 
 std::size_t KafkaSession::on_bytes(std::string_view input) {
   Reader in{input};
-  const std::size_t size = in.number<std::uint32_t>();
+  const std::size_t size = in.be<std::uint32_t>();
   if (!in.ok()) return 0;
   if (!logged_in_ && login_ == Login::none) logged_in_ = client_->log_in_silently();
   const std::size_t size_max =
@@ -23,7 +23,7 @@ std::size_t KafkaSession::on_bytes(std::string_view input) {
                    std::to_string(size_max) + " are allowed");
     return 0;
   }
-  const std::string_view frame = in.take(size);
+  const std::string_view frame = in.bytes(size);
   if (!in.ok() && !checking_) return 0;
   if (!may_start(static_cast<Api>(Reader{frame}.int16()) == Api::produce)) {
     client_->set_reading(false);

@@ -72,16 +72,16 @@ class Reader : public FieldReader {
  public:
   static constexpr std::size_t elements_max = 65536;  // of all arrays of one request
 
-  using FieldReader::FieldReader;
+  using BasicReader::BasicReader;
 
-  std::int8_t int8() { return number<std::int8_t>(); }
-  std::int16_t int16() { return number<std::int16_t>(); }
-  std::int32_t int32() { return number<std::int32_t>(); }
-  std::int64_t int64() { return number<std::int64_t>(); }
+  std::int8_t int8() { return be<std::int8_t>(); }
+  std::int16_t int16() { return be<std::int16_t>(); }
+  std::int32_t int32() { return be<std::int32_t>(); }
+  std::int64_t int64() { return be<std::int64_t>(); }
   std::int64_t varint() {
     std::uint64_t zigzag = 0;
     for (unsigned shift = 0; shift < 64; shift += 7) {
-      const auto byte = number<std::uint8_t>();
+      const auto byte = be<std::uint8_t>();
       zigzag |= std::uint64_t{byte & 0x7fU} << shift;
       if (byte < 0x80) return static_cast<std::int64_t>((zigzag >> 1) ^ (0 - (zigzag & 1)));
     }
@@ -90,7 +90,7 @@ class Reader : public FieldReader {
   }
   Nullable sized(std::int64_t size) {
     if (size < -1) fail();
-    return size < 0 ? Nullable{} : take(static_cast<std::size_t>(size));
+    return size < 0 ? Nullable{} : bytes(static_cast<std::size_t>(size));
   }
   // These two read null as empty.
   std::string_view string() { return sized(int16()).value_or(""); }

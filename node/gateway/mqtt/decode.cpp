@@ -33,16 +33,15 @@ constexpr std::string_view publish_reasons = "\x10\x80\x83\x87\x90\x91\x97\x99",
                            disconnect_reasons = "\x04\x80\x81\x82\x83\x90\x93\x94\x95\x96\x97\x98\x99";
 
 // It keeps the first fault. All later reads return zero or nothing.
-class PacketReader {
+class PacketReader : public FieldReader {
  public:
-  explicit PacketReader(std::string_view input) : fields_{input} {}
+  using BasicReader::BasicReader;
 
-  std::uint8_t byte() { return fields_.number<std::uint8_t>(); }
-  std::uint16_t two_bytes() { return fields_.number<std::uint16_t>(); }
-  std::uint32_t four_bytes() { return fields_.number<std::uint32_t>(); }
-  std::string_view take(std::size_t size) { return fields_.take(size); }
-  std::string_view binary() { return take(two_bytes()); }
-  std::string_view rest() { return take(left()); }
+  std::uint8_t byte() { return be<std::uint8_t>(); }
+  std::uint16_t two_bytes() { return be<std::uint16_t>(); }
+  std::uint32_t four_bytes() { return be<std::uint32_t>(); }
+  std::string_view binary() { return bytes(two_bytes()); }
+  std::string_view take_rest() { return bytes(left()); }
   std::string_view text() {
     const std::string_view read = binary();
     need(is_string(read), Reason::malformed,
@@ -76,20 +75,17 @@ class PacketReader {
     if (!condition) fail({reason, text});
   }
   void fail(const Fault& fault) {
-    if (!fault || !fields_.ok()) return;
+    if (!fault || !ok()) return;
     fault_ = fault;
-    fields_.fail();
+    FieldReader::fail();
   }
-  [[nodiscard]] std::size_t left() const { return fields_.rest().size(); }
-  [[nodiscard]] bool ok() const { return fields_.ok(); }
-  [[nodiscard]] bool truncated() const { return !fields_.ok() && !fault_; }
+  [[nodiscard]] bool truncated() const { return !ok() && !fault_; }
   [[nodiscard]] Fault finish() {
     need(left() == 0, Reason::malformed, "the packet has bytes after its last field");
     return truncated() ? Fault{Reason::malformed, "a field extends beyond the packet"} : fault_;
   }
 
  private:
-  FieldReader fields_;
   Fault fault_;
 };
 
@@ -145,7 +141,7 @@ Fault read_property_list(std::string_view encoded, std::uint64_t allowed, Proper
 
 void read_properties(PacketReader& in, Version version, std::uint64_t allowed, Properties& out) {
   if (version != Version::v5) return;
-  if (const std::string_view encoded = in.take(in.varint()); !encoded.empty())
+  if (const std::string_view encoded = in.bytes(in.varint()); !encoded.empty())
     in.fail(read_property_list(encoded, allowed, out));
 }
 
@@ -176,7 +172,7 @@ Fault decode_frame(std::string_view input, std::size_t size_max, Frame& frame) {
   const std::size_t size = input.size() - in.left() + length;
   if (size > size_max) return {Reason::packet_too_large, "the packet exceeds the maximum packet size"};
   if (size > input.size()) return {};
-  frame.body = in.take(length);
+  frame.body = in.bytes(length);
   frame.size = size;
   return {};
 }
@@ -230,7 +226,7 @@ Fault decode(const Frame& frame, Version version, Publish& packet) {
   in.need(!packet.name.empty() || packet.properties.alias, Reason::protocol_error, "the topic name is empty");
   in.need(packet.name.empty() || is_name(packet.name), Reason::bad_name,
           "the topic name contains a wildcard");
-  packet.payload = in.rest();
+  packet.payload = in.take_rest();
   return in.finish();
 }
 

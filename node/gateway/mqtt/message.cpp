@@ -38,13 +38,13 @@ std::string encode_message(const Message& message) {
 
 std::shared_ptr<Message> decode_message(std::string_view encoded) {
   FieldReader in{encoded};
-  if (in.number<std::uint8_t>() != 1) return nullptr;
+  if (in.be<std::uint8_t>() != 1) return nullptr;
   auto message = std::make_shared<Message>();
-  message->qos = in.number<std::uint8_t>();
-  const auto flags = in.number<std::uint8_t>();
+  message->qos = in.be<std::uint8_t>();
+  const auto flags = in.be<std::uint8_t>();
   message->retain = (flags & 1) != 0;
-  if (const auto expiry = in.number<std::uint32_t>(); (flags & 2) != 0) message->expiry = expiry;
-  message->time = WallTime{Duration{in.number<std::int64_t>()}};
+  if (const auto expiry = in.be<std::uint32_t>(); (flags & 2) != 0) message->expiry = expiry;
+  message->time = WallTime{Duration{in.be<std::int64_t>()}};
   for (std::string* field : {&message->name, &message->client, &message->properties, &message->payload})
     *field = in.field();
   return in.ok() && message->qos <= 2 ? message : nullptr;

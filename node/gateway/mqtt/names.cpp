@@ -14,13 +14,6 @@ bool is_wildcard(char letter) { return letter == '+' || letter == '#'; }
 
 }  // namespace
 
-std::string_view take_level(Levels& levels) {
-  const std::string_view text = *levels;
-  const std::size_t slash = text.find('/');
-  levels = slash == std::string_view::npos ? Levels{} : text.substr(slash + 1);
-  return text.substr(0, slash);
-}
-
 bool is_string(std::string_view text) {
   if (std::ranges::all_of(text, [](char letter) { return letter >= ' ' && letter <= '~'; })) return true;
   while (!text.empty()) {
@@ -57,14 +50,7 @@ std::string_view plain_filter(std::string_view filter) {
 }
 
 bool matches(std::string_view filter, std::string_view name) {
-  if (name.starts_with('$') && !filter.starts_with('$')) return false;
-  Levels wanted = filter, given = name;
-  while (wanted) {
-    const std::string_view level = take_level(wanted);
-    if (level == "#") return true;
-    if (!given || (take_level(given) != level && level != "+")) return false;
-  }
-  return !given;
+  return (!name.starts_with('$') || filter.starts_with('$')) && wildcards_match(filter, name);
 }
 
 std::string_view literal_prefix(std::string_view filter) {

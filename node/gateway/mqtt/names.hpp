@@ -2,15 +2,11 @@
 // Topic names and topic filters.
 #pragma once
 
-#include <optional>
+#include "overlay/parse/topic_pattern.hpp"
+
 #include <string_view>
 
 namespace boato::gateway::mqtt {
-
-// What is left of a name or filter. It is empty after the last level, which may itself be an empty string.
-using Levels = std::optional<std::string_view>;
-// Removes the first level and returns it.
-std::string_view take_level(Levels& levels);
 
 // UTF-8 without control characters and non-characters. A subscriber may close its connection when it gets
 // one of those, and would then get the same message again (MQTT 5, section 5.4.9).

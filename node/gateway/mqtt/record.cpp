@@ -19,7 +19,7 @@ void put_list(std::string& out, const std::vector<T>& list, Put put) {
 
 template <class T, class Read>
 void read_list(FieldReader& in, std::vector<T>& list, Read read) {
-  for (auto count = in.number<std::uint32_t>(); count > 0 && in.ok(); --count) list.push_back(read(in));
+  for (auto count = in.be<std::uint32_t>(); count > 0 && in.ok(); --count) list.push_back(read(in));
 }
 
 void put_filter(std::string& out, const Filter& filter) {
@@ -32,10 +32,10 @@ void put_filter(std::string& out, const Filter& filter) {
 Filter read_filter(FieldReader& in) {
   Filter filter;
   filter.text = in.field();
-  if (decode_options(in.number<std::uint8_t>(), Version::v5, filter.options) || !is_filter(filter.text))
+  if (decode_options(in.be<std::uint8_t>(), Version::v5, filter.options) || !is_filter(filter.text))
     in.fail();
-  filter.id = in.number<std::uint32_t>();
-  filter.after = in.number<std::uint64_t>();
+  filter.id = in.be<std::uint32_t>();
+  filter.after = in.be<std::uint64_t>();
   return filter;
 }
 
@@ -51,13 +51,13 @@ void put_delivery(std::string& out, const Delivery& delivery) {
 Delivery read_delivery(FieldReader& in) {
   Delivery delivery;
   delivery.message = decode_message(in.field());
-  delivery.number = in.number<std::uint64_t>();
-  const auto flags = in.number<std::uint8_t>();
+  delivery.number = in.be<std::uint64_t>();
+  const auto flags = in.be<std::uint8_t>();
   delivery.qos = flags & 3;
   delivery.retain = (flags & 4) != 0;
   delivery.released = (flags & 8) != 0;
-  delivery.id = in.number<std::uint16_t>();
-  read_list(in, delivery.subscription_ids, [](FieldReader& from) { return from.number<std::uint32_t>(); });
+  delivery.id = in.be<std::uint16_t>();
+  read_list(in, delivery.subscription_ids, [](FieldReader& from) { return from.be<std::uint32_t>(); });
   if (!delivery.message && delivery.number == 0 && !delivery.released) in.fail();
   return delivery;
 }
@@ -103,29 +103,28 @@ std::string encode_record(const Record& record) {
 
 std::optional<Record> decode_record(std::string_view encoded) {
   FieldReader in{encoded};
-  const auto format = in.number<std::uint8_t>();
+  const auto format = in.be<std::uint8_t>();
   if (format != 1 && format != 2) return std::nullopt;
   Record record;
-  record.stamp = in.number<std::uint64_t>();
-  for (std::uint8_t& byte : record.owner.raw) byte = in.number<std::uint8_t>();
+  record.stamp = in.be<std::uint64_t>();
+  for (std::uint8_t& byte : record.owner.raw) byte = in.be<std::uint8_t>();
   record.user = in.field();
-  if (const auto since = in.number<std::int64_t>(); since != 0)
-    record.offline_since = WallTime{Duration{since}};
-  record.expiry = in.number<std::uint32_t>();
-  record.will_delay = in.number<std::uint32_t>();
+  if (const auto since = in.be<std::int64_t>(); since != 0) record.offline_since = WallTime{Duration{since}};
+  record.expiry = in.be<std::uint32_t>();
+  record.will_delay = in.be<std::uint32_t>();
   record.will = decode_message(in.field());
   read_list(in, record.filters, read_filter);
-  record.next_number = in.number<std::uint64_t>();
-  record.last_id = in.number<std::uint16_t>();
+  record.next_number = in.be<std::uint64_t>();
+  record.last_id = in.be<std::uint16_t>();
   read_list(in, record.deliveries, read_delivery);
   read_list(in, record.scans, [](FieldReader& from) {
     return RetainedScan{read_filter(from), std::string{from.field()}};
   });
-  read_list(in, record.received, [](FieldReader& from) { return from.number<std::uint16_t>(); });
+  read_list(in, record.received, [](FieldReader& from) { return from.be<std::uint16_t>(); });
   if (format == 1)
     record.landmark.number = std::max<std::uint64_t>(record.next_number, 1) - 1;
   else
-    record.landmark = {in.number<std::uint64_t>(), WallTime{Duration{in.number<std::int64_t>()}}};
+    record.landmark = {in.be<std::uint64_t>(), WallTime{Duration{in.be<std::int64_t>()}}};
   if (!in.ok()) return std::nullopt;
   return record;
 }

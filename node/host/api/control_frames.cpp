@@ -17,11 +17,11 @@ constexpr std::uint64_t frame_id_max = std::uint64_t{1} << 62;
 constexpr std::size_t publish_fields = 3, run_fields = 7, events_fields = 2, event_fields = 10;
 
 // Reads the fields of one array.
-class FieldReader {
+class FrameFields {
  public:
-  FieldReader(Bytes input, std::size_t fields) : in_{input} {
+  FrameFields(Bytes input, std::size_t fields) : in_{input} {
     std::uint32_t count = 0;
-    ok_ = in_.array(count) && count == fields;
+    in_.require(in_.array(count) && count == fields);
   }
   std::uint64_t number() {
     std::uint64_t value = 0;
@@ -30,7 +30,7 @@ class FieldReader {
   }
   std::int64_t id() {
     const std::uint64_t value = number();
-    ok_ = ok_ && value > 0 && value <= frame_id_max;
+    in_.require(value > 0 && value <= frame_id_max);
     return static_cast<std::int64_t>(value);
   }
   std::string_view bin() {
@@ -41,19 +41,18 @@ class FieldReader {
   EventId event_id() {
     EventId id;
     const std::string_view publisher = bin();
-    ok_ = ok_ && publisher.size() == id.publisher.raw.size();
-    if (ok_) std::ranges::copy(publisher, id.publisher.raw.begin());
+    if (in_.require(publisher.size() == id.publisher.raw.size()))
+      std::ranges::copy(publisher, id.publisher.raw.begin());
     id.incarnation = number();
     id.seq = number();
     return id;
   }
   bool is(FrameKind kind) { return number() == static_cast<std::uint64_t>(kind); }
-  [[nodiscard]] bool ok() const { return ok_ && in_.ok(); }
+  [[nodiscard]] bool ok() const { return in_.ok(); }
   [[nodiscard]] Bytes rest() const { return in_.rest(); }
 
  private:
   wire::Cursor in_;
-  bool ok_ = false;
 };
 
 Bytes body_of(std::string_view frame) { return bytes(frame.substr(frame_head_bytes)); }
@@ -157,7 +156,7 @@ void FrameWriter::write_run(FrameKind kind, const AnswerRun& run) {
 }
 
 std::optional<PublishFrame> read_publish_frame(std::string_view frame) {
-  FieldReader in{body_of(frame), publish_fields};
+  FrameFields in{body_of(frame), publish_fields};
   if (!in.is(FrameKind::publish)) return std::nullopt;
   PublishFrame result{in.id(), in.bin()};
   while (in.ok() && !in.rest().empty()) result.payloads.push_back(in.bin());
@@ -165,18 +164,18 @@ std::optional<PublishFrame> read_publish_frame(std::string_view frame) {
 }
 
 std::optional<AnswerRun> read_run_frame(std::string_view frame) {
-  FieldReader in{body_of(frame), run_fields};
+  FrameFields in{body_of(frame), run_fields};
   in.number();
   const AnswerRun run{in.id(), in.number(), in.event_id(), static_cast<ReceiptLevel>(in.number())};
   return in.ok() ? std::optional{run} : std::nullopt;
 }
 
 std::optional<EventsFrame> read_events_frame(std::string_view frame) {
-  FieldReader in{body_of(frame), events_fields};
+  FrameFields in{body_of(frame), events_fields};
   if (!in.is(FrameKind::events)) return std::nullopt;
   EventsFrame result{in.id()};
   while (in.ok() && !in.rest().empty()) {
-    in = FieldReader{in.rest(), event_fields};
+    in = FrameFields{in.rest(), event_fields};
     result.events.push_back(
         {in.bin(), in.event_id(), in.number(), in.number(), in.bin(), in.bin(), in.bin(), in.bin()});
   }
