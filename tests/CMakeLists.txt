@@ -354,6 +354,7 @@ boato_fuzz(wire fuzz/wire.cpp)
 boato_fuzz(export_file fuzz/export_file.cpp LINK boato_host)
 boato_fuzz(configuration fuzz/configuration.cpp LINK boato_program)
 boato_fuzz(request fuzz/request.cpp LINK boato_program)
+boato_fuzz(frames fuzz/frames.cpp LINK boato_program)
 boato_fuzz(typed_form fuzz/typed_form.cpp LINK boato_program)
 boato_fuzz(event_file fuzz/event_file.cpp LINK boato_program)
 # The preset does not build the tools, so these targets list the sources that they test.

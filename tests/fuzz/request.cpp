@@ -4,10 +4,10 @@
 #include "node/server/request_fields.hpp"
 #include "node/server/session.hpp"
 #include "node/util/json_parser.hpp"
+#include "tests/fuzz/shared_hub.hpp"
 
 #include <cstdint>
 #include <cstdlib>
-#include <optional>
 #include <sstream>
 
 namespace boato {
@@ -22,24 +22,6 @@ bool leaves_the_test(const std::string& line) {
          number_in(*request, "within_us") > 10'000;
 }
 
-// A new peer now and then keeps the memory level, and a failure reproducible from few inputs.
-Hub& shared_hub() {
-  constexpr unsigned inputs_per_peer = 200;
-  static const auto config = Config::load({.file = "/dev/null"});
-  static std::optional<Peer> peer;
-  static std::optional<Hub> hub;
-  static unsigned inputs = 0;
-  if (inputs++ % inputs_per_peer != 0) return *hub;
-  hub.reset();
-  if (peer) static_cast<void>(peer->close(Duration{0}));
-  Options options;
-  options.listen.clear();
-  auto started = Peer::start(options);
-  if (!config || !started) std::abort();
-  peer.emplace(std::move(*started));
-  return hub.emplace(*peer, *config);
-}
-
 }  // namespace
 }  // namespace boato
 
@@ -49,7 +31,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   std::istringstream requests{std::string{reinterpret_cast<const char*>(data), size}};
   for (std::string line; std::getline(requests, line) && !session.stalled() && !session.broken();) {
     if (!leaves_the_test(line)) session.on_line(line);
-    if (line.size() >= frame_head_bytes) static_cast<void>(read_publish_frame(line));
     session.turn();
   }
   std::istringstream answers{session.output()};
