@@ -1,6 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # One .cpp per line, sorted. Make the file first, then add its line. Headers are not listed.
 
+# The tests spend little time in this code, so optimising it takes longer than it saves.
+if(BOATO_QUICK_SANITIZE)
+  add_compile_options(-O0)
+endif()
+
 # boato::host: one peer on a libuv loop of its own; implements the public API.
 set(host_sources
   host/access/access_keeper.cpp
@@ -246,7 +251,6 @@ if(host_sources)
   boato_unit(boato_host io host/config host/delivery host/net host/storage)
   boato_unit(boato_host node_host host/access host/inspect host/publish host/requests)
   boato_precompile(boato_host)
-  boato_quick_sanitize(boato_host -O0)
 endif()
 
 if(BOATO_BUILD_C)
@@ -286,7 +290,6 @@ if(BOATO_BUILD_FUZZ AND TARGET boato_program_needs)
   boato_unity(boato_program)
   boato_unit(boato_program node_server commands http)
   boato_unit(boato_program node_format config util)
-  boato_quick_sanitize(boato_program -O0)
 elseif(TARGET boato_program_needs)
   add_executable(boato_node ${program_sources})
   set_target_properties(boato_node PROPERTIES OUTPUT_NAME boato)

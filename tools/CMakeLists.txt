@@ -1,6 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # One .cpp per line, sorted. Make the file first, then add its line. Headers are not listed. A list that is empty makes no target.
 
+# The tests spend little time in this code, so optimising it takes longer than it saves.
+if(BOATO_QUICK_SANITIZE)
+  add_compile_options(-O0)
+endif()
+
 # boato_sim: the simulated world, a library.
 set(sim_sources
   sim/baselines/baseline.cpp
@@ -155,7 +160,6 @@ add_library(boato_topo STATIC ${topo_sources})
 target_include_directories(boato_topo PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_features(boato_topo PUBLIC cxx_std_20)
 target_link_libraries(boato_topo PUBLIC boato PRIVATE boato_warnings nlohmann_json::nlohmann_json)
-boato_quick_sanitize(boato_topo -O0 -fno-sanitize=all)
 boato_unity(boato_topo)
 boato_unit(boato_topo print topo/print.cpp)
 
@@ -169,8 +173,8 @@ if(sim_sources)
   boato_unit(boato_sim tools_sim_baselines sim/engine sim/mutation)
   boato_unit(boato_sim tools_sim_campaign sim/engine/full_transport.cpp)
   boato_precompile(boato_sim)
-  # The sample of mutants needs the core of the sanitizer build. It does not need sanitizers in the simulator.
-  boato_quick_sanitize(boato_sim -fno-sanitize=all)
+  # The simulator computes much. Its tests need sanitizers in the core, but not in the simulator itself.
+  boato_quick_sanitize(boato_sim -O1 -fno-sanitize=all)
 endif()
 
 # boato_program(<target> <source>... [LINK <target>...]): a program that may use everything that is built.

@@ -62,8 +62,11 @@ endif()
 if(BOATO_QUICK_SANITIZE)
   # ccache knows the list only under the flag's older name. The relative path lets checkouts share cache entries.
   file(RELATIVE_PATH ignorelist ${CMAKE_BINARY_DIR} ${CMAKE_CURRENT_LIST_DIR}/sanitizer-ignorelist.txt)
-  # GCC 12 does not detect use after return by default either.
-  add_compile_options(-fsanitize-blacklist=${ignorelist} -fsanitize-address-use-after-return=never)
+  add_compile_options(-fsanitize-blacklist=${ignorelist})
+  if(BOATO_SANITIZE MATCHES "address")
+    # GCC 12 does not detect use after return by default either.
+    add_compile_options(-fsanitize-address-use-after-return=never)
+  endif()
 endif()
 
 # boato_quick_sanitize(<target> <flag>...): adds the flags if BOATO_QUICK_SANITIZE is on.

@@ -68,14 +68,32 @@ function(boato_optimise)
   endif()
 endfunction()
 
+# The environment of a script test.
+set(BOATO_TEST_ENVIRONMENT
+  BOATO_BIN=${PROJECT_BINARY_DIR}/bin BOATO_BUILD=${PROJECT_BINARY_DIR} BOATO_SOURCE=${PROJECT_SOURCE_DIR})
+if(BOATO_SANITIZE)
+  set(BOATO_TEST_LAUNCHER ${PROJECT_SOURCE_DIR}/tests/sanitized)
+  # Python must load the sanitizer's runtime before the C library, and a C program must link it.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    set(runtime libclang_rt.asan-${CMAKE_SYSTEM_PROCESSOR}.so)
+  else()
+    set(runtime libasan.so)
+  endif()
+  execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=${runtime}
+    OUTPUT_VARIABLE runtime OUTPUT_STRIP_TRAILING_WHITESPACE)
+  string(REGEX REPLACE "clang\\+\\+" "clang" c_compiler ${CMAKE_CXX_COMPILER})
+  string(REGEX REPLACE "[cg]\\+\\+" "gcc" c_compiler ${c_compiler})
+  list(APPEND BOATO_TEST_ENVIRONMENT BOATO_PRELOAD=${runtime} BOATO_CC=${c_compiler} BOATO_CXX=${CMAKE_CXX_COMPILER}
+    BOATO_SANITIZE_FLAGS=-fsanitize=${BOATO_SANITIZE})
+endif()
+
 # boato_script_test(<name> <label> <script> [<argument>...]): runs a script of this folder; it passes if it exits 0.
-# The script finds the programs in $BOATO_BIN. Label cli: the command line; netns: needs root, and is run
-# by ctest -L netns only. All but cli run alone, for they measure and kill.
+# The script finds the programs in $BOATO_BIN. Tests with the labels bench and netns run alone, because they measure.
+# netns needs root, and runs only with ctest -L netns.
 function(boato_script_test name label script)
-  add_test(NAME ${label}.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
-  set_tests_properties(${label}.${name} PROPERTIES LABELS ${label} TIMEOUT 900
-    ENVIRONMENT "BOATO_BIN=${PROJECT_BINARY_DIR}/bin;BOATO_BUILD=${PROJECT_BINARY_DIR};BOATO_SOURCE=${PROJECT_SOURCE_DIR}")
-  if(NOT label STREQUAL "cli")
+  add_test(NAME ${label}.${name} COMMAND ${BOATO_TEST_LAUNCHER} ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
+  set_tests_properties(${label}.${name} PROPERTIES LABELS ${label} TIMEOUT 900 ENVIRONMENT "${BOATO_TEST_ENVIRONMENT}")
+  if(label MATCHES "^(bench|netns)$")
     set_tests_properties(${label}.${name} PROPERTIES RUN_SERIAL ON)
   endif()
 endfunction()
@@ -83,8 +101,10 @@ endfunction()
 # boato_network_test(<name>): runs networks/<name>.py. It is skipped where network namespaces are not available.
 function(boato_network_test name)
   boato_script_test(${name} networks networks/${name}.py)
-  set_tests_properties(networks.${name} PROPERTIES SKIP_RETURN_CODE 77 RUN_SERIAL OFF)
+  set_tests_properties(networks.${name} PROPERTIES SKIP_RETURN_CODE 77)
 endfunction()
+
+add_custom_target(fuzzers)
 
 # boato_fuzz(<name> <source>... [LINK <target>...]): bin/fuzz-<name>, only with BOATO_BUILD_FUZZ.
 function(boato_fuzz name)
@@ -96,4 +116,5 @@ function(boato_fuzz name)
   target_include_directories(fuzz-${name} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(fuzz-${name} PRIVATE ${arg_LINK} boato boato_warnings boato_msgpack PkgConfig::sodium)
   target_link_options(fuzz-${name} PRIVATE -fsanitize=fuzzer)
+  add_dependencies(fuzzers fuzz-${name})
 endfunction()

@@ -11,6 +11,9 @@ failed=()
 tests_passed=0
 tests_failed=0
 started=$SECONDS
+# The ctest labels of the tests that run real processes, and of those that need the release build.
+process_labels='cli|networks|walk|crash'
+release_labels='install|bench'
 # One cache for all clones of the project: paths below this folder count as relative to it.
 export CCACHE_BASEDIR="${CCACHE_BASEDIR:-$root}" CCACHE_NOHASHDIR="${CCACHE_NOHASHDIR:-1}"
 
@@ -43,13 +46,19 @@ tests() {
   group "$1" ctest --test-dir "$2" --output-on-failure --no-tests=error -j "$(nproc)" "${@:3}"
 }
 
-# static_checks [LINT_OPTION...]: the checks that need no build. build/sanitize must be configured.
+# configure PRESET: configures its build folder, once per run.
+declare -A configured
+configure() {
+  [ -n "${configured[$1]:-}" ] || { group "configure $1" cmake --preset "$1" && configured[$1]=1; }
+}
+
+# static_checks: the checks that need no build. build/sanitize must be configured.
 static_checks() {
   group format tools/dev/format --check
   group layers tools/dev/layers.py --check
   group "flake8 and mypy" tools/dev/lint.py --only python
   group "house rules" tools/dev/tidy.py
-  group clang-tidy tools/dev/lint.py --only cpp "$@"
+  group clang-tidy tools/dev/lint.py --only cpp
 }
 
 # The last line counts tests; a failed group without tests counts as one.
