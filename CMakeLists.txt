@@ -14,6 +14,7 @@ option(BOATO_HARDEN "Stack protector, control-flow protection, fortified libc ca
 option(BOATO_OPENSSL "Seal and open records with OpenSSL's libcrypto if it is found; the bytes are the same" ON)
 option(BOATO_QUICK_SANITIZE "Shorten the compile time of a sanitizer build (Clang and Ninja only)" OFF)
 option(BOATO_UNITY "Compile the sources of a folder as one translation unit" ON)
+option(BOATO_UNITY_LARGE "Join the units of several folders: a first build is faster, and a small change slower" OFF)
 # A third of the compile time. BESIDE: not for the library, so that each of its sources proves that it includes what it needs.
 set(BOATO_PCH ${PROJECT_IS_TOP_LEVEL} CACHE STRING "Precompile the headers of others: ON, OFF or BESIDE")
 set(BOATO_SANITIZE "" CACHE STRING "Comma-separated list for -fsanitize=, applied to every target")

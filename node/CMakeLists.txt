@@ -250,6 +250,7 @@ if(host_sources)
   boato_unit(boato_host frames host/api/control_frames.cpp)
   boato_unit(boato_host io host/config host/delivery host/net host/storage)
   boato_unit(boato_host node_host host/access host/inspect host/publish host/requests)
+  boato_join_units(boato_host api frames node_host node_host_queues node_host_topics)
   boato_precompile(boato_host)
 endif()
 

@@ -296,3 +296,6 @@ boato_unit(boato interest_text
   interest/payload_values.cpp
   interest/values.cpp
 )
+boato_join_units(boato overlay_core multicast overlay_queue overlay_request overlay_roster overlay_sequencer)
+boato_join_units(boato stream_replica overlay_interest overlay_link overlay_membership overlay_order overlay_relay)
+boato_join_units(boato overlay_base interest_text overlay_past)

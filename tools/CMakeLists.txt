@@ -172,6 +172,7 @@ if(sim_sources)
   boato_unit(boato_sim tools_sim_checkers sim/metrics sim/oracles)
   boato_unit(boato_sim tools_sim_baselines sim/engine sim/mutation)
   boato_unit(boato_sim tools_sim_campaign sim/engine/full_transport.cpp)
+  boato_join_units(boato_sim tools_sim_world tools_sim_checkers tools_sim_runner)
   boato_precompile(boato_sim)
   # The simulator computes much. Its tests need sanitizers in the core, but not in the simulator itself.
   boato_quick_sanitize(boato_sim -O1 -fno-sanitize=all)

@@ -10,8 +10,8 @@
 namespace boato {
 namespace {
 
-constexpr std::array<std::string_view, 12> words{"AND",    "OR", "NOT",  "IN",   "BETWEEN", "LIKE",
-                                                 "ESCAPE", "IS", "NULL", "TRUE", "FALSE",   "UNKNOWN"};
+constexpr std::array<std::string_view, 12> keyword_list{"AND",    "OR", "NOT",  "IN",   "BETWEEN", "LIKE",
+                                                        "ESCAPE", "IS", "NULL", "TRUE", "FALSE",   "UNKNOWN"};
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; }
@@ -32,10 +32,10 @@ int hex_digit(char c) {
 }  // namespace
 
 bool is_keyword(std::string_view word) {
-  return std::ranges::any_of(words, [&](std::string_view w) { return same_word(word, w); });
+  return std::ranges::any_of(keyword_list, [&](std::string_view w) { return same_word(word, w); });
 }
 
-std::span<const std::string_view> keywords() { return words; }
+std::span<const std::string_view> keywords() { return keyword_list; }
 
 bool is_plain_name(std::string_view name) {
   const std::string_view rest = name.substr(name.starts_with('$') ? 1 : 0);

@@ -12,8 +12,8 @@ namespace boato {
 namespace {
 
 // In the order of Reserved.
-constexpr std::array<std::string_view, 10> names{"$topic", "$levels", "$publisher", "$seq",     "$time",
-                                                 "$key",   "$type",   "$size",      "$payload", "$level1"};
+constexpr std::array<std::string_view, 10> reserved_list{
+    "$topic", "$levels", "$publisher", "$seq", "$time", "$key", "$type", "$size", "$payload", "$level1"};
 
 Value text(std::string_view value) { return value.empty() ? Value{} : Value{value}; }
 
@@ -55,12 +55,12 @@ Value find(const EventFacts& event, const FieldName& name) {
 
 }  // namespace
 
-std::span<const std::string_view> reserved_names() { return names; }
+std::span<const std::string_view> reserved_names() { return reserved_list; }
 
 std::optional<Reserved> reserved_from(std::string_view name) {
   constexpr std::string_view level = "$level";
-  for (std::size_t i = 0; i + 1 < names.size(); ++i)
-    if (names[i] == name) return static_cast<Reserved>(i + 1);
+  for (std::size_t i = 0; i + 1 < reserved_list.size(); ++i)
+    if (reserved_list[i] == name) return static_cast<Reserved>(i + 1);
   if (name.starts_with("$payload.")) return Reserved::payload;
   if (!name.starts_with(level) || name == level || name[level.size()] == '0') return std::nullopt;
   name.remove_prefix(level.size());

@@ -11,7 +11,7 @@ namespace boato {
 namespace {
 
 constexpr std::string_view magic = "BOAT";
-constexpr std::uint8_t version = 1, suite = 1, identity_format = 1;
+constexpr std::uint8_t preface_version = 1, suite = 1, identity_format = 1;
 constexpr std::string_view prologue_label = "boato-link-v1";
 constexpr std::string_view signature_label{"boato/1 link\0", 13};
 
@@ -21,7 +21,7 @@ Preface make_preface(bool closed) {
   Preface preface{};
   ByteWriter writer{preface};
   writer.bytes(bytes(magic));
-  writer.be(version);
+  writer.be(preface_version);
   writer.be(suite);
   writer.be(static_cast<std::uint8_t>(closed));
   writer.be(std::uint8_t{0});

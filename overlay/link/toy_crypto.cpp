@@ -171,11 +171,11 @@ void hash_each(const Personal& personal, std::span<const Bytes> messages, std::s
   for (std::size_t i = 0; i < messages.size(); ++i) out[i] = hash(personal, messages.subspan(i, 1));
 }
 
-constexpr Crypto table{hash,   hash_each, hash512, keyed_hash, sign_keypair, sign,
-                       verify, dh_public, dh,      seal,       open};
+constexpr Crypto toy_table{hash,   hash_each, hash512, keyed_hash, sign_keypair, sign,
+                           verify, dh_public, dh,      seal,       open};
 
 }  // namespace
 
-const Crypto& toy_crypto() { return table; }
+const Crypto& toy_crypto() { return toy_table; }
 
 }  // namespace boato

@@ -6,7 +6,7 @@
 namespace boato {
 namespace {
 
-constexpr std::int64_t token = 1'000'000;  // one dial; a rate per second fills `rate` of them in 1 s
+constexpr std::int64_t one_token = 1'000'000;  // one dial; a rate per second fills `rate` of them in 1 s
 
 bool has_peer(const DialWish& wish) { return wish.peer != PeerId{}; }
 bool is_dialable(const DialWish& wish) {
@@ -22,8 +22,8 @@ bool turned_away(Time now, const LinkInfo& link, CloseReason why) {
 
 Dialer::Dialer(const DialerConfig& config, const Self& self, const LinkTable& links, Rng rng)
     : config_{config}, self_{self}, links_{links}, rng_{rng} {
-  fresh_bucket_.tokens = config_.fresh_per_second * token;
-  known_bucket_.tokens = config_.known_per_second * token;
+  fresh_bucket_.tokens = config_.fresh_per_second * one_token;
+  known_bucket_.tokens = config_.known_per_second * one_token;
 }
 
 std::uint64_t Dialer::key_of(const DialWish& wish) {
@@ -98,15 +98,16 @@ void Dialer::set_mass_death(bool on) {
 }
 
 void Dialer::refill(Bucket& bucket, std::uint32_t rate, Time now) {
-  const std::int64_t full = std::int64_t{rate} * token;
-  const std::int64_t passed = std::min<std::int64_t>((now - bucket.filled).count(), token);  // 1 s fills it
+  const std::int64_t full = std::int64_t{rate} * one_token;
+  const std::int64_t passed =
+      std::min<std::int64_t>((now - bucket.filled).count(), one_token);  // 1 s fills it
   bucket.tokens = std::min(full, bucket.tokens + passed * rate);
   bucket.filled = now;
 }
 
 Time Dialer::token_at(const Bucket& bucket, std::uint32_t rate) const {
-  if (bucket.tokens >= token || rate == 0) return Time{};
-  return bucket.filled + Duration{(token - bucket.tokens + rate - 1) / rate};
+  if (bucket.tokens >= one_token || rate == 0) return Time{};
+  return bucket.filled + Duration{(one_token - bucket.tokens + rate - 1) / rate};
 }
 
 void Dialer::expire(Time now) {
@@ -148,7 +149,7 @@ std::optional<DialWish> Dialer::take(Time now) {
   std::optional<DialWish> granted;
   if (at != wishes_.end()) {
     granted = at->dial;
-    (at->known ? known_bucket_ : fresh_bucket_).tokens -= token;
+    (at->known ? known_bucket_ : fresh_bucket_).tokens -= one_token;
     at->until = now + config_.result_within;
     flights_.push_back(*at);
     wishes_.erase(at);

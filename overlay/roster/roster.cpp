@@ -12,7 +12,7 @@
 namespace boato {
 namespace {
 
-constexpr auto before = [](const RingMember& a, const RingMember& b) {
+constexpr auto ring_before = [](const RingMember& a, const RingMember& b) {
   return a.place != b.place ? a.place < b.place : a.record->id < b.record->id;
 };
 
@@ -156,7 +156,7 @@ Merge Roster::merge_one(Time now, const MemberRecord* record) {
 
 void Roster::settle() {
   if (added_.empty()) return;
-  std::ranges::sort(added_, before);
+  std::ranges::sort(added_, ring_before);
   const auto fresh_others = static_cast<std::size_t>(
       std::ranges::count_if(added_, [](const RingMember& m) { return !receives(*m.record); }));
   if (others_ == 0 && fresh_others > 0) all_ = receivers_;
@@ -177,7 +177,7 @@ void Roster::insert(std::vector<RingMember>& ring, std::span<const RingMember> s
   ring.resize(ring.size() + sorted.size());
   auto from = ring.begin() + known, to = ring.end();
   for (const RingMember& member : sorted | std::views::reverse) {  // from behind: each known one moves once
-    const auto at = std::upper_bound(ring.begin(), from, member, before);
+    const auto at = std::upper_bound(ring.begin(), from, member, ring_before);
     to = std::move_backward(at, std::exchange(from, at), to);
     *--to = member;
   }
@@ -233,7 +233,7 @@ void Roster::set(std::span<const MemberRecord* const> records) {
     filtered_ += has_predicate(*record) ? 1 : 0;
     digest_ += record->hash;
   }
-  if (!std::ranges::is_sorted(ring, before)) std::ranges::sort(ring, before);
+  if (!std::ranges::is_sorted(ring, ring_before)) std::ranges::sort(ring, ring_before);
   if (others_ > 0) {
     receivers_.reserve(ring.size() - others_);
     for (const RingMember& m : ring)
@@ -336,7 +336,7 @@ void Roster::check_invariants() const {
   BOATO_CHECK(size() <= config_.members_max);
   BOATO_CHECK(suspects_.size() <= config_.suspicions_max && gone_.size() <= config_.gone_max);
   BOATO_CHECK(all_.empty() == (others_ == 0));
-  BOATO_CHECK(std::ranges::is_sorted(all(), before) && std::ranges::is_sorted(receivers_, before));
+  BOATO_CHECK(std::ranges::is_sorted(all(), ring_before) && std::ranges::is_sorted(receivers_, ring_before));
   BOATO_CHECK(all().size() == size());
   std::uint64_t sum = 0;
   std::size_t others = 0, with_predicate = 0;

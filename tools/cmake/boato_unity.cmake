@@ -37,6 +37,20 @@ function(boato_unit target unit)
   endforeach()
 endfunction()
 
+# boato_join_units(<target> <unit> <other unit>...): with BOATO_UNITY_LARGE, moves the other units into the first.
+function(boato_join_units target unit)
+  if(NOT BOATO_UNITY_LARGE)
+    return()
+  endif()
+  boato_sources_of(${target} sources)
+  foreach(source IN LISTS sources)
+    get_source_file_property(group ${source} TARGET_DIRECTORY ${target} UNITY_GROUP)
+    if(group IN_LIST ARGN)
+      set_source_files_properties(${source} TARGET_DIRECTORY ${target} PROPERTIES UNITY_GROUP ${unit})
+    endif()
+  endforeach()
+endfunction()
+
 # boato_sources_of(<target> <variable>): the absolute paths of the target's sources.
 function(boato_sources_of target variable)
   get_target_property(folder ${target} SOURCE_DIR)

@@ -25,7 +25,8 @@ namespace {
 
 // The content types of events that are no operations: one that only has a place in the order, and what a
 // replica tells of its state.
-constexpr std::string_view mark = "application/vnd.boato.mark", state_told = "application/vnd.boato.state";
+constexpr std::string_view mark_type = "application/vnd.boato.mark",
+                           state_told = "application/vnd.boato.state";
 constexpr std::size_t checkpoint_part_bytes = std::size_t{256} << 10;
 constexpr std::uint64_t checkpoint_search_bytes_max = std::uint64_t{1} << 30;
 
@@ -216,7 +217,7 @@ void Machine::State::apply(const Event& event) {
     return;
   }
   Done done{{}, event.number()};
-  if (type != mark) {
+  if (type != mark_type) {
     done.result = options.apply(event);
     comparison->applied(done.result);
   }
@@ -352,7 +353,7 @@ Result<void> Machine::post(Bytes operation, std::function<void(const Result<Done
 
 // Whatever was decided before the mark was published has a lower number.
 Result<std::uint64_t> Machine::read_latest(const std::function<void()>& look, Duration within) {
-  const auto marked = place({}, mark, within, {});
+  const auto marked = place({}, mark_type, within, {});
   if (!marked) return marked.error();
   return read(marked->version, look, Duration{0});
 }
