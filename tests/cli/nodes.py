@@ -216,6 +216,12 @@ class PubSub(LabTest):
         self.assertEqual(sub.wait(), 0)
         self.assertEqual(sorted(sub.lines()), ["new/1/x new/1/x", "other other", "other/a/b other/a/b"])
 
+    def test_wait_subs_counts_a_wildcard_subscriber_of_the_topic_boato(self):
+        sub = self.sub_at("b", "s", "#", "-w", "mark = 1", "-C", "1")
+        self.at("b", "pub", "boato", "x", "-a", "mark:i64=1", "--wait-subs", "1").ok()
+        self.assertEqual(sub.wait(), 0)
+        self.assertEqual(sub.lines(), ["x"])
+
     def test_a_closed_stdout_ends_a_sub_quietly(self):
         sub = self.lab.start("sub", "sub", "pipe", "--ready", stdout=subprocess.PIPE)
         sub.need(sub.err, "its ready line")

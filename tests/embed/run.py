@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """A C program and the Python package use the library in $BOATO_BUILD. tests/package tests the packaged ones."""
 import os
+import pathlib
+import re
 import shlex
 
 from harness import BUILD, SOURCE, LabTest, Process, library_variables, main
@@ -12,7 +14,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 class Embedding(LabTest):
     def setUp(self):
         super().setUp()
-        self.node = self.lab.node("a")
+        self.node = self.lab.node("a", disk=True)
 
     def exchange(self, language, *words, env=None):
         """The program publishes "from LANGUAGE", and must then receive "to LANGUAGE". Returns its output."""
@@ -35,6 +37,17 @@ class Embedding(LabTest):
     def test_the_python_package(self):
         self.exchange("python", "/usr/bin/python3", f"{HERE}/python_api.py",
                       env={**library_variables(), "BOATO_JOIN": self.node.address})
+
+    def test_forked_workers_never_repeat_a_nonce(self):
+        """Two Ed25519 signatures with the same first half disclose the key."""
+        self.node.run("topic", "create", "jobs", "--durability", "disk").ok()
+        self.lab.run(f"{HERE}/fork_workers.py", self.node.address, program="/usr/bin/python3",
+                     env=library_variables()).ok()
+        self.node.run("topic", "export", "jobs", "export").ok()
+        # In a batch of one event without attributes, 32 bytes lie between the signature and the payload.
+        export = pathlib.Path(self.lab.path("export")).read_bytes()
+        starts = [found.start() - 32 - 64 for found in re.finditer(rb"<(parent|first|second)\d>", export)]
+        self.assertEqual(len({export[start:start + 32] for start in starts}), 12)
 
 
 if __name__ == "__main__":

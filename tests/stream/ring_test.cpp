@@ -43,5 +43,23 @@ TEST(Ring, AgreesWithADeque) {
   }
 }
 
+TEST(Ring, AppendsAndCopiesRunsAcrossItsEnd) {
+  Rng rng{4};
+  Ring<int> ring;
+  std::vector<int> oracle, run;
+  for (int next = 0; next < 20'000;) {
+    run.resize(rng.below(40));
+    for (int& item : run) item = next++;
+    ring.append(run);
+    oracle.insert(oracle.end(), run.begin(), run.end());
+    const std::size_t dropped = rng.below(oracle.size() + 1);
+    run.resize(oracle.size() - dropped);
+    ring.copy(dropped, run);
+    ring.drop_front(dropped);
+    oracle.erase(oracle.begin(), oracle.begin() + static_cast<std::ptrdiff_t>(dropped));
+    ASSERT_EQ(run, oracle);
+  }
+}
+
 }  // namespace
 }  // namespace boato
