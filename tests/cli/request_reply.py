@@ -6,8 +6,9 @@ import os
 import pathlib
 import signal
 import time
+import unittest
 
-from harness import FULL, PATIENCE, Control, LabTest, main, until
+from harness import FULL, PATIENCE, SANITIZED, Control, LabTest, main, until
 
 PATIENT = "-W", f"{PATIENCE}s"
 A, B, C = (("--set", f"node.name={name}") for name in "abc")
@@ -107,6 +108,7 @@ class RequestReply(LabTest):
         self.assertEqual(self.req(A, "echo", "-k", "k", stdin=payload).out, payload)
         self.assertEqual((once.wait(), once.objects("request")[0]["key"]), (0, "k"))
 
+    @unittest.skipIf(SANITIZED, "making the replies takes so long that the stopped node counts as failed")
     def test_a_responder_that_exits_sends_all_its_replies_first(self):
         """The requesting node is stopped while the replies are made, so they exceed what the link takes."""
         gate, made = pathlib.Path(self.lab.path("gate")), pathlib.Path(self.lab.path("made"))
