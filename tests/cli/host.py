@@ -73,6 +73,7 @@ class Descriptors(LabTest):
         self.need_exit(self.lab.run("status", enter=["sh", "-c", 'exec "$@" >&-', "sh"]), 8, "stdout")
         self.assertEqual(node.stop(), 0)
 
+    @unittest.skipIf(SANITIZED, "without a free descriptor, the vptr check of UBSan reports valid objects")
     def test_descriptors_run_out(self):
         node = self.lab.node("a", enter=["prlimit", "--nofile=100:500"])
         limits = resource.prlimit(node.pid, resource.RLIMIT_NOFILE)
