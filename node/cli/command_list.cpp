@@ -165,7 +165,8 @@ constexpr CommandText texts[] = {
      "  source <(boato completion bash)"},
     {"sim", "simulate thousands of peers", "boato sim run churn --seed 1", ""},
     {"bench", "measure throughput and latency", "boato bench pub", ""},
-    {"version", "print the version and the commit", "boato version", "  boato version\n  boato version --json"},
+    {"version", "print the version and the commit", "boato version",
+     "  boato version\n  boato version --json"},
 };
 
 }  // namespace
