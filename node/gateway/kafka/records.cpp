@@ -116,13 +116,14 @@ Refusal BatchReader::open(std::string_view input, std::size_t bytes_max) {
 }
 
 Record BatchReader::next() {
-  Reader in{records_.sized(records_.varint()).value_or("")};
+  Reader in{records_.sized(records_.signed_varint()).value_or("")};
   Record record;
   in.int8();  // attributes
-  record.time = wrapped(static_cast<std::uint64_t>(base_time_) + static_cast<std::uint64_t>(in.varint()));
-  in.varint();  // offset delta
-  record.key = in.sized(in.varint());
-  record.value = in.sized(in.varint());
+  record.time =
+      wrapped(static_cast<std::uint64_t>(base_time_) + static_cast<std::uint64_t>(in.signed_varint()));
+  in.signed_varint();  // offset delta
+  record.key = in.sized(in.signed_varint());
+  record.value = in.sized(in.signed_varint());
   if (in.rest().empty()) records_.fail();
   if (in.rest() != std::string_view{"\0", 1}) record.headers = in.rest();
   return record;

@@ -22,11 +22,11 @@ struct Record {
 // Calls `f` with each header at the reader's position.
 template <class F>
 void each_header(Reader& in, const F& f) {
-  const std::int64_t count = in.varint();
+  const std::int64_t count = in.signed_varint();
   if (count < 0) in.fail();
   for (std::int64_t i = 0; i < count && in.ok(); ++i) {
-    const Nullable name = in.sized(in.varint());
-    const Nullable value = in.sized(in.varint());
+    const Nullable name = in.sized(in.signed_varint());
+    const Nullable value = in.sized(in.signed_varint());
     if (!name) in.fail();
     if (in.ok()) f(RecordHeader{*name, value});
   }

@@ -78,7 +78,7 @@ class Reader : public FieldReader {
   std::int16_t int16() { return be<std::int16_t>(); }
   std::int32_t int32() { return be<std::int32_t>(); }
   std::int64_t int64() { return be<std::int64_t>(); }
-  std::int64_t varint() {
+  std::int64_t signed_varint() {
     std::uint64_t zigzag = 0;
     for (unsigned shift = 0; shift < 64; shift += 7) {
       const auto byte = be<std::uint8_t>();

@@ -53,7 +53,7 @@ class PacketReader : public FieldReader {
     need(id != 0, Reason::protocol_error, "the packet identifier is 0");
     return id;
   }
-  std::uint32_t varint() {
+  std::uint32_t variable_int() {
     std::uint32_t value = 0;
     for (int shift = 0; shift < 28; shift += 7) {
       const std::uint8_t digit = byte();
@@ -96,7 +96,7 @@ void read_property(PacketReader& in, std::uint32_t identifier, Properties& out) 
     case property::content_type: out.content_type = in.text(); break;
     case property::response_topic: out.response_topic = in.text(); break;
     case property::correlation: out.correlation = in.binary(); break;
-    case property::subscription_id: out.subscription_id = in.varint(); break;
+    case property::subscription_id: out.subscription_id = in.variable_int(); break;
     case property::session_expiry: out.session_expiry = in.four_bytes(); break;
     case property::authentication_method: out.authentication_method = in.text(); break;
     case property::authentication_data: out.authentication_data = in.binary(); break;
@@ -119,7 +119,7 @@ void read_property(PacketReader& in, std::uint32_t identifier, Properties& out) 
 Fault read_property_list(std::string_view encoded, std::uint64_t allowed, Properties& out) {
   PacketReader in{encoded};
   for (std::uint64_t seen = 0; in.left() > 0;) {
-    const std::uint32_t identifier = in.varint();
+    const std::uint32_t identifier = in.variable_int();
     const std::uint64_t bit = identifier < 64 ? std::uint64_t{1} << identifier : 0;
     in.need((allowed & bit) != 0, Reason::malformed, "a property is not defined for this packet");
     in.need((seen & bit) == 0 || identifier == property::user, Reason::protocol_error,
@@ -141,7 +141,7 @@ Fault read_property_list(std::string_view encoded, std::uint64_t allowed, Proper
 
 void read_properties(PacketReader& in, Version version, std::uint64_t allowed, Properties& out) {
   if (version != Version::v5) return;
-  if (const std::string_view encoded = in.bytes(in.varint()); !encoded.empty())
+  if (const std::string_view encoded = in.bytes(in.variable_int()); !encoded.empty())
     in.fail(read_property_list(encoded, allowed, out));
 }
 
@@ -167,7 +167,7 @@ Fault decode_frame(std::string_view input, std::size_t size_max, Frame& frame) {
   frame.type = static_cast<Type>(first >> 4);
   frame.flags = first & 15;
   in.fail(check_flags(frame.type, frame.flags));
-  const std::size_t length = in.varint();
+  const std::size_t length = in.variable_int();
   if (!in.ok()) return in.truncated() ? Fault{} : in.finish();
   const std::size_t size = input.size() - in.left() + length;
   if (size > size_max) return {Reason::packet_too_large, "the packet exceeds the maximum packet size"};
