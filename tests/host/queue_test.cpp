@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "node/host/publish/verdict_book.hpp"
 #include "tests/host/lab.hpp"
 
 #include <poll.h>
@@ -155,6 +156,23 @@ TEST_F(Queues, AnUncommittedEventGoesToTheNextMemberAndOneCommittedBeforeDoesNot
   const Subscription handled = member({.group = "g"}, heard.handler());
   publish("3", "k");
   EXPECT_THAT(texts(heard.events(2)), testing::ElementsAre("2", "3"));
+}
+
+TEST(VerdictBook, ALaterVerdictDoesNotOvertakeOneThatWaitsForTheDeliveryThread) {
+  std::vector<std::function<void()>> posted;
+  VerdictBook book{[&](std::function<void()> task) { posted.push_back(std::move(task)); }};
+  std::vector<std::uint64_t> answered;
+  const auto await = [&](std::uint64_t seq) {
+    Receipt ordered;
+    ordered.id.seq = seq;
+    book.when(ordered, [&](const Result<Receipt>& verdict) { answered.push_back(verdict->id.seq); });
+  };
+  await(1);
+  book.decide_upto(3);
+  await(2);
+  for (const auto& task : posted) task();
+  await(3);
+  EXPECT_THAT(answered, testing::ElementsAre(1, 2, 3));
 }
 
 }  // namespace

@@ -28,7 +28,11 @@ void VerdictBook::answer_callbacks() {
     auto& [ordered, callback] = callbacks_.begin()->second;
     auto result = answer(ordered);
     if (!result) return;
-    run_([call = std::move(callback), verdict = std::move(*result)] { call(verdict); });
+    ++*posted_;
+    run_([call = std::move(callback), verdict = std::move(*result), posted = posted_] {
+      --*posted;
+      call(verdict);
+    });
   }
 }
 
@@ -56,8 +60,10 @@ bool VerdictBook::answered(std::uint64_t seq) {
 void VerdictBook::when(const Receipt& ordered, Callback callback) {
   std::unique_lock lock{mutex_};
   const auto result = answer(ordered);
-  if (!result) {
+  // A verdict must not overtake earlier ones that still wait for the delivery thread.
+  if (!result || *posted_ > 0) {
     callbacks_.emplace(ordered.id.seq, std::pair{ordered, std::move(callback)});
+    if (result) answer_callbacks();
     return;
   }
   lock.unlock();

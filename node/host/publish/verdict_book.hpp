@@ -5,10 +5,12 @@
 
 #include <boato/topic.hpp>
 
+#include <atomic>
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <optional>
 
@@ -32,7 +34,7 @@ class VerdictBook {
   Result<Receipt> wait(const Receipt& ordered, Duration within);
   // Any thread. Whether wait() would return at once.
   [[nodiscard]] bool answered(std::uint64_t seq);
-  // Delivery thread.
+  // Delivery thread. The callbacks run in the order of the puts.
   void when(const Receipt& ordered, Callback callback);
 
  private:
@@ -45,6 +47,8 @@ class VerdictBook {
   void answer_callbacks();
 
   const Run run_;
+  // The callbacks that were given to run_ and have not begun. They may outlive this object.
+  const std::shared_ptr<std::atomic<std::size_t>> posted_ = std::make_shared<std::atomic<std::size_t>>(0);
   std::mutex mutex_;
   std::condition_variable changed_;
   std::uint64_t decided_ = 0, forgotten_ = 0;  // guarded by mutex_, as all below
