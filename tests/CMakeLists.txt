@@ -336,6 +336,13 @@ if(BOATO_BUILD_TESTS)
     set_tests_properties(cli.examples PROPERTIES RUN_SERIAL ON)  # a publisher that nobody has answered stays a second
   endif()
 
+  # The longest suites start first, so that none of them runs alone at the end.
+  foreach(suite IN ITEMS cli.queue_faults cli.ordered cli.ordered_disk crash.kills cli.admin crash.disks cli.lifecycle)
+    if(TEST ${suite})
+      set_tests_properties(${suite} PROPERTIES COST 200)
+    endif()
+  endforeach()
+
   # The programs that the process tests start.
   add_custom_target(programs)
   if(BOATO_BUILD_TOOLS)

@@ -12,11 +12,11 @@ using namespace boato;
 using namespace boato::queue;
 
 void exercise(State state, Bytes event) {
-  const std::vector<Operation> operations{Settle{{}, Settle::Want{0, 4}}, decode(event), queue::Gone{},
-                                          Settle{{{Action::nack, state.leases().next_id() - 4, 8}}},
-                                          Lost{state.origin(), 1, 3}};
+  const std::vector<queue::Operation> operations{Settle{{}, Settle::Want{0, 4}}, decode(event), queue::Gone{},
+                                                 Settle{{{Action::nack, state.leases().next_id() - 4, 8}}},
+                                                 Lost{state.origin(), 1, 3}};
   Changes changes;
-  for (const Operation& operation : operations)
+  for (const queue::Operation& operation : operations)
     state.apply({{state.place().generation, state.place().number + 1}, {}, Seq{1}, event}, operation,
                 changes);
   static_cast<void>(state.keep_from());

@@ -2,6 +2,7 @@
 // The input is a stream of frames, and also one method and one list of properties.
 #include "node/gateway/amqp/codec.hpp"
 #include "node/gateway/amqp/routes.hpp"
+#include "tests/fuzz/require.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -11,10 +12,6 @@ namespace {
 using namespace boato::gateway::amqp;
 
 constexpr std::size_t frame_max = AMQP_FRAME_MIN_SIZE;
-
-void require(bool condition) {
-  if (!condition) std::abort();
-}
 
 int depth_of(const amqp_field_value_t& value);
 int depth_of(const amqp_table_t& table) {

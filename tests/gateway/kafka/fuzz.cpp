@@ -3,6 +3,7 @@
 #include "node/gateway/kafka/compression.hpp"
 #include "node/gateway/kafka/records.hpp"
 #include "node/gateway/kafka/requests.hpp"
+#include "tests/fuzz/require.hpp"
 
 #include <isa-l/crc.h>
 
@@ -13,10 +14,6 @@ namespace {
 using namespace boato::gateway::kafka;
 
 constexpr std::size_t bytes_max = std::size_t{1} << 16;
-
-void require(bool condition) {
-  if (!condition) std::abort();
-}
 
 // Gives the input a valid length, format and checksum, which mutation would hardly find.
 std::string as_batch(std::string_view input) {

@@ -4,16 +4,13 @@
 #include "node/gateway/mqtt/encode.hpp"
 #include "node/gateway/mqtt/filter_tree.hpp"
 #include "node/gateway/mqtt/record.hpp"
+#include "tests/fuzz/require.hpp"
 
 #include <cstdlib>
 
 namespace {
 
 using namespace boato::gateway::mqtt;
-
-void require(bool condition) {
-  if (!condition) std::abort();
-}
 
 void check_publish(const Publish& packet, Version version) {
   const auto message = decode_message(encode_message(*make_message(packet, "client")));
