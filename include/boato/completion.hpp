@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The forms of blocking calls that do not wait. Such a form has all parameters of the blocking one, and then
-// a Completion, which gets what the blocking form would return. The arguments are copied before the call
-// returns.
+// The forms of blocking calls that do not wait. Their names end in `_async`. Such a form has all parameters
+// of the blocking one, and then a Completion, which gets what the blocking form would return. The arguments
+// are copied before the call returns.
 //
 // - The callback runs exactly once: with the result, after a timeout, or with Errc::closed when the peer
 //   closes. It may be empty.

@@ -75,8 +75,8 @@ class Machine {
   static Result<Machine> start(Peer& peer, std::string_view topic, Options options,
                                Duration within = std::chrono::seconds{10});
   // restore() for `from` runs where `done` runs. apply() may run before `done`.
-  static void start(Peer& peer, std::string_view topic, Options options, Duration within,
-                    Completion<Machine> done);
+  static void start_async(Peer& peer, std::string_view topic, Options options, Duration within,
+                          Completion<Machine> done);
   Machine(Machine&&) noexcept;
   Machine& operator=(Machine&&) noexcept;
   ~Machine();  // never from one of its own callbacks

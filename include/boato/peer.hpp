@@ -264,18 +264,18 @@ class Peer {
   // prefix.
   Result<Topic> topic(std::string_view name, std::optional<Contract> contract = {},
                       Duration within = std::chrono::seconds{5});
-  void topic(std::string_view name, std::optional<Contract> contract, Duration within,
-             Completion<Topic> done);
+  void topic_async(std::string_view name, std::optional<Contract> contract, Duration within,
+                   Completion<Topic> done);
   // Opens an existing topic, and never creates one. It asks the neighbours about a name that it does not
   // know. Errors: no_such, bad_name, not_allowed (a reserved name), timeout, closed.
   Result<Topic> find_topic(std::string_view name, Duration within = std::chrono::seconds{5});
   void find_topic(std::string_view name, Completion<Topic> found, Duration within = std::chrono::seconds{5});
   // Removes the topic everywhere, whichever peer created it. Errors: no_such, conflict (it names a domain).
   Result<void> remove_topic(std::string_view name);
-  void remove_topic(std::string_view name, Completion<void> done);
+  void remove_topic_async(std::string_view name, Completion<void> done);
   // Every topic this peer has heard of.
   [[nodiscard]] std::vector<TopicInfo> topics() const;
-  void topics(Completion<std::vector<TopicInfo>> done) const;
+  void topics_async(Completion<std::vector<TopicInfo>> done) const;
 
   // pattern: a name, or with `+` (one level) and `#` (the rest). A peer's own events come too. Each topic
   // keeps its own order. Poll style: take items with Subscription::poll. Errors: bad_name, not_allowed,
@@ -286,8 +286,8 @@ class Peer {
   Result<Subscription> subscribe(std::string_view pattern, SubscribeOptions options,
                                  std::function<void(const Item&)> handler);
   // An empty handler means poll style. The handler may run before `done`.
-  void subscribe(std::string_view pattern, SubscribeOptions options, std::function<void(const Item&)> handler,
-                 Completion<Subscription> done);
+  void subscribe_async(std::string_view pattern, SubscribeOptions options,
+                       std::function<void(const Item&)> handler, Completion<Subscription> done);
 
   // Creating a group again with the same options succeeds. Errors: bad_name, conflict, and those of topic().
   Result<void> create_group(std::string_view name, GroupOptions options = {});
@@ -319,20 +319,20 @@ class Peer {
   // would bring it back).
   Result<void> forget(std::string_view topic, std::string_view durable,
                       Duration within = std::chrono::seconds{10});
-  void forget(std::string_view topic, std::string_view durable, Duration within, Completion<void> done);
+  void forget_async(std::string_view topic, std::string_view durable, Duration within, Completion<void> done);
 
   // Opens a work queue. With options, it creates the queue unless it exists. Errors: no_such (no options, and
   // the name stays unknown for a second), conflict, bad_name, bad_config, bad_predicate, no_quorum, timeout.
   Result<Queue> queue(std::string_view name, std::optional<QueueOptions> options = {},
                       Duration within = std::chrono::seconds{10});
-  void queue(std::string_view name, std::optional<QueueOptions> options, Duration within,
-             Completion<Queue> done);
+  void queue_async(std::string_view name, std::optional<QueueOptions> options, Duration within,
+                   Completion<Queue> done);
   // Removes a queue with its messages everywhere. Errors: no_such.
   Result<void> remove_queue(std::string_view name);
-  void remove_queue(std::string_view name, Completion<void> done);
+  void remove_queue_async(std::string_view name, Completion<void> done);
   // Every queue this peer has heard of. Only those that it replicates are measured.
   [[nodiscard]] std::vector<QueueInfo> queues() const;
-  void queues(Completion<std::vector<QueueInfo>> done) const;
+  void queues_async(Completion<std::vector<QueueInfo>> done) const;
 
   [[nodiscard]] Topology topology() const;  // own links and views
   // Asks peer after peer for its view, at most `peers_max`, for at most `within`.

@@ -130,12 +130,12 @@ class Queue {
 
   // Waits for a message. Errors: timeout, no_quorum, closed.
   Result<Lease> get(Duration within);
-  void get(Duration within, Completion<Lease> done);
+  void get_async(Duration within, Completion<Lease> done);
   // How many messages wait. It takes none, and sees every put that was acknowledged before the call.
   [[nodiscard]] Result<std::uint64_t> poll(Duration within = std::chrono::seconds{5}) const;
-  void poll(Duration within, Completion<std::uint64_t> done) const;
+  void poll_async(Duration within, Completion<std::uint64_t> done) const;
   [[nodiscard]] Result<QueueInfo> info(Duration within = std::chrono::seconds{5}) const;
-  void info(Duration within, Completion<QueueInfo> done) const;
+  void info_async(Duration within, Completion<QueueInfo> done) const;
   // Calls the handler for each message, on the delivery thread.
   Result<Subscription> notify(std::function<void(Lease)> handler, std::uint32_t at_once = 1);
   Result<Subscription> notify(std::function<void(Lease)> handler, NotifyOptions options);

@@ -101,7 +101,7 @@ class Publication {
   // After any other error (timeout, no_quorum, closed) the outcome is unknown: the event may still be
   // delivered under the same id, so publishing the content again can duplicate it.
   Result<Receipt> wait(Duration within) const;
-  void wait(Duration within, Completion<Receipt> done) const;
+  void wait_async(Duration within, Completion<Receipt> done) const;
 
  private:
   friend struct TopicAccess;
@@ -160,28 +160,29 @@ class Topic {
   // event. Errors: those of publish(); not_allowed also for `expect` and for a target.
   Result<Publication> publish_all(std::span<const BatchEvent> events, const PublishOptions& options = {});
   // Unlike other completions, `done` runs inside the call unless the events have to wait for room.
-  void publish_all(std::span<const BatchEvent> events, const PublishOptions& options,
-                   Completion<Publication> done);
+  void publish_all_async(std::span<const BatchEvent> events, const PublishOptions& options,
+                         Completion<Publication> done);
 
   // Reads a totally ordered topic from a sequence number on. The page ends when its payloads reach
   // `bytes_max`, so it has at least one event if there is any. It does not wait for new events. Errors:
   // not_allowed, no_quorum, timeout, closed.
   [[nodiscard]] Result<LogPage> read(std::uint64_t first, std::size_t bytes_max = std::size_t{1} << 20,
                                      Duration within = std::chrono::seconds{5}) const;
-  void read(std::uint64_t first, std::size_t bytes_max, Duration within, Completion<LogPage> done) const;
+  void read_async(std::uint64_t first, std::size_t bytes_max, Duration within,
+                  Completion<LogPage> done) const;
   // Asks the replicas of a totally ordered topic which numbers it has. Errors: those of read().
   [[nodiscard]] Result<LogBounds> bounds(std::optional<WallTime> time = {},
                                          Duration within = std::chrono::seconds{5}) const;
-  void bounds(std::optional<WallTime> time, Duration within, Completion<LogBounds> done) const;
+  void bounds_async(std::optional<WallTime> time, Duration within, Completion<LogBounds> done) const;
 
   [[nodiscard]] const std::string& name() const;
   [[nodiscard]] const Contract& contract() const;
   // This peer's copy of the roster; O(members).
   [[nodiscard]] std::vector<Member> members() const;
-  void members(Completion<std::vector<Member>> done) const;
+  void members_async(Completion<std::vector<Member>> done) const;
   // Waits until `count` members other than this peer want events of ours.
   Result<void> wait_members(std::size_t count, Duration within);
-  void wait_members(std::size_t count, Duration within, Completion<void> done);
+  void wait_members_async(std::size_t count, Duration within, Completion<void> done);
 
  private:
   friend struct TopicAccess;

@@ -22,7 +22,7 @@ Result<std::unique_ptr<Presence>> Presence::join(Context& context, std::string_v
 }
 
 void Presence::read_members() {
-  topic_.members(context_.loop.here([this](const Result<std::vector<Member>>& members) {
+  topic_.members_async(context_.loop.here([this](const Result<std::vector<Member>>& members) {
     gateways_ = members ? *members : std::vector<Member>{};
     std::erase_if(gateways_, [](const Member& member) { return !member.receives; });
     std::erase_if(versions_, [&](const auto& entry) {

@@ -63,7 +63,8 @@ Async<Table::Opened> Table::open_machine(std::optional<Contract> contract, std::
     co_return std::optional<Machine>{};
   if (!found) co_return found.error();
   auto machine = co_await context_.loop.call<Result<Machine>>([&](const auto& done) {
-    Machine::start(context_.peer, topic_, Replica::machine_options(replica, found->contract()), within, done);
+    Machine::start_async(context_.peer, topic_, Replica::machine_options(replica, found->contract()), within,
+                         done);
   });
   if (!machine) co_return machine.error();
   const auto go_live = [&] {

@@ -122,8 +122,8 @@ Result<LogPage> Topic::read(std::uint64_t first, std::size_t bytes_max, Duration
   return await_call(*handle_->peer, read_call(handle_, first, bytes_max, within));
 }
 
-void Topic::read(std::uint64_t first, std::size_t bytes_max, Duration within,
-                 Completion<LogPage> done) const {
+void Topic::read_async(std::uint64_t first, std::size_t bytes_max, Duration within,
+                       Completion<LogPage> done) const {
   if (!handle_) return complete_at_once(done, closed_for_reading());
   start_call(*handle_->peer, read_call(handle_, first, bytes_max, within), std::move(done));
 }
@@ -133,7 +133,7 @@ Result<LogBounds> Topic::bounds(std::optional<WallTime> time, Duration within) c
   return await_call(*handle_->peer, bounds_call(handle_, time, within));
 }
 
-void Topic::bounds(std::optional<WallTime> time, Duration within, Completion<LogBounds> done) const {
+void Topic::bounds_async(std::optional<WallTime> time, Duration within, Completion<LogBounds> done) const {
   if (!handle_) return complete_at_once(done, closed_for_reading());
   start_call(*handle_->peer, bounds_call(handle_, time, within), std::move(done));
 }

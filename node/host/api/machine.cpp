@@ -312,8 +312,8 @@ Result<Machine> Machine::start(Peer& peer, std::string_view name, Options option
 }
 
 // begin() runs the application's restore(), so the two steps cannot be one call on the loop thread.
-void Machine::start(Peer& peer, std::string_view name, Options options, Duration within,
-                    Completion<Machine> done) {
+void Machine::start_async(Peer& peer, std::string_view name, Options options, Duration within,
+                          Completion<Machine> done) {
   const std::shared_ptr<PeerCommon> common = PeerAccess::impl(peer).common;
   const auto state = std::make_shared<State>(std::move(options), *common);
   auto on_opened = [common, state, callback = std::move(done)](Result<Topic> topic) {

@@ -156,8 +156,8 @@ Result<Topic> Peer::topic(std::string_view name, std::optional<Contract> contrac
                     open_topic_call(*impl_->common, std::string{name}, std::move(contract), within));
 }
 
-void Peer::topic(std::string_view name, std::optional<Contract> contract, Duration within,
-                 Completion<Topic> done) {
+void Peer::topic_async(std::string_view name, std::optional<Contract> contract, Duration within,
+                       Completion<Topic> done) {
   start_call(*impl_->common, open_topic_call(*impl_->common, std::string{name}, std::move(contract), within),
              std::move(done));
 }
@@ -174,7 +174,7 @@ Result<void> Peer::remove_topic(std::string_view name) {
   return await_call(*impl_->common, remove_topic_call(*impl_->common, std::string{name}));
 }
 
-void Peer::remove_topic(std::string_view name, Completion<void> done) {
+void Peer::remove_topic_async(std::string_view name, Completion<void> done) {
   start_call(*impl_->common, remove_topic_call(*impl_->common, std::string{name}), std::move(done));
 }
 
@@ -182,7 +182,7 @@ std::vector<TopicInfo> Peer::topics() const {
   return await_list(*impl_->common, list_topics_call(*impl_->common));
 }
 
-void Peer::topics(Completion<std::vector<TopicInfo>> done) const {
+void Peer::topics_async(Completion<std::vector<TopicInfo>> done) const {
   start_call(*impl_->common, list_topics_call(*impl_->common), std::move(done));
 }
 
@@ -196,8 +196,8 @@ Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions 
                                                    std::move(handler)));
 }
 
-void Peer::subscribe(std::string_view pattern, SubscribeOptions options,
-                     std::function<void(const Item&)> handler, Completion<Subscription> done) {
+void Peer::subscribe_async(std::string_view pattern, SubscribeOptions options,
+                           std::function<void(const Item&)> handler, Completion<Subscription> done) {
   start_call(*impl_->common,
              subscribe_call(*impl_->common, std::string{pattern}, std::move(options), std::move(handler)),
              std::move(done));
@@ -208,7 +208,8 @@ Result<void> Peer::forget(std::string_view topic, std::string_view durable, Dura
                     forget_call(*impl_->common, std::string{topic}, std::string{durable}, within));
 }
 
-void Peer::forget(std::string_view topic, std::string_view durable, Duration within, Completion<void> done) {
+void Peer::forget_async(std::string_view topic, std::string_view durable, Duration within,
+                        Completion<void> done) {
   start_call(*impl_->common, forget_call(*impl_->common, std::string{topic}, std::string{durable}, within),
              std::move(done));
 }

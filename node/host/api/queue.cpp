@@ -135,7 +135,7 @@ Result<Lease> Queue::get(Duration within) {
   return await_call(handle_->peer(), get_call(handle_, within));
 }
 
-void Queue::get(Duration within, Completion<Lease> done) {
+void Queue::get_async(Duration within, Completion<Lease> done) {
   if (!handle_) return complete_at_once(done, empty_queue());
   start_call(handle_->peer(), get_call(handle_, within), std::move(done));
 }
@@ -145,7 +145,7 @@ Result<QueueInfo> Queue::info(Duration within) const {
   return await_call(handle_->peer(), info_call(handle_, within));
 }
 
-void Queue::info(Duration within, Completion<QueueInfo> done) const {
+void Queue::info_async(Duration within, Completion<QueueInfo> done) const {
   if (!handle_) return complete_at_once(done, empty_queue());
   start_call(handle_->peer(), info_call(handle_, within), std::move(done));
 }
@@ -155,7 +155,7 @@ Result<std::uint64_t> Queue::poll(Duration within) const {
   return await_call(handle_->peer(), poll_call(handle_, within));
 }
 
-void Queue::poll(Duration within, Completion<std::uint64_t> done) const {
+void Queue::poll_async(Duration within, Completion<std::uint64_t> done) const {
   if (!handle_) return complete_at_once(done, empty_queue());
   start_call(handle_->peer(), poll_call(handle_, within), std::move(done));
 }

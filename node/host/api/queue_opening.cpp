@@ -219,8 +219,8 @@ Result<Queue> Peer::queue(std::string_view name, std::optional<QueueOptions> opt
                     queue_call(*impl_->common, std::string{name}, std::move(options), within));
 }
 
-void Peer::queue(std::string_view name, std::optional<QueueOptions> options, Duration within,
-                 Completion<Queue> done) {
+void Peer::queue_async(std::string_view name, std::optional<QueueOptions> options, Duration within,
+                       Completion<Queue> done) {
   start_call(*impl_->common, queue_call(*impl_->common, std::string{name}, std::move(options), within),
              std::move(done));
 }
@@ -229,7 +229,7 @@ Result<void> Peer::remove_queue(std::string_view name) {
   return await_call(*impl_->common, remove_queue_call(*impl_->common, std::string{name}));
 }
 
-void Peer::remove_queue(std::string_view name, Completion<void> done) {
+void Peer::remove_queue_async(std::string_view name, Completion<void> done) {
   start_call(*impl_->common, remove_queue_call(*impl_->common, std::string{name}), std::move(done));
 }
 
@@ -237,7 +237,7 @@ std::vector<QueueInfo> Peer::queues() const {
   return await_list(*impl_->common, list_queues_call(*impl_->common));
 }
 
-void Peer::queues(Completion<std::vector<QueueInfo>> done) const {
+void Peer::queues_async(Completion<std::vector<QueueInfo>> done) const {
   start_call(*impl_->common, list_queues_call(*impl_->common), std::move(done));
 }
 

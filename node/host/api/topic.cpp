@@ -363,7 +363,7 @@ Result<Receipt> Publication::wait(Duration within) const {
 }
 
 // The blocking form waits at the receipt book itself, which saves a thread switch for each event.
-void Publication::wait(Duration within, Completion<Receipt> done) const {
+void Publication::wait_async(Duration within, Completion<Receipt> done) const {
   if (!topic_ || !done) return complete_at_once(done, wait(Duration{0}));
   const auto answered = [self = *this] {
     if (self.level_ == ReceiptLevel::accepted) return true;
@@ -408,8 +408,8 @@ Result<Publication> Topic::publish_all(std::span<const BatchEvent> events, const
   return await_call(*handle_->peer, finish_batch(std::move(waiting), options));
 }
 
-void Topic::publish_all(std::span<const BatchEvent> events, const PublishOptions& options,
-                        Completion<Publication> done) {
+void Topic::publish_all_async(std::span<const BatchEvent> events, const PublishOptions& options,
+                              Completion<Publication> done) {
   std::unique_ptr<PendingBatch> waiting;
   if (auto result = begin_batch(current(handle_), events, options, waiting))
     return complete_at_once(done, std::move(*result));
@@ -432,7 +432,7 @@ std::vector<Member> Topic::members() const {
   return await_list(*handle_->peer, members_call(handle_));
 }
 
-void Topic::members(Completion<std::vector<Member>> done) const {
+void Topic::members_async(Completion<std::vector<Member>> done) const {
   if (!handle_) return complete_at_once(done, peer_closed_error());
   start_call(*handle_->peer, members_call(handle_), std::move(done));
 }
@@ -442,7 +442,7 @@ Result<void> Topic::wait_members(std::size_t count, Duration within) {
   return await_call(*handle_->peer, wait_members_call(handle_, count, within));
 }
 
-void Topic::wait_members(std::size_t count, Duration within, Completion<void> done) {
+void Topic::wait_members_async(std::size_t count, Duration within, Completion<void> done) {
   if (!handle_) return complete_at_once(done, peer_closed_error());
   start_call(*handle_->peer, wait_members_call(handle_, count, within), std::move(done));
 }
