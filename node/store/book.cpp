@@ -27,6 +27,22 @@ LogRow& Book::add_log(const LogName& name) {
   return logs_.emplace(id, LogRow{.id = id, .name = name, .meta = {}}).first->second;
 }
 
+void Book::remove_log(RowId id) {
+  std::erase_if(topic_ids_, [&](const auto& topic) {
+    if (topic.first.first != id) return false;
+    auto stream = stream_ids_.lower_bound({topic.second, {}, {}});
+    for (; stream != stream_ids_.end() && std::get<0>(stream->first) == topic.second;
+         stream = stream_ids_.erase(stream))
+      store.streams -= streams_.erase(stream->second);
+    store.topics -= topics_.erase(topic.second);
+    return true;
+  });
+  std::erase_if(touched_topics_, [&](RowId topic) { return !topics_.contains(topic); });
+  std::erase_if(touched_streams_, [&](RowId stream) { return !streams_.contains(stream); });
+  log_ids_.erase(logs_.at(id).name);
+  store.logs -= logs_.erase(id);
+}
+
 TopicRow* Book::find_topic(RowId log, const TopicId& topic) {
   return find_in(topic_ids_, std::pair{log, topic}, topics_);
 }

@@ -24,6 +24,8 @@ class Book {
   [[nodiscard]] LogRow& log(RowId id) { return logs_.at(id); }
   [[nodiscard]] bool has_log(RowId id) const { return logs_.contains(id); }
   LogRow& add_log(const LogName& name);
+  // Removes the log with its topics and streams.
+  void remove_log(RowId id);
 
   [[nodiscard]] TopicRow* find_topic(RowId log, const TopicId& topic);
   [[nodiscard]] TopicRow& topic(RowId id) { return topics_.at(id); }

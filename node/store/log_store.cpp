@@ -234,9 +234,24 @@ bool LogStore::idle() {
       retaining_ = false;  // the next commit continues
     }
   }
+  if (settle() && shrinking_ && !retaining_) shrink();
   if (scarce() && !fenced_) look_at_space();
   if (settle() && mark_.unsynced() > 0 && !mark_.sync()) fence("the mark file cannot be synced");
   return !fenced_;
+}
+
+// The pages go back in small steps, so that a commit never waits long. The checkpoint truncates the file.
+// A database from before release 0.3.0 has no page map, so it only reuses them.
+void LogStore::shrink() {
+  const std::uint64_t before = db_.free_bytes();
+  if (!db_.run("PRAGMA incremental_vacuum(1024)")) {
+    shrinking_ = false;
+    roll_back();
+    return;
+  }
+  const std::uint64_t left = db_.free_bytes();
+  shrinking_ = left > 0 && left < before;
+  checkpoint();
 }
 
 bool LogStore::wants_checkpoint() const { return log_pages_ >= checkpoint_pages; }
@@ -354,6 +369,28 @@ std::optional<Refusal> LogStore::apply(const HoldFrom& op) {
 
 std::optional<Refusal> LogStore::apply(const AdvanceClock& op) {
   if (op.by.count() > 0) book_.store.clock += static_cast<std::uint64_t>(op.by.count());
+  return std::nullopt;
+}
+
+std::optional<Refusal> LogStore::apply(const DropLog& op) {
+  const LogRow* log = log_of(op.log);
+  if (log == nullptr) return Refusal::no_such;
+  const RowId id = log->id;
+  for (const auto& [topic_id, topic] : book_.topics()) {
+    if (topic.log != id) continue;
+    for (const char* sql : {"DELETE FROM events WHERE topic = ?1", "DELETE FROM last_values WHERE topic = ?1",
+                            "DELETE FROM faults WHERE stream IN (SELECT id FROM streams WHERE topic = ?1)",
+                            "DELETE FROM streams WHERE topic = ?1", "DELETE FROM topics WHERE id = ?1"})
+      Statement{db_, sql}.run(topic_id);
+    holds_.erase(topic_id);
+  }
+  for (const char* sql : {"DELETE FROM cursors WHERE log = ?1", "DELETE FROM logs WHERE id = ?1"})
+    Statement{db_, sql}.run(id);
+  orders_.drop(id);
+  book_.remove_log(id);
+  std::erase_if(slots_, [&](const auto& slot) { return slot.second == id; });
+  std::erase_if(risen_, [&](const auto& floor) { return book_.find_stream(floor.first) == nullptr; });
+  shrinking_ = true;
   return std::nullopt;
 }
 

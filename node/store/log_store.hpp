@@ -62,8 +62,8 @@ class LogStore {
   // Moves the log of SQLite into the database where it has grown. False: fenced.
   bool checkpoint();
   [[nodiscard]] bool wants_checkpoint() const;
-  [[nodiscard]] int log_pages() const { return log_pages_; }   // since the last one
-  [[nodiscard]] bool retaining() const { return retaining_; }  // idle() has more to let go
+  [[nodiscard]] int log_pages() const { return log_pages_; }                 // since the last one
+  [[nodiscard]] bool retaining() const { return retaining_ || shrinking_; }  // idle() has more to let go
 
   // Floors that have risen since they were taken last, and when retention has work again (0: no age runs).
   [[nodiscard]] std::vector<FloorRaised> take_floors();
@@ -96,6 +96,7 @@ class LogStore {
   [[nodiscard]] Space device_space() const;
   [[nodiscard]] bool fits_reserve(const Space& device) const;
   void look_at_space();
+  void shrink();
 
   std::optional<Refusal> apply(const OpenLog& op);
   std::optional<Refusal> apply(const KeepTopic& op);
@@ -107,6 +108,7 @@ class LogStore {
   std::optional<Refusal> apply(const DropCursor& op);
   std::optional<Refusal> apply(const HoldFrom& op);
   std::optional<Refusal> apply(const AdvanceClock& op);
+  std::optional<Refusal> apply(const DropLog& op);
 
   // Whether the row of an entry checks, its bytes included.
   [[nodiscard]] bool holds(const StreamRow& stream, const IndexEntry& entry);
@@ -143,8 +145,9 @@ class LogStore {
   StoreCounts counts_;
   std::optional<Time> seen_;  // protocol time of the last persist
   bool full_ = false, scarce_ = false;
-  bool no_room_ = false;   // a write found none: no events until the probe and the reserve say otherwise
-  bool mark_due_ = false;  // of the last commit
+  bool no_room_ = false;    // a write found none: no events until the probe and the reserve say otherwise
+  bool shrinking_ = false;  // a log was dropped, and the file has not given its pages back yet
+  bool mark_due_ = false;   // of the last commit
   bool in_transaction_ = false;  // the book may be ahead of the database
   bool fenced_ = false;
   bool retaining_ = false;  // more to let go than one transaction took

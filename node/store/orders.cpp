@@ -33,6 +33,11 @@ void OrderWriter::keep(RowId log, bool anew, Bytes record) {
   ++at->second;
 }
 
+void OrderWriter::drop(RowId log) {
+  if (has_orders(*db_)) Statement{*db_, "DELETE FROM orders WHERE log = ?1"}.run(log);
+  next_.erase(log);
+}
+
 bool has_orders(Database& db) {
   return db.number("SELECT count(*) FROM sqlite_master WHERE name = 'orders'") > 0;
 }

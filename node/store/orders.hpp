@@ -19,6 +19,7 @@ class OrderWriter {
 
   // Inside a transaction of the caller. What is wrong then is the database's trouble.
   void keep(RowId log, bool anew, Bytes record);
+  void drop(RowId log);
   // The transaction was taken back.
   void forget() { *this = OrderWriter{*db_}; }
 

@@ -54,6 +54,8 @@ std::string reserve_path(const std::string& folder) { return folder + "/events.r
 
 Database open_to_write(const std::string& folder, const char* vfs) {
   Database db = prepared(folder, Database::Mode::read_write, vfs);
+  // Only a new database can get the page map with which it gives space back.
+  if (db.number("PRAGMA page_count") == 0) db.run("PRAGMA auto_vacuum=INCREMENTAL");
   // FULL: NORMAL loses the last commits when the power goes. The writer makes checkpoints when it has time.
   // journal_mode answers a row, which run() leaves.
   db.run("PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=0");

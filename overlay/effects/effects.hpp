@@ -93,6 +93,8 @@ struct TopicNotice {
     no_room,       // own events up to `number` get no receipt: `text` names the stream limit
     ended,         // an implicit topic was released, because nobody uses it
     rerouted,  // the new record `text` is a prefix topic or lies under one: names may have another carrier
+    copy_deleted,  // this peer was replaced as a replica of `text`, and has deleted its copy
+    forked,        // this voter has given up a log that contradicts the elected one: `text` says so
   };
   Kind kind{};
   TopicTag topic;

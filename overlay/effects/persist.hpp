@@ -157,8 +157,13 @@ struct AdvanceClock {
   Duration by{};
 };
 
+// Deletes a log with its events, cursors and voter records. Its slot ends.
+struct DropLog {
+  LogSlot log;
+};
+
 using PersistOp = std::variant<OpenLog, KeepTopic, AppendBatch, RaiseFloor, SaveMeta, KeepOrder, SaveCursor,
-                               DropCursor, HoldFrom, AdvanceClock>;
+                               DropCursor, HoldFrom, AdvanceClock, DropLog>;
 
 struct Persist {
   PersistNumber batch;

@@ -41,6 +41,10 @@ Persisted Disk::commit() {
     if (const auto* save = std::get_if<SaveCursor>(&op))
       topics_[save->cursor.topic].cursors[save->cursor.name] = save->cursor;
     if (const auto* drop = std::get_if<DropCursor>(&op)) topics_[slots_[drop->log]].cursors.erase(drop->name);
+    if (const auto* drop = std::get_if<DropLog>(&op)) {
+      topics_.erase(slots_[drop->log]);
+      metas_.erase(slots_[drop->log]);
+    }
     if (const auto* hold = std::get_if<HoldFrom>(&op)) topics_[hold->topic].hold = *hold;
     if (const auto* raise = std::get_if<RaiseFloor>(&op)) {
       Stream& stream = topics_[raise->topic].streams[{raise->publisher, raise->incarnation}];
