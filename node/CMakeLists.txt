@@ -12,6 +12,7 @@ set(host_sources
   host/access/own_rights.cpp
   host/api/access.cpp
   host/api/administration.cpp
+  host/api/nodes.cpp
   host/api/aiming.cpp
   host/api/control_frames.cpp
   host/api/event.cpp
@@ -63,6 +64,7 @@ set(host_sources
   host/inspect/health_metrics.cpp
   host/inspect/host_inspector.cpp
   host/inspect/network_monitor.cpp
+  host/inspect/node_log.cpp
   host/inspect/replica_survey.cpp
   host/inspect/state_log.cpp
   host/inspect/survey.cpp
@@ -96,6 +98,7 @@ set(host_sources
   host/storage/host_store.cpp
   host/storage/catalog_file.cpp
   host/storage/catalog_keeper.cpp
+  host/storage/nodes_file.cpp
   host/storage/store_reads.cpp
   host/storage/topic_file.cpp
   host/topics/audit_publisher.cpp
@@ -165,6 +168,7 @@ set(program_sources
   commands/leave_command.cpp
   commands/look_commands.cpp
   commands/node_command.cpp
+  commands/nodes_command.cpp
   commands/pub_command.cpp
   commands/queue_command.cpp
   commands/queue_consumer.cpp
@@ -205,6 +209,8 @@ set(program_sources
   server/group_memberships.cpp
   server/group_requests.cpp
   server/hub.cpp
+  server/late_declarations.cpp
+  server/node_requests.cpp
   server/node_status.cpp
   server/partitions.cpp
   server/payload_parts.cpp

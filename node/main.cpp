@@ -28,7 +28,7 @@ Exit run_version(Report& report) {
 }
 
 using Command = Exit (*)(const Arguments&, const Config&, Report&);
-constexpr std::array<std::pair<std::string_view, Command>, 17> commands{{{"node", run_node},
+constexpr std::array<std::pair<std::string_view, Command>, 18> commands{{{"node", run_node},
                                                                          {"pub", run_pub},
                                                                          {"sub", run_sub},
                                                                          {"topic", run_topic},
@@ -36,6 +36,7 @@ constexpr std::array<std::pair<std::string_view, Command>, 17> commands{{{"node"
                                                                          {"status", run_status},
                                                                          {"set", run_set},
                                                                          {"leave", run_leave},
+                                                                         {"nodes", run_nodes},
                                                                          {"group", run_group},
                                                                          {"req", run_req},
                                                                          {"reply", run_reply},

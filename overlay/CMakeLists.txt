@@ -57,7 +57,9 @@ target_sources(boato PRIVATE
   membership/neighbour_finder.cpp
   membership/partition_healer.cpp
   membership/passive_view.cpp
+  membership/placement_rule.cpp
   membership/redialer.cpp
+  membership/replica_history.cpp
   membership/seed_dialer.cpp
   membership/spare_contact.cpp
   membership/splicer.cpp
@@ -217,6 +219,18 @@ target_sources(boato PRIVATE
   core/dispatch/frame_router.cpp
   core/dispatch/history_router.cpp
   core/dispatch/topic_timers.cpp
+  core/fleet/copy_cleaner.cpp
+  core/fleet/fleet.cpp
+  core/fleet/name_decider.cpp
+  core/fleet/name_records.cpp
+  core/fleet/name_voter.cpp
+  core/fleet/node_watch.cpp
+  core/fleet/own_node.cpp
+  core/fleet/rebalancer.cpp
+  core/fleet/register_changes.cpp
+  core/fleet/register_gossip.cpp
+  core/fleet/stop_guard.cpp
+  core/fleet/vote_round.cpp
   core/inspect/inspector.cpp
   core/inspect/readiness.cpp
   core/inspect/view_exchange.cpp
@@ -231,11 +245,13 @@ target_sources(boato PRIVATE
   core/per_topic/announced_runs.cpp
   core/per_topic/own_stream.cpp
   core/per_topic/topic_readers.cpp
+  core/replicas/catch_up_survey.cpp
   core/replicas/handover.cpp
   core/replicas/local_replicas.cpp
   core/replicas/lost_replicas.cpp
   core/replicas/order_channels.cpp
   core/replicas/replica_manager.cpp
+  core/replicas/replica_placer.cpp
   core/replicas/replica_storage.cpp
   core/streams/anti_entropy.cpp
   core/streams/stream_ends.cpp
@@ -246,6 +262,11 @@ target_sources(boato PRIVATE
   core/topics/publish_path.cpp
   core/topics/roster_driver.cpp
   core/topics/topic_manager.cpp
+  fleet/electorate.cpp
+  fleet/node.cpp
+  fleet/node_register.cpp
+  fleet/placement.cpp
+  fleet/vote_book.cpp
   request/direct_outbox.cpp
   request/last_value_service.cpp
   request/last_value_store.cpp
@@ -298,4 +319,4 @@ boato_unit(boato interest_text
 )
 boato_join_units(boato overlay_core multicast overlay_queue overlay_request overlay_roster overlay_sequencer)
 boato_join_units(boato stream_replica overlay_interest overlay_link overlay_membership overlay_order overlay_relay)
-boato_join_units(boato overlay_base interest_text overlay_past)
+boato_join_units(boato overlay_base interest_text overlay_fleet overlay_past)

@@ -4,6 +4,7 @@
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/core_parts.hpp"
 #include "overlay/membership/amendments.hpp"
+#include "overlay/membership/placement_rule.hpp"
 
 namespace boato {
 
@@ -63,6 +64,7 @@ void PeerCore::remember(Time now, std::span<const std::vector<std::byte>> declar
 void PeerCore::start(Time now, std::span<const Address> seeds) {
   const Step core = step(now);
   core->links.start(now);
+  core->fleet.start(now);
   core->peer.membership.on_start(now, seeds, core->peer.fx);
   core->finish_step(now);
 }
@@ -77,6 +79,7 @@ void PeerCore::on_addresses(Time now) {
   const Step core = step(now);
   core->introductions.on_addresses_changed();
   core->rosters.on_addresses_changed(now);
+  core->fleet.own().on_self_changed(now);
   core->finish_step(now);
 }
 
@@ -93,7 +96,7 @@ void PeerCore::on_link_up(Time now, const LinkUp& up) {
 
 void PeerCore::on_link_down(Time now, LinkId link, CloseReason why) {
   const Step core = step(now);
-  if (core->links.on_link_down(now, core->relays.on_connection_down(link), why)) core->finish_step(now);
+  if (core->remove_link(now, core->relays.on_connection_down(link), why)) core->finish_step(now);
 }
 
 void PeerCore::on_dial_failed(Time now, const DialWish& dial) {
@@ -152,8 +155,28 @@ Result<TopicTag, Errc> PeerCore::open_topic(Time now, std::string_view name,
                                             const std::optional<Contract>& contract, Use use,
                                             const Taking& taking) {
   const Step core = step(now);
-  const auto tag = core->manager.open(now, name, contract, use, taking);
-  if (!tag) return tag;
+  // The placement is an extension of the record, and no part of its contract.
+  std::optional<Contract> terms = contract;
+  const std::string place = terms ? std::exchange(terms->place, {}) : std::string{};
+  // A new record takes effect at the end of the step. The topic must be open by then, or its opener would be
+  // told that it has lost to that record.
+  const bool creates = terms && core->manager.would_create_replicas(name, *terms, taking);
+  const auto fail = [&](Errc error) {
+    if (creates) core->finish_step(now);
+    return error;
+  };
+  if (creates) {
+    Contract placed = *terms;
+    placed.place = place.empty() ? core->peer.config.fleet.place : place;
+    if (const auto created = core->fleet.decider().create(now, name, placed); !created)
+      return fail(created.error());
+  }
+  if (const TopicRecord* known = core->peer.directory.find(name);
+      !place.empty() && terms->domain.empty() &&
+      (!wire::has_replicas(*terms) || (known && !accepts_placement(*known, place))))
+    return fail(wire::has_replicas(*terms) ? Errc::conflict : Errc::not_allowed);
+  const auto tag = core->manager.open(now, name, terms, use, taking);
+  if (!tag) return fail(tag.error());
   if (use == Use::publish) core->idle_streams.resume(now, *tag);
   core->leases.on_opened(now, *tag);
   core->finish_step(now);
@@ -187,12 +210,17 @@ void PeerCore::close_topic(Time now, TopicTag topic, Use use, std::optional<Orde
 Result<void, Errc> PeerCore::remove_topic(Time now, std::string_view name) {
   const Step core = step(now);
   const TopicRecord* record = core->peer.directory.find(name);
-  if (!record) return Errc::no_such;
-  bool carries_others = false;
-  core->peer.domains.each_in(name, [&](const TopicRecord&) { carries_others = true; });
-  if (carries_others) return Errc::conflict;
+  NameDecider& decider = core->fleet.decider();
+  if (!decider.is_removing(name)) {
+    if (!record) return Errc::no_such;
+    bool carries_others = false;
+    core->peer.domains.each_in(name, [&](const TopicRecord&) { carries_others = true; });
+    if (carries_others) return Errc::conflict;
+  }
   const auto removed =
-      core->peer.directory.remove(now, record->tag, core->peer.active_links(), core->peer.fx);
+      decider.is_removing(name) || !record->replicas.empty()
+          ? decider.remove(now, name)
+          : core->peer.directory.remove(now, record->tag, core->peer.active_links(), core->peer.fx);
   core->finish_step(now);
   return removed;
 }
@@ -202,8 +230,13 @@ Result<void, Errc> PeerCore::update_topic(Time now, std::string_view name, const
   const TopicRecord* record = core->peer.directory.find(name);
   if (!record) return Errc::no_such;
   if (record->implicit || !record->understood() || !record->contract.domain.empty() ||
-      !wire::is_contract(contract) || !TopicManager::is_supported(contract))
+      !wire::is_contract(contract) || !TopicManager::is_supported(contract) ||
+      (!contract.place.empty() && record->replicas.empty()))
     return Errc::not_allowed;
+  if (contract.place != placement_of(*record))
+    core->peer.directory.configure(now, record->tag,
+                                   sign_new_placement(core->peer.self, *record, contract.place),
+                                   core->peer.active_links(), core->peer.fx);
   core->peer.directory.configure(now, record->tag, sign_update(core->peer.self, *record, contract),
                                  core->peer.active_links(), core->peer.fx);
   core->finish_step(now);
@@ -227,6 +260,62 @@ std::vector<HandoverStep> PeerCore::hand_over(Time now) {
   std::vector<HandoverStep> steps = core->handover.advance(now);
   core->finish_step(now);
   return steps;
+}
+
+void PeerCore::on_state_stored(Time now, std::uint64_t revision) {
+  const Step core = step(now);
+  core->fleet.on_stored(now, revision);
+  core->finish_step(now);
+}
+
+void PeerCore::on_keys_changed(Time now) {
+  const Step core = step(now);
+  core->fleet.own().on_self_changed(now);
+  core->finish_step(now);
+}
+
+bool PeerCore::probe_node(Time now, const PeerId& id) {
+  const Step core = step(now);
+  const NodeEntry* node = core->peer.nodes.find(id);
+  const bool is_open = node && core->fleet.watch().probe(now, *node);
+  core->finish_step(now);
+  return is_open;
+}
+
+Result<void, Errc> PeerCore::forget_node(Time now, const PeerId& id) {
+  const Step core = step(now);
+  const NodeEntry* node = core->peer.nodes.find(id);
+  if (!node) return Errc::no_such;
+  if (id == core->peer.self.id || core->peer.links.find(id)) return Errc::conflict;
+  core->peer.nodes.remark(now, *node, wire::NodeVerdict::forgotten);
+  core->finish_step(now);
+  return {};
+}
+
+std::vector<StopRisk> PeerCore::check_stop(Time now, const PeerId& node, Time since) {
+  const Step core = step(now);
+  std::vector<StopRisk> risks = core->fleet.stop_guard().check(now, node, since);
+  core->finish_step(now);
+  return risks;
+}
+
+std::vector<StopRisk> PeerCore::prepare_stop(Time now) {
+  const Step core = step(now);
+  core->fleet.own().set_phase(now, wire::NodePhase::stopping);
+  std::vector<StopRisk> risks = core->fleet.stop_guard().advance(now);
+  core->finish_step(now);
+  return risks;
+}
+
+// A node without a data folder returns under another id.
+bool PeerCore::announce_stop(Time now) {
+  const Step core = step(now);
+  OwnNode& own = core->fleet.own();
+  const bool returns = core->peer.self.has_folder && !core->handover.is_complete();
+  const bool waits = own.phase() < wire::NodePhase::stopped && core->fleet.changes().delays_stop(now);
+  if (!waits) own.set_phase(now, returns ? wire::NodePhase::stopped : wire::NodePhase::left);
+  core->finish_step(now);
+  return !waits && own.unstored().empty();
 }
 
 Result<void, Errc> PeerCore::set_interest(Time now, TopicTag topic, std::string_view predicate) {
@@ -254,6 +343,7 @@ void PeerCore::on_attributes(Time now) {
   const Step core = step(now);
   core->addressee.set_attributes(core->peer.self.attributes);
   core->rosters.on_attributes_changed(now);
+  core->fleet.own().on_self_changed(now);
   core->finish_step(now);
 }
 
@@ -347,6 +437,18 @@ bool PeerCore::topic_accepted(TopicTag tag) const {
 
 void PeerCore::recover(Time now, std::vector<StoredTopic> stored) {
   step(now)->storage.recover(now, std::move(stored));
+}
+void PeerCore::restore_fleet(Time now, const SavedFleet& saved) { step(now)->fleet.restore(now, saved); }
+SavedFleet PeerCore::saved_fleet() const { return parts().fleet.saved(); }
+std::uint64_t PeerCore::state_revision() const { return parts().fleet.revision(); }
+const NodeRegister& PeerCore::nodes() const { return parts().peer.nodes; }
+bool PeerCore::knows_nodes() const { return joined() && parts().fleet.is_informed(); }
+std::size_t PeerCore::replicas_at(const PeerId& node) const {
+  return parts().replicas.placer().load_of(node);
+}
+bool PeerCore::is_old_copy() const { return parts().fleet.own().is_old_copy(); }
+std::string PeerCore::obstacle_to(std::string_view name) const {
+  return parts().fleet.decider().obstacle(name);
 }
 void PeerCore::remove_seed(const Address& seed) { step()->peer.membership.remove_seed(seed); }
 const Introductions& PeerCore::introductions() const { return parts().introductions; }

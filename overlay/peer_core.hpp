@@ -12,6 +12,7 @@
 #include "overlay/access/access_table.hpp"
 #include "overlay/base/rng.hpp"
 #include "overlay/core/base/frame.hpp"
+#include "overlay/core/fleet/stop_risk.hpp"
 #include "overlay/core/inspect/peer_view.hpp"
 #include "overlay/core/inspect/readiness.hpp"
 #include "overlay/core/inspect/topic_view.hpp"
@@ -22,6 +23,7 @@
 #include "overlay/effects/effects.hpp"
 #include "overlay/effects/link_table.hpp"
 #include "overlay/effects/self.hpp"
+#include "overlay/fleet/saved_fleet.hpp"
 #include "overlay/relay/status.hpp"
 #include "overlay/replica/stored.hpp"
 #include "overlay/stream/stream_key.hpp"
@@ -46,6 +48,7 @@ class IdentityWatch;
 class Introductions;
 class LocalReplicas;
 class Membership;
+class NodeRegister;
 class RecordPool;
 class Roster;
 struct CoreConfig;
@@ -127,6 +130,39 @@ class PeerCore {
   // For batches that arrive outside the topic's multicast.
   [[nodiscard]] bool may_publish(const TopicRecord& topic, const wire::BatchView& batch) const;
 
+  // --- The node register
+
+  // Passes what an earlier run stored of saved_fleet(). Call it before start().
+  void restore_fleet(Time now, const SavedFleet& saved);
+  [[nodiscard]] SavedFleet saved_fleet() const;
+  // It rises when saved_fleet() or directory().declarations() must be stored again. If Self::has_folder is
+  // set, votes and the own record wait until on_state_stored() reports that both are on disk.
+  [[nodiscard]] std::uint64_t state_revision() const;
+  void on_state_stored(Time now, std::uint64_t revision);
+  [[nodiscard]] const NodeRegister& nodes() const;
+  // The register has what a neighbour's had at one time.
+  [[nodiscard]] bool knows_nodes() const;
+  [[nodiscard]] std::size_t replicas_at(const PeerId& node) const;
+  // The data folder has turned out to be an old copy, and the replicas are still catching up.
+  [[nodiscard]] bool is_old_copy() const;
+  // Call it after Self's key prints have changed.
+  void on_keys_changed(Time now);
+  // Dials the node unless it is linked, and reports it as down if that fails. True: it is still being
+  // dialled.
+  bool probe_node(Time now, const PeerId& node);
+  // Declares a node gone for good. Errors: no_such, conflict (it is up).
+  Result<void, Errc> forget_node(Time now, const PeerId& node);
+  // The topics that have no quorum without the node. Call it until none is left or may end, with the time of
+  // the first call as `since`.
+  [[nodiscard]] std::vector<StopRisk> check_stop(Time now, const PeerId& node, Time since);
+  // Has replicas replaced where the stop of this peer would cost a topic its quorum. Call it like
+  // check_stop().
+  [[nodiscard]] std::vector<StopRisk> prepare_stop(Time now);
+  // Tells the register that this node stops. Call it until it returns true, and then leave().
+  bool announce_stop(Time now);
+  // Why a topic with replicas could not be created or removed just now. Empty if nothing is known.
+  [[nodiscard]] std::string obstacle_to(std::string_view name) const;
+
   // --- Topics and subscriptions
 
   // Whether this version can honour the contract of a topic outside a domain.
@@ -141,7 +177,8 @@ class PeerCore {
   //   conflict     the topic has another contract
   //   too_large    too many topics are open
   //   not_allowed  the contract is not supported, or does not offer what `taking` requests
-  //   no_quorum    the topic needs replicas, and no known peer can be one
+  //   would_block  the storage nodes are deciding on the creation: call it again after the next step
+  //   no_quorum    the topic needs replicas, and obstacle_to() says why it cannot be created now
   //   no_such      the domain does not exist
   Result<TopicTag, Errc> open_topic(Time now, std::string_view name, const std::optional<Contract>& contract,
                                     Use use, const Taking& taking = {});
@@ -154,10 +191,12 @@ class PeerCore {
   [[nodiscard]] std::vector<TopicTag> release_idle(Time now, std::span<const TopicTag> unused);
   [[nodiscard]] bool crowded() const;
   [[nodiscard]] bool topics_full() const;
-  // Deletes a topic. Errors: no_such, conflict (it carries a domain).
+  // Deletes a topic. Errors: no_such, conflict (it carries a domain), and for a topic with replicas
+  // would_block and no_quorum as in open_topic().
   Result<void, Errc> remove_topic(Time now, std::string_view name);
-  // Takes the retention and the number of replicas of a declared topic from `contract`. Errors: no_such,
-  // not_allowed (the topic is implicit or in a domain, or the result is not a supported contract).
+  // Takes the retention, the number of replicas and the placement of a declared topic from `contract`.
+  // Errors: no_such, not_allowed (the topic is implicit or in a domain, or the result is not a supported
+  // contract).
   Result<void, Errc> update_topic(Time now, std::string_view name, const Contract& contract);
   // Makes `survivor` the only replica, without a quorum. Errors: no_such, not_allowed (the topic has no
   // replicas, or has been recovered too often).

@@ -18,6 +18,7 @@ struct ContractChange {
   std::optional<Duration> retain_for{};
   std::optional<std::uint64_t> retain_bytes{}, retain_count{};
   std::optional<std::uint32_t> replicas{};
+  std::optional<std::string> place{};  // An empty text allows every storage node.
 };
 
 // Changes a topic's contract, and returns the new one. An implicit topic becomes a declared one. The replica

@@ -9,6 +9,7 @@
 #include <boato/group.hpp>
 #include <boato/machine.hpp>
 #include <boato/network.hpp>
+#include <boato/nodes.hpp>
 #include <boato/peer.hpp>
 #include <boato/queue.hpp>
 #include <boato/request.hpp>

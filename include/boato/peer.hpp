@@ -46,7 +46,7 @@ struct Options {
       deliver_on{};  // run handlers here, e.g. on a GUI thread; must keep order
   std::function<void(std::string_view json_line)> log{};  // default: none; the library never writes to stderr
   std::vector<std::pair<std::string, std::string>>
-      set{};  // any key of the configuration's [limits], [network] and [access] tables
+      set{};  // node.storage, node.site, or a key of the tables [limits], [network], [replicas] and [access]
 };
 
 // What was accepted and nobody else holds. Unreliable events count only if they never left this peer.
@@ -55,6 +55,7 @@ struct CloseReport {
   std::uint64_t unstored =
       0;  // those, and the events that were published while their topic had no subscriber
   bool left_cleanly = false;
+  std::vector<std::string> at_risk{};  // the topics that have no quorum of replicas without this peer
 };
 
 // A topic in which this peer is a replica that does not count fully yet, usually after a restart.
@@ -226,6 +227,7 @@ struct TopicInfo {
   bool selective = false;             // what this peer publishes goes only to those that want it
   std::string interest;  // of this peer as the others know it; "true" = everything, "false" = nothing
   std::vector<LocalInterest> local;
+  std::vector<std::string> replica_names;  // in the order of `replicas`; the start of the id if none is known
 };
 
 class Peer {
@@ -255,7 +257,7 @@ class Peer {
   // replicas have accepted it. Without one, an unknown name becomes an implicit topic with the default
   // contract. An implicit topic gives way to any declaration: its handles and subscriptions go on under the
   // new contract. Errors: conflict (declared with another contract), bad_name, not_allowed (an unsupported
-  // contract), timeout.
+  // contract), timeout, no_quorum (a topic with replicas needs a majority of the storage nodes).
   // Contract::domain must name an existing topic, or the error is no_such. The new topic shares that topic's
   // order, causality, numbers, replicas and guarantees. All other contract fields must keep their defaults or
   // match that topic. A subscriber of that topic receives the events of every topic in the domain.
@@ -270,7 +272,8 @@ class Peer {
   // know. Errors: no_such, bad_name, not_allowed (a reserved name), timeout, closed.
   Result<Topic> find_topic(std::string_view name, Duration within = std::chrono::seconds{5});
   void find_topic(std::string_view name, Completion<Topic> found, Duration within = std::chrono::seconds{5});
-  // Removes the topic everywhere, whichever peer created it. Errors: no_such, conflict (it names a domain).
+  // Removes the topic everywhere, whichever peer created it. Errors: no_such, conflict (it names a domain),
+  // no_quorum (as in topic()).
   Result<void> remove_topic(std::string_view name);
   void remove_topic_async(std::string_view name, Completion<void> done);
   // Every topic this peer has heard of.
@@ -352,6 +355,7 @@ class Peer {
   [[nodiscard]] std::vector<Metric> metrics() const;  // O(metrics): once per second is cheap
   [[nodiscard]] std::vector<Dropped> drops() const;   // most first; empty: nothing was dropped
 
+  // If a topic would lose its quorum, it first has replicas moved to spare peers.
   // Graceful: refuses new events, waits until others hold what was accepted, says goodbye, stops. Waits at
   // most `within`, then stops anyway and tells what nobody else holds. wrong_thread in an own handler. A
   // second call returns the first one's report.

@@ -32,6 +32,7 @@ struct QueueOptions {
   std::string where{};
   Start from = Start::now();  // in the disk topics that exist when the queue is created
   bool keyed = false;         // only the oldest unsettled message of each key is leased
+  std::string place{};        // as in Contract
 };
 
 struct QueueInfo {

@@ -77,6 +77,9 @@ struct Contract {
   std::uint32_t min_replicas = 0;
   // At most 2 KiB for the application. It is compared like the other fields, and never changes.
   std::string note{};
+  // A predicate on the attributes of nodes, such as "site = 'eu'". Only the nodes that match are replicas.
+  // Empty: any storage node, or what `replicas.place` says. At most 1 KiB.
+  std::string place{};
   bool operator==(const Contract&) const = default;
 };
 

@@ -170,8 +170,8 @@ Result<void> ArgumentParser::finish_topic() {
   }
   if (args_.topic.action == "forget" && args_.topic.cursor.empty())
     return Error{Errc::bad_config, "CURSOR is empty: give the name of a durable subscription"};
-  if (args_.topic.action == "update" && replicas_.empty() && retain_.empty())
-    return Error{Errc::bad_config, "topic update needs --retain or --replicas"};
+  if (args_.topic.action == "update" && replicas_.empty() && retain_.empty() && !place_)
+    return Error{Errc::bad_config, "topic update needs --retain or --replicas, or --place"};
   if (args_.topic.action != "create" && args_.topic.action != "update") return {};
   Json& contract = args_.topic.contract;
   const std::array<std::pair<const char*, const std::string*>, 8> fields{{{"reliability", &reliability_},
@@ -185,6 +185,8 @@ Result<void> ArgumentParser::finish_topic() {
   for (const auto& [field, text] : fields) {
     if (!text->empty()) contract[field] = *text;
   }
+  if (place_ && !is_text(*place_)) return Error{Errc::bad_config, "--place is not UTF-8"};
+  if (place_) contract["place"] = *place_;
   if (!note_.empty()) contract["note_b64"] = to_base64(note_);
   for (const std::string& limit : retain_) {
     const std::size_t fields_before = contract.size();
@@ -215,7 +217,7 @@ std::optional<Exit> ArgumentParser::finish() {
       args_.command = name;
     } else {
       args_.topic.action = args_.access.action = args_.key.action = args_.filter.action =
-          args_.config.action = name;
+          args_.config.action = args_.nodes.action = name;
     }
   }
   if (args_.command == "sub" && !args_.sub.where.empty()) {
@@ -237,6 +239,8 @@ std::optional<Exit> ArgumentParser::finish() {
   if (args_.command == "pub") checked = finish_pub();
   if (args_.command == "sub") checked = finish_sub();
   if (args_.command == "topic" || args_.command == "leave") checked = finish_topic();
+  if (args_.command == "nodes" && !is_text(args_.nodes.name))
+    checked = Error{Errc::bad_config, "NAME is not UTF-8"};
   if (args_.command == "trace" && !parse_event_id(args_.trace.event))
     checked = Error{Errc::bad_config, "'" + printable(args_.trace.event) +
                                           "' is not an event id: use PEER:INCARNATION:SEQ, as printed by "

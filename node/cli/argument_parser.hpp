@@ -31,6 +31,7 @@ class ArgumentParser {
   void add_topic();
   void add_messaging();
   void add_looking();
+  void add_nodes();
   void add_tools();
   void join_option(CLI::App* app);
 
@@ -56,6 +57,7 @@ class ArgumentParser {
   std::map<std::string, std::string> gateways_{};  // addresses by protocol
   std::string reliability_{}, order_{}, durability_{}, replicas_{}, min_replicas_{}, hold_{}, note_{},
       sequencer_{}, domain_{};
+  std::optional<std::string> place_{};
 };
 
 }  // namespace boato

@@ -83,6 +83,7 @@ ArgumentParser::ArgumentParser() {
   queue_.add_to(*command("queue"), [this](CLI::App* app) { join_option(app); });
   add_messaging();
   add_looking();
+  add_nodes();
   add_tools();
 }
 
@@ -221,7 +222,8 @@ void ArgumentParser::add_topic() {
       ->type_name("ID");
   recover->add_flag("--force", args_.topic.force,
                     "recover the topic; without it, only show what may be lost");
-  CLI::App* update = add("update", "change the retention or the number of replicas of a topic");
+  CLI::App* update =
+      add("update", "change the retention, the number of replicas or the placement of a topic");
   update->add_option("NAME", args_.topic.name, "the topic")->required();
   update->add_option("--replicas", replicas_, "number of peers that store the topic")->type_name("N");
   update
@@ -261,6 +263,12 @@ void ArgumentParser::add_topic() {
       ->type_name("K");
   create->add_option("--note", note_, "text for applications, at most 2 KiB; part of the contract")
       ->type_name("TEXT");
+  for (CLI::App* placed : {create, update})
+    placed
+        ->add_option_function<std::string>(
+            "--place", [this](const std::string& place) { place_ = place; },
+            "store it only on the nodes whose attributes match, such as \"site = 'eu'\"; TRUE means any node")
+        ->type_name("PREDICATE");
   create->add_option("--sequencer", sequencer_, "decentralised (default) or centralised")->type_name("S");
   create->add_option("--domain", domain_, "ordering domain; all topics in a domain share one order")
       ->type_name("D");
@@ -304,6 +312,19 @@ void ArgumentParser::add_looking() {
   topo->add_option("-W,--within", topo_within_, "how long to wait for the peers' answers (default 2s)")
       ->type_name("TIME");
   join_option(topo);
+}
+
+void ArgumentParser::add_nodes() {
+  CLI::App* app = command("nodes");
+  app->require_subcommand(0, 1);
+  join_option(app);
+  for (const auto& [action, what] :
+       {std::pair{"forget", "declare a node gone for good, so that its replicas are replaced now"},
+        std::pair{"check", "exit with code 0 only if every topic keeps its quorum without the node"}}) {
+    CLI::App* sub = app->add_subcommand(action, what);
+    sub->add_option("NAME", args_.nodes.name, "the node's name, its id or a prefix of that")->required();
+    join_option(sub);
+  }
 }
 
 void ArgumentParser::add_tools() {

@@ -95,6 +95,10 @@ struct LookArguments {
   std::string topic{};  // peers --topic
 };
 
+struct NodesArguments {
+  std::string action{}, name{};  // no action: the list
+};
+
 struct TopoArguments {
   std::string action{};
   std::vector<std::string> files{};  // diff: before, after; tree: the topic
@@ -150,6 +154,7 @@ struct Arguments {
   GroupArguments group{};
   RequestArguments request{};
   LookArguments look{};
+  NodesArguments nodes{};
   TopoArguments topo{};
   TraceArguments trace{};
   KeyArguments key{};

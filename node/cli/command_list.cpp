@@ -89,6 +89,10 @@ constexpr CommandText texts[] = {
      "An exit code other than 0 fails the request. REQUEST_TOPIC, REQUEST_ID and REQUEST_KEY are set."},
     {"peers", "list this peer's links, or a topic's members", "boato peers",
      "  boato peers\n  boato peers --topic hello/world\n  boato peers --json"},
+    {"nodes", "list the nodes of the overlay, also those that are down", "boato nodes",
+     "  boato nodes\n"
+     "  boato nodes check db1 && ssh db1 reboot   only if every topic keeps its quorum\n"
+     "  boato nodes forget db2                    db2 is gone for good"},
     {"set", "change the attributes of a running node", "boato set load:f64=0.3",
      "  boato set load:f64=0.3\n"
      "  boato set lat:f64=38.661 lon:f64=-9.203 site=lab\n"

@@ -43,6 +43,7 @@ void QueueParser::add_create() {
   CLI::App* app = action("create", "create a queue, unless it exists with the same options");
   app->add_flag("--durable", durable_, "keep the messages on disk instead of in memory");
   option(app, "--replicas", "N", "number of peers that store the queue (default 3)");
+  option(app, "--place", "PREDICATE", "store it only on the nodes whose attributes match");
   option(app, "--lease", "TIME", "how long a consumer may hold a message (default 30s)");
   option(app, "--tries", "N", "deliveries before a message is dead (default 5); 0 means no limit");
   option(app, "--dead-letter", "QUEUE", "the queue for dead messages; without it they are discarded");
@@ -128,7 +129,7 @@ Result<void> QueueParser::finish_create() {
     if (auto valid = read("--" + key, number); !valid) return valid;
     if (given("--" + key)) options[key] = number;
   }
-  for (const std::string key : {"lease", "bind", "where", "from"})
+  for (const std::string key : {"lease", "bind", "where", "from", "place"})
     if (given("--" + key)) options[key] = texts_.at("--" + key);
   if (given("--dead-letter")) options["dead_letter"] = texts_.at("--dead-letter");
   const auto checked = queue_options_from(options);

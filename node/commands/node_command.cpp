@@ -2,6 +2,7 @@
 // `boato node`: one peer, its control socket, its log and its signals.
 #include <boato/access.hpp>
 #include <boato/admin.hpp>
+#include <boato/nodes.hpp>
 #include <boato/storage.hpp>
 #include <boato/version.hpp>
 
@@ -13,6 +14,7 @@
 #include "node/server/control_server.hpp"
 #include "node/server/declaration.hpp"
 #include "node/server/hub.hpp"
+#include "node/server/late_declarations.hpp"
 #include "node/server/node_status.hpp"
 #include "node/server/service_notifier.hpp"
 #include "node/util/join_texts.hpp"
@@ -66,6 +68,7 @@ class NodeRun {
   std::optional<Exit> join(Signals& signals);
   std::optional<Exit> recover(Signals& signals);
   std::optional<Exit> declare_topics(Signals& signals);
+  [[nodiscard]] bool awaits_other_nodes() const;
   std::optional<Exit> hear_all();
   void say_ready();
   void on_signal(int signal);
@@ -85,6 +88,7 @@ class NodeRun {
   std::unique_ptr<HttpServer> metrics_;
   std::optional<ServiceNotifier> notifier_;
   Subscription to_all_;
+  std::optional<LateDeclarations> late_;
 };
 
 // What stands in the way at the start is mostly the configuration: an address in use, a key that others can
@@ -115,6 +119,8 @@ std::optional<Exit> NodeRun::start() {
   if (!peer) return cannot_start(peer.error());
   peer_.emplace(std::move(*peer));
   hub_ = std::make_unique<Hub>(*peer_, config_);
+  for (const auto& [name, declared] : config_.topics())
+    if (has_replicas(declared.contract)) hub_->reserve_name(name);
   apply_log_level();
   notifier_.emplace([this] { static_cast<void>(store_status(*peer_)); });
   if (const auto bound = hub_->gateways().bind(*peer_, config_, log_); !bound)
@@ -187,9 +193,17 @@ std::optional<Exit> NodeRun::recover(Signals& signals) {
 std::optional<Exit> NodeRun::declare_topics(Signals& signals) {
   // The nodes that can store a topic may start a little later than this one.
   const auto replicas_by = Clock::now() + std::chrono::seconds{30};
+  std::vector<LateDeclarations::Declaration> late;
   for (const std::string& name : declaration_order(config_)) {
     const auto& declared = config_.topics().at(name);
-    auto topic = declare_topic(*hub_, name, declared.fields);
+    auto topic = late.empty() ? declare_topic(*hub_, name, declared.fields) : Error{Errc::no_quorum, {}};
+    // The node's other topics, and the nodes that it waits for, may need it to serve meanwhile.
+    if (!topic && topic.error().code == Errc::no_quorum && (!late.empty() || awaits_other_nodes())) {
+      if (late.empty())
+        log_->line("warn", "node.waiting", Json{{"topic", name}, {"reason", topic.error().detail}});
+      late.push_back({name, declared.fields});
+      continue;
+    }
     while (!topic && topic.error().code == Errc::no_quorum && Clock::now() < replicas_by) {
       log_->line("warn", "node.waiting", Json{{"topic", name}, {"reason", topic.error().detail}});
       const int signal = signals.take();
@@ -201,8 +215,18 @@ std::optional<Exit> NodeRun::declare_topics(Signals& signals) {
       log_->line("warn", "node.waiting", Json{{"topic", name}, {"reason", topic.error().detail}});
     else if (!topic)
       return report_.error(Error{topic.error().code, declared.origin + ": " + topic.error().detail});
+    hub_->release_name(name);
   }
+  if (!late.empty()) late_.emplace(*hub_, log_, std::move(late));
   return std::nullopt;
+}
+
+bool NodeRun::awaits_other_nodes() const {
+  const auto nodes = list_nodes(*peer_, Duration{0});
+  return config_.number("replicas.expect") > 0 ||
+         (nodes && std::ranges::any_of(*nodes, [](const NodeInfo& node) {
+            return node.stores && node.state == NodeInfo::State::down;
+          }));
 }
 
 // A word to every host, as operators have at times: `boato pub boato/all "maintenance at nine"`.

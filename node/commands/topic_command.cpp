@@ -73,26 +73,36 @@ void add_replicas(const Json& item, std::vector<std::vector<std::string>>& rows)
   if (configuration > 0)
     rows.push_back(
         {"replica set",
-         "no. " + std::to_string(configuration & 0xff) +
+         "no. " + std::to_string(configuration >> 32 > 0 ? configuration & 0xff : configuration) +
              (configuration >> 32 > 0 ? " after recovery " + std::to_string(configuration >> 32) : "")});
   for (const Json& replica : item.value("replicas", Json::array())) {
     if (!replica.is_string()) continue;
     const std::string id = replica.get<std::string>();
     const auto store = std::ranges::find_if(stores, [&](const Json& s) { return s.value("id", "") == id; });
+    const std::string name = store == stores.end() ? "" : printable(store->value("name", "")) + ", ";
     std::string says = "does not answer";
     if (store != stores.end() && store->value("answered", false)) {
-      says = printable(store->value("name", "")) + ", " + count(*store, "kept") + " events";
+      says = count(*store, "kept") + " events";
       if (store->value("behind", std::uint64_t{0}) > 0) says += ", " + count(*store, "behind") + " behind";
       if (store->value("configuration", std::uint64_t{0}) == 0) says = "has no data for this topic yet";
     }
-    rows.push_back({"replica", id + "  " + says});
+    rows.push_back({"replica", id + "  " + name + says});
   }
+}
+
+// A node of an older release sends only the ids.
+std::vector<std::string> replica_names(const Json& item) {
+  auto names = item.value("replicas", std::vector<std::string>{});
+  const auto given = item.value("replica_names", std::vector<std::string>{});
+  for (std::size_t i = 0; i < names.size(); ++i)
+    names[i] = i < given.size() ? printable(given[i]) : names[i].substr(0, 12);
+  return names;
 }
 
 void print_created(const Json& item, Report& report) {
   auto rows = contract_rows(item);
-  for (const Json& replica : item.value("replicas", Json::array()))
-    if (replica.is_string()) rows.push_back({"replica", replica.get<std::string>()});
+  const auto ids = item.value("replicas", std::vector<std::string>{}), names = replica_names(item);
+  for (std::size_t i = 0; i < ids.size(); ++i) rows.push_back({"replica", ids[i] + "  " + names[i]});
   report.out.write(table(rows));
 }
 
@@ -105,9 +115,7 @@ void print_partitions(const Json& item, Report& report) {
     if (part.value("keeps", false))
       text += (text.empty() ? "" : ", ") + count(part, "kept") + " events stored here";
     const char* separator = text.empty() ? "replicas " : ", replicas ";
-    for (const Json& replica : part.value("replicas", Json::array()))
-      if (replica.is_string())
-        text += std::exchange(separator, " ") + replica.get<std::string>().substr(0, 12);
+    for (const std::string& replica : replica_names(part)) text += std::exchange(separator, " ") + replica;
     rows.push_back({printable(part.value("topic", "")), text.empty() ? "no replicas" : text});
   }
   report.out.write(table(rows));
@@ -153,15 +161,13 @@ Json topic_request(const TopicArguments& topic) {
 void warn_of_unused_fields(const Json& fields, const Json& item, Report& report) {
   const auto contract = contract_from(item.value("contract", Json::object()));
   if (!contract || !contract->domain.empty()) return;
-  const bool replicated = contract->durability == Durability::disk || contract->order >= Order::total ||
-                          contract->reliability == Reliability::uniform;
   const auto warn = [&](const char* field, const std::string& text) {
     if (fields.contains(field)) report.say("warning: " + text);
   };
   if (contract->hold == Hold::checkpoint)
     for (const char* field : {"retain_for", "retain_bytes", "retain_count"})
       warn(field, "--retain has no effect: only checkpoints delete the events of this topic");
-  if (replicated) {
+  if (has_replicas(*contract)) {
     if (contract->replicas % 2 == 0 || contract->replicas > 7)
       warn("replicas", "a topic has 1, 3, 5 or 7 replicas, so --replicas is rounded down");
     return;

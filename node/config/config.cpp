@@ -144,9 +144,9 @@ Result<void> Config::put_topic_field(const std::string& topic, const std::string
   Declared& declared = topics_[topic];
   if (declared.origin.empty()) declared.origin = origin;
   if (field.empty()) return {};
-  static const std::vector<std::string> fields{"reliability", "order",        "durability",   "replicas",
-                                               "retain_for",  "retain_bytes", "retain_count", "hold",
-                                               "sequencer",   "domain",       "min_replicas", "note"};
+  static const std::vector<std::string> fields{
+      "reliability", "order",     "durability", "replicas",     "retain_for", "retain_bytes", "retain_count",
+      "hold",        "sequencer", "domain",     "min_replicas", "note",       "place"};
   if (std::find(fields.begin(), fields.end(), field) == fields.end()) {
     return Error{Errc::bad_config,
                  origin + ": a contract has no field " + printable(field) + did_you_mean(field, fields)};
@@ -251,13 +251,16 @@ Options Config::options(AttributeSet& memory) const {
   for (const ConfigKey& spec : config_keys()) {
     const bool passed = spec.key.substr(0, 7) == "limits." || spec.key.substr(0, 9) == "replicas." ||
                         spec.key.starts_with("access.") || spec.key == "interest.routed" ||
-                        spec.key == "network.open" || spec.key == "network.advertise" ||
-                        spec.key == "network.relay" || spec.key == "network.discover";
+                        spec.key == "node.site" || spec.key == "network.open" ||
+                        spec.key == "network.advertise" || spec.key == "network.relay" ||
+                        spec.key == "network.discover";
     if (!passed || is_default(spec.key)) continue;
     std::string joined = join_texts(list(spec.key), ",");
     if (spec.kind == ConfigKind::size && !joined.empty()) joined = std::to_string(number(spec.key));
     if (!joined.empty()) options.set.emplace_back(spec.key, joined);
   }
+  // A node stores even without a data folder, unlike a program.
+  options.set.emplace_back("node.storage", flag("node.storage") ? "true" : "false");
   return options;
 }
 

@@ -74,6 +74,11 @@ Result<void> read_field(const std::string& field, const Json& json, Contract& co
   if (field == "sequencer") return read_word(json, field, sequencers, contract.sequencer);
   if (field == "hold") return read_word(json, field, hold_words, contract.hold);
   if (field == "note" || field == "note_b64") return read_note(json, field == "note_b64", contract.note);
+  if (field == "place") {
+    if (!json.is_string()) return Error{Errc::bad_config, "place needs a predicate, such as \"site = 'eu'\""};
+    contract.place = json.get<std::string>();
+    return {};
+  }
   if (field == "domain") {
     if (!json.is_string()) return Error{Errc::bad_config, "domain needs a name"};
     contract.domain = json.get<std::string>();
@@ -105,6 +110,11 @@ Result<void> read_field(const std::string& field, const Json& json, Contract& co
 
 }  // namespace
 
+bool has_replicas(const Contract& contract) {
+  return contract.durability == Durability::disk || contract.order >= Order::total ||
+         contract.reliability == Reliability::uniform;
+}
+
 Json to_json(const Contract& contract) {
   Json json{{"reliability", word(reliabilities, contract.reliability)},
             {"order", word(orders, contract.order)},
@@ -117,6 +127,7 @@ Json to_json(const Contract& contract) {
             {"sequencer", word(sequencers, contract.sequencer)},
             {"domain", contract.domain},
             {"min_replicas", contract.min_replicas}};
+  if (!contract.place.empty()) json["place"] = contract.place;
   if (!is_text(contract.note))
     json["note_b64"] = to_base64(contract.note);
   else if (!contract.note.empty())
@@ -156,6 +167,7 @@ std::string in_words(const Contract& contract) {
   }
   if (contract.hold != Hold::none) text.append(", hold ").append(word(hold_words, contract.hold));
   if (contract.sequencer == Sequencer::centralised) text += ", centralised";
+  if (!contract.place.empty()) text += ", placed where " + printable(contract.place);
   if (!contract.domain.empty()) text += ", domain " + printable(contract.domain);
   return text;
 }

@@ -11,6 +11,7 @@
 
 namespace boato {
 
+[[nodiscard]] bool has_replicas(const Contract& contract);
 [[nodiscard]] Json to_json(const Contract& contract);
 
 // Field by field over `start`: names and words of the contract, durations with unit or in microseconds.

@@ -302,6 +302,7 @@ Json to_json(const TopicInfo& info) {
             {"duplicates", info.duplicates},
             {"lost", info.lost},
             {"replicas", std::move(replicas)},
+            {"replica_names", info.replica_names},
             {"reachable", info.reachable},
             {"keeps", info.keeps},
             {"kept", info.kept},

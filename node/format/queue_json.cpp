@@ -33,7 +33,8 @@ Json options_json(const QueueOptions& options) {
           {"bind", options.pattern},
           {"where", options.where},
           {"from", start_text(options.from)},
-          {"keyed", options.keyed}};
+          {"keyed", options.keyed},
+          {"place", options.place}};
 }
 
 // Each returns what the value must be, or nothing if it was read.
@@ -64,6 +65,7 @@ std::string_view read_queue_option(const std::string& key, const Json& value, Qu
   if (key == "keyed") return read_option(value, options.keyed);
   if (key == "dead_letter") return read_option(value, options.dead_letter);
   if (key == "bind") return read_option(value, options.pattern);
+  if (key == "place") return read_option(value, options.place);
   if (key == "where") return read_option(value, options.where);
   const std::string text = value.is_string() ? value.get<std::string>() : "?";
   if (key == "durability") {
@@ -76,7 +78,7 @@ std::string_view read_queue_option(const std::string& key, const Json& value, Qu
     return lease ? "" : "a duration with a unit, such as 30s";
   }
   if (key != "from")
-    return "one of durability, replicas, lease, tries, dead_letter, depth, bind, where, from, keyed";
+    return "one of durability, replicas, lease, tries, dead_letter, depth, bind, where, from, keyed, place";
   const auto from = parse_start(text);
   if (from) options.from = *from;
   return from ? "" : "now, beginning, last, last:N, N, 5m-ago or a UTC time";
@@ -163,6 +165,7 @@ std::vector<std::vector<std::string>> queue_facts(const Json& queue, bool figure
        figure(options, "tries") == "0" ? "no limit" : figure(options, "tries") + "; then a message " + dead}};
   if (figure(options, "depth") != "0") rows.push_back({"depth limit", figure(options, "depth")});
   if (options.value("keyed", false)) rows.push_back({"order", "one message of a key at a time"});
+  if (!text("place").empty()) rows.push_back({"placement", text("place")});
   if (!text("bind").empty())
     rows.push_back({"binding", text("bind") + (text("where").empty() ? "" : " where " + text("where"))});
   if (!figures) return rows;
@@ -173,6 +176,7 @@ std::vector<std::vector<std::string>> queue_facts(const Json& queue, bool figure
        {"waiting", "leases", "delayed", "forwarding", "consumers", "put", "acked", "redeliveries"})
     rows.push_back({key, figure(queue, key)});
   rows.push_back({"dead letters", figure(queue, "dead_letters")});
+  if (!text("place").empty()) rows.push_back({"placement", text("place")});
   if (!text("bind").empty()) rows.push_back({"missed events", figure(queue, "missed")});
   return rows;
 }

@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/host.hpp"
 
+#include <boato/version.hpp>
+
 #include "node/host/base/clock.hpp"
+#include "node/host/config/key_print.hpp"
 #include "node/host/inspect/health_metrics.hpp"
+#include "node/host/storage/nodes_file.hpp"
 #include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/fleet/node_register.hpp"
 #include "overlay/link/sodium.hpp"
 #include "overlay/wire/records.hpp"
 
@@ -22,6 +27,12 @@ Key32 entropy() {
   Key32 key;
   randombytes_buf(key.data(), key.size());
   return key;
+}
+
+NodeRole role_of(const HostParts& parts) {
+  if (parts.options.role == Role::guest) return NodeRole::program;
+  if (parts.settings.storage) return *parts.settings.storage ? NodeRole::storage : NodeRole::relay;
+  return parts.store_folder.empty() ? NodeRole::program : NodeRole::storage;
 }
 
 std::uint64_t seed() {
@@ -44,6 +55,7 @@ struct Host::Effects {
   void on_gap(const GapNotice& gap) const { host.deliveries_.emplace_back(gap); }
   void on_notice(TopicNotice&& notice) const {
     host.state_log_->on_notice(host.now_, notice);
+    host.node_log_->on_notice(host.now_, notice);
     // Subscribers get the events of the former contract before they are told of the new one.
     if (notice.kind == TopicNotice::Kind::moved) dispatch_until(notice.deliveries_before);
     if (notice.reader != ReaderId{} || notice.kind == TopicNotice::Kind::live)
@@ -113,11 +125,14 @@ Host::Host(HostParts parts) : parts_{std::move(parts)}, common_{parts_.common} {
   self_.attributes = parts_.attributes;
   self_.crypto = &crypto;
   self_.secret = &identity.secret;
-  self_.flags = wire::flag_lifecycle | wire::flag_introduces | wire::flag_access;
+  self_.flags = wire::release_flags;
+  self_.role = role_of(parts_);
+  self_.has_folder = !parts_.catalog_path.empty();
+  self_.release = version;
+  print_keys();
   self_.started_us = wall_now_us() - static_cast<std::uint64_t>(monotonic_now().time_since_epoch().count());
   if (parts_.options.role == Role::guest) self_.flags |= wire::flag_guest;
   if (parts_.options.listen.empty()) self_.flags |= wire::flag_no_inbound;
-  self_.flags |= wire::flag_circuits;
   if (parts_.settings.core.relay.enabled && parts_.options.role != Role::guest)
     self_.flags |= wire::flag_relay;
 
@@ -142,12 +157,7 @@ Result<void> Host::start() {
   loop_ = Loop::make({common_, &common_->inbox}, [this] { now_ = monotonic_now(); });
   if (!loop_) return Error{Errc::internal, "the event loop could not be created"};
   now_ = monotonic_now();
-  if (!parts_.store_folder.empty()) {
-    auto store = HostStore::open(parts_.store_folder, self_.incarnation.raw(), common_->inbox);
-    if (!store) return store.error();
-    store_ = std::move(*store);
-    self_.flags |= wire::flag_storage;
-  }
+  if (auto opened = open_store(); !opened) return opened;
   core_ =
       std::make_unique<PeerCore>(parts_.settings.core, self_, common_->home->slabs(), *records_, Rng{seed()});
 
@@ -166,20 +176,18 @@ Result<void> Host::start() {
                    }});
   }
 
-  bool remembers_peers = false;
-  if (!parts_.catalog_path.empty()) {
-    auto catalog = read_catalog(parts_.catalog_path);
-    if (!catalog) return catalog.error();
-    remembers_peers = !catalog->peers.empty();
-    core_->remember(now_, catalog->declarations, catalog->peers);
-    catalog_ =
-        std::make_unique<CatalogKeeper>(loop_->native(), *log_, parts_.catalog_path, std::move(*catalog));
-  }
+  const auto remembers_peers = open_catalog();
+  if (!remembers_peers) return remembers_peers.error();
 
   access_ =
       std::make_unique<AccessKeeper>(*core_, parts_.settings, common_->rights, *log_, parts_.access_path);
   if (auto loaded = access_->load(); !loaded) return loaded;
   state_log_ = std::make_unique<StateLog>(now_, *core_, *log_);
+  node_log_ = std::make_unique<NodeLog>(*core_, *log_);
+  log_->set_names([this](const PeerId& peer) {
+    const NodeEntry* node = core_ ? core_->nodes().find(peer) : nullptr;
+    return node ? std::string_view{node->name} : std::string_view{};
+  });
 
   LinkSetup& setup = parts_.secrets->link;
   setup.crypto = self_.crypto;
@@ -202,12 +210,52 @@ Result<void> Host::start() {
                                                counts_, addresses_);
   requests_ = std::make_unique<LocalRequests>(common_, *core_, Rng{seed()});
 
-  if (auto opened = open_network(remembers_peers); !opened) return opened;
+  if (auto opened = open_network(*remembers_peers); !opened) return opened;
   timer_ = loop_->after(tick_interval, [] {});  // it only causes a turn
   tick_timer_ = loop_->every(tick_interval, [this] { tick(); });
   common_->home->on_pressure([common = common_.get()] { common->inbox.wake(); });
   loop_->start([this] { run(); });
   return {};
+}
+
+// A node that does not store opens its store only to hand over what that still holds.
+Result<void> Host::open_store() {
+  if (parts_.store_folder.empty()) return {};
+  auto store = HostStore::open(parts_.store_folder, self_.incarnation.raw(), common_->inbox);
+  if (!store) return store.error();
+  if (self_.role == NodeRole::relay && (*store)->state().empty()) return {};
+  store_ = std::move(*store);
+  self_.flags |= wire::flag_storage;
+  return {};
+}
+
+Result<bool> Host::open_catalog() {
+  if (parts_.catalog_path.empty()) return false;
+  auto catalog = read_catalog(parts_.catalog_path);
+  if (!catalog) return catalog.error();
+  auto fleet = read_nodes_file(parts_.nodes_path);
+  if (!fleet) return fleet.error();
+  const bool remembers_peers = !catalog->peers.empty();
+  core_->remember(now_, catalog->declarations, catalog->peers);
+  core_->restore_fleet(now_, *fleet);
+  catalog_ = std::make_unique<CatalogKeeper>(loop_->native(), *log_, parts_.catalog_path, std::move(*catalog),
+                                             parts_.nodes_path, std::move(*fleet));
+  return remembers_peers;
+}
+
+void Host::store_state() {
+  catalog_->update(now_, *core_);
+  if (std::exchange(stored_state_, catalog_->stored_revision()) == stored_state_) return;
+  core_->on_state_stored(now_, stored_state_);
+  carry_out();
+  again_ = true;
+}
+
+void Host::print_keys() {
+  const LinkSetup& link = parts_.secrets->link;
+  key_prints_ = link.network_key ? fingerprint(*link.network_key) : "";
+  if (link.previous_key) key_prints_ += ',' + fingerprint(*link.previous_key);
+  self_.key_prints = key_prints_;
 }
 
 Result<void> Host::open_network(bool remembers_peers) {
@@ -253,6 +301,8 @@ Result<bool> Host::reload_network_keys() {
   link.network_key = wanted.network_key;
   link.previous_key = wanted.previous_key;
   network_->on_keys_changed();
+  print_keys();
+  core_->on_keys_changed(now_);
   if (discovery_) start_discovery();
   return true;
 }
@@ -320,7 +370,7 @@ void Host::turn() {
   carry_out();
   access_->update(now_);
   inspector_->collect_responses(now_);
-  if (catalog_) catalog_->update(now_, *core_);
+  if (catalog_) store_state();
   // Writing tells the core how much waits, and links that break are told: both may answer.
   for (int round = 0; round < 4; ++round) {
     network_->flush(now_);
@@ -365,14 +415,15 @@ void Host::carry_out() {
 
 Result<void, Errc> Host::remove_topic(std::string_view name) {
   auto removed = core_->remove_topic(now_, name);
+  again_ = again_ || core_->has_effects();  // The turn may have flushed the links already.
   carry_out();
   return removed;
 }
 
 void Host::arm() {
   if (phase_ == Phase::ended) return;
-  const Time due = std::min(
-      {core_->next_deadline(), queues_->next_deadline(), requests_->next_deadline(), calls_.next_deadline()});
+  const Time due = std::min({core_->next_deadline(), queues_->next_deadline(), requests_->next_deadline(),
+                             calls_.next_deadline(), hand_over_at_});
   if (armed_ <= due && armed_ > now_) return;  // a timer that comes too early costs one empty turn
   armed_ = due;
   if (due != never) Loop::restart(timer_, due - now_);
@@ -397,6 +448,7 @@ void Host::tick() {
   if (discovery_) discovery_->tick(now_);
   monitor_->tick(now_);
   state_log_->tick(now_);
+  node_log_->tick(now_);
   common_->timings.stored.trim(now_);
   common_->timings.ordered.trim(now_);
   std::lock_guard lock{mutex_};

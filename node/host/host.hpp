@@ -15,6 +15,7 @@
 #include "node/host/inspect/descriptor_watch.hpp"
 #include "node/host/inspect/host_inspector.hpp"
 #include "node/host/inspect/network_monitor.hpp"
+#include "node/host/inspect/node_log.hpp"
 #include "node/host/inspect/state_log.hpp"
 #include "node/host/net/discovery.hpp"
 #include "node/host/net/network.hpp"
@@ -48,6 +49,7 @@ struct HostParts {
   std::shared_ptr<PeerCommon> common;
   std::string store_folder;  // empty: this peer keeps nothing
   std::string catalog_path;  // empty: this peer remembers nothing
+  std::string nodes_path;    // the same
   std::string access_path;   // the same
   bool restarted = false;    // its identity comes from an earlier run
 };
@@ -87,8 +89,10 @@ class Host {
   Result<bool> reload_network_keys();
   void start_address_check();
   Result<void> set_attribute(const Attribute& attribute);
-  // Whether the data folder has every declaration and removal that this peer knows.
-  [[nodiscard]] bool catalog_current() const { return !catalog_ || catalog_->current(*core_); }
+  // Whether the data folder has the core's state of this revision, or cannot be written.
+  [[nodiscard]] bool has_tried_to_store(std::uint64_t revision) const {
+    return !catalog_ || catalog_->has_tried(revision);
+  }
   [[nodiscard]] std::optional<Error> catalog_failure() const {
     return catalog_ ? catalog_->failure() : std::nullopt;
   }
@@ -98,9 +102,13 @@ class Host {
 
  private:
   struct Effects;
-  enum class Phase : std::uint8_t { running, draining, leaving, closing, ended };
+  enum class Phase : std::uint8_t { running, handing_over, draining, announcing, leaving, closing, ended };
 
   void run();
+  Result<void> open_store();
+  Result<bool> open_catalog();  // true: it names former neighbours
+  void store_state();
+  void print_keys();
   void note_drop(const Drop& drop);
   Result<void> open_network(bool remembers_peers);
   void start_discovery();
@@ -114,6 +122,8 @@ class Host {
   void note_joined();
   void step_close();  // host_close.cpp
   void begin_close(Duration within);
+  void hand_over_for_close();
+  void begin_draining();
   void enter(Phase phase);
   void end();
 
@@ -124,6 +134,7 @@ class Host {
   PendingCalls calls_;
 
   std::vector<Address> addresses_;  // where we can be dialled
+  std::string key_prints_;
   Self self_;
   std::unique_ptr<HostStore> store_;        // null: this peer is no replica
   std::unique_ptr<CatalogKeeper> catalog_;  // null without a data folder
@@ -133,6 +144,7 @@ class Host {
   std::unique_ptr<HostLog> log_;
   std::unique_ptr<AccessKeeper> access_;
   std::unique_ptr<StateLog> state_log_;
+  std::unique_ptr<NodeLog> node_log_;
   std::unique_ptr<Network> network_;
   std::unique_ptr<LocalTopics> topics_;
   std::unique_ptr<LocalQueues> queues_;
@@ -153,6 +165,8 @@ class Host {
   Phase phase_ = Phase::running;
   Time operations_by_ = never;  // then a closing peer no longer waits for queue operations
   Time close_by_ = never, phase_by_ = never;
+  Time hand_over_at_ = never;       // the next look at the handover of a closing peer
+  std::uint64_t stored_state_ = 0;  // the last revision that the core was told is on disk
   CloseReport report_;
 
   std::mutex mutex_;

@@ -24,6 +24,25 @@ void Host::begin_close(Duration within) {
   if (phase_ != Phase::running) return;
   now_ = monotonic_now();
   close_by_ = now_ + bounded(within);
+  phase_by_ = close_by_ - std::min<Duration>(bounded(within) / 2, std::chrono::seconds{2});
+  hand_over_at_ = now_;
+  enter(Phase::handing_over);
+}
+
+// The peer still accepts connections and serves its replicas, because their successors copy from it.
+void Host::hand_over_for_close() {
+  if (now_ < hand_over_at_) return;
+  hand_over_at_ = now_ + std::chrono::milliseconds{10};
+  const std::vector<StopRisk> risks = core_->prepare_stop(now_);
+  again_ = core_->has_effects() || again_;
+  if (now_ < phase_by_ && std::ranges::any_of(risks, &StopRisk::may_end)) return;
+  hand_over_at_ = never;
+  for (const StopRisk& risk : risks) report_.at_risk.push_back(risk.topic);
+  node_log_->warn_of_stop(risks);
+  begin_draining();
+}
+
+void Host::begin_draining() {
   operations_by_ = std::min(close_by_, now_ + std::chrono::seconds{1});
   queues_->begin_close(now_);
   topics_->close_outboxes();
@@ -42,6 +61,7 @@ void Host::step_close() {
   switch (phase_) {
     case Phase::running:
     case Phase::ended: return;
+    case Phase::handing_over: return hand_over_for_close();
     case Phase::draining: {
       const std::uint64_t operations = queues_->unordered_operations();
       if (operations > 0 && now_ < operations_by_) return;
@@ -50,12 +70,16 @@ void Host::step_close() {
       if ((core_->should_stay(now_) || core_->saves()) && !over) return;
       report_.unsent = unsent;
       report_.unstored += unsent;
+      phase_by_ = std::min(close_by_, now_ + std::chrono::seconds{4});
+      return enter(Phase::announcing);
+    }
+    case Phase::announcing:
+      if (!core_->announce_stop(now_) && now_ < phase_by_) return store_state();
       core_->leave(now_);
       carry_out();
       network_->flush(now_);
       phase_by_ = std::min(close_by_, now_ + parts_.settings.flush_within);
       return enter(Phase::leaving);
-    }
     case Phase::leaving:
       if ((!network_->flushed() || !core_->relayed_links_flushed()) && now_ < phase_by_) return;
       report_.left_cleanly = network_->flushed() && core_->relayed_links_flushed();
@@ -65,7 +89,7 @@ void Host::step_close() {
       return enter(Phase::closing);
     case Phase::closing:
       network_->flush(now_);
-      if ((!network_->empty() || !catalog_current()) && now_ < phase_by_) return;
+      if ((!network_->empty() || !has_tried_to_store(core_->state_revision())) && now_ < phase_by_) return;
       phase_ = Phase::ended;
       return;
   }

@@ -23,10 +23,15 @@ Duration timeout_in(const Json& request) {
       std::min(number_in(request, "within_us"), static_cast<std::uint64_t>(longest.count())))};
 }
 
-Json describe_topic(Hub& hub, const std::string& name, const Contract& contract) {
+Json describe_topic(Hub& hub, const std::string& name, Contract contract) {
   const auto info = lookup_topic(hub.peer(), name);
   const Json replicas = info ? to_json(*info)["replicas"] : Json::array();
-  return Json{{"t", "topic"}, {"topic", name}, {"contract", to_json(contract)}, {"replicas", replicas}};
+  if (info) contract.place = info->contract.place;
+  return Json{{"t", "topic"},
+              {"topic", name},
+              {"contract", to_json(contract)},
+              {"replicas", replicas},
+              {"replica_names", info ? info->replica_names : std::vector<std::string>{}}};
 }
 
 Result<Json> create_request(Hub& hub, const std::string& name, const Json& request) {
@@ -47,11 +52,14 @@ Result<Json> update_request(Hub& hub, const std::string& name, const Json& reque
   for (const auto& [field, value] : fields.items()) {
     if (field == "replicas") {
       change.replicas = given->replicas;
+    } else if (field == "place") {
+      change.place = given->place;
     } else if (field.starts_with("retain_")) {
-      change = {given->retain_for, given->retain_bytes, given->retain_count, change.replicas};
+      change = {given->retain_for, given->retain_bytes, given->retain_count, change.replicas, change.place};
     } else {
-      return Error{Errc::not_allowed,
-                   "only the retention and the number of replicas can change, not " + printable(field)};
+      return Error{
+          Errc::not_allowed,
+          "only the retention, the number of replicas and the placement can change, not " + printable(field)};
     }
   }
   const auto contract = update_topic(hub.peer(), name, change);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/server/hub.hpp"
 
+#include "node/host/api/lookup.hpp"
 #include "node/server/topic_lookup.hpp"
 #include "node/util/text.hpp"
 #include "overlay/parse/topic_pattern.hpp"
@@ -24,10 +25,36 @@ std::shared_ptr<Topic> Hub::cached(std::string_view name) {
   return found == older_.end() ? nullptr : recent_.insert(older_.extract(found)).position->second;
 }
 
+void Hub::reserve_name(const std::string& name) {
+  const std::lock_guard lock{mutex_};
+  reserved_.insert(name);
+}
+
+void Hub::release_name(const std::string& name) {
+  const std::lock_guard lock{mutex_};
+  reserved_.erase(name);
+}
+
+Result<void> Hub::check_not_reserved(std::string_view name) {
+  std::unique_lock lock{mutex_};
+  const auto covering = std::ranges::find_if(reserved_, [&](std::string_view reserved) {
+    return reserved.ends_with('#') ? name.starts_with(reserved.substr(0, reserved.size() - 1))
+                                   : name == reserved;
+  });
+  if (covering == reserved_.end()) return {};
+  const std::string declared = *covering;
+  lock.unlock();
+  if (const auto known = find_topic(peer_, declared); known && !known->replicas.empty()) return {};
+  return Error{Errc::no_quorum,
+               "the configuration declares " + declared +
+                   " with replicas, and this node waits for other storage nodes to create it"};
+}
+
 Result<std::shared_ptr<Topic>> Hub::topic(std::string_view name, std::optional<Contract> contract) {
   if (auto topic = contract ? nullptr : cached(name)) return topic;
   if (const auto checked = contract ? Result<void>{} : check_composed(peer_, name); !checked)
     return checked.error();
+  if (const auto free = contract ? Result<void>{} : check_not_reserved(name); !free) return free.error();
   // Without the lock: this may wait for others.
   auto opened = peer_.topic(name, contract);
   if (!opened && opened.error().code == Errc::too_large) {  // the cache may be what keeps the peer full

@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -55,8 +56,13 @@ class Hub {
 
   // Asks the program to end, as TERM would.
   void ask_to_end();
+  // Clients cannot use the name until its topic has replicas, or until it is released. They would otherwise
+  // get receipts from an implicit topic.
+  void reserve_name(const std::string& name);
+  void release_name(const std::string& name);
 
  private:
+  [[nodiscard]] Result<void> check_not_reserved(std::string_view name);
   using Handles = std::map<std::string, std::shared_ptr<Topic>, std::less<>>;
   static constexpr std::size_t generation_max = 1000;
 
@@ -75,6 +81,7 @@ class Hub {
   Handles recent_, older_;  // guarded by mutex_, as all below
   std::uint64_t next_token_ = 1;
   std::map<std::uint64_t, std::string> patterns_;
+  std::set<std::string> reserved_;  // guarded by mutex_
 };
 
 }  // namespace boato

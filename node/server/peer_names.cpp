@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/server/peer_names.hpp"
 
+#include <boato/nodes.hpp>
+
+#include "node/host/api/lookup.hpp"
 #include "node/server/request_fields.hpp"
 #include "node/util/printable.hpp"
 
@@ -40,7 +43,9 @@ std::string PeerNames::name_of(const PeerId& id) {
     lock.lock();
   }
   const auto at = known_.find(id);
-  return at == known_.end() ? std::string{} : at->second.name;
+  if (at != known_.end()) return at->second.name;
+  lock.unlock();
+  return registered_name(peer_, id);
 }
 
 void PeerNames::add_name(Json& item, const char* id_key, const char* name_key) {
@@ -72,7 +77,12 @@ Result<PeerId> PeerNames::resolve(const std::string& text) {
     static_cast<void>(survey(std::chrono::seconds{1}));
     ids = fitting(text, surveyed());
   }
-  if (ids.empty()) ids = fitting(text, {});
+  if (ids.empty()) {
+    if (const auto nodes = list_nodes(peer_, Duration{0}))
+      for (const NodeInfo& node : *nodes)
+        if (node.state == NodeInfo::State::down) learn(node.id, node.name, {});
+    ids = fitting(text, {});
+  }
   if (ids.size() == 1) return ids.front();
   if (ids.empty())
     return Error{Errc::no_such,

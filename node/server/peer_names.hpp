@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The names of other peers, as far as this node has seen them in links and surveys. A peer chooses its own
-// name, so names need not be unique. Any thread.
+// The names of other peers, as far as this node has seen them in links, surveys and the node register. A peer
+// chooses its own name, so names need not be unique. Any thread.
 #pragma once
 
 #include <boato/peer.hpp>

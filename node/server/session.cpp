@@ -7,6 +7,7 @@
 #include "node/host/api/system_topics.hpp"
 #include "node/server/access_requests.hpp"
 #include "node/server/admin_requests.hpp"
+#include "node/server/node_requests.hpp"
 #include "node/server/node_status.hpp"
 #include "node/server/request_fields.hpp"
 #include "node/server/request_schema.hpp"
@@ -83,6 +84,12 @@ void Session::on_request(Id id, const Json& request) {
   if (verb == "access") {
     const auto item = administer_access(hub_, request);
     return item ? answer(id, *item, true) : refuse(id, item.error());
+  }
+  if (verb == "nodes") {
+    const auto items = answer_nodes_request(hub_, request);
+    if (!items) return refuse(id, items.error());
+    for (const Json& item : *items) answer(id, item, false);
+    return answer_done(id);
   }
   if (verb == "net") return answer(id, network_json(hub_), true);
   if (verb == "unsub" || verb == "pause" || verb == "commit" || verb == "seek")

@@ -16,7 +16,10 @@ CoreParts::CoreParts(const CoreConfig& config, const Self& self, SlabPool& slabs
 void CoreParts::finish_step(Time now) {
   last_step_ = now;
   peer.update_isolation();
-  router.route_loopback(now);
+  do {
+    router.route_loopback(now);
+    fleet.finish_step(now);
+  } while (peer.fx.speaks_to_self());
   if (peer.membership.take_active_changed()) {
     peer.directory.on_active(now, peer.active_links(), peer.fx);
     leases.on_active_changed(now);
@@ -49,7 +52,7 @@ void CoreParts::apply_link_events(Time now) {
     else if (const auto* up = std::get_if<LinkUp>(&*event))
       add_link(now, *up);
     else if (const auto* down = std::get_if<LinkDown>(&*event))
-      links.on_link_down(now, down->link, down->why);
+      remove_link(now, down->link, down->why);
     else if (const auto* backlog = std::get_if<BacklogChanged>(&*event))
       links.on_backlog(now, backlog->link, backlog->backlog);
     else
@@ -68,22 +71,33 @@ void CoreParts::add_link(Time now, const LinkUp& up) {
   const auto link = links.on_link_up(now, up);
   if (!link) return;
   access.on_link_up(*link);
+  fleet.on_link_up(now, up, *link);
   introductions.on_link_up(*link);
   anti_entropy.on_link_up(*link);
   views.on_link_up(*link);
   finish_step(now);
 }
 
+bool CoreParts::remove_link(Time now, LinkId link, CloseReason why) {
+  const LinkInfo* ending = peer.links.find(link);
+  if (!ending) return false;
+  const PeerId other = ending->peer;
+  links.on_link_down(now, link, why);
+  fleet.watch().on_link_down(now, other, why);
+  return true;
+}
+
 void CoreParts::fail_dial(Time now, const DialWish& dial) {
   links.on_dial_failed(now, dial);
   direct.on_dial_failed(dial.peer);
+  fleet.watch().on_dial_failed(now, dial.peer);
 }
 
 Time CoreParts::next_deadline() const {
   return std::min({topics.next_deadline(), links.next_deadline(), peer.membership.next_deadline(),
                    peer.directory.next_deadline(), peer.reconciler.next_deadline(),
                    router.repairs().next_deadline(), peer.cache.next_deadline(), storage.next_deadline(),
-                   relays.next_deadline()});
+                   relays.next_deadline(), fleet.next_deadline()});
 }
 
 void CoreParts::on_deadline(Time now) {
@@ -100,11 +114,13 @@ void CoreParts::on_deadline(Time now) {
   router.process_waiting_repairs(now);
   timers.run_due(now, router.repairs());
   anti_entropy.on_deadline(now);
+  fleet.on_deadline(now);
   if (links.sweep_due(now)) {
     links.sweep(now);
     views.expire_requests(now);
     names.expire(now);
     leases.sweep(now);
+    fleet.sweep(now);
     manager.stream_ends().fold_ended(peer.directory);
   }
   finish_step(now);

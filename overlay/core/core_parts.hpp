@@ -6,6 +6,7 @@
 #include "overlay/core/dispatch/frame_router.hpp"
 #include "overlay/core/dispatch/topic_timers.hpp"
 #include "overlay/core/links/relay_driver.hpp"
+#include "overlay/core/replicas/handover.hpp"
 #include "overlay/core/replicas/local_replicas.hpp"
 #include "overlay/core/topics/idle_streams.hpp"
 #include "overlay/multicast/selective/addressee.hpp"
@@ -23,6 +24,8 @@ class CoreParts {
   void prepare_effects();
   [[nodiscard]] bool has_effects() const;
   void add_link(Time now, const LinkUp& up);
+  // False: the link is unknown.
+  bool remove_link(Time now, LinkId link, CloseReason why);
   void fail_dial(Time now, const DialWish& dial);
   // Handles what has happened on relayed links, as if the host had reported it.
   void apply_link_events(Time now);
@@ -47,7 +50,9 @@ class CoreParts {
                                 readers, delivery, rosters, manager,  sequencers};
   DirectoryFollower follower{peer, topics, storage, replicas, rosters, manager, publisher, reconfigurator};
   TopicTimers timers{peer, topics, replicas, channels, readers, delivery, rosters, manager, reconfigurator};
-  Handover handover{peer, topics, replicas};
+  CatchUpSurvey survey{peer, topics};
+  Handover handover{peer, topics, replicas.placer(), survey};
+  Fleet fleet{peer, topics, replicas, manager, rosters, survey};
   Inspector inspector{peer, topics, rosters};
   ViewExchange views{peer, topics, inspector};
   Introductions introductions{peer};
@@ -61,9 +66,9 @@ class CoreParts {
   DirectMessages direct{peer, topics};
   LocalReplicas local_replicas{peer, topics, storage};
   AccessGossip access{peer};
-  FrameRouter router{peer,           topics,   storage, replicas,      readers,    delivery, rosters,
-                     reconfigurator, handover, views,   introductions, identities, checks,   anti_entropy,
-                     names,          leases,   links,   relays,        direct,     access};
+  FrameRouter router{peer,           topics, storage, replicas,      readers,    delivery, rosters,
+                     reconfigurator, survey, views,   introductions, identities, checks,   anti_entropy,
+                     names,          leases, links,   relays,        direct,     access,   fleet};
   Addressee addressee;
 
  private:

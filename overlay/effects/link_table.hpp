@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 namespace boato {
@@ -30,6 +31,8 @@ struct LinkUp {
   Address remote{};                    // the other end of the connection; zero if it is unknown
   bool other_host = false;             // loopback addresses mean nothing on this link
   std::uint8_t relays = 0;             // between the two ends; 0: the link is direct
+  std::string name{};                  // these two are from the peer's record
+  std::vector<std::byte> attributes{};
 };
 
 // What waits at this end of a link, as its host tells it.

@@ -11,6 +11,13 @@
 
 namespace boato {
 
+// What a peer is in the node register.
+enum class NodeRole : std::uint8_t {
+  program,  // It has no record, and is a replica only while the overlay has no storage node.
+  relay,    // It has a record, and is never a replica.
+  storage,
+};
+
 // Who we are, the same for every machine of one peer. Owned by peer_core's owner, which outlives the
 // machines.
 struct Self {
@@ -23,6 +30,9 @@ struct Self {
   NetworkId network;
   const Crypto* crypto = nullptr;
   const SignSecret* secret = nullptr;
+  NodeRole role = NodeRole::program;
+  bool has_folder = false;  // its owner stores PeerCore::saved_fleet()
+  std::string_view release, key_prints;
   std::uint64_t started_us = 0;  // wall-clock time when protocol time was zero: information only, never order
 
   [[nodiscard]] std::uint64_t wall_us(Time now) const {

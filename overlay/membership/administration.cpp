@@ -28,13 +28,15 @@ std::optional<std::string> administered_by(const Crypto& crypto, const Directory
   using Type = wire::StatementType;
   if (statement.type == Type::topic_genesis) return declared_by(crypto, directory, record, statement);
   const bool changes = statement.type == Type::topic_tombstone || statement.type == Type::topic_update ||
-                       statement.type == Type::topic_recovery ||
+                       statement.type == Type::topic_recovery || statement.type == Type::topic_placement ||
+                       statement.type == Type::topic_history ||
                        statement.type >= Type{first_binding_extension};
   if (!record || !changes) return std::nullopt;
   // The replicas of a topic in memory recover it by themselves.
   if (statement.type == Type::topic_recovery && record->contract.durability == Durability::memory &&
       record->had(statement.issuer))
     return std::nullopt;
+  if (statement.type == Type::topic_history && record->had(statement.issuer)) return std::nullopt;
   return record->name;
 }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/membership/amendments.hpp"
 
+#include "overlay/effects/signing.hpp"
+#include "overlay/membership/placement_rule.hpp"
 #include "overlay/wire/contract.hpp"
 #include "overlay/wire/directory_messages.hpp"
 #include "overlay/wire/records.hpp"
@@ -14,14 +16,7 @@ namespace {
 template <class Body>
 std::vector<std::byte> sign_amendment(const Self& self, wire::StatementType type, std::uint64_t version,
                                       const Body& body) {
-  std::array<std::byte, wire::statement_body_bytes_max> encoded;
-  const auto size = wire::encode_record(body, encoded);
-  BOATO_CHECK(size.has_value());
-  std::array<std::byte, wire::statement_bytes_max> room;
-  const Bytes statement =
-      wire::sign_statement(*self.crypto, self.network, self.id, *self.secret,
-                           {type, self.incarnation, version, Bytes{encoded}.first(*size)}, room);
-  return {statement.begin(), statement.end()};
+  return sign_body(self, type, self.incarnation, version, body);
 }
 
 bool is_newer_update(const wire::StatementView& statement, const ContractUpdate& known) {
@@ -42,6 +37,32 @@ std::vector<std::byte> sign_recovery(const Self& self, const TopicRecord& record
   const std::uint64_t recoveries = wire::recoveries_in(record.configuration()) + 1;
   return sign_amendment(self, wire::StatementType::topic_recovery, recoveries,
                         wire::TopicRecovery{record.genesis_hash, recoveries, survivor});
+}
+
+std::vector<std::byte> sign_creation(const Self& self, const GenesisDraft& draft) {
+  std::array<std::byte, wire::statement_body_bytes_max> body{};
+  std::array<std::byte, wire::statement_bytes_max> room{};
+  wire::StatementView genesis;
+  BOATO_CHECK(wire::parse_statement(
+      wire::sign_statement(
+          *self.crypto, self.network, self.id, *self.secret,
+          {wire::StatementType::topic_genesis, self.incarnation, 1, encode_genesis(draft, body)}, room),
+      genesis));
+  std::vector<std::byte> statements{genesis.whole.begin(), genesis.whole.end()};
+  const auto record = draft.contract ? decode_genesis(*self.crypto, genesis) : nullptr;
+  const auto append = [&](Bytes more) { statements.insert(statements.end(), more.begin(), more.end()); };
+  if (record && record->note_missing > 0) append(sign_note(self, *record, draft.contract->note));
+  if (record && !draft.contract->place.empty())
+    append(sign_first_placement(self, record->id, draft.contract->place));
+  return statements;
+}
+
+std::vector<std::byte> sign_tombstone(const Self& self, const TopicRecord& record, std::uint64_t removed_us) {
+  constexpr auto type = wire::StatementType::topic_tombstone;
+  if (record.implicit) return sign_amendment(self, type, 1, wire::ImplicitTombstone{record.id, removed_us});
+  if (record.scope() == RemovalScope::unreplicated)
+    return sign_amendment(self, type, 1, wire::UnreplicatedTombstone{{record.id, removed_us, false}});
+  return sign_amendment(self, type, 1, wire::TopicTombstone{record.id, removed_us});
 }
 
 std::vector<std::byte> sign_note(const Self& self, const TopicRecord& record, std::string_view note) {

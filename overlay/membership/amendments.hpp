@@ -3,12 +3,17 @@
 #pragma once
 
 #include "overlay/effects/self.hpp"
+#include "overlay/membership/genesis.hpp"
 #include "overlay/membership/topic_record.hpp"
 
 #include <vector>
 
 namespace boato {
 
+// The genesis, followed by the rest of a long note and by the placement.
+[[nodiscard]] std::vector<std::byte> sign_creation(const Self& self, const GenesisDraft& draft);
+[[nodiscard]] std::vector<std::byte> sign_tombstone(const Self& self, const TopicRecord& record,
+                                                    std::uint64_t removed_us);
 // Takes the retention and the number of replicas from `contract`.
 [[nodiscard]] std::vector<std::byte> sign_update(const Self& self, const TopicRecord& record,
                                                  const Contract& contract);

@@ -67,56 +67,63 @@ std::vector<std::vector<std::byte>> Directory::declarations() const {
 Result<const TopicRecord*, Errc> Directory::declare(Time now, std::string_view name,
                                                     const std::optional<Contract>& contract, Active active,
                                                     const Choose& choose, Effects& fx) {
-  const std::string wire_name = to_wire_name(name);
-  if (!is_topic_name(wire_name) || from_wire_name(wire_name) != name) return Errc::bad_name;
   if (contract && !wire::is_contract(*contract)) return Errc::too_large;
-  const TopicRecord* known = find(name);
-  if (known && !(contract && known->implicit)) {
+  if (const TopicRecord* known = find(name); known && !(contract && known->implicit)) {
     if (!known->understood()) return Errc::not_allowed;
     if (contract && !known->accepts(*contract)) return Errc::conflict;
     return known;
   }
-  GenesisDraft draft{wire_name, contract};
-  draft.replaces = known;
-  if (const auto earlier = lives(name); !earlier.empty()) draft.life = earlier.front()->life + 1;
-  if (known) draft.life = known->life;
-  draft.created_us =
-      std::min(creation_time_max, std::max(self_.wall_us(now), greatest_created_ + created_step));
-  draft.nonce = rng_.next();
-  const TopicId id = topic_id(*self_.crypto, name, draft.life);
-  if (contract && wire::has_replicas(*contract)) {
-    draft.replicas = choose(id);
-    if (draft.replicas.set.empty()) return Errc::no_quorum;
+  const auto statements = draft(now, name, contract, 0, choose);
+  if (!statements) return statements.error();
+  return create(now, *statements, active, fx);
+}
+
+Result<std::vector<std::byte>, Errc> Directory::draft(Time now, std::string_view name,
+                                                      const std::optional<Contract>& contract,
+                                                      std::uint64_t first_life, const Choose& choose) {
+  const std::string wire_name = to_wire_name(name);
+  if (!is_topic_name(wire_name) || from_wire_name(wire_name) != name) return Errc::bad_name;
+  if (contract && !wire::is_contract(*contract)) return Errc::too_large;
+  GenesisDraft genesis{wire_name, contract};
+  if (const auto earlier = lives(name); !earlier.empty()) genesis.life = earlier.front()->life + 1;
+  if (const TopicRecord* known = find(name); known && known->life >= first_life) {
+    genesis.replaces = known;
+    genesis.life = known->life;
   }
-  std::array<std::byte, wire::statement_body_bytes_max> body;
-  std::array<std::byte, wire::statement_bytes_max> room;
-  const Bytes signed_bytes = wire::sign_statement(
-      *self_.crypto, self_.network, self_.id, *self_.secret,
-      {wire::StatementType::topic_genesis, self_.incarnation, 1, encode_genesis(draft, body)}, room);
-  wire::StatementView statement;
-  BOATO_CHECK(wire::parse_statement(signed_bytes, statement));
-  const TopicTag tag = tag_of(id);
-  if (merge_genesis(statement, tag) != Merge::changed) return Errc::too_large;
-  TopicRecord& record = *at(tag);
-  if (contract && record.note_missing > 0) merge_change(record, sign_note(self_, record, contract->note));
-  changed(record);
-  if (record.implicit) leases_.grant(now, tag, config_.lease_min);
-  std::vector<std::byte> statements;
-  append_founding(record, statements);
-  spread(now, record, statements, std::nullopt, active, fx);
-  return &record;
+  genesis.life = std::max(genesis.life, first_life);
+  genesis.created_us =
+      std::min(creation_time_max, std::max(self_.wall_us(now), greatest_created_ + created_step));
+  genesis.nonce = rng_.next();
+  if (contract && wire::has_replicas(*contract)) {
+    genesis.replicas = choose(topic_id(*self_.crypto, name, genesis.life));
+    if (genesis.replicas.set.empty()) return Errc::no_quorum;
+  }
+  return sign_creation(self_, genesis);
+}
+
+Result<const TopicRecord*, Errc> Directory::create(Time now, Bytes statements, Active active, Effects& fx) {
+  const TopicRecord* record = merge_founding(statements);
+  if (!record) return Errc::too_large;
+  if (record->implicit) leases_.grant(now, record->tag, config_.lease_min);
+  spread(now, *record, statements, std::nullopt, active, fx);
+  return record;
 }
 
 void Directory::recover(Time now, Bytes founding) {
+  if (merge_founding(founding))
+    young_until_ = std::max(young_until_ == never ? Time{} : young_until_, now + config_.young);
+}
+
+TopicRecord* Directory::merge_founding(Bytes statements) {
   wire::StatementView statement;
   wire::TopicGenesis parsed;
-  if (!wire::parse_statement(founding, statement) || statement.type != wire::StatementType::topic_genesis ||
+  if (!wire::parse_statement(statements, statement) || statement.type != wire::StatementType::topic_genesis ||
       !wire::decode_record(statement.body, parsed))
-    return;
+    return nullptr;
   const TopicTag tag = tag_of(topic_id(*self_.crypto, parsed.name, parsed.life));
-  if (merge_genesis(statement, tag) > Merge::changed) return;
+  if (merge_genesis(statement, tag) > Merge::changed) return nullptr;
   TopicRecord& record = *at(tag);
-  for (Bytes rest = founding.subspan(statement.whole.size()); wire::parse_statement(rest, statement);) {
+  for (Bytes rest = statements.subspan(statement.whole.size()); wire::parse_statement(rest, statement);) {
     const Bytes words = same_words(rest);
     if (statement.type == wire::StatementType::topic_tombstone)
       merge_tombstone(record, statement);
@@ -125,7 +132,7 @@ void Directory::recover(Time now, Bytes founding) {
     rest = rest.subspan(words.size());
   }
   changed(record);
-  young_until_ = std::max(young_until_ == never ? Time{} : young_until_, now + config_.young);
+  return &record;
 }
 
 void Directory::configure(Time now, TopicTag topic, Bytes statements, Active active, Effects& fx) {
@@ -168,16 +175,7 @@ Result<void, Errc> Directory::remove(Time now, TopicTag topic, Active active, Ef
 }
 
 bool Directory::add_tombstone(Time now, TopicRecord* record, Active active, Effects& fx) {
-  const std::uint64_t removed_us = self_.wall_us(now);
-  std::array<std::byte, 64> body;
-  const auto size = record->implicit
-                        ? wire::encode_record(wire::ImplicitTombstone{record->id, removed_us}, body)
-                        : wire::encode_record(wire::TopicTombstone{record->id, removed_us}, body);
-  BOATO_CHECK(size.has_value());
-  std::array<std::byte, wire::statement_bytes_max> room;
-  const Bytes signed_bytes = wire::sign_statement(
-      *self_.crypto, self_.network, self_.id, *self_.secret,
-      {wire::StatementType::topic_tombstone, self_.incarnation, 1, Bytes{body}.first(*size)}, room);
+  const std::vector<std::byte> signed_bytes = sign_tombstone(self_, *record, self_.wall_us(now));
   wire::StatementView statement;
   BOATO_CHECK(wire::parse_statement(signed_bytes, statement));
   if (merge_tombstone(*record, statement) != Merge::changed) return false;
@@ -235,7 +233,8 @@ void Directory::merge_push(Time now, const LinkInfo& from, const wire::TopicPush
     whole = whole || statement.type == wire::StatementType::topic_genesis;
     if (const auto name =
             may_administer_ ? administered_by(*self_.crypto, *this, record, statement) : std::nullopt;
-        name && !(joining && (record || !find(*name))) && !may_administer_(now, statement.issuer, *name)) {
+        name && !(joining && (record || !find(*name))) && !may_administer_(now, statement.issuer, *name) &&
+        !(statement.type == wire::StatementType::topic_history && may_store_(now, statement.issuer, *name))) {
       fx.drop(DropReason::not_allowed, m.topic, statement.issuer);
     } else if (statement.type == wire::StatementType::topic_genesis) {
       merged = merge_genesis(statement, m.topic);

@@ -51,6 +51,8 @@ struct DirectoryConfig {
   std::size_t names_per_answer = 1024;                    // of one comparison
   std::size_t push_unasked_max = 8;                       // so few records are pushed, more are named
   Duration tombstone_life = std::chrono::hours{24 * 7};
+  // So many removals of declared topics outlive tombstone_life, and four times as many while a node is down.
+  std::size_t old_removals_max = 4096;
   Duration lease_min = std::chrono::minutes{1};  // of an implicit topic
   Duration lease_max = std::chrono::minutes{10};
 };
@@ -76,7 +78,11 @@ class Directory {
   Directory(const DirectoryConfig& config, const Self& self, Rng rng);
 
   // From now on, other peers' declarations, updates, recoveries and removals need this right.
-  void restrict_to(AdministerCheck check) { may_administer_ = std::move(check); }
+  // A summary of changes may also come from a peer that passes `may_store`.
+  void restrict_to(AdministerCheck check, AdministerCheck may_store) {
+    may_administer_ = std::move(check);
+    may_store_ = std::move(may_store);
+  }
 
   // Returns the topic of this name. Without a contract, an unknown name becomes an implicit topic. With a
   // contract, an unknown name or an implicit topic becomes a declared one.
@@ -88,6 +94,14 @@ class Directory {
   Result<const TopicRecord*, Errc> declare(Time now, std::string_view name,
                                            const std::optional<Contract>& contract, Active active,
                                            const Choose& choose, Effects& fx);
+  // The statements of a new topic, for create(). Its life is at least `first_life`. Errors: those of
+  // declare().
+  Result<std::vector<std::byte>, Errc> draft(Time now, std::string_view name,
+                                             const std::optional<Contract>& contract,
+                                             std::uint64_t first_life, const Choose& choose);
+  // Merges and spreads what draft() has returned at any peer. Errors: too_large.
+  Result<const TopicRecord*, Errc> create(Time now, Bytes statements, Active active, Effects& fx);
+  void set_nodes_absent(bool absent) { nodes_absent_ = absent; }
   // Merges a record that this peer stored: its genesis, configurations and tombstone. Invalid parts are
   // skipped.
   void recover(Time now, Bytes founding);
@@ -173,6 +187,8 @@ class Directory {
   Merge merge_tombstone(TopicRecord& record, const wire::StatementView& statement);
   Merge merge_change(TopicRecord& record, Bytes words);
   Merge merge_update(TopicRecord& record, const wire::StatementView& statement);
+  Merge merge_summary(TopicRecord& record, const wire::StatementView& statement);
+  TopicRecord* merge_founding(Bytes statements);
   Merge merge_note(TopicRecord& record, const wire::StatementView& statement);
   Merge merge_recovery(TopicRecord& record, const wire::StatementView& statement);
   Merge merge_extension(TopicRecord& record, const wire::StatementView& statement);
@@ -203,7 +219,7 @@ class Directory {
   std::vector<Creator> creators_;                      // by place
   std::multimap<std::string, const TopicRecord*, std::less<>> by_name_;
   Leases leases_;
-  AdministerCheck may_administer_;  // empty: every peer may
+  AdministerCheck may_administer_, may_store_;  // empty: every peer may
   std::vector<Spread> spreads_;
   std::vector<Fetch> fetches_;
   std::vector<LinkId> known_active_;  // sorted
@@ -216,6 +232,8 @@ class Directory {
   std::uint64_t news_compared_ = 0;  // when the last comparison began
   Time next_compare_ = never;
   Time young_until_ = never;
+  std::uint64_t removals_forgotten_us_ = 0;  // the newest removal of a declaration that was dropped
+  bool nodes_absent_ = false;
   bool compared_ = false, exchanged_ = false;
 };
 

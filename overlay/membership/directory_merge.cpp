@@ -5,6 +5,7 @@
 #include "overlay/base/text.hpp"
 #include "overlay/membership/amendments.hpp"
 #include "overlay/membership/directory.hpp"
+#include "overlay/membership/replica_history.hpp"
 #include "overlay/membership/spare_contact.hpp"
 #include "overlay/wire/contract.hpp"
 #include "overlay/wire/records.hpp"
@@ -20,6 +21,14 @@ namespace {
 bool holds(const Self& self, const wire::StatementView& statement) {
   if (BOATO_MUTANT(121)) return true;  // directory: signatures are not checked
   return wire::statement_holds(*self.crypto, self.network, statement);
+}
+
+RemovalScope scope_of_tombstone(const wire::StatementView& statement) {
+  if (wire::ImplicitTombstone body; wire::decode_record(statement.body, body) && body.implicit)
+    return RemovalScope::implicit;
+  wire::UnreplicatedTombstone body;
+  return wire::decode_record(statement.body, body) && body.unreplicated ? RemovalScope::unreplicated
+                                                                        : RemovalScope::all;
 }
 
 std::vector<std::byte> copy(Bytes bytes) { return {bytes.begin(), bytes.end()}; }
@@ -49,10 +58,10 @@ Directory::Merge Directory::merge_genesis(const wire::StatementView& statement, 
   const bool was_alive = known->alive();
   --count_of(known->creator);
   ++count_of(fresh->creator);
-  if (!known->removed_as_implicit || fresh->implicit) {
+  if (known->removed_scope >= fresh->scope()) {
     fresh->tombstone = std::move(known->tombstone);
     fresh->removed_us = known->removed_us;
-    fresh->removed_as_implicit = known->removed_as_implicit;
+    fresh->removed_scope = known->removed_scope;
   }
   fresh->contacts = std::move(known->contacts);
   fresh->farewells = std::move(known->farewells);
@@ -113,19 +122,18 @@ Directory::Merge Directory::merge_contact(TopicRecord& record, const wire::State
 Directory::Merge Directory::merge_tombstone(TopicRecord& record, const wire::StatementView& statement) {
   wire::TopicTombstone tombstone;
   if (!wire::decode_record(statement.body, tombstone) || tombstone.topic != record.id) return Merge::refused;
-  wire::ImplicitTombstone longer;
-  const bool as_implicit = wire::decode_record(statement.body, longer) && longer.implicit;
-  if (as_implicit && !record.implicit) return Merge::same;
-  // All peers keep the same one of two tombstones. One that also covers a declaration is preferred.
-  const bool preferred = as_implicit != record.removed_as_implicit
-                             ? !as_implicit
+  const RemovalScope scope = scope_of_tombstone(statement);
+  if (scope < record.scope()) return Merge::same;
+  // All peers keep the same one of two tombstones. One with a wider scope is preferred.
+  const bool preferred = scope != record.removed_scope
+                             ? scope > record.removed_scope
                              : std::ranges::lexicographical_compare(statement.whole, record.tombstone);
   if (!record.alive() && !preferred) return Merge::same;
   if (!holds(self_, statement)) return Merge::forged;
   const bool was_alive = record.alive();
   record.tombstone = copy(statement.whole);
   record.removed_us = tombstone.removed_us;
-  record.removed_as_implicit = as_implicit;
+  record.removed_scope = scope;
   ++declarations_revision_;
   if (was_alive) tell(record.tag, DirectoryChange::Kind::removed);
   return Merge::changed;
@@ -141,11 +149,12 @@ Directory::Merge Directory::merge_change(TopicRecord& record, Bytes words) {
   if (word.type == wire::StatementType::topic_update) return merge_update(record, word);
   if (word.type == wire::StatementType::topic_recovery) return merge_recovery(record, word);
   if (word.type == wire::StatementType::topic_note) return merge_note(record, word);
+  if (word.type == wire::StatementType::topic_history) return merge_summary(record, word);
   if (word.type > wire::StatementType::topic_note) return merge_extension(record, word);
   if (word.type != wire::StatementType::configuration) return Merge::same;
   if (!wire::decode_record(word.body, decided) || decided.founding != record.genesis_hash)
     return Merge::refused;
-  if (decided.number != record.configuration() + 1) return Merge::same;
+  if (decided.number != wire::next_configuration(record.configuration())) return Merge::same;
   const auto replicas = wire::ReplicaSet::parse(decided.replicas);
   if (!replicas || record.changes.size() >= changes_max) return Merge::refused;
   std::uint32_t voters = 0;
@@ -165,6 +174,18 @@ Directory::Merge Directory::append_change(TopicRecord& record, ReplicaChange cha
   record.changes.push_back(std::move(change));
   ++declarations_revision_;
   tell(record.tag, DirectoryChange::Kind::replicas);
+  return Merge::changed;
+}
+
+Directory::Merge Directory::merge_summary(TopicRecord& record, const wire::StatementView& statement) {
+  std::optional<HistorySummary> summary = decode_summary(record, statement);
+  if (!summary) return Merge::same;
+  if (record.changes.size() >= changes_max && summary->change.number > record.configuration())
+    return Merge::refused;
+  if (!holds(self_, statement)) return Merge::forged;
+  if (summary->change.number > record.configuration()) tell(record.tag, DirectoryChange::Kind::replicas);
+  apply_summary(record, std::move(*summary));
+  ++declarations_revision_;
   return Merge::changed;
 }
 
@@ -226,6 +247,8 @@ Directory::Merge Directory::merge_extension(TopicRecord& record, const wire::Sta
   ++declarations_revision_;
   if (statement.type == wire::StatementType{spare_contact_extension})
     tell(record.tag, DirectoryChange::Kind::contacts);
+  if (statement.type == wire::StatementType::topic_placement)
+    tell(record.tag, DirectoryChange::Kind::updated);
   if (understood && !record.understood() && record.alive())
     tell(record.tag, DirectoryChange::Kind::conflict_lost);
   return Merge::changed;
@@ -240,7 +263,8 @@ bool Directory::long_dead(Time now, Bytes statements) const {
     wire::TopicTombstone tombstone;
     if (statement.type == wire::StatementType::topic_tombstone &&
         wire::decode_record(statement.body, tombstone) && expired(now, tombstone.removed_us))
-      return true;
+      return scope_of_tombstone(statement) == RemovalScope::implicit ||
+             tombstone.removed_us <= removals_forgotten_us_;
   }
   return false;
 }

@@ -108,9 +108,24 @@ void Directory::on_active(Time now, Active active, Effects& fx) {
   std::ranges::sort(known_active_);
 }
 
+// A node that returns with a removed declaration must find its tombstone, however long it was away. Such a
+// tombstone therefore goes only to make room.
 void Directory::expire_tombstones(Time now) {
-  for (std::size_t i = records_.size(); i-- > 0;)
-    if (!records_[i]->alive() && expired(now, records_[i]->removed_us)) drop(*records_[i]);
+  std::vector<TopicRecord*> old;
+  for (std::size_t i = records_.size(); i-- > 0;) {
+    TopicRecord& record = *records_[i];
+    if (record.alive() || !expired(now, record.removed_us)) continue;
+    if (record.removed_scope == RemovalScope::implicit)
+      drop(record);
+    else
+      old.push_back(&record);
+  }
+  std::ranges::sort(old, std::greater{}, &TopicRecord::removed_us);
+  for (const std::size_t kept = config_.old_removals_max * (nodes_absent_ ? 4 : 1); old.size() > kept;
+       old.pop_back()) {
+    removals_forgotten_us_ = std::max(removals_forgotten_us_, old.back()->removed_us);
+    drop(*old.back());
+  }
 }
 
 }  // namespace boato

@@ -114,8 +114,8 @@ std::unique_ptr<TopicRecord> decode_genesis(const Crypto& crypto, const wire::St
 }
 
 bool genesis_wins(const TopicRecord& a, const TopicRecord& b) {
-  return std::tie(a.implicit, a.created_us, a.genesis_hash) <
-         std::tie(b.implicit, b.created_us, b.genesis_hash);
+  if (a.scope() != b.scope()) return a.scope() > b.scope();
+  return std::tie(a.created_us, a.genesis_hash) < std::tie(b.created_us, b.genesis_hash);
 }
 
 }  // namespace boato

@@ -35,7 +35,8 @@ struct GenesisDraft {
 // Returns null if the statement is malformed. The signature is not checked.
 [[nodiscard]] std::unique_ptr<TopicRecord> decode_genesis(const Crypto& crypto,
                                                           const wire::StatementView& statement);
-// A declaration beats an implicit topic. Otherwise the older record wins, and then the smaller hash.
+// A declaration beats an implicit topic, and one with replicas beats one without. Otherwise the older record
+// wins, and then the smaller hash.
 [[nodiscard]] bool genesis_wins(const TopicRecord& a, const TopicRecord& b);
 
 }  // namespace boato

@@ -76,6 +76,8 @@ class Membership {
   // This peer has a neighbour, or it was started without seeds.
   [[nodiscard]] bool joined() const { return active_.joined(); }
   [[nodiscard]] bool has_seeds() const { return seeds_.has_configured(); }
+  // This peer has seeds, and has never had a link to one of them.
+  [[nodiscard]] bool awaits_seed() const { return has_seeds() && !seeds_.has_met_one(); }
   [[nodiscard]] const DialFailures& dial_failures() const { return lifecycle_.dial_failures(); }
   [[nodiscard]] std::span<const ActivePeer> active() const { return active_.all(); }
   // Returns whether the active view has changed since the last call.

@@ -77,6 +77,7 @@ SeedDialer::Arrival SeedDialer::on_link_up(const LinkInfo& link) {
   for (Seed& seed : seeds_) {
     if (!seed.matches(link)) continue;
     seed.peer = link.peer;
+    has_met_one_ = has_met_one_ || seed.configured;
     if (!found || seed.down) found = &seed;
   }
   return {.seed = found != nullptr,

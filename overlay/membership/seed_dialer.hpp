@@ -29,6 +29,7 @@ class SeedDialer {
   void remove(const Address& address);
   [[nodiscard]] bool empty() const { return seeds_.empty(); }
   [[nodiscard]] bool has_configured() const { return has_configured_; }
+  [[nodiscard]] bool has_met_one() const { return has_met_one_; }
 
   // Dials the next seed in turn. If that seed is linked already, it returns the link instead.
   [[nodiscard]] const LinkInfo* dial_next(Effects& fx);
@@ -70,6 +71,7 @@ class SeedDialer {
   std::vector<Seed> seeds_;
   std::size_t next_seed_ = 0;
   bool has_configured_ = false;
+  bool has_met_one_ = false;
   Time next_join_ = never;
   Duration join_backoff_{};
   Redialer redialer_;

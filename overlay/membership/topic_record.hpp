@@ -30,14 +30,26 @@ struct TopicContact {
   std::vector<std::byte> statement;  // type roster_entry
 };
 
-inline constexpr std::size_t changes_max = 64;  // of who the replicas are, ever
+// Release 0.2.0 follows so many changes of a topic's replicas.
+inline constexpr std::size_t legacy_changes_max = 64;
+// Summaries (replica_history.hpp) keep the list far below this.
+inline constexpr std::size_t changes_max = 4096;
 
 // A configuration after the founding, with the words of a quorum of the one before.
 struct ReplicaChange {
   wire::ReplicaSet replicas;
   std::vector<std::byte> statements;  // one statement, if it is a recovery
   std::uint64_t number = 0;
+  std::vector<std::uint64_t> places{};  // of a summary: the ring places of all replicas that it covers
+
+  [[nodiscard]] bool is_summary() const { return !places.empty(); }
+  [[nodiscard]] bool has(const PeerId& peer) const {
+    return replicas.has(peer) || std::ranges::count(places, ring_place(peer)) > 0;
+  }
 };
+
+// The geneses of a topic id that a tombstone deletes. A wider scope includes the narrower ones.
+enum class RemovalScope : std::uint8_t { implicit, unreplicated, all };
 
 // The newest update of a contract.
 struct ContractUpdate {
@@ -78,13 +90,18 @@ struct TopicRecord {
   std::vector<TopicContact> farewells;  // newest first: keep those who left from coming back as contacts
   std::vector<std::byte> tombstone;
   std::uint64_t removed_us = 0;
-  bool removed_as_implicit = false;
+  RemovalScope removed_scope = RemovalScope::all;
   bool later_contract = false;        // `contract` is only the part that this release can represent
   std::vector<Extension> extensions;  // by falling type
   std::uint64_t version = 0;          // hash of all statements: differs whenever the record does
   std::size_t counted = 0;            // bytes() as the directory's total has it
 
   [[nodiscard]] bool alive() const { return tombstone.empty(); }
+  // The narrowest tombstone that deletes this genesis.
+  [[nodiscard]] RemovalScope scope() const {
+    if (implicit) return RemovalScope::implicit;
+    return founders.empty() ? RemovalScope::unreplicated : RemovalScope::all;
+  }
   // False if only a later release can keep the topic's promises, or the contract is not complete yet.
   [[nodiscard]] bool understood() const {
     return !later_contract && note_missing == 0 &&
@@ -103,7 +120,7 @@ struct TopicRecord {
   // Whether the peer is a replica, or was one.
   [[nodiscard]] bool had(const PeerId& peer) const {
     return founders.has(peer) ||
-           std::ranges::any_of(changes, [&](const ReplicaChange& c) { return c.replicas.has(peer); });
+           std::ranges::any_of(changes, [&](const ReplicaChange& c) { return c.has(peer); });
   }
   // Whether an earlier process with this replica's identity may have held state of the topic.
   [[nodiscard]] bool predates(const PeerId& replica, Incarnation incarnation) const;

@@ -106,7 +106,10 @@ void Inheritance::on_link_down(Time now, LinkId link) {
 
 void Inheritance::ask(Time now, Effects& fx) {
   if (heard_enough(now) || ask_at_ > now) return;
-  ask_at_ = now + context_.config.again_after;
+  // The first questions often come before a link or the new configuration, and a stopping node waits for
+  // this.
+  const Duration waited = now - (give_up_at_ - context_.config.mourn_for);
+  ask_at_ = now + std::min(std::max(waited, heir_retry), context_.config.again_after);
   const auto ask = [&](const PeerId& peer) {
     if (const LinkInfo* link = context_.links.find(peer))
       fx.send(link->id, Flow::control,

@@ -66,7 +66,7 @@ std::optional<LinkUp> LinkMover::on_moved(LinkId link) {
   if (move == moves_.end()) return std::nullopt;
   move->drained = true;
   if (!move->agreed) return std::nullopt;
-  const LinkUp direct = move->direct;
+  LinkUp direct = move->direct;
   relayed_.release(link);
   context_.fx.count(Counter::links_moved);
   replay(move, link);

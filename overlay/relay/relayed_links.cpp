@@ -127,6 +127,8 @@ void RelayedLinks::on_up(LinkId id, End& end, const PeerHello& hello) {
   }
   end.tag = hello.link_tag;
   LinkUp up{id, hello.id, hello.incarnation, hello.we_dialed, hello.link_tag, record.flags, record.addresses};
+  up.name = record.name;
+  up.attributes.assign(record.attributes.begin(), record.attributes.end());
   const LinkInfo* carrier = context_.links.find(end.leg.carrier);
   up.other_host = end.relays.size() > 1 || !carrier || carrier->other_host;
   if (up.other_host) up.addresses = without_loopback(up.addresses);

@@ -16,6 +16,12 @@ LogSlot Journal::open(const TopicId& topic, const Retention& retain) {
   return log;
 }
 
+void Journal::drop(LogSlot log) {
+  if (failed_) return;
+  ops_.emplace_back(DropLog{log});
+  dropped_in_ = numbers_ + 1;
+}
+
 void Journal::set_retention(LogSlot log, const TopicId& topic, const Retention& limits) {
   if (!failed_) ops_.emplace_back(KeepTopic{log, topic, limits});
 }

@@ -61,6 +61,11 @@ class Journal {
   void keep_order(LogSlot log, TopicTag tag, std::uint64_t mark, bool anew, std::vector<std::byte> record);
   // Replaces the voter's records by one that is incomplete, from which no voter resumes.
   void discard_order(LogSlot log);
+  void drop(LogSlot log);
+  // Answers for a dropped log may still come. A new log of its topic would take them for its own.
+  [[nodiscard]] bool is_dropping() const {
+    return dropped_in_ > numbers_ || (!waiting_.empty() && waiting_.front().number.raw() <= dropped_in_);
+  }
   // Nothing up to `floor` will come any more: others have let go of it.
   void raise_floor(LogSlot log, const TopicId& topic, const StreamKey& stream, Seq floor);
   void save_cursor(LogSlot log, DurableCursor cursor, Saved what);
@@ -116,7 +121,7 @@ class Journal {
   Waiting next_;
   std::deque<Waiting> waiting_;
   std::size_t waiting_bytes_ = 0;
-  std::uint64_t numbers_ = 0;
+  std::uint64_t numbers_ = 0, dropped_in_ = 0;
   std::uint32_t slots_ = 0;
   Time due_ = never;
   bool idle_ = false;  // an empty persist is due

@@ -38,6 +38,8 @@ struct Replication {
   std::optional<Succession> succession;  // and has a say in who does next
   std::uint64_t whole = 1;               // it holds all that it owes to this configuration
   bool lost = false;                     // its disk is gone, and it has not heard yet what was there
+  Time nominated_at = never;             // when this process was last asked to become a replica
+  bool began_as_nominee = false;         // its store had nothing of the topic before
   bool told_minority = false;            // publishers were
 
   // Links or replicas are others than before: machines that rest look again.

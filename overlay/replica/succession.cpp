@@ -2,6 +2,7 @@
 #include "overlay/replica/succession.hpp"
 
 #include "overlay/base/mutant.hpp"
+#include "overlay/wire/configuration_number.hpp"
 #include "overlay/wire/records.hpp"
 #include "overlay/wire/statement.hpp"
 
@@ -70,7 +71,7 @@ std::optional<wire::Configuration> Succession::read_word(Bytes statement, const 
   wire::Configuration said;
   if (!wire::parse_statement(statement, word) || word.type != wire::StatementType::configuration ||
       word.issuer != issuer || !wire::decode_record(word.body, said) || said.founding != context_.founding ||
-      said.number != context_.number + 1)
+      said.number != wire::next_configuration(context_.number))
     return std::nullopt;
   return said;
 }
@@ -91,7 +92,8 @@ std::vector<std::byte> Succession::signed_word(const wire::Nominate& m, const Ep
 
 void Succession::on(const LinkInfo& from, const wire::Nominate& m, bool whole, Effects& fx) {
   // Whoever asks about another number has missed a change, or we have: the directory tells.
-  if (!context_.set.has(context_.self.id) || m.number != context_.number + 1 || !whole) return;
+  if (!context_.set.has(context_.self.id) || m.number != wire::next_configuration(context_.number) || !whole)
+    return;
   const Epoch ballot{m.round, from.peer, from.incarnation};
   wire::Nominated answer{context_.tag, m.number, m.step, m.round, false, 0, {}};
   if (ballot < promised_ && !BOATO_MUTANT(410)) {  // 410: votes in every ballot that comes
@@ -249,7 +251,7 @@ void Succession::ask(Time now, Effects& fx) {
     const LinkInfo* link = context_.links.find(peer);
     if (!link && peer != context_.self.id) return;
     fx.send(link ? link->id : LinkId{}, Flow::control,
-            wire::Nominate{context_.tag, context_.number + 1, *step_, round_,
+            wire::Nominate{context_.tag, wire::next_configuration(context_.number), *step_, round_,
                            *step_ == NominateStep::promise ? Bytes{} : Bytes{packed}});
   };
   if (step_ == NominateStep::ready) {
@@ -277,7 +279,9 @@ void Succession::give_up(Time now) {
 }
 
 std::vector<std::byte> Succession::on(Time now, const LinkInfo& from, const wire::Nominated& m, Effects& fx) {
-  if (!step_ || m.step != *step_ || m.number != context_.number + 1 || m.round != round_) return {};
+  if (!step_ || m.step != *step_ || m.number != wire::next_configuration(context_.number) ||
+      m.round != round_)
+    return {};
   if (!m.granted) {
     highest_ = std::max(highest_, m.higher);
     give_up(now);

@@ -99,6 +99,12 @@ class Succession {
   }
   // Proposes that these follow the present ones.
   void propose(Time now, wire::ReplicaSet next, Effects& fx);
+  // The same, without the usual delays. It replaces a proposal that is open.
+  void propose_now(Time now, wire::ReplicaSet next, Effects& fx) {
+    if (gathers_ && step_) return;
+    hurry(now);
+    propose(now, std::move(next), fx);
+  }
   [[nodiscard]] bool proposing() const { return step_.has_value(); }
   // f(const PeerId&) for newcomers that are to get ready and have no link.
   template <class F>

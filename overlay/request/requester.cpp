@@ -3,6 +3,7 @@
 
 #include "overlay/base/system_topics.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/fleet/node_register.hpp"
 #include "overlay/request/unsigned_event.hpp"
 
 #include <algorithm>
@@ -147,7 +148,7 @@ void Requester::on_answer(Open& open, const Attempt& attempt, wire::RequestOutco
   const auto fail = [&](Errc code, std::string_view why) {
     if (!open.failure)
       open.failure.emplace(code, "the responder of " + open.request.name + " at " +
-                                     to_text(peer).substr(0, 8) + " failed: " + std::string{why});
+                                     core_.nodes().name_of(peer) + " failed: " + std::string{why});
   };
   if (outcome == wire::RequestOutcome::failed)
     return fail(Errc::not_allowed, text(body.bytes()).substr(0, failure_bytes_max));

@@ -80,7 +80,8 @@ std::optional<Seats> ConfigChanger::with_new_incarnation(const Seats& present) c
 std::optional<Seats> ConfigChanger::with_proposed_voters(Time now, const Seats& present) {
   const std::optional<Proposal>& proposal = slots_.proposal();
   if (!proposal || proposal->number <= present.number || !has_run_steadily(now)) return std::nullopt;
-  if (!proposal->is_final && proposal->number != present.number + 1) return std::nullopt;
+  if (!proposal->is_final && proposal->number != wire::next_configuration(present.number))
+    return std::nullopt;
   Seats changed{present.generation, proposal->number, {}};
   std::size_t ready = 0;
   for (Slot slot = 0; slot < places_max; ++slot) {

@@ -102,12 +102,23 @@ Election::Outcome Election::tally() const {
     has_quorum = has_quorum && valid >= set.seats.quorum();
   }
   if (has_quorum) return Outcome::won;
+  if (sets.empty() && has_quorum_of_founders()) return Outcome::creates_log;
   const std::size_t voters = sets.empty() ? slots_.initial().size() : sets.back().seats.voters.size();
   if (sets.empty())
     for (Slot slot = 0; slot < voters; ++slot) missing += ballot_.votes[slot] ? 0 : 1;
   const std::size_t tolerated = BOATO_MUTANT(mutant::majority_creates_log) ? (voters - 1) / 2 : 0;
   return missing <= tolerated && (sets.empty() || !context_.config.disk) ? Outcome::creates_log
                                                                          : Outcome::open;
+}
+
+// A first voter in the incarnation that the creation record names has lost nothing. If a majority of them has
+// no log, no entry was ever committed.
+bool Election::has_quorum_of_founders() const {
+  if (slots_.initial_number() != 1 || founders_.size() != slots_.initial().size()) return false;
+  std::size_t valid = 0;
+  for (Slot slot = 0; slot < founders_.size(); ++slot)
+    valid += ballot_.votes[slot] == founders_[slot] ? 1 : 0;
+  return valid >= slots_.initial().quorum();
 }
 
 bool Election::lead_if_elected(Time now) {
@@ -131,12 +142,16 @@ Seats Election::configuration_of_new_log() const {
   if (const auto configurations = slots_.active(); !configurations.empty()) {
     seats = configurations.back().seats;
   } else {
-    for (const PeerId& peer : slots_.initial().voters())
-      seats.voters.push_back({static_cast<std::uint8_t>(seats.voters.size()), peer, {}});
+    const bool by_founders = has_quorum_of_founders();
+    for (const PeerId& peer : slots_.initial().voters()) {
+      const Slot slot = seats.voters.size();
+      seats.voters.push_back(
+          {static_cast<std::uint8_t>(slot), peer, by_founders ? founders_[slot] : Incarnation{}});
+    }
   }
   seats.generation = committer_.generation() + 1;
   for (Seat& seat : seats.voters) {
-    seat.life = ballot_.votes[seat.place].value_or(Incarnation{});
+    seat.life = ballot_.votes[seat.place].value_or(seat.life);
     seats.generation = std::max(seats.generation, wire::least_generation(seats.number, seat.life));
   }
   return seats;

@@ -37,6 +37,10 @@ class Election {
 
   [[nodiscard]] bool is_eligible() const;
   // Starts a pre-vote, if this voter is eligible.
+  // The incarnations of the first voters when the topic was created, in the order of their slots.
+  void set_founders(std::span<const Incarnation> founders) {
+    founders_.assign(founders.begin(), founders.end());
+  }
   void campaign(Time now, Effects& fx);
   void on_pre_vote(Time now, Slot from, const wire::Canvassed& answer, Effects& fx);
   void on_vote(Time now, Slot from, const wire::Promise& answer, Effects& fx);
@@ -54,6 +58,7 @@ class Election {
   void on_deadline(Time now);
 
  private:
+  [[nodiscard]] bool has_quorum_of_founders() const;
   // Holds for each slot the incarnation that has granted its vote.
   using Votes = std::array<std::optional<Incarnation>, places_max>;
   struct Ballot {
@@ -94,6 +99,7 @@ class Election {
   Ballot ballot_;              // It is valid in the roles `pre_candidate` and `candidate`.
   std::uint64_t attempt_ = 0;  // Identifies the latest pre-vote.
   FailedPreVote failed_;
+  std::vector<Incarnation> founders_;
 };
 
 }  // namespace boato::sequencer

@@ -4,6 +4,7 @@
 #include "overlay/sequencer/mutants.hpp"
 
 #include <algorithm>
+#include <map>
 
 namespace boato::sequencer {
 
@@ -41,6 +42,9 @@ void LogReceiver::append(Time now, const LinkInfo& from, const wire::Order& mess
     case OrderLog::Taken::other:
       // Two logs of one epoch share their prefix, so a mismatch between them is a fork.
       if (message.log == log_.epoch() && !BOATO_MUTANT(mutant::entries_of_older_log_accepted)) break;
+      // The log of the latest epoch contains every committed entry.
+      if (context_.config.disk && message.after <= log_.committed() && message.log >= epoch_.promised())
+        break;
       fetcher_.on_mismatch();
       return request_more(now, from, fx);
     case OrderLog::Taken::decided:
@@ -51,7 +55,27 @@ void LogReceiver::append(Time now, const LinkInfo& from, const wire::Order& mess
     case OrderLog::Taken::broken: return context_.refuse_malformed(from, fx);
     case OrderLog::Taken::fork: break;
   }
+  note_fork(message.log);
+}
+
+void LogReceiver::note_fork(const OrderEpoch& other) {
   is_forked_ = true;
+  has_lost_fork_ = context_.config.disk && other > log_.epoch();
+}
+
+// A snapshot beyond the commit position has no chain to compare, but it must have every committed event.
+bool LogReceiver::contradicts(const LogState& snapshot) const {
+  if (!context_.config.disk || snapshot.lsn <= log_.committed() || snapshot.epoch <= log_.epoch() ||
+      snapshot.seats.generation != committer_.generation())
+    return false;
+  const std::map<StreamKey, Seq> theirs{snapshot.streams.begin(), snapshot.streams.end()};
+  return std::ranges::any_of(log_.state(log_.committed()).streams, [&](const auto& own) {
+    const auto at = theirs.lower_bound(own.first);
+    if (at != theirs.end() && at->first == own.first) return at->second < own.second;
+    // A log forgets retired streams, and the oldest streams of a publisher that has later ones.
+    return own.first.incarnation > snapshot.horizon &&
+           (at == theirs.end() || at->first.publisher != own.first.publisher);
+  });
 }
 
 void LogReceiver::on_snapshot(Time now, const LinkInfo& from, Slot slot, const wire::OrderSnapshot& message,
@@ -62,6 +86,7 @@ void LogReceiver::on_snapshot(Time now, const LinkInfo& from, Slot slot, const w
     return context_.refuse_malformed(from, fx);
   if (snapshot->epoch > epoch_.promised()) epoch_.promise(snapshot->epoch);
   status_.on_status(now, slot, message.state);
+  if (contradicts(*snapshot)) return note_fork(snapshot->epoch);
   if (epoch_.is_leader() || epoch_.role() == VoterRole::candidate || !install(*snapshot)) return;
   skipped_ = snapshot->streams;
   timer_.on_progress();

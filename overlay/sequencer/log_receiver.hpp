@@ -42,13 +42,17 @@ class LogReceiver {
 
   // One position of the log has two contents. The voter stops until a recovery makes it the survivor.
   [[nodiscard]] bool is_forked() const { return is_forked_; }
-  void clear_fork() { is_forked_ = false; }
+  // The other log has a later epoch, so a majority has elected it.
+  [[nodiscard]] bool has_lost_fork() const { return has_lost_fork_; }
+  void clear_fork() { is_forked_ = has_lost_fork_ = false; }
   // The voters have started another log since this one was removed.
   [[nodiscard]] bool is_superseded() const { return is_superseded_; }
 
  private:
   void append(Time now, const LinkInfo& from, const wire::Order& message, Effects& fx);
   [[nodiscard]] bool install(const LogState& snapshot);
+  [[nodiscard]] bool contradicts(const LogState& snapshot) const;
+  void note_fork(const OrderEpoch& other);
   void request_more(Time now, const LinkInfo& from, Effects& fx);
 
   const VoterContext& context_;
@@ -66,6 +70,7 @@ class LogReceiver {
   EntryReader reader_;
   std::vector<std::pair<StreamKey, Seq>> skipped_;
   bool is_forked_ = false;
+  bool has_lost_fork_ = false;
   bool is_superseded_ = false;
 };
 

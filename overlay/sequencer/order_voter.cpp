@@ -115,6 +115,16 @@ bool OrderVoter::recover(std::span<const std::vector<std::byte>> stored) {
   return true;
 }
 
+void OrderVoter::distrust_journal() {
+  if (slots_.incarnation() == context_.self.incarnation) return;
+  slots_.restore_incarnation(context_.self.incarnation);
+  progress_.update_own_incarnation();
+  epoch_.resign();
+  journal_.require_snapshot();
+  for (sequencer::Slot slot = 0; slot < places_max; ++slot) progress_.on_status_requested(slot);
+  timer_.request_flush();
+}
+
 // A7: on disk, a vote counts only after the promise is synced. That applies to a candidate's own vote too.
 void OrderVoter::on_synced(Time now, std::uint64_t mark, Effects& fx) {
   timer_.request_flush();

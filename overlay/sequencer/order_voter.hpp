@@ -50,6 +50,8 @@ class OrderVoter {
   // Identifies the topic's creation record in this voter's messages (wire::WithGenesis).
   void set_genesis(const Digest& hash) { context_.genesis = get_be<std::uint32_t>(boato::view(hash).data()); }
   [[nodiscard]] std::uint32_t genesis() const { return context_.genesis; }
+  // A majority of the first voters can create the log if they still have these incarnations.
+  void set_founders(std::span<const Incarnation> founders) { election_.set_founders(founders); }
 
   // Payload
 
@@ -94,6 +96,13 @@ class OrderVoter {
   void on_known_generation(std::uint64_t generation) { changer_.on_known_generation(generation); }
   // The voters have started another log since this one was removed. It can only rejoin with an empty log.
   [[nodiscard]] bool is_superseded() const { return receiver_.is_superseded(); }
+  // This log contradicts one that a majority has elected later. The owner must replace the voter by one that
+  // recovers promise_record().
+  [[nodiscard]] bool has_lost_fork() const { return receiver_.has_lost_fork(); }
+  [[nodiscard]] std::vector<std::byte> promise_record() const { return journal_.promise_record(); }
+  // The journal was an old copy, so it may lack promises and entries. The voter keeps its log, but counts
+  // only after the others have given its slot to the present process.
+  void distrust_journal();
 
   // Links and messages, of any peer
 
@@ -132,6 +141,9 @@ class OrderVoter {
   [[nodiscard]] std::span<const OrderedRun> committed() const { return committer_.runs(); }
   // Removes the first `count` runs from committed().
   void consume(std::size_t count);
+  // Adds a record of the commit position, unless the journal has it. Call it after flush(), when numbers are
+  // exposed. A restarted voter would otherwise let a forked log overwrite them unnoticed.
+  void store_commit() { journal_.write_commit(); }
   [[nodiscard]] std::uint64_t consumed_lsn() const { return committer_.consumed_lsn(); }
 
   [[nodiscard]] bool is_leader() const { return epoch_.is_leader(); }

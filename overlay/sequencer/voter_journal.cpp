@@ -62,18 +62,31 @@ bool VoterJournal::recover(std::span<const std::vector<std::byte>> stored) {
   committer_.take_configuration_committed();
   log_.saved();
   written_promise_ = synced_promise_ = promised;
+  written_commit_ = commit;
   synced_tail_ = log_.tail();
   is_new_ = false;
   return true;
+}
+
+std::vector<std::byte> VoterJournal::promise_record() const {
+  std::vector<std::byte> record;
+  put_header(record);
+  record.push_back(std::byte{promise_body});
+  return record;
+}
+
+void VoterJournal::write_commit() {
+  needs_commit_ = written_commit_ < committer_.consumed_lsn();
+  if (needs_commit_) write_changes();
 }
 
 void VoterJournal::write_changes() {
   if (!config_.disk) return;
   const bool log_changed = log_.changed() != OrderLog::unchanged;
   const std::uint64_t unchanged_upto = log_changed ? log_.changed() - 1 : log_.tail();
-  // A commit needs a record only if it covers a configuration. Without that record, a restarted voter would
+  // A commit that covers a configuration needs a record at once. Without that record, a restarted voter would
   // still need a quorum of the former configuration.
-  const bool needs_entries = committer_.take_configuration_committed() || log_changed;
+  const bool needs_entries = committer_.take_configuration_committed() || log_changed || needs_commit_;
   if (!needs_entries && !needs_snapshot_ && written_promise_ == epoch_.promised()) return;
 
   // A snapshot compacts a journal that has grown too long.
@@ -96,7 +109,7 @@ void VoterJournal::write_changes() {
     for (std::size_t i = 0; i < unsynced_.size(); ++i)
       unsynced_[i].tail = std::min(unsynced_[i].tail, unchanged_upto);
   }
-  is_new_ = needs_snapshot_ = false;
+  is_new_ = needs_snapshot_ = needs_commit_ = false;
   bytes_since_snapshot_ += record.bytes.size();
   written_promise_ = epoch_.promised();
   log_.saved();
@@ -142,7 +155,8 @@ void VoterJournal::put_entries(std::uint64_t after, std::vector<std::byte>& out)
   JournalFields buffer{};
   ByteWriter fields{buffer};
   fields.be(entries_body);
-  fields.varint(log_.committed());
+  written_commit_ = log_.committed();
+  fields.varint(written_commit_);
   fields.varint(after);
   fields.be(log_.chain_at(after));
   append_to_record(fields.written(), out);

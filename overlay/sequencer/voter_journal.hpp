@@ -40,8 +40,13 @@ class VoterJournal {
   // Restores the log, the promise and the incarnation of a new voter. Returns false if a record is damaged.
   [[nodiscard]] bool recover(std::span<const std::vector<std::byte>> stored);
 
+  // A record from which a new voter recovers the promise and the incarnation, but no log.
+  [[nodiscard]] std::vector<std::byte> promise_record() const;
+
   // Appends one record with all changes since the last one, if there are any.
   void write_changes();
+  // The same, and a risen commit position counts as a change.
+  void write_commit();
   // The start of the log has changed in a way that only a snapshot can describe.
   void require_snapshot() { needs_snapshot_ = true; }
   [[nodiscard]] std::vector<OrderRecord>& records() { return records_; }
@@ -75,10 +80,12 @@ class VoterJournal {
   Ring<Unsynced> unsynced_;
   OrderEpoch written_promise_;
   OrderEpoch synced_promise_;
+  std::uint64_t written_commit_ = 0;
   std::uint64_t synced_tail_ = 0;
   std::uint64_t last_mark_ = 0;
   std::size_t bytes_since_snapshot_ = 0;
   bool needs_snapshot_ = false;
+  bool needs_commit_ = false;
   bool is_new_ = true;  // Nothing was recovered or written, so the first record replaces whatever is stored.
   EntryWriter writer_;
 };

@@ -34,6 +34,8 @@ std::optional<Reassignment> VoterSlots::reassign() {
   is_voter_ = configurations.empty() ? initial_.has(self) : std::ranges::any_of(configurations, names_self);
   // The topic's record can show that this voter was removed before its own log does.
   if (proposal_ && proposal_->is_final && !proposal_->voters.has(self)) is_voter_ = false;
+  // A later configuration of the log may have given this voter's slot to another peer.
+  if (own_ == no_slot) is_voter_ = false;
   return change;
 }
 
@@ -107,8 +109,7 @@ bool VoterSlots::is_configured(Slot slot) const {
 
 bool VoterSlots::predates(std::uint64_t number) const {
   const auto configurations = active();
-  return !configurations.empty() &&
-         wire::lineage_of(configurations.back().seats.number) < wire::lineage_of(number);
+  return !configurations.empty() && wire::is_before_recovery(configurations.back().seats.number, number);
 }
 
 void VoterSlots::propose(Time now, std::uint64_t number, const wire::ReplicaSet& voters, bool is_final) {

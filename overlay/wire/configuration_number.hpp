@@ -17,13 +17,17 @@ inline constexpr std::uint64_t recoveries_max = 1023;
 [[nodiscard]] constexpr std::uint64_t recoveries_in(std::uint64_t configuration) {
   return configuration >> 32;
 }
-// Equal for all configurations that follow from one recovery by quorum decisions. 0: there was no recovery.
-[[nodiscard]] constexpr std::uint64_t lineage_of(std::uint64_t configuration) { return configuration >> 8; }
-[[nodiscard]] constexpr std::uint64_t index_in_lineage(std::uint64_t configuration) {
-  return configuration & 0xff;
-}
 [[nodiscard]] constexpr bool is_recovery(std::uint64_t configuration) {
-  return recoveries_in(configuration) > 0 && index_in_lineage(configuration) == 1;
+  return recoveries_in(configuration) > 0 && (configuration & 0xff) == 1;
+}
+// The number of the next change by a quorum. After 255 changes it carries into the hash, and skips the
+// numbers that look like a recovery.
+[[nodiscard]] constexpr std::uint64_t next_configuration(std::uint64_t configuration) {
+  return configuration + (is_recovery(configuration + 1) ? 2 : 1);
+}
+// A recovery lies between the two configurations. A log that is 65,536 changes behind is as useless.
+[[nodiscard]] constexpr bool is_before_recovery(std::uint64_t earlier, std::uint64_t later) {
+  return earlier < later && (is_recovery(later) || later - earlier >= std::uint64_t{1} << 16);
 }
 
 [[nodiscard]] inline std::uint64_t recovery_number(std::uint64_t recoveries, const PeerId& survivor) {

@@ -98,6 +98,33 @@ struct ImplicitTombstone {
       Fields<&ImplicitTombstone::topic, &ImplicitTombstone::removed_us, &ImplicitTombstone::implicit>{};
 };
 
+// The tombstone of a declared topic without replicas. No majority has agreed to it, so it does not delete a
+// topic with replicas. Older releases skip the last field.
+struct UnreplicatedTombstone {
+  ImplicitTombstone tombstone;  // `implicit` is false
+  bool unreplicated = true;
+  static constexpr auto fields =
+      Fields<&UnreplicatedTombstone::tombstone, &UnreplicatedTombstone::unreplicated>{};
+};
+
+// Body of a statement of type topic_placement.
+struct TopicPlacement {
+  TopicId topic;
+  std::string_view place;
+  static constexpr auto fields = Fields<&TopicPlacement::topic, &TopicPlacement::place>{};
+};
+
+// Body of a statement of type topic_history. It stands for the configurations behind `after`, up to `number`.
+// It does not begin with the topic's id, so older releases skip it.
+struct TopicHistory {
+  Digest genesis;
+  std::uint64_t after = 0, number = 0;
+  Bytes replicas;  // of configuration `number`
+  Bytes places;    // the first 8 bytes of the id of each replica in these configurations
+  static constexpr auto fields = Fields<&TopicHistory::genesis, &TopicHistory::after, &TopicHistory::number,
+                                        &TopicHistory::replicas, &TopicHistory::places>{};
+};
+
 // The start of the body of every statement about a topic whose type is above topic_note.
 struct TopicExtension {
   TopicId topic;

@@ -115,6 +115,12 @@ enum class Kind : std::uint8_t {
   access_digest = 152,
   access_fetch = 153,
   access_rules = 154,
+  // the node register, and decisions by its majority
+  node_digest = 160,
+  node_pull = 161,
+  node_push = 162,
+  vote_request = 163,
+  vote_reply = 164,
 };
 
 // CIRCUIT_OPEN, CIRCUIT_DATA or CIRCUIT_CLOSE. Circuits have their own flow control and cannot repair a lost

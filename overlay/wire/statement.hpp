@@ -24,7 +24,11 @@ enum class StatementType : std::uint8_t {
   topic_update = 8,
   topic_recovery = 9,
   topic_note = 10,
-  access_rule = 17
+  topic_placement = 12,
+  topic_history = 13,
+  access_rule = 17,
+  node_record = 18,
+  node_remark = 19
 };
 
 inline constexpr std::size_t statement_header_bytes = 52;

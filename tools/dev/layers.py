@@ -19,7 +19,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 GRAPH = os.path.join(ROOT, "tools/dev/layers.txt")
 SUFFIXES = (".hpp", ".cpp")
 
-OVERLAY = ["base", "wire", "effects", "access", "link", "relay", "membership", "interest", "roster", "stream", "multicast", "replica", "past", "sequencer", "order", "core", "queue", "request"]
+OVERLAY = ["base", "wire", "effects", "access", "link", "relay", "membership", "interest", "fleet", "roster", "stream", "multicast", "replica", "past", "sequencer", "order", "core", "queue", "request"]
 CORE = ["overlay/" + room for room in OVERLAY] + ["overlay/peer_core"]
 ROOMS = {
     "include": [],
@@ -32,6 +32,7 @@ ROOMS = {
     "overlay/relay": ["overlay/link"],
     "overlay/membership": ["overlay/effects"],
     "overlay/interest": ["overlay/wire"],
+    "overlay/fleet": ["overlay/effects", "overlay/interest"],
     "overlay/roster": ["overlay/effects", "overlay/interest"],
     "overlay/stream": ["overlay/effects"],
     "overlay/multicast": ["overlay/roster", "overlay/interest", "overlay/stream"],
@@ -61,10 +62,10 @@ STRICT = {"node"}
 FOLDERS = {
     "overlay/multicast": ["base", "tree", "repair", "selective", "start", "receive", "publish", "."],
     "overlay/core": ["per_topic", "base", "access", "streams", "replicas", "delivery", "topics", "consensus",
-                     "directory", "links", "inspect", "dispatch", "."],
+                     "directory", "fleet", "links", "inspect", "dispatch", "."],
     "node/host": ["base", "delivery", "publish", "config", "access", "net", "storage", "topics", "queues", "requests", "inspect", ".", "api"],
     "node": ["format", "config", "server", "http", "cli", "commands", "."],
-    "tools/sim": ["engine", "oracles", "metrics", "baselines", "cluster", "checkers", "monitors", "world", "runner", "queues", "campaign", "mutation", "."],
+    "tools/sim": ["engine", "oracles", "metrics", "baselines", "cluster", "checkers", "monitors", "world", "runner", "queues", "names", "campaign", "mutation", "."],
 }
 
 # In these folders a header and its source count as one file, so classes that call each other form a loop.

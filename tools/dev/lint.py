@@ -26,7 +26,8 @@ CLANG_TIDY = "clang-tidy-22"  # versions before 21 also run every check on all s
 COMPILE_ERROR = "[clang-diagnostic-error]"
 ENTRY_POINTS = ("main", "LLVMFuzzerTestOneInput")
 # Each group is read as one unit, and so are all other files.
-GROUPS = ("node/gateway/", "node/", "tests/fuzz/", "tests/", "tools/")
+GROUPS = ("node/gateway/", "node/", "tests/fuzz/", "tests/gateway/amqp/", "tests/gateway/kafka/",
+          "tests/gateway/mqtt/", "tests/", "tools/")
 FINDING = re.compile(r"^(?=\S+:\d+:\d+: (?:warning|error): )", re.M)
 
 

@@ -7,6 +7,8 @@
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/system_topics.hpp"
 #include "node/host/api/topic_calls.hpp"
+#include "node/host/config/placement.hpp"
+#include "node/host/topics/topic_errors.hpp"
 #include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/wire/contract.hpp"
@@ -45,7 +47,7 @@ Result<PeerId> named_survivor(const std::vector<ReplicaInfo>& replicas, std::str
                                      "an id that 'boato topic info' lists"};
   const ReplicaInfo& replica = *std::ranges::find_if(replicas, named);
   if (replica.answered) return replica.id;
-  return Error{Errc::no_quorum, "the replica " + std::string{from} + " does not answer"};
+  return Error{Errc::no_quorum, "the replica " + replica.name + " does not answer"};
 }
 
 // Voters that have lost their logs answer, but cannot vote. Only another voter can tell.
@@ -64,7 +66,7 @@ std::string risk_of(const TopicInfo& info, const RecoveryPlan& plan) {
   const auto survivor = std::ranges::find(plan.replicas, plan.survivor, &ReplicaInfo::id);
   const Kept kept = survivor == plan.replicas.end() ? Kept{} : survivor->keeps;
   std::string text = "The topic continues with the " + std::to_string(kept.events) + " events of " +
-                     to_text(plan.survivor).substr(0, 12) + ".";
+                     (survivor == plan.replicas.end() ? "this peer" : survivor->name) + ".";
   if (survivor != plan.replicas.end() && !is_intact(*survivor))
     text += " That replica has lost its data, or was not running when the topic was created.";
   if (kept.behind > 0)
@@ -118,6 +120,10 @@ Result<Contract> update_topic(Peer& peer, std::string_view topic, const Contract
   contract.retain_bytes = change.retain_bytes.value_or(contract.retain_bytes);
   contract.retain_count = change.retain_count.value_or(contract.retain_count);
   contract.replicas = change.replicas.value_or(contract.replicas);
+  auto place = canonical_placement(change.place.value_or(contract.place));
+  if (!place) return place.error();
+  contract.place = std::move(*place);
+  if (!contract.place.empty() && !wire::has_replicas(contract)) return placement_error(info->name);
   if (!wire::is_contract(contract) || !PeerCore::supports(contract))
     return Error{Errc::not_allowed,
                  "a topic needs 1 to 9 replicas, no fewer than its min_replicas, and a retention that is not "

@@ -6,6 +6,7 @@
 #include "node/util/unicode.hpp"
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/fleet/node_register.hpp"
 
 #include <string>
 
@@ -30,6 +31,15 @@ bool is_known_name(const Peer& peer, std::string_view name) {
   const PeerImpl& impl = PeerAccess::impl(peer);
   return impl.common->inbox.call([&] { return matches_known_topic(impl.host->core(), name); })
       .value_or(false);
+}
+
+std::string registered_name(const Peer& peer, const PeerId& id) {
+  const PeerImpl& impl = PeerAccess::impl(peer);
+  const auto name = impl.common->inbox.call([&] {
+    const NodeEntry* node = impl.host->core().nodes().find(id);
+    return node ? node->name : std::string{};
+  });
+  return name.value_or("");
 }
 
 void fetch_record(const Peer& peer, std::string_view name, Duration within) {

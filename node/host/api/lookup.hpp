@@ -22,5 +22,7 @@ class PeerCore;
 [[nodiscard]] bool is_known_name(const Peer& peer, std::string_view name);
 // Asks the neighbours for a topic's record, and opens nothing.
 void fetch_record(const Peer& peer, std::string_view name, Duration within);
+// The name of a node in the register, whether it is up or not. Empty for other peers.
+[[nodiscard]] std::string registered_name(const Peer& peer, const PeerId& id);
 
 }  // namespace boato

@@ -8,6 +8,7 @@
 #include "node/host/api/validation.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/base/process.hpp"
+#include "node/host/config/placement.hpp"
 #include "node/host/queues/descriptions.hpp"
 #include "node/host/topics/topic_errors.hpp"
 #include "overlay/base/prefix.hpp"
@@ -53,6 +54,8 @@ Result<void> check_declaration(const std::string& name, const Contract& contract
     return Error{Errc::too_large, "the contract of " + name +
                                       " is out of range: a topic has at most 9 replicas, a note has at most "
                                       "2 KiB, and a domain is a topic name"};
+  if (const auto place = canonical_placement(contract.place); !place) return place.error();
+  if (!contract.place.empty() && !wire::has_replicas(contract)) return placement_error(name);
   if (contract.domain.empty() && !PeerCore::supports(contract)) return open_error(Errc::not_allowed, name);
   return {};
 }
@@ -96,6 +99,7 @@ Result<Peer> Peer::start(Options options) {
     if (options.role == Role::full) {
       parts.store_folder = impl->folder.path() + "/store";
       parts.catalog_path = impl->folder.path() + "/catalog";
+      parts.nodes_path = impl->folder.path() + "/nodes";
     }
   }
   parts.secrets->identity = make_identity(fast_crypto(), seed, link_entropy, incarnation);

@@ -5,6 +5,7 @@
 #include "node/host/api/queue_events.hpp"
 #include "node/host/api/subscribing.hpp"
 #include "node/host/api/topic_calls.hpp"
+#include "node/host/config/placement.hpp"
 #include "node/host/queues/binding.hpp"
 #include "node/host/queues/descriptions.hpp"
 #include "node/host/queues/group_feed.hpp"
@@ -56,6 +57,9 @@ Result<void> check_queue_options(std::string_view name, QueueOptions& options) {
   auto where = canonical_predicate(options.where);
   if (!where) return where.error();
   options.where = std::move(*where);
+  auto place = canonical_placement(options.place);
+  if (!place) return place.error();
+  options.place = std::move(*place);
   if (options.replicas == 0 || options.replicas > wire::contract_replicas_max)
     return Error{Errc::bad_config, "a queue has 1 to 9 replicas"};
   if (!wire::is_contract(contract_of(options)))
@@ -95,6 +99,7 @@ Error queue_conflict(const QueueInfo& existing, const QueueOptions& declared) {
   compare(&QueueOptions::pattern, "binding " + or_none(has.pattern));
   compare(&QueueOptions::where, "predicate " + or_none(has.where));
   compare(&QueueOptions::keyed, has.keyed ? "order by key" : "no order by key");
+  if (!declared.place.empty()) compare(&QueueOptions::place, "placement " + or_none(has.place));
   return {Errc::conflict, "the queue " + existing.name + " exists with " +
                               (differences.empty() ? "another start position" : differences)};
 }
@@ -167,7 +172,8 @@ ApiCall<void> prepare_creation(PeerCommon& peer, const std::string& name, const 
     co_return allowed;
   const auto valid = co_await check_history(peer, options, within);
   if (!valid || options.dead_letter.empty()) co_return valid;
-  const QueueOptions letters{.durability = options.durability, .replicas = options.replicas, .tries_max = 0};
+  const QueueOptions letters{
+      .durability = options.durability, .replicas = options.replicas, .tries_max = 0, .place = options.place};
   const auto made = co_await ensure_queue(peer, options.dead_letter, letters, within);
   if (!made) co_return made.error();
   co_return {};

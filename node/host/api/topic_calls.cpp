@@ -3,12 +3,16 @@
 
 #include "node/host/api/lookup.hpp"
 #include "node/host/api/system_topics.hpp"
+#include "node/host/config/placement.hpp"
 #include "node/host/topics/topic_errors.hpp"
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/wire/contract.hpp"
 
 namespace boato {
 namespace {
+
+constexpr Duration removal_within = std::chrono::seconds{5};
 
 std::shared_ptr<TopicRequest> topic_request(std::string name, Duration within) {
   auto request = std::make_shared<TopicRequest>();
@@ -27,6 +31,11 @@ ApiCall<void> check_may_declare(PeerCommon& peer, const std::string& name, Durat
 }
 
 Error topic_removal_error(const PeerCore& core, const std::string& name, Errc code) {
+  if (code == Errc::would_block || code == Errc::no_quorum) {
+    const char* outcome =
+        core.directory().find(name) ? " cannot be removed: " : " may not be removed everywhere yet: ";
+    return {Errc::no_quorum, name + outcome + core.obstacle_to(name)};
+  }
   if (const TopicRecord* prefix = core.domains().prefix_of(name))
     return {Errc::not_allowed,
             name + " has no state of its own: it belongs to the prefix topic " + prefix->name};
@@ -52,7 +61,8 @@ ApiCall<void> look_up_topic(PeerCommon& peer, std::string name, Duration within)
 
 ApiCall<void> store_catalog(PeerCommon& peer) {
   Host& host = *peer.host;
-  const bool current = co_await host.calls().until([&] { return host.catalog_current(); },
+  const std::uint64_t revision = host.core().state_revision();
+  const bool current = co_await host.calls().until([&] { return host.has_tried_to_store(revision); },
                                                    deadline_after(peer, std::chrono::seconds{10}));
   const std::optional<Error> failure = host.catalog_failure();
   if (current && !failure) co_return {};
@@ -72,6 +82,10 @@ ApiCall<Topic> open_any_topic_call(PeerCommon& peer, std::string name, std::opti
   if (const auto distinct = check_no_lookalike(peer.host->core(), name); !distinct)
     co_return distinct.error();
   if (contract) {
+    auto place = canonical_placement(contract->place);
+    if (!place) co_return place.error();
+    contract->place = std::move(*place);
+    if (!contract->place.empty() && !wire::has_replicas(*contract)) co_return placement_error(name);
     const auto allowed = co_await check_may_declare(peer, name, within);
     if (!allowed) co_return allowed.error();
   }
@@ -100,7 +114,18 @@ ApiCall<void> remove_topic_call(PeerCommon& peer, std::string name) {
   const auto lookup = topic_request(name, std::chrono::seconds{5});
   lookup->find_only = lookup->removes = true;
   std::ignore = co_await ask_opener(peer, lookup);  // it only brings the neighbours' records here
-  const auto removed = peer.host->remove_topic(name);
+  // The storage nodes decide while the call is repeated. A node that has just been dialled may still link.
+  const Time patient_until = deadline_after(peer, removal_within / 2);
+  Result<void, Errc> removed = peer.host->remove_topic(name);
+  const auto is_decided = [&] {
+    return removed || (removed.error() != Errc::would_block &&
+                       (removed.error() != Errc::no_quorum || peer.host->now() >= patient_until));
+  };
+  const auto advance = [&] {
+    removed = peer.host->remove_topic(name);
+    return is_decided();
+  };
+  if (!is_decided()) co_await peer.host->calls().until(advance, deadline_after(peer, removal_within));
   if (!removed) co_return topic_removal_error(peer.host->core(), name, removed.error());
   co_return co_await store_catalog(peer);
 }

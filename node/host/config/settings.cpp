@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/config/settings.hpp"
 
+#include "node/host/config/placement.hpp"
 #include "node/util/nearest.hpp"
 #include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/fleet/node.hpp"
 #include "overlay/wire/attributes.hpp"
 
 #include <algorithm>
@@ -34,6 +36,10 @@ bool read_value(std::string_view text, Duration& value) {
   const auto duration = parse_duration(text);
   value = bounded(duration.value_or(Duration{0}));
   return duration.has_value();
+}
+
+bool read_value(std::string_view text, std::optional<bool>& value) {
+  return read_value(text, value.emplace());
 }
 
 bool read_value(std::string_view text, std::optional<PeerId>& value) {
@@ -136,6 +142,14 @@ constexpr Key keys[]{
     key(
         "replicas.grow_after", [](Settings& s) -> auto& { return s.core.replication.succession.grow_after; }),
     key(
+        "replicas.expect", [](Settings& s) -> auto& { return s.core.fleet.expect; }),
+    key(
+        "replicas.rebalance", [](Settings& s) -> auto& { return s.core.fleet.rebalance; }),
+    key(
+        "replicas.move_every", [](Settings& s) -> auto& { return s.core.fleet.move_every; }),
+    key(
+        "node.storage", [](Settings& s) -> auto& { return s.storage; }),
+    key(
         "replicas.rotation", [](Settings& s) -> auto& { return s.core.sequencer.rotation; }),
     key(
         "interest.routed", [](Settings& s) -> auto& { return s.core.interest_routed; }),
@@ -170,8 +184,9 @@ constexpr Key keys[]{
 };
 
 // Keys that have an option of their own, or take a list.
-constexpr std::string_view other_keys[]{"network.name", "network.key_file", "network.listen", "network.join",
-                                        "network.advertise"};
+constexpr std::string_view other_keys[]{"network.name",  "network.key_file",  "network.listen",
+                                        "network.join",  "network.advertise", "node.site",
+                                        "replicas.place"};
 
 // An item may be a list itself, as the ready line prints it.
 std::vector<std::string> split_all(const std::vector<std::string>& lists) {
@@ -202,6 +217,16 @@ Result<void> apply(Settings& settings, Options& options, const std::string& name
     options.listen = parse_list(value);
   } else if (name == "network.join") {
     options.join = parse_list(value);
+  } else if (name == "node.site") {
+    if (value.size() > 64 || !is_utf8(value))
+      return Error{Errc::bad_config, "node.site must be UTF-8 of at most 64 bytes"};
+    std::erase_if(options.attributes,
+                  [](const Attribute& attribute) { return attribute.name == site_attribute; });
+    if (!value.empty()) options.attributes.push_back({site_attribute, std::string_view{value}});
+  } else if (name == "replicas.place") {
+    auto place = canonical_placement(value);
+    if (!place) return Error{Errc::bad_config, "replicas.place: " + place.error().detail};
+    settings.core.fleet.place = std::move(*place);
   } else if (name == "network.advertise") {
     for (const std::string& text : parse_list(value)) {
       const auto endpoint = parse_endpoint(text);

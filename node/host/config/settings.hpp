@@ -9,6 +9,7 @@
 #include "overlay/core/base/core_config.hpp"
 #include "overlay/link/link_config.hpp"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,7 @@ struct Settings {
   LinkLimits link;
   AdmissionLimits admission;
   std::vector<Endpoint> listen, join, advertise;
+  std::optional<bool> storage;  // node.storage; empty: a peer stores if it has a data folder
   bool discover = false;
   bool open = false;             // listen beyond the loopback without a network key
   bool check_own_rights = true;  // false: only the other peers refuse what this one may not do

@@ -88,6 +88,8 @@ void HostLog::write(std::string_view event, const LogFields& fields) {
   add(out, "level", fields.level);
   add(out, "event", event);
   if (fields.peer) add(out, "peer", to_text(*fields.peer));
+  if (const std::string_view name = fields.peer && names_ ? names_(*fields.peer) : ""; !name.empty())
+    add(out, "peer_name", name);
   if (!fields.topic.empty()) add(out, "topic", fields.topic);
   if (!fields.address.empty()) add(out, "address", fields.address);
   if (!fields.reason.empty()) add(out, "reason", fields.reason);

@@ -36,6 +36,8 @@ class HostLog {
   void write(std::string_view event, const LogFields& fields);
   // It does nothing unless set_debug() has enabled it. Lines beyond 200 a second are left out.
   void debug(Time now, std::string_view event, LogFields fields);
+  // A line about a peer also gets the name that this function returns, unless it is empty.
+  void set_names(std::function<std::string_view(const PeerId&)> names) { names_ = std::move(names); }
   void set_debug(bool enabled) { debug_ = enabled; }
   [[nodiscard]] bool debugs() const { return debug_; }
 
@@ -49,6 +51,7 @@ class HostLog {
 
   std::shared_ptr<const Sink> sink_;
   std::shared_ptr<DeliveryThread> thread_;
+  std::function<std::string_view(const PeerId&)> names_;
   std::map<LinkId, Fold> folds_;
   Fold debug_fold_;
   bool debug_ = false;

@@ -3,8 +3,10 @@
 
 #include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/fleet/node_register.hpp"
 #include "overlay/membership/domains.hpp"
 #include "overlay/membership/membership.hpp"
+#include "overlay/membership/placement_rule.hpp"
 #include "overlay/wire/records.hpp"
 
 #include <algorithm>
@@ -85,6 +87,8 @@ TopicInfo HostInspector::describe(const TopicRecord& named, const TopicRecord* c
   if (carrier != &named) info.contract.domain = carrier->name;
   const auto voters = carrier->replicas.voters();
   info.replicas.assign(voters.begin(), voters.end());
+  for (const PeerId& replica : voters) info.replica_names.push_back(core_.nodes().name_of(replica));
+  info.contract.place = placement_of(*carrier);
   if (!view) return info;
   info.reachable = static_cast<std::uint32_t>(view->replicas_reachable);
   info.keeps = view->keeps;

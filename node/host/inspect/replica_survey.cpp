@@ -17,7 +17,7 @@ Result<std::vector<ReplicaInfo>> Peer::replicas(std::string_view topic, Duration
       survey(within, info->replicas.size(), {.name = std::string{topic}, .replicas = true});
   for (const PeerId& replica : info->replicas) {
     const auto answer = std::ranges::find(answers, replica, &Topology::id);
-    out.emplace_back().id = replica;
+    out.push_back({replica, info->replica_names.at(out.size()), false, {}});
     if (answer != answers.end()) out.back() = {replica, answer->name, true, answer->keeps};
   }
   return out;

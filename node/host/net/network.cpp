@@ -276,7 +276,8 @@ void Network::on_up(Time now, Connection& c, const PeerHello& hello) {
                       wire::decode_record(statement.body, record);
     if (!fine) return gone(now, c, CloseReason::protocol, "the peer record is malformed");
     up.flags = record.flags;
-    c.name = record.name.substr(0, 64);
+    up.name = c.name = record.name.substr(0, 64);
+    up.attributes.assign(record.attributes.begin(), record.attributes.end());
     up.addresses = c.other_host ? without_loopback(record.addresses) : record.addresses;
   }
   c.stage = Connection::Stage::up;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/queues/descriptions.hpp"
 
-#include "overlay/membership/topic_record.hpp"
+#include "overlay/membership/placement_rule.hpp"
 
 #include <array>
 
@@ -37,10 +37,12 @@ Start start_of(const queue::Settings& settings) {
 Contract contract_of(const QueueOptions& options) {
   const auto* const kind =
       std::ranges::find(start_kinds, options.from.kind(), &std::pair<Start::Kind, PastKind>::first);
-  return queue::contract_of(
+  Contract contract = queue::contract_of(
       {options.lease, options.tries_max, options.depth_max, options.keyed, options.dead_letter,
        options.pattern, options.where, kind->second, options.from.value()},
       options.durability, options.replicas);
+  contract.place = options.place;
+  return contract;
 }
 
 std::optional<QueueInfo> describe_queue(const TopicRecord* record) {
@@ -58,7 +60,8 @@ std::optional<QueueInfo> describe_queue(const TopicRecord* record) {
                   settings->pattern,
                   settings->where,
                   start_of(*settings),
-                  settings->keyed};
+                  settings->keyed,
+                  std::string{placement_of(*record)}};
   info.replicas.assign(record->replicas.voters().begin(), record->replicas.voters().end());
   return info;
 }

@@ -25,27 +25,9 @@ constexpr std::string_view catalog_format_1 =
 constexpr std::string_view catalog_end = "end";
 constexpr int catalog_base64 = sodium_base64_VARIANT_ORIGINAL;
 
-std::string catalog_encode(Bytes data) {
-  std::string out(sodium_base64_encoded_len(data.size(), catalog_base64), '\0');
-  sodium_bin2base64(out.data(), out.size(), reinterpret_cast<const unsigned char*>(data.data()), data.size(),
-                    catalog_base64);
-  out.pop_back();  // the terminating NUL
-  return out;
-}
-
-std::optional<std::vector<std::byte>> catalog_decode(std::string_view text) {
-  std::vector<std::byte> out(text.size());
-  std::size_t size = 0;
-  if (text.empty() || sodium_base642bin(reinterpret_cast<unsigned char*>(out.data()), out.size(), text.data(),
-                                        text.size(), nullptr, &size, nullptr, catalog_base64) != 0)
-    return std::nullopt;
-  out.resize(size);
-  return out;
-}
-
 std::string topic_lines(const Declarations& declarations) {
   std::string text;
-  for (const auto& statements : declarations) text += "topic " + catalog_encode(statements) + '\n';
+  for (const auto& statements : declarations) text += "topic " + encode_file_item(statements) + '\n';
   return text;
 }
 
@@ -54,7 +36,7 @@ bool read_catalog_line(std::string_view line, Catalog& catalog) {
   if (space == std::string_view::npos) return false;
   const std::string_view kind = line.substr(0, space), value = line.substr(space + 1);
   if (kind == "topic") {
-    auto statements = catalog_decode(value);
+    auto statements = decode_file_item(value);
     if (statements) catalog.declarations.push_back(std::move(*statements));
     return statements.has_value();
   }
@@ -65,6 +47,24 @@ bool read_catalog_line(std::string_view line, Catalog& catalog) {
 }
 
 }  // namespace
+
+std::string encode_file_item(Bytes data) {
+  std::string out(sodium_base64_encoded_len(data.size(), catalog_base64), '\0');
+  sodium_bin2base64(out.data(), out.size(), reinterpret_cast<const unsigned char*>(data.data()), data.size(),
+                    catalog_base64);
+  out.pop_back();  // the terminating NUL
+  return out;
+}
+
+std::optional<std::vector<std::byte>> decode_file_item(std::string_view text) {
+  std::vector<std::byte> out(text.size());
+  std::size_t size = 0;
+  if (text.empty() || sodium_base642bin(reinterpret_cast<unsigned char*>(out.data()), out.size(), text.data(),
+                                        text.size(), nullptr, &size, nullptr, catalog_base64) != 0)
+    return std::nullopt;
+  out.resize(size);
+  return out;
+}
 
 Result<Catalog> read_catalog(const std::string& path) {
   Catalog catalog;

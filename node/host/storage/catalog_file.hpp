@@ -8,7 +8,9 @@
 #include "overlay/base/strong.hpp"
 
 #include <cstddef>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace boato {
@@ -20,6 +22,10 @@ struct Catalog {
   std::vector<Address> peers;
   bool operator==(const Catalog&) const = default;
 };
+
+// The bytes of one line, in base64.
+[[nodiscard]] std::string encode_file_item(Bytes data);
+[[nodiscard]] std::optional<std::vector<std::byte>> decode_file_item(std::string_view text);
 
 // A missing file is an empty catalog. Errors: bad_config (unreadable, damaged, or of a newer format).
 [[nodiscard]] Result<Catalog> read_catalog(const std::string& path);

@@ -2,6 +2,7 @@
 #include "node/host/storage/catalog_keeper.hpp"
 
 #include "node/host/base/clock.hpp"
+#include "node/host/storage/nodes_file.hpp"
 #include "overlay/membership/directory.hpp"
 #include "overlay/membership/membership.hpp"
 #include "overlay/peer_core.hpp"
@@ -49,18 +50,26 @@ bool CatalogKeeper::note_neighbours(const PeerCore& core) {
 
 void CatalogKeeper::update(Time now, const PeerCore& core) {
   const std::uint64_t revision = core.directory().declarations_revision();
-  if (writing_ || (now < next_check_ && revision == revision_)) return;
+  if (writing_ || (now < next_check_ && core.state_revision() == state_)) return;
   next_check_ = now + neighbour_check_interval;
-  bool changed = note_neighbours(core) || error_;
+  catalog_due_ = note_neighbours(core) || error_;
   added_.clear();
   if (std::exchange(revision_, revision) != revision) {
     auto declarations = core.directory().declarations();
-    if (appendable_ && !changed) added_ = only_additions(catalog_.declarations, declarations);
+    if (appendable_ && !catalog_due_) added_ = only_additions(catalog_.declarations, declarations);
     unwritten_ = unwritten_ || declarations != catalog_.declarations;
-    changed = changed || unwritten_;
+    catalog_due_ = catalog_due_ || unwritten_;
     catalog_.declarations = std::move(declarations);
   }
-  if (!changed) return;
+  if (std::exchange(state_, core.state_revision()) != state_) {
+    SavedFleet fleet = core.saved_fleet();
+    nodes_due_ = nodes_due_ || fleet != fleet_;
+    fleet_ = std::move(fleet);
+  }
+  if (!catalog_due_ && !nodes_due_) {
+    tried_state_ = stored_state_ = state_;
+    return;
+  }
   writing_ = true;
   work_.data = this;
   uv_queue_work(
@@ -69,23 +78,27 @@ void CatalogKeeper::update(Time now, const PeerCore& core) {
 }
 
 void CatalogKeeper::write() {
-  if (!added_.empty() && append_to_catalog(path_, added_)) return;
-  const auto written = write_catalog(path_, catalog_);
+  Result<void> written;
+  if (catalog_due_ && (added_.empty() || !append_to_catalog(path_, added_)))
+    written = write_catalog(path_, catalog_);
+  if (written && nodes_due_) written = write_nodes_file(nodes_path_, fleet_);
   error_ = written ? std::nullopt : std::optional{written.error()};
 }
 
 void CatalogKeeper::on_written() {
   writing_ = false;
-  appendable_ = !error_;
+  failure_ = error_;
+  tried_state_ = state_;
+  appendable_ = !error_ && (appendable_ || catalog_due_);
   unwritten_ = unwritten_ && error_;
-  if (!error_) return;
+  nodes_due_ = nodes_due_ && error_;
+  if (!error_) {
+    stored_state_ = state_;
+    return;
+  }
   const Time now = monotonic_now();
   next_check_ = now + catalog_retry_interval;
   log_.line(now, LinkId{}, "catalog.write_failed", {.level = "error", .reason = error_->detail});
-}
-
-bool CatalogKeeper::current(const PeerCore& core) const {
-  return !writing_ && revision_ == core.directory().declarations_revision();
 }
 
 }  // namespace boato

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keeps the catalog file current. It appends new declarations, and replaces the file after any other change.
-// It writes on libuv's thread pool, one write at a time. Loop thread only.
+// Keeps the files `catalog` and `nodes` current. It appends new declarations to the catalog, and replaces a
+// file after any other change. The catalog goes first, because a vote is dropped when its topic is in the
+// catalog. It writes on libuv's thread pool, one write at a time. Loop thread only.
 #pragma once
 
 #include "node/host/delivery/log.hpp"
 #include "node/host/storage/catalog_file.hpp"
+#include "overlay/fleet/saved_fleet.hpp"
 
 #include <uv.h>
 
@@ -18,20 +20,26 @@ class PeerCore;
 
 class CatalogKeeper {
  public:
-  // `stored` is what the file contains now.
-  CatalogKeeper(uv_loop_t& loop, HostLog& log, std::string path, Catalog stored)
-      : loop_{loop}, log_{log}, path_{std::move(path)}, catalog_{std::move(stored)} {}
+  // `stored` and `fleet` are what the files contain now.
+  CatalogKeeper(uv_loop_t& loop, HostLog& log, std::string path, Catalog stored, std::string nodes_path,
+                SavedFleet fleet)
+      : loop_{loop},
+        log_{log},
+        path_{std::move(path)},
+        nodes_path_{std::move(nodes_path)},
+        catalog_{std::move(stored)},
+        fleet_{std::move(fleet)} {}
   CatalogKeeper(const CatalogKeeper&) = delete;
   CatalogKeeper& operator=(const CatalogKeeper&) = delete;
 
   // Starts a write if declarations or neighbours have changed. The loop must run until the write has ended.
   void update(Time now, const PeerCore& core);
-  // The file has all declarations that the core knows, or it cannot be written.
-  [[nodiscard]] bool current(const PeerCore& core) const;
-  // Why the file lacks a declaration or removal, if current() holds only because a write has failed.
-  [[nodiscard]] std::optional<Error> failure() const {
-    return !writing_ && unwritten_ ? error_ : std::nullopt;
-  }
+  // The files have the core's state of this PeerCore::state_revision(), or they cannot be written.
+  [[nodiscard]] bool has_tried(std::uint64_t revision) const { return tried_state_ >= revision; }
+  // The revision that the files have.
+  [[nodiscard]] std::uint64_t stored_revision() const { return stored_state_; }
+  // Why the file lacks a declaration or removal, if has_tried() holds only because a write has failed.
+  [[nodiscard]] std::optional<Error> failure() const { return unwritten_ ? failure_ : std::nullopt; }
 
  private:
   // Puts the current neighbours first. True: one of them is new.
@@ -41,12 +49,17 @@ class CatalogKeeper {
 
   uv_loop_t& loop_;
   HostLog& log_;
-  const std::string path_;
-  Catalog catalog_;             // the thread pool reads it while `writing_`
-  Declarations added_;          // the same; empty if the write replaces the file
-  std::uint64_t revision_ = 0;  // of catalog_.declarations
+  const std::string path_, nodes_path_;
+  Catalog catalog_;     // the thread pool reads it while `writing_`
+  Declarations added_;  // the same; empty if the write replaces the file
+  SavedFleet fleet_;    // the same
+  std::uint64_t state_ = 0, tried_state_ = 0,
+                stored_state_ = 0;  // of the last update, write and successful write
+  std::uint64_t revision_ = 0;      // of catalog_.declarations
   uv_work_t work_{};
-  std::optional<Error> error_;  // of the last write
+  std::optional<Error> error_;    // of the write that runs, or else of the last one
+  std::optional<Error> failure_;  // of the last write that has ended
+  bool catalog_due_ = false, nodes_due_ = false;
   bool writing_ = false;
   bool appendable_ = false;  // this process wrote the file, and its last write succeeded
   bool unwritten_ = false;   // catalog_.declarations differ from the file

@@ -127,6 +127,8 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
       opener_.on_rerouted();
       common_.inbox.wake();
       break;
+    case Kind::copy_deleted:
+    case Kind::forked: break;  // Subscribers learn of a fork from the new generation.
     case Kind::reconfigured: handles_.refresh(notice.topic); break;
     case Kind::renumbered:
       if (route) log_conflict(now, *route, notice);

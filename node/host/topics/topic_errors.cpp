@@ -28,6 +28,7 @@ Error conflict_error(const std::string& name, const Contract& existing, const Co
   compare(&Contract::hold, "hold");
   compare(&Contract::sequencer, "sequencer");
   compare(&Contract::note, "note");
+  if (!declared.place.empty()) compare(&Contract::place, "place");
   return {Errc::conflict,
           name + " already exists with another contract, which differs in " + fields + conflict_advice(name)};
 }
@@ -36,6 +37,11 @@ Error under_prefix_error(const std::string& name, const std::string& prefix) {
   return {Errc::conflict, name + " lies under the prefix topic " + prefix +
                               " and has its contract: declare exceptions before the prefix topic, or choose "
                               "another name"};
+}
+
+Error placement_error(const std::string& name) {
+  return {Errc::not_allowed,
+          name + " cannot have a placement: only disk, uniform and totally ordered topics have replicas"};
 }
 
 Error later_release_error(const std::string& name) {

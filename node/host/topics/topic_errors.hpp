@@ -20,5 +20,6 @@ namespace boato {
 // Explains that the topic's order does not provide the order that a subscription requested.
 [[nodiscard]] Error order_error(const std::string& name, Order provided, Order requested);
 [[nodiscard]] Error later_release_error(const std::string& name);
+[[nodiscard]] Error placement_error(const std::string& name);
 
 }  // namespace boato

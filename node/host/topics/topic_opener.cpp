@@ -8,6 +8,7 @@
 #include "overlay/base/text.hpp"
 #include "overlay/interest/topic_interest.hpp"
 #include "overlay/membership/domains.hpp"
+#include "overlay/membership/placement_rule.hpp"
 #include "overlay/order/strength.hpp"
 #include "overlay/peer_core.hpp"
 #include "overlay/wire/contract.hpp"
@@ -151,10 +152,13 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
       return true;
     }
     const TopicRecord* known = core_.directory().find(pending.name);
-    request.declared = pending.declares = request.contract && (!known || known->implicit);
+    pending.declares = pending.declares || (request.contract && (!known || known->implicit));
+    request.declared = pending.declares;
     const auto tag = handles_.open(now, pending.name, request.contract, pending.peer);
     if (!tag) {
-      if (awaits_room(now, pending, tag.error())) return false;
+      if (awaits_room(now, pending, tag.error()) ||
+          (tag.error() == Errc::would_block && now < pending.deadline))
+        return false;
       const bool names_nothing =
           tag.error() == Errc::no_such && !request.contract && has_wildcard(pending.name);
       if (!names_nothing && is_transient_open_error(tag.error()) && now < pending.discovery_deadline)
@@ -193,6 +197,12 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
 Error TopicOpener::request_error(Errc code, const TopicRequest& request) const {
   if (const TopicRecord* carrier = core_.domains().carrier(request.name); carrier && !carrier->understood())
     return later_release_error(request.name);
+  if (code == Errc::would_block || code == Errc::no_quorum) {
+    const std::string obstacle = core_.obstacle_to(request.name);
+    if (!obstacle.empty()) return {Errc::no_quorum, request.name + " cannot be created: " + obstacle};
+    if (code == Errc::would_block)
+      return {Errc::timeout, "the storage nodes have not decided on " + request.name + " in time: try again"};
+  }
   if (code == Errc::too_large && request.contract && !wire::is_contract(*request.contract))
     return {code, "the contract of " + request.name + " has a field that is out of range"};
   if (code == Errc::too_large) return limit_error(request.name, !core_.topics_full());
@@ -200,8 +210,10 @@ Error TopicOpener::request_error(Errc code, const TopicRequest& request) const {
   if (!other || !request.contract) return open_error(code, request.name);
   if (other->name != request.name && has_wildcard(other->name))
     return under_prefix_error(request.name, other->name);
+  Contract existing = other->contract;
+  existing.place = placement_of(*other);
   return other->name == request.name && request.contract->domain.empty()
-             ? conflict_error(request.name, other->contract, *request.contract)
+             ? conflict_error(request.name, existing, *request.contract)
              : open_error(code, request.name);
 }
 

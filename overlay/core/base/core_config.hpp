@@ -2,6 +2,7 @@
 #pragma once
 
 #include "overlay/access/access_table.hpp"
+#include "overlay/fleet/config.hpp"
 #include "overlay/membership/config.hpp"
 #include "overlay/membership/dialer.hpp"
 #include "overlay/membership/directory.hpp"
@@ -53,6 +54,7 @@ struct CoreConfig {
   LinkBudgetConfig links;
   RelayConfig relay;
   AccessConfig access;
+  FleetConfig fleet;
 };
 
 }  // namespace boato

@@ -21,9 +21,14 @@ PeerContext::PeerContext(const CoreConfig& limits, const Self& identity, SlabPoo
       holds{config.hold_bytes_max, 0},
       reconciler{config.multicast, rng.fork("reconciler")} {
   if (access.has_authority())
-    directory.restrict_to([this](Time now, const PeerId& issuer, std::string_view name) {
-      return access.allows(now, issuer, Right::administer, name);
-    });
+    directory.restrict_to(
+        [this](Time now, const PeerId& issuer, std::string_view name) {
+          return access.allows(now, issuer, Right::administer, name);
+        },
+        [this](Time now, const PeerId& issuer, std::string_view name) {
+          const NodeEntry* node = nodes.find(issuer);
+          return node && node->stores && may_store(now, issuer, name);
+        });
 }
 
 void PeerContext::reject_malformed(const LinkInfo& from) {
@@ -52,6 +57,7 @@ Directory::Active PeerContext::active_links() {
 
 wire::AddressList PeerContext::addresses_of(const TopicState& topic, const PeerId& peer) const {
   if (const MemberRecord* member = topic.members().find(peer)) return member->addresses();
+  if (const NodeEntry* node = nodes.find(peer); node && !node->addresses.empty()) return node->addresses;
   const TopicRecord* record = directory.find(topic.tag);
   if (record)
     for (const TopicContact& contact : record->contacts)
@@ -59,6 +65,30 @@ wire::AddressList PeerContext::addresses_of(const TopicState& topic, const PeerI
   for (const KnownPeer& known : membership.passive())
     if (known.id == peer) return known.addresses;
   return record ? record->addresses_of(peer) : wire::AddressList{};
+}
+
+// Its callers space their dials, so the dialer adds no backoff.
+void PeerContext::dial_node(const NodeEntry& node) {
+  fx.dial({.peer = node.id,
+           .addresses = node.addresses,
+           .paced = true,
+           .relayable = (node.flags & wire::flag_circuits) != 0 && node.up()});
+}
+
+void PeerContext::dial_replica(const TopicRecord& record, const PeerId& replica) {
+  if (const NodeEntry* node = nodes.find(replica)) {
+    if (node->up()) dial_node(*node);
+  } else if (const wire::AddressList addresses = record.addresses_of(replica); !addresses.empty()) {
+    fx.dial({replica, addresses});
+  }
+}
+
+bool PeerContext::may_store(Time now, const PeerId& peer, std::optional<std::string_view> name) const {
+  if (!access.has_authority()) return !access.denied(peer);
+  const Rights* rights = access.valid_grant(now, peer);
+  if (!rights) return false;
+  if (name) return rights->covers(Right::subscribe, *name);
+  return !rights->of(Right::subscribe).empty() || !rights->of(Right::administer).empty();
 }
 
 StreamTag PeerContext::stream_tag(const TopicId& topic, const StreamKey& stream) const {

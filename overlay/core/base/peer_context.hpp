@@ -7,6 +7,7 @@
 #include "overlay/effects/effects.hpp"
 #include "overlay/effects/link_table.hpp"
 #include "overlay/effects/self.hpp"
+#include "overlay/fleet/node_register.hpp"
 #include "overlay/membership/dialer.hpp"
 #include "overlay/membership/directory.hpp"
 #include "overlay/membership/domains.hpp"
@@ -16,6 +17,8 @@
 #include "overlay/stream/event_cache.hpp"
 
 #include <cstdint>
+#include <optional>
+#include <string_view>
 #include <vector>
 
 namespace boato {
@@ -45,8 +48,13 @@ class PeerContext {
 
   // The links of the active view. The span is valid until the next call.
   [[nodiscard]] Directory::Active active_links();
-  // Searches the roster, the directory and the passive view. Empty if none of them knows the peer.
+  // Searches the roster, the register, the directory and the passive view. Empty if none of them knows the
+  // peer.
   [[nodiscard]] wire::AddressList addresses_of(const TopicState& topic, const PeerId& peer) const;
+  void dial_node(const NodeEntry& node);
+  void dial_replica(const TopicRecord& record, const PeerId& replica);
+  // With an authority, a replica needs a grant to read its topic. Without a name, any such grant will do.
+  [[nodiscard]] bool may_store(Time now, const PeerId& peer, std::optional<std::string_view> name) const;
   [[nodiscard]] StreamTag stream_tag(const TopicId& topic, const StreamKey& stream) const;
 
   // The peer has joined and has compared its directory with a neighbour, or it knows of no other peer.
@@ -80,6 +88,7 @@ class PeerContext {
   HoldBudget holds;
   Reconciler reconciler;
   AccessTable access{config.access, self};
+  NodeRegister nodes{config.fleet, self};
   std::uint64_t replicas_opened = 0;
   bool leaving = false;
   bool handing_over = false;  // the peer gives up its replicas, and takes no new ones

@@ -3,6 +3,7 @@
 
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/replicas/lost_replicas.hpp"
+#include "overlay/membership/replica_history.hpp"
 
 #include <string>
 #include <utility>
@@ -27,8 +28,11 @@ void Reconfigurator::on(Time now, const LinkInfo& from, const wire::Nominated& m
   if (!topic || !topic->replication || !topic->replication->succession)
     return peer_.drop_unknown_topic(from, message.topic);
   const std::vector<std::byte> certificate = topic->replication->succession->on(now, from, message, peer_.fx);
-  if (!certificate.empty())
-    peer_.directory.configure(now, message.topic, certificate, peer_.active_links(), peer_.fx);
+  const TopicRecord* record = peer_.directory.find(message.topic);
+  if (certificate.empty() || !record) return;
+  peer_.directory.configure(now, message.topic, certificate, peer_.active_links(), peer_.fx);
+  if (const std::vector<std::byte> summary = sign_due_summary(peer_.self, *record); !summary.empty())
+    peer_.directory.configure(now, message.topic, summary, peer_.active_links(), peer_.fx);
 }
 
 // A nominee answers only when it has caught up. The nominating replica repeats its request until then.
@@ -37,14 +41,15 @@ void Reconfigurator::prepare_as_nominee(Time now, const LinkInfo& from, const wi
   if (!proposed) return peer_.reject_malformed(from);
   const TopicRecord* record = peer_.directory.find(message.topic);
   if (!record || !proposed->has(peer_.self.id) || !record->replicas.has(from.peer) || peer_.leaving ||
-      peer_.handing_over || record->configuration() + 1 != message.number ||
-      !replicas_.can_replicate(record->contract) ||
+      peer_.handing_over || wire::next_configuration(record->configuration()) != message.number ||
+      !replicas_.can_replicate(record->contract) || !replicas_.placer().accepts_replica(now, *record) ||
       (record->contract.durability != Durability::disk && !wire::is_decided(record->contract)))
     return;
   TopicState* topic = manager_.ensure_open(now, *record, from.peer);
   if (!topic) return;
-  if (!topic->replica()) become_replica(now, *topic, *record);
-  if (!topic->replica()) return;
+  if (!topic->replica() && !storage_.disk_journal().is_dropping()) become_replica(now, *topic, *record);
+  if (!topic->replica()) return manager_.apply_uses(now, *topic);
+  topic->replication->nominated_at = now;
   bool ready = replicas_.catch_up(now, *topic, record->replicas);
   if (ready && topic->ordering) {
     channels_.become_voter(now, *topic, *record);
@@ -67,7 +72,7 @@ void Reconfigurator::propose_voters(Time now, TopicState& topic, const LinkInfo&
   const Replication& r = *topic.replication;
   if (const Seats* committed = voter->configuration(); committed && committed->number == message.number)
     return r.succession->testify(from, message, committed->peers(), committed->generation, peer_.fx);
-  if (message.number != r.number + 1 || !r.set.has(from.peer) ||
+  if (message.number != wire::next_configuration(r.number) || !r.set.has(from.peer) ||
       r.succession->drops_one(*proposed, from.peer))
     return;
   voter->propose_voters(now, message.number, *proposed, false);
@@ -87,7 +92,8 @@ void Reconfigurator::on_deadline(Time now, TopicState& topic) {
         caught_up && committed && committed->number == r.number && topic.channel().replication->is_whole();
   }
   const auto choose = [&](std::span<const PeerId> stay) {
-    return replicas_.choose(topic.id, topic.contract(), stay);
+    const TopicRecord* record = peer_.directory.find(topic.tag);
+    return record ? replicas_.placer().choose(now, *record, topic.contract().replicas, stay) : r.set;
   };
   r.succession->on_deadline(now, caught_up, choose, peer_.fx);
   r.succession->each_far([&](const PeerId& nominee) {
@@ -111,6 +117,8 @@ void Reconfigurator::apply_configuration(Time now, TopicState& topic, const Topi
   const wire::ReplicaSet before = std::exchange(r.set, record.replicas);
   const bool named = r.set.has(peer_.self.id);
   r.number = record.configuration();
+  r.nominated_at = never;
+  r.began_as_nominee = r.began_as_nominee && !named;
   r.settling.reseat(before, peer_.fx);
   if (!topic.is_channel()) peer_.fx.tell({TopicNotice::Kind::reconfigured, topic.tag, {}, r.set.size(), {}});
   topic.readers.on_replicas_changed(now);
@@ -177,6 +185,7 @@ void Reconfigurator::adopt_record(Time now, TopicState& topic, const TopicRecord
   const bool named = r.set.has(peer_.self.id);
   r.number = record.configuration();
   r.founding = record.genesis_hash;
+  r.began_as_nominee = false;
   r.lost = lost;
   r.whole = (r.number == 1 && !lost) || !topic.transfers_state() ? r.number : 0;
   if (r.succession) r.succession->on_change(now);

@@ -76,6 +76,8 @@ void SequencerDriver::step(Time now, TopicState& topic) {
     o.stop_voter();
     channels_.become_voter(now, topic, *record);
   }
+  if (const TopicRecord* record = peer_.directory.find(topic.tag); record && o.voter()->has_lost_fork())
+    channels_.abandon_fork(now, topic, *record);
   o.voter()->on_known_generation(topic.known_generation());
   flush_voter(now, topic);
   certify_configuration(now, topic);
@@ -85,9 +87,10 @@ void SequencerDriver::step(Time now, TopicState& topic) {
   if (const auto lacks = o.voter()->missing_payload()) fetch_payload(now, topic, lacks->first, lacks->second);
   discard_announced(o);
   const std::vector<OrderedRun> runs = runs_to_announce(o);
-  if (runs.empty()) return;
   o.voter()->consume(runs.size());
-  announce(now, topic, runs);  // this can destroy the topic
+  o.voter()->store_commit();  // It shares the write of the announcement.
+  store_records(topic);
+  if (!runs.empty()) announce(now, topic, runs);  // this can destroy the topic
 }
 
 // The leader may also have numbered a stream that this voter has refused or has taken for retired.
@@ -108,10 +111,7 @@ void SequencerDriver::flush_voter(Time now, TopicState& topic) {
   Holder& log = *topic.replication->holder;
   channels_.report_stored(now, topic);
   voter.flush(now, peer_.fx);
-  for (OrderRecord& record : voter.records())
-    storage_.disk_journal().keep_order(log.log(), topic.tag, record.mark, record.anew,
-                                       std::move(record.bytes));
-  voter.records().clear();
+  store_records(topic);
   const auto begun = voter.take_skipped();
   if (topic.transfers_state()) return;
   for (const auto& [key, last] : begun) {
@@ -120,10 +120,18 @@ void SequencerDriver::flush_voter(Time now, TopicState& topic) {
   }
 }
 
+void SequencerDriver::store_records(TopicState& topic) {
+  std::vector<OrderRecord>& records = topic.voter()->records();
+  for (OrderRecord& record : records)
+    storage_.disk_journal().keep_order(topic.replication->holder->log(), topic.tag, record.mark, record.anew,
+                                       std::move(record.bytes));
+  records.clear();
+}
+
 void SequencerDriver::certify_configuration(Time now, TopicState& topic) {
   Replication& r = *topic.replication;
   const Seats* committed = topic.voter()->configuration();
-  if (!r.succession || !committed || committed->number != r.number + 1) return;
+  if (!r.succession || !committed || committed->number != wire::next_configuration(r.number)) return;
   r.succession->gather(now, committed->peers(), peer_.fx);
 }
 

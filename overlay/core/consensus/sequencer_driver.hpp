@@ -29,6 +29,7 @@ class SequencerDriver {
   void run(Time now);
   // Collects the voters' signatures for a committed reconfiguration. This starts at once, because a voter
   // that crashes can no longer sign.
+  void store_records(TopicState& topic);
   void certify_configuration(Time now, TopicState& topic);
 
  private:

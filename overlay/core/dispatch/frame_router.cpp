@@ -23,7 +23,8 @@ bool is_event_traffic(wire::Kind kind) {
 
 bool is_loopback_kind(wire::Kind kind) {
   return (kind >= wire::Kind::past_ask && kind <= wire::Kind::cursor_tell) || kind == wire::Kind::nominate ||
-         kind == wire::Kind::nominated || kind == wire::Kind::trimmed;
+         kind == wire::Kind::nominated || kind == wire::Kind::trimmed || kind == wire::Kind::vote_request ||
+         kind == wire::Kind::vote_reply;
 }
 
 }  // namespace
@@ -298,8 +299,8 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
                                                          : to<wire::SettledBefore>(replicas_, f);
     case Kind::nominate: return to<wire::Nominate>(reconfigurator_, f);
     case Kind::nominated: return to<wire::Nominated>(reconfigurator_, f);
-    case Kind::transfer_query: return to<wire::TransferQuery>(handover_, f);
-    case Kind::transfer_done: return to<wire::TransferDone>(handover_, f);
+    case Kind::transfer_query: return to<wire::TransferQuery>(survey_, f);
+    case Kind::transfer_done: return to<wire::TransferDone>(survey_, f);
 
     case Kind::order: return to_sequencer<wire::Order>(f);
     case Kind::ordered: return to_sequencer<wire::Ordered>(f);
@@ -347,6 +348,12 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::access_digest: return to<wire::AccessDigest>(access_, f);
     case Kind::access_fetch: return to<wire::AccessFetch>(access_, f);
     case Kind::access_rules: return to<wire::AccessRules>(access_, f);
+
+    case Kind::node_digest: return to<wire::NodeDigest>(fleet_, f);
+    case Kind::node_pull: return to<wire::NodePull>(fleet_, f);
+    case Kind::node_push: return to<wire::NodePush>(fleet_, f);
+    case Kind::vote_request: return to<wire::VoteRequest>(fleet_, f);
+    case Kind::vote_reply: return to<wire::VoteReply>(fleet_, f);
 
     case Kind::neighbor: return to_membership<wire::Neighbor>(f);
     case Kind::accept: return to_membership<wire::Accept>(f);

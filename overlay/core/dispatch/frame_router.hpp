@@ -9,12 +9,12 @@
 #include "overlay/core/directory/lease_keeper.hpp"
 #include "overlay/core/directory/name_lookup.hpp"
 #include "overlay/core/dispatch/history_router.hpp"
+#include "overlay/core/fleet/fleet.hpp"
 #include "overlay/core/inspect/view_exchange.hpp"
 #include "overlay/core/links/address_checks.hpp"
 #include "overlay/core/links/direct_messages.hpp"
 #include "overlay/core/links/identity_watch.hpp"
 #include "overlay/core/links/link_manager.hpp"
-#include "overlay/core/replicas/handover.hpp"
 #include "overlay/core/streams/anti_entropy.hpp"
 #include "overlay/core/streams/stream_refusals.hpp"
 #include "overlay/core/streams/stream_retirer.hpp"
@@ -27,10 +27,10 @@ class FrameRouter {
  public:
   FrameRouter(PeerContext& peer, TopicTable& topics, ReplicaStorage& storage, ReplicaManager& replicas,
               HistoryReaders& readers, DeliveryPipeline& delivery, RosterDriver& rosters,
-              Reconfigurator& reconfigurator, Handover& handover, ViewExchange& views,
+              Reconfigurator& reconfigurator, CatchUpSurvey& survey, ViewExchange& views,
               Introductions& introductions, IdentityWatch& identities, AddressChecks& checks,
               AntiEntropy& anti_entropy, NameLookup& names, LeaseKeeper& leases, LinkManager& links,
-              RelayDriver& relays, DirectMessages& direct, AccessGossip& access)
+              RelayDriver& relays, DirectMessages& direct, AccessGossip& access, Fleet& fleet)
       : peer_{peer},
         topics_{topics},
         storage_{storage},
@@ -38,7 +38,7 @@ class FrameRouter {
         delivery_{delivery},
         rosters_{rosters},
         reconfigurator_{reconfigurator},
-        handover_{handover},
+        survey_{survey},
         views_{views},
         introductions_{introductions},
         identities_{identities},
@@ -50,6 +50,7 @@ class FrameRouter {
         relays_{relays},
         direct_{direct},
         access_{access},
+        fleet_{fleet},
         history_{peer, topics, storage, readers},
         farewell_{peer.self, peer.slabs} {}
 
@@ -111,7 +112,7 @@ class FrameRouter {
   DeliveryPipeline& delivery_;
   RosterDriver& rosters_;
   Reconfigurator& reconfigurator_;
-  Handover& handover_;
+  CatchUpSurvey& survey_;
   ViewExchange& views_;
   Introductions& introductions_;
   IdentityWatch& identities_;
@@ -123,6 +124,7 @@ class FrameRouter {
   RelayDriver& relays_;
   DirectMessages& direct_;
   AccessGossip& access_;
+  Fleet& fleet_;
   HistoryRouter history_;
   Farewell farewell_;
   WaitingRepairs repairs_;

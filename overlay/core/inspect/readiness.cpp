@@ -36,8 +36,12 @@ bool replicas_have_accepted(const PeerContext& peer, const TopicState& topic) {
     const MemberRecord* member = topic.members().find(replica);
     return member && (member->flags & wire::flag_replica) != 0;
   });
-  // Voters can start their log only when all of them are present.
-  return static_cast<std::size_t>(accepted) >= (topic.ordering ? set.size() : set.quorum());
+  // A voter that misses the start of the log needs the others' help, so all that are up are awaited.
+  const auto absent = std::ranges::count_if(set.voters(), [&](const PeerId& replica) {
+    return peer.nodes.is_absent(replica) && !peer.links.find(replica);
+  });
+  return static_cast<std::size_t>(accepted) >= set.quorum() &&
+         (!topic.ordering || static_cast<std::size_t>(accepted + absent) >= set.size());
 }
 
 std::vector<Recovery> pending_recoveries(const PeerContext& peer, const TopicTable& topics) {

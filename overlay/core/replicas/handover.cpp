@@ -2,47 +2,40 @@
 #include "overlay/core/replicas/handover.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
-#include "overlay/wire/records.hpp"
 
 #include <algorithm>
 
 namespace boato {
-namespace {
-
-bool has_caught_up(const TopicState& topic) {
-  if (!topic.replica() || !topic.replication->is_whole()) return false;
-  if (!topic.ordering) return true;
-  return topic.voter() && topic.voter()->has_committed_slot() && topic.channel().replication->is_whole();
-}
-
-}  // namespace
 
 std::vector<HandoverStep> Handover::advance(Time now) {
   using State = HandoverStep::State;
   peer_.handing_over = true;
   std::vector<HandoverStep> steps;
   for (const auto& topic : topics_.all()) {
-    if (topic->is_channel() || !topic->replica()) continue;
+    const TopicRecord* record = peer_.directory.find(topic->tag);
+    if (!record || !topic->replica()) continue;
     const Replication& r = *topic->replication;
     const bool named = r.set.has(peer_.self.id);
     // A replica that was replaced earlier may still have data that the new ones lack.
-    Progress& progress = progress_.try_emplace(topic->tag, Progress{r.set.size(), 0, {}}).first->second;
+    const std::size_t before = replicas_before_.try_emplace(topic->tag, r.set.size()).first->second;
     State state = State::deciding;
-    if (named && !has_successor(*topic))
+    if (named && !has_successor(now, *record))
       state = State::no_successor;
     else if (r.links.reachable() < r.set.quorum())
       state = State::no_quorum;
     else if (!named)
-      state = confirm(*topic, progress) ? State::done : State::copying;
-    steps.push_back({topic->name, state, progress.replicas_before, r.set.size()});
+      state = is_confirmed(now, *record) ? State::done : State::copying;
+    steps.push_back({topic->name, state, before, r.set.size()});
   }
   if (std::ranges::count(steps, State::no_successor, &HandoverStep::state) == 0) set_resigning(now, true);
+  complete_ = std::ranges::all_of(steps, [](const HandoverStep& step) { return step.state == State::done; });
   return steps;
 }
 
 void Handover::cancel(Time now) {
   peer_.handing_over = false;
-  progress_.clear();
+  replicas_before_.clear();
+  complete_ = false;
   set_resigning(now, false);
 }
 
@@ -53,36 +46,15 @@ void Handover::set_resigning(Time now, bool resigning) {
   }
 }
 
-bool Handover::has_successor(const TopicState& topic) const {
-  return replicas_.choose(topic.id, topic.contract()).size() >= std::max(topic.contract().min_replicas, 1U);
+bool Handover::has_successor(Time now, const TopicRecord& record) const {
+  return placer_.choose(now, record, record.contract.replicas).size() >=
+         std::max(record.contract.min_replicas, 1U);
 }
 
 // Every reachable replica must confirm. Nodes of release 0.1.0 cannot, so at least one other replica must.
-bool Handover::confirm(const TopicState& topic, Progress& progress) {
-  const Replication& r = *topic.replication;
-  if (std::exchange(progress.configuration, r.number) != r.number) progress.confirmed.clear();
-  bool all = !progress.confirmed.empty();
-  for (const PeerId& replica : r.set.voters()) {
-    const LinkInfo* link = peer_.links.find(replica);
-    if (!link || (link->flags & wire::flag_lifecycle) == 0 ||
-        std::ranges::count(progress.confirmed, replica) > 0)
-      continue;
-    peer_.fx.send(link->id, Flow::control, wire::TransferQuery{topic.tag, r.number});
-    all = false;
-  }
-  return all;
-}
-
-void Handover::on(const LinkInfo& from, const wire::TransferQuery& message) {
-  const TopicState* topic = topics_.find(message.topic);
-  if (topic && has_caught_up(*topic) && topic->replication->number == message.configuration)
-    peer_.fx.send(from.id, Flow::control, wire::TransferDone{message.topic, message.configuration});
-}
-
-void Handover::on(const LinkInfo& from, const wire::TransferDone& message) {
-  const auto at = progress_.find(message.topic);
-  if (at == progress_.end() || at->second.configuration != message.configuration) return;
-  if (std::ranges::count(at->second.confirmed, from.peer) == 0) at->second.confirmed.push_back(from.peer);
+bool Handover::is_confirmed(Time now, const TopicRecord& record) {
+  const CatchUpSurvey::Tally tally = survey_.poll(now, record, Time{});
+  return !tally.caught_up.empty() && tally.lagging.empty();
 }
 
 }  // namespace boato

@@ -3,8 +3,9 @@
 // The peer proposes each change itself. It then waits until the new replicas need nothing more from it.
 #pragma once
 
+#include "overlay/core/replicas/catch_up_survey.hpp"
 #include "overlay/core/replicas/handover_step.hpp"
-#include "overlay/core/replicas/replica_manager.hpp"
+#include "overlay/core/replicas/replica_placer.hpp"
 
 #include <map>
 #include <string>
@@ -14,32 +15,28 @@ namespace boato {
 
 class Handover {
  public:
-  Handover(PeerContext& peer, TopicTable& topics, ReplicaManager& replicas)
-      : peer_{peer}, topics_{topics}, replicas_{replicas} {}
+  Handover(PeerContext& peer, TopicTable& topics, const ReplicaPlacer& placer, CatchUpSurvey& survey)
+      : peer_{peer}, topics_{topics}, placer_{placer}, survey_{survey} {}
 
   // Starts or continues the handover. Call it until every step is done. No topic moves while one has no
   // successor.
   [[nodiscard]] std::vector<HandoverStep> advance(Time now);
   // This peer accepts replicas again. Those that it has handed over stay where they are.
   void cancel(Time now);
-
-  void on(const LinkInfo& from, const wire::TransferQuery& message);
-  void on(const LinkInfo& from, const wire::TransferDone& message);
+  // The last call of advance() has found every step done.
+  [[nodiscard]] bool is_complete() const { return complete_; }
 
  private:
-  struct Progress {
-    std::size_t replicas_before = 0;
-    std::uint64_t configuration = 0;
-    std::vector<PeerId> confirmed;
-  };
-  [[nodiscard]] bool has_successor(const TopicState& topic) const;
-  [[nodiscard]] bool confirm(const TopicState& topic, Progress& progress);
+  [[nodiscard]] bool has_successor(Time now, const TopicRecord& record) const;
+  [[nodiscard]] bool is_confirmed(Time now, const TopicRecord& record);
   void set_resigning(Time now, bool resigning);
 
   PeerContext& peer_;
   TopicTable& topics_;
-  ReplicaManager& replicas_;
-  std::map<TopicTag, Progress> progress_;
+  const ReplicaPlacer& placer_;
+  CatchUpSurvey& survey_;
+  std::map<TopicTag, std::size_t> replicas_before_;
+  bool complete_ = false;
 };
 
 }  // namespace boato

@@ -13,7 +13,7 @@ bool is_lost(Time now, const PeerContext& peer, const TopicState& topic, const T
              const PeerId& replica) {
   const Time since = topic.replication->links.vacant_since(replica);
   return (since != never && now - since >= peer.config.replication.succession.replace_after) ||
-         successor_of(peer, record, replica);
+         successor_of(peer, record, replica) || peer.nodes.is_gone(replica);
 }
 
 }  // namespace
@@ -49,9 +49,7 @@ void review_lost_replicas(Time now, PeerContext& peer, TopicState& topic, const 
   } else if (r.set.size() - lost.size() >= r.set.quorum()) {
     return;
   } else if (lost.size() == r.set.size()) {
-    Contract alone = topic.contract();
-    alone.replicas = 1;
-    const wire::ReplicaSet chosen = replicas.choose(topic.id, alone);
+    const wire::ReplicaSet chosen = replicas.placer().choose(now, *record, 1);
     if (chosen.empty()) return;
     survivor = chosen.voters().front();
   } else if (survivor != peer.self.id) {

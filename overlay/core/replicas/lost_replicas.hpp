@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Recognises replicas whose process has ended for good, and acts on it.
 // Silence proves nothing, since a partition looks the same. A replica counts as lost only if another peer now
-// has its addresses, or if its host has refused every connection for `replace_after`.
+// has its addresses, if its host has refused every connection for `replace_after`, or if it has left the
+// register.
 #pragma once
 
 #include "overlay/core/replicas/replica_manager.hpp"

@@ -41,7 +41,7 @@ TopicRecord OrderChannels::channel_record(const TopicRecord& topic) const {
   channel.founders = topic.founders;
   channel.founder_incarnations = topic.founder_incarnations;
   for (const ReplicaChange& change : topic.changes)
-    channel.changes.push_back({change.replicas, {}, change.number});
+    channel.changes.push_back({change.replicas, {}, change.number, change.places});
   return channel;
 }
 
@@ -93,13 +93,33 @@ void OrderChannels::become_voter(Time now, TopicState& topic, const TopicRecord&
   if (!topic.voter()) start_voter(now, topic, record);
 }
 
+void OrderChannels::abandon_fork(Time now, TopicState& topic, const TopicRecord& record) {
+  const OrderVoterView lost = topic.voter()->view();
+  const std::uint64_t generation = std::max(lost.generation, topic.known_generation()) + 1;
+  topic.ordering->report.receive(generation);
+  for (const PeerId& voter : topic.replication->set.voters())
+    if (const LinkInfo* link = peer_.links.find(voter); link && (link->flags & wire::flag_lifecycle) != 0)
+      peer_.fx.send(link->id, Flow::control, wire::KnownGeneration{topic.channel().tag, true, generation});
+  peer_.fx.tell(
+      {TopicNotice::Kind::forked,
+       topic.tag,
+       {},
+       lost.number,
+       "the replicas of " + topic.name + " gave some numbers up to " + std::to_string(lost.number) +
+           " to different events: this replica follows the majority, and its events get new numbers"});
+  replicas_.discard_voter_journal(topic);
+  start_voter(now, topic, record, topic.voter()->promise_record());
+  topic.replication->holder->raise_all();
+}
+
 bool OrderChannels::is_outdated(const OrderVoter& voter, const TopicRecord& record) const {
   const bool survivor = wire::is_recovery(record.configuration()) && record.replicas.has(peer_.self.id);
   return !survivor && voter.predates(record.configuration());
 }
 
 // The voter of a disk topic resumes from its journal.
-void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& record) {
+void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& record,
+                                std::vector<std::byte> promise) {
   Ordering& o = *topic.ordering;
   SequencerConfig config = peer_.config.sequencer;
   config.disk = topic.on_disk();
@@ -107,6 +127,7 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
     o.start_voter(config, topic.replication->set, peer_.self, peer_.links, topic.tag, peer_.rng.fork("order"),
                   topic.replication->number);
     o.voter()->set_genesis(record.genesis_hash);
+    if (promise.empty()) o.voter()->set_founders(record.founder_incarnations);
   };
   create();
   // The journal must belong to this creation record. It is used only once: a voter that is reopened in the
@@ -114,7 +135,9 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
   StoredTopic* stored = storage_.recovered(record.id);
   const bool same_record = stored && stored->genesis.starts_with(text(record.genesis));
   const auto journal = same_record ? std::exchange(stored->order, {}) : StoredTopic{}.order;
-  if (!journal.empty() && !BOATO_MUTANT(mutant::voter_ignores_its_journal)) {
+  if (!promise.empty()) {
+    BOATO_CHECK(o.voter()->recover(std::span{&promise, 1}));
+  } else if (!journal.empty() && !BOATO_MUTANT(mutant::voter_ignores_its_journal)) {
     // A damaged or outdated journal makes it a new incarnation.
     if (!o.voter()->recover(journal) || is_outdated(*o.voter(), record)) create();
     const OrderVoterView view = o.voter()->view();

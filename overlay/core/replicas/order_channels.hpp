@@ -24,6 +24,9 @@ class OrderChannels {
   void close(TopicState& topic);
   // Replicates the channel too, and follows the voters' log until this peer gets a voter slot.
   void become_voter(Time now, TopicState& topic, const TopicRecord& record);
+  // Restarts a voter whose log has lost a fork, and has the leader announce its numbers in a new generation.
+  // The events of the lost branch stay in the store, and get new numbers.
+  void abandon_fork(Time now, TopicState& topic, const TopicRecord& record);
   // A recovery has replaced this voter's log with that of another voter.
   [[nodiscard]] bool is_outdated(const OrderVoter& voter, const TopicRecord& record) const;
   // Reports newly stored events to the voter. They are withheld while a scan runs.
@@ -33,7 +36,9 @@ class OrderChannels {
   void on_scanned(Time now, TopicState& topic, const StreamSpan& requested, const ReadAnswer& answer);
 
  private:
-  void start_voter(Time now, TopicState& topic, const TopicRecord& record);
+  // A nonempty `promise` is the record from which the voter starts, in place of its journal.
+  void start_voter(Time now, TopicState& topic, const TopicRecord& record,
+                   std::vector<std::byte> promise = {});
   void start_scan(Time now, TopicState& topic);
 
   PeerContext& peer_;

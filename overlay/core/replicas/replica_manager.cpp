@@ -7,10 +7,8 @@
 #include "overlay/core/base/mutants.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/streams/stream_retirer.hpp"
-#include "overlay/effects/home_relays.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
 #include "overlay/past/memory_reads.hpp"
-#include "overlay/replica/choice.hpp"
 #include "overlay/stream/have_codec.hpp"
 
 #include <algorithm>
@@ -20,13 +18,6 @@
 
 namespace boato {
 namespace {
-
-// Peers with the same first address count as one host.
-std::uint64_t host_of(const wire::AddressList& addresses) {
-  if (addresses.empty()) return 0;
-  const std::byte* ip = std::as_bytes(std::span{addresses[0].ip}).data();
-  return get_be<std::uint64_t>(ip) * 31 + get_be<std::uint64_t>(ip + 8);
-}
 
 Retention retention_of(const TopicState& topic) {
   const Contract& contract = topic.contract();
@@ -38,43 +29,6 @@ Retention retention_of(const TopicState& topic) {
 }
 
 }  // namespace
-
-wire::ReplicaSet ReplicaManager::choose(const TopicId& topic, const Contract& contract,
-                                        std::span<const PeerId> stay) const {
-  const bool disk = contract.durability == Durability::disk;
-  const auto eligible = [&](std::uint32_t flags) {
-    return (!disk || (flags & wire::flag_storage) != 0) && (flags & wire::flag_guest) == 0 &&
-           (!wire::is_extended(contract) || (flags & wire::flag_lifecycle) != 0);
-  };
-  const Self& self = peer_.self;
-  std::vector<Candidate> candidates;
-  if (eligible(self.flags) && !peer_.handing_over)
-    candidates.push_back({self.id, host_of(self.addresses), true, accepts_no_connections(self, peer_.links)});
-  for (const LinkInfo& link : peer_.links.all())
-    if (eligible(link.flags))
-      candidates.push_back({link.peer, host_of(link.addresses), true, needs_relays(link)});
-  for (const KnownPeer& known : peer_.membership.passive())
-    if (disk && !peer_.handing_over && eligible(known.flags))
-      candidates.push_back({known.id, host_of(known.addresses), false});
-  return choose_replicas(*self.crypto, topic, candidates, contract.replicas, stay);
-}
-
-FirstReplicas ReplicaManager::choose_first(const TopicId& topic, const Contract& contract) const {
-  FirstReplicas first{choose(topic, contract), {}};
-  for (const PeerId& replica : first.set.voters()) {
-    const auto add = [&](const auto& peer) {
-      first.incarnations.push_back(peer.incarnation);
-      first.addresses.push_back(peer.addresses);
-    };
-    if (replica == peer_.self.id)
-      add(peer_.self);
-    else if (const LinkInfo* link = peer_.links.find(replica))
-      add(*link);
-    else
-      add(*std::ranges::find(peer_.membership.passive(), replica, &KnownPeer::id));
-  }
-  return first;
-}
 
 bool ReplicaManager::can_replicate(const Contract& contract) const {
   return contract.durability == Durability::disk ? (peer_.self.flags & wire::flag_storage) != 0
@@ -106,6 +60,7 @@ void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& re
                                    contract.hold == Hold::checkpoint},
                    log);
   ++peer_.replicas_opened;
+  r.began_as_nominee = nominated && !stored && !r.set.has(self.id);
   start_reconfiguration_machine(now, topic, record);
   if (stored && !stored->order.empty() && !stored->genesis.starts_with(text(record.genesis)))
     discard_voter_journal(topic);
@@ -118,6 +73,40 @@ void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& re
   if (topic.transfers_state() && r.set.has(self.id) && !r.is_whole())
     start_state_transfer(now, topic, record.former(), r.number);
   if (stored) restore(now, topic, *stored);
+}
+
+void ReplicaManager::delete_log(TopicState& topic) {
+  Replication& r = *topic.replication;
+  if (topic.on_disk()) storage_.disk_journal().drop(r.holder->log());
+  storage_.release(topic);
+  storage_.forget_recovered(topic.id);
+  topic.multicast.set_kept(nullptr);
+  topic.history_server.reset();
+  r.succession.reset();
+  r.holder.reset();
+  r.lost = false;
+}
+
+// A single replica has nobody to catch up with, so it continues with what it has.
+void ReplicaManager::distrust_store(Time now) {
+  for (const auto& open : topics_.all()) {
+    const TopicRecord* record = peer_.directory.find(open->application_topic().tag);
+    if (!record || !open->replica() || !open->on_disk() || !record->replicas.has(peer_.self.id) ||
+        record->replicas.size() == 1)
+      continue;
+    TopicState& topic = topics_.edit(*open);
+    topic.replication->lost = true;
+    topic.replication->whole = 0;
+    save_record(topic, topic.is_channel() ? nullptr : record);
+    start_state_transfer(now, topic, record->former(), topic.replication->number);
+    if (OrderVoter* voter = topics_.edit_voter(topic)) voter->distrust_journal();
+  }
+}
+
+bool ReplicaManager::has_lost_copies() const {
+  return std::ranges::any_of(topics_.all(), [&](const auto& topic) {
+    return topic->replica() && topic->replication->lost && topic->replication->set.has(peer_.self.id);
+  });
 }
 
 void ReplicaManager::start_history_server(TopicState& topic) {
@@ -341,13 +330,13 @@ void ReplicaManager::report_quorum(TopicState& topic) {
   if (std::exchange(r.told_minority, minority) == minority || !needed) return;
   const auto reachable = r.links.reachable();
   if (!minority) return peer_.fx.tell({TopicNotice::Kind::quorum_back, topic.tag, {}, reachable, {}});
-  std::string missing;
+  std::vector<PeerId> missing;
   for (const PeerId& voter : r.set.voters())
-    if (voter != peer_.self.id && !peer_.links.find(voter))
-      missing += (missing.empty() ? "" : ", ") + to_text(voter).substr(0, 12);
+    if (voter != peer_.self.id && !peer_.links.find(voter)) missing.push_back(voter);
   std::string reason = std::to_string(r.set.quorum()) + " of " + std::to_string(r.set.size()) +
                        " replicas of " + topic.name + " are needed, " + std::to_string(reachable) +
-                       (reachable == 1 ? " is" : " are") + " reachable; missing: " + missing;
+                       (reachable == 1 ? " is" : " are") +
+                       " reachable; missing: " + peer_.nodes.names_of(missing);
   peer_.fx.tell({TopicNotice::Kind::no_quorum, topic.tag, {}, reachable, std::move(reason)});
 }
 

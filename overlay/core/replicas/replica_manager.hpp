@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Chooses replicas, sets up this peer's replica of a topic, and handles the replication messages.
+// Sets up this peer's replica of a topic, and handles the replication messages.
 #pragma once
 
+#include "overlay/core/replicas/replica_placer.hpp"
 #include "overlay/core/replicas/replica_storage.hpp"
 #include "overlay/wire/event_messages.hpp"
 #include "overlay/wire/past_messages.hpp"
@@ -16,11 +17,7 @@ class ReplicaManager {
   ReplicaManager(PeerContext& peer, TopicTable& topics, ReplicaStorage& storage)
       : peer_{peer}, topics_{topics}, storage_{storage} {}
 
-  // A disk topic needs peers with a store. A memory topic takes any linked peer that is not a guest.
-  // The peers in `stay` keep their place.
-  [[nodiscard]] wire::ReplicaSet choose(const TopicId& topic, const Contract& contract,
-                                        std::span<const PeerId> stay = {}) const;
-  [[nodiscard]] FirstReplicas choose_first(const TopicId& topic, const Contract& contract) const;
+  [[nodiscard]] const ReplicaPlacer& placer() const { return placer_; }
   [[nodiscard]] bool can_replicate(const Contract& contract) const;
   // This peer is a replica that must hold everything, but it has lost the topic or has not caught up since.
   [[nodiscard]] bool lost_its_copy(const TopicRecord& record) const;
@@ -28,6 +25,11 @@ class ReplicaManager {
   // Opens this peer's replica log if the record names the peer, the store has the topic, or the peer is
   // `nominated`. The log continues where the store ends.
   void open_log(Time now, TopicState& topic, const TopicRecord& record, bool nominated = false);
+  // Ends this peer's replica of the topic, and deletes its data. The topic's voter must have stopped.
+  void delete_log(TopicState& topic);
+  // The data folder is an old copy. Each replica counts as lost until it has caught up with the others.
+  void distrust_store(Time now);
+  [[nodiscard]] bool has_lost_copies() const;
   // Stores what the replica must know after a restart. A null record marks the topic as removed.
   // A nonzero `ticket` is reported to the reconfiguration machine when the write is on disk.
   void save_record(TopicState& topic, const TopicRecord* record, std::uint64_t ticket = 0);
@@ -64,6 +66,7 @@ class ReplicaManager {
   PeerContext& peer_;
   TopicTable& topics_;
   ReplicaStorage& storage_;
+  ReplicaPlacer placer_{peer_};
 };
 
 }  // namespace boato

@@ -27,6 +27,10 @@ StoredTopic* ReplicaStorage::recovered(const TopicId& topic) {
   return at == recovered_.end() ? nullptr : &*at;
 }
 
+void ReplicaStorage::forget_recovered(const TopicId& topic) {
+  std::erase_if(recovered_, [&](const StoredTopic& stored) { return stored.topic == topic; });
+}
+
 Journal& ReplicaStorage::journal_of(const TopicState& topic) {
   return topic.on_disk() ? disk_journal_ : memory_journal_;
 }

@@ -21,6 +21,7 @@ class ReplicaStorage {
   // What the store held of a topic at start-up, or null.
   [[nodiscard]] StoredTopic* recovered(const TopicId& topic);
 
+  void forget_recovered(const TopicId& topic);
   [[nodiscard]] Journal& journal_of(const TopicState& topic);
   [[nodiscard]] Journal& disk_journal() { return disk_journal_; }
   [[nodiscard]] const RamStore& memory() const { return memory_; }

@@ -44,7 +44,7 @@ void StreamRefusals::on(const LinkInfo& from, const wire::NoRoom& message) {
   const auto refused = topic->own_stream.refused_by(needed);
   if (!refused) return;
   peer_.fx.tell({TopicNotice::Kind::no_room, topic->tag, from.peer, refused->raw(),
-                 "peer " + to_text(from.peer).substr(0, 12) + " has no room for another publisher in " +
+                 "peer " + peer_.nodes.name_of(from.peer) + " has no room for another publisher in " +
                      topic->name + ": it tracks " + std::to_string(message.streams) + " streams (" +
                      limit_name(message.limit) + ")"});
 }

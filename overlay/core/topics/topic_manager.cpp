@@ -30,6 +30,17 @@ bool TopicManager::is_supported(const Contract& c) {
          c.min_replicas <= (wire::has_replicas(c) ? voters : 0);
 }
 
+bool TopicManager::would_create_replicas(std::string_view name, const Contract& contract,
+                                         const Taking& taking) const {
+  const TopicRecord* known = peer_.directory.find(name);
+  if (!wire::has_replicas(contract) || !wire::is_contract(contract) || !is_supported(contract) ||
+      (known && !known->implicit) || (topics_.full() && !(known && topics_.find(known->tag))))
+    return false;
+  const auto domain = peer_.domains.of(name, contract);
+  return domain && domain->empty() && Predicate::parse(taking.interest) &&
+         (!taking.order || gives(contract.order, *taking.order));
+}
+
 // The events of a topic in a domain travel in the domain's own topic, the carrier.
 Result<TopicTag, Errc> TopicManager::open(Time now, std::string_view name,
                                           const std::optional<Contract>& contract, Use use,
@@ -62,7 +73,7 @@ Result<TopicTag, Errc> TopicManager::open_carrier(Time now, std::string_view nam
   if (topics_.full() && !(known && topics_.find(known->tag))) return Errc::too_large;
   const auto declared = peer_.directory.declare(
       now, name, contract, peer_.active_links(),
-      [&](const TopicId& id) { return replicas_.choose_first(id, *contract); }, peer_.fx);
+      [&](const TopicId& id) { return replicas_.placer().choose_first(now, id, name, *contract); }, peer_.fx);
   if (!declared) return declared.error();
   const TopicRecord& record = **declared;
   if (!record.understood() || !is_supported(record.contract)) return Errc::not_allowed;

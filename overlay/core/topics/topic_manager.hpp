@@ -34,6 +34,9 @@ class TopicManager {
   // A contract that this version cannot honour is refused, never weakened.
   [[nodiscard]] static bool is_supported(const Contract& contract);
 
+  // Whether open() would create a topic with replicas. That needs a decision, which must come first.
+  [[nodiscard]] bool would_create_replicas(std::string_view name, const Contract& contract,
+                                           const Taking& taking) const;
   // PeerCore documents the arguments of these functions. A false result means that nothing changed.
   Result<TopicTag, Errc> open(Time now, std::string_view name, const std::optional<Contract>& contract,
                               Use use, const Taking& taking);

@@ -4,6 +4,7 @@
 // Cluster.
 #pragma once
 
+#include "tools/sim/cluster/data_folders.hpp"
 #include "tools/sim/cluster/disks.hpp"
 #include "tools/sim/cluster/peer_table.hpp"
 #include "tools/sim/cluster/reader_table.hpp"
@@ -37,6 +38,7 @@ struct Cluster {
   SimNetwork network{options, scheduler, peers, rng};
   TopicCatalog topics;
   Disks disks{scheduler, peers, storage_rng};
+  DataFolders folders{scheduler, peers};
   ReplicaSurvey replicas{peers, disks};
   SubscriptionTable subscriptions;
   ReaderTable readers{scheduler, peers, topics, storage_rng};

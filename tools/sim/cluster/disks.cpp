@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/sim/cluster/disks.hpp"
 
-#include "overlay/wire/records.hpp"
-
 #include <utility>
 
 namespace boato::sim {
@@ -19,7 +17,7 @@ constexpr Duration paused_disk_retry = std::chrono::milliseconds{20};
 
 void Disks::add(std::uint32_t peer) {
   disks_.try_emplace(peer);
-  peers_[peer].add_flags(wire::flag_storage);
+  peers_[peer].make_storage_node();
 }
 
 const Disk* Disks::find(std::uint32_t peer) const {

@@ -12,7 +12,7 @@ namespace boato::sim {
 SimPeer::SimPeer(std::uint32_t index, const Scheduler& scheduler, const Crypto& crypto,
                  const NetworkId& network, bool listens)
     : process_{index, 0}, name_{"sim-" + std::to_string(index)}, clock_{scheduler} {
-  self_.flags = wire::flag_lifecycle | wire::flag_circuits | wire::flag_relay;
+  self_.flags = wire::release_flags | wire::flag_relay;
   if (listens)
     self_.addresses.push_back(address_of(index));
   else
@@ -27,6 +27,12 @@ void SimPeer::generate_key(Rng rng) {
   Key32 seed{};
   for (auto& byte : seed) byte = static_cast<std::uint8_t>(rng.next());
   self_.crypto->sign_keypair(seed, self_.id, secret_);
+}
+
+void SimPeer::make_storage_node() {
+  self_.flags |= wire::flag_storage;
+  self_.role = NodeRole::storage;
+  self_.has_folder = true;
 }
 
 void SimPeer::set_attribute(const Attribute& attribute) {

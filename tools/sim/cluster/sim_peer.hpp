@@ -65,7 +65,7 @@ class SimPeer {
   [[nodiscard]] Application* application() const { return application_.get(); }
 
   void generate_key(Rng rng);
-  void add_flags(std::uint32_t flags) { self_.flags |= flags; }
+  void make_storage_node();
   void set_attribute(const Attribute& attribute);
 
   // Creates the core of a new process. The caller starts it.

@@ -76,6 +76,7 @@ LinkUp Transport::up_of(std::uint32_t connection, std::uint8_t end) const {
   put_be(reinterpret_cast<std::byte*>(up.tag.data() + 8), std::uint64_t{connection});
   up.flags = other.flags;
   up.addresses = other.addresses;
+  up.name = other.name;
   return up;
 }
 

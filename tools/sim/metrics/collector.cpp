@@ -149,6 +149,11 @@ std::string_view name_of(wire::Kind kind) {
     case Kind::dial_back: return "dial_back";
     case Kind::link_move: return "link_move";
     case Kind::link_moved: return "link_moved";
+    case Kind::node_digest: return "node_digest";
+    case Kind::node_pull: return "node_pull";
+    case Kind::node_push: return "node_push";
+    case Kind::vote_request: return "vote_request";
+    case Kind::vote_reply: return "vote_reply";
     default: return "other";
   }
 }

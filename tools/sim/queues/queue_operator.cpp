@@ -2,6 +2,7 @@
 #include "tools/sim/queues/queue_operator.hpp"
 
 #include "overlay/core/inspect/topic_view.hpp"
+#include "overlay/fleet/node_register.hpp"
 #include "overlay/membership/directory.hpp"
 
 namespace boato::sim {
@@ -95,8 +96,10 @@ void QueueOperator::create(std::size_t queue) {
   for (const std::uint32_t peer : creators)
     processes_.at(peer)->command([this, peer, queue, &spec](Time now) {
       const Contract contract = queue::contract_of(spec.settings, spec.durability, spec.replicas);
-      if (world_.peer(peer).core().open_topic(now, queue::topic_of(spec.name), contract, Use::publish))
-        watches_[queue].created = true;
+      const auto tag =
+          world_.peer(peer).core().open_topic(now, queue::topic_of(spec.name), contract, Use::publish);
+      if (tag) watches_[queue].created = true;
+      return tag || tag.error() != Errc::would_block;
     });
 }
 
@@ -132,13 +135,14 @@ void QueueOperator::repair(std::size_t queue) {
   }
   if (all_present) return;
   watch.repaired_at = world_.now();
+  if (!survivor) forget_lost_nodes();
   oracle_.count(survivor ? "recoveries" : "removals");
   const auto other =
       std::ranges::find_if(processes_, [&](const auto& entry) { return record_at(entry.first, queue); });
   const std::uint32_t peer = survivor.value_or(other->first);
   processes_.at(peer)->command([&core = world_.peer(peer).core(), name = record->name, survivor](Time now) {
-    static_cast<void>(survivor ? core.recover_topic(now, name, core.self().id)
-                               : core.remove_topic(now, name));
+    const auto done = survivor ? core.recover_topic(now, name, core.self().id) : core.remove_topic(now, name);
+    return done || done.error() != Errc::would_block;
   });
 }
 
@@ -177,6 +181,17 @@ std::optional<std::uint32_t> QueueOperator::probe(std::size_t queue) {
   return lacking;
 }
 
+// Nothing can be created or removed while most storage nodes are gone for good and not forgotten.
+void QueueOperator::forget_lost_nodes() {
+  for (const auto& [peer, process] : processes_)
+    for (const auto& [id, node] : world_.peer(peer).core().nodes().all())
+      if (node.is_storage_node() && !running(id))
+        process->command([&core = world_.peer(peer).core(), lost = id](Time now) {
+          static_cast<void>(core.forget_node(now, lost));
+          return true;
+        });
+}
+
 void QueueOperator::look() {
   bool done = world_.now() > Time{plan_.scenario.duration};
   for (std::size_t queue = 0; queue < watches_.size(); ++queue) {
@@ -184,6 +199,7 @@ void QueueOperator::look() {
     if (world_.now() <= Time{plan_.scenario.duration}) continue;
     if (!probe(queue) && why_not_drained(queue).empty()) continue;
     done = false;
+    if (!watches_[queue].created) forget_lost_nodes();
     repair(queue);
   }
   for (const auto& [peer, process] : processes_) process->set_resting(done);

@@ -44,6 +44,7 @@ class QueueOperator {
   void create(std::size_t queue);
   void restart_replica(const ReplicaRestart& restart);
   void repair(std::size_t queue);
+  void forget_lost_nodes();
   // Empty if the queue is drained; otherwise the reason.
   [[nodiscard]] std::string why_not_drained(std::size_t queue) const;
   // Returns a process none of whose probes has gone through yet.

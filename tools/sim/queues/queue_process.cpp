@@ -106,7 +106,7 @@ void QueueProcess::run(Time now) {
   now_ = now;
   if (now >= tick_at_) {
     tick_at_ = resting_ && outlet_.empty() ? now + 20 * process_tick : now + process_tick;
-    for (const Command& command : std::exchange(commands_, {})) command(now);
+    std::erase_if(commands_, [now](const Command& command) { return command(now); });
     for (std::size_t queue = 0; queue < queues_.size(); ++queue)
       if (queue::Keeper* own = plan_.queues[queue].fed ? keeper(queue) : nullptr)
         queues_[queue].feed.run(std::min(world_.now(), Time{plan_.scenario.duration}), *own);

@@ -12,7 +12,8 @@ namespace boato::sim {
 
 class QueueProcess final : public Application {
  public:
-  using Command = std::function<void(Time now)>;
+  // A command that returns false is repeated at the next tick.
+  using Command = std::function<bool(Time now)>;
 
   // `ending` is called while the core still exists.
   QueueProcess(World& world, std::uint32_t peer, const QueuePlan& plan, QueueOracle& oracle, Rng rng,

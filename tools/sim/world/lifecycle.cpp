@@ -26,6 +26,7 @@ void Lifecycle::replace_key(std::uint32_t index) {
 void Lifecycle::wipe_disk(std::uint32_t index) {
   if (cluster_.peers[index].up() || !cluster_.disks.find(index)) return;
   cluster_.disks.wipe(index);
+  cluster_.folders.wipe(index);
   checkers_.on_disk_wiped();
 }
 
@@ -36,6 +37,7 @@ void Lifecycle::start(std::uint32_t index) {
   stepper_.clear_timer(peer);
   monitors_.failures().on_start(peer);
   if (const Disk* disk = cluster_.disks.find(index)) peer.core().recover(peer.now(), disk->state());
+  cluster_.folders.restore(peer);
   if (application_factory_) peer.set_application(application_factory_(index));
   cluster_.trace.mix(0, peer.self().incarnation.raw());
   cluster_.trace.log(index, "starts");

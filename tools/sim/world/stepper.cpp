@@ -46,6 +46,7 @@ void Stepper::finish_step(const SimPeer& peer) {
     application->run(peer.now());
     drain(peer);
   }
+  cluster_.folders.store_changes(peer);
   ++steps_;
   const std::uint32_t check_every = cluster_.options.check_every;
   if (check_every != 0 && steps_ % check_every == 0) peer.core().check_invariants();

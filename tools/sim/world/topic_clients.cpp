@@ -95,8 +95,8 @@ void TopicClients::open_now(const SimPeer& peer, const TopicUse& use, Use purpos
   const std::string interest = text_of(use.filter.value_or(Filter{}));
   const auto tag =
       peer.core().open_topic(peer.now(), topic.name, topic.declared, purpose, {.interest = interest});
-  if (!tag && tag.error() == Errc::no_quorum) {
-    // The peer does not know a peer with a store yet.
+  if (!tag && (tag.error() == Errc::no_quorum || tag.error() == Errc::would_block)) {
+    // The storage nodes have not agreed on the creation yet.
     return cluster_.scheduler.after(
         open_retry_interval, [this, &peer, process = peer.process(), use, purpose] {
           if (!cluster_.peers.staying(process) || !cluster_.subscriptions.uses(peer.index(), use.topic))

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <boato/nodes.hpp>
+
+#include "node/host/api/peer_impl.hpp"
+#include "node/host/api/topic_calls.hpp"
+#include "overlay/base/text.hpp"
+#include "overlay/fleet/node_register.hpp"
+#include "overlay/wire/attributes.hpp"
+
+#include <algorithm>
+
+namespace boato {
+namespace {
+
+// In a larger register, the nodes' own probes must do.
+constexpr std::size_t probed_nodes_max = 16;
+constexpr Duration node_poll_every = std::chrono::milliseconds{20};
+constexpr Duration forget_probe_within = std::chrono::seconds{3};
+
+std::optional<NodeInfo::Tag> tag_of_value(const Value& value) {
+  if (const auto* flag = std::get_if<bool>(&value)) return *flag;
+  if (const auto* whole = std::get_if<std::int64_t>(&value)) return *whole;
+  if (const auto* real = std::get_if<double>(&value)) return *real;
+  if (const auto* words = std::get_if<std::string_view>(&value)) return std::string{*words};
+  if (const auto* raw = std::get_if<Bytes>(&value)) return to_hex(*raw);
+  return std::nullopt;
+}
+
+NodeInfo::State state_of(const PeerCore& core, const NodeEntry& node) {
+  const LinkInfo* link = core.links().find(node.id);
+  // A node of an older release does not say that it has returned.
+  if (node.up() || (link && (link->flags & wire::flag_register) == 0)) return NodeInfo::State::up;
+  return node.gone() ? NodeInfo::State::left : NodeInfo::State::down;
+}
+
+NodeInfo describe_node(const PeerCore& core, const NodeEntry& node) {
+  NodeInfo info;
+  info.id = node.id;
+  info.name = core.nodes().name_of(node.id);
+  info.version = node.release;
+  info.site = node.site;
+  info.state = state_of(core, node);
+  info.since =
+      WallTime{Duration{static_cast<Duration::rep>(std::min(node.state_since_us(), creation_time_max))}};
+  info.stores = node.stores;
+  info.on_disk = node.stores && (node.flags & wire::flag_storage) != 0;
+  info.joining = node.is_storage_node() && node.seniority == 0;
+  info.old_copy = node.missed.has_value();
+  info.replicas = core.replicas_at(node.id);
+  std::vector<Attribute> attributes;
+  std::ignore = wire::decode_attributes(node.attributes, attributes);
+  for (const Attribute& attribute : attributes)
+    if (auto tag = tag_of_value(attribute.value)) info.tags.emplace_back(attribute.name, std::move(*tag));
+  for (const Address& address : node.addresses) info.addresses.push_back(to_text(address));
+  if (node.authority != PeerId{}) info.authority = node.authority;
+  info.key_prints = parse_list(node.key_prints);
+  return info;
+}
+
+// A replaced host often has the name of its predecessor, so a node in the `likely` state is preferred.
+Result<PeerId> node_named(const PeerCore& core, const std::string& name, NodeInfo::State likely) {
+  constexpr std::size_t prefix_min = 8;
+  std::vector<std::pair<int, PeerId>> fitting;
+  for (const auto& [id, node] : core.nodes().all())
+    if (node.name == name || (name.size() >= prefix_min && to_text(id).starts_with(name)))
+      fitting.emplace_back(state_of(core, node) == likely ? 0 : node.gone() ? 2 : 1, id);
+  std::ranges::sort(fitting);
+  if (fitting.empty()) return Error{Errc::no_such, "there is no node " + name + ": see 'boato nodes'"};
+  if (fitting.size() > 1 && fitting[0].first == fitting[1].first && fitting[0].first < 2)
+    return Error{Errc::bad_name, "several nodes fit " + name + ": give the id, which 'boato nodes' lists"};
+  return fitting.front().second;
+}
+
+// Waits for the register and for this node's own record in it.
+Async<> await_register(PeerCommon& peer, Time deadline) {
+  const PeerCore& core = peer.host->core();
+  const auto is_complete = [&] {
+    const NodeEntry* own = core.nodes().find(core.self().id);
+    return core.knows_nodes() &&
+           (core.self().role == NodeRole::program || (own && own->incarnation >= core.self().incarnation));
+  };
+  if (!is_complete()) co_await peer.host->calls().until(is_complete, deadline);
+}
+
+// Returns when each of the nodes is linked or known to be down.
+Async<> probe_nodes(Host& host, std::vector<PeerId> nodes, Time deadline) {
+  while (host.now() < deadline) {
+    std::erase_if(nodes, [&](const PeerId& id) { return !host.core().probe_node(host.now(), id); });
+    if (nodes.empty()) break;
+    const Time again = std::min(deadline, host.now() + node_poll_every);
+    co_await host.calls().sleep_until(again);
+  }
+}
+
+ApiCall<std::vector<NodeInfo>> list_nodes_call(PeerCommon& peer, Duration within) {
+  const PeerCore& core = peer.host->core();
+  const Time deadline = deadline_after(peer, within);
+  co_await await_register(peer, deadline);
+  std::vector<PeerId> up;
+  for (const auto& [id, node] : core.nodes().all())
+    if (node.up()) up.push_back(id);
+  if (up.size() <= probed_nodes_max) co_await probe_nodes(*peer.host, up, deadline);
+  std::vector<NodeInfo> nodes;
+  for (const auto& [id, node] : core.nodes().all()) nodes.push_back(describe_node(core, node));
+  std::ranges::sort(nodes, {}, [](const NodeInfo& node) { return std::tie(node.name, node.state, node.id); });
+  co_return nodes;
+}
+
+ApiCall<NodeInfo> forget_node_call(PeerCommon& peer, std::string name) {
+  Host& host = *peer.host;
+  if (const auto allowed = peer.rights.check(Right::administer, "#"); !allowed) co_return allowed.error();
+  const Time deadline = deadline_after(peer, forget_probe_within);
+  co_await await_register(peer, deadline);
+  const auto id = node_named(host.core(), name, NodeInfo::State::down);
+  if (!id) co_return id.error();
+  const std::vector<PeerId> one{*id};
+  co_await probe_nodes(host, one, deadline);
+  const NodeEntry* node = host.core().nodes().find(*id);
+  NodeInfo info = node ? describe_node(host.core(), *node) : NodeInfo{};
+  if (!host.core().forget_node(host.now(), *id))
+    co_return Error{Errc::conflict, name + " is up: run 'boato leave' on its host, or stop it first"};
+  info.state = NodeInfo::State::left;
+  const auto stored = co_await store_catalog(peer);
+  if (!stored) co_return stored.error();
+  co_return info;
+}
+
+ApiCall<std::vector<TopicAtRisk>> check_node_call(PeerCommon& peer, std::string name, Duration within) {
+  Host& host = *peer.host;
+  const Time deadline = deadline_after(peer, within);
+  co_await await_register(peer, deadline);
+  // Topics that this peer has not heard of yet would look safe.
+  const bool is_settled = co_await host.calls().until([&] { return host.core().settled(); }, deadline);
+  if (!is_settled) co_return Error{Errc::timeout, "this peer has not learned the overlay's topics yet"};
+  const auto id = node_named(host.core(), name, NodeInfo::State::up);
+  if (!id) co_return id.error();
+  const Time since = host.now();
+  std::vector<StopRisk> risks = host.core().check_stop(since, *id, since);
+  while (host.now() < deadline && std::ranges::any_of(risks, &StopRisk::may_end)) {
+    const Time again = std::min(deadline, host.now() + node_poll_every);
+    co_await host.calls().sleep_until(again);
+    risks = host.core().check_stop(host.now(), *id, since);
+  }
+  std::vector<TopicAtRisk> topics;
+  for (const StopRisk& risk : risks) {
+    TopicAtRisk& topic = topics.emplace_back(TopicAtRisk{risk.topic, risk.ready, risk.needed, {}});
+    for (const PeerId& replica : risk.missing) topic.missing.push_back(host.core().nodes().name_of(replica));
+  }
+  std::ranges::sort(topics, {}, &TopicAtRisk::topic);
+  co_return topics;
+}
+
+}  // namespace
+
+std::string_view to_string(NodeInfo::State state) {
+  if (state == NodeInfo::State::up) return "up";
+  return state == NodeInfo::State::down ? "down" : "left";
+}
+
+Result<std::vector<NodeInfo>> list_nodes(const Peer& peer, Duration within) {
+  PeerCommon& common = *PeerAccess::impl(peer).common;
+  return await_call(common, list_nodes_call(common, within));
+}
+
+Result<NodeInfo> forget_node(Peer& peer, std::string_view node) {
+  PeerCommon& common = *PeerAccess::impl(peer).common;
+  return await_call(common, forget_node_call(common, std::string{node}));
+}
+
+Result<std::vector<TopicAtRisk>> check_node(const Peer& peer, std::string_view node, Duration within) {
+  PeerCommon& common = *PeerAccess::impl(peer).common;
+  return await_call(common, check_node_call(common, std::string{node}, within));
+}
+
+}  // namespace boato

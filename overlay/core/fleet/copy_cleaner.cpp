@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/fleet/copy_cleaner.hpp"
+
+#include "overlay/core/base/topic_state.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+namespace boato {
+namespace {
+
+// A proposer repeats its nomination more often than this.
+constexpr Duration nomination_lifetime = std::chrono::minutes{1};
+constexpr Duration confirmation_lifetime = std::chrono::seconds{5};
+
+// A recovery takes nothing over, so a replica from before it may hold events that no other one has.
+bool was_replaced_by_quorum(const TopicRecord& record, const PeerId& replica) {
+  for (auto change = record.changes.rbegin(); change != record.changes.rend(); ++change) {
+    if (change->has(replica)) return true;
+    if (wire::is_recovery(change->number)) return false;
+  }
+  return record.founders.has(replica);
+}
+
+}  // namespace
+
+// A copy from another creation of the topic was never passed on either, so it stays too.
+bool CopyCleaner::is_redundant(Time now, const TopicState& topic, const TopicRecord& record) const {
+  const Replication& r = *topic.replication;
+  if (r.set.has(peer_.self.id) || r.number != record.configuration()) return false;
+  if (r.nominated_at != never && now - r.nominated_at < nomination_lifetime) return false;
+  return r.began_as_nominee || was_replaced_by_quorum(record, peer_.self.id);
+}
+
+void CopyCleaner::sweep(Time now) {
+  if (peer_.leaving || peer_.handing_over) return;
+  std::vector<TopicTag> redundant;
+  for (const auto& topic : topics_.all()) {
+    const TopicRecord* record =
+        topic->replica() && !topic->is_channel() ? peer_.directory.find(topic->tag) : nullptr;
+    if (record && is_redundant(now, *topic, *record) &&
+        survey_.poll(now, *record, now - confirmation_lifetime).caught_up.size() == record->replicas.size())
+      redundant.push_back(topic->tag);
+  }
+  for (const TopicTag tag : redundant) delete_copy(now, *topics_.edit(tag));
+}
+
+void CopyCleaner::delete_copy(Time now, TopicState& topic) {
+  if (topic.ordering) {
+    topic.ordering->stop_voter();
+    topic.ordering->scan.start({});
+    if (topic.channel().replica()) replicas_.delete_log(topic.channel());
+    topic.channel().replication->links.stop();
+  }
+  replicas_.delete_log(topic);
+  peer_.fx.tell({TopicNotice::Kind::copy_deleted, topic.tag, {}, 0, topic.name});
+  const bool stays_open = topic.in_use();
+  manager_.apply_uses(now, topic);
+  if (stays_open) rosters_.announce_interest(now, topic);
+}
+
+}  // namespace boato

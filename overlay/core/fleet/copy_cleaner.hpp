@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+// Deletes this peer's copy of a topic when the peer has been replaced, and all present replicas have caught
+// up.
+#pragma once
+
+#include "overlay/core/replicas/catch_up_survey.hpp"
+#include "overlay/core/topics/topic_manager.hpp"
+
+namespace boato {
+
+class CopyCleaner {
+ public:
+  CopyCleaner(PeerContext& peer, TopicTable& topics, ReplicaManager& replicas, TopicManager& manager,
+              RosterDriver& rosters, CatchUpSurvey& survey)
+      : peer_{peer},
+        topics_{topics},
+        replicas_{replicas},
+        manager_{manager},
+        rosters_{rosters},
+        survey_{survey} {}
+
+  // Call it every second.
+  void sweep(Time now);
+
+ private:
+  [[nodiscard]] bool is_redundant(Time now, const TopicState& topic, const TopicRecord& record) const;
+  void delete_copy(Time now, TopicState& topic);
+
+  PeerContext& peer_;
+  TopicTable& topics_;
+  ReplicaManager& replicas_;
+  TopicManager& manager_;
+  RosterDriver& rosters_;
+  CatchUpSurvey& survey_;
+};
+
+}  // namespace boato

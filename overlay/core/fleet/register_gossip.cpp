@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/fleet/register_gossip.hpp"
+
+#include "overlay/base/bytes.hpp"
+#include "overlay/core/fleet/name_records.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <chrono>
+
+namespace boato {
+namespace {
+
+constexpr std::size_t register_parts_max = 256, entries_per_part = 8;
+constexpr std::size_t register_push_bytes = std::size_t{16} << 10;
+constexpr std::size_t register_answer_bytes = std::size_t{256} << 10;
+constexpr Duration register_answer_within = std::chrono::seconds{2};
+
+std::size_t part_of(const PeerId& id, std::size_t parts) { return (ring_place(id) >> 56) * parts >> 8; }
+
+std::vector<std::uint32_t> part_hashes(const NodeRegister& nodes, std::size_t parts) {
+  std::vector<std::uint32_t> hashes(parts);
+  for (const auto& [id, node] : nodes.all())
+    hashes[part_of(id, parts)] ^= static_cast<std::uint32_t>(node.hash);
+  return hashes;
+}
+
+}  // namespace
+
+bool RegisterGossip::merge(Time now, const LinkInfo& from, Bytes statements) {
+  const NodeRegister::Merge merged = peer_.nodes.merge(
+      now, statements, [&](const PeerId& issuer) { return peer_.may_store(now, issuer, std::nullopt); });
+  if (merged == NodeRegister::Merge::done) return true;
+  peer_.fx.refuse(merged == NodeRegister::Merge::forged ? DropReason::forged : DropReason::malformed, from.id,
+                  from.peer);
+  return false;
+}
+
+// A node sends its own entry on all its links, because its neighbours may run an older release.
+void RegisterGossip::spread(const std::set<PeerId>& changed, LinkId except) {
+  const bool is_own_news = changed.contains(peer_.self.id);
+  const Directory::Active active = peer_.active_links();
+  std::vector<LinkId> links;
+  for (const LinkInfo& link : peer_.links.all())
+    if (link.id != except && both_keep_register(peer_.self, link.flags) &&
+        (is_own_news || changed.contains(link.peer) || std::ranges::count(active, link.id) > 0))
+      links.push_back(link.id);
+  std::vector<std::byte> statements;
+  for (const PeerId& id : changed) {
+    peer_.nodes.find(id)->append_statements(statements);
+    // More would overflow the control queue, so the receivers pull it.
+    if (statements.size() > register_push_bytes)
+      return peer_.fx.send(links, Flow::control, wire::NodeDigest{peer_.nodes.digest()});
+  }
+  if (!statements.empty()) peer_.fx.send(links, Flow::control, wire::NodePush{statements});
+}
+
+// A restarted node gets the record of its last run before any vote. It may show that its folder is an old
+// copy.
+void RegisterGossip::on_link_up(const LinkInfo& link) {
+  if (!both_keep_register(peer_.self, link.flags)) return;
+  if (!informed_ || has_only_joining_nodes(peer_.nodes))
+    if ((link.flags & wire::flag_guest) == 0) differing_[link.id] = ~peer_.nodes.digest();
+  if (const NodeEntry* node = peer_.nodes.find(link.peer);
+      node && (node->incarnation != link.incarnation || node->missed || !node->up())) {
+    std::vector<std::byte> statements;
+    node->append_statements(statements);
+    peer_.fx.send(link.id, Flow::control, wire::NodePush{statements});
+  }
+  if ((peer_.self.flags & wire::flag_guest) == 0)
+    peer_.fx.send(link.id, Flow::control, wire::NodeDigest{peer_.nodes.digest()});
+}
+
+void RegisterGossip::compare(Time now, const LinkInfo& link) {
+  peer_.fx.send(link.id, Flow::control, wire::NodeDigest{peer_.nodes.digest()});
+  if (now >= pull_until_) pull(now, link.id, 0);
+}
+
+// Joining nodes that know no other kind would admit each other, so they first hear every neighbour.
+bool RegisterGossip::is_informed() const {
+  const bool is_comparing = !differing_.empty() || pull_until_ != Time{};
+  return (informed_ && !(is_comparing && has_only_joining_nodes(peer_.nodes))) ||
+         std::ranges::none_of(peer_.links.all(), [&](const LinkInfo& link) {
+           return both_keep_register(peer_.self, link.flags) && (link.flags & wire::flag_guest) == 0;
+         });
+}
+
+void RegisterGossip::on(Time now, const LinkInfo& from, const wire::NodeDigest& message) {
+  informed_ = informed_ || message.digest == peer_.nodes.digest();
+  differing_[from.id] = message.digest;
+  if (now >= pull_until_ || !peer_.links.find(pulling_)) pull_next(now);
+}
+
+void RegisterGossip::pull_next(Time now) {
+  pull_until_ = {};
+  while (!differing_.empty()) {
+    const auto [link, digest] = *differing_.begin();
+    differing_.erase(differing_.begin());
+    if (digest != peer_.nodes.digest() && peer_.links.find(link)) return pull(now, link, 0);
+  }
+}
+
+// The number of parts stays the same within one pull, because `first` counts in 256ths of the ring.
+void RegisterGossip::pull(Time now, LinkId link, std::uint32_t first) {
+  const std::size_t parts =
+      std::min(register_parts_max, std::bit_ceil(peer_.nodes.all().size() / entries_per_part + 1));
+  std::vector<std::byte> hashes(parts * sizeof(std::uint32_t));
+  ByteWriter out{hashes};
+  for (const std::uint32_t hash : part_hashes(peer_.nodes, parts)) out.be(hash);
+  peer_.fx.send(link, Flow::control, wire::NodePull{hashes, first});
+  pulling_ = link;
+  pull_until_ = now + register_answer_within;
+}
+
+void RegisterGossip::on(const LinkInfo& from, const wire::NodePull& message) {
+  const std::size_t parts = message.hashes.size() / sizeof(std::uint32_t);
+  if (message.hashes.size() % sizeof(std::uint32_t) != 0 || !std::has_single_bit(parts) ||
+      parts > register_parts_max)
+    return peer_.reject_malformed(from);
+  std::vector<std::uint32_t> differences = part_hashes(peer_.nodes, parts);
+  ByteReader in{message.hashes};
+  for (std::uint32_t& difference : differences) difference ^= in.be<std::uint32_t>();
+  std::vector<std::byte> statements;
+  std::size_t sent = 0, last = 0;
+  for (const auto& [id, node] : peer_.nodes.all()) {
+    const std::size_t position = part_of(id, register_parts_max);
+    if (position < message.first || differences[part_of(id, parts)] == 0) continue;
+    if (std::exchange(last, position) != position && sent > register_answer_bytes)
+      return peer_.fx.send(from.id, Flow::repair,
+                           wire::NodePush{statements, true, static_cast<std::uint32_t>(position)});
+    node.append_statements(statements);
+    if (statements.size() < register_push_bytes / 2) continue;
+    sent += statements.size();
+    peer_.fx.send(from.id, Flow::repair, wire::NodePush{statements});
+    statements.clear();
+  }
+  peer_.fx.send(from.id, Flow::repair, wire::NodePush{statements, true});
+}
+
+void RegisterGossip::on(Time now, const LinkInfo& from, const wire::NodePush& message) {
+  if (!merge(now, from, message.statements) || !message.ends_answer || from.id != pulling_) return;
+  if (message.next != 0) return pull(now, from.id, message.next);
+  informed_ = true;
+  pull_next(now);
+}
+
+void RegisterGossip::sweep(Time now) {
+  if (now >= pull_until_) pull_next(now);
+  if (compare_at_ == never) compare_at_ = now + rng_.jitter(peer_.config.fleet.compare_every);
+  if (informed_ && now < compare_at_) return;
+  const Directory::Active active = peer_.active_links();
+  const LinkInfo* link = active.empty() ? nullptr : peer_.links.find(active[rng_.below(active.size())]);
+  if (!link || !both_keep_register(peer_.self, link->flags) || (link->flags & wire::flag_guest) != 0) return;
+  compare_at_ = never;
+  if (informed_)
+    peer_.fx.send(link->id, Flow::control, wire::NodeDigest{peer_.nodes.digest()});
+  else if (now >= pull_until_)
+    pull(now, link->id, 0);
+}
+
+}  // namespace boato
