@@ -30,6 +30,7 @@ set(sim_sources
   sim/checkers/quorum_checker.cpp
   sim/checkers/roster_checker.cpp
   sim/checkers/traffic_checker.cpp
+  sim/cluster/data_folders.cpp
   sim/cluster/disks.cpp
   sim/cluster/peer_table.cpp
   sim/cluster/reader_table.cpp
@@ -58,6 +59,10 @@ set(sim_sources
   sim/oracles/ghost_judge.cpp
   sim/oracles/happened_before.cpp
   sim/oracles/number_judge.cpp
+  sim/names/name_oracle.cpp
+  sim/names/name_plan.cpp
+  sim/names/name_play.cpp
+  sim/names/name_process.cpp
   sim/queues/queue_feed.cpp
   sim/queues/queue_ledger.cpp
   sim/queues/queue_operator.cpp

@@ -90,7 +90,7 @@ struct Options {
   std::string range = "8-24";
   bool json = false, trace = false, quiet = false, show = false, baselines = false, disks = false,
        causal = false, total = false, uniform = false, targets = false, domains = false, introduced = false,
-       large = false, queues = false;
+       large = false, queues = false, names = false;
   std::string at = "20s", format = "svg", topic, journal;
   std::vector<std::string> rows;
   int only = 0;
@@ -179,6 +179,7 @@ int swarm(const Options& o) {
   s.domains = o.domains;
   s.targets = o.targets;
   s.queues = o.queues;
+  s.names = o.names;
   s.outbound = o.outbound;
   s.seeds = o.seeds;
   s.jobs = o.jobs;
@@ -371,6 +372,8 @@ int main(int argc, char** argv) {
   swarm_command->add_flag("--total", o.total, "Reliable topics have a total order");
   swarm_command->add_flag("--domains", o.domains, "Each topic becomes a domain of two or three topics");
   swarm_command->add_flag("--queues", o.queues, "Work queues take the place of topics (default: 4-12 peers)");
+  swarm_command->add_flag("--names", o.names,
+                          "Peers create and remove the same topics during partitions (default: 4-12 peers)");
   swarm_command->add_flag("--uniform", o.uniform,
                           "Reliable topics are uniform, and members crash right after a delivery");
   swarm_command
@@ -458,7 +461,7 @@ int main(int argc, char** argv) {
   }
   if (*mutants_command && mutants_command->count("--seeds") == 0) o.seeds = 500;
   if (*gates_command && gates_command->count("--seeds") == 0) o.seeds = 8;
-  if (o.queues && swarm_command->count("--peers") == 0) o.range = "4-12";
+  if ((o.queues || o.names) && swarm_command->count("--peers") == 0) o.range = "4-12";
   std::signal(SIGABRT, on_abort);
   if (*list_command) return list(o);
   if (*run_command) return play(o);

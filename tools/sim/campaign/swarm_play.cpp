@@ -2,6 +2,7 @@
 #include "tools/sim/campaign/swarm_play.hpp"
 
 #include "tools/sim/campaign/crew.hpp"
+#include "tools/sim/names/name_play.hpp"
 #include "tools/sim/queues/queue_play.hpp"
 
 #include <algorithm>
@@ -30,9 +31,13 @@ std::string play_one(std::uint64_t seed, const SwarmOptions& options) {
   run_options.seed = seed;
   if (options.trace) run_options.trace = [](const std::string& line) { std::cout << line << "\n"; };
   const Scenario scenario = swarm_scenario(seed, options);
-  const auto queues = options.queues ? std::optional{with_queues(scenario, seed)} : std::nullopt;
-  if (options.show) std::cout << (queues ? to_text(*queues) : to_text(scenario)) << "\n";
-  const Report report = queues ? play_queues(*queues, run_options) : Run{scenario, run_options}.finish();
+  const auto shown = [&](auto plan) {
+    if (options.show) std::cout << to_text(plan) << "\n";
+    return plan;
+  };
+  const Report report = options.queues  ? play_queues(shown(with_queues(scenario, seed)), run_options)
+                        : options.names ? play_names(shown(with_names(scenario, seed)), run_options)
+                                        : Run{shown(scenario), run_options}.finish();
   std::cout.flush();  // a child ends without it
   std::ostringstream out;
   out << (report.good()               ? "-"
@@ -40,7 +45,7 @@ std::string play_one(std::uint64_t seed, const SwarmOptions& options) {
                                       : report.violations.front().rule)
       << "\n"
       << static_cast<std::uint64_t>(report.figures.get("deliveries"));
-  if (queues)
+  if (options.queues || options.names)
     for (const auto& [name, count] : report.notes) out << " " << name << " " << count;
   out << "\n";
   if (options.json) {
@@ -71,7 +76,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
 std::string replay_of(const SwarmOptions& o, std::uint64_t seed) {
   return std::string{"boato-sim swarm"} + (o.disks ? " --disks" : "") + (o.causal ? " --causal" : "") +
          (o.total ? " --total" : "") + (o.uniform ? " --uniform" : "") + (o.targets ? " --targets" : "") +
-         (o.domains ? " --domains" : "") + (o.queues ? " --queues" : "") +
+         (o.domains ? " --domains" : "") + (o.queues ? " --queues" : "") + (o.names ? " --names" : "") +
          (o.outbound ? " --outbound " + std::to_string(*o.outbound) : "") + " --seeds 1 --from " +
          std::to_string(seed) + " --peers " + std::to_string(o.peers_min) + "-" + std::to_string(o.peers_max);
 }

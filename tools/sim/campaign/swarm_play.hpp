@@ -20,6 +20,7 @@ struct SwarmOptions {
   bool uniform = false;              // see with_uniform
   bool domains = false;              // see with_domains
   bool queues = false;               // see with_queues
+  bool names = false;                // see with_names
   std::optional<unsigned> outbound;  // percent of the peers; see with_nats
   std::uint32_t peers_min = 8, peers_max = 24;
   unsigned jobs = 1;

@@ -3,6 +3,7 @@
 
 #include "overlay/base/mutant.hpp"
 #include "tools/sim/campaign/crew.hpp"
+#include "tools/sim/names/name_play.hpp"
 #include "tools/sim/queues/queue_play.hpp"
 
 #include <algorithm>
@@ -19,6 +20,7 @@ namespace {
 constexpr std::chrono::seconds most{40};  // a world that never ends is caught as well
 constexpr std::uint32_t peers_min = 16, peers_max = 32;
 constexpr std::string_view queue_scene_name = "queues";  // This scene is a QueuePlan and has no file.
+constexpr std::string_view name_scene_name = "names";    // This one is drawn by with_names.
 
 // What a child returns: the judge in the first line, its words in the second; nothing if all was well.
 std::string judge(const PlantedFault& fault, const std::optional<Scenario>& scene, std::uint64_t seed) {
@@ -29,8 +31,9 @@ std::string judge(const PlantedFault& fault, const std::optional<Scenario>& scen
   options.seed = seed;
   options.stop_at_violation = true;
   const Report report =
-      fault.scene == queue_scene_name
-          ? play_queues(queue_scene(), options)
+      fault.scene == queue_scene_name ? play_queues(queue_scene(), options)
+      : fault.scene == name_scene_name
+          ? play_names(with_names(draw_scenario(seed, 4, 12), seed), options)
           : Run{scene ? *scene : draw_scenario(seed, peers_min, peers_max), options}.finish();
   if (!report.violations.empty())
     return report.violations.front().rule + "\n" + report.violations.front().what;
@@ -180,6 +183,8 @@ const std::vector<PlantedFault>& planted_faults() {
       {1805, "queue", "an expiry from before an extension counts", "queues", 1},
       {1806, "queue", "two messages of one key are leased together", "queues", 1},
       {1807, "queue", "a new keeper repeats the client's leases", "queues", 1},
+      {1901, "register", "any storage node counts as a majority", "names", 1},
+      {1902, "register", "a removal does not need the topic's replicas", "names", 1},
   };
   return faults;
 }
@@ -189,7 +194,7 @@ FaultVerdict hunt(const PlantedFault& fault, const std::string& scenario_folder,
   FaultVerdict verdict;
   // The parent loads the scenario, because the failure of a child counts as a caught fault.
   std::optional<Scenario> scene;
-  if (!fault.scene.empty() && fault.scene != queue_scene_name) {
+  if (!fault.scene.empty() && fault.scene != queue_scene_name && fault.scene != name_scene_name) {
     ScenarioError error;
     scene = load_scenario(scenario_folder + "/mutants/" + std::string{fault.scene} + ".sim", {}, error);
     verdict.error = error.text;

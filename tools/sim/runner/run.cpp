@@ -48,6 +48,7 @@ Run::Run(Scenario scenario, RunOptions options)
   w.grace = scenario_.grace;
   w.trace = options_.trace;
   w.core.relay.relayed_links_max = links_max;
+  w.core.fleet.expect = scenario_.expect;
   SuccessionConfig& succession = w.core.replication.succession;
   succession.replace_after = scenario_.replace_after;
   succession.grow_after = std::min(succession.grow_after, scenario_.replace_after);

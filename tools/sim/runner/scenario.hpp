@@ -131,6 +131,7 @@ struct Scenario {
   bool baselines = false;                             // flood and Plumtree spread the same events beside ours
   Share stores{0, 0};                                 // peers with a store: the first of them
   Duration replace_after = std::chrono::minutes{10};  // a replica that is away so long is replaced
+  std::uint32_t expect = 0;                           // FleetConfig::expect; scenario files cannot set it
   NetworkDials network;
   ReachPlan reach;
   std::vector<TopicPlan> topics;
