@@ -4,7 +4,9 @@ import os
 
 from harness import PATIENCE, Node, until
 
-FIXTURE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "release-0.1.0.tar.xz")
+
+def fixture(release):
+    return os.path.join(os.path.dirname(os.path.abspath(__file__)), f"release-{release}.tar.xz")
 
 
 class Host(Node):

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Makes the fixture of stored.py with the released program in $BOATO_BIN.
+"""Makes a fixture of stored.py with the released program in $BOATO_BIN.
+
+  BOATO_BIN=OLD_BUILD/bin tests/upgrade/make_fixture.py RELEASE
 
 The archive holds three data folders, their network key, an export file and expected.json.
 The file expected.json records the commands and what the released program read back.
@@ -8,11 +10,12 @@ The keys in the archive protect nothing.
 """
 import json
 import os
+import sys
 import tarfile
 import time
 
-from client import FIXTURE, Host
-from harness import Lab
+from client import Host, fixture
+from harness import Lab, as_lines
 
 CREATE = {
     "orders": ["--durability", "disk"],
@@ -51,13 +54,22 @@ def fill(place, hosts):
     }
 
 
+def fill_queue(host):
+    """Returns the messages that are left."""
+    jobs = [f"job {number}" for number in range(5)]
+    host.call("queue", "create", "jobs", "--durable")
+    host.call("queue", "put", "jobs", "--lines", stdin=as_lines(jobs))
+    host.call("queue", "get", "jobs", "--ack")
+    return jobs[1:]
+
+
 def anonymous(entry):
     entry.uid = entry.gid = 0
     entry.uname = entry.gname = ""
     return None if entry.name.endswith(".reserve") else entry
 
 
-def main():
+def main(release):
     with Lab() as place:
         place.use_network_key()
         first = Host(place, "a", disk=True)
@@ -65,16 +77,18 @@ def main():
         for host in hosts:
             host.await_peers(2)
         expected = fill(place, hosts)
+        if release != "0.1.0":
+            expected["jobs"] = fill_queue(first)
         hosts[2].kill()  # one folder is left as after a crash
         for host in hosts[:2]:
             host.stop()
         with open(place.path("expected.json"), "w") as file:
             json.dump(expected, file, indent=1)
-        with tarfile.open(FIXTURE, "w:xz") as archive:
+        with tarfile.open(fixture(release), "w:xz") as archive:
             for name in ("a", "b", "c", "network.key", "orders.export", "expected.json"):
                 archive.add(place.path(name), name, filter=anonymous)
-        print(f"{FIXTURE}: {os.path.getsize(FIXTURE)} bytes")
+        print(f"{fixture(release)}: {os.path.getsize(fixture(release))} bytes")
 
 
 if __name__ == "__main__":
-    main()
+    main(sys.argv[1])

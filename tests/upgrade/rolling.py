@@ -54,6 +54,7 @@ class Rolling(LabTest):
     def setUp(self):
         super().setUp()
         self.lab.use_network_key()
+        self.from_first_release = "queue" not in self.lab.run("--help", program=OLD).text.split()
         first = Host(self.lab, "a", program=OLD, disk=True)
         self.replicas = [first] + [Host(self.lab, n, program=OLD, disk=True, join=first) for n in "bc"]
         for host in self.replicas:
@@ -129,7 +130,18 @@ class Rolling(LabTest):
                 for host in self.replicas if name.endswith("disk") else []:
                     self.need_same(host.history(name), receipts)
 
+    def test_an_upgraded_node_lists_the_old_ones_and_needs_their_majority(self):
+        new, *others = self.replicas
+        self.upgrade(new)
+        new.await_peers(2)
+        self.assertEqual([node["name"] for node in new.call("nodes") if node["state"] == "up"], ["a", "b", "c"])
+        for host in others:
+            host.kill()
+        self.need_exit(new.run("topic", "create", "t", "--durability", "disk"), 3, "b, c")
+
     def test_old_nodes_replicate_a_prefix_topic(self):
+        if not self.from_first_release:
+            self.skipTest("release 0.2.0 knows prefix topics")
         new, old, _ = self.replicas
         self.upgrade(new)
         new.await_peers(2)
@@ -162,9 +174,11 @@ class Rolling(LabTest):
                     subscriber.need(lambda: [s["state"] for s in subscriber.objects("status")].count("ready") > 1,
                                     "ready under the declared contract")
                 after = {host.name for host in (old, new) if host.pub(name, host.name)}
+                # Since release 0.2.0, a publisher sends its events again to get numbers for them.
+                again = ["before"] if "total" in options and not self.from_first_release else []
                 for subscriber in subscribers:
                     subscriber.need(lambda: after <= set(payloads(subscriber.objects("event"))), "the later events")
-                    self.assertCountEqual(payloads(subscriber.objects("event")), ["before", *after])
+                    self.assertCountEqual(payloads(subscriber.objects("event")), ["before", *again, *after])
                 for host in self.replicas if name.endswith("disk") else []:
                     self.assertLessEqual(after, set(payloads(host.history(name))))
 

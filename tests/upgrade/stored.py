@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The current programs open the data folders and the export file of release 0.1.0 whole.
+"""The current programs open the data folders and the export files of the releases whole.
 
 Events and cursors expire by age. The nodes therefore run with their clocks set to a minute after the fixture was made.
 """
@@ -8,7 +8,7 @@ import json
 import tarfile
 import time
 
-from client import FIXTURE, Host, payloads
+from client import Host, fixture, payloads
 from harness import LabTest, main
 
 KEPT = ("id", "number", "time_us", "key", "type", "attrs", "payload")
@@ -21,9 +21,11 @@ def kept(events):
 
 
 class Stored(LabTest):
+    release = "0.1.0"
+
     def setUp(self):
         super().setUp()
-        with tarfile.open(FIXTURE) as archive:
+        with tarfile.open(fixture(self.release)) as archive:
             archive.extractall(self.lab.folder)
         with open(self.lab.path("expected.json")) as file:
             self.expected = json.load(file)
@@ -82,6 +84,10 @@ class Stored(LabTest):
             self.assertCountEqual(payloads(history), payloads(events) + ["a", "b", "c"])
             self.assertEqual(len({event["id"] for event in history}), len(history))
 
+    def test_a_lone_upgraded_node_knows_that_it_is_a_minority(self):
+        host = Host(self.lab, "a", disk=True, clock=self.clock)
+        self.need_exit(host.run("topic", "create", "new", "--durability", "disk"), 3, "majority")
+
     def test_the_export_file_is_imported(self):
         host = Host(self.lab, "fresh", disk=True, clock=self.clock)
         events = self.expected["events"]["orders"]
@@ -92,6 +98,16 @@ class Stored(LabTest):
                               [(e["id"], e["payload"], e["attrs"].get("size")) for e in events])
         host.call("topic", "import", self.lab.path("orders.export"))
         self.assertEqual(len(host.history("orders")), len(events))
+
+
+class StoredBySecondRelease(Stored):
+    release = "0.2.0"
+
+    def test_the_queue_has_its_messages(self):
+        self.start()
+        jobs = self.expected["jobs"]
+        taken = self.hosts[1].call("queue", "watch", "jobs", "--ack", "-C", str(len(jobs)))
+        self.assertEqual([item["payload"] for item in taken if item["t"] == "event"], jobs)
 
 
 if __name__ == "__main__":
