@@ -135,6 +135,10 @@ if(BOATO_BUILD_TESTS)
     order/uniform_test.cpp
   )
 
+  boato_test(fleet SHORT
+    fleet/placement_test.cpp
+    fleet/vote_book_test.cpp
+  )
   boato_test(queue SHORT
     queue/formats_test.cpp
     queue/log_follower_test.cpp
@@ -161,7 +165,7 @@ if(BOATO_BUILD_TESTS)
     )
     # tools/check runs this sample of quick faults from different parts of the core.
     if(TARGET boato_test_planted)
-      foreach(fault IN ITEMS 124 145 146 182 201 206 223 402 453 561 1801 1802 1803 1804 1805 1806 1807)
+      foreach(fault IN ITEMS 124 145 146 182 201 206 223 402 453 561 1801 1802 1803 1804 1805 1806 1807 1901)
         add_test(NAME mutants.${fault} COMMAND boato_test_planted --gtest_filter=Faults/Planted.IsFound/${fault})
         # The expression also fails the test if the filter matches no fault.
         set_tests_properties(mutants.${fault} PROPERTIES
@@ -191,6 +195,7 @@ if(BOATO_BUILD_TESTS)
     core/access_test.cpp
     core/amendments_test.cpp
     core/checkpoint_test.cpp
+    core/fleet_test.cpp
     core/genesis_test.cpp
     core/later_release_test.cpp
     core/lifecycle_test.cpp
@@ -217,6 +222,7 @@ if(BOATO_BUILD_TESTS)
     host/loop_lender_test.cpp
     host/loop_test.cpp
     host/messaging_test.cpp
+    host/nodes_test.cpp
     host/order_test.cpp
     host/ordered_test.cpp
     host/outbox_signing_test.cpp
@@ -285,6 +291,8 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(guests cli cli/guests.py)
     boato_script_test(durable cli cli/durable.py)
     boato_script_test(lifecycle cli cli/lifecycle.py)
+    boato_script_test(fleet cli cli/fleet.py)
+    boato_script_test(replacement cli cli/replacement.py)
     boato_script_test(admin cli cli/admin.py)
     boato_script_test(access cli cli/access.py)
     boato_script_test(observe cli cli/observe.py)
@@ -337,7 +345,7 @@ if(BOATO_BUILD_TESTS)
   endif()
 
   # The longest suites start first, so that none of them runs alone at the end.
-  foreach(suite IN ITEMS cli.queue_faults cli.ordered cli.ordered_disk crash.kills cli.admin crash.disks cli.lifecycle)
+  foreach(suite IN ITEMS cli.queue_faults cli.ordered cli.ordered_disk crash.kills cli.admin crash.disks cli.lifecycle cli.fleet cli.replacement)
     if(TEST ${suite})
       set_tests_properties(${suite} PROPERTIES COST 200)
     endif()

@@ -152,9 +152,7 @@ class Durable(LabTest):
         for node in nodes[1:]:
             node.kill()
         pub = self.lab.run("--set", "node.name=a", "pub", "orders", "x", "-W", "30s")
-        self.need_exit(pub, 6, "unknown", "replicas of orders are needed", "missing")
-        for node in nodes[1:]:
-            self.assertIn(node.id[:12], pub.error)
+        self.need_exit(pub, 6, "unknown", "replicas of orders are needed", "missing: b, c")
 
     def test_without_a_store_there_is_no_such_topic(self):
         node = self.lab.node("a")

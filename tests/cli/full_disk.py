@@ -39,12 +39,11 @@ class FullDisk(store_lab.StoreTest):
         return os.stat(os.path.join(self.store, "events.reserve")).st_blocks * 512
 
     def write_until(self, condition, what):
-        """Declares topics, which are essential writes. The write-ahead log has space for a few of them."""
-        names = (f"u{n}" for n in itertools.count())
+        """Creates cursors, which are essential writes. The write-ahead log has space for a few of them."""
+        names = (f"cursor{n}-{'x' * 100}" for n in itertools.count())
 
         def write():
-            name = next(names)
-            self.lab.start(name, "topic", "create", name, "--durability", "disk", "--replicas", "1")
+            self.lab.start("sub", "sub", "t", "--durable", next(names))
             self.state()  # paces the loop by the speed of the node
             return condition()
         until(write, what)
@@ -86,7 +85,7 @@ class FullDisk(store_lab.StoreTest):
         self.assertEqual((self.history(2), self.reserve()), (["one", "two"], RESERVE))
 
     def test_a_store_is_created_once_there_is_space(self):
-        self.fill()
+        self.fill(leave=MIB // 64)  # enough for the node's vote on the creation
         self.lab.start("create", "topic", "create", "t", "--durability", "disk", "--replicas", "1")
         self.node.logged("store.blocked")
         os.remove(self.filler)

@@ -361,6 +361,17 @@ class Catalog(LabTest):
         self.lab.node("a", "--data-dir", "a")
         self.assertEqual(self.topics(), ["appended", "first"])
 
+    def test_the_nodes_file_opens_whole_and_is_refused_if_damaged(self):
+        os.mkdir(self.lab.path("new"), 0o700)
+        whole = pathlib.Path(__file__).with_name("nodes-1").read_bytes()
+        pathlib.Path(self.lab.path("new/nodes")).write_bytes(whole[:-10])
+        refused = self.lab.run("node", "--listen", "127.0.0.1:0", "--data-dir", "new")
+        self.assertEqual((refused.code, "nodes is damaged" in refused.error), (2, True), refused.error)
+        pathlib.Path(self.lab.path("new/nodes")).write_bytes(whole)
+        node = self.lab.node("new", "--data-dir", "new")
+        self.assertEqual([(item["name"], item["site"]) for item in node.run("nodes", "--json").ok().objects()],
+                         [("first", "east"), ("new", ""), ("second", "east")])
+
 
 if __name__ == "__main__":
     main()

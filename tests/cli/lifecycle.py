@@ -166,6 +166,7 @@ class Lifecycle(LabTest):
             host.stop()
         shutil.move(self.lab.path("a/catalog"), self.lab.path("older"))
         shutil.rmtree(self.lab.path("a/store"))
+        os.unlink(self.lab.path("a/nodes"))
         a.start()
         self.done(a.run(*create))
         self.done(a.run("pub", "t", "numbered alone"))

@@ -67,8 +67,9 @@ class Lab {
   }
 
   // The new peer joins through peer `seed_peer`.
-  std::size_t add(std::uint32_t flags = 0, std::size_t seed_peer = 0) {
+  std::size_t add(std::uint32_t flags = 0, std::size_t seed_peer = 0, NodeRole role = NodeRole::program) {
     auto peer = std::make_unique<Peer>();
+    peer->self.role = role;
     Key32 seed{};
     seed[0] = static_cast<std::uint8_t>(peers_.size() * 37 + 11);
     seed[1] = static_cast<std::uint8_t>(peers_.size());

@@ -9,6 +9,7 @@
 #include "overlay/wire/directory_messages.hpp"
 #include "overlay/wire/event_messages.hpp"
 #include "overlay/wire/membership_messages.hpp"
+#include "overlay/wire/node_messages.hpp"
 #include "overlay/wire/roster_messages.hpp"
 #include "overlay/wire/selective_messages.hpp"
 #include "overlay/wire/view_messages.hpp"
@@ -23,7 +24,8 @@ using AllMessages =
                Neighbor, Accept, Refuse, Disconnect, Shuffle, ShuffleReply, Join, Samples, Walk, Splice,
                SpliceAnswer, Ping, Pong, Probe, ProbeResult, RosterJoin, RosterWelcome, RosterFetch,
                RosterPage, RosterRanges, RosterWant, RosterGather, RosterSpread, CastTo, News, Vouch, Vouched,
-               Offer, Retired, NoRoom, ViewAsk, ViewTell, Direct, AccessDigest, AccessFetch, AccessRules>;
+               Offer, Retired, NoRoom, ViewAsk, ViewTell, Direct, AccessDigest, AccessFetch, AccessRules,
+               NodeDigest, NodePull, NodePush, VoteRequest, VoteReply>;
 
 // f.operator()<M>() for each.
 template <class F>

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+// The node register and its decisions, among whole peers without I/O.
+#include "overlay/fleet/node_register.hpp"
+#include "overlay/membership/directory.hpp"
+#include "tests/core/lifecycle_lab.hpp"
+
+namespace boato::lab {
+namespace {
+
+class StorageNodes : public testing::Test {
+ protected:
+  std::size_t add(NodeRole role, std::size_t seed = 0) {
+    const std::size_t index = lab_.add(wire::flag_register, seed, role);
+    lab_.pass(seconds{1});
+    return index;
+  }
+  void add_nodes(std::size_t count) {
+    for (; count > 0; --count) add(NodeRole::storage);
+  }
+  // Each side holds the peers on one side of `border`.
+  void partition(std::size_t border) {
+    lab_.can_dial = [border](std::size_t from, std::size_t to) { return (from < border) == (to < border); };
+    lab_.drop = [this](const Lab::Packet& packet, wire::Kind) {
+      return !lab_.can_dial(packet.from, packet.to);
+    };
+    lab_.pass(seconds{20});
+  }
+  Errc create(std::size_t peer, std::string_view name) {
+    Contract contract;
+    contract.order = Order::total;
+    for (int attempt = 0; attempt < 50; ++attempt, lab_.pass(milliseconds{100})) {
+      const auto tag = lab_.at(peer).core->open_topic(lab_.now(), name, contract, Use::publish);
+      lab_.settle(peer);
+      if (tag || tag.error() != Errc::would_block) return tag ? Errc{} : tag.error();
+    }
+    return Errc::would_block;
+  }
+  const TopicRecord& record(std::size_t peer) { return *lab_.at(peer).core->directory().find("t"); }
+
+  Lab lab_{0};
+};
+
+TEST_F(StorageNodes, OfTwoEqualSidesOnlyTheOneWithTheOldestNodeCreates) {
+  add_nodes(4);
+  partition(2);
+  EXPECT_EQ(create(3, "t"), Errc::no_quorum);
+  EXPECT_EQ(create(1, "t"), Errc{});
+  EXPECT_EQ(record(1).replicas.size(), 3U);
+}
+
+TEST_F(StorageNodes, ProgramsAreReplicasOnlyWhileThereIsNoStorageNode) {
+  for (int programs = 0; programs < 3; ++programs) add(NodeRole::program);
+  ASSERT_EQ(create(0, "t"), Errc{});
+  EXPECT_EQ(record(0).replicas.size(), 3U);
+  const std::size_t node = add(NodeRole::storage);
+  ASSERT_EQ(create(0, "later"), Errc{});
+  EXPECT_THAT(lab_.at(0).core->directory().find("later")->replicas.voters(),
+              testing::ElementsAre(lab_.at(node).self.id));
+}
+
+TEST_F(StorageNodes, AMinorityNeverForgetsTheMajority) {
+  add_nodes(3);
+  partition(1);
+  lab_.checks_invariants = false;
+  lab_.pass(minutes{25});
+  EXPECT_EQ(lab_.at(0).core->nodes().storage_nodes(), 3U);
+  EXPECT_EQ(lab_.at(1).core->nodes().storage_nodes(), 2U);
+  EXPECT_EQ(create(0, "t"), Errc::no_quorum);
+}
+
+TEST_F(StorageNodes, ATopicOutlivesMoreReplicaChangesThanItsRecordCanList) {
+  lab_.checks_invariants = false;
+  lab_.dials_refused = true;
+  add_nodes(3);
+  ASSERT_EQ(create(0, "t"), Errc{});
+  lab_.pass(seconds{1});
+  std::size_t newest = 0;
+  for (std::size_t old = 0; old < legacy_changes_max + 10; ++old) {
+    newest = add(NodeRole::storage, old + 2);
+    lab_.kill(old);
+    lab_.pass(seconds{1});
+    ASSERT_TRUE(lab_.at(newest).core->forget_node(lab_.now(), lab_.at(old).self.id));
+    lab_.settle(newest);
+    lab_.pass(seconds{2});
+    ASSERT_TRUE(record(newest).replicas.has(lab_.at(newest).self.id)) << old;
+  }
+  EXPECT_LT(record(newest).changes.size(), legacy_changes_max);
+}
+
+}  // namespace
+}  // namespace boato::lab
