@@ -245,7 +245,7 @@ class Stops(FleetTest):
         b.send(signal.SIGSTOP)
         shutil.copytree(self.lab.path("b"), self.lab.path("backup"), ignore=shutil.ignore_patterns("*.reserve"))
         b.send(signal.SIGCONT)
-        self.send(a, "ledger", ["lost 1", "lost 2"])
+        self.send(a, "ledger", ["lost-1", "lost-2"])
         until(lambda: len(a.history("ledger")) == 3, "a has stored the numbers")
         kill_all([a, b])
         shutil.rmtree(self.lab.path("b"))
@@ -262,7 +262,7 @@ class Stops(FleetTest):
             items = node.run("sub", "ledger", "--from", "beginning", "--exit-at-end", "--json", *WAIT).ok().objects()
             return tuple((item["number"], item["payload"]) for item in items if item["t"] == "event")
         until(lambda: len(set(map(numbered, nodes))) == 1, "all nodes serve one history")
-        self.assertLessEqual({"first", "lost 1", "lost 2", "second", "last"}, {text for _, text in numbered(c)})
+        self.assertLessEqual({"first", "lost-1", "lost-2", "second", "last"}, {text for _, text in numbered(c)})
 
 
 if __name__ == "__main__":

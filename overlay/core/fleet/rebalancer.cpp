@@ -12,7 +12,7 @@ namespace {
 constexpr Duration move_poll_every = std::chrono::milliseconds{50};
 constexpr Duration move_given_up_after = std::chrono::minutes{30};
 // Grants expire, and topics become healthy, without a change of the register or the directory.
-constexpr Duration search_again_after = std::chrono::seconds{30};
+constexpr Duration next_search_after = std::chrono::seconds{30};
 constexpr std::size_t topics_examined_at_once = 128;
 
 }  // namespace
@@ -25,7 +25,7 @@ void Rebalancer::sweep(Time now) {
   if (due_ != never || now < calm_from_ || peer_.nodes.storage_nodes() == 0) return;
   const std::uint64_t state =
       peer_.directory.declarations_revision() + peer_.nodes.revision() + peer_.access.digest();
-  if (std::exchange(searched_state_, state) == state && now - searched_at_ < search_again_after) return;
+  if (std::exchange(searched_state_, state) == state && now - searched_at_ < next_search_after) return;
   searched_at_ = now;
   unexamined_ = topics_.all().size();
   if (placer_.load_of(peer_.self.id) > 0) due_ = now;
@@ -66,7 +66,7 @@ bool Rebalancer::advance_move(Time now) {
   if (topic->replication->succession->proposing()) return true;
   // Another replica that lags would leave the new set without a spare vote.
   if (!survey_.poll(now, *record, move_->began).lagging.empty())
-    return now - move_->began < search_again_after;
+    return now - move_->began < next_search_after;
   std::vector<PeerId> next{record->replicas.voters().begin(), record->replicas.voters().end()};
   std::ranges::replace(next, peer_.self.id, move_->to);
   topics_.edit(*topic).replication->succession->propose_now(now, wire::ReplicaSet{next}, peer_.fx);

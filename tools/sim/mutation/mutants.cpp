@@ -78,7 +78,7 @@ const std::vector<PlantedFault>& planted_faults() {
       {142, "roster", "old entries revive dead members", {}, 1},
       {143, "roster", "one accusation counts three times", {}, 1},
       {144, "roster", "direct contact does not clear a suspicion", {}, 1},
-      {145, "roster", "the last subtree of a broadcast is skipped", "late-leave", 2},
+      {145, "roster", "the last subtree of a broadcast is skipped", "late-leave", 9},
       {146, "roster", "a suspected member does not refute", "false-alarm", 1},
       {147, "roster", "an earlier incarnation counts as well", {}, 9},
       {148, "roster", "a member refutes with the suspected entry", "false-alarm", 1},
@@ -183,8 +183,8 @@ const std::vector<PlantedFault>& planted_faults() {
       {1805, "queue", "an expiry from before an extension counts", "queues", 1},
       {1806, "queue", "two messages of one key are leased together", "queues", 1},
       {1807, "queue", "a new keeper repeats the client's leases", "queues", 1},
-      {1901, "register", "any storage node counts as a majority", "names", 1},
-      {1902, "register", "a removal does not need the topic's replicas", "names", 1},
+      {1901, "register", "any storage node counts as a majority", "names", 6},
+      {1902, "register", "a removal does not need the topic's replicas", "names", 14},
   };
   return faults;
 }
