@@ -5,6 +5,7 @@ import contextlib
 import itertools
 import os
 import pathlib
+import re
 import resource
 import select
 import socket
@@ -37,8 +38,8 @@ class Descriptors(LabTest):
         fill(ends[1])
         return ends
 
-    def broadcast(self, count):
-        lines = "".join(f"line {n}\n" for n in range(count)).encode()
+    def broadcast(self, count, first=0):
+        lines = "".join(f"line {n}\n" for n in range(first, first + count)).encode()
         self.assertEqual(self.lab.run("pub", "boato/all", "--lines", stdin=lines).code, 0)
 
     def test_blocked_output_blocks_neither_receipts_nor_term(self):
@@ -53,15 +54,23 @@ class Descriptors(LabTest):
     def test_dropped_log_lines_are_counted(self):
         reader, writer = self.pipe()
         self.spawn(BOATO, *NODE, stdout=subprocess.DEVNULL, stderr=writer)
-        sub = self.lab.sub("s", "boato/all", "-C", "2500")
-        self.broadcast(2500)
-        self.assertEqual(sub.wait(), 0)
         log, count = bytearray(), itertools.count()
+
+        def read(size):
+            if select.select([reader], [], [], 0)[0]:
+                log.extend(os.read(reader, size))
+
+        def dropped():
+            # The test reads far fewer lines than it causes, so even a slow node runs out of room.
+            self.broadcast(500, first=500 * next(count))
+            read(4096)
+            numbers = [int(number) for number in re.findall(rb'line (\d+)"', log)]
+            return numbers != list(range(len(numbers)))
+        until(dropped, "a hole in the log")
 
         def reported():
             self.lab.run("pub", "boato/all", f"more {next(count)}")
-            if select.select([reader], [], [], 0)[0]:
-                log.extend(os.read(reader, 1 << 20))
+            read(1 << 20)
             return b"log.dropped" in log
         until(reported, "a count of the dropped lines")
 
