@@ -344,8 +344,15 @@ if(BOATO_BUILD_TESTS)
     set_tests_properties(cli.examples PROPERTIES RUN_SERIAL ON)  # a publisher that nobody has answered stays a second
   endif()
 
+  # These suites run only in tools/check --all.
+  foreach(suite IN ITEMS cli.admin cli.lifecycle cli.ordered cli.ordered_disk cli.outsiders cli.queue_faults cli.replacement
+                         crash.disks crash.kills networks.relayed walk.seeds)
+    if(TEST ${suite})
+      set_property(TEST ${suite} APPEND PROPERTY LABELS slow)
+    endif()
+  endforeach()
   # The longest suites start first, so that none of them runs alone at the end.
-  foreach(suite IN ITEMS cli.queue_faults cli.ordered cli.ordered_disk crash.kills cli.admin crash.disks cli.lifecycle cli.fleet cli.replacement)
+  foreach(suite IN ITEMS cli.admin cli.durable cli.fleet cli.lifecycle cli.nodes cli.queue_faults cli.queues cli.upgrade)
     if(TEST ${suite})
       set_tests_properties(${suite} PROPERTIES COST 200)
     endif()
