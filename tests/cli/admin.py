@@ -62,7 +62,7 @@ class LostMajority(Cluster):
         self.done(a, "topic", "create", "t", "--durability", "disk", "--replicas", "1")
         self.done(a, "pub", "t", "x")
         replica, other = (a, b) if a.info("t")["replicas"] == [a.id] else (b, a)
-        replica.stop()
+        replica.kill()  # a node that stops in order would hand its replica over
 
         read = other.run("sub", "t", "--from", "beginning", "--exit-at-end", "-W", "1s")
         # The node reports a lost quorum after a second too, so either cause may come first.
