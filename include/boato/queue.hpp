@@ -24,7 +24,8 @@ struct QueueOptions {
   Duration lease = std::chrono::seconds{30};
   std::uint32_t tries_max = 5;  // 0: no limit
   // The queue for messages whose tries or time to live are used up. It is created if it does not exist.
-  // Without one, such messages are counted and discarded.
+  // Without one, a message without tries goes to dead_letter_queue(), and one whose time is over is counted
+  // and discarded.
   std::string dead_letter{};
   std::uint64_t depth_max = 0;  // of unsettled messages; 0: no limit
   // A binding: every event of a matching topic that satisfies the predicate becomes a message.
@@ -33,7 +34,12 @@ struct QueueOptions {
   Start from = Start::now();  // in the disk topics that exist when the queue is created
   bool keyed = false;         // only the oldest unsettled message of each key is leased
   std::string place{};        // as in Contract
+  bool discard = false;       // a message whose tries are used up is counted and discarded
 };
+
+// The queue that receives the messages whose tries are used up. By default it is NAME/dead, and is created
+// with its first message. Empty: they are discarded.
+[[nodiscard]] std::string dead_letter_queue(std::string_view name, const QueueOptions& options);
 
 struct QueueInfo {
   std::string name;
@@ -67,7 +73,8 @@ struct NotifyOptions {
   // The most unsettled leases. A lease's time also runs while it waits for the handler.
   std::uint32_t at_once = 1;
   std::uint64_t count = 0;  // the most messages in all; 0: no limit
-  // Gets ready, no_quorum, quorum_back and closed, on the delivery thread.
+  // Gets ready, no_quorum, quorum_back and closed, on the delivery thread. It gets topic_refused if the queue
+  // has lost its state; the handler goes on.
   std::function<void(const Status&)> on_status{};
 };
 

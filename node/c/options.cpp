@@ -114,6 +114,7 @@ Result<std::optional<QueueOptions>> queue_options(boato_options given) {
   reader.read("lease", options.lease, parse_duration);
   reader.read_number("tries", options.tries_max);
   reader.read("dead_letter", options.dead_letter);
+  reader.read_word("discard", options.discard, {"false", "true"});
   reader.read_number("depth", options.depth_max);
   return reader.finish(std::optional{options});
 }

@@ -46,7 +46,8 @@ void QueueParser::add_create() {
   option(app, "--place", "PREDICATE", "store it only on the nodes whose attributes match");
   option(app, "--lease", "TIME", "how long a consumer may hold a message (default 30s)");
   option(app, "--tries", "N", "deliveries before a message is dead (default 5); 0 means no limit");
-  option(app, "--dead-letter", "QUEUE", "the queue for dead messages; without it they are discarded");
+  option(app, "--dead-letter", "QUEUE", "the queue for dead messages (default NAME/dead)");
+  app->add_flag("--discard", discard_, "discard the messages whose tries are used up");
   option(app, "--depth", "N", "refuse puts while so many messages are unsettled");
   option(app, "--bind", "PATTERN", "put every event of the matching topics into the queue");
   option(app, "-w,--where", "PREDICATE", "with --bind: only the events that match");
@@ -123,6 +124,7 @@ Result<void> QueueParser::read(const std::string& name, std::uint64_t& into) con
 Result<void> QueueParser::finish_create() {
   Json& options = args_.queue.options;
   if (durable_) options["durability"] = "disk";
+  if (discard_) options["discard"] = true;
   if (keyed_) options["keyed"] = true;
   for (const std::string key : {"replicas", "tries", "depth"}) {
     std::uint64_t number = 0;

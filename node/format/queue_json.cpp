@@ -29,6 +29,7 @@ Json options_json(const QueueOptions& options) {
           {"lease", to_text(options.lease)},
           {"tries", options.tries_max},
           {"dead_letter", options.dead_letter},
+          {"discard", options.discard},
           {"depth", options.depth_max},
           {"bind", options.pattern},
           {"where", options.where},
@@ -63,6 +64,7 @@ std::string_view read_queue_option(const std::string& key, const Json& value, Qu
   if (key == "tries") return read_option(value, options.tries_max);
   if (key == "depth") return read_option(value, options.depth_max);
   if (key == "keyed") return read_option(value, options.keyed);
+  if (key == "discard") return read_option(value, options.discard);
   if (key == "dead_letter") return read_option(value, options.dead_letter);
   if (key == "bind") return read_option(value, options.pattern);
   if (key == "place") return read_option(value, options.place);
@@ -78,7 +80,8 @@ std::string_view read_queue_option(const std::string& key, const Json& value, Qu
     return lease ? "" : "a duration with a unit, such as 30s";
   }
   if (key != "from")
-    return "one of durability, replicas, lease, tries, dead_letter, depth, bind, where, from, keyed, place";
+    return "one of durability, replicas, lease, tries, dead_letter, discard, depth, bind, where, from, "
+           "keyed, place";
   const auto from = parse_start(text);
   if (from) options.from = *from;
   return from ? "" : "now, beginning, last, last:N, N, 5m-ago or a UTC time";
@@ -101,6 +104,7 @@ Json to_json(const QueueInfo& info) {
   for (const PeerId& replica : info.replicas) replicas.push_back(to_text(replica));
   Json item{
       {"t", "queue"}, {"queue", info.name}, {"options", options_json(info.options)}, {"replicas", replicas}};
+  item["dead_letter_queue"] = dead_letter_queue(info.name, info.options);
   if (!info.measured) return item;
   for (const auto& [key, value] : std::initializer_list<std::pair<const char*, std::uint64_t>>{
            {"depth", info.depth()},
@@ -153,7 +157,8 @@ std::vector<std::vector<std::string>> queue_facts(const Json& queue, bool figure
   const auto text = [&](const char* key) { return printable(options.value(key, "")); };
   const std::size_t replicas = queue.value("replicas", Json::array()).size();
   const bool grows = replicas < options.value("replicas", std::size_t{0});
-  const std::string dead = text("dead_letter").empty() ? "is discarded" : "goes to " + text("dead_letter");
+  const std::string target = queue.value("dead_letter_queue", options.value("dead_letter", ""));
+  const std::string dead = target.empty() ? "is discarded" : "goes to " + printable(target);
   std::vector<std::vector<std::string>> rows{
       {"queue", printable(queue.value("queue", ""))},
       {"durability", text("durability")},
@@ -176,7 +181,6 @@ std::vector<std::vector<std::string>> queue_facts(const Json& queue, bool figure
        {"waiting", "leases", "delayed", "forwarding", "consumers", "put", "acked", "redeliveries"})
     rows.push_back({key, figure(queue, key)});
   rows.push_back({"dead letters", figure(queue, "dead_letters")});
-  if (!text("place").empty()) rows.push_back({"placement", text("place")});
   if (!text("bind").empty()) rows.push_back({"missed events", figure(queue, "missed")});
   return rows;
 }

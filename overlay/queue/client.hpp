@@ -54,6 +54,8 @@ class Client {
   // A keeper serves the client, and is not behind what the client knows.
   [[nodiscard]] bool current() const { return keeper_.established() && stale_since_ == never; }
   [[nodiscard]] const Figures& figures() const { return figures_; }
+  // Of the queue's log. It rises when a majority of the replicas has lost its state.
+  [[nodiscard]] std::uint64_t generation() const { return known_.generation; }
   // Grants for this peer that the keeper has not sent yet.
   [[nodiscard]] std::uint64_t unsent() const { return unsent_; }
   // Own events up to here have their numbers, and their outcomes are in the output.

@@ -14,6 +14,8 @@ namespace boato::queue {
 struct Port {
   // Opens a topic for publishing, without creating it. It is called again until it returns the tag.
   std::function<std::optional<TopicTag>(Time now, const std::string& topic)> open;
+  // Begins to create a topic. It is called again until the directory has the topic.
+  std::function<void(Time now, const std::string& topic, const Contract& contract)> create;
   // Publishes an event of content type `operation_type`, without backpressure. Empty: the topic is not open.
   std::function<std::optional<Seq>(TopicTag topic, Bytes operation, std::uint64_t keep_from)> publish;
   // Whether the store of this peer's replica is nearly full.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/queue/forwarder.hpp"
 
+#include "overlay/membership/placement_rule.hpp"
+
 namespace boato::queue {
 namespace {
 
@@ -32,11 +34,18 @@ void Forwarder::serve(Time now, const std::string& name, const Outboxes::Outbox&
                       Duration delay) {
   const bool due = target.duty.is_due(now, outbox.first, delay);
   if (!due && target.in_flight.empty()) return;
-  Client* client = find_client_(now, name);
+  if (name == discarding_target) {
+    context_.publish(Forwarded{name, target.origin, outbox.first + outbox.entries.size() - 1});
+    return target.duty.done(now);
+  }
+  const std::string queue =
+      name == default_target ? default_dead_letter_queue(name_of(context_.topic)) : name;
+  Client* client = find_client_(now, queue);
   if (!client) {
+    if (name == default_target) create_dead_letter_queue(now, queue);
     if (target.duty.is_due(now, outbox.first, missing_target_warning) && !std::exchange(target.warned, true))
       context_.port.warn("queue.stalled", context_.topic,
-                         "messages wait for the queue " + name + ": create it", outbox.entries.size());
+                         "messages wait for the queue " + queue + ": create it", outbox.entries.size());
     return;
   }
   // A target that was removed and created again has none of the events in flight. Nor may one that serves
@@ -47,6 +56,14 @@ void Forwarder::serve(Time now, const std::string& name, const Outboxes::Outbox&
   client->watch(now);
   confirm(name, *client, target);
   if (due && client->current()) send(now, outbox, *client, target);
+}
+
+void Forwarder::create_dead_letter_queue(Time now, const std::string& queue) const {
+  const TopicRecord* own = context_.core.directory().find(context_.tag);
+  if (!own || context_.core.directory().find(topic_of(queue))) return;
+  Contract contract = contract_of({.tries_max = 0}, own->contract.durability, own->contract.replicas);
+  contract.place = placement_of(*own);
+  context_.port.create(now, topic_of(queue), contract);
 }
 
 // It waits for the target's keeper, so that the target's depth includes the confirmed messages.

@@ -41,6 +41,7 @@ class Forwarder {
 
   void serve(Time now, const std::string& name, const Outboxes::Outbox& outbox, Target& target,
              Duration delay);
+  void create_dead_letter_queue(Time now, const std::string& queue) const;
   void confirm(const std::string& name, const Client& client, Target& target);
   void send(Time now, const Outboxes::Outbox& outbox, const Client& client, Target& target);
 

@@ -36,7 +36,12 @@ void Keeper::on_delivery(Time now, const Delivery& delivery) {
     sessions_.on_applied(stream, state(), changes_);
     if (serving_) consumers_.on_grants(state(), changes_);
     if (timers_origin_) timers_.on_changes(now, state(), changes_);
-    if (serving_ && state().settings().dead_letter.empty()) discarded_ += changes_.dead.size();
+    if (serving_)
+      discarded_ +=
+          static_cast<std::uint64_t>(std::ranges::count_if(changes_.dead, [&](const Forward& letter) {
+            const std::string& target = state().settings().dead_letter;
+            return target == discarding_target || (target.empty() && letter.cause == Cause::ttl);
+          }));
     if (observer_) observer_(context_, state(), event, changes_);
   }
   // Behind a long backlog, the new messages would only displace those that are needed next.

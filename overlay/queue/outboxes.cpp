@@ -17,6 +17,12 @@ void Outboxes::add(std::string_view target, const Forward& forward) {
   if (forward.at.position != 0) offsets_.emplace(forward.at.position, forward.at.offset);
 }
 
+void Outboxes::skip_to(std::string_view target, std::uint64_t number) {
+  Outbox& outbox = outboxes_[std::string{target}];
+  if (outbox.entries.empty()) outbox.first = std::max(outbox.first, number);
+  while (outbox.first + outbox.entries.size() < number) outbox.entries.emplace_back();
+}
+
 void Outboxes::remove_upto(std::string_view target, std::uint64_t upto) {
   if (const auto at = outboxes_.find(target); at != outboxes_.end()) remove_upto(at->second, upto);
 }

@@ -30,6 +30,8 @@ class Outboxes {
   };
 
   void add(std::string_view target, const Forward& forward);
+  // The next entry gets at least this number.
+  void skip_to(std::string_view target, std::uint64_t number);
   void remove_upto(std::string_view target, std::uint64_t upto);
   // Gives up the entries at these positions, and returns their count.
   std::size_t give_up(std::uint64_t first, std::uint64_t last);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/queue/settings.hpp"
 
+#include "overlay/base/text.hpp"
 #include "overlay/queue/codec.hpp"
 
 namespace boato::queue {
@@ -9,6 +10,11 @@ namespace {
 constexpr std::string_view settings_format = "queue-1";
 
 }  // namespace
+
+std::string default_dead_letter_queue(std::string_view queue) {
+  std::string name = std::string{queue} + "/dead";
+  return is_topic_name(topic_of(name)) ? name : "dead/" + std::to_string(hash_of(bytes(queue)));
+}
 
 Contract contract_of(const Settings& settings, Durability durability, std::uint32_t replicas) {
   Buffer note;

@@ -22,12 +22,17 @@ inline constexpr std::string_view topic_prefix = queue_topics;
   return std::string{topic.substr(topic_prefix.size())};
 }
 
+// Two targets of dead letters that are no queue names. Keepers resolve them when they forward.
+inline constexpr std::string_view discarding_target = "+", default_target = "#";
+// The queue that default_target stands for.
+[[nodiscard]] std::string default_dead_letter_queue(std::string_view queue);
+
 struct Settings {
   Duration lease = std::chrono::seconds{30};
   std::uint64_t tries_max = 5;  // 0: no limit
   std::uint64_t depth_max = 0;  // 0: no limit
   bool keyed = false;           // only one message of a key is leased at a time
-  std::string dead_letter{};    // a queue; empty: dead messages are discarded
+  std::string dead_letter{};    // a queue, or discarding_target; empty: default_target
   std::string pattern{};        // the binding; empty: there is none
   std::string where{};
   PastKind from = PastKind::now;  // where the binding starts in the topics that exist at first

@@ -237,9 +237,15 @@ void State::bury(const Step& step, std::uint64_t number, std::uint64_t tries, Ca
   const std::optional<Stored> message = messages_.find(number);
   if (!message) return;
   const Forward& letter = step.changes.dead.emplace_back(Forward{message->at, number, tries, cause});
-  if (!settings_.dead_letter.empty()) outboxes_.add(settings_.dead_letter, letter);
-  remove(number);
   ++totals_.dead;
+  if (!settings_.dead_letter.empty()) {
+    outboxes_.add(settings_.dead_letter, letter);
+  } else if (cause != Cause::ttl) {
+    // A snapshot of release 0.2.0 lacks this outbox. The count keeps its entries from using a number again.
+    outboxes_.skip_to(default_target, totals_.dead);
+    outboxes_.add(default_target, letter);
+  }
+  remove(number);
 }
 
 void State::remove(std::uint64_t number) {

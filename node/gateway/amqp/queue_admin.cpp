@@ -10,7 +10,8 @@ QueueOptions options_for(const QueueRecord& queue) {
       .durability = queue.durable ? Durability::disk : Durability::memory,
       .tries_max = limit ? static_cast<std::uint32_t>(std::min<std::uint64_t>(*limit + 1, UINT32_MAX)) : 0,
       .dead_letter = queue.arguments.dead_letter,
-      .depth_max = queue.arguments.max_length.value_or(0)};
+      .depth_max = queue.arguments.max_length.value_or(0),
+      .discard = limit && queue.arguments.dead_letter.empty()};
 }
 
 // A native queue keeps its own lease, replicas and binding, and its limit of tries unless one is declared.

@@ -45,6 +45,9 @@ Result<void> check_queue_options(std::string_view name, QueueOptions& options) {
     return Error{Errc::bad_config, "a lease must last from 10ms to 100 years"};
   if (options.dead_letter == name)
     return Error{Errc::bad_config, "a queue cannot be its own dead-letter queue"};
+  if (options.discard && !options.dead_letter.empty())
+    return Error{Errc::bad_config,
+                 "a queue cannot both discard its dead messages and have a dead-letter queue"};
   if (!options.dead_letter.empty())
     if (auto valid = check_queue_name(options.dead_letter); !valid) return valid;
   if (options.pattern.empty() && (!options.where.empty() || options.from.kind() != Start::Kind::now))
@@ -95,6 +98,7 @@ Error queue_conflict(const QueueInfo& existing, const QueueOptions& declared) {
   compare(&QueueOptions::lease, "lease " + to_text(has.lease));
   compare(&QueueOptions::tries_max, std::to_string(has.tries_max) + " tries");
   compare(&QueueOptions::dead_letter, "dead-letter queue " + or_none(has.dead_letter));
+  compare(&QueueOptions::discard, has.discard ? "dead messages discarded" : "dead messages kept");
   compare(&QueueOptions::depth_max, "depth limit " + std::to_string(has.depth_max));
   compare(&QueueOptions::pattern, "binding " + or_none(has.pattern));
   compare(&QueueOptions::where, "predicate " + or_none(has.where));

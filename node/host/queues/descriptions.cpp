@@ -37,12 +37,18 @@ Start start_of(const queue::Settings& settings) {
 Contract contract_of(const QueueOptions& options) {
   const auto* const kind =
       std::ranges::find(start_kinds, options.from.kind(), &std::pair<Start::Kind, PastKind>::first);
-  Contract contract = queue::contract_of(
-      {options.lease, options.tries_max, options.depth_max, options.keyed, options.dead_letter,
-       options.pattern, options.where, kind->second, options.from.value()},
-      options.durability, options.replicas);
+  Contract contract =
+      queue::contract_of({options.lease, options.tries_max, options.depth_max, options.keyed,
+                          options.discard ? std::string{queue::discarding_target} : options.dead_letter,
+                          options.pattern, options.where, kind->second, options.from.value()},
+                         options.durability, options.replicas);
   contract.place = options.place;
   return contract;
+}
+
+std::string dead_letter_queue(std::string_view name, const QueueOptions& options) {
+  if (options.discard) return {};
+  return options.dead_letter.empty() ? queue::default_dead_letter_queue(name) : options.dead_letter;
 }
 
 std::optional<QueueInfo> describe_queue(const TopicRecord* record) {
@@ -62,6 +68,8 @@ std::optional<QueueInfo> describe_queue(const TopicRecord* record) {
                   start_of(*settings),
                   settings->keyed,
                   std::string{placement_of(*record)}};
+  info.options.discard = settings->dead_letter == queue::discarding_target;
+  if (info.options.discard) info.options.dead_letter.clear();
   info.replicas.assign(record->replicas.voters().begin(), record->replicas.voters().end());
   return info;
 }

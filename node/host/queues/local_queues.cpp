@@ -20,6 +20,9 @@ LocalQueues::LocalQueues(const std::shared_ptr<PeerCommon>& common, PeerCore& co
     : core_{core}, topics_{topics}, outlet_{std::make_unique<OperationOutlet>(common, core, topics)} {
   queue::Port port;
   port.open = [this](Time now, const std::string& topic) { return outlet_->open(now, topic); };
+  port.create = [this](Time now, const std::string& topic, const Contract& contract) {
+    outlet_->create(now, topic, contract);
+  };
   port.publish = [this](TopicTag tag, Bytes operation, std::uint64_t keep_from) {
     return outlet_->publish(tag, operation, keep_from);
   };

@@ -36,6 +36,18 @@ std::optional<TopicTag> OperationOutlet::open(Time now, const std::string& topic
   return is_open() ? std::optional{record->tag} : std::nullopt;
 }
 
+void OperationOutlet::create(Time now, const std::string& topic, const Contract& contract) {
+  if (!common_->rights.check(Right::administer, topic)) return;
+  std::shared_ptr<TopicRequest>& request = opening_[topic];
+  if (request && !request->answer.given()) return;
+  request = std::make_shared<TopicRequest>();
+  request->name = topic;
+  request->contract = contract;
+  request->within = std::chrono::seconds{5};
+  topics_.open(now, request, common_);
+  common_->inbox.wake();
+}
+
 void OperationOutlet::adopt(std::shared_ptr<TopicHandle> handle) {
   const TopicTag tag = handle->tag;
   open_[tag].handle = std::move(handle);

@@ -16,6 +16,7 @@ class OperationOutlet {
 
   // See queue::Port.
   std::optional<TopicTag> open(Time now, const std::string& topic);
+  void create(Time now, const std::string& topic, const Contract& contract);
   std::optional<Seq> publish(TopicTag tag, Bytes operation, std::uint64_t keep_from);
 
   // The application has opened the topic.

@@ -132,7 +132,7 @@ void QueueLedger::bury(const Applied& applied, const queue::Forward& letter, std
                              : settings_.tries_max > 0 && message.tries == settings_.tries_max;
   if (!justified || message.leased)
     complain_("final", message_name(letter.number) + " died without a reason");
-  if (!settings_.dead_letter.empty())
+  if (!settings_.dead_letter.empty() && settings_.dead_letter != queue::discarding_target)
     forwards.push_back({settings_.dead_letter, message.id, message.position});
   open_.erase(at);
   ++dead_;

@@ -38,6 +38,7 @@ QueueSpec draw_queue(std::string name, const Scenario& scenario, Rng& rng) {
   spec.settings.lease =
       draw_between(rng, milliseconds{500}, seconds{3}) + delay * (scenario.reach.restricted() ? 30 : 12);
   spec.settings.tries_max = draw_one<std::uint64_t>(rng, {0, 1, 2, 3, 5});
+  spec.settings.dead_letter = queue::discarding_target;
   spec.settings.depth_max = draw_one<std::uint64_t>(rng, {0, 0, 10, 40});
   spec.settings.keyed = rng.chance(0.35);
   if (scenario.stores.count > 0 && rng.chance(0.7)) spec.durability = Durability::disk;
@@ -101,7 +102,9 @@ QueuePlan queue_scene() {
 
   // The full sink keeps entries in the outbox of the other queue while that one takes checkpoints.
   plan.queues.push_back({.name = "sink",
-                         .settings = {.lease = seconds{1}, .depth_max = 5},
+                         .settings = {.lease = seconds{1},
+                                      .depth_max = 5,
+                                      .dead_letter = std::string{queue::discarding_target}},
                          .durability = Durability::disk,
                          .workers_from = seconds{18}});
   plan.queues.push_back(
@@ -124,7 +127,7 @@ std::string to_text(const QueuePlan& plan) {
     out << "# queue " << spec.name << ": " << spec.replicas << " replicas "
         << (spec.durability == Durability::disk ? "on disk" : "in memory") << ", lease " << ms(settings.lease)
         << " ms, tries " << settings.tries_max << ", depth " << settings.depth_max
-        << (settings.keyed ? ", keyed" : "") << (settings.dead_letter.empty() ? "" : ", dead letters")
+        << (settings.keyed ? ", keyed" : "") << (settings.dead_letter == "sink" ? ", dead letters" : "")
         << (spec.next.empty() ? "" : ", results to " + spec.next) << (spec.fed ? ", fed" : "")
         << (spec.contested ? ", contested" : "") << "\n";
   }

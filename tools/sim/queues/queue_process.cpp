@@ -28,6 +28,7 @@ QueueProcess::QueueProcess(World& world, std::uint32_t peer, const QueuePlan& pl
 queue::Port QueueProcess::port() {
   queue::Port port;
   port.open = [this](Time now, const std::string& topic) { return outlet_.open(now, topic); };
+  port.create = [](Time, const std::string&, const Contract&) {};  // the plan names every queue
   port.publish = [this](TopicTag tag, Bytes operation, std::uint64_t keep_from) {
     return outlet_.add_operation(now_, tag, operation, keep_from);
   };
