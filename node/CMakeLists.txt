@@ -124,6 +124,7 @@ set(store_sources
   store/append.cpp
   store/book.cpp
   store/check.cpp
+  store/file_shrinker.cpp
   store/log_positions.cpp
   store/log_reader.cpp
   store/log_store.cpp

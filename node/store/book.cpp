@@ -27,6 +27,11 @@ LogRow& Book::add_log(const LogName& name) {
   return logs_.emplace(id, LogRow{.id = id, .name = name, .meta = {}}).first->second;
 }
 
+void Book::rename_log(LogRow& log, const LogName& name) {
+  log_ids_.erase(std::exchange(log.name, name));
+  log_ids_.emplace(name, log.id);
+}
+
 void Book::remove_log(RowId id) {
   std::erase_if(topic_ids_, [&](const auto& topic) {
     if (topic.first.first != id) return false;
@@ -86,6 +91,13 @@ StreamRow& Book::add_stream(RowId topic, const PeerId& publisher, Incarnation in
   StreamRow& added = streams_.emplace(id, std::move(row)).first->second;
   touch(added);
   return added;
+}
+
+void Book::remove_stream(RowId id) {
+  const StreamRow& stream = streams_.at(id);
+  stream_ids_.erase({stream.topic, stream.publisher, stream.incarnation});
+  if (stream.changed) std::erase(touched_streams_, id);
+  store.streams -= streams_.erase(id);
 }
 
 std::optional<std::string> Book::load(Tables& tables) {

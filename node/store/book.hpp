@@ -24,6 +24,7 @@ class Book {
   [[nodiscard]] LogRow& log(RowId id) { return logs_.at(id); }
   [[nodiscard]] bool has_log(RowId id) const { return logs_.contains(id); }
   LogRow& add_log(const LogName& name);
+  void rename_log(LogRow& log, const LogName& name);
   // Removes the log with its topics and streams.
   void remove_log(RowId id);
 
@@ -36,6 +37,7 @@ class Book {
   [[nodiscard]] StreamRow* find_stream(RowId topic, const PeerId& publisher, Incarnation incarnation);
   [[nodiscard]] StreamRow* find_stream(RowId id);
   StreamRow& add_stream(RowId topic, const PeerId& publisher, Incarnation incarnation);
+  void remove_stream(RowId id);
   [[nodiscard]] StreamName name_of(const StreamRow& stream) const {
     return {topics_.at(stream.topic).topic, stream.publisher, stream.incarnation};
   }

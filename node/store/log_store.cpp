@@ -3,6 +3,7 @@
 
 #include <sqlite3.h>
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -81,6 +82,7 @@ std::optional<Error> LogStore::prepare() {
     return unreadable("the mark file cannot be written");
   if (fits_reserve(device_space())) reserve_.take();
   look_at_space();
+  retaining_ = std::ranges::any_of(book_.logs(), [](const auto& log) { return is_dropped(log.second.name); });
   // From here on the caller retries a commit that finds a lock, and can stop in between.
   db_.run("PRAGMA busy_timeout=500");
   return trouble();
@@ -122,7 +124,7 @@ void LogStore::look_at_space() {
   full_ = no_room_ || options_.limits.too_little(space);
   scarce_ = full_ || options_.limits.scarce(space);
   if (!scarce_) return;
-  // The database file never shrinks, so the device does not show what retention has freed.
+  // The database file shrinks only later, so the device does not show what retention has freed.
   const std::uint64_t reusable = db_.free_bytes();
   space.free += reusable;
   if (reusable >= options_.limits.reserve) no_room_ = false;
@@ -161,6 +163,7 @@ bool LogStore::roll_back() {
   if (!std::exchange(in_transaction_, false)) return true;
   risen_.clear();
   orders_.forget();
+  has_dropped_logs_ = true;
   if (const auto wrong = book_.load(tables_)) return fence(*wrong), false;
   // Logs that were made in it are not there.
   std::erase_if(slots_, [this](const auto& slot) { return !book_.has_log(slot.second); });
@@ -234,24 +237,19 @@ bool LogStore::idle() {
       retaining_ = false;  // the next commit continues
     }
   }
-  if (settle() && shrinking_ && !retaining_) shrink();
+  if (settle()) shrink();
   if (scarce() && !fenced_) look_at_space();
   if (settle() && mark_.unsynced() > 0 && !mark_.sync()) fence("the mark file cannot be synced");
   return !fenced_;
 }
 
-// The pages go back in small steps, so that a commit never waits long. The checkpoint truncates the file.
-// A database from before release 0.3.0 has no page map, so it only reuses them.
+// A step needs room for its pages in the WAL.
 void LogStore::shrink() {
-  const std::uint64_t before = db_.free_bytes();
-  if (!db_.run("PRAGMA incremental_vacuum(1024)")) {
-    shrinking_ = false;
-    roll_back();
-    return;
-  }
-  const std::uint64_t left = db_.free_bytes();
-  shrinking_ = left > 0 && left < before;
-  checkpoint();
+  if (retaining_ || no_room_ || fenced_ || !shrinker_.step(FileShrinker::Clock::now())) return;
+  if (db_.trouble() == Trouble::none)
+    checkpoint();
+  else if (!db_.roll_back())
+    fence("the database cannot be shrunk: " + db_.why());
 }
 
 bool LogStore::wants_checkpoint() const { return log_pages_ >= checkpoint_pages; }
@@ -372,25 +370,61 @@ std::optional<Refusal> LogStore::apply(const AdvanceClock& op) {
   return std::nullopt;
 }
 
+// One transaction for a large log would block all others for long. The log gives up its name instead, and
+// retention empties it.
 std::optional<Refusal> LogStore::apply(const DropLog& op) {
-  const LogRow* log = log_of(op.log);
+  LogRow* log = log_of(op.log);
   if (log == nullptr) return Refusal::no_such;
   const RowId id = log->id;
+  for (auto& [topic_id, topic] : book_.topics()) {
+    if (topic.log != id) continue;
+    topic.retain = {.bytes = 1};
+    book_.touch(topic);
+    holds_.erase(topic_id);
+  }
+  Statement{db_, "DELETE FROM cursors WHERE log = ?1"}.run(id);
+  orders_.drop(id);
+  log->meta = {};
+  book_.rename_log(*log, dropped_name(*log));
+  tables_.save(*log);
+  std::erase_if(slots_, [&](const auto& slot) { return slot.second == id; });
+  has_dropped_logs_ = true;
+  return std::nullopt;
+}
+
+void LogStore::erase_dropped_logs() {
+  if (!std::exchange(has_dropped_logs_, false)) return;
+  std::vector<RowId> dropped;
+  for (const auto& [id, log] : book_.logs())
+    if (is_dropped(log.name)) dropped.push_back(id);
+  for (const RowId id : dropped) erase_log(id);
+}
+
+void LogStore::erase_log(RowId id) {
   for (const auto& [topic_id, topic] : book_.topics()) {
     if (topic.log != id) continue;
     for (const char* sql : {"DELETE FROM events WHERE topic = ?1", "DELETE FROM last_values WHERE topic = ?1",
                             "DELETE FROM faults WHERE stream IN (SELECT id FROM streams WHERE topic = ?1)",
                             "DELETE FROM streams WHERE topic = ?1", "DELETE FROM topics WHERE id = ?1"})
       Statement{db_, sql}.run(topic_id);
-    holds_.erase(topic_id);
   }
-  for (const char* sql : {"DELETE FROM cursors WHERE log = ?1", "DELETE FROM logs WHERE id = ?1"})
-    Statement{db_, sql}.run(id);
-  orders_.drop(id);
+  Statement{db_, "DELETE FROM logs WHERE id = ?1"}.run(id);
   book_.remove_log(id);
-  std::erase_if(slots_, [&](const auto& slot) { return slot.second == id; });
   std::erase_if(risen_, [&](const auto& floor) { return book_.find_stream(floor.first) == nullptr; });
-  shrinking_ = true;
+  shrinker_.on_log_deleted();
+}
+
+// The row stays while it has the last value of a key.
+std::optional<Refusal> LogStore::apply(const ForgetStream& op) {
+  const TopicRow* topic = topic_of(op.log, op.topic);
+  const StreamRow* stream = topic ? book_.find_stream(topic->id, op.publisher, op.incarnation) : nullptr;
+  if (stream == nullptr || !stream->faults.empty()) return std::nullopt;
+  const RowId id = stream->id;
+  if (Statement{db_, "SELECT 1 FROM events WHERE stream = ?1 LIMIT 1"}.first(id)) return std::nullopt;
+  Statement{db_, "DELETE FROM streams WHERE id = ?1"}.run(id);
+  if (const auto hold = holds_.find(topic->id); hold != holds_.end() && hold->second) hold->second->erase(id);
+  risen_.erase(id);
+  book_.remove_stream(id);
   return std::nullopt;
 }
 

@@ -10,6 +10,7 @@
 #include <boato/result.hpp>
 
 #include "node/store/book.hpp"
+#include "node/store/file_shrinker.hpp"
 #include "node/store/mark.hpp"
 #include "node/store/orders.hpp"
 #include "node/store/reserve.hpp"
@@ -62,8 +63,13 @@ class LogStore {
   // Moves the log of SQLite into the database where it has grown. False: fenced.
   bool checkpoint();
   [[nodiscard]] bool wants_checkpoint() const;
-  [[nodiscard]] int log_pages() const { return log_pages_; }                 // since the last one
-  [[nodiscard]] bool retaining() const { return retaining_ || shrinking_; }  // idle() has more to let go
+  [[nodiscard]] int log_pages() const { return log_pages_; }  // since the last one
+  [[nodiscard]] bool retaining() const {
+    return retaining_ || shrinker_.shrinking();
+  }  // idle() has more to let go
+  // Takes a step of giving free pages back, if one is due. Call it after settle().
+  void shrink();
+  [[nodiscard]] bool may_shrink() const { return shrinker_.watching(); }  // later, without another commit
 
   // Floors that have risen since they were taken last, and when retention has work again (0: no age runs).
   [[nodiscard]] std::vector<FloorRaised> take_floors();
@@ -96,7 +102,6 @@ class LogStore {
   [[nodiscard]] Space device_space() const;
   [[nodiscard]] bool fits_reserve(const Space& device) const;
   void look_at_space();
-  void shrink();
 
   std::optional<Refusal> apply(const OpenLog& op);
   std::optional<Refusal> apply(const KeepTopic& op);
@@ -109,6 +114,9 @@ class LogStore {
   std::optional<Refusal> apply(const HoldFrom& op);
   std::optional<Refusal> apply(const AdvanceClock& op);
   std::optional<Refusal> apply(const DropLog& op);
+  std::optional<Refusal> apply(const ForgetStream& op);
+  void erase_dropped_logs();
+  void erase_log(RowId id);
 
   // Whether the row of an entry checks, its bytes included.
   [[nodiscard]] bool holds(const StreamRow& stream, const IndexEntry& entry);
@@ -134,6 +142,7 @@ class LogStore {
   Database db_;
   Tables tables_;
   OrderWriter orders_;
+  FileShrinker shrinker_{db_};
   MarkFile mark_;
   Reserve reserve_;
   Book book_;
@@ -145,10 +154,10 @@ class LogStore {
   StoreCounts counts_;
   std::optional<Time> seen_;  // protocol time of the last persist
   bool full_ = false, scarce_ = false;
-  bool no_room_ = false;    // a write found none: no events until the probe and the reserve say otherwise
-  bool shrinking_ = false;  // a log was dropped, and the file has not given its pages back yet
-  bool mark_due_ = false;   // of the last commit
-  bool in_transaction_ = false;  // the book may be ahead of the database
+  bool no_room_ = false;  // a write found none: no events until the probe and the reserve say otherwise
+  bool has_dropped_logs_ = true;  // retention is still emptying them
+  bool mark_due_ = false;         // of the last commit
+  bool in_transaction_ = false;   // the book may be ahead of the database
   bool fenced_ = false;
   bool retaining_ = false;  // more to let go than one transaction took
   int log_pages_ = 0;       // in the log of SQLite since the last checkpoint

@@ -13,6 +13,7 @@ namespace boato {
 namespace {
 
 constexpr std::size_t rows_max = 512;  // let go in one transaction, so that it stays short
+constexpr std::uint64_t bytes_per_row = std::uint64_t{32} << 10;  // a larger row counts as several
 
 std::uint64_t rows_always_kept(const TopicRow& topic) { return topic.retain.evicts_newest ? 0 : 1; }
 
@@ -27,10 +28,14 @@ void LogStore::retain() {
   expire(budget);
   bool more = budget == 0;
   for (auto& [id, topic] : book_.topics()) {
-    while (budget > 0 && retain(topic)) --budget;
+    for (std::uint64_t size = topic.size; budget > 0 && retain(topic); size = topic.size) {
+      const std::uint64_t freed = size - std::min(size, topic.size);
+      budget -= std::min<std::uint64_t>(budget, 1 + freed / bytes_per_row);
+    }
     more = more || budget == 0;
   }
   retaining_ = more;
+  if (!more) erase_dropped_logs();
 }
 
 // Some cursor has not passed it.
@@ -87,7 +92,8 @@ bool LogStore::retain(TopicRow& topic) {
 std::vector<FloorRaised> LogStore::take_floors() {
   std::vector<FloorRaised> floors;
   for (const auto& [id, floor] : std::exchange(risen_, {}))
-    if (const StreamRow* stream = book_.find_stream(id))
+    if (const StreamRow* stream = book_.find_stream(id);
+        stream && !is_dropped(book_.log(book_.topic(stream->topic).log).name))
       floors.push_back({book_.topic(stream->topic).topic, stream->publisher, stream->incarnation, floor});
   return floors;
 }
@@ -146,6 +152,7 @@ void LogStore::pass(StreamRow& stream, const IndexEntry& entry) {
   topic.remove(row);
   book_.touch(topic);
   counts_.expired += entry.count;
+  shrinker_.on_freed(row.size);
   if (found && found->good && tables_.is_last_value(entry.at)) {
     EventRow kept = found->row;
     kept.state = RowState::last_value;
@@ -168,6 +175,7 @@ void LogStore::unpin(RowId at) {
 void LogStore::drop(TopicRow& topic, RowId at) {
   const auto found = tables_.find(at);
   if (found) topic.size -= std::min(found->row.size, topic.size);
+  if (found) shrinker_.on_freed(found->row.size);
   book_.touch(topic);
   tables_.drop_last_values(at);
   tables_.drop_event(at);
@@ -194,6 +202,7 @@ void LogStore::expire(std::size_t& budget) {
     topic.remove(row);
     book_.touch(topic);
     counts_.expired += row.count;
+    shrinker_.on_freed(row.size);
     tables_.drop_last_values(*at);
     row.state = RowState::expired;
     row.size = 0;

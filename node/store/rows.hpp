@@ -147,6 +147,15 @@ struct LogRow {
   [[nodiscard]] std::uint64_t check() const;
 };
 
+// A log that is being deleted has a generation that no other log uses.
+inline constexpr std::uint64_t first_dropped_generation = std::uint64_t{1} << 62;
+[[nodiscard]] inline LogName dropped_name(const LogRow& log) {
+  return {log.name.domain, first_dropped_generation + log.id};
+}
+[[nodiscard]] inline bool is_dropped(const LogName& name) {
+  return name.generation >= first_dropped_generation;
+}
+
 [[nodiscard]] std::uint64_t cursor_check(RowId log, const DurableCursor& cursor);
 
 // The last value of one key: which event of which batch.

@@ -135,7 +135,7 @@ void Store::write_loop() {
   std::unique_lock lock{mutex_};
   for (;;) {
     const auto work = [this] { return !waiting_.empty() || !faults_.empty() || lost_ || ending_; };
-    if (idle && scarce_ && !view_.failed) {
+    if (idle && (scarce_ || log_->may_shrink()) && !view_.failed) {
       write_work_.wait_for(lock, config_.retry_after, work);  // the operator may free space
     } else if (idle) {
       write_work_.wait(lock, work);
@@ -154,7 +154,7 @@ void Store::write_loop() {
       idle = false;
       if (commit(group, answers))
         for (Persisted& answer : answers) on_answer_(std::move(answer));
-      log_->settle();
+      if (log_->settle()) log_->shrink();
     }
     if (idle || stop) {
       if (log_->idle()) idle = !log_->retaining();

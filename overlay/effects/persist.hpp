@@ -162,8 +162,16 @@ struct DropLog {
   LogSlot log;
 };
 
+// Deletes the floor of a stream that has no stored event any more.
+struct ForgetStream {
+  LogSlot log;
+  TopicId topic;
+  PeerId publisher;
+  Incarnation incarnation;
+};
+
 using PersistOp = std::variant<OpenLog, KeepTopic, AppendBatch, RaiseFloor, SaveMeta, KeepOrder, SaveCursor,
-                               DropCursor, HoldFrom, AdvanceClock, DropLog>;
+                               DropCursor, HoldFrom, AdvanceClock, DropLog, ForgetStream>;
 
 struct Persist {
   PersistNumber batch;

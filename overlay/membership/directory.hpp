@@ -138,6 +138,10 @@ class Directory {
   // All records of this name, removed or not. The highest life comes first.
   [[nodiscard]] std::vector<const TopicRecord*> lives(std::string_view name) const;
   [[nodiscard]] bool knows(TopicTag topic) const { return at(topic) != nullptr; }  // even if it is removed
+  [[nodiscard]] const TopicRecord* find_removed(TopicTag topic) const {
+    const TopicRecord* record = at(topic);
+    return record && !record->alive() ? record : nullptr;
+  }
   [[nodiscard]] bool fetching(TopicTag topic) const;
   // What a peer stores across restarts: declared topics and removals, each in the form that recover() takes.
   [[nodiscard]] std::vector<std::vector<std::byte>> declarations() const;

@@ -109,7 +109,7 @@ class Holder {
   [[nodiscard]] bool has_room_for(StreamTag tag) const {
     return kept_.size() < context_.config.streams_max + recovered_expired_ || kept_.find(tag);
   }
-  // Forgets the expired streams for which `unused(const KeptStream&)` is true. The store keeps their floors.
+  // Forgets the expired streams for which `unused(const KeptStream&)` is true.
   template <class F>
   void forget_expired(F&& unused) {
     const std::size_t count =

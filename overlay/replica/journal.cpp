@@ -22,6 +22,10 @@ void Journal::drop(LogSlot log) {
   dropped_in_ = numbers_ + 1;
 }
 
+void Journal::forget_stream(LogSlot log, const TopicId& topic, const StreamKey& stream) {
+  if (!failed_) ops_.emplace_back(ForgetStream{log, topic, stream.publisher, stream.incarnation});
+}
+
 void Journal::set_retention(LogSlot log, const TopicId& topic, const Retention& limits) {
   if (!failed_) ops_.emplace_back(KeepTopic{log, topic, limits});
 }

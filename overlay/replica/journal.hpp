@@ -62,6 +62,7 @@ class Journal {
   // Replaces the voter's records by one that is incomplete, from which no voter resumes.
   void discard_order(LogSlot log);
   void drop(LogSlot log);
+  void forget_stream(LogSlot log, const TopicId& topic, const StreamKey& stream);
   // Answers for a dropped log may still come. A new log of its topic would take them for its own.
   [[nodiscard]] bool is_dropping() const {
     return dropped_in_ > numbers_ || (!waiting_.empty() && waiting_.front().number.raw() <= dropped_in_);

@@ -78,6 +78,7 @@ Result<void> HostStore::recover() {
   const auto topics = reader.topics();
   if (!topics) return fail(topics.error());
   for (const KeptTopic& topic : *topics) {
+    if (is_dropped(topic.path.log)) continue;
     StoredTopic& stored = state_.emplace_back();
     stored.topic = topic.path.topic;
     for (const KeptLog& log : *logs)

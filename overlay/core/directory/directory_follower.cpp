@@ -97,7 +97,7 @@ void DirectoryFollower::close_successor(Time now, const TopicRecord& record) {
 
 void DirectoryFollower::on_removed(Time now, TopicTag tag) {
   TopicState* topic = topics_.edit(tag);
-  if (topic && topic->replica()) replicas_.save_record(*topic, nullptr);
+  if (topic) replicas_.delete_stored(*topic);
   peer_.fx.tell(
       {TopicNotice::Kind::refused, tag, {}, 0, (topic ? topic->name : "the topic") + " was removed"});
   if (topic) manager_.destroy(now, *topic);

@@ -79,6 +79,17 @@ void OrderChannels::close(TopicState& topic) {
   topic.ordering.reset();
 }
 
+void OrderChannels::delete_removed_logs() {
+  std::vector<TopicId> removed;
+  for (const StoredTopic& stored : storage_.all_recovered()) {
+    const TopicRecord* record = peer_.directory.find_removed(tag_of(stored.topic));
+    if (!record || record->id != stored.topic || record->removed_scope != RemovalScope::all) continue;
+    removed.push_back(record->id);
+    removed.push_back(channel_record(*record).id);
+  }
+  for (const TopicId& topic : removed) storage_.delete_recovered(topic);
+}
+
 void OrderChannels::become_voter(Time now, TopicState& topic, const TopicRecord& record) {
   TopicState& channel = topic.channel();
   if (!channel.replica()) {

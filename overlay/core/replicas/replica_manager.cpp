@@ -87,6 +87,13 @@ void ReplicaManager::delete_log(TopicState& topic) {
   r.lost = false;
 }
 
+void ReplicaManager::delete_stored(TopicState& topic) {
+  if (topic.ordering) delete_stored(topic.channel());
+  if (!topic.replica() || !topic.on_disk()) return;
+  storage_.disk_journal().drop(topic.replication->holder->log());
+  storage_.forget_recovered(topic.id);
+}
+
 // A single replica has nobody to catch up with, so it continues with what it has.
 void ReplicaManager::distrust_store(Time now) {
   for (const auto& open : topics_.all()) {

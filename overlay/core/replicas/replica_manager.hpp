@@ -27,6 +27,9 @@ class ReplicaManager {
   void open_log(Time now, TopicState& topic, const TopicRecord& record, bool nominated = false);
   // Ends this peer's replica of the topic, and deletes its data. The topic's voter must have stopped.
   void delete_log(TopicState& topic);
+  [[nodiscard]] Journal& disk_journal() { return storage_.disk_journal(); }
+  // Deletes what the store has of a removed topic and its order channel. The topic must be closed next.
+  void delete_stored(TopicState& topic);
   // The data folder is an old copy. Each replica counts as lost until it has caught up with the others.
   void distrust_store(Time now);
   [[nodiscard]] bool has_lost_copies() const;

@@ -31,6 +31,12 @@ void ReplicaStorage::forget_recovered(const TopicId& topic) {
   std::erase_if(recovered_, [&](const StoredTopic& stored) { return stored.topic == topic; });
 }
 
+void ReplicaStorage::delete_recovered(const TopicId& topic) {
+  if (!recovered(topic)) return;
+  disk_journal_.drop(disk_journal_.open(topic, {}));
+  forget_recovered(topic);
+}
+
 Journal& ReplicaStorage::journal_of(const TopicState& topic) {
   return topic.on_disk() ? disk_journal_ : memory_journal_;
 }

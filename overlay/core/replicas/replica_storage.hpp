@@ -21,7 +21,10 @@ class ReplicaStorage {
   // What the store held of a topic at start-up, or null.
   [[nodiscard]] StoredTopic* recovered(const TopicId& topic);
 
+  [[nodiscard]] std::span<const StoredTopic> all_recovered() const { return recovered_; }
   void forget_recovered(const TopicId& topic);
+  // Deletes the log of a topic that is not open, if the store held one at start-up.
+  void delete_recovered(const TopicId& topic);
   [[nodiscard]] Journal& journal_of(const TopicState& topic);
   [[nodiscard]] Journal& disk_journal() { return disk_journal_; }
   [[nodiscard]] const RamStore& memory() const { return memory_; }

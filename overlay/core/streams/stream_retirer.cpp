@@ -187,12 +187,12 @@ void StreamRetirer::schedule(Time now, TopicState& topic) const {
   if (many) topic.retirement.plan_search(now + peer_.config.cache.age_max / 2);
 }
 
-void StreamRetirer::on_deadline(Time now, TopicState& topic) {
+void StreamRetirer::on_deadline(Time now, TopicState& topic, Journal& disk) {
   make_room(now, topic);
   if (topic.retirement.take_search(now)) {
     if (!has_legacy_member(topic)) retire_expired(now, topic);
     prune_tombstones(now, topic);
-    if (topic.replica()) prune_replica(now, topic);
+    if (topic.replica()) prune_replica(now, topic, disk);
   }
   schedule(now, topic);
 }
@@ -227,7 +227,7 @@ void StreamRetirer::prune_tombstones(Time now, TopicState& topic) {
   retired.prune(most, quiet_since, Incarnation{~std::uint64_t{0}});
 }
 
-void StreamRetirer::prune_replica(Time now, TopicState& topic) {
+void StreamRetirer::prune_replica(Time now, TopicState& topic, Journal& disk) {
   const StreamSet& streams = topic.streams;
   const auto is_unused = [&](StreamTag tag, const StreamKey& key) {
     return !streams.find(tag) && !publisher_is_present(topic.members(), peer_.links, key);
@@ -237,7 +237,9 @@ void StreamRetirer::prune_replica(Time now, TopicState& topic) {
   if (holder.owed() > 0 || (topic.history_server && topic.history_server->inheritance)) return;
   if (holder.kept().size() > peer_.config.streams.tombstones_kept)
     holder.forget_expired([&](const KeptStream& kept) {
-      return !streams.retired().find(kept.tag) && is_unused(kept.tag, kept.key);
+      if (streams.retired().find(kept.tag) || !is_unused(kept.tag, kept.key)) return false;
+      if (topic.on_disk()) disk.forget_stream(holder.log(), topic.id, kept.key);
+      return true;
     });
 
   OrderVoter* voter = topic.voter();

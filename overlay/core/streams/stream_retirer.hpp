@@ -5,6 +5,7 @@
 #pragma once
 
 #include "overlay/core/base/topic_table.hpp"
+#include "overlay/replica/journal.hpp"
 #include "overlay/replica/stored.hpp"
 #include "overlay/wire/event_messages.hpp"
 
@@ -24,7 +25,7 @@ class StreamRetirer {
   void on_events(Time now, TopicState& topic, const PeerId& publisher);
   // Call after streams may have been added.
   void schedule(Time now, TopicState& topic) const;
-  void on_deadline(Time now, TopicState& topic);
+  void on_deadline(Time now, TopicState& topic, Journal& disk);
   void on(Time now, const LinkInfo& from, TopicState& topic, const wire::Retired& message);
 
  private:
@@ -35,7 +36,7 @@ class StreamRetirer {
   [[nodiscard]] Duration quiet_period(const TopicState& topic) const;
   void retire_expired(Time now, TopicState& topic);
   void prune_tombstones(Time now, TopicState& topic);
-  void prune_replica(Time now, TopicState& topic);
+  void prune_replica(Time now, TopicState& topic, Journal& disk);
   bool retire(Time now, TopicState& topic, StreamIndex stream) const;
 
   PeerContext& peer_;

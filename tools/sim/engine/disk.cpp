@@ -45,6 +45,11 @@ Persisted Disk::commit() {
       topics_.erase(slots_[drop->log]);
       metas_.erase(slots_[drop->log]);
     }
+    if (const auto* forget = std::get_if<ForgetStream>(&op))
+      std::erase_if(topics_[forget->topic].streams, [&](const auto& stream) {
+        return stream.first == StreamKey{forget->publisher, forget->incarnation} &&
+               stream.second.batches.empty();
+      });
     if (const auto* hold = std::get_if<HoldFrom>(&op)) topics_[hold->topic].hold = *hold;
     if (const auto* raise = std::get_if<RaiseFloor>(&op)) {
       Stream& stream = topics_[raise->topic].streams[{raise->publisher, raise->incarnation}];
