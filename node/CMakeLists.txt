@@ -47,12 +47,14 @@ set(host_sources
   host/config/key_print.cpp
   host/config/secrets.cpp
   host/config/settings.cpp
+  host/delivery/backlog.cpp
   host/delivery/delivery_thread.cpp
   host/delivery/event_causes.cpp
   host/delivery/event_filter.cpp
   host/delivery/feed.cpp
   host/delivery/foresight.cpp
   host/delivery/log.cpp
+  host/delivery/log_replay.cpp
   host/delivery/newest.cpp
   host/delivery/shared_batch.cpp
   host/delivery/subscription_state.cpp
@@ -110,6 +112,7 @@ set(host_sources
   host/topics/member_waiter.cpp
   host/topics/prefix_mover.cpp
   host/topics/publish_pump.cpp
+  host/topics/replay_readers.cpp
   host/topics/subscription_table.cpp
   host/topics/topic_errors.cpp
   host/topics/topic_opener.cpp

@@ -209,6 +209,7 @@ target_sources(boato PRIVATE
   core/consensus/reconfigurator.cpp
   core/consensus/sequencer_driver.cpp
   core/core_parts.cpp
+  core/delivery/absence_watch.cpp
   core/delivery/delivery_pipeline.cpp
   core/delivery/history_readers.cpp
   core/delivery/voter_queries.cpp
@@ -270,6 +271,7 @@ target_sources(boato PRIVATE
   request/direct_outbox.cpp
   request/last_value_service.cpp
   request/last_value_store.cpp
+  request/pacer.cpp
   request/request_service.cpp
   request/requester.cpp
   request/responder_survey.cpp

@@ -23,8 +23,11 @@ class PeerCore::Step {
   Time now_;
 };
 
-PeerCore::Step PeerCore::step(Time now) { return {*parts_, now}; }
-PeerCore::Step PeerCore::step() { return step(parts_->last_step()); }
+PeerCore::Step PeerCore::step(Time now) {
+  parts_->begin_step(now);
+  return {*parts_, now};
+}
+PeerCore::Step PeerCore::step() { return {*parts_, parts_->last_step()}; }
 
 PeerCore::PeerCore(const CoreConfig& config, const Self& self, SlabPool& slabs, RecordPool& records, Rng rng)
     : parts_{std::make_unique<CoreParts>(config, self, slabs, records, rng)} {}
@@ -63,6 +66,7 @@ void PeerCore::remember(Time now, std::span<const std::vector<std::byte>> declar
 
 void PeerCore::start(Time now, std::span<const Address> seeds) {
   const Step core = step(now);
+  core->channels.delete_removed_logs();
   core->links.start(now);
   core->fleet.start(now);
   core->peer.membership.on_start(now, seeds, core->peer.fx);
@@ -359,6 +363,18 @@ Result<ReaderId, Errc> PeerCore::open_reader(Time now, TopicTag tag, PastStart s
   return reader;
 }
 
+Result<ReaderId, Errc> PeerCore::open_replay(Time now, TopicTag tag, const MissingEvents& missing,
+                                             std::string where) {
+  const Step core = step(now);
+  TopicState* topic = core->topics.edit(tag);
+  if (!topic) return Errc::no_such;
+  const auto reader = core->readers.open_replay(now, *topic, missing, std::move(where));
+  if (!reader) return reader;
+  core->manager.apply_uses(now, *topic);
+  core->finish_step(now);
+  return reader;
+}
+
 void PeerCore::close_reader(Time now, TopicTag tag, ReaderId reader) {
   const Step core = step(now);
   TopicState* topic = core->topics.edit(tag);
@@ -482,6 +498,11 @@ std::uint64_t PeerCore::save(Time now, TopicTag topic, ReaderId reader, bool for
 }
 bool PeerCore::reader_ready(TopicTag topic, ReaderId reader) const {
   return parts().readers.position_is_durable(topic, reader);
+}
+Seq PeerCore::received_upto(TopicTag tag, const StreamKey& stream) const {
+  const TopicState* topic = parts().topics.find(tag);
+  const auto index = topic ? topic->streams.find(parts().peer.stream_tag(topic->id, stream)) : std::nullopt;
+  return index ? topic->streams[*index].frontier() : Seq{};
 }
 bool PeerCore::saves() const { return parts().readers.has_unsaved_cursor(); }
 bool PeerCore::has_room(TopicTag topic) const { return parts().publisher.has_room(topic); }

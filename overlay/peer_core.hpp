@@ -227,6 +227,10 @@ class PeerCore {
   // as GapReason::not_for_you. Errors: no_such, too_large, not_allowed (no replicas, or unsupported start).
   Result<ReaderId, Errc> open_reader(Time now, TopicTag topic, PastStart start, std::string durable = {},
                                      std::string where = {});
+  // A reader of a disk topic that delivers what a live subscription lacks. One that starts at a number goes
+  // on until it is closed. Errors: those of open_reader().
+  Result<ReaderId, Errc> open_replay(Time now, TopicTag topic, const MissingEvents& missing,
+                                     std::string where);
   void close_reader(Time now, TopicTag topic, ReaderId reader);
   // Backpressure: a reader without room requests nothing.
   void set_room(Time now, TopicTag topic, ReaderId reader, bool room);
@@ -278,6 +282,8 @@ class PeerCore {
   [[nodiscard]] bool dial_failed(const PeerId& peer) const;
   // Names this peer as a contact of a topic whose roster it has joined.
   void announce_contact(Time now, TopicTag topic);
+  // This peer has all events of the stream up to here.
+  [[nodiscard]] Seq received_upto(TopicTag topic, const StreamKey& stream) const;
   // The open topics without repair, by their slots in cache().
   [[nodiscard]] std::map<TopicSlot, TopicTag> unreliable_topics() const;
   [[nodiscard]] LocalReplicas& local_replicas();

@@ -57,6 +57,16 @@ struct Gap {
   std::optional<EventId> stream;
   std::uint64_t first = 0, last = 0;
   Reason reason{};
+  // Set if no peer can name the events: an unknown number of them, perhaps none, were published in this
+  // period. There is no stream then, and the range from `first` to `last` is empty.
+  struct Period {
+    WallTime from, to;
+  };
+  std::optional<Period> between{};
+
+  [[nodiscard]] static Gap unknown(std::string of_topic, Period period) {
+    return {std::move(of_topic), std::nullopt, 1, 0, Reason::lost, period};
+  }
 };
 
 struct Status {

@@ -91,6 +91,10 @@ struct PublishOptions {
   // In a topic with Hold::checkpoint: once this event is committed, the replicas delete the events whose
   // numbers are below this one. It has no effect if it is 0 or above the event's own number.
   std::uint64_t keep_from = 0;
+  // In a reliable topic: the peer holds this event back while a subscriber lags by several MiB, so the
+  // subscriber gets no gap. Later events of this peer in the topic wait behind it. A subscriber that is
+  // declared dead holds nothing back. A guest must subscribe to the topic to know its subscribers.
+  bool wait_for_slow = false;
 };
 
 // An event on its way. Dropping it forgets the receipt, not the event.

@@ -56,7 +56,10 @@ OwnedItem::OwnedItem(const Item& item) : boato_item{} {
     state = keep(to_string(gap->reason));
     missing = gap->last - gap->first + 1;
     if (gap->stream) name_stream(*gap->stream);
-    (gap->stream ? seq : number) = gap->first;
+    if (gap->between)
+      detail = "an unknown number of events";
+    else
+      (gap->stream ? seq : number) = gap->first;
   } else if (const auto* status = std::get_if<Status>(&item)) {
     kind = BOATO_STATUS;
     topic = keep(status->topic);

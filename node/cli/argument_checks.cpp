@@ -75,6 +75,7 @@ Result<void> ArgumentParser::finish_pub() {
                              (parse_integer(value) ? ":i64=" : ":f64=") + value + " makes it a number, and " +
                              name + ":str= a string");
   }
+  if (args_.pub.wait_for_slow && within_.empty()) args_.pub.within = std::chrono::hours{24};
   if (!ttl_.empty()) {
     args_.pub.ttl = parse_duration(ttl_);
     if (!args_.pub.ttl) return Error{Errc::bad_config, "--ttl needs a duration with a unit, such as 10m"};

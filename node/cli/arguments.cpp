@@ -129,6 +129,8 @@ void ArgumentParser::add_pub() {
   app->add_option("--where-members", args_.pub.members,
                   "send only to subscribers whose attributes match; with --any, to one of them")
       ->type_name("PREDICATE");
+  app->add_flag("--wait-for-slow", args_.pub.wait_for_slow,
+                "publish no faster than the slowest subscriber reads; -W then defaults to 1d");
   app->add_option("--ttl", ttl_, "time to live of the event")->type_name("TIME");
   app->add_option("--type", args_.pub.type, "content type")->type_name("MIME");
   app->add_option(

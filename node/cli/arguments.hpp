@@ -26,6 +26,7 @@ struct PubArguments {
   std::string key{}, type{}, receipt{};
   Json attributes = Json::object();
   std::optional<Duration> ttl{};
+  bool wait_for_slow = false;
   std::string to{}, any{}, members{};  // whom it is for
   std::uint32_t copies = 0;
   std::optional<std::uint64_t> expect{};

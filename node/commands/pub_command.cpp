@@ -92,6 +92,7 @@ Json Publisher::fields() const {
   if (pub_.copies > 0) request["copies"] = pub_.copies;
   if (pub_.expect) request["expect"] = *pub_.expect;
   if (pub_.keep_from > 0) request["keep_from"] = pub_.keep_from;
+  if (pub_.wait_for_slow) request["wait_for_slow"] = true;
   if (pub_.ttl) request["ttl_us"] = pub_.ttl->count();
   return request;
 }
@@ -314,7 +315,8 @@ Exit run_pub(const Arguments& arguments, const Config& config, Report& report) {
   if (partitions > 0)
     pub.topic = boato::partition(
         pub.topic, pub.key.empty() ? std::to_string(std::random_device{}()) : pub.key, partitions);
-  const bool needs_roster = pub.wait_subs > 0 || !(pub.to.empty() && pub.any.empty() && pub.members.empty());
+  const bool needs_roster =
+      pub.wait_subs > 0 || pub.wait_for_slow || !(pub.to.empty() && pub.any.empty() && pub.members.empty());
   if ((*client)->is_guest() && needs_roster) {
     if (const Exit member = become_member(pub, **client, report); member != Exit::done) {
       static_cast<void>((*client)->leave(report));

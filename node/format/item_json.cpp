@@ -119,6 +119,9 @@ Json to_json(const Gap& gap) {
   }
   json["count"] = gap.last >= gap.first ? gap.last - gap.first + 1 : 0;
   json["reason"] = to_string(gap.reason);
+  if (gap.between)
+    json["between_us"] = Json::array(
+        {gap.between->from.time_since_epoch().count(), gap.between->to.time_since_epoch().count()});
   return json;
 }
 

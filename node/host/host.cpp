@@ -130,7 +130,8 @@ Host::Host(HostParts parts) : parts_{std::move(parts)}, common_{parts_.common} {
   self_.has_folder = !parts_.catalog_path.empty();
   self_.release = version;
   print_keys();
-  self_.started_us = wall_now_us() - static_cast<std::uint64_t>(monotonic_now().time_since_epoch().count());
+  now_ = monotonic_now();
+  follow_wall_clock();
   if (parts_.options.role == Role::guest) self_.flags |= wire::flag_guest;
   if (parts_.options.listen.empty()) self_.flags |= wire::flag_no_inbound;
   if (parts_.settings.core.relay.enabled && parts_.options.role != Role::guest)
@@ -356,9 +357,18 @@ void Host::run() {
   end();
 }
 
+// Smaller differences come from reading the two clocks one after the other.
+void Host::follow_wall_clock() {
+  constexpr std::uint64_t step_least_us = 100'000;
+  const std::uint64_t started_us =
+      wall_now_us() - static_cast<std::uint64_t>(now_.time_since_epoch().count());
+  if (started_us - self_.started_us + step_least_us > 2 * step_least_us) self_.started_us = started_us;
+}
+
 void Host::turn() {
   if (phase_ == Phase::ended) return;
   now_ = monotonic_now();
+  follow_wall_clock();
   again_ = false;
   if (core_->next_deadline() <= now_) core_->on_deadline(now_);
   carry_out();
@@ -395,7 +405,7 @@ bool Host::lacks_room(TopicTag topic) const {
 void Host::route_direct() {
   for (const DirectMessage& message : core_->take_direct())
     if (!requests_->on_direct(now_, message) && !queues_->on_direct(now_, message) &&
-        !topics_->on_direct(message))
+        !topics_->on_direct(now_, message))
       note_drop({DropReason::unknown_kind, message.topic, message.from, 1});
 }
 

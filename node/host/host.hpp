@@ -113,6 +113,7 @@ class Host {
   Result<void> open_network(bool remembers_peers);
   void start_discovery();
   void advertise(const wire::AddressList& addresses);
+  void follow_wall_clock();
   void turn();       // the end of what a callback began
   void carry_out();  // effects, until there are none
   void route_direct();

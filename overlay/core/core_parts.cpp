@@ -120,6 +120,7 @@ void CoreParts::on_deadline(Time now) {
     views.expire_requests(now);
     names.expire(now);
     leases.sweep(now);
+    absences.sweep(now);
     fleet.sweep(now);
     manager.stream_ends().fold_ended(peer.directory);
   }

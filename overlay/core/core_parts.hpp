@@ -2,6 +2,7 @@
 // Owns the classes of one peer, and runs the steps that involve many of them. Only PeerCore uses it.
 #pragma once
 
+#include "overlay/core/delivery/absence_watch.hpp"
 #include "overlay/core/directory/directory_follower.hpp"
 #include "overlay/core/dispatch/frame_router.hpp"
 #include "overlay/core/dispatch/topic_timers.hpp"
@@ -17,6 +18,7 @@ class CoreParts {
  public:
   CoreParts(const CoreConfig& config, const Self& self, SlabPool& slabs, RecordPool& records, Rng rng);
 
+  void begin_step(Time now) { absences.on_step(now, std::exchange(last_begun_, now)); }
   // Ends a handler: passes the changes that it caused from one machine to the next.
   void finish_step(Time now);
   [[nodiscard]] Time last_step() const { return last_step_; }
@@ -42,6 +44,7 @@ class CoreParts {
   OrderChannels channels{peer, topics, storage, replicas};
   HistoryReaders readers{peer, topics};
   DeliveryPipeline delivery{peer, topics, storage, readers};
+  AbsenceWatch absences{peer, topics};
   RosterDriver rosters{peer, topics, delivery};
   TopicManager manager{peer, topics, storage, replicas, channels, delivery, rosters};
   PublishPath publisher{peer, topics, storage, delivery, manager};
@@ -72,7 +75,7 @@ class CoreParts {
   Addressee addressee;
 
  private:
-  Time last_step_{};
+  Time last_step_{}, last_begun_{};
   Time expected_deadline_ = never;  // a much later on_deadline means that the process was suspended
 };
 

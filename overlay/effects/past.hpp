@@ -2,6 +2,8 @@
 // The past of a topic, as the stores of its replicas give it: where a reader begins, and what it gets.
 #pragma once
 
+#include <boato/types.hpp>
+
 #include "overlay/base/slab.hpp"
 #include "overlay/base/strong.hpp"
 
@@ -45,6 +47,13 @@ struct StreamSpan {
   Incarnation incarnation;
   Seq from, upto;
   auto operator<=>(const StreamSpan&) const = default;
+};
+
+// The events that a live subscription lacks: those from a sequence number on, or parts of streams.
+struct MissingEvents {
+  std::uint64_t number = 0;
+  std::vector<StreamSpan> streams{};
+  Order order = Order::fifo;  // of the subscription
 };
 
 // Events that were asked for and lie only in the store: to be read, and answered by PeerCore::on_read. One of

@@ -45,8 +45,8 @@ void PastReader::on_deadline(Time now, TopicSlot slot, const StreamSet& streams,
   if (!begun_) return;
   settle_early(now);
   look_after_waiting(now);
-  ask_starts(now, fx);
-  if (room_ && answers() > 0) {
+  if (!bounded_) ask_starts(now, fx);
+  if (room_ && (bounded_ || answers() > 0)) {
     ask_values(now, fx);
     from_cache(now, slot, streams, cache, fx);
     give_up(now, fx);
@@ -125,7 +125,7 @@ void PastReader::give_up(Time now, Effects& fx) {
     // A hole that no replica can fill has no acknowledged event. It would delay every reader of the topic.
     const bool is_final = t.done < t.mark && t.absent_at.count() == context_.set.size();
     if (t.since + (is_final ? context_.config.again_after : context_.config.give_up_after) > now) continue;
-    const Seq upto = t.ahead > Seq{} ? Seq{t.ahead.raw() - 1} : t.want;
+    const Seq upto = limited(t, t.ahead > Seq{} ? Seq{t.ahead.raw() - 1} : t.want);
     fx.count(Counter::events_lost, upto.raw() - t.done.raw());
     fx.drop(DropReason::lost, context_.tag, t.key.publisher, upto.raw() - t.done.raw());
     tell_gap(now, t, upto, GapReason::lost, fx);
@@ -150,7 +150,7 @@ void PastReader::ask(Time now, Effects& fx) {
       wake(std::max(t.due, now + std::chrono::milliseconds{1}));
       continue;
     }
-    const Seq upto = t.ahead > Seq{} ? Seq{t.ahead.raw() - 1} : t.want;
+    const Seq upto = limited(t, t.ahead > Seq{} ? Seq{t.ahead.raw() - 1} : t.want);
     if (!writer.add({t.key.publisher, t.key.incarnation, t.done, upto})) break;
     ++count;
     t.due = asked_due_;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/past/cursor_keeper.hpp"
 
+#include "overlay/past/numbered_position.hpp"
 #include "overlay/past/spans.hpp"
 
 #include <algorithm>
@@ -243,7 +244,7 @@ std::vector<CursorView> CursorKeeper::cursors(const KeptStreams& kept,
                                               std::optional<std::uint64_t> number) const {
   std::vector<CursorView> views;
   for (const Cursor& cursor : cursors_) {
-    const std::uint64_t taken = cursor.taken.empty() ? 0 : cursor.taken.front().upto.raw();
+    const std::uint64_t taken = position_of(cursor.taken, 0).number;
     views.push_back(
         {cursor.name, cursor.owner.peer, number ? *number - std::min(taken, *number) : behind(cursor, kept)});
   }

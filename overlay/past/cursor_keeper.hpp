@@ -32,8 +32,6 @@ struct CursorOwner {
   auto operator<=>(const CursorOwner&) const = default;
 };
 
-[[nodiscard]] inline StreamSpan position_at(std::uint64_t number) { return {{}, {}, {}, Seq{number}}; }
-
 class CursorKeeper {
  public:
   struct Context {

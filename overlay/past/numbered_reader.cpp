@@ -19,6 +19,12 @@ constexpr std::size_t early_max = 1024;                            // batches of
 
 // --- numbers
 
+void NumberedReader::continue_generation(std::uint64_t generation, bool outdated) {
+  continues_ = true;
+  generation_ = generation;
+  if (outdated) channel_start_.value = 1;  // only the channel shows where the later generation begins
+}
+
 void NumberedReader::take_numbers(Time now, bool whole, bool read,
                                   const std::function<bool(const PeerId&)>& voted) {
   whole_ = whole_ || whole;
@@ -71,9 +77,9 @@ bool NumberedReader::clip(NumberedRun& run) const {
 
 // A generation continues the log of a survivor, which may have lacked the last numbers.
 void NumberedReader::void_older_numbers(std::uint64_t generation, std::uint64_t from) {
-  if (generations_.begin()->first == generation) return;
+  if (generations_.begin()->first == generation && (!continues_ || generation <= generation_)) return;
   const Ring<NumberedRun> runs = std::exchange(runs_, {});
-  if (generation_ < generation) next_ = std::max(from_, std::min(next_, from));
+  if (generation_ < generation) next_ = std::max(continues_ || live_ ? 1 : from_, std::min(next_, from));
   known_ = next_ - 1;
   for (std::size_t i = 0; i < runs.size(); ++i) {
     NumberedRun run = runs[i];
@@ -88,7 +94,8 @@ void NumberedReader::begin_anew(Time now) {
   generations_.clear();
   channel_.clear();
   runs_.clear();
-  next_ = from_;
+  next_ = continues_ ? 1 : from_;
+  if (continues_ && channel_start_.kind == PastKind::beginning) channel_start_.value = 1;
   generation_ = known_ = past_ = 0;
   whole_ = read_ = begun_ = false;
   waits_for_ = 0;

@@ -49,6 +49,9 @@ class NumberedReader {
   [[nodiscard]] ReaderId id() const { return id_; }
   // Where the channel is read from; by default, where the first wanted number is announced.
   void begin_at(PastStart start) { channel_start_ = std::move(start); }
+  // The number before `from` was given in this generation. A later one may give lower numbers to other
+  // events, and the reader hands those out too. `outdated`: a later one may have begun already.
+  void continue_generation(std::uint64_t generation, bool outdated);
   [[nodiscard]] const PastStart& channel_start() const { return channel_start_; }
 
   // --- numbers. The reader of the channel puts its events here, and the owner calls take_numbers() then.
@@ -124,7 +127,8 @@ class NumberedReader {
   std::uint64_t known_ = 0;                             // the highest number heard of
   std::uint64_t past_ = 0;                              // the past ends here
   bool whole_ = false, read_ = false, live_ = false, room_ = true;
-  bool begun_ = false;  // something has gone out
+  bool begun_ = false;      // something has gone out
+  bool continues_ = false;  // see continue_generation()
   LogFloor floor_;
   std::map<StreamTag, Source> sources_;
   std::map<GivenAt, Given> given_;

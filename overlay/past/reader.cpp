@@ -61,6 +61,7 @@ void PastReader::know(Time now, Track& t, Seq upto) {
 }
 
 void PastReader::want(Time now, Track& t, Seq upto, Duration after) {
+  upto = limited(t, upto);
   if (upto <= t.want) return;
   const bool was = t.want > t.done;
   t.want = upto;
@@ -94,11 +95,11 @@ void PastReader::pass(Time now, Track& t, Seq upto) {
 
 void PastReader::take(Time now, Track& t, const wire::BatchView& batch, const EventRef& bytes,
                       std::uint8_t hops, Effects& fx) {
-  const Seq first = next(t.done);
+  const Seq first = next(t.done), last = limited(t, batch.last());
   Delivery out{.topic = context_.tag,
                .batch = bytes,
                .index = static_cast<std::uint16_t>(first.raw() - batch.first.raw()),
-               .count = static_cast<std::uint16_t>(batch.last().raw() - t.done.raw()),
+               .count = static_cast<std::uint16_t>(last.raw() - t.done.raw()),
                .hops = hops,
                .reader = id_};
   if (context_.inside)
@@ -106,12 +107,13 @@ void PastReader::take(Time now, Track& t, const wire::BatchView& batch, const Ev
   else
     fx.deliver(std::move(out));
   if (context_.causal)
-    context_.causal->handed(now, t.tag, batch.last(),
+    context_.causal->handed(now, t.tag, last,
                             first == batch.first ? wire::causes_of(bytes.bytes()) : Bytes{});
-  pass(now, t, batch.last());
+  pass(now, t, last);
 }
 
 void PastReader::tell_gap(Time now, Track& t, Seq upto, GapReason reason, Effects& fx) {
+  upto = limited(t, upto);
   if (!context_.inside)
     fx.deliver(GapNotice{context_.tag, t.key.publisher, t.key.incarnation, next(t.done), upto, reason,
                          Order::fifo, id_});
@@ -123,6 +125,7 @@ void PastReader::on_live(Time now, const wire::BatchView& batch, const EventRef&
   if (!begun_) return;
   const StreamKey key{batch.publisher, batch.incarnation};
   Track* t = find(key);
+  if (!t && bounded_) return;
   if (!t && !sure(now)) {  // a replica may know how much of it lies before
     const auto same = std::ranges::find_if(early_, [&](const StreamSpan& s) {
       return s.publisher == key.publisher && s.incarnation == key.incarnation;
@@ -142,11 +145,11 @@ void PastReader::on_live(Time now, const wire::BatchView& batch, const EventRef&
                id_});
     return fx.drop(DropReason::streams_full, context_.tag, key.publisher, batch.count);
   }
-  if (batch.last() <= t->done) return;
+  if (limited(*t, batch.last()) <= t->done) return;
   // All that has come was taken, so nothing between is ours. Below the first it may be that the topic began
   // later than the reader does.
-  if (partly && room_ && t->done > t->start && t->known == t->done && batch.first > next(t->done) &&
-      partly->accounted(SeqRange{next(t->done), before(batch.first)}))
+  if (partly && !bounded_ && room_ && t->done > t->start && t->known == t->done &&
+      batch.first > next(t->done) && partly->accounted(SeqRange{next(t->done), before(batch.first)}))
     tell_gap(now, *t, before(batch.first), GapReason::not_for_you, fx);
   if (BOATO_MUTANT(407) && batch.first > next(t->done))
     pass(now, *t, before(batch.first));  // a hole at the seam
@@ -200,9 +203,20 @@ void PastReader::go_on_behind(std::span<const StreamSpan> taken) {
       static_cast<void>(make(Time{}, {s.publisher, s.incarnation}, s.upto));
 }
 
+void PastReader::read_only(std::span<const StreamSpan> spans) {
+  BOATO_CHECK(!begun_);
+  resumed_ = bounded_ = true;
+  for (const StreamSpan& s : spans)
+    if (Track* t = make(Time{}, {s.publisher, s.incarnation}, s.from)) mark(*t, s.upto);
+}
+
 void PastReader::begin(Time now, const StreamSet& known) {
   begun_ = true;
   began_ = now;
+  if (bounded_) {
+    for (Track& t : tracks_) know(now, t, t.mark);
+    return;
+  }
   known.each([&](StreamIndex, const Stream& s) {
     if (s.highest() > Seq{}) unnamed_.push_back({s.tag(), s.highest(), s.key(), s.named()});
   });
@@ -235,7 +249,7 @@ bool PastReader::sure(Time now) const {
 
 bool PastReader::on(Time now, const LinkInfo& from, const wire::PastTell& tell, Effects& fx) {
   const auto voter = context_.set.index_of(from.peer);
-  if (!voter || !begun_ || (voters_[*voter].told && unnamed_.empty())) return true;
+  if (!voter || !begun_ || bounded_ || (voters_[*voter].told && unnamed_.empty())) return true;
   if (!read_spans(tell.spans, spans_)) return false;
   const bool first = answers() == 0 && !anew_;
   if (first && !main_ && !resumed_ && tell.place > 0) {
@@ -290,8 +304,8 @@ bool PastReader::on(Time now, const LinkInfo& from, const wire::PastGive& give, 
   if (passed && context_.where.empty()) return false;  // we want everything: nothing is hidden from us
   for (const StreamSpan& s : spans_) {
     Track* t = find({s.publisher, s.incarnation});
-    if (!t && passed) t = make(now, {s.publisher, s.incarnation}, Seq{});  // it has begun since
-    if (!t || s.upto <= t->done) continue;
+    if (!t && passed && !bounded_) t = make(now, {s.publisher, s.incarnation}, Seq{});  // it has begun since
+    if (!t || limited(*t, s.upto) <= t->done) continue;
     if (s.from <= t->done) {
       tell_gap(now, *t, s.upto, passed ? GapReason::not_for_you : GapReason::expired, fx);
       continue;
@@ -322,9 +336,10 @@ bool PastReader::on(Time now, const LinkInfo& from, const wire::PastGive& give, 
 void PastReader::take_read(Time now, const wire::BatchView& batch, const EventRef& bytes, Effects& fx) {
   const StreamKey key{batch.publisher, batch.incarnation};
   Track* t = find(key);
+  if (!t && bounded_) return;
   if (!t) t = make(now, key, Seq{});  // it has begun since
   if (!t) return fx.drop(DropReason::streams_full, context_.tag, key.publisher, batch.count);
-  if (batch.last() <= t->done) return;
+  if (limited(*t, batch.last()) <= t->done) return;
   fx.count(Counter::events_pulled, batch.count);
   if (batch.first > next(t->done)) {
     if (t->ahead == Seq{} || batch.first < t->ahead) t->ahead = batch.first;

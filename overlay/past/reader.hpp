@@ -57,6 +57,8 @@ class PastReader {
   // Before begin(): a cursor has taken these streams up to `upto`. It is owed what lies above, and all of the
   // others.
   void go_on_behind(std::span<const StreamSpan> taken);
+  // Before begin(): the reader hands out these spans and nothing else.
+  void read_only(std::span<const StreamSpan> spans);
   // From now on the topic takes its events here, and on_live() brings what is new; `known` are its streams.
   void begin(Time now, const StreamSet& known);
   [[nodiscard]] bool begun() const { return begun_; }
@@ -106,6 +108,9 @@ class PastReader {
   };
   [[nodiscard]] Track* find(const StreamKey& key);
   Track* make(Time now, const StreamKey& key, Seq start);
+  [[nodiscard]] Seq limited(const Track& t, Seq upto) const {
+    return bounded_ ? std::min(upto, t.mark) : upto;
+  }
   void know(Time now, Track& t, Seq upto);
   void mark(Track& t, Seq upto);
   void want(Time now, Track& t, Seq upto, Duration after);
@@ -181,6 +186,7 @@ class PastReader {
   };
   std::array<Voter, wire::voters_max> voters_{};
   bool begun_ = false, room_ = true, live_ = false, resumed_ = false;
+  bool bounded_ = false;        // it reads only its tracks, up to their marks
   bool anew_ = false;           // replicas that are gone have said where streams begin
   std::optional<LinkId> main_;  // whose order of arrival is followed
   std::uint64_t place_ = 0;     // in it; 0: not any more

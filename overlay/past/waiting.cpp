@@ -36,8 +36,11 @@ bool PastReader::waits(Time now, Track& t, const EventRef& bytes) {
 
 bool PastReader::had_turn(Time now, const wire::Cause& cause) {
   if (BOATO_MUTANT(416)) return true;  // hands out what comes
-  if (const auto known = names_.find(cause.stream); known != names_.end())
-    return find(known->second)->done >= cause.seq;
+  if (const auto known = names_.find(cause.stream); known != names_.end()) {
+    const Track& t = *find(known->second);
+    return t.done >= limited(t, cause.seq);
+  }
+  if (bounded_) return true;  // the subscription has had all other streams
   // Replicas name what they keep, and what they have let go. Or it is so new that it is still on its way.
   if (strange_.size() >= context_.config.streams_max) return true;
   return now - strange_.try_emplace(cause.stream, now).first->second >= context_.config.unsure_after;
@@ -89,7 +92,7 @@ void PastReader::hand_out_held(Time now, Track& t, Effects& fx) {
     const Held held = at->second;
     const auto batch = wire::parse_batch(held.bytes.bytes(), wire::payload_bytes_limit);
     BOATO_CHECK(batch.has_value());  // it parsed when it came
-    if (batch->last() > t.done) {
+    if (limited(t, batch->last()) > t.done) {
       if (waits(now, t, held.bytes)) return;
       take(now, t, *batch, held.bytes, held.hops, fx);
     }

@@ -15,7 +15,9 @@ enum class Service : std::uint8_t {
   queue_client = 2,
   responder = 3,
   requester = 4,
-  last_values = 5
+  last_values = 5,
+  pacing = 6,
+  cursors = 7
 };
 
 // The body belongs to the service. The link authenticates the sender, so nothing is signed.

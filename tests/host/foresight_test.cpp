@@ -106,7 +106,7 @@ class Schedule {
   void deliver(Feed& feed, std::size_t publisher, std::uint64_t seq, std::uint64_t number) {
     SharedBatch* batch = home_->lend(event(publisher, seq), topic_, 0);
     batch->number = number;
-    feed.deliver(TopicTag{1}, Order::total, batch, 0, 1);
+    feed.deliver({TopicTag{1}, Order::total}, batch, 0, 1);
     BatchHome::drop(batch);
   }
   EventRef event(std::size_t publisher, std::uint64_t seq) {

@@ -69,6 +69,8 @@ std::optional<Error> not_offered(const PublishOptions& options, const Contract& 
   if (options.receipt == ReceiptLevel::stored && contract.reliability == Reliability::unreliable)
     return Error{Errc::not_allowed,
                  "an unreliable topic gives no 'stored' receipts: use 'accepted', or a reliable topic"};
+  if (options.wait_for_slow && contract.reliability == Reliability::unreliable)
+    return Error{Errc::not_allowed, "an unreliable topic cannot wait for slow subscribers"};
   if (options.copies > ReceiptBook::copies_max)
     return Error{Errc::not_allowed, "copies may be at most " + std::to_string(ReceiptBook::copies_max)};
   return std::nullopt;
@@ -230,6 +232,7 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
   if (auto error = reserve_room(*handle->peer, size, options, wait)) return std::move(*error);
   // An event loop publishes a window of events after each commit, and the wait between looks like a low rate.
   const bool comes_in_bursts = !wait && wire::is_total(handle->contract().order);
+  if (options.wait_for_slow) handle->outbox->pace();
   const auto seq = comes_in_bursts ? handle->outbox->add(event) : send_or_queue(*handle, event);
   if (!seq) {
     handle->peer->outboxes->release(size);
@@ -255,6 +258,7 @@ Result<std::unique_ptr<PendingBatch>> encode_batch(const std::shared_ptr<TopicHa
   if (events.empty() || events.size() > wire::batch_events_max)
     return Error{events.empty() ? Errc::not_allowed : Errc::too_large, "publish_all takes 1 to 256 events"};
 
+  if (options.wait_for_slow) handle->outbox->pace();
   auto batch = std::make_unique<PendingBatch>(handle, options.room_within, events.size());
   PublishOptions own;
   Encoded room;

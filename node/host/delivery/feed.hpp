@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The loop thread's side of one subscription. While its queue has room, what the core delivers goes straight
 // in; when it is full, the numbers are kept instead of the events, and the feed catches up from the core's
-// event cache when the queue has drained. What has left the cache by then becomes a stated gap. What the
+// event cache when the queue has drained. What has left the cache by then is read from the log of a disk
+// topic (LogReplay), and else becomes a stated gap. What the
 // subscription's predicate does not take is counted and let go before it takes room; while the feed lags this
 // is found out when it catches up, so a gap `overflow` may have numbers that were not for the subscription.
 #pragma once
@@ -10,16 +11,16 @@
 #include "node/host/delivery/event_filter.hpp"
 #include "node/host/delivery/foresight.hpp"
 #include "node/host/delivery/last_value_gate.hpp"
+#include "node/host/delivery/log_replay.hpp"
 #include "node/host/delivery/newest.hpp"
 #include "node/host/delivery/shared_batch.hpp"
 #include "node/host/delivery/subscription_state.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/effects/effects.hpp"
-#include "overlay/stream/range_set.hpp"
 #include "overlay/stream/stream_key.hpp"
 
-#include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -52,10 +53,9 @@ class Feed {
   }
   [[nodiscard]] bool optimistic() const { return foresight_.has_value(); }
 
-  // `order` is that in which this subscription reads the topic.
-  void deliver(TopicTag topic, Order order, SharedBatch* batch, std::uint32_t index, std::uint32_t count);
+  void deliver(const FeedTopic& from, SharedBatch* batch, std::uint32_t index, std::uint32_t count);
   // Of a total order: hands out the newest event of each key, if nothing else of the past was asked for.
-  void end_past(TopicTag topic, Order order);
+  void end_past(const FeedTopic& from);
   // Discards everything that the subscription has not handed out, because it continues elsewhere.
   void restart(Start from);
   // All that the turn has brought is delivered.
@@ -75,7 +75,22 @@ class Feed {
     return true;
   }
 
-  [[nodiscard]] bool lags() const { return !streams_.empty(); }
+  // A gap of the core's live delivery. True: the feed asks the log for these events instead.
+  bool recover(const FeedTopic& from, const std::shared_ptr<const std::string>& name, const Gap& gap);
+
+  // What the feed reads from the logs. ReplayReaders provides the readers.
+  [[nodiscard]] std::map<TopicTag, LogReplay>& replays() { return replays_; }
+  [[nodiscard]] bool replays_with(TopicTag tag, ReaderId id) const {
+    const auto replay = replays_.find(tag);
+    return replay != replays_.end() && replay->second.reader() == id;
+  }
+  // The output of such a reader.
+  void deliver_replayed(TopicTag tag, SharedBatch* batch, std::uint32_t index, std::uint32_t count);
+  void tell_replayed(TopicTag tag, Gap gap);
+  // What the replay still lacks becomes gaps.
+  void abandon_replay(TopicTag tag);
+
+  [[nodiscard]] bool lags() const { return !backlog_.empty() || !replays_.empty(); }
   // The first batch with numbers of the range, lent with one reference; null if none is held any more.
   using Find = std::function<SharedBatch*(TopicTag topic, const StreamKey& stream, SeqRange range)>;
   // Catches up as far as the queue takes it. True if anything was put in.
@@ -96,18 +111,7 @@ class Feed {
   TopicTag shadowed{};    // an implicit topic of that name under a prefix topic, which it receives as well
 
  private:
-  struct Stream {
-    TopicTag topic;
-    StreamKey key;
-    RangeSet missed;
-    std::string name;
-    std::uint64_t number = 0;  // of a total order: of event `first`, and those behind it have the next ones
-    Seq first;
-    [[nodiscard]] std::uint64_t number_of(Seq seq) const {
-      return number > 0 ? number + seq.raw() - first.raw() : 0;
-    }
-  };
-  void take(TopicTag topic, Order order, SharedBatch* batch, std::uint32_t index, std::uint32_t count);
+  void take(const FeedTopic& from, SharedBatch* batch, std::uint32_t index, std::uint32_t count);
   void foresee(SharedBatch* batch, std::uint32_t index, std::uint32_t count);
   // Hands over what is for this peer and the predicate takes; how many events it has dealt with before the
   // queue was full.
@@ -131,12 +135,13 @@ class Feed {
     return whole_ || (unnamed_ && !batch.named);
   }
   bool skip(SharedBatch& batch, std::uint32_t index, std::uint32_t count);
-  void miss(TopicTag topic, Order order, const SharedBatch& batch, SeqRange range);
-  void lose(const Stream& stream, SeqRange range);
-  // Of topics whose order spans streams: turns of one stream after another, x 150 B. Beyond it the oldest are
-  // lost.
-  static constexpr std::size_t turns_max = 16'384;
-  bool refill(Stream& stream, const Find& find);
+  void begin_lag(const MissedEvents& events);
+  void end_lag(const std::string& name);
+  void miss(const MissedEvents& events);
+  void lose(const MissedEvents& events);
+  // Moves the topic's part of the backlog into its replay, behind `oldest`.
+  LogReplay& begin_replay(const MissedEvents& like, const std::vector<MissedEvents>& oldest = {});
+  void end_replay_if_done(TopicTag tag, const std::string& name);
 
   std::shared_ptr<SubscriptionState> subscription_;
   const bool wildcard_;
@@ -146,8 +151,9 @@ class Feed {
   bool whole_ = false, unnamed_ = false;
   std::optional<Foresight> foresight_;  // optimistic
   Newest newest_;
-  bool past_over_ = false;      // what comes is new
-  std::deque<Stream> streams_;  // that have missed events, in the order in which they are caught up with
+  bool past_over_ = false;  // what comes is new
+  Backlog backlog_;         // except the topics that have a replay
+  std::map<TopicTag, LogReplay> replays_;
 };
 
 }  // namespace boato

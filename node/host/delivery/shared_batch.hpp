@@ -35,7 +35,8 @@ struct SharedBatch {
   std::uint64_t first = 0;   // seq of event 0
   std::uint64_t number = 0;  // in the topic's total order, of event `numbered`; 0: there is none
   std::uint32_t numbered = 0;
-  bool uncounted = false;  // of a uniform topic: `number` is for cursors, and the application sees none
+  std::uint64_t generation = 0;  // of the log that gave `number`
+  bool uncounted = false;        // of a uniform topic: `number` is for cursors, and the application sees none
   std::uint8_t hops = 0;
   bool mortal = false;                   // some event has a time of its own
   bool aimed = false;                    // some event has a target

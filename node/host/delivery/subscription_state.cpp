@@ -29,7 +29,10 @@ Gap gap_of(const SharedBatch& batch, std::uint32_t index, std::uint32_t count, G
 
 TakenBook::Run run_of(const SharedBatch& batch, std::uint32_t index, std::uint32_t count) {
   const std::uint32_t last = index + count - 1;
-  return {{batch.publisher, batch.incarnation, batch.first + last}, count, batch.number_of(last)};
+  return {{batch.publisher, batch.incarnation, batch.first + last},
+          count,
+          batch.number_of(last),
+          batch.generation};
 }
 
 }  // namespace
@@ -164,7 +167,7 @@ std::optional<TakenBook::Run> SubscriptionState::handed_of(const Entry& entry, s
   if (!durable()) return std::nullopt;
   if (entry.batch && entry.index > from) return run_of(*entry.batch, from, entry.index - from);
   const Gap* gap = entry.item ? std::get_if<Gap>(entry.item.get()) : nullptr;
-  if (!gap) return std::nullopt;
+  if (!gap || gap->between) return std::nullopt;
   if (!gap->stream) return TakenBook::Run{{}, 0, gap->last};
   return TakenBook::Run{{gap->stream->publisher, gap->stream->incarnation, gap->last}, 0, 0};
 }

@@ -58,7 +58,7 @@ class SubscriptionState final : public ItemSource {
   // --- loop thread
   // It has a reader of its own in the core, which waits while this is half full: nothing is refused or
   // dropped.
-  void keep_all() { keeps_all_ = true; }
+  void keep_all(bool keeps = true) { keeps_all_ = keeps; }
   // False: no room; nothing was taken. What had to make room is added to `drops`.
   [[nodiscard]] bool offer(SharedBatch* batch, std::uint32_t index, std::uint32_t count, DropTable& drops);
   // Events that the predicate does not take: a gap is told if they were asked for. False: no room for it.

@@ -98,6 +98,12 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   // number would be above `last_max`.
   Result<Seq, Errc> add_batch(std::span<const wire::EventView> events, Seq last_max);
   [[nodiscard]] Seq last();
+  // The next event waits for slow subscribers.
+  void pace() { paced_upto_.store(last().raw() + 1, std::memory_order_relaxed); }
+  // Whether the event with this number precedes one that waits for slow subscribers, or is one.
+  [[nodiscard]] bool is_paced(Seq seq) const {
+    return seq.raw() <= paced_upto_.load(std::memory_order_relaxed);
+  }
   // As add(), for what was accepted before the outbox was closed.
   Seq add_again(const wire::EventView& event);
 
@@ -141,6 +147,7 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   const TopicTag topic_;
   const Signer signer_;
   std::atomic<bool> divisible_{false};
+  std::atomic<std::uint64_t> paced_upto_{0};
   std::mutex mutex_;
   std::condition_variable signed_some_;
   Ring<Entry> signed_;             // guarded by mutex_, as all below; come before

@@ -58,6 +58,15 @@ std::vector<std::string> disk_sources(const PeerCore& core, std::string_view pat
   return names;
 }
 
+// The start position of the options applies only to the topics that are older than the queue.
+Start Binding::start_in(const std::string& source, bool bound) const {
+  const TopicRecord* queue = core_.directory().find(queue_);
+  const TopicRecord* topic =
+      has_wildcard(source) ? core_.domains().prefix_of(source) : core_.domains().carrier(source);
+  return bound || (queue && topic && topic->created_us > queue->created_us) ? Start::beginning()
+                                                                            : options_.from;
+}
+
 void Binding::update_sources(Time now, const queue::Keeper& keeper) {
   update_at_ = now + sources_update_every;
   reads_disk_ = keeper.first() && keeper.serving();
@@ -85,7 +94,7 @@ void Binding::update_sources(Time now, const queue::Keeper& keeper) {
   });
   for (const std::string& name : names) {
     if (!reads_disk_ || stored_.contains(name)) continue;
-    if (auto source = subscribe(now, name, bound ? Start::beginning() : options_.from, true))
+    if (auto source = subscribe(now, name, start_in(name, bound), true))
       stored_.emplace(name, std::move(*source));
   }
 }
@@ -129,17 +138,34 @@ void Binding::feed(Source& source, const Event& event, queue::Keeper& keeper) {
         durable || targeted);
     keeper.wake();
   }
-  if (durable) source.uncommitted.emplace_back(keeper.intake().added(), event.id());
+  if (durable) source.in_intake.push_back({event.id(), keeper.intake().added()});
+}
+
+// A commit that does not wait cannot fail.
+void Binding::commit(Source& source, queue::Keeper& keeper) const {
+  if (source.broken || !keeper.serving()) return;
+  const queue::State& state = keeper.state();
+  for (; !source.in_intake.empty() && source.in_intake.front().count <= keeper.intake().done();
+       source.in_intake.pop_front()) {
+    const Uncommitted entry{source.in_intake.front().event, 0, state.place().number};
+    const Uncommitted* last = source.in_queue.empty() ? nullptr : &source.in_queue.back();
+    if (last && last->position == entry.position && last->event.publisher == entry.event.publisher &&
+        last->event.incarnation == entry.event.incarnation)
+      source.in_queue.pop_back();
+    source.in_queue.push_back(entry);
+  }
+  const std::uint64_t oldest_at_risk =
+      options_.durability == Durability::disk ? UINT64_MAX : state.messages().next(0).value_or(UINT64_MAX);
+  for (; !source.in_queue.empty() && source.in_queue.front().position < oldest_at_risk;
+       source.in_queue.pop_front())
+    static_cast<void>(source.subscription->commit(source.in_queue.front().event, Duration{0}));
+  if (source.in_intake.empty() && source.in_queue.empty())
+    static_cast<void>(source.subscription->commit(std::nullopt, Duration{0}));
 }
 
 void Binding::drain(Source& source, queue::Keeper& keeper) {
   SubscriptionState& subscription = *source.subscription;
-  // A commit that does not wait cannot fail.
-  for (; !source.uncommitted.empty() && source.uncommitted.front().first <= keeper.intake().done();
-       source.uncommitted.pop_front())
-    static_cast<void>(subscription.commit(source.uncommitted.front().second, Duration{0}));
-  if (subscription.durable() && source.uncommitted.empty())
-    static_cast<void>(subscription.commit(std::nullopt, Duration{0}));
+  if (subscription.durable()) commit(source, keeper);
   if (source.broken || !keeper.intake().has_room()) return;
 
   const auto items = subscription.poll(Duration{0}, binding_events_per_turn);
@@ -150,7 +176,7 @@ void Binding::drain(Source& source, queue::Keeper& keeper) {
     if (const auto* event = std::get_if<Event>(&item)) feed(source, *event, keeper);
     if (const auto* gap = std::get_if<Gap>(&item); gap && gap->reason != Gap::Reason::not_for_you) {
       source.last_seq.clear();
-      if (keeper.first()) missed_ += gap->last - gap->first + 1;
+      if (keeper.first()) missed_ += gap->between ? 1 : gap->last - gap->first + 1;
     }
     const auto* status = std::get_if<Status>(&item);
     if (!status) continue;
@@ -184,6 +210,11 @@ void Binding::report(Time now, const queue::Keeper& keeper) {
 }
 
 void Binding::run(Time now, queue::Keeper& keeper) {
+  if (const std::uint64_t origin = keeper.state().origin();
+      keeper.serving() && origin != state_origin_ && std::exchange(state_origin_, origin) != 0) {
+    for (auto& [name, source] : stored_) source.broken = true;
+    update_at_ = now;
+  }
   if (now >= update_at_ || reads_disk_ != (keeper.first() && keeper.serving())) update_sources(now, keeper);
   has_more_ = false;
   if (live_) drain(*live_, keeper);

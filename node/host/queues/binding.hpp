@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Feeds a keeper with the events of its queue's binding. Every keeper subscribes to the topics in memory.
-// Only the first reachable one reads the topics on disk, through durable subscriptions. Loop thread only.
+// Only the first reachable one reads the topics on disk, through durable subscriptions. A queue in memory
+// moves their cursors only past settled messages, so it reads the others again after it has lost its state.
+// Loop thread only.
 #pragma once
 
 #include "node/host/topics/local_topics.hpp"
@@ -18,7 +20,11 @@ namespace boato {
 class Binding {
  public:
   Binding(PeerCore& core, LocalTopics& topics, QueueOptions options, TopicTag queue)
-      : core_{core}, topics_{topics}, options_{std::move(options)}, cursor_{binding_cursor(queue)} {}
+      : core_{core},
+        topics_{topics},
+        options_{std::move(options)},
+        queue_{queue},
+        cursor_{binding_cursor(queue)} {}
 
   void run(Time now, queue::Keeper& keeper);
   // Call it before the binding is destroyed, unless the topics go too.
@@ -27,11 +33,17 @@ class Binding {
   [[nodiscard]] bool has_more() const { return has_more_; }
 
  private:
+  // The last of some consecutive events of one stream.
+  struct Uncommitted {
+    EventId event;
+    std::uint64_t count = 0;     // in the intake
+    std::uint64_t position = 0;  // the queue's log had the event at this number; 0: not yet
+  };
   struct Source {
     std::shared_ptr<SubscriptionState> subscription;
     bool ready = false, broken = false;
-    std::map<std::uint64_t, std::uint64_t> last_seq;            // by origin, since the last gap
-    std::deque<std::pair<std::uint64_t, EventId>> uncommitted;  // each with its count in the intake
+    std::map<std::uint64_t, std::uint64_t> last_seq;  // by origin, since the last gap
+    std::deque<Uncommitted> in_intake, in_queue;
   };
   struct TopicFacts {
     std::string name;
@@ -42,6 +54,8 @@ class Binding {
   [[nodiscard]] std::optional<Source> subscribe(Time now, const std::string& pattern, const Start& from,
                                                 bool durable);
   void update_sources(Time now, const queue::Keeper& keeper);
+  [[nodiscard]] Start start_in(const std::string& source, bool bound) const;
+  void commit(Source& source, queue::Keeper& keeper) const;
   void drain(Source& source, queue::Keeper& keeper);
   void feed(Source& source, const Event& event, queue::Keeper& keeper);
   [[nodiscard]] const TopicFacts& facts_of(const Event& event);
@@ -51,13 +65,15 @@ class Binding {
   PeerCore& core_;
   LocalTopics& topics_;
   const QueueOptions options_;
+  const TopicTag queue_;
   const std::string cursor_;
   std::optional<Source> live_;
   std::map<std::string, Source> stored_;
   TopicFacts facts_;  // of the last event's topic
   Time update_at_{}, report_at_{};
   bool reads_disk_ = false, has_more_ = false;
-  std::uint64_t missed_ = 0;  // not reported yet
+  std::uint64_t state_origin_ = 0;  // it changes when the queue may have lost messages
+  std::uint64_t missed_ = 0;        // not reported yet
 };
 
 }  // namespace boato

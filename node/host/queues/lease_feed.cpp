@@ -87,6 +87,7 @@ void LeaseFeed::on_news(Time, const QueueNews& news) {
   if (news.ready && !told_.ready) tell(Status::Kind::ready);
   if (news.no_quorum && !told_.no_quorum) tell(Status::Kind::no_quorum, news.no_quorum->detail);
   if (!news.no_quorum && told_.no_quorum) tell(Status::Kind::quorum_back);
+  if (news.loss > 0) tell(Gap::unknown(topic_, news.lost_between));
   // The numbers count the events that the binding has missed. Their IDs are not known.
   if (told_.ready && news.missed > told_.missed)
     tell(Gap{topic_, std::nullopt, told_.missed + 1, news.missed, Gap::Reason::expired});
@@ -128,8 +129,16 @@ void NotifyFeed::hand_out(Entry entry) {
     QueueAccess::hand_out(*lease);
     return handler_(std::move(*lease));
   }
-  const auto* status = std::get_if<Status>(std::get_if<Item>(&entry));
-  if (status && options_.on_status) options_.on_status(*status);
+  if (!options_.on_status) return;
+  const Item* item = std::get_if<Item>(&entry);
+  if (const auto* status = std::get_if<Status>(item)) options_.on_status(*status);
+  if (const auto* gap = std::get_if<Gap>(item); gap && gap->between) {
+    Status loss;
+    loss.kind = Status::Kind::topic_refused;
+    loss.topic = gap->topic;
+    loss.detail = "a majority of the queue's replicas lost its state: messages may be missing, or come again";
+    options_.on_status(loss);
+  }
 }
 
 }  // namespace boato

@@ -1,12 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/queues/open_queue.hpp"
 
+#include "node/host/base/clock.hpp"
+#include "node/host/queues/binding.hpp"
 #include "node/host/queues/descriptions.hpp"
 
 namespace boato {
 namespace {
 
 constexpr Duration info_wait_max = std::chrono::minutes{1};
+
+// The first generation of a log is the greatest incarnation of the first replicas.
+bool is_later_generation(const TopicRecord& record, std::uint64_t generation) {
+  return std::ranges::all_of(record.founder_incarnations,
+                             [&](Incarnation founder) { return generation > founder.raw(); }) &&
+         (record.contract.durability == Durability::memory ||
+          wire::recoveries_in(record.configuration()) > 0);
+}
 
 Error unknown_outcome() {
   return {Errc::timeout, "the outcome is unknown, because the queue's replicas have restarted meanwhile"};
@@ -105,13 +115,32 @@ void OpenQueue::answer_infos(Time now, queue::Client& client) {
   });
 }
 
+// Takers learn of a loss that happens while they take, and of an earlier one until a message is acknowledged.
+// A queue that is bound to one disk topic reads its messages again.
+void OpenQueue::note_loss(const queue::Client& client) {
+  const std::uint64_t before = std::exchange(generation_, client.generation());
+  if (generation_ == before || (before == 0 && client.figures().totals.acked > 0)) return;
+  const PeerCore& core = client.context().core;
+  const TopicRecord* record = core.directory().find(client.context().tag);
+  const QueueOptions& options = handle_->options();
+  if (!record || (before == 0 && !is_later_generation(*record, generation_))) return;
+  if (options.durability == Durability::memory && !options.pattern.empty() &&
+      std::ranges::count(disk_sources(core, options.pattern), options.pattern) > 0)
+    return;
+  const auto at = [](std::uint64_t us) { return WallTime{Duration{static_cast<Duration::rep>(us)}}; };
+  news_.loss = generation_;
+  news_.lost_between = {at(std::min(record->created_us, wall_now_us())), at(wall_now_us())};
+}
+
 void OpenQueue::tell_takers(Time now, const queue::Client& client) {
   if (client.current()) {
+    note_loss(client);
     news_.ready = news_.ready || client.figures().bound || handle_->options().pattern.empty();
     news_.missed = client.figures().totals.missed;
   }
   news_.no_quorum = handle_->topic()->receipts->minority();
   for (const auto& taker : takers_) taker->on_news(now, news_);
+  news_.loss = 0;
 }
 
 Lease OpenQueue::lease_of(const queue::Client::Delivered& delivered) {

@@ -26,6 +26,7 @@ class OpenQueue {
   void pass_answers(queue::Client& client);
   void answer_infos(Time now, queue::Client& client);
   void tell_takers(Time now, const queue::Client& client);
+  void note_loss(const queue::Client& client);
   // Returns how many more messages the takers want.
   std::uint64_t share_grants(queue::Client& client);
   Lease lease_of(const queue::Client::Delivered& delivered);
@@ -40,6 +41,7 @@ class OpenQueue {
   std::size_t turn_ = 0;                // of the takers
   Seq decided_upto_;
   QueueNews news_;
+  std::uint64_t generation_ = 0;                   // of the log, when it was last looked at
   std::shared_ptr<const std::string> last_topic_;  // of a forwarded message
 };
 

@@ -18,6 +18,9 @@ struct QueueNews {
   bool ready = false;  // a keeper has served this peer, and the binding is in place
   std::optional<Error> no_quorum;
   std::uint64_t missed = 0;
+  // The newest generation of the log that may lack messages, and when those were put.
+  std::uint64_t loss = 0;
+  Gap::Period lost_between{};
 };
 
 // A consumer of a queue on this peer. The loop thread calls these functions.

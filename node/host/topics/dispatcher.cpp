@@ -33,7 +33,10 @@ bool subscriber_receives(const SubscriptionTable::Subscriber& subscriber, const 
 
 void Dispatcher::on_delivery(const Delivery& delivery) {
   const Route* route = subscriptions_.find_route(delivery.topic);
-  const auto receives = [&](const auto& subscriber) { return subscriber_receives(subscriber, delivery); };
+  const auto receives = [&](const auto& subscriber) {
+    return subscriber_receives(subscriber, delivery) ||
+           (delivery.reader != ReaderId{} && subscriber.feed->replays_with(delivery.topic, delivery.reader));
+  };
   if (!route || std::ranges::none_of(route->subscribers, receives)) return;
   SharedBatch* batch = share_batch(delivery.batch, *route, delivery.hops);
   if (delivery.reader == ReaderId{} && delivery.index < batch->events.size()) {
@@ -42,10 +45,14 @@ void Dispatcher::on_delivery(const Delivery& delivery) {
   }
   batch->number = delivery.number;
   batch->numbered = delivery.index;
+  batch->generation = delivery.generation;
   batch->uncounted = !wire::is_total(delivery.order);
   for (const auto& subscriber : route->subscribers) {
     if (!receives(subscriber)) continue;
-    subscriber.feed->deliver(route->tag, subscriber.order, batch, delivery.index, delivery.count);
+    if (subscriber.feed->reader == delivery.reader)
+      subscriber.feed->deliver(subscriber.reads(route->tag), batch, delivery.index, delivery.count);
+    else
+      subscriber.feed->deliver_replayed(route->tag, batch, delivery.index, delivery.count);
     mark_for_wake(*subscriber.feed);
   }
   BatchHome::drop(batch);
@@ -61,9 +68,16 @@ void Dispatcher::on_gap(const GapNotice& notice) {
   if (!notice.by_number) gap.stream = EventId{notice.publisher, notice.incarnation.raw(), gap.first};
   gap.reason = static_cast<Gap::Reason>(notice.reason);
   for (const auto& subscriber : route->subscribers) {
-    if (!subscriber_reads(subscriber, notice.reader, notice.order)) continue;
     Feed& feed = *subscriber.feed;
-    if (notice.reason == GapReason::not_for_you) {
+    const bool is_live = notice.reader == ReaderId{};
+    if (!is_live && feed.replays_with(route->tag, notice.reader)) {
+      feed.tell_replayed(route->tag, gap);
+      mark_for_wake(feed);
+    }
+    if (!subscriber_reads(subscriber, notice.reader, notice.order)) continue;
+    if (is_live && !subscriber.provisional && feed.recover(subscriber.reads(route->tag), route->name, gap)) {
+      mark_for_wake(feed);
+    } else if (notice.reason == GapReason::not_for_you) {
       if (feed.predicate()) common_.home->count_filtered(gap.last - gap.first + 1);
       if (feed.pass_over(gap)) mark_for_wake(feed);
     } else if (!subscriber.provisional) {
@@ -95,6 +109,26 @@ void Dispatcher::on_topic_change(const Route& route, const TopicNotice& notice) 
     notify(*subscriber.feed, status);
     if (restarts && !wait) subscriptions_.repeat_ready_wait(*subscriber.feed, route.tag);
   }
+}
+
+void Dispatcher::on_absence(const TopicNotice& notice) {
+  const WallTime from{Duration{static_cast<Duration::rep>(notice.number)}};
+  if (notice.topic == TopicTag{}) {
+    for (const auto& feed : subscriptions_.feeds())
+      if (feed->wildcard()) tell_unknown_gap(*feed, feed->subscription().pattern(), from);
+    return;
+  }
+  const Route* route = subscriptions_.find_route(notice.topic);
+  if (!route) return;
+  // A history reader learns from the replicas what has expired.
+  for (const auto& subscriber : route->subscribers)
+    if (!subscriber.provisional && subscriber.feed->reader == ReaderId{})
+      tell_unknown_gap(*subscriber.feed, *route->name, from);
+}
+
+void Dispatcher::tell_unknown_gap(Feed& feed, const std::string& topic, WallTime from) {
+  const WallTime to{Duration{static_cast<Duration::rep>(wall_now_us())}};
+  notify(feed, Gap::unknown(topic, {std::min(from, to), to}));
 }
 
 void Dispatcher::watch_members(const Route& route) {
@@ -199,6 +233,7 @@ void Dispatcher::wake() {
   for (Feed* feed : to_wake_) {
     if (feed->lags()) refill(*feed);
     feed->end_turn();
+    note_replays(*feed);
   }
   for (Feed* feed : to_wake_) {
     feed->touched = false;
@@ -209,7 +244,17 @@ void Dispatcher::wake() {
   to_schedule_.clear();
 }
 
+void Dispatcher::note_replays(Feed& feed) {
+  if (feed.replays().empty() && replaying_.empty()) return;
+  std::erase(replaying_, &feed);
+  if (feed.replays().empty()) return;
+  replaying_.push_back(&feed);
+  const auto lacks_reader = [](const auto& replay) { return replay.second.reader() == ReaderId{}; };
+  if (std::ranges::any_of(feed.replays(), lacks_reader)) common_.inbox.wake();
+}
+
 void Dispatcher::forget(const Feed& feed) {
+  std::erase(replaying_, &feed);
   std::erase_if(reported_mismatches_, [&](const auto& mismatch) { return mismatch.first == &feed; });
   std::erase(to_wake_, &feed);
 }

@@ -25,6 +25,8 @@ class Dispatcher {
   // Handles the notices `lagging`, `renumbered` and `moved`. Before its first
   // `ready`, a feed receives only the last two, and only if it already has events.
   void on_topic_change(const Route& route, const TopicNotice& notice);
+  // Handles the notice `absent`.
+  void on_absence(const TopicNotice& notice);
   // Handles the notices `member_joined` and `member_left`.
   void on_member_change(const Route& route, const PeerId& peer);
   // Call it when a subscriber of the route gets `ready`. Membership events start from the roster of that
@@ -45,6 +47,8 @@ class Dispatcher {
 
   // Refills the queue of a lagging feed from the core's event cache.
   void refill(Feed& feed);
+  // The feeds that read from a log, as of the last wake().
+  [[nodiscard]] const std::vector<Feed*>& replaying() const { return replaying_; }
   // Includes the feed in the next wake().
   void mark_for_wake(Feed& feed);
   void wake();
@@ -59,12 +63,15 @@ class Dispatcher {
   SharedBatch* share_batch(const EventRef& bytes, const Route& route, std::uint8_t hops);
 
  private:
+  void note_replays(Feed& feed);
+  void tell_unknown_gap(Feed& feed, const std::string& topic, WallTime from);
   void mark_deleted_topics(SharedBatch& batch) const;
 
   PeerCommon& common_;
   PeerCore& core_;
   SubscriptionTable& subscriptions_;
   std::vector<Feed*> to_wake_;
+  std::vector<Feed*> replaying_;
   std::vector<std::shared_ptr<SubscriptionState>> to_schedule_;  // scratch buffer of wake()
   std::vector<std::pair<const Feed*, TopicTag>> reported_mismatches_;
 };

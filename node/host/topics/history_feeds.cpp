@@ -152,7 +152,7 @@ void HistoryFeeds::on_reader_change(const Route& route, const TopicNotice& notic
   Status status;
   status.topic = *route.name;
   if (notice.kind == TopicNotice::Kind::live) {
-    subscriber->feed->end_past(route.tag, subscriber->order);
+    subscriber->feed->end_past(subscriber->reads(route.tag));
     status.kind = Status::Kind::live;
   } else if (notice.kind == TopicNotice::Kind::reader_limit) {
     status.kind = Status::Kind::topic_refused;

@@ -53,7 +53,7 @@ void LastValueFeeds::deliver(Feed& feed, const SubscriptionTable::Route& route) 
   for (const LastValueStore::Values& values : service_.values(route.tag)) {
     SharedBatch* batch = dispatcher_.share_batch(common_.home->slabs().copy(values.batch), route, 0);
     for (const std::uint32_t index : values.events) {
-      if (batch->over(index, 1) == 0) feed.deliver(route.tag, Order::none, batch, index, 1);
+      if (batch->over(index, 1) == 0) feed.deliver({route.tag, Order::none}, batch, index, 1);
       feed.last_value_gate.pass(*batch, index);
     }
     BatchHome::drop(batch);

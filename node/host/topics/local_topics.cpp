@@ -15,9 +15,11 @@ LocalTopics::LocalTopics(PeerCommon& common, PeerCore& core, HostLog& log, DropT
       drops_{drops},
       handles_{common, core},
       subscriptions_{core, handles_},
-      pump_{common, core, log, drops, handles_},
+      pacer_{core, [this](TopicTag tag) { return subscriptions_.lags(tag); }},
+      pump_{common, core, log, drops, handles_, pacer_},
       dispatcher_{common, core, subscriptions_},
       history_{core, subscriptions_, dispatcher_},
+      replays_{core, subscriptions_, dispatcher_},
       prefixes_{core, handles_, subscriptions_},
       last_values_{common, core, subscriptions_, dispatcher_},
       opener_{core, handles_, subscriptions_, dispatcher_, history_, prefixes_, last_values_},
@@ -52,6 +54,7 @@ void LocalTopics::unsubscribe(Time now, const SubscriptionState* subscription) {
   last_values_.forget(*feed);
   dispatcher_.forget(*feed);
   history_.close_reader(now, *feed);
+  replays_.forget(now, *feed);
   prefixes_.leave_shadowed(now, *feed);
   if (feed->wildcard())
     core_.unsubscribe_pattern(now, subscription->pattern(), subscription->order());
@@ -71,7 +74,10 @@ void LocalTopics::refill(const SubscriptionState* subscription) {
 void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
   using Kind = TopicNotice::Kind;
   const auto* route = subscriptions_.find_route(notice.topic);
+  if (notice.kind == Kind::refused || notice.kind == Kind::moved || notice.kind == Kind::renumbered)
+    replays_.abandon(notice.topic);
   switch (notice.kind) {
+    case Kind::absent: dispatcher_.on_absence(notice); break;
     case Kind::opened:
       subscriptions_.ensure_route(notice.topic, notice.text);
       subscriptions_.attach_patterns(notice.topic);
@@ -170,6 +176,8 @@ void LocalTopics::on_quorum_change(Time now, const SubscriptionTable::Route& rou
 
 bool LocalTopics::process_pending(Time now) {
   const bool readers_ran = history_.process_pending(now);
+  const bool replays_ran = replays_.process_pending(now);
+  const bool pacer_ran = pacer_.step(now);
   const bool released = handles_.release_unused(now);
   if (released) subscriptions_.remove_unused_routes();
   const bool opener_ran = opener_.process_pending(now);
@@ -179,7 +187,8 @@ bool LocalTopics::process_pending(Time now) {
   member_waiter_.process_pending(now);
   const bool last_values_ran = last_values_.process_pending(now);
   const bool audit_ran = audit_.process_pending(now);
-  return last_values_ran || audit_ran || readers_ran || released || opener_ran || interests_changed;
+  return last_values_ran || audit_ran || readers_ran || replays_ran || pacer_ran || released || opener_ran ||
+         interests_changed;
 }
 
 void LocalTopics::close() {

@@ -20,6 +20,7 @@
 #include "node/host/topics/history_feeds.hpp"
 #include "node/host/topics/member_waiter.hpp"
 #include "node/host/topics/publish_pump.hpp"
+#include "node/host/topics/replay_readers.hpp"
 #include "node/host/topics/subscription_table.hpp"
 #include "node/host/topics/topic_opener.hpp"
 
@@ -72,7 +73,8 @@ class LocalTopics {
   void on_ordered(const OrderedNotice& notice) { pump_.on_ordered(notice); }
   void on_notice(Time now, const TopicNotice& notice);
   // False: the message is not for this class, or is malformed.
-  bool on_direct(const DirectMessage& message) {
+  bool on_direct(Time now, const DirectMessage& message) {
+    if (message.service == wire::Service::pacing) return pacer_.on_message(now, message);
     return message.service == wire::Service::last_values && last_values_.on_message(message);
   }
 
@@ -105,9 +107,11 @@ class LocalTopics {
   DropTable& drops_;
   HandleTable handles_;
   SubscriptionTable subscriptions_;
+  Pacer pacer_;
   PublishPump pump_;
   Dispatcher dispatcher_;
   HistoryFeeds history_;
+  ReplayReaders replays_;
   PrefixMover prefixes_;
   LastValueFeeds last_values_;
   TopicOpener opener_;

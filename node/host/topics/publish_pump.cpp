@@ -38,10 +38,11 @@ bool PublishPump::pump(Time now) {
     std::shared_ptr<Outbox>& outbox = active_outboxes_[visited];
     const TopicTag tag = outbox->topic();
     // An outbox under backpressure stays active. The pump checks it again after the next network flush.
-    if (!core_.has_room(tag) && handles_.find(tag)) continue;
+    const bool paced = outbox->is_paced(next(core_.last_published(tag)));
+    if ((!core_.has_room(tag) || (paced && !pacer_.has_room(tag))) && handles_.find(tag)) continue;
     outbox->set_divisible(core_.divides(tag));
     if (take_batches(*outbox, budget)) outbox.reset();
-    publish_batches(now, tag);
+    publish_batches(now, tag, paced);
   }
   std::rotate(active_outboxes_.begin(), active_outboxes_.begin() + static_cast<std::ptrdiff_t>(visited),
               active_outboxes_.end());
@@ -61,7 +62,7 @@ bool PublishPump::take_batches(Outbox& outbox, Budget& budget) {
   return false;
 }
 
-void PublishPump::publish_batches(Time now, TopicTag tag) {
+void PublishPump::publish_batches(Time now, TopicTag tag, bool paced) {
   if (!core_.divides(tag)) {
     for (Outbox::Batch& batch : batches_)
       if (!batch.builder.is_signed()) unhashed_.push_back(&batch.builder);
@@ -77,6 +78,7 @@ void PublishPump::publish_batches(Time now, TopicTag tag) {
     if (reliable) (total ? common_.timings.ordered : common_.timings.stored).on_sent(now, tag, last, count);
     const bool published = core_.publish(now, tag, batch.builder, batch.first);
     common_.outboxes->release(batch.reserved);
+    if (published && paced) pacer_.on_published(now, tag, last, batch.reserved);
     if (published) continue;
     drops_.add(DropReason::topic_closed, handle ? std::string_view{handle->name} : std::string_view{},
                common_.id, count);

@@ -7,6 +7,7 @@
 #include "node/host/delivery/log.hpp"
 #include "node/host/topics/handle_table.hpp"
 #include "overlay/effects/effects.hpp"
+#include "overlay/request/pacer.hpp"
 
 #include <memory>
 #include <utility>
@@ -16,8 +17,9 @@ namespace boato {
 
 class PublishPump {
  public:
-  PublishPump(PeerCommon& common, PeerCore& core, HostLog& log, DropTable& drops, const HandleTable& handles)
-      : common_{common}, core_{core}, log_{log}, drops_{drops}, handles_{handles} {}
+  PublishPump(PeerCommon& common, PeerCore& core, HostLog& log, DropTable& drops, const HandleTable& handles,
+              Pacer& pacer)
+      : common_{common}, core_{core}, log_{log}, drops_{drops}, handles_{handles}, pacer_{pacer} {}
 
   // Publishes a bounded number of batches from the outboxes. Returns true if it stopped at that bound.
   bool pump(Time now);
@@ -39,7 +41,7 @@ class PublishPump {
 
   // Returns true if the outbox is empty afterwards.
   bool take_batches(Outbox& outbox, Budget& budget);
-  void publish_batches(Time now, TopicTag tag);
+  void publish_batches(Time now, TopicTag tag, bool paced);
   // Returns false if the event cannot be published again.
   bool retry(const TopicHandle& handle, Seq seq);
 
@@ -48,6 +50,7 @@ class PublishPump {
   HostLog& log_;
   DropTable& drops_;
   const HandleTable& handles_;
+  Pacer& pacer_;
   std::vector<std::shared_ptr<Outbox>> active_outboxes_;  // may contain events
   std::vector<std::pair<TopicTag, Seq>> retries_;
   // Scratch buffers, empty outside pump().

@@ -62,6 +62,13 @@ const SubscriptionTable::Route* SubscriptionTable::find_route(TopicTag tag) cons
   return last_found_;
 }
 
+bool SubscriptionTable::lags(TopicTag tag) const {
+  const Route* route = find_route(tag);
+  return route && std::ranges::any_of(route->subscribers, [](const Subscriber& subscriber) {
+           return subscriber.feed->lags() || subscriber.feed->held_up;
+         });
+}
+
 const SubscriptionTable::Route& SubscriptionTable::ensure_route(TopicTag tag, const std::string& name) {
   if (const Route* existing = find_route(tag)) return *existing;
   Route& route = routes_[tag];
@@ -104,7 +111,7 @@ void SubscriptionTable::attach(TopicTag tag, Feed& feed) {
   const Order requested = feed.optimistic() ? provided : feed.order().value_or(provided);
   if (!gives(provided, requested)) return;  // Dispatcher::on_order_mismatch notifies the feed.
   route.subscribers.push_back(
-      {&feed, served_as(provided, requested), domain_filter(route, feed), provisional});
+      {&feed, served_as(provided, requested), domain_filter(route, feed), provisional, is_on_disk(tag)});
   if (!route.takes_all) mark_interest_changed(route);
   if (!provisional && tag != feed.shadowed) ready_waits_.push_back({&feed, tag});
 }
@@ -133,6 +140,7 @@ std::vector<Feed*> SubscriptionTable::update_orders(TopicTag tag) {
   std::vector<Subscriber>& subscribers = routes_.at(tag).subscribers;
   for (Subscriber& subscriber : subscribers) {
     Feed& feed = *subscriber.feed;
+    subscriber.on_disk = is_on_disk(tag);
     const Order requested = feed.order().value_or(provided);
     if (gives(provided, requested) && !feed.optimistic() && !feed.subscription().reads_past())
       subscriber.order = served_as(provided, requested);
@@ -219,6 +227,11 @@ std::vector<LocalInterest> SubscriptionTable::interests(TopicTag tag, std::strin
     out.push_back(std::move(interest));
   }
   return out;
+}
+
+bool SubscriptionTable::is_on_disk(TopicTag tag) const {
+  const TopicRecord* record = core_.directory().find(tag);
+  return record && record->contract.durability == Durability::disk;
 }
 
 Order SubscriptionTable::contract_order(TopicTag tag) const {

@@ -29,7 +29,9 @@ class SubscriptionTable {
     std::shared_ptr<const Predicate> domain_filter;  // see SubscriptionTable::domain_filter
     // True for a pattern that is attached to a domain but matches none of the domain's topics yet.
     bool provisional;
+    bool on_disk;  // the topic is
 
+    [[nodiscard]] FeedTopic reads(TopicTag tag) const { return {tag, order, on_disk}; }
     // Null matches all events.
     [[nodiscard]] const Predicate* filter() const {
       return domain_filter ? domain_filter.get() : feed->predicate();
@@ -64,6 +66,8 @@ class SubscriptionTable {
 
   // --- Routes
   [[nodiscard]] const Route* find_route(TopicTag tag) const;
+  // Whether a subscription of the topic has no room for further events.
+  [[nodiscard]] bool lags(TopicTag tag) const;
   // Creates the route if it does not exist, and attaches the pattern feeds to a new route.
   const Route& ensure_route(TopicTag tag, const std::string& name);
   void remove_route(TopicTag tag);
@@ -109,6 +113,7 @@ class SubscriptionTable {
   };
 
   [[nodiscard]] bool is_unused(const Route& route) const;
+  [[nodiscard]] bool is_on_disk(TopicTag tag) const;
   void remove_subscriber(Route& route, const Feed& feed);
   void mark_interest_changed(Route& route);
 

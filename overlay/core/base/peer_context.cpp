@@ -106,6 +106,7 @@ void PeerContext::expect_neighbours(Time now) {
 
 void PeerContext::update_isolation() {
   if (!membership.active().empty()) neighbours_expected_until_ = Time{};
+  cut_off_ = last_link_was_silent_ && membership.active().empty();
   isolated_until_ =
       membership.joined() ? std::max(neighbours_expected_until_, guests_expected_until_) : never;
 }
@@ -116,6 +117,11 @@ Duration PeerContext::bootstrap_timeout() const {
 }
 
 void PeerContext::note_link_down(Time now, const LinkInfo& link, CloseReason why) {
+  if ((link.flags & wire::flag_guest) == 0 && !cut_off_) {
+    last_link_was_silent_ =
+        why == CloseReason::dead || why == CloseReason::timeout || why == CloseReason::slow;
+    if (last_link_was_silent_) last_silence_ = now;
+  }
   turned_away_ |= !bootstrapped() && turned_away(now, link, why);
 }
 

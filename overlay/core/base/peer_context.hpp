@@ -63,6 +63,10 @@ class PeerContext {
   [[nodiscard]] Duration bootstrap_timeout() const;
   // Before this time the peer may be cut off from its overlay. The reference follows later changes.
   [[nodiscard]] const Time& isolated_until() const { return isolated_until_; }
+  // The peer has no neighbour, and the last one has fallen silent. The reference follows later changes.
+  [[nodiscard]] const bool& cut_off() const { return cut_off_; }
+  // When a link to a node last ended by silence, as in a partition. A crashed process closes its links.
+  [[nodiscard]] Time last_silence() const { return last_silence_; }
   void update_isolation();
   // The peer had neighbours before its restart. It counts as cut off for a while, unless it finds one.
   void expect_neighbours(Time now);
@@ -99,6 +103,8 @@ class PeerContext {
   Time neighbours_expected_until_{};
   Time guests_expected_until_{};
   Time isolated_until_{};
+  Time last_silence_ = never;
+  bool last_link_was_silent_ = false, cut_off_ = false;
   bool turned_away_ = false;  // a busy seed refused this peer during bootstrap
 };
 

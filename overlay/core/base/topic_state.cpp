@@ -53,7 +53,8 @@ TopicState::TopicState(const World& world, const TopicRecord& record, TopicSlot 
                     replication && record.contract.sequencer == Sequencer::centralised && !is_channel(),
                     record.contract.order == Order::causal && !wire::is_decided(record.contract),
                     is_channel() ? Duration{0} : wire::retention_in_caches(record.contract),
-                    &world.isolated_until},
+                    &world.isolated_until,
+                    &world.cut_off},
                 world.casts, rng.fork("multicast")} {}
 
 LogFloor TopicState::own_floor() const {

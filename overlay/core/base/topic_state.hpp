@@ -39,6 +39,7 @@ class TopicState {
     CastLedger& casts;
     HoldBudget& holds;
     const Time& isolated_until;
+    const bool& cut_off;
   };
   // The circumstances in which the topic was opened here.
   struct Opening {

@@ -2,6 +2,7 @@
 #include "overlay/core/delivery/history_readers.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/past/numbered_position.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -70,6 +71,30 @@ Result<ReaderId, Errc> HistoryReaders::open(Time now, TopicState& topic, PastSta
   return id;
 }
 
+Result<ReaderId, Errc> HistoryReaders::open_replay(Time now, TopicState& topic, const MissingEvents& missing,
+                                                   std::string where) {
+  const PastConfig& config = peer_.config.past;
+  if (!topic.replication || !topic.on_disk() || (missing.number > 0 && !topic.ordering))
+    return Errc::not_allowed;
+  if (topic.readers.plain().size() + topic.readers.numbered().size() >= 2 * config.readers_max)
+    return Errc::too_large;
+  const ReaderId id{++last_id_};
+  if (missing.number > 0) {
+    add_numbered(now, topic, id, missing.number, {});
+    return id;
+  }
+  const bool causal = missing.order == Order::causal;
+  if (causal || !peer_.config.interest_routed) where.clear();
+  PastReader reader{{config, peer_.self, peer_.links, topic.replication->set, topic.tag, topic.id, nullptr,
+                     std::move(where), causal ? &topic.delivery : nullptr},
+                    id,
+                    {},
+                    peer_.rng.fork("reader")};
+  reader.read_only(missing.streams);
+  topic.readers.add(now, std::move(reader));
+  return id;
+}
+
 bool HistoryReaders::close(Time now, TopicState& topic, ReaderId id) {
   Reading* reading = topic.readers.find(id);
   if (!reading || reading->closing()) return false;
@@ -102,10 +127,10 @@ void HistoryReaders::acknowledge(Time now, TopicTag tag, ReaderId id, std::span<
   TopicState* topic = topics_.edit(tag);
   Reading* reading = topic ? topic->readers.find(id) : nullptr;
   if (!reading || !reading->cursor) return;
-  if (!reading->by_number)
-    reading->cursor->take(now, taken);
-  else if (!taken.empty() && taken.front().publisher == PeerId{})
-    reading->cursor->take(now, taken.first(1));
+  if (!reading->by_number) return reading->cursor->take(now, taken);
+  for (const StreamSpan& span : taken)
+    if (span.publisher == PeerId{})
+      reading->cursor->take(now, spans_of({span.incarnation.raw(), span.upto.raw()}, span.from.raw()));
 }
 
 std::uint64_t HistoryReaders::save(Time now, TopicTag tag, ReaderId id, bool forget) {
@@ -172,23 +197,24 @@ void HistoryReaders::start_numbered(Time now, TopicState& topic, Reading& readin
   if (start.kind == PastKind::now) from = newest + 1;
   if (start.kind == PastKind::events) from = newest - std::min(start.value, newest) + 1;
   if (start.kind == PastKind::number) from = std::max<std::uint64_t>(start.value, 1);
-  if (reading.cursor && reading.cursor->begun()) {
-    const std::vector<StreamSpan> taken = reading.cursor->taken();
-    from = taken.empty() ? 1 : taken.front().upto.raw() + 1;
-  } else if (reading.cursor) {
-    const StreamSpan before = position_at(from - 1);
-    reading.cursor->begin(now, std::span{&before, 1});
-  }
+  NumberedPosition before{topic.channel().multicast.mark_generation(), from - 1};
+  if (reading.cursor && reading.cursor->begun())
+    before = position_of(reading.cursor->taken(), before.generation);
+  else if (reading.cursor)
+    reading.cursor->begin(now, spans_of(before, 0));
   reading.passed_on = true;
-  add_numbered(now, topic, reading.reader.id(), from, from == 1 ? start : PastStart{});
+  add_numbered(now, topic, reading.reader.id(), before.number + 1, before.number == 0 ? start : PastStart{},
+               before.generation);
 }
 
 void HistoryReaders::add_numbered(Time now, TopicState& topic, ReaderId id, std::uint64_t from,
-                                  const PastStart& start) {
+                                  const PastStart& start, std::uint64_t generation) {
   NumberedReader& reader =
       topic.readers.add_numbered({peer_.config.past, peer_.self, peer_.links, topic.replication->set,
                                   topic.tag, topic.id, topic.contract().order},
                                  id, from);
+  if (generation > 0)
+    reader.continue_generation(generation, generation != topic.channel().multicast.mark_generation());
   // A start time is resolved by the time at which the replicas stored the sequence numbers.
   if (start.kind == PastKind::time)
     reader.begin_at(start);

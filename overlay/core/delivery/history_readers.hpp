@@ -23,6 +23,8 @@ class HistoryReaders {
   // PeerCore documents the arguments of these functions.
   Result<ReaderId, Errc> open(Time now, TopicState& topic, PastStart start, std::string durable,
                               std::string where);
+  Result<ReaderId, Errc> open_replay(Time now, TopicState& topic, const MissingEvents& missing,
+                                     std::string where);
   void set_room(Time now, TopicTag tag, ReaderId id, bool room);
   void acknowledge(Time now, TopicTag tag, ReaderId id, std::span<const StreamSpan> taken);
   std::uint64_t save(Time now, TopicTag tag, ReaderId id, bool forget);
@@ -44,7 +46,9 @@ class HistoryReaders {
  private:
   void report_cursor(Time now, TopicState& topic, Reading& reading);
   void start_numbered(Time now, TopicState& topic, Reading& reading);
-  void add_numbered(Time now, TopicState& topic, ReaderId id, std::uint64_t from, const PastStart& start);
+  // `generation` is that of the number before `from`, if the reader is owed all that follows that event.
+  void add_numbered(Time now, TopicState& topic, ReaderId id, std::uint64_t from, const PastStart& start,
+                    std::uint64_t generation = 0);
 
   PeerContext& peer_;
   TopicTable& topics_;

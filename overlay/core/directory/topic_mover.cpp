@@ -65,6 +65,7 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
   // history of an older topic, which only a peer without neighbours can have missed.
   const bool from_first_event =
       implicit && (old.opening.had_neighbours || winner.created_us >= old.opening.created_us);
+  const std::uint64_t opened_us = peer_.self.wall_us(old.opening.at);
   replicas_.discard_voter_journal(old);
   if (old.replica()) replicas_.save_record(old, nullptr);
   manager_.destroy(now, old);
@@ -72,6 +73,9 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
       {TopicNotice::Kind::moved, winner.tag, winner.creator, implicit ? 1U : 0U,
        implicit ? winner.name + " was declared: its new contract applies from here on"
                 : "another declaration of " + winner.name + " is older: open it again with its contract"});
+  // The subscribers have missed what was published in the other topic while they were in this one.
+  if (!implicit && snapshot.uses.delivers())
+    peer_.fx.tell({TopicNotice::Kind::absent, winner.tag, {}, std::max(opened_us, winner.created_us), {}});
 
   // The topic takes the place of the old one. Order channels can keep the table full all the same.
   TopicState* topic = &manager_.instantiate(now, winner);

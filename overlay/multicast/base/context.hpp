@@ -37,6 +37,7 @@ struct MulticastContext {
   bool causal = false;                         // events name what they come after
   Duration retention{0};                       // wire::retention_in_caches
   const Time* isolated_until = nullptr;        // until then the peer may be cut off from its overlay
+  const bool* cut_off = nullptr;               // the peer's last neighbour has fallen silent
   StreamTag own_tag{};                         // of the stream that this peer publishes; set by Multicast
   // What a voter says of numbers on its own link may be passed on unchecked: who trusts it with the order can
   // trust it with a signature.

@@ -9,11 +9,13 @@
 
 namespace boato {
 
-// True if the peer is cut off from its overlay, or a receiver became unreachable within the retention. Events
-// then stay unacknowledged. A receiver that left, or that has restarted and is linked again, does not count.
+// True if the peer is cut off from its overlay. Events then stay unacknowledged. A first node counts as cut
+// off only while it has a dead receiver, because it may just be alone. A receiver that left, or that has
+// restarted and is linked again, does not count.
 [[nodiscard]] inline bool may_miss_receivers(const MulticastContext& context, Time now) {
   if (context.retention == Duration{0}) return false;
   if (context.isolated_until != nullptr && now < *context.isolated_until) return true;
+  if (context.cut_off == nullptr || !*context.cut_off) return false;
   return std::ranges::any_of(context.roster.gone(), [&](const Gone& gone) {
     const MemberRecord& member = *gone.last;
     if ((member.flags & wire::flag_leaving) != 0 || !context.receives(member) ||
