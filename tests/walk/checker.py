@@ -7,6 +7,7 @@
   twice     a subscription got an event twice
   id        one id names two events of one life of a topic, or one event has two ids
   number    one number names two events of one life of a topic, or one event has two numbers
+  expect    a conditional event has another number than the one after the expected
   order     a subscription got events out of order
   hole      a subscription skipped events without a gap
   receipt   a receipt counts fewer copies than its level needs
@@ -35,14 +36,13 @@ def check(record):
     return faults
 
 
-def majority_is_gone(record, replicas):
-    """True if so many replicas have left for good that no quorum can return."""
-    running = {run.peer for run in record.nodes if run.ended == NEVER}
-    return bool(replicas) and 2 * len(running & set(replicas)) <= len(replicas)
-
-
 def is_state(item, state):
     return item["t"] == "status" and item["state"] == state
+
+
+def is_open_gap(item):
+    """True for a gap of an unknown number of events."""
+    return item["t"] == "gap" and "between_us" in item
 
 
 def stream_of(item):
@@ -63,7 +63,6 @@ class Topic:
         self.contracts = {IMPLICIT: Contract(), **{change.mark: change.contract for change in self.declarations}}
         self.ending = record.endings.get(name, Ending(trouble="it was not examined"))
         self.contract = self.contracts.get(self.ending.mark, Contract())
-        self.dead = self.contract.disk and majority_is_gone(record, self.ending.replicas)
         self.readers = [(reader, self.items_of(reader)) for reader in record.readers
                         if reader.pattern == name or reader.pattern.endswith("#")]
 
@@ -71,16 +70,11 @@ class Topic:
         return [(at, item) for at, item in list(reader.items) if item.get("topic") in (self.name, reader.pattern)]
 
     def faults(self):
-        rules = (self.deliveries, self.ids, self.numbers, self.sequences, self.receipts, self.histories,
-                 self.cursors, self.subscriptions, self.final_state)
+        rules = (self.deliveries, self.ids, self.numbers, self.conditions, self.sequences, self.receipts,
+                 self.histories, self.cursors, self.subscriptions, self.final_state)
         return [Fault(rule, self.name, text) for method in rules for rule, text in method()]
 
     # What the faults of the walk may have done to the topic.
-
-    def may_need_recovery(self):
-        """True if a disk topic has lost a replica. Another one may count as lost because it missed the creation."""
-        running = {run.peer for run in self.record.nodes if run.ended == NEVER}
-        return self.dead or (self.contract.disk and not running >= set(self.ending.replicas))
 
     def was_resized(self, before=NEVER):
         return any(at < before and topic in (self.name, None) for at, topic in self.record.resizes)
@@ -126,8 +120,6 @@ class Topic:
     def is_continuous(self, mark):
         """True if the topic has no reason to begin a new generation."""
         contract = self.contracts[mark]
-        if self.dead and mark == self.ending.mark:
-            return False
         return not self.is_contested(mark) and (contract.disk or not contract.uniform or self.keeps_memory(mark))
 
     def mark_of(self, event):
@@ -161,8 +153,6 @@ class Topic:
         contract = self.contracts[mark]
         if event.answer != "receipt" or self.mark_of(event) != mark or not (contract.disk or contract.uniform):
             return False
-        if self.dead and mark == self.ending.mark:
-            return False
         if contract.uniform and not self.is_continuous(mark):
             return contract.total and contract.disk and event.receipt.get("generation") == self.last_generation()
         drained = event.run.code == 0  # a peer exits with 8 if it holds events that nobody has taken
@@ -173,6 +163,17 @@ class Topic:
         if self.contracts[mark].uniform:
             return bool(event.receipt.get("number"))
         return event.receipt["level"] in QUORUM_LEVELS
+
+    def on_disk(self):
+        """Counts the events with a receipt from a disk, and those of them that a reader was owed.
+
+        A removal ends the promise, so the events of a removed topic do not count.
+        """
+        stored = [event for event in self.events.values() if event.answer == "receipt"
+                  and event.receipt["level"] in QUORUM_LEVELS and self.contracts.get(event.view.mark, Contract()).disk
+                  and not any(removal.ended > event.began for removal in self.removals)]
+        return len(stored), sum(self.ending.mark in self.contracts and self.is_safe(event, self.ending.mark)
+                                for event in stored)
 
     def last_generation(self):
         numbered = [event for event in self.events.values() if event.receipt.get("number")]
@@ -195,18 +196,13 @@ class Topic:
             return False
         if self.contract.reliability == "unreliable" or not self.is_continuous(self.ending.mark):
             return False
-        # docs/limitations.md: nobody may be able to pass a guest's event to a guest that had lost its node.
-        if event.run.entry and reader.run.entry and reader.run.entry.ended < event.ended:
-            return False
         survivors = [items for other, items in self.readers if other.kind == "live" and other.ended == NEVER]
         if any(item.get("payload") == event.payload for items in survivors for _, item in items):
             return True
         if event.answer != "receipt":
             return False
         if event.receipt["level"] == "accepted":  # unless it was asked for, this level claims that nobody subscribes
-            # docs/limitations.md: a node without a data folder does not expect the guests of its earlier run.
-            forgotten = reader.run.entry and reader.run.entry.ended < event.ended and not event.run.folder
-            return not event.asked and event.view.met and reader.view.met and not forgotten
+            return not event.asked and event.view.met and reader.view.met
         holders = self.record.nodes + [other for other, _ in self.readers if other.kind != "history"]
         return not any(event.began < holder.ended < NEVER or holder.ended < event.ended < getattr(holder, "back", 0)
                        for holder in holders)
@@ -296,6 +292,8 @@ class Topic:
                 positions["numbers"].append(item["number"])
             if item["t"] == "event":
                 positions[stream_of(item)].append(item["seq"])
+            if is_open_gap(item):
+                continue
             if item["t"] == "gap" and "numbers" in item:
                 gaps["numbers"].append(item["numbers"])
             elif item["t"] == "gap":
@@ -303,31 +301,27 @@ class Topic:
         for key, seen in positions.items():
             if (in_order or key == "numbers") and seen != sorted(set(seen)):
                 yield "order", f"{describe(reader)} got {key} in the order {seen}"
-            if key == "numbers":  # an event that was delivered under a void number is not delivered again
-                if max(seen) - min(seen) + 1 - len(set(seen)) <= self.voided_at(reader.run):
-                    continue
             if key != "numbers" and (not finished or "numbers" in gaps):
                 continue
             excused = gaps[key] + (gaps[("a" * 52, 0)] if key != "numbers" else [])  # a gap may name no publisher
-            missing = [at for at in range(min(seen), max(seen)) if at not in seen
+            missing = [at for at in range(min(seen), max(seen)) if at not in seen and not self.is_void(key, at)
                        and not any(first <= at <= last for first, last in excused)]
             if missing:
                 yield "hole", f"{describe(reader)} skipped {missing} of {key} without a gap"
 
-    def voided_at(self, run):
-        """The subscriptions of one peer share its delivery queue."""
-        return max(self.voided(reader) for reader, _ in self.readers if reader.run is run)
+    def is_void(self, stream, seq):
+        """A conditional event has a place in its stream, even if it gets no number."""
+        return stream != "numbers" and any(
+            event.expect is not None and event.answer != "receipt"
+            and event.receipt.get("id") == f"{stream[0]}:{stream[1]}:{seq}" for event in self.events.values())
 
-    def voided(self, reader):
-        """How many events the reader got before the sequence numbers last restarted, or was too late for."""
-        items = self.items_of(reader)
-        ready = min((at for at, item in items if is_state(item, "ready")), default=reader.began)
-        numbered, void = sum(event.began < ready for event in self.events.values()), 0
-        for _, item in items:
-            numbered += item["t"] == "event" and bool(item["number"])
-            if is_state(item, "topic_refused") and "sequence numbers" in item.get("detail", ""):
-                void = numbered
-        return void
+    def conditions(self):
+        for payload, numbers in self.known("number").items():
+            event = self.events[payload]
+            mark = self.mark_of(event)
+            numbers = numbers if mark is not None and self.is_continuous(mark) else {event.receipt.get("number")}
+            if event.expect is not None and not numbers <= {None, 0, event.expect + 1}:
+                yield "expect", f"{payload} expected {event.expect}, and has the numbers {numbers}"
 
     def receipts(self):
         for event in self.events.values():
@@ -365,7 +359,7 @@ class Topic:
 
     def subscriptions(self):
         mark = self.ending.mark
-        if mark not in self.contracts or self.dead:
+        if mark not in self.contracts:
             return
         skewed = any(run.clock for run in self.record.nodes + [event.run for event in self.events.values()])
         for reader, items in self.readers:
@@ -382,10 +376,12 @@ class Topic:
             if refused and (self.removals or not self.is_continuous(mark)):
                 since = max(since, min(again, default=max(refused)))
             if wildcard and skewed and not reader.view.met:  # an isolated peer has only clocks to judge a topic's age
-
                 since = max(since, min((at for at, item in items if item["t"] == "event"), default=NEVER))
+            # Only an event that no running peer must hold may end in a gap.
+            told = max((at for at, item in items if is_open_gap(item)), default=0)
             owed = [event for event in self.events.values() if event.began > since and (
-                self.is_safe(event, mark) or self.is_held(event) or self.is_spread(event, reader))]
+                self.is_safe(event, mark) or self.is_held(event)
+                or self.is_spread(event, reader) and event.began > told)]
             yield from missing(describe(reader), owed, items)
 
     def final_state(self):
@@ -411,7 +407,7 @@ class Topic:
         return any(run.ended == NEVER and run.peer == change.run.peer for run in self.record.nodes)
 
     def is_stored(self, change):
-        return change.contract.disk and change.replicas and not majority_is_gone(self.record, change.replicas)
+        return change.contract.disk and change.replicas
 
 
 def describe(reader):

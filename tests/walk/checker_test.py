@@ -313,12 +313,36 @@ class Checking(unittest.TestCase):
         self.record.endings["t"] = Ending(1, PEERS)
         self.expect("contract")
 
-    def test_a_topic_is_usable_after_its_recovery(self):
+    def test_no_lost_replica_excuses_a_stored_event(self):
         self.create(TOTAL_DISK)
+        self.publish(number=1)
         self.kill(self.b, self.c, back=False)
+        self.read()
+        self.expect("lost")
+
+    def test_a_gap_of_unknown_size_excuses_only_earlier_events_in_memory(self):
+        reader = self.subscribe()
+        self.publish(run=self.guest())
+        self.give(reader, {"t": "gap", "topic": "t", "numbers": [1, 0], "between_us": [0, 1]})
         self.expect()
-        self.record.endings["t"].trouble = "no receipt"
-        self.expect("unusable")
+        self.publish(run=self.guest())
+        self.expect("lost")
+
+    def test_a_restart_of_the_numbers_excuses_no_hole(self):
+        self.create(TOTAL)
+        reader = self.give(self.subscribe(), self.publish(number=1))
+        self.kill(self.b, self.c)
+        self.give(reader, {**status("topic_refused"), "detail": "sequence numbers may restart"}, status("ready"),
+                  self.publish(number=1, generation=2), self.publish(number=3, generation=2))
+        self.expect("hole")
+
+    def test_a_conditional_event_gets_the_next_number(self):
+        self.create(TOTAL_DISK)
+        self.publish(number=2)
+        self.record.events[-1].expect = 1
+        self.expect()
+        self.record.events[-1].expect = 0
+        self.expect("expect")
 
     def test_a_topic_in_memory_outlives_its_replicas(self):
         self.create(TOTAL)

@@ -74,7 +74,9 @@ class Member:
     def __init__(self, cluster, machine):
         self.cluster, self.machine, self.address = cluster, machine, cluster.site.address(machine.name)
         self.enter = cluster.site.enter(machine.name)
+        self.first_of_identity = 0  # the earlier runs had another data folder
         self.runs, self.child, self.busy = [], None, threading.RLock()
+        self.last_fault = "start"
         self.member = self.ready = self.met = self.paused = False
 
     @property
@@ -88,8 +90,7 @@ class Member:
         if self.running():
             return
         cluster, machine = self.cluster, self.machine
-        args = ["node", "--listen", self.address, "--set", "node.drain=2s", "--set", "replicas.grow_after=1s",
-                "--set", "replicas.replace_after=5s"]
+        args = ["node", "--listen", self.address]
         args += [word for name in machine.join for word in ("--join", cluster.nodes[name].address)]
         args += ["--data-dir", machine.name] if machine.folder else []
         args += ["--config", "declaring.toml"] if machine.declares else []
@@ -107,7 +108,7 @@ class Member:
         cluster, machine = self.cluster, self.machine
         if not machine.declares:
             return None
-        remembers = machine.folder and any(earlier.peer for earlier in self.runs)
+        remembers = machine.folder and any(earlier.peer for earlier in self.runs[self.first_of_identity:])
         others = [node for node in cluster.members() if node is not self]
         whole = all(node.ready and node.met and not node.paused for node in others) and bool(machine.join or not others)
         change = Change(CONFIGURED, run, View(CONFIGURED_MARK if remembers else None, whole=whole), cluster.now(),
@@ -120,11 +121,12 @@ class Member:
         line = child.await_line(0, None)
         if line:
             run.peer = line["id"]
-            for earlier in self.runs:
+            for earlier in self.runs[self.first_of_identity:]:
                 if earlier is not run and self.machine.folder and earlier.back == NEVER:
                     earlier.peer, earlier.back = run.peer, cluster.now()
             self.ready = run is self.run and run.ended == NEVER
             cluster.log(f"ready {run.name} {run.peer[:6]}")
+            cluster.note(self.last_fault)
         if change:
             change.ended = cluster.now()
             change.view.whole &= bool(line) and cluster.undisturbed(change.began)
@@ -142,11 +144,13 @@ class Member:
             time.sleep(0.005)
         return self.ready
 
-    def stop(self, number):
+    def stop(self, number, kind=""):
         if not self.running():
             return
         run, self.ready = self.run, False
         run.signalled, run.ended = True, self.cluster.now()
+        self.last_fault = kind or number.name[3:].lower()
+        self.cluster.note(self.last_fault)
         self.cluster.log(f"{number.name} {run.name}")
         if number == signal.SIGTERM and not run.peer:
             number = signal.SIGKILL  # the process may have no signal handler yet
@@ -159,6 +163,7 @@ class Member:
         if self.running() and self.ready:
             run, self.ready = self.run, False
             run.signalled, run.ended = True, self.cluster.now()
+            self.cluster.note("leave")
             command = Child(self.cluster, f"leave-{run.name}", ["leave", "-W", "3s"], node=run.name)
             code = command.wait(self.cluster.patience)
             self.cluster.log(f"leave {run.name}: exit {code} {command.last_error()}")
@@ -173,11 +178,13 @@ class Member:
         run, began, self.paused = self.run, self.cluster.now(), True
         run.pauses.append((began, NEVER))
         self.cluster.log(f"SIGSTOP {run.name}")
+        self.cluster.note("pause")
         self.child.process.send_signal(signal.SIGSTOP)
         self.cluster.healing.wait(seconds)
         self.child.process.send_signal(signal.SIGCONT)
         run.pauses[-1], self.paused = (began, self.cluster.now()), False
         self.cluster.log(f"SIGCONT {run.name}")
+        self.cluster.note("pause")
 
     def ask(self, run, *requests):
         """Returns the items that the control socket gives for each request, or None."""
@@ -186,8 +193,8 @@ class Member:
             with socket.socket(socket.AF_UNIX) as link:
                 link.settimeout(0.1 if self.paused else 5)
                 link.connect(self.cluster.lab.socket_path(run.name))
-                link.sendall("".join(json.dumps({"id": i + 1, "do": verb}) + "\n"
-                                     for i, verb in enumerate(requests)).encode())
+                link.sendall("".join(json.dumps({"id": i + 1, **request}) + "\n"
+                                     for i, request in enumerate(requests)).encode())
                 for line in link.makefile("rb"):
                     answer = json.loads(line)
                     if answer.get("item") and answer["id"]:
@@ -200,7 +207,7 @@ class Member:
         return None
 
     def view(self, run, name):
-        answers = self.ask(run, "topics", "peers")
+        answers = self.ask(run, {"do": "topics"}, {"do": "peers"})
         if not answers or any(item["t"] == "error" for items in answers for item in items):
             return View()
         topic = next((item for item in answers[0] if item["topic"] == name), None)
@@ -228,6 +235,9 @@ class Cluster:
     def log(self, text):
         self.lines.append(f"{self.now():7.3f} {text}")
 
+    def note(self, fault):
+        self.record.incidents.append((self.now(), fault))
+
     def members(self):
         return [node for node in self.nodes.values() if node.member]
 
@@ -240,9 +250,11 @@ class Cluster:
         began = self.now()
         self.record.cuts.append((began, NEVER))
         self.site.cut(side, resets)
+        self.note("partition")
         self.log(f"CUT {side} {'with resets' if resets else 'silently'}")
         self.healing.wait(seconds)
         self.site.mend(side)
+        self.note("partition")
         self.log(f"MEND {side}")
         # TCP doubles its timeouts, so a connection can stay silent for as long again.
         self.record.cuts[-1] = (began, self.now() + (0 if resets else self.now() - began))

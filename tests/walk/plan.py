@@ -22,7 +22,8 @@ MANAGED = ("w/t1", "w/t2", "w/t3")
 TOPICS = (CONFIGURED, NEVER_DECLARED) + MANAGED
 PATTERN = "w/#"
 PASSING_QUEUE = "passing"  # the only queue that the walk removes
-QUEUES = {"in-memory": "memory", "on-disk": "disk", PASSING_QUEUE: "memory"}
+LASTING_QUEUE, DISK_QUEUE = "in-memory", "on-disk"
+QUEUES = {LASTING_QUEUE: "memory", DISK_QUEUE: "disk", PASSING_QUEUE: "memory"}
 GROUP_TOPIC = "grouped"
 CLOCKS = (-3600, -90, 90, 3600)
 NODES_MAX = 6
@@ -36,7 +37,7 @@ class Plan:
         self.wrong_clock_share = rng.choice((0, 0, 0.3))
         self.machines, self.up, self.down, self.actions = {}, [], [], []
         self.declared, self.marks, self.now = {}, 1, 0.0
-        self.may_lose_folder, self.queues = True, []
+        self.loses_disks, self.queues, self.copied = rng.random() < 0.7, [], []
 
         first = [self.new_machine() for _ in range(rng.choice((1, 3, 3, 3, 4)))]
         for name in rng.sample(first, len(first)):
@@ -47,7 +48,8 @@ class Plan:
                    self.start_any: 7, self.grow: 1.5 if len(first) > 1 else 5, self.term: 1.5 * faults,
                    self.kill: 1.5 * faults, self.restart: 2 * faults, self.roll: 0.7 * faults,
                    self.shrink: 0.7 * faults, self.pause: 2 * faults, self.update: 1.5,
-                   self.create_queue: 7, self.remove_queue: 1, self.put: 14, self.take: 10}
+                   self.replace: 0.7 * faults, self.wipe: faults, self.copy: faults, self.restore: 2 * faults,
+                   self.expect: 5, self.create_queue: 7, self.remove_queue: 1, self.put: 14, self.take: 10}
         while self.now < seconds:
             rng.choices(list(weights), list(weights.values()))[0]()
             self.now += rng.expovariate(1 / 0.055)
@@ -117,14 +119,38 @@ class Plan:
     def roll(self):
         self.add("roll", nodes=self.rng.sample(self.up, len(self.up)))
 
-    def shrink(self):
-        """At most one data folder is lost, so a topic with three replicas keeps its quorum."""
-        names = [name for name in self.up if name != "a" and (self.may_lose_folder or not self.machines[name].folder)]
-        if names and len(self.up + self.down) > 3 and len(self.up) > 1:
-            name = self.rng.choice(names)
+    def dispensable(self, names):
+        """Nobody could join without the first machine. A walk that loses disks has no topic with one replica."""
+        names = [name for name in names if name != "a" and (self.loses_disks or not self.machines[name].folder)]
+        return self.rng.choice(names) if names and len(self.up) > 1 else None
+
+    def shrink(self, verbs=("shrink", "leave")):
+        name = self.dispensable(self.up)
+        if name and len(self.up + self.down) > 3:
             self.up.remove(name)
-            self.may_lose_folder &= not self.machines[name].folder
-            self.add(self.rng.choice(("shrink", "leave")), node=name)
+            self.add(self.rng.choice(verbs), node=name)
+
+    def replace(self):
+        """An orchestrator starts a new host, and stops an old one with TERM."""
+        self.grow()
+        self.now += self.rng.choice((0, 0.3))
+        self.shrink(("retire",))
+
+    def with_folder(self):
+        return [name for name in self.up if self.machines[name].folder]
+
+    def wipe(self):
+        if name := self.dispensable(self.with_folder()):
+            self.add("wipe", node=name, part=self.rng.choice(("", "store")))
+
+    def copy(self):
+        if name := self.dispensable(self.with_folder()):
+            self.copied.append(name)
+            self.add("copy", node=name)
+
+    def restore(self):
+        if name := self.dispensable([name for name in self.copied if name in self.up]):
+            self.add("restore", node=name)
 
     def pause(self):
         seconds = self.rng.choice((0.3, 1, 2, 4))
@@ -150,7 +176,8 @@ class Plan:
     def update(self):
         if self.declared:
             topic = self.rng.choice(sorted(self.declared))
-            self.add("update", topic=topic, node=self.rng.choice(self.up), replicas=self.rng.choice((1, 3, 5)))
+            self.add("update", topic=topic, node=self.rng.choice(self.up),
+                     replicas=self.rng.choice((3, 5) if self.loses_disks else (1, 3, 5)))
 
     def publish(self):
         rng, place = self.rng, self.place()
@@ -158,8 +185,15 @@ class Plan:
                  asked=rng.choice(("",) * 7 + ("accepted", "stored", "all")),
                  clock=self.clock() if place["guest"] else 0)
 
+    def expect(self):
+        topics = [topic for topic, (_, contract) in sorted(self.declared.items()) if contract.total]
+        topics += [CONFIGURED] if self.configured.total else []
+        if topics:
+            self.add("compare_and_set", topic=self.rng.choice(topics), **self.place())
+
     def create_queue(self):
-        queue = self.rng.choice([name for name in QUEUES if name not in self.queues] or list(QUEUES))
+        names = [*QUEUES, GROUP_TOPIC]
+        queue = self.rng.choice([name for name in names if name not in self.queues] or names)
         self.queues.append(queue)
         self.add("queues.create", node=self.rng.choice(self.up), queue=queue)
 
@@ -180,7 +214,7 @@ class Plan:
 
     def take(self):
         self.add("queues.take", queue=self.some_queue(), **self.place(),
-                 how=self.rng.choice(("ack", "ack", "watch", "later", "nack", "drop")))
+                 how=self.rng.choice(("ack", "ack", "watch", "later", "forward", "forward", "nack", "drop")))
 
     def subscribe(self):
         self.add("subscribe", pattern=self.rng.choice(TOPICS * 2 + (PATTERN,)), **self.place())

@@ -2,8 +2,8 @@
 """What the walk does with work queues and with a consumer group. queue_checker.py judges the record."""
 import subprocess
 
-from plan import GROUP_TOPIC, PASSING_QUEUE, QUEUES
-from queue_checker import Queue
+from plan import DISK_QUEUE, GROUP_TOPIC, LASTING_QUEUE, PASSING_QUEUE, QUEUES
+from queue_checker import Group
 from record import Change, Contract, Put, QueueEnding, Take
 
 WITHIN = "3s"
@@ -33,22 +33,29 @@ class QueueActions:
         return code, items
 
     def declare(self, node, queue):
+        """Returns whether the queue, or the topic of the group, exists."""
+        entered = self.walk.enter(node, "")
+        if not entered:
+            return False
+        durability = QUEUES.get(queue, "disk")
+        change = Change(queue, entered[0], entered[2], self.now(), mark=1,
+                        contract=Contract(order="total", durability=durability))
+        self.record.queue_changes.append(change)
         args = ["queue", "create", queue, "--lease", "2s", "--tries", "0", "-W", WITHIN]
-        return self.run(node, False, args + (["--durable"] if QUEUES[queue] == "disk" else []))
+        args += ["--durable"] if durability == "disk" else []
+        if queue == GROUP_TOPIC:
+            args = ["topic", "create", queue, "--durability", "disk", "--retain", "1d"]
+        code, items = self.run(node, False, args)
+        change.ended, change.answer = self.now(), ANSWERS.get(code, "unknown")
+        change.replicas = tuple(items[0]["replicas"]) if code == 0 else ()
+        return code == 0
 
     def create(self, node, queue):
-        """Only the passing queue is created again, so the others have no competing declarations."""
-        entered = self.walk.enter(node, "")
+        """The lasting queue in memory is created once, because a second creation might begin another log."""
         with self.walk.topic_locks[queue]:
             earlier = [c for c in self.record.queue_changes if c.topic == queue and c.answer != "refused"]
-            if not entered or (earlier and queue != PASSING_QUEUE):
-                return
-            change = Change(queue, entered[0], entered[2], self.now(), mark=1,
-                            contract=Contract(order="total", durability=QUEUES[queue]))
-            self.record.queue_changes.append(change)
-            code, items = self.declare(node, queue)
-            change.ended, change.answer = self.now(), ANSWERS.get(code, "unknown")
-            change.replicas = tuple(items[0]["replicas"]) if code == 0 else ()
+            if not earlier or queue != LASTING_QUEUE:
+                self.declare(node, queue)
 
     def remove(self, node):
         change = Change(PASSING_QUEUE, None, None, self.now())
@@ -57,7 +64,7 @@ class QueueActions:
         change.ended, change.answer = self.now(), ANSWERS.get(code, "unknown")
 
     def put(self, node, queue, guest=False, count=1, once="", delayed=False):
-        puts = [Put(queue, f"m{next(self.walk.serial)}", once) for _ in range(count)]
+        puts = [Put(queue, f"m{next(self.walk.serial)}", once, began=self.now()) for _ in range(count)]
         self.record.puts += puts
         args = ["pub", queue] if queue == GROUP_TOPIC else ["queue", "put", queue]
         args += [puts[0].payload, "--once", once] if once else ["--lines"]
@@ -70,7 +77,7 @@ class QueueActions:
         return puts
 
     def take(self, node, queue, guest=False, how="ack"):
-        """`how` is ack, watch, later (a second command acknowledges), nack or drop (the lease expires)."""
+        """`how` is ack, watch, later (a second command acknowledges), forward (by ack_and_put), nack or drop."""
         take = Take(queue, self.now())
         self.record.takes.append(take)
         if queue == GROUP_TOPIC:
@@ -84,41 +91,54 @@ class QueueActions:
         if take.messages and how in ("later", "nack"):
             verb = "ack" if how == "later" else "nack"
             code, _ = self.run(node, guest, ["queue", verb, queue, take.messages[0][1], "-W", WITHIN])
-        if how in ("ack", "watch", "later"):
+        if take.messages and how == "forward":
+            code = self.forward(node, guest, take)
+        take.ready = any(item.get("state") == "ready" for item in items)
+        if how in ("ack", "watch", "later", "forward"):
             take.ack = "done" if code == 0 else "none" if code == 4 and how != "watch" else "unknown"
         take.ended = self.now()
         return take
 
+    def forward(self, node, guest, take):
+        put = Put(DISK_QUEUE, f"m{next(self.walk.serial)}", began=self.now(), source=take.topic)
+        self.record.puts.append(put)
+        take.result = put.payload
+        code, _ = self.run(node, guest, ["queue", "put", DISK_QUEUE, put.payload, "--ack-queue", take.topic,
+                                         "--ack-lease", take.messages[0][1], "-W", WITHIN])
+        put.answer = {0: "receipt", 4: "refused", 5: "refused"}.get(code, "unknown")
+        return 4 if code == 5 else code
+
     # The end.
 
-    def listed(self, node, queue):
-        _, items = self.run(node, False, ["queue", "ls", "-W", "1s"])
-        return next((item for item in items if item.get("queue") == queue), None)
+    def is_listed(self, node, queue):
+        return any(item.get("queue") == queue for item in self.run(node, False, ["queue", "ls", "-W", "1s"])[1])
 
-    def restore(self, queue, nodes, ending):
-        """Recovers a queue that has lost its majority, and creates one that is gone. False: that is impossible."""
-        first = nodes[0].machine.name
-        listed = self.listed(first, queue) or self.listed(nodes[-1].machine.name, queue)
-        created = [change.replicas for change in self.record.queue_changes if change.topic == queue and change.replicas]
-        ending.replicas = tuple(listed["replicas"]) if listed else created[-1] if created else ()
-        if listed and QUEUES[queue] == "disk" and Queue(self.record, queue).log.may_need_recovery():
-            survivor = next((node for node in nodes if node.run.peer in ending.replicas), None)
-            if not survivor:
-                return False
-            ending.recovered = self.walk.administer(survivor.run, survivor.machine.name, "recover",
-                                                    f"boato/queue/{queue}", "--force")
-        if not listed and (QUEUES[queue] == "memory" or any(node.run.folder for node in nodes)):
-            if self.walk.until(lambda: self.declare(first, queue)[0] == 0):
-                return True
-            ending.trouble = "it cannot be created"
-        return bool(listed)
+    def drain(self, queue, names):
+        """Takes messages until the queue has none, and owes none to another queue."""
+        def drained():
+            if queue == GROUP_TOPIC:
+                empty = not Group(self.record, queue).lost()
+            else:
+                code, items = self.run(names[0], False, ["queue", "info", queue, "-W", WITHIN])
+                empty = code == 0 and items[0]["depth"] + items[0]["forwarding"] == 0
+            if not empty:
+                self.take(names[-1], queue, how="watch")
+            return empty
+
+        ending = self.record.queue_endings[queue]
+        if not ending.trouble and not self.walk.until(drained) and queue != GROUP_TOPIC:
+            ending.trouble = "it does not drain"
 
     def examine(self, queue, nodes):
         """Puts a message at each node, and takes messages at the last node until the queue is empty."""
         ending = self.record.queue_endings[queue] = QueueEnding()
         names = [node.machine.name for node in nodes]
-        if queue != GROUP_TOPIC and not self.restore(queue, nodes, ending):
-            return
+        if queue != GROUP_TOPIC and not any(self.is_listed(name, queue) for name in (names[0], names[-1])):
+            if QUEUES[queue] == "disk" and not any(node.run.folder for node in nodes):
+                return
+            if not self.walk.until(lambda: self.declare(names[0], queue)):
+                ending.trouble = "it cannot be created"
+                return
         sent, got = {name: set() for name in names}, set()
 
         def lacking():
@@ -130,14 +150,6 @@ class QueueActions:
             got.update(payload for payload, _ in self.take(names[-1], queue, how="watch").messages)
             return not lacking()
 
-        def drained():
-            code, items = self.run(names[0], False, ["queue", "info", queue, "-W", WITHIN])
-            if code == 0 and items[0]["depth"] == 0:
-                return True
-            self.take(names[-1], queue, how="watch")
-            return False
-
         if not self.walk.until(passes):
             ending.trouble = f"no message from {lacking()} gets a receipt and reaches {names[-1]}"
-        elif queue != GROUP_TOPIC and not self.walk.until(drained):
-            ending.trouble = "it does not drain"
+        self.drain(queue, names)

@@ -3,6 +3,7 @@
 """Each rule of the checker for queues can fail, and each allowance is narrow."""
 import unittest
 
+from plan import GROUP_TOPIC
 from queue_checker import check_queues
 from record import Change, Contract, Put, QueueEnding, Record, Run, Take, View
 
@@ -14,7 +15,7 @@ class Accounting(unittest.TestCase):
 
     def setUp(self):
         self.a, self.b, self.c = nodes = [Run(peer.lower(), peer) for peer in PEERS]
-        self.ending = QueueEnding(PEERS)
+        self.ending = QueueEnding()
         self.record, self.time = Record(nodes=nodes, queue_endings={"q": self.ending}), 0
         self.creation = self.change(mark=1, contract=Contract(order="total"), replicas=PEERS)
 
@@ -64,18 +65,30 @@ class Accounting(unittest.TestCase):
         self.kill(self.b, self.c)
         self.expect()
 
-    def test_a_queue_on_disk_survives_all_replicas_unless_they_are_gone_for_good(self):
-        self.creation.contract = Contract(order="total", durability="disk")
+    def test_nothing_excuses_a_queue_on_disk(self):
+        self.creation.contract, self.creation.answer = Contract(order="total", durability="disk"), "unknown"
         self.put()
-        self.kill(self.a, self.b, self.c)
+        self.kill(self.a, self.b, self.c, back=False)
         self.expect("lost")
-        self.kill(*self.record.nodes[-2:], back=False)
-        self.expect()
 
-    def test_a_recovery_may_lose_messages(self):
-        self.put()
-        self.ending.recovered = True
+    def test_a_delivered_result_proves_its_acknowledgement(self):
+        message, result = self.put(), self.put("unknown")
+        self.take(message, ack="unknown").result = result
+        self.take(message)
         self.expect()
+        self.take(result)
+        self.expect("twice")
+
+    def test_a_group_is_owed_the_stored_events_after_its_first_ready(self):
+        self.creation.contract = Contract(durability="disk")
+        self.record.queue_endings = {GROUP_TOPIC: self.ending}
+        self.take(self.put(level="stored")).ready = True
+        self.put(level="stored")
+        for item in self.record.queue_changes + self.record.puts + self.record.takes:
+            item.topic = GROUP_TOPIC
+        self.expect()
+        self.record.puts[-1].began = self.tick()
+        self.expect("lost")
 
     def test_a_removal_loses_messages_unless_it_was_refused(self):
         self.put()

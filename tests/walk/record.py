@@ -80,6 +80,7 @@ class Event:
     asked: str = ""  # the value of --receipt
     answer: str = "unknown"  # receipt, refused or unknown
     receipt: dict = field(default_factory=dict)  # the line that pub printed
+    expect: int = None  # the value of --expect
 
 
 @dataclass
@@ -103,7 +104,6 @@ class Ending:
     mark: int = None  # None: the nodes disagree
     replicas: tuple = ()
     trouble: str = ""  # why the topic cannot be used
-    recovered: bool = False  # by `topic recover`; `replicas` are those before it
 
 
 @dataclass
@@ -114,6 +114,8 @@ class Put:
     once: str = ""
     answer: str = "unknown"  # receipt, refused or unknown
     receipt: dict = field(default_factory=dict)
+    began: float = 0
+    source: str = ""  # the queue whose message ack_and_put has settled with it
 
 
 @dataclass
@@ -124,13 +126,13 @@ class Take:
     ended: float = NEVER
     messages: list = field(default_factory=list)  # (payload, lease)
     ack: str = "none"  # done, unknown, or none: not sent, or fenced
+    result: str = ""  # the payload that ack_and_put has put
+    ready: bool = False  # a member of the group has printed that the group collects events
 
 
 @dataclass
 class QueueEnding:
-    replicas: tuple = ()  # before a recovery
     trouble: str = ""
-    recovered: bool = False
 
 
 @dataclass
@@ -143,6 +145,8 @@ class Record:
     endings: dict = field(default_factory=dict)
     troubles: list = field(default_factory=list)  # nodes that did not start or stop
     cuts: list = field(default_factory=list)  # (from, until) of partitions
+    incidents: list = field(default_factory=list)  # (time, kind) of the beginning and the end of each fault
+    probes: list = field(default_factory=list)  # (sent, acknowledged) of the events that measure availability
     queue_changes: list = field(default_factory=list)
     puts: list = field(default_factory=list)
     takes: list = field(default_factory=list)

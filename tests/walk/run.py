@@ -19,19 +19,22 @@ import threading
 import time
 import traceback
 from collections import Counter
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
+from functools import partial
 from operator import attrgetter
 
 import checker
 import sites
 from cluster import Child, Cluster, retention
+from figures import Figures, Prober
 from harness import BIN, PATIENCE, clean_up_on_signals
-from plan import GROUP_TOPIC, QUEUES, TOPICS, Plan
+from hosts import Hosts
+from plan import DISK_QUEUE, GROUP_TOPIC, QUEUES, TOPICS, Plan
 from queue_actions import QueueActions
-from queue_checker import Queue, check_queues
+from queue_checker import check_queues
 from record import NEVER, Change, Ending, Event, Reader, Run
 
-NODE_VERBS = ("start", "term", "kill", "shrink", "leave", "pause")
+NODE_VERBS = ("start", "term", "kill", "pause", "shrink", "leave", "retire", "wipe", "copy", "restore")
 COMMAND_WITHIN = "3s"  # a command that gives up has an unknown outcome, which is no fault
 
 
@@ -43,8 +46,8 @@ class Walk:
         self.log, self.now = self.cluster.log, self.cluster.now
         self.serial, self.errors, self.threads, self.following = itertools.count(1), [], [], []
         self.partitioning = threading.Lock()
-        self.topic_locks = {topic: threading.Lock() for topic in (*TOPICS, *QUEUES)}
-        self.queues = QueueActions(self)
+        self.topic_locks = {topic: threading.Lock() for topic in (*TOPICS, *QUEUES, GROUP_TOPIC)}
+        self.queues, self.hosts, self.prober = QueueActions(self), Hosts(self), Prober(self.cluster)
 
     def guarded(self, function, *args, **named):
         try:
@@ -77,30 +80,22 @@ class Walk:
 
     # Actions.
 
-    def operate(self, verb, node, clock=0, seconds=0):
-        name, node = node, self.nodes[node]
+    def operate(self, verb, node, clock=0, seconds=0, **how):
+        node = self.nodes[node]
         with node.busy:
             if verb == "start":
                 node.start(clock)
             elif verb == "pause":
                 node.pause(seconds)
-            elif verb == "leave":
-                self.record.resizes.append((self.now(), None))
-                node.leave()
-            else:
+            elif verb in ("term", "kill"):
                 node.stop(signal.SIGKILL if verb == "kill" else signal.SIGTERM)
-            if verb in ("shrink", "leave"):
-                self.shrink(name)
+            else:
+                getattr(self.hosts, verb)(node, **how)
 
     def partition(self, **how):
         with self.partitioning:
             if self.cluster.site.can_partition:
                 self.cluster.partition(**how)
-
-    def shrink(self, name):
-        self.log(f"{name} is gone for good")
-        self.nodes[name].member = False
-        self.cluster.gone.add(name)
 
     def roll(self, nodes):
         """Restarts each node, and waits for its ready line. The operator gives up if a node stays away."""
@@ -172,17 +167,18 @@ class Walk:
         self.log(f"topic {' '.join(args)} at {run.name}: exit {code} {child.last_error() if code else ''}")
         return code == 0
 
-    def publish(self, node, topic, count=1, guest=False, asked="", clock=0):
+    def publish(self, node, topic, count=1, guest=False, asked="", clock=0, expect=None):
         """Publishes events one after the other, so that each answer belongs to a known payload."""
         entered = self.enter(node, topic)
         if not entered:
             return []
         entry, began, view = entered
         args = ["pub", topic, "--lines", "-W", COMMAND_WITHIN] + (["--receipt", asked] if asked else [])
+        args += [] if expect is None else ["--expect", str(expect)]
         child, run = self.command(entry, node, guest, args, clock=clock, stdin=subprocess.PIPE)
         events = []
         for index in range(count):
-            event = Event(topic, f"e{next(self.serial)}", run, view, began, asked=asked)
+            event = Event(topic, f"e{next(self.serial)}", run, view, began, asked=asked, expect=expect)
             events.append(event)
             self.record.events.append(event)
             try:
@@ -202,6 +198,13 @@ class Walk:
             if entry.ended < NEVER:  # the guest may have joined a later start of the node
                 view.mark, view.met = None, False
         return events
+
+    def compare_and_set(self, node, topic, guest):
+        """Expects the newest number that any receipt has shown. A refusal names the right one for a second try."""
+        receipts = [event.receipt for event in self.record.events if event.topic == topic and event.answer == "receipt"]
+        for event in self.publish(node, topic, guest=guest, expect=receipts[-1].get("number", 0) if receipts else 0):
+            if event.receipt.get("code") == "expect_failed":
+                self.publish(node, topic, guest=guest, expect=event.receipt.get("number", 0))
 
     def reader(self, node, guest, pattern, kind, args, final=False):
         entered = self.enter(node, pattern)
@@ -258,6 +261,7 @@ class Walk:
         members = self.cluster.members()
         self.until(lambda: all(node.ready or not node.running() for node in members))
         self.record.troubles += [f"{node.run.name} is not ready" for node in members if not node.ready]
+        self.hosts.forget_the_lost()
         return [node for node in members if node.ready]
 
     def examine(self, topic, nodes):
@@ -266,7 +270,7 @@ class Walk:
 
         def agreed():
             views = [node.view(node.run, topic) for node in nodes]
-            ending.replicas = ending.replicas if ending.recovered else views[0].replicas
+            ending.replicas = views[0].replicas
             ending.mark = views[0].mark if len({(view.mark, view.replicas) for view in views}) == 1 else None
             return ending.mark is not None and all(view.met for view in views)
 
@@ -274,11 +278,6 @@ class Walk:
             views = "; ".join(show(node.view(node.run, topic)) for node in nodes)
             ending.trouble = f"the nodes are not all linked, or disagree: {views}"
             return
-        if checker.Topic(self.record, topic).may_need_recovery():
-            survivor = next((node for node in nodes if node.run.peer in ending.replicas), None)
-            if not survivor:
-                return self.log(f"{topic} has lost all its disks")
-            ending.recovered = self.administer(survivor.run, survivor.machine.name, "recover", topic, "--force")
         names = [node.machine.name for node in nodes]
         reader = self.subscribe(names[-1], topic)
         self.subscribe(names[0], topic)  # after the loss of a subscriber, only another peer can acknowledge an event
@@ -320,6 +319,7 @@ class Walk:
         return faults
 
     def perform(self):
+        self.prober.start()
         self.act()
         nodes = self.heal()
         if len(nodes) < len(self.cluster.members()):
@@ -329,9 +329,13 @@ class Walk:
         for queue in (*QUEUES, GROUP_TOPIC):
             self.background(self.queues.examine, queue, nodes)
         self.join()
+        self.prober.stop()
+        if any(node.run.folder for node in nodes):  # the other queues may have forwarded messages since
+            self.queues.drain(DISK_QUEUE, [node.machine.name for node in nodes])
         for node in nodes:
-            for item in (node.ask(node.run, "topics") or [[]])[0]:
-                if item.get("topic") in self.record.endings and self.record.endings[item["topic"]].trouble:
+            for item in (node.ask(node.run, {"do": "topics"}) or [[]])[0]:
+                name = item.get("topic", "").removeprefix("boato/queue/")
+                if getattr({**self.record.endings, **self.record.queue_endings}.get(name), "trouble", ""):
                     self.log(f"state at {node.run.name}: {json.dumps(item)}")
         return self.judge(nodes) + check_queues(self.record)
 
@@ -360,7 +364,7 @@ def word(item):
     if item["t"] == "event":
         return item["payload"] + (f"#{item['number']}" if item["number"] else "")
     if item["t"] == "gap":
-        span = item.get("numbers") or (item["publisher"][:6], item["first"], item["last"])
+        span = item.get("between_us") or item.get("numbers") or (item["publisher"][:6], item["first"], item["last"])
         return f"gap({item['reason']} {span})"
     return item.get("state", item["t"]) + (f"({item['detail']})" if item.get("detail") else "")
 
@@ -378,30 +382,32 @@ def walk(seed, options, site):
         print("\n".join(transcript + one.errors))
     for fault in faults:
         print(f"seed {seed}: FAULT {fault.rule} {fault.topic}: {fault.text}")
-    owed = sum(put.answer == "receipt" and Queue(one.record, put.topic).is_safe() for put in one.record.puts)
-    answers = Counter(event.answer for event in one.record.events)
+    answers, figures = Counter(event.answer for event in one.record.events), Figures.of(one.record)
     print(f"seed {seed}: {'FAILED' if failed else 'passed'} in {seconds:.0f} s; {len(one.record.nodes)} starts, "
           f"{answers['receipt']} receipts, {answers['refused']} refused, {answers['unknown']} unknown; "
-          f"{sum(put.answer == 'receipt' for put in one.record.puts)} messages put, {owed} of them owed")
+          f"{figures.owed} of {figures.on_disk} owed")
     if failed:
         print(f"replay: BOATO_BIN={BIN} {os.path.abspath(__file__)} --seed {seed} --seconds {options.seconds:g}")
     sys.stdout.flush()
-    return not failed
+    return not failed, figures
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 32), help="the first seed")
     parser.add_argument("--seeds", type=int, default=1, help="the number of walks")
+    parser.add_argument("--jobs", type=int, default=1, help="the number of walks at once")
     parser.add_argument("--seconds", type=float, default=7, help="the duration of the actions")
     parser.add_argument("--patience", type=float, default=PATIENCE, help="seconds to wait for a condition")
     parser.add_argument("--keep", action="store_true", help="keep the logs and data folders")
     parser.add_argument("--verbose", action="store_true", help="print the action log of passed walks too")
     options = parser.parse_args()
     clean_up_on_signals()
-    site = sites.choose()
     seeds = range(options.seed, options.seed + options.seeds)
-    failed = [seed for seed in seeds if not walk(seed, options, site)]
+    with ProcessPoolExecutor(options.jobs, initializer=clean_up_on_signals) as pool:
+        results = list(pool.map(partial(walk, options=options, site=sites.choose()), seeds))
+    failed = [seed for seed, (passed, _) in zip(seeds, results) if not passed]
+    print(sum((figures for _, figures in results), Figures()))
     print(f"{len(failed)} of {options.seeds} seeds failed {failed or ''}")
     return bool(failed)
 

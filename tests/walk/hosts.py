@@ -1,0 +1,107 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The actions of a walk that lose a host or its data.
+
+Before each of them the operator runs `boato nodes check`, as the manual says. If that fails, the data stays. No other
+precaution is taken, and no topic is ever recovered by hand.
+"""
+import os
+import shutil
+import signal
+import threading
+
+from cluster import Child
+from record import NEVER
+
+
+class Hosts:
+    def __init__(self, walk):
+        self.walk, self.cluster = walk, walk.cluster
+        self.one_at_a_time = threading.Lock()
+
+    def ask(self, other_than, *args):
+        """Runs `boato nodes` at another node, and returns whether it succeeded."""
+        asked = next((node for node in self.cluster.members() if node is not other_than and node.ready), None)
+        if not asked:
+            return False
+        child = Child(self.cluster, f"nodes-{asked.run.name}", ["nodes", *args], node=asked.run.name)
+        code = child.wait(self.walk.patience)
+        self.cluster.log(f"nodes {args[0]} {args[1][:6]} at {asked.run.name}: exit {code} "
+                         f"{[item.get('topic') for _, item in child.items]} {child.last_error() if code else ''}")
+        return code == 0
+
+    def may_lose(self, node):
+        return node.await_ready(2) and (not node.machine.folder or self.ask(node, "check", node.run.peer))
+
+    def is_gone(self, node):
+        self.cluster.log(f"{node.machine.name} is gone for good")
+        node.member = False
+        self.cluster.gone.add(node.machine.name)
+
+    def shrink(self, node):
+        with self.one_at_a_time:
+            lost = self.may_lose(node)
+            node.stop(signal.SIGKILL, "lost host" if lost else "kill")
+        if lost:
+            self.is_gone(node)
+
+    def leave(self, node):
+        self.hand_over(node, node.leave)
+
+    def retire(self, node):
+        self.hand_over(node, lambda: node.stop(signal.SIGTERM, "replaced host"))
+
+    def hand_over(self, node, stop):
+        with self.one_at_a_time:
+            if not self.may_lose(node):
+                return
+            self.cluster.record.resizes.append((self.cluster.now(), None))
+            stop()
+        self.is_gone(node)
+
+    def folder_of(self, node, suffix=""):
+        return self.cluster.lab.path(node.machine.name + suffix)
+
+    def replace_data(self, node, kind, change):
+        """The node is in the register again before the next check, which would otherwise count its old state."""
+        with self.one_at_a_time:
+            if not self.may_lose(node):
+                return
+            node.stop(signal.SIGKILL, kind)
+            self.cluster.log(f"{kind} of {node.machine.name}")
+            change()
+            node.start(node.run.clock)
+            node.await_ready(2)
+
+    def wipe(self, node, part):
+        """Without a part, the identity goes too."""
+        def remove():
+            shutil.rmtree(os.path.join(self.folder_of(node), part))
+            if not part:
+                node.first_of_identity = len(node.runs)
+                shutil.rmtree(self.folder_of(node, "-copy"), ignore_errors=True)
+        self.replace_data(node, f"wiped {part or 'folder'}", remove)
+
+    def copy(self, node):
+        """Takes a snapshot of the data folder, as a file system would."""
+        if not node.await_ready(2):
+            return
+        node.child.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, node.child.process.pid, os.WSTOPPED | os.WNOWAIT)
+        shutil.rmtree(self.folder_of(node, "-copy"), ignore_errors=True)
+        shutil.copytree(self.folder_of(node), self.folder_of(node, "-copy"))
+        node.child.process.send_signal(signal.SIGCONT)
+        self.cluster.log(f"copy of {node.machine.name}")
+
+    def restore(self, node):
+        def put_back():
+            shutil.rmtree(self.folder_of(node))
+            shutil.copytree(self.folder_of(node, "-copy"), self.folder_of(node))
+        if os.path.isdir(self.folder_of(node, "-copy")):
+            self.replace_data(node, "restored folder", put_back)
+
+    def forget_the_lost(self):
+        """Nodes wait ten minutes for a host that is down, unless the operator says that it will not return."""
+        for name in sorted(self.cluster.gone):
+            run = self.cluster.nodes[name].run
+            if run.ended < NEVER and run.code != 0:
+                self.ask(None, "forget", run.peer)
