@@ -51,7 +51,9 @@ class Event {
 // that share a domain, `topic` is the one that names it: which of them these would have been for is not
 // known.
 struct Gap {
-  enum class Reason : std::uint8_t { lost, expired, overflow, refused, not_for_you };
+  // repeated: after the sequence numbers have restarted, these went to events that the subscription has had,
+  // or that precede it.
+  enum class Reason : std::uint8_t { lost, expired, overflow, refused, not_for_you, repeated };
   std::string topic;
   // Its publisher and incarnation, both zero if no event and no roster tells them; seq is `first`.
   std::optional<EventId> stream;

@@ -50,7 +50,7 @@ struct Delivery {
   std::uint64_t generation = 0;  // of the voters' log that gave it
 };
 
-enum class GapReason : std::uint8_t { lost, expired, overflow, refused, not_for_you };
+enum class GapReason : std::uint8_t { lost, expired, overflow, refused, not_for_you, repeated };
 
 // Events [first, last] of one stream that will not come.
 struct GapNotice {

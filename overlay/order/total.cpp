@@ -273,7 +273,10 @@ bool TotalOrder::serve(NumberedRun& run, StreamIndex stream, const Shelf& shelf,
   // It came under an old log's number, or it is from before this member began. After the first delivery
   // no number may be skipped.
   if (const Seq skipped = first_ ? q.passed() : q.done; run.first <= skipped) {
-    advance(run, std::min<std::uint64_t>(run.count, skipped.raw() - run.first.raw() + 1));
+    const auto count = std::min<std::uint64_t>(run.count, skipped.raw() - run.first.raw() + 1);
+    if (!first_ && (outlet_.order == Order::total || outlet_.order == Order::total_causal))
+      tell_gap(run.number, count, GapReason::repeated, fx);
+    advance(run, count);
     return true;
   }
   while (!q.held.empty() && q.held.front().range.last < run.first) drop_front(q);

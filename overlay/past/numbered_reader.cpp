@@ -208,7 +208,9 @@ bool NumberedReader::serve(Time now, TopicSlot slot, const StreamSet& streams, c
   const NumberedRun run = runs_.front();
   const Seq done = sources_[run.stream].done;
   if (run.first <= done) {  // it went out under a number of other voters
-    pass(std::min<std::uint64_t>(run.count, done.raw() - run.first.raw() + 1));
+    const auto count = std::min<std::uint64_t>(run.count, done.raw() - run.first.raw() + 1);
+    if (wire::is_total(context_.order)) tell_gap(count, GapReason::repeated, fx);
+    pass(count);
     return true;
   }
   Delivery out{.topic = context_.tag,

@@ -67,8 +67,8 @@ const Value* Event::find(std::string_view attribute) const {
 unsigned Event::hops() const { return shared_ ? shared_->hops : 0; }
 
 std::string_view to_string(Gap::Reason reason) {
-  static constexpr std::array<std::string_view, 5> names{"lost", "expired", "overflow", "refused",
-                                                         "not_for_you"};
+  static constexpr std::array<std::string_view, 6> names{"lost",    "expired",     "overflow",
+                                                         "refused", "not_for_you", "repeated"};
   const auto i = static_cast<std::size_t>(reason);
   return i < names.size() ? names[i] : "lost";
 }

@@ -174,7 +174,8 @@ void Binding::drain(Source& source, queue::Keeper& keeper) {
   has_more_ = has_more_ || items->size() == binding_events_per_turn;
   for (const Item& item : *items) {
     if (const auto* event = std::get_if<Event>(&item)) feed(source, *event, keeper);
-    if (const auto* gap = std::get_if<Gap>(&item); gap && gap->reason != Gap::Reason::not_for_you) {
+    if (const auto* gap = std::get_if<Gap>(&item);
+        gap && gap->reason != Gap::Reason::not_for_you && gap->reason != Gap::Reason::repeated) {
       source.last_seq.clear();
       if (keeper.first()) missed_ += gap->between ? 1 : gap->last - gap->first + 1;
     }

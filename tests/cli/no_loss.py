@@ -1,0 +1,197 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Slow, dead and absent readers get their events or a gap, queues keep what they were given, and disks are freed."""
+import os
+import pathlib
+import signal
+import subprocess
+import time
+
+from harness import LabTest, as_lines, await_links, create_topic, kill_all, main, payloads, until
+from harness.environment import clock_variables
+
+DISK = ("--durability", "disk")
+SMALL_CACHE = ("--set", "limits.cache_bytes_max=8MiB")
+COUNT = 400
+
+
+def large_events():
+    return b"".join(b"%-100000d\n" % number for number in range(COUNT))
+
+
+def numbers(subscriber):
+    return [int(line) for line in subscriber.lines()]
+
+
+def unknown_gaps(subscriber):
+    return [gap for gap in subscriber.objects("gap") if "between_us" in gap]
+
+
+def restart_together(nodes):
+    kill_all(nodes)
+    for node in nodes:
+        node.start(wait=False)
+    for node in nodes:
+        node.ready()
+
+
+class SlowReaders(LabTest):
+    def test_a_paused_subscriber_of_a_disk_topic_continues_from_the_log(self):
+        a = self.lab.node("a", *SMALL_CACHE, disk=True)
+        b = self.lab.node("b", *SMALL_CACHE, join=a)
+        for order in ("fifo", "causal", "total"):
+            create_topic([a, b], order, *DISK, "--order", order)
+            readers = [node.spawn_ready("sub", order, "-C", str(COUNT)) for node in (a, b)]
+            readers.append(b.spawn_ready("sub", "+", "-C", str(COUNT)))
+            for reader in readers:
+                reader.send(signal.SIGSTOP)
+            a.run("pub", order, "--lines", "-W", "60s", stdin=large_events()).ok()
+            for reader in readers:
+                reader.send(signal.SIGCONT)
+                self.assertEqual((reader.wait(), numbers(reader)), (0, list(range(COUNT))), reader.err())
+
+    def test_a_publisher_can_wait_for_a_slow_subscriber(self):
+        a, b = self.lab.cluster("--set", "limits.cache_bytes_max=16MiB", names="ab", disk=False)
+        reader = b.spawn_ready("sub", "t", "-C", str(COUNT))
+        reader.send(signal.SIGSTOP)
+        publisher = a.spawn("pub", "t", "--lines", "--wait-for-slow", stdin=large_events())
+        reader.need(lambda: b.info("t")["received"] > 50, "events arrive")
+        with self.assertRaises(subprocess.TimeoutExpired):
+            publisher.process.wait(3)
+        reader.send(signal.SIGCONT)
+        self.assertEqual((publisher.wait(), reader.wait(), numbers(reader)), (0, 0, list(range(COUNT))))
+
+
+class AbsentReaders(LabTest):
+    def test_a_dead_subscriber_holds_up_no_publisher(self):
+        a, b, c = self.lab.cluster(disk=False)
+        local = a.sub("t")
+        c.sub("t")
+        a.run("pub", "t", "1").ok()
+        c.kill()
+        for payload in "23":
+            a.run("pub", "t", payload, "-W", "60s").ok()
+        local.need(lambda: payloads(local) == list("123"), "all events")
+
+    def test_a_subscriber_hears_of_a_publisher_that_came_and_went_during_its_absence(self):
+        a, b, c = self.lab.cluster(disk=False)
+        reader = c.sub("t")
+        a.run("pub", "t", "seen").ok()
+        began = time.time()
+        c.send(signal.SIGSTOP)
+        until(lambda: a.info("t")["receivers"] == 0 and time.time() > began + 6, "the subscriber is declared dead")
+        a.run("pub", "t", "missed", "-W", "60s").ok()
+        published = time.time()
+        a.kill()
+        c.send(signal.SIGCONT)
+
+        gap = reader.need(lambda: unknown_gaps(reader), "a gap")[0]
+
+        self.assertLess(gap["between_us"][0], published * 1e6)
+        self.assertGreater(gap["between_us"][1], published * 1e6)
+
+    def test_a_cursor_follows_a_recovery_that_restarts_the_numbers_below_it(self):
+        a, b, c = self.lab.cluster()
+        create_topic([a, b, c], "t", *DISK, "--order", "total")
+        reader = self.lab.node("reader", join=a)
+        running = reader.sub("t", "--durable", "d")
+        a.run("pub", "t", "--lines", "--receipt", "all", stdin=as_lines("12")).ok()
+        c.kill()
+        a.run("pub", "t", "--lines", stdin=as_lines("3456")).ok()
+        running.need(lambda: len(payloads(running)) == 6, "the first events")
+        kill_all([a, b])
+        reader.send(signal.SIGSTOP)  # the survivor would repair its log from this node's cache
+        c.join = None
+        c.start()
+        c.run("topic", "recover", "t", "--force").ok()
+
+        receipts = c.run("pub", "t", "--lines", "--json", stdin=as_lines("xy")).objects()
+        reader.send(signal.SIGCONT)
+        self.assertEqual(running.wait(), 4, "the restart of the numbers ends the command")
+        resumed = c.run("sub", "t", "--durable", "d", "--exit-at-end", "-W", "30s").ok().text.split()
+
+        self.assertEqual([receipt["number"] for receipt in receipts], [3, 4])
+        self.assertEqual((payloads(running) + resumed)[6:], ["x", "y"])
+
+    def test_replicas_follow_a_corrected_clock(self):
+        offset = pathlib.Path(self.lab.path("offset"))
+        offset.write_text("-3600s")
+        variables = {**clock_variables(0), "FAKETIME_TIMESTAMP_FILE": str(offset), "FAKETIME_NO_CACHE": "1"}
+        del variables["FAKETIME"]
+        a = self.lab.node("a", disk=True, env=variables)
+        a.run("topic", "create", "t", *DISK, "--order", "total", "--retain", "1d").ok()
+        a.run("pub", "t", "old").ok()
+        offset.write_text("+0s")
+        a.run("pub", "t", "fresh").ok()
+        self.assertEqual(a.run("sub", "t", "--from", "5m-ago", "--exit-at-end").ok().text, "fresh\n")
+        a.stop()  # libfaketime removes its shared memory only at a normal exit
+
+
+class Queues(LabTest):
+    def test_dead_messages_are_kept_by_default_and_can_be_sent_again(self):
+        a, b, _ = self.lab.cluster()
+        for queue, args in (("jobs", ()), ("noise", ("--discard",))):
+            a.run("queue", "create", queue, "--tries", "1", *args).ok()
+            a.run("queue", "put", queue, "--lines", stdin=as_lines("123")).ok()
+            worker = b.spawn("queue", "watch", queue, "--at-once", "3")
+            worker.need(lambda: len(worker.lines()) == 3, "all messages")
+            worker.kill()
+            until(lambda: a.run("queue", "info", queue, "--json").objects()[0]["dead_letters"] == 3, "they are dead")
+
+        until(lambda: sorted(a.run("queue", "peek", "jobs/dead").text.split()) == list("123"), "they are listed")
+        a.run("queue", "move", "jobs/dead", "jobs").ok()
+
+        self.assertEqual(sorted(b.run("queue", "get", "jobs", "--ack", "-C", "3").ok().text.split()), list("123"))
+        self.assertEqual(a.run("queue", "peek", "jobs/dead").ok().text, "")
+        self.need_exit(a.run("queue", "info", "noise/dead"), 5, "noise/dead")
+
+    def test_a_group_that_is_older_than_its_disk_topic_keeps_its_backlog(self):
+        nodes = a, _, _ = self.lab.cluster()
+        member = a.sub("orders", "--group", "ship", "-C", "1")
+        create_topic(nodes, "orders", *DISK)
+        a.run("pub", "orders", "first").ok()
+        self.assertEqual(member.wait(), 0)
+        a.run("pub", "orders", "--lines", stdin=as_lines("123")).ok()
+        until(lambda: a.run("queue", "ls", "--json").objects()[0].get("waiting") == 3, "the group has the events")
+        time.sleep(1.5)  # a cursor is saved within a second
+
+        restart_together(nodes)
+
+        member = a.sub("orders", "--group", "ship")
+        member.need(lambda: set(payloads(member)) >= set("123"), "the backlog")
+
+    def test_a_queue_that_lost_its_state_tells_its_consumers(self):
+        nodes = a, _, _ = self.lab.cluster()
+        a.run("queue", "create", "jobs").ok()
+        a.run("queue", "put", "jobs", "lost").ok()
+        member = a.sub("news", "--group", "readers")
+        member.stop()
+
+        restart_together(nodes)
+
+        member, worker = a.sub("news", "--group", "readers"), a.spawn("queue", "watch", "jobs")
+        member.need(lambda: unknown_gaps(member), "a gap")
+        worker.need(lambda: "lost its state" in worker.err(), "a warning")
+
+
+class DiskSpace(LabTest):
+    def test_space_comes_back_without_a_restart(self):
+        nodes = a, _, _ = self.lab.cluster()
+        await_links(nodes)
+
+        def sizes():
+            return [os.path.getsize(path) for node in nodes
+                    for path in pathlib.Path(self.lab.path(node.name)).glob("store/*.db")]
+        steps = ((("topic", "create", "t", *DISK, "--order", "total"), ("pub", "t"), ("topic", "rm", "t")),
+                 (("queue", "create", "q", "--durable"), ("queue", "put", "q"), ("queue", "rm", "q")),
+                 (("topic", "create", "r", *DISK), ("pub", "r"), ("topic", "update", "r", "--retain", "1")))
+        for create, fill, free in steps:
+            a.run(*create).ok()
+            a.run(*fill, "--lines", "-W", "60s", stdin=large_events()[:200 * 100_001]).ok()
+            until(lambda: min(sizes()) > 12 << 20, "the stores have grown")
+            a.run(*free).ok()
+            until(lambda: max(sizes()) < 4 << 20, f"the stores shrink after {free}")
+
+
+if __name__ == "__main__":
+    main()
