@@ -9,6 +9,8 @@ namespace boato {
 namespace {
 
 constexpr Duration info_wait_max = std::chrono::minutes{1};
+// A node that has just joined may still be dialling the replicas.
+constexpr Duration opening_quorum_grace = std::chrono::seconds{2};
 
 // The first generation of a log is the greatest incarnation of the first replicas.
 bool is_later_generation(const TopicRecord& record, std::uint64_t generation) {
@@ -107,11 +109,13 @@ void OpenQueue::answer_infos(Time now, queue::Client& client) {
     const auto& [until, request] = entry;
     const bool served =
         info && (request.linearizable || client.figures().bound || info->options.pattern.empty());
+    const bool is_opening = !request.linearizable && now < until - info_wait_max + opening_quorum_grace;
+    const bool failed = (no_quorum && !is_opening) || now >= until;
     if (served)
       request.done(*info, client.unsent());
-    else if (no_quorum || now >= until)
+    else if (failed)
       request.done(no_quorum.value_or(Error{Errc::timeout, "no replica serves the queue"}), 0);
-    return served || no_quorum || now >= until;
+    return served || failed;
   });
 }
 
