@@ -17,6 +17,7 @@ set(host_sources
   host/api/control_frames.cpp
   host/api/event.cpp
   host/api/group.cpp
+  host/api/history_scan.cpp
   host/api/lease.cpp
   host/api/log_reads.cpp
   host/api/lookup.cpp
@@ -27,6 +28,7 @@ set(host_sources
   host/api/pending_batch.cpp
   host/api/queue.cpp
   host/api/queue_events.cpp
+  host/api/queue_moving.cpp
   host/api/queue_opening.cpp
   host/api/request.cpp
   host/api/state_comparison.cpp
@@ -37,6 +39,15 @@ set(host_sources
   host/api/topic.cpp
   host/api/topic_calls.cpp
   host/api/transfer.cpp
+  host/backup/back_up.cpp
+  host/backup/backup_file.cpp
+  host/backup/job.cpp
+  host/backup/queue_load.cpp
+  host/backup/queue_scan.cpp
+  host/backup/restore.cpp
+  host/backup/spool.cpp
+  host/backup/topic_dump.cpp
+  host/backup/topic_load.cpp
   host/base/addresses.cpp
   host/base/drop_table.cpp
   host/base/durable_files.cpp
@@ -183,6 +194,7 @@ set(program_sources
   commands/top_command.cpp
   commands/topic_command.cpp
   commands/trace_command.cpp
+  commands/transfer_command.cpp
   config/config.cpp
   config/config_file.cpp
   config/config_table.cpp
@@ -226,6 +238,7 @@ set(program_sources
   server/service_notifier.cpp
   server/session.cpp
   server/topic_lookup.cpp
+  server/transfer_requests.cpp
   server/worker_pool.cpp
   util/log.cpp
   util/signals.cpp

@@ -499,6 +499,12 @@ std::uint64_t PeerCore::save(Time now, TopicTag topic, ReaderId reader, bool for
 bool PeerCore::reader_ready(TopicTag topic, ReaderId reader) const {
   return parts().readers.position_is_durable(topic, reader);
 }
+const CursorKeeper* PeerCore::cursors(TopicTag tag) const {
+  const TopicState* topic = parts().topics.find(tag);
+  if (!topic || !topic->history_server || topic->history_server->inheritance || topic->replication->lost)
+    return nullptr;
+  return &topic->history_server->cursors;
+}
 Seq PeerCore::received_upto(TopicTag tag, const StreamKey& stream) const {
   const TopicState* topic = parts().topics.find(tag);
   const auto index = topic ? topic->streams.find(parts().peer.stream_tag(topic->id, stream)) : std::nullopt;

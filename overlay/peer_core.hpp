@@ -41,6 +41,7 @@ namespace boato {
 
 class AddressChecks;
 class CoreParts;
+class CursorKeeper;
 class Directory;
 class Domains;
 class EventCache;
@@ -282,6 +283,8 @@ class PeerCore {
   [[nodiscard]] bool dial_failed(const PeerId& peer) const;
   // Names this peer as a contact of a topic whose roster it has joined.
   void announce_contact(Time now, TopicTag topic);
+  // Null unless this peer is a replica that has all cursors of the topic.
+  [[nodiscard]] const CursorKeeper* cursors(TopicTag topic) const;
   // This peer has all events of the stream up to here.
   [[nodiscard]] Seq received_upto(TopicTag topic, const StreamKey& stream) const;
   // The open topics without repair, by their slots in cache().

@@ -294,6 +294,8 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(fleet cli cli/fleet.py)
     boato_script_test(replacement cli cli/replacement.py)
     boato_script_test(admin cli cli/admin.py)
+    boato_script_test(backup cli cli/backup.py)
+    boato_script_test(no_loss cli cli/no_loss.py)
     boato_script_test(access cli cli/access.py)
     boato_script_test(observe cli cli/observe.py)
     boato_script_test(second_decoder cli cli/second_decoder.py)
@@ -345,8 +347,8 @@ if(BOATO_BUILD_TESTS)
   endif()
 
   # These suites run only in tools/check --all.
-  foreach(suite IN ITEMS cli.admin cli.lifecycle cli.ordered cli.ordered_disk cli.outsiders cli.queue_faults cli.replacement
-                         crash.disks crash.kills networks.relayed walk.seeds)
+  foreach(suite IN ITEMS cli.admin cli.backup cli.lifecycle cli.ordered cli.ordered_disk cli.outsiders cli.queue_faults
+                         cli.replacement crash.disks crash.kills networks.relayed walk.seeds)
     if(TEST ${suite})
       set_property(TEST ${suite} APPEND PROPERTY LABELS slow)
     endif()

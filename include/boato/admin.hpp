@@ -53,6 +53,15 @@ struct HandedOver {
 // closed.
 [[nodiscard]] Result<std::vector<HandedOver>> hand_over(Peer& peer, Duration within);
 
+// The oldest unsettled messages of a queue. It takes none, and reads the queue's whole log. Errors: no_such,
+// no_quorum, timeout.
+[[nodiscard]] Result<std::vector<Event>> peek_queue(Peer& peer, std::string_view queue,
+                                                    std::size_t count = 100);
+// Moves waiting messages to another queue, where their tries start again. A failure neither loses nor
+// duplicates one. Returns their number. Errors: those of Queue::get and Lease::ack_and_put.
+[[nodiscard]] Result<std::uint64_t> move_messages(Queue& from, const Queue& to,
+                                                  std::uint64_t count = UINT64_MAX);
+
 // Whether Options::log also gets lines of level "debug": dials, members, drops and leader turns.
 void set_debug_log(Peer& peer, bool enabled);
 

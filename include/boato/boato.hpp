@@ -4,6 +4,7 @@
 
 #include <boato/access.hpp>
 #include <boato/admin.hpp>
+#include <boato/backup.hpp>
 #include <boato/completion.hpp>
 #include <boato/event.hpp>
 #include <boato/group.hpp>

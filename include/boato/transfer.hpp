@@ -16,14 +16,16 @@ struct Transfer {
   std::uint64_t events = 0;
   std::uint64_t missing = 0;    // export: told as gaps; import: 0
   std::uint64_t duplicate = 0;  // import: were there already, from an earlier try
-  bool minority = false;        // export: no quorum was reachable, so acknowledged events may be missing
+  bool minority = false;        // rescue: no quorum was reachable, so acknowledged events may be missing
 };
 
 // Writes everything that the replicas keep of the topic at this moment. The file is there whole or not at
-// all. Without a quorum it writes what the reachable replicas keep. Errors: no_such, not_allowed (not on
-// disk), no_quorum (no replica is reachable, or the quorum was lost during the export), bad_config (the file
-// cannot be written, or exists and is neither empty nor an earlier export), timeout.
+// all. Errors: no_such, not_allowed (not on disk), no_quorum, bad_config (the file cannot be written, or
+// exists and is neither empty nor an earlier export), timeout.
 [[nodiscard]] Result<Transfer> export_topic(Peer& peer, std::string_view topic, const std::string& file,
+                                            Duration within);
+// The same, but without a quorum it writes what the reachable replicas keep.
+[[nodiscard]] Result<Transfer> rescue_topic(Peer& peer, std::string_view topic, const std::string& file,
                                             Duration within);
 
 // Checks all of the file, digest and signatures, and then publishes its events, in the topic it was made from

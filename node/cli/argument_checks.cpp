@@ -155,20 +155,22 @@ Result<void> ArgumentParser::finish_sub() {
   return {};
 }
 
+Result<void> make_absolute(std::string& path) {
+  std::error_code error;
+  path = std::filesystem::absolute(path, error);
+  if (error) return Error{Errc::bad_config, "the path is empty, or the working folder no longer exists"};
+  if (!is_text(path)) return Error{Errc::bad_config, "the path '" + printable(path) + "' is not UTF-8"};
+  return {};
+}
+
 Result<void> ArgumentParser::finish_topic() {
   if (!topic_within_.empty()) {
     const auto within = parse_duration(topic_within_);
     if (!within) return Error{Errc::bad_config, "-W needs a duration with a unit, such as 10m"};
     args_.topic.within = bounded(*within);
   }
-  if (args_.topic.action == "export" || args_.topic.action == "import") {
-    // The node has another working folder.
-    std::error_code error;
-    args_.topic.file = std::filesystem::absolute(args_.topic.file, error);
-    if (error) return Error{Errc::bad_config, "FILE is empty, or the working folder no longer exists"};
-    if (!is_text(args_.topic.file))
-      return Error{Errc::bad_config, "the path '" + printable(args_.topic.file) + "' is not UTF-8"};
-  }
+  if (args_.topic.action == "export" || args_.topic.action == "import")
+    if (auto valid = make_absolute(args_.topic.file); !valid) return valid;
   if (args_.topic.action == "forget" && args_.topic.cursor.empty())
     return Error{Errc::bad_config, "CURSOR is empty: give the name of a durable subscription"};
   if (args_.topic.action == "update" && replicas_.empty() && retain_.empty() && !place_)
@@ -240,6 +242,10 @@ std::optional<Exit> ArgumentParser::finish() {
   if (args_.command == "pub") checked = finish_pub();
   if (args_.command == "sub") checked = finish_sub();
   if (args_.command == "topic" || args_.command == "leave") checked = finish_topic();
+  if (args_.command == "backup" || args_.command == "restore") {
+    checked = make_absolute(args_.topic.file);
+    args_.transfer = {{"do", "transfer"}, {"action", args_.command}, {"file", args_.topic.file}};
+  }
   if (args_.command == "nodes" && !is_text(args_.nodes.name))
     checked = Error{Errc::bad_config, "NAME is not UTF-8"};
   if (args_.command == "trace" && !parse_event_id(args_.trace.event))

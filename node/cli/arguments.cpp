@@ -84,6 +84,10 @@ ArgumentParser::ArgumentParser() {
   add_messaging();
   add_looking();
   add_nodes();
+  for (CLI::App* app : {command("backup"), command("restore")}) {
+    app->add_option("DIR", args_.topic.file, "the folder of the backup")->required();
+    join_option(app);
+  }
   add_tools();
 }
 
@@ -208,6 +212,8 @@ void ArgumentParser::add_topic() {
   CLI::App* out = add("export", "write a topic's stored events and their signatures to a file");
   out->add_option("NAME", args_.topic.name, "the topic; its durability must be disk")->required();
   out->add_option("FILE", args_.topic.file, "the file")->required();
+  out->add_flag("--from-minority", args_.topic.from_minority,
+                "export without a quorum; acknowledged events may be missing");
   CLI::App* in = add("import", "verify an exported file and publish its events, in this or another overlay");
   in->add_option("FILE", args_.topic.file, "the file")->required();
   in->add_option("NAME", args_.topic.name, "the target topic (default: the exported topic's name)");

@@ -56,7 +56,7 @@ struct TopicArguments {
   std::string cursor{};    // forget
   std::string survivor{};  // recover
   std::optional<std::uint32_t> partitions{};
-  bool force = false;
+  bool force = false, from_minority = false;
   Duration within = std::chrono::hours{1};
   Json contract = Json::object();  // the fields that were given
 };
@@ -156,6 +156,7 @@ struct Arguments {
   RequestArguments request{};
   LookArguments look{};
   NodesArguments nodes{};
+  Json transfer{};  // the request of backup and restore, and of queue export, import, peek and move
   TopoArguments topo{};
   TraceArguments trace{};
   KeyArguments key{};
@@ -169,5 +170,8 @@ struct Arguments {
 // The arguments of a command to run, or how the program ends because help was asked for or they are wrong (it
 // has been said then).
 [[nodiscard]] std::variant<Arguments, Exit> parse_arguments(int argc, char** argv);
+
+// A node has another working folder than its clients. Errors: bad_config.
+[[nodiscard]] Result<void> make_absolute(std::string& path);
 
 }  // namespace boato

@@ -165,7 +165,8 @@ std::optional<Reply> Client::take() {
   return answer;
 }
 
-Result<std::vector<Json>> Client::ask(const Json& what, Duration within) {
+Result<std::vector<Json>> Client::ask(const Json& what, Duration within,
+                                      const std::function<bool(const Json&)>& consumes) {
   const std::int64_t id = request(what);
   const auto until = std::chrono::steady_clock::now() + within;
   std::vector<Json> items;
@@ -173,7 +174,8 @@ Result<std::vector<Json>> Client::ask(const Json& what, Duration within) {
     while (auto answer = take()) {
       if (answer->id != id && answer->id != 0) continue;
       if (answer->item.is_object() && answer->item.value("t", "") == "error") return error_of(answer->item);
-      if (!answer->item.is_null()) items.push_back(std::move(answer->item));
+      if (!answer->item.is_null() && !(consumes && consumes(answer->item)))
+        items.push_back(std::move(answer->item));
       if (answer->done) return items;
     }
     switch (wait(until)) {

@@ -17,6 +17,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -65,7 +66,9 @@ class Client {
   std::optional<Reply> take();
 
   // All items of one request. Errors: that of the answer; timeout; closed.
-  Result<std::vector<Json>> ask(const Json& request, Duration within);
+  // `consumes` sees each item when it arrives, and returns true for those that the result leaves out.
+  Result<std::vector<Json>> ask(const Json& request, Duration within,
+                                const std::function<bool(const Json&)>& consumes = {});
 
   // A guest leaves the overlay: exit 8 if what it has published was taken by nobody.
   Exit leave(const Report& report, Duration within = std::chrono::seconds{5});

@@ -63,7 +63,10 @@ constexpr CommandText texts[] = {
      "  boato queue get jobs --format '%l %p\\n'      print the lease, for a later ack, nack or extend\n"
      "  boato queue ack jobs LEASE\n"
      "  boato queue watch jobs --ack\n"
-     "  boato queue info jobs\n\n"
+     "  boato queue info jobs\n"
+     "  boato queue peek jobs/dead                   list the messages that have used up their tries\n"
+     "  boato queue move jobs/dead jobs              send them again\n"
+     "  boato queue export jobs jobs.boato\n\n"
      "Without --ack, 'get' leaves the lease to 'queue ack' or to expiry. 'watch' holds it until it is "
      "settled,\n"
      "and gives it back when it ends. Exit codes: 4 the queue is full or the lease has ended, 5 no such "
@@ -93,6 +96,15 @@ constexpr CommandText texts[] = {
      "  boato nodes\n"
      "  boato nodes check db1 && ssh db1 reboot   only if every topic keeps its quorum\n"
      "  boato nodes forget db2                    db2 is gone for good"},
+    {"backup", "write the overlay's stored data into a folder", "boato backup /srv/backup",
+     "  boato backup /srv/backup\n\n"
+     "It writes the declarations, events, cursors, queues, groups, access rules and gateway state.\n"
+     "The overlay keeps running. An earlier backup in the folder is replaced when the new one is complete.\n"
+     "Exit codes: 3 a topic has no quorum, 8 the backup lacks events that no replica could supply."},
+    {"restore", "load a backup into a new overlay", "boato restore /srv/backup",
+     "  boato restore /srv/backup\n\n"
+     "Start the storage nodes first, and the applications and gateways afterwards.\n"
+     "Exit code 4: a topic or queue of the backup is in use here, and nothing was changed."},
     {"set", "change the attributes of a running node", "boato set load:f64=0.3",
      "  boato set load:f64=0.3\n"
      "  boato set lat:f64=38.661 lon:f64=-9.203 site=lab\n"

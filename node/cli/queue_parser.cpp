@@ -15,7 +15,8 @@ constexpr std::uint64_t watch_at_once = 16;
 
 CLI::App* QueueParser::action(const char* name, const char* what, bool has_timeout) {
   CLI::App* app = command_->add_subcommand(name, what);
-  if (std::string_view{name} != "ls") app->add_option("NAME", args_.queue.name, "the queue")->required();
+  if (std::string_view{name} != "ls" && std::string_view{name} != "import")
+    app->add_option("NAME", args_.queue.name, "the queue")->required();
   if (has_timeout) option(app, "-W,--within", "TIME", "timeout (default 10s)");
   add_common_(app);
   return app;
@@ -33,6 +34,7 @@ void QueueParser::add_to(CLI::App& command, const std::function<void(CLI::App*)>
   add_put();
   add_taking();
   add_settling();
+  add_transfers();
   action("poll", "print how many messages wait, without taking one");
   action("info", "show the options and figures of a queue");
   action("ls", "list all queues");
@@ -96,6 +98,32 @@ void QueueParser::add_settling() {
   option(nack, "--delay", "TIME", "deliver them again no earlier than this from now");
   option(extend, "--by,--lease", "TIME",
          "the leases last at least this long from now (default: the queue's lease)");
+}
+
+void QueueParser::add_transfers() {
+  CLI::App* peek = action("peek", "print the oldest messages, without taking one", false);
+  option(peek, "-C,--count", "COUNT", "so many messages (default 100)");
+  peek->add_option("--format", args_.queue.format, "as for 'boato sub'")->type_name("FMT");
+  CLI::App* move =
+      action("move", "move the waiting messages to another queue, such as dead ones back", false);
+  move->add_option("TO", texts_["TO"], "the other queue")->required();
+  option(move, "-C,--count", "COUNT", "at most so many messages");
+  CLI::App* out = action("export", "write the options and the messages to a file, without taking one", false);
+  CLI::App* in = action("import", "put the messages of an exported file into a queue", false);
+  for (CLI::App* app : {out, in}) app->add_option("FILE", texts_["FILE"], "the file")->required();
+  in->add_option("NAME", args_.queue.name, "the queue (default: the exported queue's name)");
+}
+
+Result<void> QueueParser::finish_transfer() {
+  Json& request = args_.transfer;
+  request = {{"do", "transfer"}, {"action", args_.queue.action}, {"queue", args_.queue.name}};
+  if (auto valid = read("--count", args_.queue.count); !valid) return valid;
+  if (given("--count")) request["count"] = args_.queue.count;
+  if (given("TO")) request["to"] = texts_.at("TO");
+  if (!given("FILE")) return {};
+  if (auto valid = make_absolute(texts_.at("FILE")); !valid) return valid;
+  request["file"] = texts_.at("FILE");
+  return {};
 }
 
 bool QueueParser::given(const std::string& name) const {
@@ -196,6 +224,7 @@ Result<void> QueueParser::finish() {
   if (given("--within"))
     if (auto valid = read("--within", queue.within.emplace()); !valid) return valid;
   if (queue.action == "create") return finish_create();
+  if (given("FILE") || queue.action == "peek" || queue.action == "move") return finish_transfer();
   if (queue.action == "get" || queue.action == "watch") return finish_taking();
   if (auto valid = read(queue.action == "extend" ? "--lease" : "--delay", queue.duration); !valid)
     return valid;

@@ -27,6 +27,7 @@ class QueueParser {
   void add_put();
   void add_taking();
   void add_settling();
+  void add_transfers();
 
   [[nodiscard]] bool given(const std::string& name) const;
   Result<void> read(const std::string& name, Duration& into) const;
@@ -34,6 +35,7 @@ class QueueParser {
   Result<void> finish_create();
   Result<void> finish_put();
   Result<void> finish_taking();
+  Result<void> finish_transfer();
 
   Arguments& args_;
   CLI::App* command_ = nullptr;

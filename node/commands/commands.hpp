@@ -19,6 +19,7 @@ Exit run_req(const Arguments& arguments, const Config& config, Report& report);
 Exit run_reply(const Arguments& arguments, const Config& config, Report& report);
 Exit run_status(const Arguments& arguments, const Config& config, Report& report);
 Exit run_set(const Arguments& arguments, const Config& config, Report& report);
+Exit run_transfer(const Arguments& arguments, const Config& config, Report& report);
 Exit run_nodes(const Arguments& arguments, const Config& config, Report& report);
 Exit run_leave(const Arguments& arguments, const Config& config, Report& report);
 Exit run_peers(const Arguments& arguments, const Config& config, Report& report);

@@ -51,6 +51,7 @@ void print_queue_answer(const std::string& action, const std::vector<Json>& item
 
 Exit run_queue(const Arguments& arguments, const Config& config, Report& report) {
   const QueueArguments& queue = arguments.queue;
+  if (!arguments.transfer.is_null()) return run_transfer(arguments, config, report);
   if (queue.action == "put") return run_pub(arguments, config, report);
   if (queue.action == "get" || queue.action == "watch") return run_consumer(arguments, config, report);
   const Duration within = queue.within.value_or(queue_answer_within);

@@ -152,6 +152,7 @@ Json topic_request(const TopicArguments& topic) {
   if (action == "export" || action == "import") {
     request["file"] = topic.file;
     request["import"] = action == "import";
+    if (topic.from_minority) request["from_minority"] = true;
     request["within_us"] = static_cast<std::uint64_t>(topic.within.count());
   }
   return request;

@@ -88,8 +88,9 @@ Result<Json> recover_request(Hub& hub, const std::string& name, const Json& requ
 
 Result<Json> transfer_request(Hub& hub, const std::string& name, const Json& request) {
   const std::string file = text_in(request, "file");
+  const auto write = flag_in(request, "from_minority") ? rescue_topic : export_topic;
   const auto done = flag_in(request, "import") ? import_topic(hub.peer(), file, name, timeout_in(request))
-                                               : export_topic(hub.peer(), name, file, timeout_in(request));
+                                               : write(hub.peer(), name, file, timeout_in(request));
   if (!done) return done.error();
   return Json{{"t", "transfer"},
               {"topic", name},

@@ -71,6 +71,11 @@ void Session::on_line(std::string_view line) {
 
 void Session::on_request(Id id, const Json& request) {
   const std::string verb = text_in(request, "do");
+  if (foreign_ && request.contains("file"))
+    return refuse(id, Error{Errc::not_allowed,
+                            "the node would use the file with its own rights: run the command as the "
+                            "node's user, or as a guest with --join"});
+  if (verb == "transfer") return transfers_.on_request(id, request);
   if (verb == "sub") return on_sub(id, request);
   if (verb == "topic") return on_topic(id, request);
   if (verb == "queue") return queues_.on_request(id, request);
@@ -282,10 +287,6 @@ void Session::on_commit(Id id, const Json& request, Subscribed& subscribed) {
 
 void Session::on_topic(Id id, const Json& request) {
   const std::string name = text_in(request, "topic");
-  if (foreign_ && request.contains("file"))
-    return refuse(id, Error{Errc::not_allowed,
-                            "the node would use the file with its own rights: run the command as the "
-                            "node's user, or as a guest with --join"});
   if (const auto changed = administer_topic(hub_, request)) {
     if (!*changed) return refuse(id, changed->error());
     return (*changed)->is_null() ? answer_done(id) : answer(id, **changed, true);

@@ -16,6 +16,7 @@
 #include "node/server/queue_requests.hpp"
 #include "node/server/ready_set.hpp"
 #include "node/server/reply_requests.hpp"
+#include "node/server/transfer_requests.hpp"
 #include "node/util/file_handle.hpp"
 #include "node/util/json.hpp"
 
@@ -118,6 +119,7 @@ class Session {
   std::vector<Waiting> waiting_;
   GroupRequests groups_{hub_, sender()};
   ReplyRequests replies_{hub_, sender()};
+  TransferRequests transfers_{hub_.peer(), sender()};
 };
 
 }  // namespace boato

@@ -44,6 +44,11 @@ const TopicRecord* Directory::find(std::string_view name) const {
   return best;
 }
 
+std::uint64_t Directory::next_life(std::string_view name) const {
+  const auto earlier = lives(name);
+  return earlier.empty() ? 0 : earlier.front()->life + 1;
+}
+
 std::vector<const TopicRecord*> Directory::lives(std::string_view name) const {
   std::vector<const TopicRecord*> found;
   for (auto [entry, end] = by_name_.equal_range(name); entry != end; ++entry) found.push_back(entry->second);
@@ -85,7 +90,7 @@ Result<std::vector<std::byte>, Errc> Directory::draft(Time now, std::string_view
   if (!is_topic_name(wire_name) || from_wire_name(wire_name) != name) return Errc::bad_name;
   if (contract && !wire::is_contract(*contract)) return Errc::too_large;
   GenesisDraft genesis{wire_name, contract};
-  if (const auto earlier = lives(name); !earlier.empty()) genesis.life = earlier.front()->life + 1;
+  genesis.life = next_life(name);
   if (const TopicRecord* known = find(name); known && known->life >= first_life) {
     genesis.replaces = known;
     genesis.life = known->life;

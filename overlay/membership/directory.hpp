@@ -137,6 +137,8 @@ class Directory {
   [[nodiscard]] const TopicRecord* find(std::string_view name) const;
   // All records of this name, removed or not. The highest life comes first.
   [[nodiscard]] std::vector<const TopicRecord*> lives(std::string_view name) const;
+  // The life of the next topic with this name, if none exists.
+  [[nodiscard]] std::uint64_t next_life(std::string_view name) const;
   [[nodiscard]] bool knows(TopicTag topic) const { return at(topic) != nullptr; }  // even if it is removed
   [[nodiscard]] const TopicRecord* find_removed(TopicTag topic) const {
     const TopicRecord* record = at(topic);

@@ -58,6 +58,12 @@ class CursorKeeper {
   // `number`: the highest that was given, in a total order.
   [[nodiscard]] std::vector<CursorView> cursors(const KeptStreams& kept,
                                                 std::optional<std::uint64_t> number = {}) const;
+  // Calls f(name, positions) for each cursor that has begun, by name.
+  template <class F>
+  void each_position(const F& f) const {
+    for (const Cursor& cursor : cursors_)
+      if (cursor.begun) f(cursor.name, std::span<const StreamSpan>{cursor.taken});
+  }
   // Marks cursors that nobody has used for long as dormant, and tells the store what the others need.
   [[nodiscard]] Time next_deadline() const { return std::min(forget_at_, hold_at_); }
   void on_deadline(Time now, Journal& journal);

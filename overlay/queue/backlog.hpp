@@ -15,6 +15,12 @@ struct Countdown {
   std::uint64_t time_us = 0;  // by the clock of that event's publisher
   Duration duration{};
 
+  // The publisher's clock may differ from this one, but a countdown never gets longer than it was.
+  [[nodiscard]] Duration left(std::uint64_t wall_us) const {
+    const std::uint64_t passed = wall_us - std::min(wall_us, time_us);
+    const auto whole = static_cast<std::uint64_t>(duration.count());
+    return Duration{static_cast<Duration::rep>(whole - std::min(whole, passed))};
+  }
   void write(Writer& out) const;
   [[nodiscard]] static Countdown read(Reader& in);
 };

@@ -93,13 +93,7 @@ void Forwarder::send(Time now, const Outboxes::Outbox& outbox, const Client& cli
     std::optional<Message> message = payloads_.find(now, forward.at, forward.number);
     if (!message) return;
     Buffer letter;
-    if (forward.cause != Cause::none) {
-      letter = as_dead_letter(*message, forward.tries, to_string(forward.cause));
-      message->event = letter;
-      if (message->topic.empty()) message->topic = source;
-    } else {
-      *message = {message->event};  // it is a new message of the target
-    }
+    message = forwarded(*message, forward, source, letter);
     // The earlier entries are in the target, or precede this one in the same stream.
     const auto seq =
         client.context().publish(Put{.message = *message, .origin = {origin_id, 1, target.next}});

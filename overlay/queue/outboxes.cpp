@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/queue/outboxes.hpp"
 
+#include "overlay/queue/operations.hpp"
+
 #include <array>
 
 namespace boato::queue {
@@ -8,6 +10,23 @@ namespace boato::queue {
 std::string_view to_string(Cause cause) {
   static constexpr std::array<std::string_view, 5> names{"", "expired", "nacked", "gone", "ttl"};
   return names.at(static_cast<std::size_t>(cause));
+}
+
+std::optional<Message> message_at(Bytes event, const Location& at, std::uint64_t number) {
+  std::optional<Message> message = message_in(event);
+  if (message && message->id.seq == 0) {
+    message->id = {at.stream.publisher, at.stream.incarnation.raw(), at.seq.raw()};
+    message->number = number;
+  }
+  return message;
+}
+
+Message forwarded(Message message, const Forward& forward, std::string_view source, Buffer& memory) {
+  if (forward.cause == Cause::none) return {message.event};  // it is a new message of the target
+  memory = as_dead_letter(message, forward.tries, to_string(forward.cause));
+  message.event = memory;
+  if (message.topic.empty()) message.topic = source;
+  return message;
 }
 
 void Outboxes::add(std::string_view target, const Forward& forward) {

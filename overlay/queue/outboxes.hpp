@@ -3,6 +3,7 @@
 // for one target are numbered, so the target takes each once, however many keepers forward it.
 #pragma once
 
+#include "overlay/queue/message.hpp"
 #include "overlay/queue/message_table.hpp"
 
 #include <deque>
@@ -21,6 +22,12 @@ struct Forward {
   std::uint64_t tries = 0;
   Cause cause = Cause::none;  // none: it is no dead letter
 };
+
+// The message that the event at `at` carries, with the ID and the number that its consumers see.
+[[nodiscard]] std::optional<Message> message_at(Bytes event, const Location& at, std::uint64_t number);
+// The message as the target of an outbox of the queue `source` gets it. It may point into `memory`.
+[[nodiscard]] Message forwarded(Message message, const Forward& forward, std::string_view source,
+                                Buffer& memory);
 
 class Outboxes {
  public:

@@ -26,12 +26,7 @@ std::optional<Message> Payloads::find(Time now, const Location& at, std::uint64_
     for (Bytes rest = wire::events_of(batch.bytes.bytes()); !rest.empty();
          rest = rest.subspan(batch.events.back().size()))
       batch.events.push_back(rest.first(wire::event_bytes(rest)));
-  std::optional<Message> message = message_in(batch.events.at(at.seq.raw() - batch.first.raw()));
-  if (message && message->id.seq == 0) {
-    message->id = {at.stream.publisher, at.stream.incarnation.raw(), at.seq.raw()};
-    message->number = number;
-  }
-  return message;
+  return message_at(batch.events.at(at.seq.raw() - batch.first.raw()), at, number);
 }
 
 void Payloads::note_miss(Time now, const Key& key) {

@@ -7,13 +7,6 @@ namespace {
 constexpr Duration lease_precision = std::chrono::milliseconds{20};
 constexpr std::size_t timeouts_max = 4096;
 
-// The publisher's clock may differ from this one, but a countdown never gets longer than it was.
-Duration time_left(const Countdown& countdown, std::uint64_t wall_us) {
-  const std::uint64_t passed = wall_us - std::min(wall_us, countdown.time_us);
-  const auto whole = static_cast<std::uint64_t>(countdown.duration.count());
-  return Duration{static_cast<Duration::rep>(whole - std::min(whole, passed))};
-}
-
 }  // namespace
 
 void Timers::add_wave(std::deque<Wave>& waves, Time at, Duration precision, std::uint64_t last) {
@@ -40,9 +33,9 @@ void Timers::restart(Time now, std::uint64_t wall_us, const State& state) {
   once_keys_.clear();
   restart_leases(now, state);
   for (const auto& [number, delay] : state.backlog().delayed())
-    push(now + time_left(delay, wall_us), {Timeout::Kind::delay, number, delay.position});
+    push(now + delay.left(wall_us), {Timeout::Kind::delay, number, delay.position});
   for (const auto& [number, ttl] : state.mortal())
-    push(now + time_left(ttl, wall_us), {Timeout::Kind::ttl, number});
+    push(now + ttl.left(wall_us), {Timeout::Kind::ttl, number});
   if (state.once_keys().size() > 0) once_keys_.push_back({now + once_for_, state.once_keys().newest()});
 }
 

@@ -78,7 +78,8 @@ class LostMajority(Cluster):
         c.restart()
 
         for topic in ORDERS:
-            exported = c.run("topic", "export", topic, f"{topic}.export", "--json")
+            self.need_exit(c.run("topic", "export", topic, f"{topic}.export"), 3, "--from-minority")
+            exported = c.run("topic", "export", topic, f"{topic}.export", "--from-minority", "--json")
             self.assertEqual((exported.code, exported.objects()[0]["events"]), (0, 3), exported.error)
             self.assertTrue(exported.objects()[0]["minority"])
         plan = c.run("topic", "recover", "total")

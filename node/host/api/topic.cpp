@@ -222,16 +222,17 @@ Result<Seq, Errc> send_or_queue(TopicHandle& topic, const wire::EventView& event
 
 Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes payload,
                             const PublishOptions& options, bool wait, std::optional<Bytes> target = {},
-                            std::size_t envelope_bytes = 0) {
+                            std::size_t envelope_bytes = 0, const wire::EventView* old = nullptr) {
   if (auto error = check_publishing(handle, payload.size(), options, envelope_bytes))
     return std::move(*error);
   Encoded room;
   wire::EventView event = event_with(payload, options);
+  if (old) event = {.time_us = old->time_us, .expiry_us = old->expiry_us, .payload = payload};
   if (auto error = encode(*handle, options, room, target, event)) return std::move(*error);
   const std::size_t size = wire::BatchBuilder::event_bytes(event);
   if (auto error = reserve_room(*handle->peer, size, options, wait)) return std::move(*error);
   // An event loop publishes a window of events after each commit, and the wait between looks like a low rate.
-  const bool comes_in_bursts = !wait && wire::is_total(handle->contract().order);
+  const bool comes_in_bursts = old || (!wait && wire::is_total(handle->contract().order));
   if (options.wait_for_slow) handle->outbox->pace();
   const auto seq = comes_in_bursts ? handle->outbox->add(event) : send_or_queue(*handle, event);
   if (!seq) {
@@ -396,6 +397,11 @@ Result<Publication> TopicAccess::put(const std::shared_ptr<TopicHandle>& queue, 
 Result<Publication> TopicAccess::publish(const Topic& topic, Bytes payload, const PublishOptions& options,
                                          Bytes target) {
   return boato::publish(current(topic.handle_), payload, options, true, target);
+}
+
+Result<Publication> TopicAccess::republish(const Topic& topic, const wire::EventView& old,
+                                           const PublishOptions& options, Bytes target) {
+  return boato::publish(current(topic.handle_), old.payload, options, true, target, 0, &old);
 }
 
 Result<Publication> Topic::publish(Bytes payload, const PublishOptions& options) {

@@ -2,6 +2,7 @@
 #include <boato/transfer.hpp>
 
 #include "node/host/api/administration.hpp"
+#include "node/host/api/history_scan.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/storage/topic_file.hpp"
@@ -27,33 +28,6 @@ constexpr std::size_t unconfirmed_max = 1000;
 
 std::string origin_of(const wire::BatchView& batch, std::uint64_t seq) {
   return to_text(batch.publisher) + ':' + std::to_string(batch.incarnation.raw()) + ':' + std::to_string(seq);
-}
-
-// Hands everything that is kept of a topic to f(const Item&), until all of it is out.
-template <class F>
-Result<void> read_past(Peer& peer, std::string_view topic, Clock::time_point until, bool minority, F&& f) {
-  SubscribeOptions options;
-  options.from = Start::beginning();
-  options.also_for_others = true;
-  options.from_minority = minority;
-  auto subscription = peer.subscribe(topic, options);
-  if (!subscription) return subscription.error();
-  while (Clock::now() < until) {
-    const auto items = subscription->poll(std::chrono::milliseconds{200});
-    if (!items) return items.error();
-    for (const Item& item : *items) {
-      const Status* status = std::get_if<Status>(&item);
-      if (!status) {
-        f(item);
-        continue;
-      }
-      if (status->kind == Status::Kind::live) return {};
-      if (status->kind == Status::Kind::topic_refused) return Error{Errc::not_allowed, status->detail};
-      if (status->kind == Status::Kind::no_quorum && !minority) return Error{Errc::no_quorum, status->detail};
-    }
-  }
-  return Error{Errc::timeout,
-               "the replicas did not send the full history of " + std::string{topic} + " in time"};
 }
 
 std::optional<TopicFileHead> head_of(Peer& peer, std::string_view topic) {
@@ -85,9 +59,8 @@ Result<TopicFileHead> check_export(const std::string& file) {
   return head;
 }
 
-}  // namespace
-
-Result<Transfer> export_topic(Peer& peer, std::string_view topic, const std::string& file, Duration within) {
+Result<Transfer> write_export(Peer& peer, std::string_view topic, const std::string& file, Duration within,
+                              bool from_minority) {
   const auto head = head_of(peer, topic);
   if (!head)
     return Error{Errc::no_such, "there is no topic " + std::string{topic} + "; 'boato topic ls' lists them"};
@@ -103,24 +76,40 @@ Result<Transfer> export_topic(Peer& peer, std::string_view topic, const std::str
     if (std::ranges::none_of(*replicas, is_intact))
       return Error{Errc::no_quorum, "no replica of " + std::string{topic} + " is reachable"};
     done.minority = !has_quorum(*replicas);
+    if (done.minority && !from_minority)
+      return Error{Errc::no_quorum, "no quorum of the replicas of " + std::string{topic} +
+                                        " is reachable, so the file could lack acknowledged events: "
+                                        "--from-minority exports what the others have"};
   }
   TopicFileWriter writer{*target, *head};
   std::map<std::pair<PeerId, std::uint64_t>, std::uint64_t> written;  // last number of each stream
   const auto read =
-      read_past(peer, topic, Clock::now() + bounded(within), done.minority, [&](const Item& item) {
-        if (const Gap* gap = std::get_if<Gap>(&item)) done.missing += gap->last - gap->first + 1;
-        const Event* event = std::get_if<Event>(&item);
-        if (!event) return;
-        ++done.events;
-        const SharedBatch& batch = *EventAccess::batch(*event);
-        std::uint64_t& upto = written[{batch.publisher, batch.incarnation}];
-        if (event->id().seq <= upto) return;
-        writer.add(batch.bytes.bytes());
-        upto = batch.first + batch.events.size() - 1;
-      });
+      scan_history(peer, topic, {.until = Clock::now() + bounded(within), .from_minority = done.minority},
+                   [&](const Item& item) -> Result<void> {
+                     if (const Gap* gap = std::get_if<Gap>(&item)) done.missing += gap->last - gap->first + 1;
+                     const Event* event = std::get_if<Event>(&item);
+                     if (!event) return {};
+                     ++done.events;
+                     const SharedBatch& batch = *EventAccess::batch(*event);
+                     std::uint64_t& upto = written[{batch.publisher, batch.incarnation}];
+                     if (event->id().seq <= upto) return {};
+                     writer.add(batch.bytes.bytes());
+                     upto = batch.first + batch.events.size() - 1;
+                     return {};
+                   });
   if (!read) return read.error();
   if (const auto finished = writer.finish(); !finished) return finished.error();
   return done;
+}
+
+}  // namespace
+
+Result<Transfer> export_topic(Peer& peer, std::string_view topic, const std::string& file, Duration within) {
+  return write_export(peer, topic, file, within, false);
+}
+
+Result<Transfer> rescue_topic(Peer& peer, std::string_view topic, const std::string& file, Duration within) {
+  return write_export(peer, topic, file, within, true);
 }
 
 Result<Transfer> import_topic(Peer& peer, const std::string& file, std::string_view name, Duration within) {
@@ -134,11 +123,12 @@ Result<Transfer> import_topic(Peer& peer, const std::string& file, std::string_v
   // What an earlier try has brought here is not brought again.
   std::set<std::string, std::less<>> here;
   if (topic->contract().durability == Durability::disk) {
-    const auto read = read_past(peer, to, until, false, [&](const Item& item) {
+    const auto read = scan_history(peer, to, {.until = until}, [&](const Item& item) {
       const Event* event = std::get_if<Event>(&item);
       const Value* origin = event ? event->find(origin_name) : nullptr;
       if (origin && std::holds_alternative<std::string_view>(*origin))
         here.emplace(std::get<std::string_view>(*origin));
+      return Result<void>{};
     });
     if (!read) return read.error();
   }

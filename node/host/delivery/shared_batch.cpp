@@ -4,6 +4,7 @@
 #include "node/host/base/clock.hpp"
 #include "overlay/base/bytes.hpp"
 #include "overlay/base/check.hpp"
+#include "overlay/base/system_topics.hpp"
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/target.hpp"
 
@@ -61,7 +62,8 @@ bool SharedBatch::look_through(std::uint32_t index) {
       for (std::uint32_t i = 0; i < events.size(); ++i) {
         const wire::EventView event = view(i);
         wire::EventExt ext;
-        const bool fits = event.payload.size() <= home->payload_max();
+        // An event of a queue's log wraps a message, and may therefore exceed the limit.
+        const bool fits = event.payload.size() <= home->payload_max() || topic->starts_with(queue_topics);
         oversized += fits ? 0 : 1;
         const bool fine =
             fits && wire::decode_attributes(event.attributes, own) && wire::decode_ext(event.ext, ext);

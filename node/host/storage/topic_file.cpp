@@ -11,7 +11,6 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 
 namespace boato {
 namespace {
@@ -25,38 +24,6 @@ constexpr std::size_t file_batch_bytes_max = wire::payload_bytes_limit + block_b
 enum Record : std::uint8_t { record_end = 0, record_head = 1, record_batch = 2 };
 
 Error wrong(const std::string& path, const std::string& why) { return {Errc::bad_config, path + " " + why}; }
-
-// Reads the fields of a file and digests them. Beyond the end of the file, all fields are empty.
-class TopicFileInput {
- public:
-  explicit TopicFileInput(const std::string& path) : file_{path, std::ios::binary} {}
-
-  // The view holds until the next call.
-  Bytes take(std::size_t size) {
-    field_.clear();
-    while (field_.size() < size && file_) {  // a length alone allocates no more than one block
-      const std::size_t have = field_.size(), more = std::min(block_bytes, size - have);
-      field_.resize(have + more);
-      file_.read(field_.data() + have, static_cast<std::streamsize>(more));
-    }
-    if (!file_) return {};
-    digest.add(bytes(field_));
-    return bytes(field_);
-  }
-  template <class Number>
-  Number number() {
-    return ByteReader{take(sizeof(Number))}.be<Number>();
-  }
-  [[nodiscard]] bool ok() const { return !file_.fail(); }
-  [[nodiscard]] bool read_failed() const { return file_.bad() || !file_.is_open(); }
-  [[nodiscard]] bool at_end() { return file_.peek() == std::ifstream::traits_type::eof(); }
-
-  TopicFileDigest digest;
-
- private:
-  std::ifstream file_;
-  std::string field_;
-};
 
 bool read_file_head(TopicFileInput& in, bool extended, TopicFileHead& head) {
   if (in.number<std::uint8_t>() != record_head) return false;
@@ -72,6 +39,18 @@ bool read_file_head(TopicFileInput& in, bool extended, TopicFileHead& head) {
 }
 
 }  // namespace
+
+Bytes TopicFileInput::take(std::size_t size) {
+  field_.clear();
+  while (field_.size() < size && file_) {  // a length alone allocates no more than one block
+    const std::size_t have = field_.size(), more = std::min(block_bytes, size - have);
+    field_.resize(have + more);
+    file_.read(field_.data() + have, static_cast<std::streamsize>(more));
+  }
+  if (!file_) return {};
+  digest.add(bytes(field_));
+  return bytes(field_);
+}
 
 void TopicFileDigest::add(Bytes bytes) {
   while (!bytes.empty()) {
@@ -90,6 +69,11 @@ Digest TopicFileDigest::finish() {
 }
 
 Result<std::string> export_target(const std::string& path) {
+  return export_target(path, {magic, extended_magic}, "a topic export");
+}
+
+Result<std::string> export_target(const std::string& path, const std::vector<std::string_view>& formats,
+                                  const std::string& kind) {
   if (path.empty() || path.find('\0') != std::string::npos) return Error{Errc::bad_config, unusable_path};
   std::error_code error;
   if (!std::filesystem::exists(std::filesystem::symlink_status(path, error))) return path;
@@ -99,9 +83,8 @@ Result<std::string> export_target(const std::string& path) {
   TopicFileInput in{target};
   if (in.read_failed()) return wrong(path, std::string{"exists and cannot be read: "} + std::strerror(errno));
   if (in.at_end()) return target;
-  if (const std::string_view first = text(in.take(magic.size())); first == magic || first == extended_magic)
-    return target;
-  return wrong(path, "exists and is not a topic export: remove it first, or choose another name");
+  if (std::ranges::count(formats, text(in.take(formats.front().size()))) > 0) return target;
+  return wrong(path, "exists and is not " + kind + ": remove it first, or choose another name");
 }
 
 TopicFileWriter::TopicFileWriter(std::string path, const TopicFileHead& head)

@@ -12,6 +12,7 @@
 #include "overlay/wire/batch.hpp"
 
 #include <cstdint>
+#include <fstream>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -37,9 +38,35 @@ class TopicFileDigest {
   Digest chain_;  // hash(chain before, block)
 };
 
+// Reads the fields of a file and digests them. Beyond the end of the file, all fields are empty.
+class TopicFileInput {
+ public:
+  explicit TopicFileInput(const std::string& path) : file_{path, std::ios::binary} {}
+
+  // The view holds until the next call.
+  Bytes take(std::size_t size);
+  template <class Number>
+  Number number() {
+    return ByteReader{take(sizeof(Number))}.be<Number>();
+  }
+  [[nodiscard]] bool ok() const { return !file_.fail(); }
+  [[nodiscard]] bool read_failed() const { return file_.bad() || !file_.is_open(); }
+  [[nodiscard]] bool at_end() { return file_.peek() == std::ifstream::traits_type::eof(); }
+
+  TopicFileDigest digest;
+
+ private:
+  std::ifstream file_;
+  std::string field_;
+};
+
 // The file that an export to `path` writes, after symbolic links. Errors: bad_config, if that file exists and
 // is neither empty nor an earlier export.
 [[nodiscard]] Result<std::string> export_target(const std::string& path);
+// The same for files that begin with one of `formats`, which have one length. `kind` names such a file.
+[[nodiscard]] Result<std::string> export_target(const std::string& path,
+                                                const std::vector<std::string_view>& formats,
+                                                const std::string& kind);
 
 // Writes beside the file, and gives it its name when all is on disk.
 class TopicFileWriter {

@@ -23,6 +23,7 @@
 #include "node/host/topics/replay_readers.hpp"
 #include "node/host/topics/subscription_table.hpp"
 #include "node/host/topics/topic_opener.hpp"
+#include "overlay/request/cursor_survey.hpp"
 
 #include <memory>
 #include <optional>
@@ -66,6 +67,8 @@ class LocalTopics {
     history_.save_cursor(now, subscription, within, forget, std::move(answer));
   }
 
+  [[nodiscard]] CursorSurvey& cursors() { return cursors_; }
+
   // --- Effects of the core
   void on_delivery(const Delivery& delivery) { dispatcher_.on_delivery(delivery); }
   void on_gap(const GapNotice& notice) { dispatcher_.on_gap(notice); }
@@ -74,6 +77,7 @@ class LocalTopics {
   void on_notice(Time now, const TopicNotice& notice);
   // False: the message is not for this class, or is malformed.
   bool on_direct(Time now, const DirectMessage& message) {
+    if (message.service == wire::Service::cursors) return cursors_.on_message(now, message);
     if (message.service == wire::Service::pacing) return pacer_.on_message(now, message);
     return message.service == wire::Service::last_values && last_values_.on_message(message);
   }
@@ -108,6 +112,7 @@ class LocalTopics {
   HandleTable handles_;
   SubscriptionTable subscriptions_;
   Pacer pacer_;
+  CursorSurvey cursors_{core_};
   PublishPump pump_;
   Dispatcher dispatcher_;
   HistoryFeeds history_;

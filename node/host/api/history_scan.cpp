@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/api/history_scan.hpp"
+
+#include "node/host/delivery/shared_batch.hpp"
+
+namespace boato {
+
+Result<void> error_of_scan(const Status& status) {
+  if (status.kind == Status::Kind::topic_refused) return Error{Errc::not_allowed, status.detail};
+  if (status.kind == Status::Kind::no_quorum) return Error{Errc::no_quorum, status.detail};
+  return {};
+}
+
+Result<void> scan_history(Peer& peer, std::string_view topic, const HistoryScan& scan,
+                          const std::function<Result<void>(const Item&)>& on_item) {
+  using Clock = std::chrono::steady_clock;
+  auto subscription = peer.subscribe(
+      topic, {.from = Start::beginning(), .also_for_others = true, .from_minority = scan.from_minority});
+  if (!subscription) return subscription.error();
+  for (auto item_by = Clock::now() + scan.stall_max; Clock::now() < std::min(scan.until, item_by);) {
+    const auto items = subscription->poll(std::chrono::milliseconds{200});
+    if (!items) return items.error();
+    if (!items->empty()) item_by = Clock::now() + scan.stall_max;
+    for (const Item& item : *items) {
+      const Status* status = std::get_if<Status>(&item);
+      if (status && status->kind == Status::Kind::live) return {};
+      if (status && status->kind == Status::Kind::no_quorum && scan.from_minority) continue;
+      if (auto taken = status ? error_of_scan(*status) : on_item(item); !taken) return taken;
+    }
+  }
+  return Error{Errc::timeout,
+               "the replicas did not send the full history of " + std::string{topic} + " in time"};
+}
+
+Bytes bytes_of(const Event& event) {
+  const std::byte* start = EventAccess::batch(event)->events[EventAccess::index(event)];
+  return {start, event.payload().data() + event.payload().size()};
+}
+
+}  // namespace boato

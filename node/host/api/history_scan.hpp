@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+// Reads the retained events of a topic on the calling thread.
+#pragma once
+
+#include <boato/peer.hpp>
+
+#include <chrono>
+#include <functional>
+
+namespace boato {
+
+struct HistoryScan {
+  std::chrono::steady_clock::time_point until = std::chrono::steady_clock::time_point::max();
+  Duration stall_max = std::chrono::hours{24};  // without a new item
+  bool from_minority = false;
+};
+
+// `on_item` gets the events and the gaps. Errors: no_quorum, not_allowed, timeout, and those of `on_item`.
+[[nodiscard]] Result<void> scan_history(Peer& peer, std::string_view topic, const HistoryScan& scan,
+                                        const std::function<Result<void>(const Item&)>& on_item);
+// The error, if this status ends a reader that needs a quorum.
+[[nodiscard]] Result<void> error_of_scan(const Status& status);
+// The event in the format of a batch.
+[[nodiscard]] Bytes bytes_of(const Event& event);
+
+}  // namespace boato

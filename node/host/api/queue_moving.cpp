@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+// move_messages().
+#include <boato/admin.hpp>
+
+#include <algorithm>
+#include <deque>
+#include <future>
+
+namespace boato {
+namespace {
+
+constexpr std::size_t moves_at_once = 256;
+
+std::future<Result<void>> begin_move(Lease& lease, const Queue& to) {
+  const Event& event = lease.event();
+  PublishOptions options{.key = event.key(), .content_type = event.content_type()};
+  std::ranges::copy_if(event.attributes(), std::back_inserter(options.attributes),
+                       [](const Attribute& one) { return one.name != "$tries" && one.name != "$cause"; });
+  const auto decided = std::make_shared<std::promise<Result<void>>>();
+  lease.ack_and_put(to, event.payload(), options,
+                    [decided](const Result<void>& result) { decided->set_value(result); });
+  return decided->get_future();
+}
+
+}  // namespace
+
+// A message that fails again may return to `from` meanwhile, so the depth at the start bounds the work.
+Result<std::uint64_t> move_messages(Queue& from, const Queue& to, std::uint64_t count) {
+  if (from.name() == to.name()) return Error{Errc::bad_config, "the two queues must differ"};
+  const auto waiting = from.poll();
+  if (!waiting) return waiting.error();
+  std::deque<std::future<Result<void>>> open;
+  std::uint64_t left = std::min(count, *waiting), moved = 0;
+  const auto failure = [&](const Error& error) {
+    return Error{error.code, error.detail + "; at least " + std::to_string(moved) + " messages were moved"};
+  };
+  while (left > 0 || !open.empty()) {
+    if (left > 0 && open.size() < moves_at_once) {
+      auto lease = from.get(std::chrono::seconds{2});
+      if (!lease && lease.error().code != Errc::timeout) return failure(lease.error());
+      left = lease ? left - 1 : 0;  // another consumer has taken the rest
+      if (lease) open.push_back(begin_move(*lease, to));
+      continue;
+    }
+    if (open.front().wait_for(Lease::default_within) != std::future_status::ready)
+      return failure({Errc::timeout, "the replicas of " + from.name() + " did not answer in time"});
+    if (const Result<void> result = open.front().get(); !result) return failure(result.error());
+    open.pop_front();
+    ++moved;
+  }
+  return moved;
+}
+
+}  // namespace boato

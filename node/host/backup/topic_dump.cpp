@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/backup/topic_dump.hpp"
+
+#include "node/host/api/history_scan.hpp"
+#include "node/host/api/peer_impl.hpp"
+#include "node/host/api/system_topics.hpp"
+#include "node/host/base/clock.hpp"
+#include "overlay/past/numbered_position.hpp"
+
+#include <algorithm>
+#include <thread>
+
+namespace boato::backup {
+
+// An open topic has links to its replicas.
+Result<void> TopicDump::read_cursors() {
+  if (topic_.contract.durability != Durability::disk) return {};
+  const auto open = open_any_topic(job_.peer, topic_.name);
+  if (!open) return error_in(topic_.name, open.error());
+  const PeerImpl& impl = PeerAccess::impl(job_.peer);
+  Host& host = *impl.host;
+  const std::uint64_t survey = wall_now_us();
+  const auto until = std::chrono::steady_clock::now() + stall_max / 3;
+  for (; std::chrono::steady_clock::now() < until;
+       std::this_thread::sleep_for(std::chrono::milliseconds{2})) {
+    auto positions =
+        impl.common->inbox.call([&] { return host.topics().cursors().poll(host.now(), topic_.tag, survey); });
+    if (!positions) return Error{Errc::closed, "the peer is closed"};
+    if (!*positions) continue;
+    positions_ = std::move(**positions);
+    return job_.report();
+  }
+  impl.common->inbox.call([&] { host.topics().cursors().cancel(topic_.tag); });
+  return Error{Errc::no_quorum, "no quorum of the replicas of " + topic_.name +
+                                    " has listed its cursors: they must be reachable, and of release 0.3.0"};
+}
+
+bool TopicDump::has_taken(const std::vector<StreamSpan>& position, const Event& event) const {
+  if (wire::is_decided(topic_.contract)) {
+    const SharedBatch& batch = *EventAccess::batch(event);
+    const NumberedPosition taken = position_of(position, batch.generation);
+    return batch.generation <= taken.generation && batch.number_of(EventAccess::index(event)) <= taken.number;
+  }
+  const EventId id = event.id();
+  const StreamKey stream{id.publisher, Incarnation{id.incarnation}};
+  const auto stream_of = [](const StreamSpan& span) { return StreamKey{span.publisher, span.incarnation}; };
+  const auto span = std::ranges::lower_bound(position, stream, {}, stream_of);
+  return span != position.end() && stream_of(*span) == stream && id.seq <= span->upto.raw();
+}
+
+void TopicDump::add(const Event& event, FileWriter& file) {
+  ++count_;
+  ++job_.totals.events;
+  last_number_ = event.number();
+  file.add(Stored{last_number_, event.topic() == topic_.name ? "" : event.topic(), bytes_of(event)});
+  std::erase_if(positions_, [&](const auto& cursor) {
+    if (has_taken(cursor.second, event)) return false;
+    // A cursor that is behind the retention keeps its number, and so gets its gap.
+    next_[cursor.first] =
+        last_number_ > 0 ? std::min(last_number_, position_of(cursor.second, 0).number + 1) : count_;
+    return true;
+  });
+}
+
+Result<void> TopicDump::write(FileWriter& file) {
+  const bool total = wire::is_total(topic_.contract.order);
+  const auto bounds = total ? bounds_of(job_.peer, topic_.name) : LogBounds{};
+  if (!bounds) return bounds.error();
+  file.add(Section{topic_.name});
+  const auto read = scan_history(job_.peer, topic_.name, {.stall_max = stall_max}, [&](const Item& item) {
+    if (const auto* event = std::get_if<Event>(&item)) add(*event, file);
+    if (const auto* gap = std::get_if<Gap>(&item);
+        gap && gap->reason != Gap::Reason::expired && gap->reason != Gap::Reason::repeated)
+      job_.totals.missing += gap->last - gap->first + 1;
+    return job_.report();
+  });
+  if (!read) return error_in(topic_.name, read.error());
+  // The newest numbers may have expired.
+  if (total) file.add(LastNumber{last_number_ = std::max(last_number_, bounds->last)});
+  for (const auto& [name, position] : positions_)
+    next_[name] = (total ? std::min(last_number_, position_of(position, 0).number) : count_) + 1;
+  for (const auto& [name, next] : next_) file.add(Cursor{name, next});
+  job_.totals.cursors += next_.size();
+  return {};
+}
+
+}  // namespace boato::backup

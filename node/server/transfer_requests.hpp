@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+// The request `transfer` of the control socket. A client runs one at a time, and ends it by disconnecting.
+//
+// action           fields               answers
+// backup, restore  file (a folder)      `progress` items, then one `totals`
+// export, import   file, queue          the same
+// peek             queue, count         one `event` for each message
+// move             queue, to, count     one `totals`
+#pragma once
+
+#include <boato/peer.hpp>
+
+#include "node/server/send_answer.hpp"
+
+#include <atomic>
+#include <thread>
+
+namespace boato {
+
+class TransferRequests {
+ public:
+  TransferRequests(Peer& peer, SendAnswer send) : peer_{peer}, send_{std::move(send)} {}
+
+  void on_request(std::int64_t id, const Json& request);
+
+ private:
+  // Returns the last item.
+  [[nodiscard]] Result<Json> run(std::int64_t id, const Json& request, const std::stop_token& stop);
+
+  Peer& peer_;
+  const SendAnswer send_;
+  std::atomic<bool> running_{false};
+  std::jthread thread_;
+};
+
+}  // namespace boato
