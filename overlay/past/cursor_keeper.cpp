@@ -12,7 +12,25 @@ namespace {
 
 StreamKey stream_key(const StreamSpan& span) { return {span.publisher, span.incarnation}; }
 
+// The record of the evicted cursors is stored and inherited as a cursor with this name.
+constexpr std::string_view evicted_cursors = "boato/evicted";
+
 }  // namespace
+
+StreamSpan CursorKeeper::print_of(std::string_view name) const {
+  const std::array parts{bytes(name)};
+  return {PeerId{context_.self.crypto->hash(personal("boato/1 cursor"), parts).raw}, {}, {}, {}};
+}
+
+bool CursorKeeper::was_evicted(std::string_view name) const {
+  return !evicted_.taken.empty() && std::ranges::binary_search(evicted_.taken, print_of(name));
+}
+
+void CursorKeeper::keep_evicted(Journal& journal) {
+  evicted_.name = evicted_cursors;
+  evicted_.begun = true;
+  keep(evicted_, journal, {context_.tag, {}, wire::heir_reader, evicted_.name});
+}
 
 std::vector<CursorKeeper::Cursor>::iterator CursorKeeper::find(std::string_view name) {
   return std::ranges::lower_bound(cursors_, name, {}, &Cursor::name);
@@ -22,7 +40,10 @@ void CursorKeeper::recover(Time now, const DurableCursor& stored) {
   Cursor cursor{stored.name, {stored.attach, stored.owner}, false, {}, now};
   cursor.begun = read_position(stored.position, cursor.taken);
   const auto at = find(cursor.name);
-  if (at == cursors_.end() || at->name != cursor.name) cursors_.insert(at, std::move(cursor));
+  if (cursor.name == evicted_cursors)
+    evicted_ = std::move(cursor);
+  else if (at == cursors_.end() || at->name != cursor.name)
+    cursors_.insert(at, std::move(cursor));
   changed(now);
 }
 
@@ -51,9 +72,10 @@ void CursorKeeper::tell_all(const LinkInfo& from, const wire::CursorAsk& ask, co
   SpanWriter writer{room};
   const CursorOwner owner = cursor ? cursor->owner : CursorOwner{};
   const auto send = [&](bool more) {
-    fx.send(from.id, Flow::repair,
-            wire::CursorTell{context_.tag, ask.reader, ask.name, ask.verb, owner.attach, owner.peer,
-                             ask.version, cursor && cursor->begun, more, writer.written()});
+    fx.send(
+        from.id, Flow::repair,
+        wire::CursorTell{context_.tag, ask.reader, ask.name, ask.verb, owner.attach, owner.peer, ask.version,
+                         cursor ? cursor->begun : was_evicted(ask.name), more, writer.written()});
     writer.clear();
   };
   if (cursor)
@@ -98,6 +120,10 @@ void CursorKeeper::drop(Time now, const LinkInfo& from, const wire::CursorAsk& a
     cursors_.erase(at);
     changed(now);
   }
+  if (was_evicted(ask.name)) {
+    std::erase(evicted_.taken, print_of(ask.name));
+    keep_evicted(journal);
+  }
   journal.drop_cursor(
       log_, std::string{ask.name},
       {context_.tag, from.id, ask.reader, std::string{ask.name}, ask.verb, ask.attach, ask.version});
@@ -109,6 +135,8 @@ bool CursorKeeper::make_room(Journal& journal, Effects& fx) {
   const auto oldest = std::ranges::min_element(cursors_, {}, &Cursor::used);
   if (oldest == cursors_.end() || !oldest->dormant) return false;
   fx.drop(DropReason::evicted, context_.tag, oldest->owner.peer);
+  merge(evicted_, std::array{print_of(oldest->name)});
+  keep_evicted(journal);
   journal.drop_cursor(log_, oldest->name, {context_.tag, {}, wire::heir_reader, oldest->name});
   cursors_.erase(oldest);
   return true;
@@ -119,7 +147,8 @@ void CursorKeeper::save(Time now, const LinkInfo& from, const wire::CursorAsk& a
   auto at = find(ask.name);
   const CursorOwner owner{ask.attach, from.peer};
   if (at == cursors_.end() || at->name != ask.name) {
-    if (ask.name.empty()) return fx.drop(DropReason::put_off, context_.tag, from.peer);
+    if (ask.name.empty() || ask.name == evicted_cursors)
+      return fx.drop(DropReason::put_off, context_.tag, from.peer);
     if (!make_room(journal, fx)) {
       fx.send(from.id, Flow::repair,
               wire::CursorTell{context_.tag,
@@ -141,14 +170,15 @@ void CursorKeeper::save(Time now, const LinkInfo& from, const wire::CursorAsk& a
   if (at->owner < owner) take_over(*at, owner, fx);
   at->used = now;
   if (std::exchange(at->dormant, false) && context_.holds) hold_at_ = now;
-  join(*at, ask.begun);
+  merge(*at, spans_);
+  at->begun |= ask.begun;
   changed(now);
   if (ask.version == 0) return;  // more of it follows
   keep(*at, journal, {context_.tag, from.id, ask.reader, at->name, ask.verb, at->owner.attach, ask.version});
 }
 
-void CursorKeeper::join(Cursor& cursor, bool begun) const {
-  for (const StreamSpan& span : spans_) {
+void CursorKeeper::merge(Cursor& cursor, std::span<const StreamSpan> spans) const {
+  for (const StreamSpan& span : spans) {
     const auto taken = std::ranges::lower_bound(cursor.taken, stream_key(span), {}, stream_key);
     if (taken == cursor.taken.end() || stream_key(*taken) != stream_key(span)) {
       if (cursor.taken.size() < context_.config.streams_max) cursor.taken.insert(taken, span);
@@ -156,7 +186,6 @@ void CursorKeeper::join(Cursor& cursor, bool begun) const {
       taken->upto = span.upto;
     }
   }
-  cursor.begun |= begun;
 }
 
 void CursorKeeper::keep(const Cursor& cursor, Journal& journal, Journal::Saved what) const {
@@ -167,13 +196,21 @@ void CursorKeeper::keep(const Cursor& cursor, Journal& journal, Journal::Saved w
 }
 
 void CursorKeeper::tell_heir(const LinkInfo& heir, Effects& fx) const {
-  for (const Cursor& cursor : cursors_)
+  const auto tell = [&](const Cursor& cursor) {
     tell_all(heir, {context_.tag, wire::heir_reader, cursor.name, wire::CursorVerb::look, 0, 0, false, {}},
              &cursor, fx);
+  };
+  std::ranges::for_each(cursors_, tell);
+  if (evicted_.begun) tell(evicted_);
 }
 
 bool CursorKeeper::inherit(Time now, const wire::CursorTell& tell, Journal& journal) {
   if (!read_spans(tell.spans, spans_)) return false;
+  if (tell.name == evicted_cursors) {
+    merge(evicted_, spans_);
+    if (!tell.more) keep_evicted(journal);
+    return true;
+  }
   const CursorOwner owner{tell.attach, tell.owner};
   auto at = find(tell.name);
   if (at == cursors_.end() || at->name != tell.name) {
@@ -181,7 +218,8 @@ bool CursorKeeper::inherit(Time now, const wire::CursorTell& tell, Journal& jour
     at = cursors_.insert(at, {std::string{tell.name}, owner, false, {}, now});
   }
   at->owner = std::max(at->owner, owner);
-  join(*at, tell.begun);
+  merge(*at, spans_);
+  at->begun |= tell.begun;
   changed(now);
   if (!tell.more) keep(*at, journal, {context_.tag, {}, wire::heir_reader, at->name, tell.verb, 0, 0});
   return true;

@@ -82,8 +82,11 @@ class CursorKeeper {
   void drop(Time now, const LinkInfo& from, const wire::CursorAsk& ask, Journal& journal, Effects& fx);
   bool make_room(Journal& journal, Effects& fx);
   void take_over(Cursor& cursor, const CursorOwner& owner, Effects& fx) const;
-  void changed(Time now);                       // some cursor has come, gone or moved on
-  void join(Cursor& cursor, bool begun) const;  // with spans_
+  void changed(Time now);  // some cursor has come, gone or moved on
+  void merge(Cursor& cursor, std::span<const StreamSpan> spans) const;
+  [[nodiscard]] StreamSpan print_of(std::string_view name) const;
+  [[nodiscard]] bool was_evicted(std::string_view name) const;
+  void keep_evicted(Journal& journal);
   void keep(const Cursor& cursor, Journal& journal, Journal::Saved what) const;
   void tell_all(const LinkInfo& from, const wire::CursorAsk& ask, const Cursor* cursor, Effects& fx) const;
   void fence(LinkId link, std::uint32_t reader, const Cursor& cursor, Effects& fx) const;
@@ -92,6 +95,9 @@ class CursorKeeper {
   const Context context_;
   const LogSlot log_;
   std::vector<Cursor> cursors_;  // by name
+  // Its positions are the hashes of the names that were deleted for room. Such a cursor starts at the
+  // beginning.
+  Cursor evicted_;
   std::vector<StreamSpan> spans_;
   Time forget_at_ = never, hold_at_ = never;
 };

@@ -183,6 +183,14 @@ TEST_F(Cursors, OneThatNobodyUsesStaysUntilANewOneNeedsItsRoom) {
   EXPECT_GT(second.cursor->saved(), 0U);
   ASSERT_EQ(keeper->cursors({}).size(), 1U);
   EXPECT_EQ(keeper->cursors({}).at(0).name, "audit");
+
+  config.cursors_max = 2;
+  first.cursor = std::make_unique<Attachment>(Attachment::Context{config, first.self, links, set, tag},
+                                              ReaderId{8}, "billing", Rng{1});
+  first.cursor->start(now);
+  talk(first);
+  EXPECT_TRUE(first.cursor->begun()) << "a new cursor would skip the events since the deletion";
+  EXPECT_TRUE(first.cursor->taken().empty());
 }
 
 TEST_F(Cursors, OneThatNobodyUsesHoldsNoEventsBack) {
