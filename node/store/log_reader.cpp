@@ -60,6 +60,7 @@ void LogReader::open() {
 
 LogReader::Snapshot::Snapshot(LogReader& reader) : reader_{reader} {
   if (reader_.db_.trouble() != Trouble::none) reader_.open();
+  reader_.places_.clear();  // a new stream can have the row ID of a deleted one
   reader_.db_.run("BEGIN");
 }
 

@@ -175,6 +175,15 @@ class Queues(LabTest):
 
 
 class DiskSpace(LabTest):
+    def test_a_topic_is_readable_in_the_rows_of_a_deleted_one(self):
+        a = self.lab.node("a", disk=True)
+        for topic in ("first", "second"):
+            a.run("topic", "create", topic, *DISK).ok()
+            self.lab.run("pub", topic, topic, "--join", a.address).ok()
+            read = self.lab.run("sub", topic, "--from", "beginning", "--exit-at-end", "-W", "20s", "--join", a.address)
+            self.assertEqual(read.text.split(), [topic])
+            a.run("topic", "rm", topic).ok()
+
     def test_space_comes_back_without_a_restart(self):
         nodes = a, _, _ = self.lab.cluster()
         await_links(nodes)

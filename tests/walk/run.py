@@ -335,6 +335,7 @@ class Walk:
         for node in nodes:
             for item in (node.ask(node.run, {"do": "topics"}) or [[]])[0]:
                 name = item.get("topic", "").removeprefix("boato/queue/")
+                name = GROUP_TOPIC if name.startswith("group") else name
                 if getattr({**self.record.endings, **self.record.queue_endings}.get(name), "trouble", ""):
                     self.log(f"state at {node.run.name}: {json.dumps(item)}")
         return self.judge(nodes) + check_queues(self.record)
