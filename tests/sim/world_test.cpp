@@ -213,13 +213,14 @@ TEST_P(NatSwarmOf, KeepsEveryRule) {
 }
 INSTANTIATE_TEST_SUITE_P(Slice, NatSwarmOf, ::testing::Values(15, 19, 22, 28, 112));
 
-// Two seeds with 500 kB/s relay for all other peers, and stay saturated for over a minute.
+// Two seeds with 500 kB/s relay for all other peers. Their backlog takes over two minutes to drain.
 TEST(NatWorlds, NothingIsLostBehindSaturatedRelays) {
   constexpr std::uint64_t seed = 2003;
-  const Report report = play(with_disks(with_nats(draw_scenario(seed, 8, 24), seed, 1), seed), seed);
+  Scenario scenario = with_disks(with_nats(draw_scenario(seed, 8, 24), seed, 1), seed);
+  scenario.quiet = std::chrono::seconds{160};
+  const Report report = play(scenario, seed);
 
-  EXPECT_TRUE(report.good()) << to_text(report)
-                             << "replay: boato-sim swarm --disks --outbound 100 --seeds 1 --from " << seed;
+  EXPECT_TRUE(report.good()) << to_text(report);
 }
 
 TEST(Queues, TheSceneHoldsAndUsesEveryMechanism) {
@@ -233,15 +234,15 @@ TEST(Queues, TheSceneHoldsAndUsesEveryMechanism) {
     EXPECT_GT(counts[name], 0U) << name;
 }
 
-// The replicas keep requesting the lost events (docs/limitations.md), so this world is not quiet at rest.
-TEST(Queues, AQueueDrainsAlthoughAllReplicasHaveLostManyRunsOfOneStream) {
+// Forged frames make two voters refuse each other for a minute, and a third one has lost its disk.
+TEST(Queues, AQueueDrainsAfterItsVotersHaveGivenUpOnEvents) {
   SwarmOptions swarm;
   swarm.peers_min = 4;
   swarm.peers_max = 12;
 
   const Report report = play_queues(with_queues(swarm_scenario(163, swarm), 163), {.seed = 163});
 
-  for (const Violation& violation : report.violations) EXPECT_EQ(violation.rule, "storm") << violation.what;
+  EXPECT_TRUE(report.good()) << to_text(report);
 }
 
 // tests/sim/regressions.txt: seeds that once found something, each with a line on what it was.

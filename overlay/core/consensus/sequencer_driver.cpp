@@ -93,16 +93,19 @@ void SequencerDriver::step(Time now, TopicState& topic) {
   if (!runs.empty()) announce(now, topic, runs);  // this can destroy the topic
 }
 
-// The leader may also have numbered a stream that this voter has refused or has taken for retired.
+// Repair does not fetch events that this voter has refused, has taken for retired, or has given up as lost.
+// The leader may have numbered them all the same.
 void SequencerDriver::fetch_payload(Time now, TopicState& topic, const StreamKey& stream, Seq upto) {
   const StreamTag tag = peer_.stream_tag(topic.id, stream);
   Holder& holder = *topic.replication->holder;
   const KeptStream* kept = holder.kept().find(tag);
   topic.multicast.expect(now, tag, upto);
   if (kept && kept->begins <= upto && kept->stored.frontier() >= upto)
-    topic.voter()->on_payload(now, stream, {kept->begins, upto}, peer_.fx);
-  else if (const auto index = topic.streams.find(tag);
-           !kept && index && topic.streams[*index].accounted(upto))
+    return topic.voter()->on_payload(now, stream, {kept->begins, upto}, peer_.fx);
+  const auto index = topic.streams.find(tag);
+  if (!index || !topic.streams[*index].accounted(upto)) return;
+  const Seq needed = next(holder.stored_upto(tag));
+  if (!kept || (holder.owed() == 0 && holder.lacks(tag, {needed, needed})))
     holder.passed(now, tag, stream, upto);
 }
 
