@@ -202,6 +202,21 @@ void NumberedReader::pass(std::uint64_t count) {
   if (run.count == 0) runs_.pop_front();
 }
 
+// The events of the first run up to the first one that a replica has given.
+SeqRange NumberedReader::missing_front() const {
+  const NumberedRun& run = runs_.front();
+  const auto later = given_.upper_bound({run.stream, run.first});
+  const bool within = later != given_.end() && later->first <= GivenAt{run.stream, run.last()};
+  return {run.first, within ? Seq{later->first.second.raw() - 1} : run.last()};
+}
+
+// If no replica stores a committed event, only the caches of members can bring it back, which takes seconds.
+bool NumberedReader::is_lost(Time now) const {
+  const Duration waited = now - waits_since_;
+  return waited >= context_.config.give_up_after ||
+         (absent_at_.count() == context_.set.size() && (has_lost_ || waited >= context_.config.unsure_after));
+}
+
 // Some of the run whose number is due. False: its payload is not here.
 bool NumberedReader::serve(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache,
                            Effects& fx) {
@@ -242,12 +257,14 @@ bool NumberedReader::serve(Time now, TopicSlot slot, const StreamSet& streams, c
     });
   }
   if (out.batch.empty()) {
-    if (now - waits_since_ < context_.config.give_up_after) return false;
-    fx.count(Counter::events_lost, run.count);
-    fx.drop(DropReason::lost, context_.tag, {}, run.count);
-    tell_gap(run.count, GapReason::lost, fx);
-    pass(run.count);
-    begun_ = true;
+    if (!is_lost(now)) return false;
+    const std::uint64_t count = missing_front().count();
+    fx.count(Counter::events_lost, count);
+    fx.drop(DropReason::lost, context_.tag, {}, count);
+    tell_gap(count, GapReason::lost, fx);
+    pass(count);
+    begun_ = has_lost_ = true;
+    if (now - waits_since_ < context_.config.give_up_after) return true;
     // The requests covered the stream's next runs too, up to the first that a replica gave.
     const bool asked_ahead = sources_[run.stream].key && given_bytes_ < context_.config.cached_bytes;
     const auto index = streams.find(run.stream);
@@ -311,7 +328,8 @@ void NumberedReader::ask(Time now, const StreamSet& streams, Effects& fx) {
     return wake(waits_since_ + context_.config.hole_wait);
   std::size_t unnamed = 0;
   spans_.clear();
-  const std::size_t looked_at = given_bytes_ < context_.config.cached_bytes ? context_.config.runs_asked : 1;
+  const bool only_front = asks_front_ || given_bytes_ >= context_.config.cached_bytes;
+  const std::size_t looked_at = only_front ? 1 : context_.config.runs_asked;
   for (std::size_t i = 0; i < runs_.size() && i < looked_at; ++i) {
     const NumberedRun& run = runs_[i];
     Source& source = sources_[run.stream];
@@ -335,6 +353,8 @@ void NumberedReader::ask(Time now, const StreamSet& streams, Effects& fx) {
     else if (spans_.size() < context_.config.spans_max)
       spans_.push_back({source.key->publisher, source.key->incarnation, Seq{from.raw() - 1}, run.last()});
   }
+  if (asks_front_ && !spans_.empty()) spans_.front().upto = missing_front().last;
+  answer_is_empty_ = true;
   asked_ = any_link();
   if (!asked_) return wake(now + reader_retry);
   asked_until_ = now + 2 * context_.config.again_after;
@@ -357,7 +377,11 @@ void NumberedReader::on_deadline(Time now, TopicSlot slot, const StreamSet& stre
   due_ = never;
   for (std::size_t bytes = 0; room_;) {
     if (!begun_ || !knows_next()) skip_to_floor(fx);
-    if (std::exchange(waits_for_, next_) != next_ || waits_since_ == never) waits_since_ = now;
+    if (std::exchange(waits_for_, next_) != next_ || waits_since_ == never) {
+      waits_since_ = now;
+      absent_at_.reset();
+      asks_front_ = false;
+    }
     if (!find_next(now, fx)) {
       if (!runs_.empty()) wake(now + context_.config.again_after);
       break;
@@ -391,6 +415,7 @@ void NumberedReader::set_room(Time now, bool room) {
 // A replica that had nothing lacks the events. Another one is asked: at once after the own store, else later.
 void NumberedReader::plan_request(Time now, LinkId answered, bool served) {
   if (answered == LinkId{}) own_store_lacks_ = !served;
+  asks_front_ = !served;
   const bool has_others =
       answered == LinkId{} && std::ranges::any_of(context_.set.voters(), [&](const PeerId& voter) {
         return context_.links.find(voter) != nullptr;
@@ -408,6 +433,7 @@ bool NumberedReader::on(Time now, const LinkInfo& from, const wire::PastTell& te
   if (!tell.more && asked_ == from.id) {
     asked_.reset();
     const bool named = !runs_.empty() && sources_[runs_.front().stream].key;
+    absent_at_[*context_.set.index_of(from.peer)] = !named;
     plan_request(now, from.id, named);
   }
   wake(now);
@@ -433,8 +459,10 @@ bool NumberedReader::on(Time now, const LinkInfo& from, const wire::PastGive& gi
     keep(wire::stream_tag(*context_.self.crypto, context_.topic, batch->publisher, batch->incarnation),
          batch->first, {batch->last(), body});
   }
+  answer_is_empty_ = answer_is_empty_ && body.size() == 0 && spans_.empty();
   if ((give.flags & wire::past_last) != 0 && asked_ == from.id) {
     asked_.reset();
+    absent_at_[*context_.set.index_of(from.peer)] = answer_is_empty_ && (give.flags & wire::past_more) == 0;
     plan_request(now, from.id, std::exchange(served_, false));
     wake(now);
   }

@@ -22,6 +22,7 @@
 #include "overlay/wire/past_messages.hpp"
 #include "overlay/wire/replica_set.hpp"
 
+#include <bitset>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -107,6 +108,8 @@ class NumberedReader {
   void keep(StreamTag tag, Seq first, Given given);
   [[nodiscard]] const Given* given(StreamTag tag, Seq seq) const;
   void skip_to_floor(Effects& fx);
+  [[nodiscard]] SeqRange missing_front() const;
+  [[nodiscard]] bool is_lost(Time now) const;
   bool find_next(Time now, Effects& fx);
   bool serve(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache, Effects& fx);
   void pass(std::uint64_t count);
@@ -142,7 +145,11 @@ class NumberedReader {
   Time asked_until_{}, ask_at_{};
   bool served_ = false;           // the answer has had something
   bool own_store_lacks_ = false;  // the last request to this peer's own replica brought nothing
-  std::size_t turn_ = 0;          // whose replica is asked next
+  bool answer_is_empty_ = true;
+  bool asks_front_ = false;  // a replica has lacked the next event, so the others are asked for it alone
+  bool has_lost_ = false;    // it has given up an event
+  std::bitset<wire::voters_max> absent_at_;  // the replicas that have answered without the next event
+  std::size_t turn_ = 0;                     // whose replica is asked next
 };
 
 }  // namespace boato

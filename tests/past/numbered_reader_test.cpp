@@ -208,6 +208,22 @@ TEST_F(NumberedReading, BeginsAtANumberAndTellsWhatHasExpiredBehindIt) {
   EXPECT_EQ(out(), "x2-2 3-4=9:3 live");
 }
 
+TEST_F(NumberedReading, GivesUpWithinSecondsWhatNoReplicaStores) {
+  begin();
+  number(1, 9, 1, 2);
+  numbers_end();
+  name({span(9, 0, 2)});
+  give(9, 2, 1);
+  end_of_answer();
+  end_of_answer();
+  EXPECT_EQ(out(), "");
+
+  now += config.unsure_after;
+  turn();
+
+  EXPECT_EQ(out(), "lost 1-1 2-2=9:2 live");
+}
+
 TEST_F(NumberedReading, OnlyVotersGiveNumbers) {
   begin();
   number(1, 9, 1, 1, 4);
