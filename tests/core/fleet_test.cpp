@@ -25,9 +25,10 @@ class StorageNodes : public testing::Test {
     };
     lab_.pass(seconds{20});
   }
-  Errc create(std::size_t peer, std::string_view name) {
+  Errc create(std::size_t peer, std::string_view name, Durability durability = Durability::memory) {
     Contract contract;
     contract.order = Order::total;
+    contract.durability = durability;
     for (int attempt = 0; attempt < 50; ++attempt, lab_.pass(milliseconds{100})) {
       const auto tag = lab_.at(peer).core->open_topic(lab_.now(), name, contract, Use::publish);
       lab_.settle(peer);
@@ -46,6 +47,16 @@ TEST_F(StorageNodes, OfTwoEqualSidesOnlyTheOneWithTheOldestNodeCreates) {
   EXPECT_EQ(create(3, "t"), Errc::no_quorum);
   EXPECT_EQ(create(1, "t"), Errc{});
   EXPECT_EQ(record(1).replicas.size(), 3U);
+}
+
+TEST_F(StorageNodes, ATopicIsNotCreatedOnNodesThatAreDown) {
+  add_nodes(2);
+  lab_.add(wire::flag_register | wire::flag_storage, 0, NodeRole::storage);
+  lab_.pass(seconds{5});
+  lab_.kill(2);
+  lab_.pass(seconds{20});
+  EXPECT_EQ(create(0, "t", Durability::disk), Errc::no_quorum);
+  EXPECT_EQ(lab_.at(0).core->directory().find("t"), nullptr);
 }
 
 TEST_F(StorageNodes, ProgramsAreReplicasOnlyWhileThereIsNoStorageNode) {

@@ -128,10 +128,19 @@ Result<void, Errc> NameDecider::choose_value(Time now, std::string_view name, co
   const auto adopted =
       wire::parse_statement(decision.value, genesis) ? decode_genesis(*peer_.self.crypto, genesis) : nullptr;
   if (adopted && adopted->name == name && adopted->life >= first_life) return {};
+  FirstReplicas first;
   auto drafted = peer_.directory.draft(now, name, contract, first_life, [&](const TopicId& id) {
-    return placer_.choose_first(now, id, name, contract, silent);
+    return first = placer_.choose_first(now, id, name, contract, silent);
   });
   if (!drafted) return drafted.error();
+  // If those nodes never returned, the topic would hold its name without ever having worked.
+  if (const auto absent = placer_.absent_of(first.set, silent);
+      !absent.empty() && first.set.size() - absent.size() < first.set.quorum()) {
+    decision.obstacle =
+        "most of its replicas would be nodes that are down or stopping: " + peer_.nodes.names_of(absent) +
+        std::string{forget_hint};
+    return Errc::no_quorum;
+  }
   decision.value = std::move(*drafted);
   return {};
 }

@@ -130,6 +130,16 @@ FirstReplicas ReplicaPlacer::choose_first(Time now, const TopicId& topic, std::s
   return first;
 }
 
+std::vector<PeerId> ReplicaPlacer::absent_of(const wire::ReplicaSet& set,
+                                             std::span<const PeerId> silent) const {
+  std::vector<PeerId> absent;
+  std::ranges::copy_if(set.voters(), std::back_inserter(absent), [&](const PeerId& id) {
+    const NodeEntry* node = peer_.nodes.find(id);
+    return std::ranges::count(silent, id) > 0 || (node && standing_of(*node) == StorageHost::Standing::down);
+  });
+  return absent;
+}
+
 wire::ReplicaSet ReplicaPlacer::choose(Time now, const TopicRecord& record, std::size_t wanted,
                                        std::span<const PeerId> stay) const {
   const Needs needs{record.name, record.contract, placement_of(record)};

@@ -21,6 +21,9 @@ class ReplicaPlacer {
   [[nodiscard]] FirstReplicas choose_first(Time now, const TopicId& topic, std::string_view name,
                                            const Contract& contract,
                                            std::span<const PeerId> silent = {}) const;
+  // The replicas of the set that are down or `silent`.
+  [[nodiscard]] std::vector<PeerId> absent_of(const wire::ReplicaSet& set,
+                                              std::span<const PeerId> silent) const;
   // At most `wanted` replicas. The peers in `stay` keep their place, and the others are up.
   [[nodiscard]] wire::ReplicaSet choose(Time now, const TopicRecord& record, std::size_t wanted,
                                         std::span<const PeerId> stay = {}) const;
