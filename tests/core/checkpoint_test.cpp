@@ -98,6 +98,37 @@ TEST_F(Checkpoints, AReplicaReadsItsOwnStoreAndSkipsTheStartOfTheChannel) {
   EXPECT_LE(lab.at(1).counts[Counter::events_pulled] - before, 12U);
 }
 
+TEST_F(Checkpoints, AVoterFetchesAnEventThatRepairHasGivenUp) {
+  start(3, Hold::none);
+  put(0, 1);
+  lab.drop = [](const Lab::Packet& packet, wire::Kind kind) {
+    return packet.to == 2 && (kind == wire::Kind::cast || kind == wire::Kind::repair);
+  };
+  put(0, 1);
+  lab.pass(seconds{90});
+  lab.drop = {};
+  lab.kill(1);
+
+  put(0, 1);
+  lab.pass(seconds{10});
+
+  expect_history(0, 1, 1);
+}
+
+TEST_F(Checkpoints, TheSurvivorOfARecoveryNamesItsAddressesAtOnce) {
+  start(1);
+  lab.add();
+  lab.pass(milliseconds{200});
+  lab.kill(0, false);
+  const TopicRecord& record = *lab.at(1).core->directory().find(tag);
+  const PeerId& survivor = lab.at(1).self.id;
+
+  ASSERT_TRUE(lab.at(1).core->recover_topic(lab.now(), tag, survivor));
+  lab.settle(1);
+
+  EXPECT_FALSE(record.addresses_of(survivor).empty());
+}
+
 TEST_F(Checkpoints, ARollingRestartLosesNothing) {
   start(3);
   put(0, 30);

@@ -31,6 +31,7 @@ void DirectoryFollower::apply_changes(Time now) {
       case DirectoryChange::Kind::replicas:
         if (record && topic && topic->replication) reconfigurator_.apply_configuration(now, *topic, *record);
         if (record && !topic) open_if_replica(now, *record);
+        announce_if_survivor(now, change.topic);
         break;
       case DirectoryChange::Kind::updated:
         if (record && topic) reconfigurator_.apply_contract(now, *topic, *record);
@@ -45,6 +46,17 @@ void DirectoryFollower::open_if_replica(Time now, const TopicRecord& record) {
   if (record.replicas.empty() || !replicas_.can_replicate(record.contract) || peer_.leaving) return;
   if (!record.replicas.has(peer_.self.id) && !storage_.recovered(record.id)) return;
   if (TopicState* topic = manager_.ensure_open(now, record, record.creator)) manager_.apply_uses(now, *topic);
+}
+
+// A recovery does not name the survivor's addresses, and only they can show later that it has stopped. It
+// would otherwise announce them when its roster is ready, which takes seconds if all earlier contacts are
+// gone.
+void DirectoryFollower::announce_if_survivor(Time now, TopicTag tag) {
+  const TopicRecord* record = peer_.directory.find(tag);
+  const TopicState* topic = topics_.find(tag);
+  if (record && topic && topic->role.joined() && wire::is_recovery(record->configuration()) &&
+      record->stores_contact(peer_.self.id))
+    rosters_.announce_contact(now, *topic);
 }
 
 void DirectoryFollower::on_contacts(Time now, TopicState& topic, const TopicRecord& record) {

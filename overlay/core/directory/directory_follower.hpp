@@ -25,6 +25,7 @@ class DirectoryFollower {
 
  private:
   void open_if_replica(Time now, const TopicRecord& record);
+  void announce_if_survivor(Time now, TopicTag tag);
   void on_contacts(Time now, TopicState& topic, const TopicRecord& record);
   void on_conflict_lost(Time now, TopicTag tag, const TopicRecord* winner);
   void close_successor(Time now, const TopicRecord& record);
