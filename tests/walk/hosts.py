@@ -4,13 +4,13 @@
 Before each of them the operator runs `boato nodes check`, as the manual says. If that fails, the data stays. No other
 precaution is taken, and no topic is ever recovered by hand.
 """
+import contextlib
 import os
 import shutil
 import signal
 import threading
 
 from cluster import Child
-from record import NEVER
 
 
 class Hosts:
@@ -75,7 +75,8 @@ class Hosts:
     def wipe(self, node, part):
         """Without a part, the identity goes too."""
         def remove():
-            shutil.rmtree(os.path.join(self.folder_of(node), part))
+            with contextlib.suppress(FileNotFoundError):  # a node opens its store with its first replica
+                shutil.rmtree(os.path.join(self.folder_of(node), part))
             if not part:
                 node.first_of_identity = len(node.runs)
                 shutil.rmtree(self.folder_of(node, "-copy"), ignore_errors=True)
@@ -102,6 +103,4 @@ class Hosts:
     def forget_the_lost(self):
         """Nodes wait ten minutes for a host that is down, unless the operator says that it will not return."""
         for name in sorted(self.cluster.gone):
-            run = self.cluster.nodes[name].run
-            if run.ended < NEVER and run.code != 0:
-                self.ask(None, "forget", run.peer)
+            self.ask(None, "forget", self.cluster.nodes[name].run.peer)
