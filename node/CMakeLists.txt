@@ -115,6 +115,7 @@ set(host_sources
   host/storage/store_reads.cpp
   host/storage/topic_file.cpp
   host/topics/audit_publisher.cpp
+  host/topics/cursor_survey.cpp
   host/topics/dispatcher.cpp
   host/topics/handle_table.cpp
   host/topics/history_feeds.cpp

@@ -268,7 +268,6 @@ target_sources(boato PRIVATE
   fleet/node_register.cpp
   fleet/placement.cpp
   fleet/vote_book.cpp
-  request/cursor_survey.cpp
   request/direct_outbox.cpp
   request/last_value_service.cpp
   request/last_value_store.cpp

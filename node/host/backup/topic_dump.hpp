@@ -3,7 +3,7 @@
 #pragma once
 
 #include "node/host/backup/job.hpp"
-#include "overlay/request/cursor_survey.hpp"
+#include "node/host/topics/cursor_survey.hpp"
 
 namespace boato::backup {
 

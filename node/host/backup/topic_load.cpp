@@ -11,7 +11,7 @@ namespace boato::backup {
 namespace {
 
 // It holds the events that only the real cursors keep alive, until those exist.
-const std::string holding_cursor = "boato-restore";
+constexpr const char* holding_cursor = "boato-restore";
 constexpr std::size_t open_names_max = 1024;
 
 }  // namespace

@@ -15,6 +15,7 @@
 #pragma once
 
 #include "node/host/topics/audit_publisher.hpp"
+#include "node/host/topics/cursor_survey.hpp"
 #include "node/host/topics/dispatcher.hpp"
 #include "node/host/topics/handle_table.hpp"
 #include "node/host/topics/history_feeds.hpp"
@@ -23,7 +24,6 @@
 #include "node/host/topics/replay_readers.hpp"
 #include "node/host/topics/subscription_table.hpp"
 #include "node/host/topics/topic_opener.hpp"
-#include "overlay/request/cursor_survey.hpp"
 
 #include <memory>
 #include <optional>

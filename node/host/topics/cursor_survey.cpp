@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "overlay/request/cursor_survey.hpp"
+#include "node/host/topics/cursor_survey.hpp"
 
 #include "overlay/access/access_table.hpp"
 #include "overlay/membership/directory.hpp"
