@@ -123,7 +123,7 @@ TEST_F(Checkpoints, TheSurvivorOfARecoveryNamesItsAddressesAtOnce) {
   const TopicRecord& record = *lab.at(1).core->directory().find(tag);
   const PeerId& survivor = lab.at(1).self.id;
 
-  ASSERT_TRUE(lab.at(1).core->recover_topic(lab.now(), tag, survivor));
+  ASSERT_TRUE(lab.at(1).core->recover_topic(lab.now(), record.name, survivor));
   lab.settle(1);
 
   EXPECT_FALSE(record.addresses_of(survivor).empty());
