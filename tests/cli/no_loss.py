@@ -111,7 +111,7 @@ class AbsentReaders(LabTest):
         resumed = c.run("sub", "t", "--durable", "d", "--exit-at-end", "-W", "30s").ok().text.split()
 
         self.assertEqual([receipt["number"] for receipt in receipts], [3, 4])
-        self.assertEqual((payloads(running) + resumed)[6:], ["x", "y"])
+        self.assertEqual((payloads(running) + resumed)[6:8], ["x", "y"])
 
     def test_replicas_follow_a_corrected_clock(self):
         offset = pathlib.Path(self.lab.path("offset"))

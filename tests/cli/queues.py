@@ -199,7 +199,7 @@ class Declarations(QueueTest):
 
         status = self.done(a.run("status", "--json")).objects()[0]
 
-        row, = status["queues"]
+        row, = (queue for queue in status["queues"] if not queue["queue"].endswith("/dead"))
         self.assertEqual([row[key] for key in ("queue", "depth", "leases", "redeliveries", "dead_letters")],
                          ["q", 2, 1, 1, 1])
         self.assertGreater(row["oldest_age_us"], 0)

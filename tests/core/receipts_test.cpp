@@ -22,7 +22,7 @@ TEST(Receipts, ARestartedPeerWaitsForItsGuestsBeforeItSaysThatNobodySubscribes) 
   EXPECT_TRUE(has_receipt(lab.at(0), 1));
 }
 
-TEST(Receipts, APublisherThatLostItsOnlySubscriberGetsNoReceiptWithinTheRetention) {
+TEST(Receipts, ASubscriberThatIsDeclaredDeadDoesNotHoldUpReceipts) {
   Lab lab{overlay_size};
   const TopicTag tag = use_implicit_topic(lab);
   lab.kill(1);
@@ -30,12 +30,10 @@ TEST(Receipts, APublisherThatLostItsOnlySubscriberGetsNoReceiptWithinTheRetentio
   ASSERT_EQ(lab.at(2).core->topic(tag)->receivers, 0U);
 
   lab.publish(2, tag, "second");
-  lab.pass(minutes{5});
-  EXPECT_FALSE(has_receipt(lab.at(2), 2));
-  EXPECT_EQ(lab.at(2).core->untaken_events(tag), 1U);
+  lab.pass(seconds{1});
 
-  lab.pass(minutes{5});
   EXPECT_TRUE(has_receipt(lab.at(2), 2));
+  EXPECT_EQ(lab.at(2).core->untaken_events(tag), 0U);
 }
 
 TEST(Receipts, ASubscriberThatLeavesDoesNotHoldUpReceipts) {
