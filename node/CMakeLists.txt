@@ -9,6 +9,7 @@ endif()
 # boato::host: one peer on a libuv loop of its own; implements the public API.
 set(host_sources
   host/access/access_keeper.cpp
+  host/access/grant_watch.cpp
   host/access/own_rights.cpp
   host/api/access.cpp
   host/api/administration.cpp

@@ -203,6 +203,7 @@ target_sources(boato PRIVATE
   multicast/tree/fingers.cpp
   core/access/access_checks.cpp
   core/access/access_gossip.cpp
+  core/access/read_guard.cpp
   core/base/peer_context.cpp
   core/base/topic_state.cpp
   core/base/topic_table.cpp

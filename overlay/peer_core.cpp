@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/peer_core.hpp"
 
+#include "overlay/core/access/read_guard.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/core_parts.hpp"
 #include "overlay/membership/amendments.hpp"
@@ -498,6 +499,9 @@ std::uint64_t PeerCore::save(Time now, TopicTag topic, ReaderId reader, bool for
 }
 bool PeerCore::reader_ready(TopicTag topic, ReaderId reader) const {
   return parts().readers.position_is_durable(topic, reader);
+}
+bool PeerCore::may_read(const PeerId& reader, TopicTag topic, Bytes batch) const {
+  return boato::may_read(parts().last_step(), parts().peer, reader, topic, batch);
 }
 const CursorKeeper* PeerCore::cursors(TopicTag tag) const {
   const TopicState* topic = parts().topics.find(tag);

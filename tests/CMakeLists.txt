@@ -297,6 +297,7 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(backup cli cli/backup.py)
     boato_script_test(no_loss cli cli/no_loss.py)
     boato_script_test(access cli cli/access.py)
+    boato_script_test(read_rights cli cli/read_rights.py)
     boato_script_test(observe cli cli/observe.py)
     boato_script_test(second_decoder cli cli/second_decoder.py)
     boato_script_test(queues cli cli/queues.py)
@@ -348,7 +349,7 @@ if(BOATO_BUILD_TESTS)
 
   # These suites run only in tools/check --all.
   foreach(suite IN ITEMS cli.admin cli.backup cli.lifecycle cli.ordered cli.ordered_disk cli.outsiders cli.queue_faults
-                         cli.replacement crash.disks crash.kills networks.relayed walk.seeds)
+                         cli.no_loss cli.replacement crash.disks crash.kills networks.relayed walk.seeds)
     if(TEST ${suite})
       set_property(TEST ${suite} APPEND PROPERTY LABELS slow)
     endif()

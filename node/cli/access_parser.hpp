@@ -34,8 +34,14 @@ inline void add_access_actions(CLI::App& command, AccessArguments& access,
   patterns("--subscribe", access.subscribe, "topics that it may subscribe to");
   patterns("--administer", access.administer,
            "topics that it may declare, change and remove, and whose cursors it may delete");
-  grant->add_option("--expires", access.expires, "a duration such as 30d, or a time (default 365d)")
-      ->type_name("WHEN");
+  CLI::App* renew = command.add_subcommand("renew", "extend every grant that has not expired");
+  renew->add_option("--authority-key", access.key_file, "the authority's key file")
+      ->type_name("FILE")
+      ->required();
+  add_common(renew);
+  for (CLI::App* app : {grant, renew})
+    app->add_option("--expires", access.expires, "a duration such as 30d, or a time (default 365d)")
+        ->type_name("WHEN");
   add_common(command.add_subcommand("ls", "list the denials and grants"));
   command
       .add_subcommand("authority",

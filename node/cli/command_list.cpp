@@ -144,7 +144,8 @@ constexpr CommandText texts[] = {
      "  boato access deny edge-7             by name or id; 'access allow' undoes it\n"
      "  boato access ls\n"
      "  boato access authority root.key      prints the value for access.authority\n"
-     "  boato access grant edge-7 --authority-key root.key --publish 'sensors/#' --expires 90d\n\n"
+     "  boato access grant edge-7 --authority-key root.key --publish 'sensors/#' --expires 90d\n"
+     "  boato access renew --authority-key root.key\n\n"
      "A rule spreads to all peers, which keep it in their data folders. With an authority, every rule needs\n"
      "--authority-key. In a grant, '#' also matches boato's own topics."},
     {"top", "watch the local node in the terminal", "boato top",

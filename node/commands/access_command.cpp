@@ -38,7 +38,7 @@ Exit show_authority(const std::string& file, Report& report) {
 Result<AccessRule> rule_from(const AccessArguments& access) {
   AccessRule rule{};
   rule.kind = access.action == "deny" ? AccessRule::Kind::deny : AccessRule::Kind::allow;
-  if (access.action != "grant") return rule;
+  if (access.action != "grant" && access.action != "renew") return rule;
   const auto life = parse_duration(access.expires.empty() ? "365d" : access.expires);
   const auto expires = life ? access_time_now() + bounded(*life) : parse_wall_time(access.expires);
   if (!expires || *expires <= access_time_now())
@@ -70,6 +70,30 @@ Result<Json> sign_and_apply(Client& client, const AccessArguments& access, Acces
   if (const auto applied = ask_access(client, "rule_b64", to_base64(*statement)); !applied)
     return applied.error();
   return ask_access(client, "find", id);
+}
+
+// A grant that has expired or was revoked stays as it is.
+Result<Json> renew_grants(Client& client, const AccessArguments& access, WallTime expires) {
+  const auto state = ask_access(client);
+  if (!state) return state.error();
+  for (const Json& old : state->value("rules", Json::array())) {
+    const auto patterns = [&](const char* right) { return old.value(right, std::vector<std::string>{}); };
+    const auto time = [&](const char* key) { return WallTime{Duration{old.value(key, std::int64_t{0})}}; };
+    AccessRule rule{.peer = {},
+                    .kind = AccessRule::Kind::grant,
+                    .grant = {patterns("publish"), patterns("subscribe"), patterns("administer"), expires},
+                    .issued = time("issued_us")};
+    const bool is_revoked =
+        rule.grant.publish.empty() && rule.grant.subscribe.empty() && rule.grant.administer.empty();
+    if (is_revoked || time("expires_us") <= access_time_now() || time("expires_us") >= expires ||
+        !from_text(old.value("peer", ""), rule.peer))
+      continue;
+    const auto statement = sign_rule(access.key_file, state->value("network", ""), rule);
+    const auto applied =
+        statement ? ask_access(client, "rule_b64", to_base64(*statement)) : statement.error();
+    if (!applied) return applied;
+  }
+  return ask_access(client);
 }
 
 std::string grant_words(const Json& rule) {
@@ -116,9 +140,10 @@ Exit run_access(const Arguments& arguments, const Config& config, Report& report
   if (client.is_guest())
     static_cast<void>(client.wait(std::chrono::steady_clock::now() + std::chrono::milliseconds{300}));
   const bool listing = access.action == "ls";
-  const auto state = listing                   ? ask_access(client)
-                     : access.key_file.empty() ? ask_access(client, access.action.c_str(), access.peer)
-                                               : sign_and_apply(client, access, *rule);
+  const auto state = listing                    ? ask_access(client)
+                     : access.action == "renew" ? renew_grants(client, access, rule->grant.expires)
+                     : access.key_file.empty()  ? ask_access(client, access.action.c_str(), access.peer)
+                                                : sign_and_apply(client, access, *rule);
   const Exit left = client.leave(report);
   if (!state) return report.error(state.error());
   print_rules(*state, listing, report);

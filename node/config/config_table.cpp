@@ -48,7 +48,8 @@ constexpr ConfigKey keys[] = {
      "disabled"},
 
     {"access.authority", Kind::text, "", false,
-     "id of the overlay's authority, from 'boato access authority'; empty: every member has all rights"},
+     "id of the overlay's authority, from 'boato access authority'; empty or none: every member has all "
+     "rights"},
     {"access.local_check", Kind::flag, "true", false,
      "refuse at once what this peer may not do; false: leave the refusal to the other peers"},
 

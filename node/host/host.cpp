@@ -379,6 +379,10 @@ void Host::turn() {
   if (topics_->publish(now_)) again_ = true;
   carry_out();
   access_->update(now_);
+  if (access_->grants().step(now_)) {
+    topics_->end_forbidden(now_);
+    carry_out();
+  }
   inspector_->collect_responses(now_);
   if (catalog_) store_state();
   // Writing tells the core how much waits, and links that break are told: both may answer.

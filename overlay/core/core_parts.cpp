@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/core_parts.hpp"
 
+#include "overlay/core/access/read_guard.hpp"
 #include "overlay/core/base/topic_state.hpp"
 
 #include <algorithm>
@@ -25,6 +26,7 @@ void CoreParts::finish_step(Time now) {
     leases.on_active_changed(now);
   }
   follower.apply_changes(now);
+  rosters.follow_grants(now);
   links.report_deaths(now);
   links.pace_dials(now);
 }
@@ -34,7 +36,10 @@ void CoreParts::prepare_effects() {
     sequencers.run(last_step_);
     finish_step(last_step_);
   }
-  while (relays.carry_out(last_step_)) apply_link_events(last_step_);
+  // The relays take the frames of relayed links, so the check comes first.
+  for (withhold_unreadable(last_step_, peer, topics); relays.carry_out(last_step_);
+       withhold_unreadable(last_step_, peer, topics))
+    apply_link_events(last_step_);
   access.ban_forgers(last_step_);
   links.emit_granted_dials();
   storage.flush_disk(last_step_);
@@ -121,6 +126,7 @@ void CoreParts::on_deadline(Time now) {
     names.expire(now);
     leases.sweep(now);
     absences.sweep(now);
+    rosters.sweep_grants(now);
     fleet.sweep(now);
     manager.stream_ends().fold_ended(peer.directory);
   }

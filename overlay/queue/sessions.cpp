@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/queue/sessions.hpp"
 
+#include "overlay/access/access_table.hpp"
 #include "overlay/queue/mutants.hpp"
 
 namespace boato::queue {
@@ -75,19 +76,29 @@ bool Sessions::has_unsent() const {
   return std::ranges::any_of(sessions_, [](const auto& entry) { return !entry.second.unsent.empty(); });
 }
 
+// The messages of a binding are events of its topics.
+bool Sessions::may_serve(Time now, const PeerId& client, const Session& session, const State& state) const {
+  const AccessTable& access = context_.core.access();
+  const std::string& pattern = state.settings().pattern;
+  return session.unsent.empty() ||
+         (access.allows(now, client, Right::publish, context_.topic) &&
+          (pattern.empty() || access.allows(now, client, Right::subscribe, pattern)));
+}
+
 bool Sessions::flush(Time now, const State& state, const Figures& figures) {
   bool more = false;
   update_.figures = figures;
   for (auto at = sessions_.begin(); at != sessions_.end();) {
     const StreamKey& client = at->first;
     Session& session = at->second;
-    const bool starved =
-        session.starved_since != never && now - session.starved_since > context_.config.silence_max;
+    const bool declined =
+        !may_serve(now, client.publisher, session, state) ||
+        (session.starved_since != never && now - session.starved_since > context_.config.silence_max);
     // A restarted client numbers its sessions from 1 again, and must not take this one for its own.
     const LinkInfo* link = context_.core.links().find(client.publisher);
     const bool restarted = link && link->incarnation != client.incarnation;
-    if (starved || restarted || now - session.heard > 2 * context_.config.silence_max) {
-      if (starved) decline(now, client.publisher, session.id);
+    if (declined || restarted || now - session.heard > 2 * context_.config.silence_max) {
+      if (declined) decline(now, client.publisher, session.id);
       at = sessions_.erase(at);
       continue;
     }

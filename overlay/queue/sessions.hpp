@@ -47,6 +47,8 @@ class Sessions {
   };
 
   static void offer(Session& session, LeaseId lease);
+  [[nodiscard]] bool may_serve(Time now, const PeerId& client, const Session& session,
+                               const State& state) const;
   // False: the Update is full.
   bool add_grants(Time now, const StreamKey& client, Session& session, const State& state);
   void send(Time now, const StreamKey& client, Session& session, const State& state);

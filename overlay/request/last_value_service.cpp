@@ -73,7 +73,8 @@ bool LastValueService::on_message(const DirectMessage& message) {
   if (!wire::decode(message.body.bytes(), query)) return false;
   const wire::LastValue answer{query.query};
   for (const LastValueStore::Values& kept : values(message.topic))
-    outbox_.send(*from, message.topic, wire::Service::last_values, answer, kept.batch);
+    if (core_.may_read(from->id, message.topic, kept.batch))
+      outbox_.send(*from, message.topic, wire::Service::last_values, answer, kept.batch);
   outbox_.send(*from, message.topic, wire::Service::last_values, answer);
   answering_ = true;
   return true;

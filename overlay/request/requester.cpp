@@ -83,7 +83,7 @@ bool Requester::is_eligible(const Open& open, const ResponderSurvey::Match& matc
 void Requester::send_to_responders(Time now, Open& open) {
   const ResponderSurvey& survey = open.topic->survey;
   if (!survey.may_choose(now)) return;
-  std::vector<ResponderSurvey::Match> matches = survey.matching(open.request.name);
+  std::vector<ResponderSurvey::Match> matches = survey.matching(now, open.request.name);
   if (matches.size() > 1) {
     std::rotate(matches.begin(), matches.begin() + static_cast<std::ptrdiff_t>(++turn_ % matches.size()),
                 matches.end());

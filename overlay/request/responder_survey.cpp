@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/request/responder_survey.hpp"
 
+#include "overlay/access/access_table.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/membership/directory.hpp"
 #include "overlay/wire/statement.hpp"
@@ -34,10 +35,11 @@ void ResponderSurvey::refresh(Time now) {
   if (round_ == 0 || now >= round_at_ + survey_refresh_every) begin_round(now);
 }
 
-std::vector<ResponderSurvey::Match> ResponderSurvey::matching(std::string_view name) const {
+std::vector<ResponderSurvey::Match> ResponderSurvey::matching(Time now, std::string_view name) const {
   std::vector<Match> matches;
   for (const auto& [id, candidate] : candidates_) {
     if (candidate.offers.empty() || !outbox_.is_up(candidate.link)) continue;
+    if (!core_.access().allows(now, id, Right::subscribe, name)) continue;
     for (const Offer& offer : candidate.offers)
       if (pattern_takes(offer.pattern, name)) matches.push_back({{candidate.link, offer.id}, offer.group});
   }

@@ -42,7 +42,8 @@ class ResponderSurvey {
   [[nodiscard]] bool running() const { return completed_ < round_; }
   // False during the first moments. The first peer to answer would otherwise get every guest's request.
   [[nodiscard]] bool may_choose(Time now) const { return completed_ > 0 || now >= choose_from_; }
-  [[nodiscard]] std::vector<Match> matching(std::string_view name) const;
+  // It leaves out the peers that may not subscribe to the name.
+  [[nodiscard]] std::vector<Match> matching(Time now, std::string_view name) const;
   [[nodiscard]] TopicTag tag() const { return tag_; }
 
   void on(Time now, const LinkedPeer& from, const wire::ResponderList& list, Bytes body);

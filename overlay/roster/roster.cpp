@@ -43,7 +43,6 @@ void erase(std::vector<RingMember>& ring, std::span<const MemberRecord* const> s
   ring.erase(to, ring.end());
 }
 
-bool receives(const MemberRecord& record) { return record.interest != Interest::nothing; }
 bool has_predicate(const MemberRecord& record) { return record.interest == Interest::predicate; }
 bool leaving(const MemberRecord& record) { return (record.flags & wire::flag_leaving) != 0; }
 
@@ -158,7 +157,7 @@ void Roster::settle() {
   if (added_.empty()) return;
   std::ranges::sort(added_, ring_before);
   const auto fresh_others = static_cast<std::size_t>(
-      std::ranges::count_if(added_, [](const RingMember& m) { return !receives(*m.record); }));
+      std::ranges::count_if(added_, [this](const RingMember& m) { return !receives(*m.record); }));
   if (others_ == 0 && fresh_others > 0) all_ = receivers_;
   if (others_ + fresh_others > 0) insert(all_, added_);
   others_ += fresh_others;
@@ -166,7 +165,7 @@ void Roster::settle() {
     digest_ += m.record->hash;
     filtered_ += has_predicate(*m.record) ? 1 : 0;
   }
-  std::erase_if(added_, [](const RingMember& m) { return !receives(*m.record); });
+  std::erase_if(added_, [this](const RingMember& m) { return !receives(*m.record); });
   insert(receivers_, added_);
   added_.clear();
   ++revision_;
@@ -201,6 +200,23 @@ void Roster::replace(const MemberRecord* known, const MemberRecord* record) {
   filtered_ -= has_predicate(*known) ? 1 : 0;
   pool_.drop(known);
   ++revision_;
+}
+
+bool Roster::bar(const PeerId& peer, bool barred) {
+  const auto at = std::ranges::lower_bound(barred_, peer);
+  if ((at != barred_.end() && *at == peer) == barred) return false;
+  if (barred)
+    barred_.insert(at, peer);
+  else
+    barred_.erase(at);
+  std::vector<RingMember> ring{all().begin(), all().end()};
+  receivers_.clear();
+  std::ranges::copy_if(ring, std::back_inserter(receivers_),
+                       [this](const RingMember& m) { return receives(*m.record); });
+  others_ = ring.size() - receivers_.size();
+  all_ = others_ > 0 ? std::move(ring) : std::vector<RingMember>{};
+  ++revision_;
+  return true;
 }
 
 void Roster::take_out(std::span<const MemberRecord* const> sorted) {

@@ -13,6 +13,7 @@
 #include "overlay/roster/roster_config.hpp"
 #include "overlay/roster/split.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -69,10 +70,15 @@ class Roster {
   Roster(const Roster&) = delete;
   Roster& operator=(const Roster&) = delete;
 
-  // Members whose interest is not `nothing`, and all members; both by rising place.
+  // Members that are not barred and whose interest is not `nothing`, and all members; both by rising place.
   [[nodiscard]] std::span<const RingMember> receivers() const { return receivers_; }
   [[nodiscard]] std::span<const RingMember> all() const { return others_ == 0 ? receivers_ : all_; }
   [[nodiscard]] std::size_t size() const { return receivers_.size() + others_; }
+  [[nodiscard]] bool receives(const MemberRecord& member) const {
+    return member.interest != Interest::nothing && !std::ranges::binary_search(barred_, member.id);
+  }
+  // A barred peer is no receiver, whatever its entry says. True if that is a change.
+  bool bar(const PeerId& peer, bool barred);
   // Members with a predicate. None: nobody need ask what an event says.
   [[nodiscard]] std::size_t filtered() const { return filtered_; }
   [[nodiscard]] const MemberRecord* find(const PeerId& peer) const;
@@ -152,6 +158,7 @@ class Roster {
   const RosterConfig& config_;
   std::vector<RingMember> receivers_;
   std::vector<RingMember> all_;  // empty while every member is a receiver
+  std::vector<PeerId> barred_;   // sorted
   std::size_t others_ = 0;
   std::size_t filtered_ = 0;
   std::vector<RingMember> added_;  // by merge_one, until settle

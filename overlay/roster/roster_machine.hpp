@@ -80,6 +80,7 @@ class RosterMachine {
   [[nodiscard]] Time next_deadline() const;
 
   [[nodiscard]] const Roster& roster() const { return roster_; }
+  bool bar(const PeerId& peer, bool barred) { return roster_.bar(peer, barred); }
   [[nodiscard]] bool ready() const { return status_.ready(); }
   [[nodiscard]] Bytes own_statement() const { return local_.statement(); }
   [[nodiscard]] std::uint64_t own_version() const { return local_.version(); }

@@ -5,6 +5,8 @@
 #include "overlay/stream/have_codec.hpp"
 #include "tests/core/lifecycle_lab.hpp"
 
+#include <set>
+
 namespace boato::lab {
 namespace {
 
@@ -117,6 +119,7 @@ TEST(Access, WithAnAuthorityNoOtherPeerMayRule) {
 TEST(Access, ReceiversRefuseEventsOutsideAGrantAndAfterItsExpiry) {
   AccessLab lab{with_authority()};
   const TopicTag tag = lab.all_subscribe(3);
+  lab.grant(1, may(Right::subscribe, "t"));
   lab.grant(3, may(Right::publish, "other"));
   lab.publish(3, tag, "outside");
   lab.pass(seconds{10});
@@ -132,9 +135,40 @@ TEST(Access, ReceiversRefuseEventsOutsideAGrantAndAfterItsExpiry) {
   EXPECT_EQ(times(lab.at(1), "expired"), 0U);
 }
 
+TEST(Access, NoFrameCarriesAnEventToAPeerThatMayNotSubscribe) {
+  AccessLab lab{with_authority()};
+  const TopicTag tag = lab.all_subscribe(0);
+  lab.grant(0, {{{{"t"}, {"t"}, {}}}, UINT64_MAX});
+  lab.grant(1, may(Right::subscribe, "t"));
+  lab.grant(2, may(Right::subscribe, "t", lab.at(2).self.wall_us(lab.now() + seconds{5})));
+  lab.grant(3, may(Right::subscribe, "other"));
+  lab.pass(seconds{5});
+  std::set<std::size_t> reached;
+  lab.drop = [&](const Lab::Packet& packet, wire::Kind) {
+    if (text(packet.body.bytes()).find("secret") != std::string_view::npos) reached.insert(packet.to);
+    return false;
+  };
+
+  lab.publish(0, tag, "secret");
+  lab.pass(seconds{1});
+  std::array<std::byte, 64> room{};
+  HaveWriter wanted{room};
+  const Self& publisher = lab.at(0).self;
+  const std::array first{SeqRange{Seq{1}, Seq{1}}};
+  ASSERT_TRUE(wanted.add(
+      wire::stream_tag(toy_crypto(), lab.at(0).core->topic(tag)->id, publisher.id, publisher.incarnation),
+      Seq{}, first));
+  for (const std::size_t asker : {2U, 3U}) lab.inject(asker, 0, wire::Pull{tag, wanted.written()});
+  lab.pass(seconds{30});
+
+  EXPECT_EQ(reached, std::set<std::size_t>{1});
+  EXPECT_EQ(lab.at(0).core->topic(tag)->receivers, 2U);
+}
+
 TEST(Access, AnEventCannotBorrowAGrantedNameInAnotherTopic) {
   AccessLab lab{with_authority()};
   const TopicTag tag = lab.all_subscribe(3);
+  lab.grant(1, may(Right::subscribe, "t"));
   lab.grant(3, may(Right::publish, "mine"));
   std::array<std::byte, 64> ext{};
   wire::EventView event;

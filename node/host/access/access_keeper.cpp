@@ -25,15 +25,29 @@ Result<void> AccessKeeper::load() {
     if (!content.starts_with(access_file_header)) return damaged;
     wire::StatementView statement;
     for (Bytes rest = bytes(content).subspan(access_file_header.size()); !rest.empty();
-         rest = rest.subspan(statement.whole.size()))
+         rest = rest.subspan(statement.whole.size())) {
       if (!wire::parse_statement(rest, statement) ||
           core_.add_rule(statement.whole) >= AccessTable::Merge::malformed)
         return damaged;
+      if (auto same = check_authority(statement); !same) return same;
+    }
   }
   digest_ = core_.access().digest();
   denied_ = denied_peers();
   share_own_rights();
   return {};
+}
+
+// Only an authority issues grants. A node that forgot the setting would serve its data to every member.
+Result<void> AccessKeeper::check_authority(const wire::StatementView& statement) const {
+  wire::AccessRule rule;
+  if (core_.access().has_authority() || settings_.drops_authority ||
+      !wire::decode_record(statement.body, rule) ||
+      rule.verb != static_cast<std::uint8_t>(wire::AccessVerb::grant))
+    return {};
+  return Error{Errc::bad_config,
+               "the data folder belongs to an overlay with an authority: set access.authority to " +
+                   to_text(statement.issuer) + ", or to none to give every member all rights"};
 }
 
 std::set<PeerId> AccessKeeper::denied_peers() const {

@@ -3,6 +3,7 @@
 // The file is the line "boato-access-1" and the rules' statements. Loop thread only.
 #pragma once
 
+#include "node/host/access/grant_watch.hpp"
 #include "node/host/access/own_rights.hpp"
 #include "node/host/config/settings.hpp"
 #include "node/host/delivery/log.hpp"
@@ -25,10 +26,12 @@ class AccessKeeper {
   void update(Time now) {
     if (core_.access().digest() != digest_ || (failure_ && now >= retry_at_)) follow(now);
   }
+  [[nodiscard]] GrantWatch& grants() { return grants_; }
   // Why the file lacks a rule.
   [[nodiscard]] const std::optional<Error>& failure() const { return failure_; }
 
  private:
+  [[nodiscard]] Result<void> check_authority(const wire::StatementView& statement) const;
   void follow(Time now);
   void share_own_rights();
   [[nodiscard]] std::set<PeerId> denied_peers() const;
@@ -38,6 +41,7 @@ class AccessKeeper {
   OwnRights& own_;
   HostLog& log_;
   const std::string path_;
+  GrantWatch grants_{core_.access(), core_.self(), log_};
   std::uint64_t digest_ = 0;
   std::set<PeerId> denied_;  // as last logged
   std::optional<Error> failure_;

@@ -174,6 +174,9 @@ ApiCall<void> prepare_creation(PeerCommon& peer, const std::string& name, const 
                                Duration within) {
   if (const auto allowed = peer.rights.check(Right::administer, queue::topic_of(name)); !allowed)
     co_return allowed;
+  if (!options.pattern.empty())
+    if (const auto allowed = peer.rights.check(Right::subscribe, options.pattern); !allowed)
+      co_return allowed;
   const auto valid = co_await check_history(peer, options, within);
   if (!valid || options.dead_letter.empty()) co_return valid;
   const QueueOptions letters{
@@ -266,6 +269,7 @@ ApiCall<Subscription> join_consumer_group(PeerCommon& peer, const std::string& p
         Errc::not_allowed,
         "a consumer group has its own position and order: it cannot be durable, optimistic or lossy, show "
         "filtered events, or ask for another order"};
+  if (const auto allowed = peer.rights.check(Right::subscribe, pattern); !allowed) co_return allowed.error();
   const auto where = canonical_predicate(options.where);
   if (!where) co_return where.error();
   const std::string name = group_queue_name(options.group, pattern, *where);

@@ -200,6 +200,10 @@ std::vector<std::string> split_all(const std::vector<std::string>& lists) {
 }
 
 Result<void> apply(Settings& settings, Options& options, const std::string& name, const std::string& value) {
+  if (name == "access.authority" && value == "none") {
+    settings.drops_authority = true;
+    return {};
+  }
   if (const auto* at = std::ranges::find(keys, std::string_view{name}, &Key::name); at != std::end(keys)) {
     if (at->set(settings, value)) return {};
     if (name == "access.authority")

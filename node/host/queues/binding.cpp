@@ -2,6 +2,7 @@
 #include "node/host/queues/binding.hpp"
 
 #include "node/host/delivery/subscription_state.hpp"
+#include "overlay/access/access_table.hpp"
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/membership/domains.hpp"
@@ -67,10 +68,25 @@ Start Binding::start_in(const std::string& source, bool bound) const {
                                                                             : options_.from;
 }
 
+// The creator chooses where dead messages go. A grant that has only expired still counts, so that a queue
+// outlives the guest that created it.
+bool Binding::creator_may_read() const {
+  const TopicRecord* queue = core_.directory().find(queue_);
+  if (!queue || !core_.access().has_authority()) return true;
+  const Rights* grant = core_.access().grant_of(queue->creator);
+  return grant && grant->covers(Right::subscribe, options_.pattern);
+}
+
 void Binding::update_sources(Time now, const queue::Keeper& keeper) {
   update_at_ = now + sources_update_every;
   reads_disk_ = keeper.first() && keeper.serving();
   facts_ = {};
+  if (!creator_may_read()) {
+    keeper.context().port.warn(
+        "queue.stalled", keeper.context().topic,
+        "the binding stops, because the grant of the queue's creator does not cover " + options_.pattern, 0);
+    return stop(now);
+  }
   const bool exact = !has_wildcard(options_.pattern);
   const std::vector<std::string> names =
       reads_disk_ || exact ? disk_sources(core_, options_.pattern) : std::vector<std::string>{};

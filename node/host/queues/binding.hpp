@@ -53,6 +53,7 @@ class Binding {
 
   [[nodiscard]] std::optional<Source> subscribe(Time now, const std::string& pattern, const Start& from,
                                                 bool durable);
+  [[nodiscard]] bool creator_may_read() const;
   void update_sources(Time now, const queue::Keeper& keeper);
   [[nodiscard]] Start start_in(const std::string& source, bool bound) const;
   void commit(Source& source, queue::Keeper& keeper) const;

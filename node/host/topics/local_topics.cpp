@@ -63,6 +63,20 @@ void LocalTopics::unsubscribe(Time now, const SubscriptionState* subscription) {
   subscriptions_.remove_feed(*feed);
 }
 
+void LocalTopics::end_forbidden(Time now) {
+  std::vector<const SubscriptionState*> ended;
+  for (const auto& feed : subscriptions_.feeds()) {
+    SubscriptionState& subscription = feed->subscription();
+    const auto allowed = common_.rights.check(Right::subscribe, subscription.pattern());
+    if (allowed) continue;
+    subscription.refuse(subscription.pattern(), allowed.error());
+    dispatcher_.mark_for_wake(*feed);
+    ended.push_back(&subscription);
+  }
+  dispatcher_.wake();
+  for (const SubscriptionState* subscription : ended) unsubscribe(now, subscription);
+}
+
 void LocalTopics::schedule(const SubscriptionState* subscription) {
   if (Feed* feed = subscriptions_.find_feed(subscription)) dispatcher_.mark_for_wake(*feed);
 }

@@ -47,6 +47,8 @@ class LocalTopics {
   Result<void> subscribe(Time now, const std::shared_ptr<SubscriptionState>& subscription,
                          std::optional<EventFilter> filter);
   void unsubscribe(Time now, const SubscriptionState* subscription);
+  // Ends the subscriptions that this peer's grant no longer covers.
+  void end_forbidden(Time now);
   // Wakes a subscription that the application has resumed.
   void schedule(const SubscriptionState* subscription);
   // Lets a lagging subscription catch up after its queue has drained.

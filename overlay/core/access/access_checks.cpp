@@ -2,6 +2,7 @@
 #include "overlay/core/access/access_checks.hpp"
 
 #include "overlay/base/system_topics.hpp"
+#include "overlay/core/access/read_guard.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/wire/event_topic.hpp"
 
@@ -64,15 +65,7 @@ bool admit_batch(Time now, PeerContext& peer, const LinkInfo& from, const TopicS
 }
 
 bool admit_reader(Time now, PeerContext& peer, const LinkInfo& from, const TopicState& topic) {
-  if (!peer.access.has_authority() || topic.is_channel() || from.peer == peer.self.id ||
-      was_replica(peer, from.peer, topic))
-    return true;
-  const Rights* rights = peer.access.valid_grant(now, from.peer);
-  const auto reaches = [&](const std::string& pattern) {
-    return pattern_covers(pattern, topic.name) || peer.domains.takes_any(pattern, topic.name);
-  };
-  return count_refusal(rights && std::ranges::any_of(rights->of(Right::subscribe), reaches), peer, from,
-                       topic);
+  return count_refusal(topic.is_channel() || may_receive(now, peer, from.peer, topic), peer, from, topic);
 }
 
 bool admit_administrator(Time now, PeerContext& peer, const LinkInfo& from, const TopicState& topic) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/topics/roster_driver.hpp"
 
+#include "overlay/core/access/read_guard.hpp"
 #include "overlay/core/base/mutants.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/interest/covers.hpp"
@@ -206,6 +207,8 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
   Effects& fx = peer_.fx;
   const std::vector<RosterChange> changes{topic.roster().changes().begin(), topic.roster().changes().end()};
   topic.roster().clear_changes();
+  if (peer_.access.has_authority())
+    for (const RosterChange& change : changes) apply_grant(now, topic, change.peer);
   for (const RosterChange& change : changes) {
     if (const MemberRecord* member = topic.members().find(change.peer))
       delivery_.start_resumed_stream(now, topic, *member);
@@ -216,13 +219,7 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
         if (change.peer != peer_.self.id)
           fx.tell({TopicNotice::Kind::member_joined, topic.tag, change.peer, 0, {}});
         break;
-      case RosterChange::Kind::updated:
-        with_channel(topic, [&](TopicState& t) { t.multicast.on_member_changed(now, change.peer, fx); });
-        topic.multicast.on_member_left(now, fx);  // it may have stopped receiving
-        // The host compares the new entry with the former one.
-        if (change.peer != peer_.self.id)
-          fx.tell({TopicNotice::Kind::member_joined, topic.tag, change.peer, 0, {}});
-        break;
+      case RosterChange::Kind::updated: on_member_updated(now, topic, change.peer); break;
       case RosterChange::Kind::left:
         with_channel(topic, [&](TopicState& t) {
           t.multicast.on_member_changed(now, change.peer, fx);
@@ -241,6 +238,37 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
       case RosterChange::Kind::announce_contact: announce_contact(now, topic); break;
     }
   }
+}
+
+bool RosterDriver::apply_grant(Time now, TopicState& topic, const PeerId& id) const {
+  return topic.roster().bar(id, topic.members().find(id) && !may_receive(now, peer_, id, topic));
+}
+
+void RosterDriver::follow_grants(Time now) {
+  if (std::exchange(grants_digest_, peer_.access.digest()) != peer_.access.digest()) sweep_grants(now);
+}
+
+// Besides the rules, the time and the topics of a domain decide who may receive.
+void RosterDriver::sweep_grants(Time now) {
+  if (!peer_.access.has_authority()) return;
+  for (const auto& open : topics_.all()) {
+    if (open->is_channel() || !open->role.joined()) continue;
+    std::vector<PeerId> changed;
+    for (const RingMember& member : open->members().all())
+      if (member.record->interest != Interest::nothing &&
+          open->members().receives(*member.record) != may_receive(now, peer_, member.record->id, *open))
+        changed.push_back(member.record->id);
+    for (const PeerId& id : changed)
+      if (TopicState& topic = topics_.edit(*open); apply_grant(now, topic, id))
+        on_member_updated(now, topic, id);
+  }
+}
+
+void RosterDriver::on_member_updated(Time now, TopicState& topic, const PeerId& id) {
+  with_channel(topic, [&](TopicState& t) { t.multicast.on_member_changed(now, id, peer_.fx); });
+  topic.multicast.on_member_left(now, peer_.fx);  // it may have stopped receiving
+  // The host compares the new entry with the former one.
+  if (id != peer_.self.id) peer_.fx.tell({TopicNotice::Kind::member_joined, topic.tag, id, 0, {}});
 }
 
 void RosterDriver::apply_mesh_changes(Time now, TopicState& topic) {

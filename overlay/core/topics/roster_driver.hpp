@@ -43,8 +43,13 @@ class RosterDriver {
   // Call these after anything that may have changed the roster or the mesh.
   void apply_roster_changes(Time now, TopicState& topic);
   void apply_mesh_changes(Time now, TopicState& topic);
+  // These bar the members that may not subscribe: after a change of the access rules, and once a second.
+  void follow_grants(Time now);
+  void sweep_grants(Time now);
 
  private:
+  bool apply_grant(Time now, TopicState& topic, const PeerId& id) const;
+  void on_member_updated(Time now, TopicState& topic, const PeerId& id);
   void on_roster_ready(Time now, TopicState& topic, LinkId welcomed_by);
   void replace_lost_contacts(Time now, const TopicState& topic);
 
@@ -55,6 +60,7 @@ class RosterDriver {
   Time attributes_announced_{};
   // The highest version of a goodbye. A topic that is reopened in the same instant must exceed it.
   std::uint64_t left_version_ = 0;
+  std::uint64_t grants_digest_ = 0;
 };
 
 }  // namespace boato

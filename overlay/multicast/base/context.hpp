@@ -48,9 +48,7 @@ struct MulticastContext {
   [[nodiscard]] std::span<const RingMember> receivers() const {
     return to_all ? roster.all() : roster.receivers();
   }
-  [[nodiscard]] bool receives(const MemberRecord& member) const {
-    return to_all || member.interest != Interest::nothing;
-  }
+  [[nodiscard]] bool receives(const MemberRecord& member) const { return to_all || roster.receives(member); }
 };
 
 }  // namespace boato
