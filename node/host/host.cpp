@@ -245,6 +245,7 @@ Result<bool> Host::open_catalog() {
 }
 
 void Host::store_state() {
+  if (!catalog_) return;
   catalog_->update(now_, *core_);
   if (std::exchange(stored_state_, catalog_->stored_revision()) == stored_state_) return;
   core_->on_state_stored(now_, stored_state_);
@@ -384,7 +385,7 @@ void Host::turn() {
     carry_out();
   }
   inspector_->collect_responses(now_);
-  if (catalog_) store_state();
+  store_state();
   // Writing tells the core how much waits, and links that break are told: both may answer.
   for (int round = 0; round < 4; ++round) {
     network_->flush(now_);

@@ -211,6 +211,13 @@ class Stops(FleetTest):
         self.assertNotIn("node.at_risk", c.err())
         self.assertRegex(b.err(), r" warn .*node\.at_risk.*ledger")
 
+    def test_a_node_without_a_folder_stops_while_a_newcomer_awaits_admission(self):
+        a, b, c = nodes = self.lab.cluster(disk=False)
+        await_admission(nodes)
+        kill_all([b, c])
+        self.lab.node("d", join=a)
+        self.assertEqual(a.stop(), 0)
+
     def test_a_restored_folder_counts_as_a_lost_disk(self):
         a, b, c = nodes = self.lab.cluster()
         a.run("topic", "create", "ledger", *ORDERED).ok()
