@@ -247,6 +247,16 @@ bool PastReader::sure(Time now) const {
   return told >= quorum() || (told > 0 && now - began_ >= context_.config.unsure_after);
 }
 
+// A replica resolves the start position when it answers. A late answer must not skip the first events of a
+// stream that has begun since the quorum's answers.
+bool PastReader::is_owed_whole(const StreamKey& key) const {
+  if (resumed_) return true;
+  if (!starts_fixed_ || start_.kind == PastKind::beginning) return false;
+  const StreamTag tag =
+      wire::stream_tag(*context_.self.crypto, context_.topic, key.publisher, key.incarnation);
+  return std::ranges::find(unnamed_, tag, &Unnamed::tag) == unnamed_.end();
+}
+
 bool PastReader::on(Time now, const LinkInfo& from, const wire::PastTell& tell, Effects& fx) {
   const auto voter = context_.set.index_of(from.peer);
   if (!voter || !begun_ || bounded_ || (voters_[*voter].told && unnamed_.empty())) return true;
@@ -259,7 +269,7 @@ bool PastReader::on(Time now, const LinkInfo& from, const wire::PastTell& tell, 
   for (const StreamSpan& s : spans_) {
     const StreamKey key{s.publisher, s.incarnation};
     Track* t = find(key);
-    if (!t) t = make(now, key, resumed_ ? Seq{} : s.from);  // a cursor is owed all of what is new
+    if (!t) t = make(now, key, is_owed_whole(key) ? Seq{} : s.from);
     if (!t) {
       fx.drop(DropReason::streams_full, context_.tag, s.publisher);
       continue;
@@ -270,6 +280,7 @@ bool PastReader::on(Time now, const LinkInfo& from, const wire::PastTell& tell, 
     know(now, *t, s.upto);
   }
   if (!tell.more) voters_[*voter].told = true;
+  starts_fixed_ = starts_fixed_ || knows_starts();
   settle_early(now);
   wake(now);
   look(now, fx);

@@ -143,6 +143,7 @@ class PastReader {
   [[nodiscard]] bool begins_now() const {
     return !resumed_ && (start_.kind == PastKind::now || start_.kind == PastKind::last);
   }
+  [[nodiscard]] bool is_owed_whole(const StreamKey& key) const;
   [[nodiscard]] std::size_t answers() const;
   [[nodiscard]] std::size_t reachable() const;
   [[nodiscard]] std::size_t quorum() const;
@@ -188,6 +189,7 @@ class PastReader {
   bool begun_ = false, room_ = true, live_ = false, resumed_ = false;
   bool bounded_ = false;        // it reads only its tracks, up to their marks
   bool anew_ = false;           // replicas that are gone have said where streams begin
+  bool starts_fixed_ = false;   // a quorum has answered, also if its replicas are gone
   std::optional<LinkId> main_;  // whose order of arrival is followed
   std::uint64_t place_ = 0;     // in it; 0: not any more
   std::optional<LinkId> asked_;

@@ -150,6 +150,18 @@ TEST_F(Reading, OtherReplicasAreAskedAnew) {
   EXPECT_EQ(out(), "8:1-1 9:3-3 live");
 }
 
+TEST_F(Reading, ALateAnswerDoesNotSkipAStreamThatBeganAfterTheReader) {
+  begin({PastKind::events, 0, {}});
+  tell({span(9, 2, 2)});
+  EXPECT_EQ(out(), "live");
+  set = wire::ReplicaSet{std::array{peer(1), peer(2), peer(3)}};
+  reader->ask_anew(now);
+  tell({span(8, 1, 1), span(9, 2, 2)}, 0, 2);
+  turn();
+  give(8, 1, 1);
+  EXPECT_EQ(out(), "8:1-1");
+}
+
 TEST_F(Reading, WhatNobodyHasIsLostAfterAWhile) {
   begin();
   tell({span(9, 0, 3)}, 1);
