@@ -500,8 +500,8 @@ std::uint64_t PeerCore::save(Time now, TopicTag topic, ReaderId reader, bool for
 bool PeerCore::reader_ready(TopicTag topic, ReaderId reader) const {
   return parts().readers.position_is_durable(topic, reader);
 }
-bool PeerCore::may_read(const PeerId& reader, TopicTag topic, Bytes batch) const {
-  return boato::may_read(parts().last_step(), parts().peer, reader, topic, batch);
+bool PeerCore::may_read(const PeerId& reader, TopicTag topic) const {
+  return may_receive(parts().last_step(), parts().peer, reader, topic);
 }
 const CursorKeeper* PeerCore::cursors(TopicTag tag) const {
   const TopicState* topic = parts().topics.find(tag);

@@ -283,8 +283,8 @@ class PeerCore {
   [[nodiscard]] bool dial_failed(const PeerId& peer) const;
   // Names this peer as a contact of a topic whose roster it has joined.
   void announce_contact(Time now, TopicTag topic);
-  // Whether the reader may get this batch of the topic.
-  [[nodiscard]] bool may_read(const PeerId& reader, TopicTag topic, Bytes batch) const;
+  // Whether the reader may get events of the topic.
+  [[nodiscard]] bool may_read(const PeerId& reader, TopicTag topic) const;
   // Null unless this peer is a replica that has all cursors of the topic.
   [[nodiscard]] const CursorKeeper* cursors(TopicTag topic) const;
   // This peer has all events of the stream up to here.

@@ -72,8 +72,8 @@ bool LastValueService::on_message(const DirectMessage& message) {
   wire::LastValueQuery query;
   if (!wire::decode(message.body.bytes(), query)) return false;
   const wire::LastValue answer{query.query};
-  for (const LastValueStore::Values& kept : values(message.topic))
-    if (core_.may_read(from->id, message.topic, kept.batch))
+  if (core_.may_read(from->id, message.topic))
+    for (const LastValueStore::Values& kept : values(message.topic))
       outbox_.send(*from, message.topic, wire::Service::last_values, answer, kept.batch);
   outbox_.send(*from, message.topic, wire::Service::last_values, answer);
   answering_ = true;

@@ -53,7 +53,7 @@ class Matrix(Guarded):
         intruders = {name: self.member(name, *self.ruled, *UNCHECKED)
                      for name in ("none", "other", "expired", "revoked", "denied")}
         intruders["unaware"] = self.member("unaware")
-        self.grant(intruders["other"], "--subscribe", "dev/2", "--publish", "boato/queue/group/#")
+        self.grant(intruders["other"], "--subscribe", "elsewhere", "--publish", "boato/queue/group/#")
         self.grant(intruders["expired"], *ALL, "--expires", "2s")
         self.grant(intruders["revoked"], *ALL)
         self.grant(intruders["revoked"])
@@ -83,18 +83,18 @@ class Matrix(Guarded):
 
 
 class Grants(Guarded):
-    def test_a_grant_for_one_name_of_a_prefix_topic_gives_only_its_events(self):
+    def test_a_grant_for_one_name_of_a_prefix_topic_gives_all_its_events(self):
         self.core.run("topic", "create", "dev/#", *DISK).ok()
-        device = self.member("device", *self.ruled, *UNCHECKED)
+        device = self.member("device", *self.ruled)
         self.grant(device, "--subscribe", "dev/1")
-        own, everything = device.sub("dev/1"), device.spawn("sub", "dev/#", "--from", "beginning")
+        own = device.sub("dev/1")
         publishers = [self.core.spawn("pub", topic, "--lines", stdin=as_lines([text] * 2000))
                       for topic, text in (("dev/1", "own"), ("dev/2", MARKER))]
         self.assertEqual([publisher.wait() for publisher in publishers], [0, 0])
 
         own.need(lambda: payloads(own) == ["own"] * 2000, "its events")
         self.assertEqual(device.history("dev/1"), ["own"] * 2000)
-        self.assertNotIn(MARKER, everything.out())
+        self.assertEqual(device.run("sub", "dev/#").code, 4)
 
     def test_a_subscriber_without_the_right_holds_up_no_receipt(self):
         stranger = self.member("stranger")

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/topics/handle_table.hpp"
 
-#include "overlay/access/access_table.hpp"
 #include "overlay/base/system_topics.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/membership/domains.hpp"
@@ -59,7 +58,6 @@ void HandleTable::add(TopicTag tag, const std::shared_ptr<PeerCommon>& peer) {
       common_.outboxes, tag, publisher_signs ? Outbox::Signer{&core_.self(), view->id} : Outbox::Signer{});
   handle->outbox->start_after(core_.last_published(tag));
   handle->outbox->start_small();
-  if (core_.access().has_authority()) handle->outbox->separate_names();
   handle->receipts = std::make_shared<ReceiptBook>(
       common_.id, common_.incarnation,
       [delivery = common_.delivery](std::function<void()> task) { delivery->post(std::move(task)); });

@@ -65,7 +65,8 @@ bool admit_batch(Time now, PeerContext& peer, const LinkInfo& from, const TopicS
 }
 
 bool admit_reader(Time now, PeerContext& peer, const LinkInfo& from, const TopicState& topic) {
-  return count_refusal(topic.is_channel() || may_receive(now, peer, from.peer, topic), peer, from, topic);
+  return count_refusal(topic.is_channel() || may_receive(now, peer, from.peer, topic.name), peer, from,
+                       topic);
 }
 
 bool admit_administrator(Time now, PeerContext& peer, const LinkInfo& from, const TopicState& topic) {

@@ -4,7 +4,6 @@
 #include "overlay/base/system_topics.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/wire/event_messages.hpp"
-#include "overlay/wire/event_topic.hpp"
 #include "overlay/wire/past_messages.hpp"
 #include "overlay/wire/selective_messages.hpp"
 
@@ -27,28 +26,19 @@ std::optional<TopicTag> topic_of_frame(Bytes envelope) {
 
 }  // namespace
 
-bool may_read(Time now, const PeerContext& peer, const PeerId& reader, TopicTag carrier, Bytes batch) {
-  if (!peer.access.has_authority() || reader == peer.self.id) return true;
-  const Rights* rights = peer.access.valid_grant(now, reader);
-  const TopicRecord* record = peer.directory.find(carrier);
-  if (!rights || !record) return false;
-  if (rights->covers(Right::subscribe, record->name)) return true;
-  wire::EventCursor events{wire::events_of(batch)};
-  for (wire::EventView event; events.next(event);) {
-    const std::string_view name = wire::topic_of(event).name;
-    if (name.empty() || !rights->covers(Right::subscribe, name)) return false;
-  }
-  return true;
-}
-
 // The topics of request/reply carry no events. A requester checks the responder's grant for each name.
-bool may_receive(Time now, const PeerContext& peer, const PeerId& reader, const TopicState& carrier) {
-  if (!peer.access.has_authority() || reader == peer.self.id || carrier.name.starts_with(request_topics))
+bool may_receive(Time now, const PeerContext& peer, const PeerId& reader, std::string_view carrier) {
+  if (!peer.access.has_authority() || reader == peer.self.id || carrier.starts_with(request_topics))
     return true;
   const Rights* rights = peer.access.valid_grant(now, reader);
   return rights && std::ranges::any_of(rights->of(Right::subscribe), [&](const std::string& pattern) {
-           return pattern_covers(pattern, carrier.name) || peer.domains.takes_any(pattern, carrier.name);
+           return pattern_covers(pattern, carrier) || peer.domains.takes_any(pattern, carrier);
          });
+}
+
+bool may_receive(Time now, const PeerContext& peer, const PeerId& reader, TopicTag carrier) {
+  const TopicRecord* record = peer.directory.find(carrier);
+  return record ? may_receive(now, peer, reader, record->name) : !peer.access.has_authority();
 }
 
 // An order channel has only sequence numbers, which publishers need too.
@@ -60,8 +50,7 @@ void withhold_unreadable(Time now, PeerContext& peer, const TopicTable& topics) 
     const auto tag =
         topic_of_frame<wire::Cast, wire::CastTo, wire::Repair, wire::PastGive>(peer.fx.envelope(send));
     const TopicState* topic = tag ? topics.find(*tag) : nullptr;
-    if (!tag || (topic && topic->is_channel()) || may_read(now, peer, link->peer, *tag, send.body.bytes()))
-      return false;
+    if (!tag || (topic && topic->is_channel()) || may_receive(now, peer, link->peer, *tag)) return false;
     peer.fx.drop(DropReason::not_allowed, *tag, link->peer);
     return true;
   });

@@ -8,12 +8,11 @@
 
 namespace boato {
 
-// Whether the reader's grant covers every event of this batch of the carrier topic.
-[[nodiscard]] bool may_read(Time now, const PeerContext& peer, const PeerId& reader, TopicTag carrier,
-                            Bytes batch);
-// Whether the reader's grant covers any topic of the carrier.
+// Whether the reader's grant covers any name of the carrier topic. Such a reader gets all of the carrier's
+// events, because the names share streams and a reader cannot pass a hole in a stream.
 [[nodiscard]] bool may_receive(Time now, const PeerContext& peer, const PeerId& reader,
-                               const TopicState& carrier);
+                               std::string_view carrier);
+[[nodiscard]] bool may_receive(Time now, const PeerContext& peer, const PeerId& reader, TopicTag carrier);
 
 // Removes the pending frames with a batch that their receiver may not read.
 void withhold_unreadable(Time now, PeerContext& peer, const TopicTable& topics);

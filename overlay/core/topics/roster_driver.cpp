@@ -241,7 +241,7 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
 }
 
 bool RosterDriver::apply_grant(Time now, TopicState& topic, const PeerId& id) const {
-  return topic.roster().bar(id, topic.members().find(id) && !may_receive(now, peer_, id, topic));
+  return topic.roster().bar(id, topic.members().find(id) && !may_receive(now, peer_, id, topic.name));
 }
 
 void RosterDriver::follow_grants(Time now) {
@@ -256,7 +256,7 @@ void RosterDriver::sweep_grants(Time now) {
     std::vector<PeerId> changed;
     for (const RingMember& member : open->members().all())
       if (member.record->interest != Interest::nothing &&
-          open->members().receives(*member.record) != may_receive(now, peer_, member.record->id, *open))
+          open->members().receives(*member.record) != may_receive(now, peer_, member.record->id, open->name))
         changed.push_back(member.record->id);
     for (const PeerId& id : changed)
       if (TopicState& topic = topics_.edit(*open); apply_grant(now, topic, id))
