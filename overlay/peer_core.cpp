@@ -500,6 +500,7 @@ std::uint64_t PeerCore::save(Time now, TopicTag topic, ReaderId reader, bool for
 bool PeerCore::reader_ready(TopicTag topic, ReaderId reader) const {
   return parts().readers.position_is_durable(topic, reader);
 }
+bool PeerCore::announces_filters() const { return parts().peer.config.interest_routed; }
 bool PeerCore::may_read(const PeerId& reader, TopicTag topic) const {
   return may_receive(parts().last_step(), parts().peer, reader, topic);
 }

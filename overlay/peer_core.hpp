@@ -285,6 +285,8 @@ class PeerCore {
   void announce_contact(Time now, TopicTag topic);
   // Whether the reader may get events of the topic.
   [[nodiscard]] bool may_read(const PeerId& reader, TopicTag topic) const;
+  // False with the setting `interest.routed=false`.
+  [[nodiscard]] bool announces_filters() const;
   // Null unless this peer is a replica that has all cursors of the topic.
   [[nodiscard]] const CursorKeeper* cursors(TopicTag topic) const;
   // This peer has all events of the stream up to here.

@@ -228,6 +228,7 @@ struct TopicInfo {
   std::string interest;  // of this peer as the others know it; "true" = everything, "false" = nothing
   std::vector<LocalInterest> local;
   std::vector<std::string> replica_names;  // in the order of `replicas`; the start of the id if none is known
+  std::vector<std::string> full_replicas;  // the names of those that have no room for this peer's last events
 };
 
 class Peer {

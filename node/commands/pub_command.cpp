@@ -233,6 +233,15 @@ Exit become_member(const PubArguments& pub, Client& client, const Report& report
   }
 }
 
+void name_full_replicas(const std::string& topic, Client& client, const Report& report) {
+  const auto info = client.ask(Json{{"do", "topic"}, {"topic", topic}}, std::chrono::seconds{1});
+  if (!info || info->empty()) return;
+  for (const Json& name : info->front().value("full_replicas", Json::array()))
+    if (name.is_string())
+      report.say("the store of replica " + printable(name.get<std::string>()) +
+                 " is full: free disk space, or shorten the retention of " + printable(topic));
+}
+
 PayloadSource source_for(const PubArguments& pub, const Report& report) {
   using From = PayloadSource::From;
   if (!pub.lines && pub.data_given && pub.data != "-") return {From::argument, pub.data};
@@ -330,6 +339,7 @@ Exit run_pub(const Arguments& arguments, const Config& config, Report& report) {
     }
   }
   const Exit exit = publish_all(pub, **client, signals, report);
+  if (exit == Exit::time_over) name_full_replicas(pub.topic, **client, report);
   const Exit left = (*client)->leave(report);
   return exit != Exit::done ? exit : left;
 }

@@ -301,6 +301,7 @@ Json to_json(const TopicInfo& info) {
             {"held_for_causes", info.held_for_causes},
             {"waiting", std::move(waiting)},
             {"held_for_quorum", info.held_for_quorum},
+            {"full_replicas", info.full_replicas},
             {"delivered", info.delivered},
             {"duplicates", info.duplicates},
             {"lost", info.lost},

@@ -2,6 +2,8 @@
 // How much room the device of the data folder has, and when that is too little for new events.
 #pragma once
 
+#include <sys/statvfs.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <functional>
@@ -35,5 +37,7 @@ struct SpaceLimits {
 // Asked before each commit; tests say what it answers.
 using SpaceProbe = std::function<Space()>;
 [[nodiscard]] Space space_of(const std::string& folder);
+// Blocks that the file system reserves for others count neither as used nor as free, as in df.
+[[nodiscard]] Space space_of(const struct statvfs& info);
 
 }  // namespace boato

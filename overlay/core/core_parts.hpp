@@ -44,9 +44,9 @@ class CoreParts {
   OrderChannels channels{peer, topics, storage, replicas};
   HistoryReaders readers{peer, topics};
   DeliveryPipeline delivery{peer, topics, storage, readers};
-  AbsenceWatch absences{peer, topics};
-  RosterDriver rosters{peer, topics, delivery};
-  TopicManager manager{peer, topics, storage, replicas, channels, delivery, rosters};
+  AbsenceWatch absences{peer, topics, replicas};
+  RosterDriver rosters{peer, topics, delivery, absences};
+  TopicManager manager{peer, topics, storage, replicas, channels, delivery, absences, rosters};
   PublishPath publisher{peer, topics, storage, delivery, manager};
   SequencerDriver sequencers{peer, topics, storage, channels, delivery, publisher};
   Reconfigurator reconfigurator{peer,    topics,   storage, replicas, channels,

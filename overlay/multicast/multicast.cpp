@@ -138,7 +138,7 @@ void Multicast::on_deadline(Time now, bool repairs_waiting, Effects& fx, std::ve
   selective_sender_.drain_unreachable(now, fx);
   sparse_.on_deadline(now, fx);
   orphans_.run_due_rounds(now, fx);
-  detector_.skip_lost(now, lost);
+  detector_.skip_lost(now, lost, fx);
   retransmitter_.on_deadline(now, fx);
   start_requester_.on_deadline(now, fx);
 }

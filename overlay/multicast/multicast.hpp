@@ -170,6 +170,7 @@ class Multicast {
   // The caller passes these on to the delivery queue.
   [[nodiscard]] std::span<const Voucher::Moved> moved() const { return sparse_.moved(); }
   void clear_moved() { sparse_.clear_moved(); }
+  [[nodiscard]] Time orphans_revealed_at() const { return sparse_.orphans_revealed_at(); }
 
   // --- Links, members and time.
 

@@ -85,20 +85,30 @@ bool Inheritance::on(Time now, const LinkInfo& from, const wire::PastGive& give,
         return false;
     }
     fx.count(Counter::events_pulled, batch->count);
-    context_.holder.keep(
-        now, wire::stream_tag(*context_.self.crypto, context_.topic, batch->publisher, batch->incarnation),
-        *batch, body, context_.journal, fx);
+    const StreamTag tag =
+        wire::stream_tag(*context_.self.crypto, context_.topic, batch->publisher, batch->incarnation);
+    const KeptStream* kept = context_.holder.kept().find(tag);
+    const auto estate = std::ranges::lower_bound(estates_, StreamKey{batch->publisher, batch->incarnation}, {}, &Estate::key);
+    pass_brought_events_ |= estate != estates_.end() && estate->tag == tag && batch->first <= estate->upto &&
+                            !(kept && kept->stored.accounted(SeqRange{batch->first, batch->last()}));
+    context_.holder.keep(now, tag, *batch, body, context_.journal, fx);
   }
   if ((give.flags & wire::past_last) == 0) return true;
   place_ = (give.flags & wire::past_more) != 0 ? std::max(place_, give.place) : 0;
   asked_until_ = never;
   due_ = now;
+  if (place_ == 0 && rereads_ && !pass_brought_events_) {
+    exhausted_.push_back(*rereads_);
+    mend_at_ = now;
+  }
+  if (place_ == 0) rereads_.reset();
   return true;
 }
 
 void Inheritance::on_link_down(Time now, LinkId link) {
   if (source_ != link) return;
   source_.reset();  // places are another one's with another replica: it begins anew there
+  rereads_.reset();
   place_ = 1;
   asked_until_ = never;
   due_ = now;
@@ -130,7 +140,7 @@ void Inheritance::read(Time now, Effects& fx) {
   if (place_ == 0 || !context_.journal.has_room()) return;
   if (asked_until_ != never && now < asked_until_) return;
   if (asked_until_ != never) on_link_down(now, *source_);  // it is silent: another one
-  if (const LinkInfo* link = whole_ ? context_.links.find(*whole_) : nullptr) source_ = link->id;
+  if (const LinkInfo* link = whole_ && !rereads_ ? context_.links.find(*whole_) : nullptr) source_ = link->id;
   for (const std::uint32_t told : {told_, lost_})
     for (std::size_t i = 0; i < former_.size() && !source_; ++i)
       if (const LinkInfo* link = context_.links.find(former_.voters()[i]); link && (told >> i & 1U) != 0)
@@ -138,6 +148,26 @@ void Inheritance::read(Time now, Effects& fx) {
   if (!source_) return;
   asked_until_ = now + 5 * context_.config.again_after;
   fx.send(*source_, Flow::control, wire::PastRead{context_.tag, wire::heir_reader, place_, {}, {}});
+}
+
+void Inheritance::read_again() {
+  std::vector<PeerId> unread;
+  if (whole_) unread.push_back(*whole_);
+  for (std::size_t i = 0; i < former_.size(); ++i)
+    if (((told_ | lost_) >> i & 1U) != 0) unread.push_back(former_.voters()[i]);
+  for (std::size_t i = 0; i < present_.size(); ++i)
+    if ((present_told_ >> i & 1U) != 0) unread.push_back(present_.voters()[i]);
+  std::erase_if(unread, [&](const PeerId& peer) { return std::ranges::count(exhausted_, peer) > 0; });
+  done_ = unread.empty() && !exhausted_.empty();
+  for (const PeerId& peer : unread) {
+    const LinkInfo* link = context_.links.find(peer);
+    if (!link) continue;
+    rereads_ = peer;
+    source_ = link->id;
+    place_ = 1;
+    pass_brought_events_ = false;
+    return;
+  }
 }
 
 void Inheritance::on_deadline(Time now, Effects& fx) {
@@ -156,7 +186,7 @@ void Inheritance::on_deadline(Time now, Effects& fx) {
   due_ = now + heir_retry;
   read(now, fx);
   if (place_ != 0 || mend_at_ > now) return;
-  mend_at_ = now + mend_every;
+  if (std::exchange(mend_at_, now + mend_every) != Time{}) read_again();
   for (const Estate& e : estates_) context_.holder.passed(now, e.tag, e.key, e.upto);
 }
 

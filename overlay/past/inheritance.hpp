@@ -80,6 +80,7 @@ class Inheritance {
   [[nodiscard]] bool has_all() const;
   void ask(Time now, Effects& fx);
   void read(Time now, Effects& fx);
+  void read_again();
 
   const Context context_;
   const wire::ReplicaSet former_, present_;
@@ -96,6 +97,11 @@ class Inheritance {
   std::uint64_t place_ = 1;       // in it; 0: it has ended
   Time asked_until_ = never;
   Time mend_at_{};
+  // If events are still missing after a repair, each replica that has answered is read once more. Nobody has
+  // them if all these passes bring nothing.
+  std::optional<PeerId> rereads_;
+  bool pass_brought_events_ = false;
+  std::vector<PeerId> exhausted_;
   Time due_ = never;
   bool done_ = false;
 };

@@ -34,6 +34,7 @@ void Keeper::on_delivery(Time now, const Delivery& delivery) {
     changes_.clear();
     if (!follower_.on_event(event, changes_)) continue;
     sessions_.on_applied(stream, state(), changes_);
+    if (changes_.bound) witnesses_.on_report(stream);
     if (serving_) consumers_.on_grants(state(), changes_);
     if (timers_origin_) timers_.on_changes(now, state(), changes_);
     if (serving_)

@@ -3,6 +3,7 @@
 // or another queue. Doing a duty twice changes nothing.
 #pragma once
 
+#include "overlay/queue/binding_witnesses.hpp"
 #include "overlay/queue/consumer_watch.hpp"
 #include "overlay/queue/forwarder.hpp"
 #include "overlay/queue/intake.hpp"
@@ -44,6 +45,7 @@ class Keeper {
   [[nodiscard]] const State& state() const { return follower_.state(); }
   [[nodiscard]] Figures figures(Time now) const;
   [[nodiscard]] const Context& context() const { return context_; }
+  [[nodiscard]] BindingWitnesses::Verdict judge_binding(Time now) { return witnesses_.judge(now, delay_); }
   // Call wake() after adding to it.
   [[nodiscard]] Intake& intake() { return intake_; }
 
@@ -67,6 +69,7 @@ class Keeper {
   Forwarder forwarder_;
   Intake intake_{context_};
   Trimmer trimmer_{context_, payloads_};
+  BindingWitnesses witnesses_{context_};
 
   std::uint64_t log_id_ = context_.log_id();
   ReaderId reader_{};

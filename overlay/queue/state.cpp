@@ -26,6 +26,7 @@ void Changes::clear() {
   mortal.clear();
   outcomes.clear();
   dead.clear();
+  bound = false;
 }
 
 void State::Step::report(Outcome outcome) const {
@@ -189,7 +190,8 @@ void State::on(const Step& step, const Checkpoint& checkpoint) {
   trimmed_bytes_ = checkpoint.trimmed_bytes;
 }
 
-void State::on(const Step&, const Bound& bound) {
+void State::on(const Step& step, const Bound& bound) {
+  step.changes.bound = true;
   bound_ = true;
   totals_.missed += bound.missed;
 }

@@ -26,6 +26,7 @@ struct Changes {
   std::vector<std::uint64_t> delayed, mortal;  // messages with a new countdown
   std::vector<Outcome> outcomes;
   std::vector<Forward> dead;
+  bool bound = false;  // the event's publisher has reported on the binding
 
   void clear();
 };

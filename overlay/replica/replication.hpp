@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 
 namespace boato {
 
@@ -40,6 +41,7 @@ struct Replication {
   bool lost = false;                     // its disk is gone, and it has not heard yet what was there
   Time nominated_at = never;             // when this process was last asked to become a replica
   bool began_as_nominee = false;         // its store had nothing of the topic before
+  std::set<PeerId> full;                 // replicas whose store has refused the last own events
   bool told_minority = false;            // publishers were
 
   // Links or replicas are others than before: machines that rest look again.

@@ -16,6 +16,7 @@ constexpr Duration last_values_within = std::chrono::seconds{3};
 constexpr Duration last_values_harvest_every = std::chrono::milliseconds{100};
 constexpr Duration last_values_sweep_every = std::chrono::seconds{10};
 constexpr std::size_t last_values_members_max = 64;
+constexpr std::uint64_t last_values_queries_max = 65536;
 
 }  // namespace
 
@@ -29,6 +30,8 @@ std::uint64_t LastValueService::collect(Time now, TopicTag topic) {
   // A subscriber without a filter has the values of all publishers.
   std::ranges::stable_partition(members,
                                 [](const MemberRecord* m) { return m->interest == Interest::everything; });
+  if (members.size() > last_values_members_max && members.front()->interest != Interest::everything)
+    incomplete_.insert(last_query_ + 1);
   members.resize(std::min(members.size(), last_values_members_max));
   std::vector<std::vector<std::byte>> unlinked;  // a dial may change the roster
   for (const MemberRecord* member : members) {
@@ -66,6 +69,8 @@ bool LastValueService::on_message(const DirectMessage& message) {
   if (!from) return true;
   Bytes batch;
   if (wire::LastValue value; wire::decode(message.body.bytes(), value, &batch)) {
+    if (wire::LastValuesEvicted end; queries_.contains(value.query) && wire::decode(message.body.bytes(), end))
+      incomplete_.insert(value.query);
     on_value(from->id, value.query, batch);
     return true;
   }
@@ -75,7 +80,10 @@ bool LastValueService::on_message(const DirectMessage& message) {
   if (core_.may_read(from->id, message.topic))
     for (const LastValueStore::Values& kept : values(message.topic))
       outbox_.send(*from, message.topic, wire::Service::last_values, answer, kept.batch);
-  outbox_.send(*from, message.topic, wire::Service::last_values, answer);
+  if (store_.has_evicted(message.topic))
+    outbox_.send(*from, message.topic, wire::Service::last_values, wire::LastValuesEvicted{query.query});
+  else
+    outbox_.send(*from, message.topic, wire::Service::last_values, answer);
   answering_ = true;
   return true;
 }
@@ -117,7 +125,11 @@ bool LastValueService::step(Time now) {
     store_.forget_if([&](TopicTag tag) { return !open.contains(tag); });
   }
   if (queries_.empty() && !answering_) return false;
-  for (auto& [number, query] : queries_) advance(number, query);
+  for (auto& [number, query] : queries_) {
+    advance(number, query);
+    if (now >= query.until && !query.awaited.empty()) incomplete_.insert(number);
+  }
+  std::erase_if(incomplete_, [&](std::uint64_t number) { return number + last_values_queries_max < last_query_; });
   std::erase_if(queries_,
                 [&](const auto& entry) { return entry.second.awaited.empty() || now >= entry.second.until; });
   outbox_.flush(now);

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 namespace boato {
@@ -23,6 +24,11 @@ class LastValueService {
   std::uint64_t collect(Time now, TopicTag topic);
   // Whether every member has answered, is unreachable, or has had enough time.
   [[nodiscard]] bool collected(std::uint64_t query) const { return !queries_.contains(query); }
+  // Whether values may be missing: members have evicted some, or were not asked, or did not answer in time.
+  // Call it once, when the query is collected.
+  [[nodiscard]] bool take_incomplete(std::uint64_t query, TopicTag topic) {
+    return incomplete_.erase(query) > 0 || store_.has_evicted(topic);
+  }
   [[nodiscard]] std::vector<LastValueStore::Values> values(TopicTag topic);
 
   // For the service `last_values`. False: the message is malformed or of an unknown kind.
@@ -46,6 +52,7 @@ class LastValueService {
   DirectOutbox outbox_;
   LastValueStore store_;
   std::map<std::uint64_t, Query> queries_;
+  std::set<std::uint64_t> incomplete_;
   std::uint64_t last_query_ = 0;
   CacheId harvested_;
   Time harvest_at_{}, sweep_at_{};

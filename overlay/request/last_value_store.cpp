@@ -62,7 +62,10 @@ void LastValueStore::add(TopicTag topic, const wire::BatchView& batch, Bytes byt
   if (kept == 0) return;
   batches_.emplace(id, Batch{topic, {bytes.begin(), bytes.end()}, kept});
   bytes_ += bytes.size() + kept * last_value_overhead;
-  while (bytes_ > bytes_max && batches_.size() > 1) evict(batches_.begin()->first);
+  while (bytes_ > bytes_max && batches_.size() > 1) {
+    evicted_.insert(batches_.begin()->second.topic);
+    evict(batches_.begin()->first);
+  }
 }
 
 void LastValueStore::release(std::uint64_t batch) {
@@ -103,6 +106,7 @@ void LastValueStore::forget_if(const std::function<bool(TopicTag)>& closed) {
   for (const auto& [id, batch] : batches_)
     if (closed(batch.topic)) unused.push_back(id);
   for (const std::uint64_t id : unused) evict(id);
+  std::erase_if(evicted_, closed);
 }
 
 }  // namespace boato

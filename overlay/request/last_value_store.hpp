@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -30,6 +31,7 @@ class LastValueStore {
   // Each publisher's batches are in stream order.
   [[nodiscard]] std::vector<Values> values(TopicTag topic) const;
   void forget_if(const std::function<bool(TopicTag)>& closed);
+  [[nodiscard]] bool has_evicted(TopicTag topic) const { return evicted_.contains(topic); }
   [[nodiscard]] bool empty() const { return batches_.empty(); }
 
  private:
@@ -54,6 +56,7 @@ class LastValueStore {
 
   std::map<Key, Value> values_;
   std::map<std::uint64_t, Batch> batches_;  // by arrival
+  std::set<TopicTag> evicted_;
   std::uint64_t last_batch_ = 0;
   std::size_t bytes_ = 0;
 };

@@ -82,6 +82,10 @@ class OrderVoter {
   }
   // The committed configuration, or null.
   [[nodiscard]] const Seats* configuration() const { return slots_.committed(); }
+  // The last configuration in the log, whether it is committed or not, or null.
+  [[nodiscard]] const Seats* newest_configuration() const {
+    return slots_.active().empty() ? nullptr : &slots_.active().back().seats;
+  }
   // The committed configuration names this incarnation. A voter that has lost its state must wait for that.
   [[nodiscard]] bool has_committed_slot() const { return slots_.has_committed_slot(); }
   // The log is older than the recovery from which configuration `number` descends. Only the survivor's log

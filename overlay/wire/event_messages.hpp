@@ -169,10 +169,11 @@ struct Retired {
   static constexpr auto fields = Fields<&Retired::topic, &Retired::streams>{};
 };
 
-enum class StreamLimit : std::uint8_t { member = 0, replica = 1, sequencer = 2 };
+enum class StreamLimit : std::uint8_t { member = 0, replica = 1, sequencer = 2, disk = 3 };
 
 // The sender has dropped a batch of the receiver that ends with `last`, because it tracks `streams` streams
 // already. Sent only to peers with flag_lifecycle. Receiver: if no receipt is possible, tell the application.
+// `disk`: the sender is a replica whose store is full, and will retry. Sent only to peers with flag_register.
 struct NoRoom {
   static constexpr Kind kind = Kind::no_room;
   TopicTag topic;

@@ -81,4 +81,12 @@ struct LastValue {
   static constexpr auto fields = Fields<&LastValue::query>{};
 };
 
+// The end of an answer whose sender has evicted values of the topic.
+struct LastValuesEvicted {
+  static constexpr Kind kind = LastValue::kind;
+  std::uint64_t query = 0;
+  bool evicted = true;
+  static constexpr auto fields = Fields<&LastValuesEvicted::query, &LastValuesEvicted::evicted>{};
+};
+
 }  // namespace boato::wire

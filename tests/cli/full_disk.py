@@ -55,6 +55,10 @@ class FullDisk(store_lab.StoreTest):
         until(lambda: self.lab.run("pub", "t", "-", "-W", "1s", stdin=bytes(MIB // 2)) and self.state() == "full",
               "a full store")
         self.node.logged("store.full")
+        for route in ((), ("--join", self.node.address)):
+            result = self.lab.run("pub", "t", "x", "-W", "1s", *route)
+            self.assertEqual(result.code, 6)
+            self.assertIn("is full: free disk space", result.error)
         self.assertEqual(self.lab.run("topic", "update", "t", "--retain", "1s").code, 0)
         self.publish("again")
         self.node.logged("store.recovered")

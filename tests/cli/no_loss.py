@@ -90,6 +90,35 @@ class AbsentReaders(LabTest):
         self.assertLess(gap["between_us"][0], published * 1e6)
         self.assertGreater(gap["between_us"][1], published * 1e6)
 
+    def test_a_node_that_hides_its_filter_reports_an_event_that_was_for_it_alone(self):
+        a = self.lab.node("a")
+        reader = self.lab.node("b", "--set", "interest.routed=false", join=a).sub("t", "-w", "size = 1")
+        a.run("pub", "t", "rejected", "--any", "random", "--wait-subs", "1").ok()
+        self.assertEqual(reader.need(lambda: reader.objects("gap"), "a gap")[0]["reason"], "refused")
+
+    def test_a_late_subscriber_hears_that_last_values_were_evicted(self):
+        a, b = self.lab.cluster(names="ab", disk=False)
+        create_topic([a, b], "t", "--reliability", "unreliable", "--order", "none")
+        a.run("pub", "t", "small", "-k", "first").ok()
+        self.assertEqual(b.run("sub", "t", "--from", "last", "--exit-at-end").ok().text, "small\n")
+        for key in range(10):
+            a.run("pub", "t", "-", "-k", str(key), stdin=bytes(1_000_000)).ok()
+        late = b.sub("t", "--from", "last")
+        late.need(lambda: unknown_gaps(late), "a gap")
+
+    def test_a_binding_counts_the_time_in_which_all_its_replicas_were_down(self):
+        nodes = self.lab.cluster()
+        nodes[0].run("queue", "create", "q", "--durable", "--bind", "t").ok()
+
+        def missed():
+            return [info.get("missed") for info in nodes[0].run("queue", "info", "q", "--json").objects()]
+        for node in nodes:
+            node.restart()
+        time.sleep(5)  # a restarted keeper waits 3 s for the others' word
+        self.assertEqual(missed(), [0])
+        restart_together(nodes)
+        until(lambda: missed() == [1], "the interruption is counted")
+
     def test_a_cursor_follows_a_recovery_that_restarts_the_numbers_below_it(self):
         a, b, c = self.lab.cluster()
         create_topic([a, b, c], "t", *DISK, "--order", "total")

@@ -191,7 +191,7 @@ class Declarations(QueueTest):
 
     def test_status_and_metrics_show_the_figures(self):
         a = self.lab.node("a")
-        self.ok(a, "create", "q", "--tries", "2", "--lease", "1h")
+        self.ok(a, "create", "q", "--tries", "2", "--lease", "1h", "--discard")
         self.put(a, "q", "123")
         for _ in range(2):
             self.ok(a, "nack", "q", self.get(a, "q")["lease"])
@@ -199,7 +199,7 @@ class Declarations(QueueTest):
 
         status = self.done(a.run("status", "--json")).objects()[0]
 
-        row, = (queue for queue in status["queues"] if not queue["queue"].endswith("/dead"))
+        row, = status["queues"]
         self.assertEqual([row[key] for key in ("queue", "depth", "leases", "redeliveries", "dead_letters")],
                          ["q", 2, 1, 1, 1])
         self.assertGreater(row["oldest_age_us"], 0)

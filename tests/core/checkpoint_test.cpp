@@ -169,6 +169,37 @@ TEST_F(Checkpoints, NewReplicasCopyEverythingAndALeavingOneHandsItOver) {
   expect_history(3, 1, 1);
 }
 
+TEST_F(Checkpoints, AllVotersRestartWhileTheLogNamesANewcomerThatTheRecordLacks) {
+  start(3, Hold::none);
+  lab.add();
+  lab.pass(seconds{5});
+  // Only voter 2 gets the entry that replaces voter 0, so nobody commits it.
+  bool appended = false;
+  lab.drop = [&](const Lab::Packet& packet, wire::Kind kind) {
+    appended = appended || (kind == wire::Kind::order && packet.to != 3);
+    return appended && (kind == wire::Kind::ordered || (kind == wire::Kind::order && packet.to != 2));
+  };
+  for (int i = 0; i < 3000 && !appended; ++i) {
+    static_cast<void>(lab.at(0).core->hand_over(lab.now()));
+    lab.settle(0);
+    lab.pass(milliseconds{5});
+  }
+  ASSERT_TRUE(appended);
+  lab.pass(milliseconds{5});
+  for (const std::size_t peer : {0U, 1U, 3U}) lab.kill(peer);
+  lab.drop = {};
+  for (const std::size_t peer : {0U, 1U}) lab.restart(peer, 2);
+  lab.pass(seconds{3});
+  lab.kill(2);
+  for (const std::size_t peer : {2U, 3U}) lab.restart(peer, 0);
+  lab.pass(seconds{5});
+
+  put(1, 1);
+  lab.pass(seconds{20});
+
+  EXPECT_EQ(lab.at(1).core->topic(tag)->order->number, 1U);
+}
+
 TEST_F(Checkpoints, ARestartedSingleReplicaBeginsAnEmptyLogAndItsPublishersContinue) {
   start(1);
   lab.add(wire::flag_guest);

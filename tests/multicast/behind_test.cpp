@@ -135,6 +135,7 @@ TEST(FarBehind, ANewcomerPassesOverStreamsThatItsStartLeftOutWhileTheyKeepComing
   }
   EXPECT_THAT(lab.at(3).gaps, testing::IsEmpty());
   EXPECT_EQ(lab.at(3).core->topic(tag)->streams, 7U);
+  EXPECT_GT(std::ranges::count(lab.at(3).notices, TopicNotice::Kind::absent, &TopicNotice::kind), 0);
 
   tell_of_streams_without_holder(lab, tag, 8);
   lab.pass(seconds{80});

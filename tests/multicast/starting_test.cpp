@@ -101,6 +101,7 @@ TEST(Starting, WhatWasPublishedBeforeWeCameIsNoLoss) {
   EXPECT_EQ(times(lab.at(3), "after"), 1U) << "it waits for what nobody has any more";
   lab.pass(seconds{70});
   EXPECT_THAT(lab.at(3).gaps, testing::IsEmpty());
+  EXPECT_EQ(std::ranges::count(lab.at(3).notices, TopicNotice::Kind::absent, &TopicNotice::kind), 0);
 }
 
 TEST(Starting, WhatRepairHasBroughtGetsItsReceiptToo) {

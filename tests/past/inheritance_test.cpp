@@ -4,6 +4,8 @@
 #include "overlay/past/spans.hpp"
 #include "tests/replica/lab.hpp"
 
+#include <gmock/gmock.h>
+
 #include <array>
 
 namespace boato {
@@ -72,6 +74,33 @@ TEST_F(Inherits, WhatAQuorumOfTheFormerReplicasHolds) {
   pass();
 
   EXPECT_TRUE(heir->done());
+}
+
+TEST_F(Inherits, NotWhatNoReplicaCanSupply) {
+  tell(2, 4);
+  tell(3, 4);
+  keep(3);
+  std::vector<LinkId> read;
+  const Batch held = batch(9, 3), withheld = batch(9, 4);
+  const auto answer_reads = [&](const EventRef& body) {
+    fx.clear();
+    pass();
+    const std::vector<Send> sends{fx.sends().begin(), fx.sends().end()};
+    for (const Send& send : sends) {
+      if (wire::PastRead asked; !wire::decode(fx.envelope(send), asked)) continue;
+      read.push_back(send.link);
+      const wire::PastGive give{tag, wire::heir_reader, wire::past_last, 0, {}};
+      ASSERT_TRUE(heir->on(now, *links.find(send.link), give, body, fx));
+    }
+  };
+  for (int second = 0; second < 30; ++second) answer_reads(withheld.bytes);
+  EXPECT_FALSE(heir->done()) << "the replicas have the event, and this store has not confirmed it";
+
+  read.clear();
+  for (int second = 0; second < 30; ++second) answer_reads(held.bytes);
+
+  EXPECT_TRUE(heir->done());
+  EXPECT_THAT(read, testing::UnorderedElementsAre(LinkId{2}, LinkId{3}));
 }
 
 // Planted fault 415 breaks it.

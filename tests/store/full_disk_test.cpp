@@ -10,6 +10,17 @@ using ::testing::IsEmpty;
 
 constexpr std::uint64_t gib = std::uint64_t{1} << 30;
 
+TEST(DeviceSpace, BlocksThatAreReservedForOthersCountNeitherAsUsedNorAsFree) {
+  struct statvfs device {};
+  device.f_frsize = std::uint64_t{1} << 30;
+  device.f_blocks = 250;
+  device.f_bfree = 180;
+  device.f_bavail = 20;
+  EXPECT_FALSE(SpaceLimits{}.too_little(space_of(device)));
+  device.f_bavail = 5;
+  EXPECT_TRUE(SpaceLimits{}.too_little(space_of(device)));
+}
+
 TEST(FullDisk, RefusesNewEventsUnderTheLimitsAndStillKeepsPromises) {
   Lab lab;
   Space space{300 * gib, 1000 * gib};

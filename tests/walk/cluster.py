@@ -120,7 +120,7 @@ class Member:
         cluster = self.cluster
         line = child.await_line(0, None)
         if line:
-            run.peer = line["id"]
+            run.peer, run.ready = line["id"], cluster.now()
             for earlier in self.runs[self.first_of_identity:]:
                 if earlier is not run and self.machine.folder and earlier.back == NEVER:
                     earlier.peer, earlier.back = run.peer, cluster.now()

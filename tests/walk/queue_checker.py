@@ -47,7 +47,11 @@ class Queue:
         return Topic(log, self.name).is_continuous(1)
 
     def acknowledged(self):
-        return [put for put in self.puts.values() if put.answer == "receipt" and not put.receipt.get("duplicate")]
+        return [put for put in self.puts.values() if put.answer == "receipt" and not self.is_repeat(put)]
+
+    def is_repeat(self, put):
+        """The receipt says that the put has added no message."""
+        return put.receipt.get("duplicate")
 
     def owed(self):
         """The result of ack_and_put waits in the queue of its source for a while."""
@@ -84,7 +88,7 @@ class Queue:
     def repeated(self, got):
         delivered = [put for put in self.puts.values() if put.payload in got]
         keys = Counter(put.once for put in delivered if put.once)
-        twice = {put.payload for put in delivered if put.receipt.get("duplicate") or keys[put.once] > 1}
+        twice = {put.payload for put in delivered if self.is_repeat(put) or keys[put.once] > 1}
         confirmed = [(payload, take) for take in self.takes if self.is_confirmed(take) for payload, _ in take.messages]
         twice |= {payload for payload, count in Counter(payload for payload, _ in confirmed).items() if count > 1}
         return twice | {payload for payload, first in confirmed for later in self.takes
@@ -106,9 +110,22 @@ class Group(Queue):
         """A group that is older than its topic stays in memory. After a loss it reads events again."""
         return all(take.began > self.created() for take in self.takes)
 
+    def is_repeat(self, put):
+        """In a topic, `duplicate` only says that the publisher has sent the event again."""
+        return False
+
+    def is_remembered(self, take):
+        """False if all nodes have since been down at once, and none had a data folder. That was another overlay."""
+        until = take.ended
+        for run in sorted(self.record.nodes, key=lambda run: run.ready):
+            if run.ready <= until and run.ended >= take.began:
+                until = NEVER if run.folder else max(until, run.ended)
+        return until == NEVER or take.began > self.created()
+
     def acknowledged(self):
         """The group collects the events from its first `ready` on."""
-        since = max(self.created(), min((take.ended for take in self.takes if take.ready), default=NEVER))
+        since = max(self.created(),
+                    min((take.ended for take in self.takes if take.ready and self.is_remembered(take)), default=NEVER))
         return [put for put in super().acknowledged() if put.began > since]
 
     def owed(self):

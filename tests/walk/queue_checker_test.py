@@ -90,6 +90,22 @@ class Accounting(unittest.TestCase):
         self.record.puts[-1].began = self.tick()
         self.expect("lost")
 
+    def test_a_group_that_is_older_than_its_topic_lasts_as_long_as_a_node_or_a_folder(self):
+        self.record.queue_endings = {GROUP_TOPIC: self.ending}
+        self.record.takes.append(Take(GROUP_TOPIC, self.tick(), self.tick(), ready=True))
+        for run in self.record.nodes:
+            run.ready = 0
+        self.kill(self.a, self.b, back=False)
+        self.creation.contract, self.creation.ended = Contract(durability="disk"), self.tick()
+        self.put(level="stored", duplicate=True)
+        self.creation.topic = self.record.puts[0].topic = GROUP_TOPIC
+        self.record.puts[0].began = self.tick()
+        self.expect("lost")
+        self.c.ended = self.a.ended
+        self.expect()
+        self.c.folder = True
+        self.expect("lost")
+
     def test_a_removal_loses_messages_unless_it_was_refused(self):
         self.put()
         removal = self.change()

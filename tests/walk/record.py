@@ -42,6 +42,7 @@ class Run:
     pauses: list = field(default_factory=list)  # (from, until)
     clock: int = 0
     folder: bool = False  # it has a data folder
+    ready: float = NEVER  # when it printed its ready line
     entry: "Run" = None  # the node through which a guest joined
 
 

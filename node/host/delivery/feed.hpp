@@ -109,6 +109,7 @@ class Feed {
   TopicTag topic{};       // then: the one that carries its events,
   TopicTag named{};       // and the one it asked for
   TopicTag shadowed{};    // an implicit topic of that name under a prefix topic, which it receives as well
+  [[nodiscard]] bool wants(SharedBatch& batch, std::uint32_t index) { return takes(batch, index); }
 
  private:
   void take(const FeedTopic& from, SharedBatch* batch, std::uint32_t index, std::uint32_t count);

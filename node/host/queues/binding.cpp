@@ -218,11 +218,29 @@ bool Binding::ready() const {
   return joined;
 }
 
-void Binding::report(Time now, const queue::Keeper& keeper) {
+bool Binding::has_source_in_memory() const {
+  bool found = !has_wildcard(options_.pattern) && disk_sources(core_, options_.pattern).empty();
+  if (has_wildcard(options_.pattern))
+    core_.directory().each([&](const TopicRecord& topic) {
+      const TopicRecord* carrier = core_.domains().carrier(topic);
+      found = found || (carrier && carrier->contract.durability != Durability::disk &&
+                        pattern_reaches(options_.pattern, topic.name));
+    });
+  return found;
+}
+
+void Binding::report(Time now, queue::Keeper& keeper) {
+  using Verdict = queue::BindingWitnesses::Verdict;
   if (now < report_at_ || !keeper.serving()) return;
   const bool bound = keeper.figures(now).bound;
-  if (bound ? missed_ == 0 : !ready()) return;
-  if (keeper.context().publish(queue::Bound{missed_})) missed_ = 0;
+  const Verdict verdict = bound && live_ ? keeper.judge_binding(now) : Verdict::nothing;
+  if (verdict == Verdict::interrupted && has_source_in_memory()) ++missed_;
+  must_report_ = must_report_ || verdict != Verdict::nothing;
+  if (bound ? missed_ == 0 && !must_report_ : !ready()) return;
+  if (keeper.context().publish(queue::Bound{missed_})) {
+    missed_ = 0;
+    must_report_ = false;
+  }
   report_at_ = now + sources_update_every;
 }
 

@@ -61,7 +61,8 @@ class Binding {
   void feed(Source& source, const Event& event, queue::Keeper& keeper);
   [[nodiscard]] const TopicFacts& facts_of(const Event& event);
   [[nodiscard]] bool ready() const;
-  void report(Time now, const queue::Keeper& keeper);
+  [[nodiscard]] bool has_source_in_memory() const;
+  void report(Time now, queue::Keeper& keeper);
 
   PeerCore& core_;
   LocalTopics& topics_;
@@ -73,6 +74,7 @@ class Binding {
   TopicFacts facts_;  // of the last event's topic
   Time update_at_{}, report_at_{};
   bool reads_disk_ = false, has_more_ = false;
+  bool must_report_ = false;
   std::uint64_t state_origin_ = 0;  // it changes when the queue may have lost messages
   std::uint64_t missed_ = 0;        // not reported yet
 };

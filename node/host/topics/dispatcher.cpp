@@ -10,6 +10,7 @@
 #include "overlay/order/strength.hpp"
 #include "overlay/peer_core.hpp"
 #include "overlay/wire/contract.hpp"
+#include "overlay/wire/target.hpp"
 
 #include <algorithm>
 
@@ -55,7 +56,23 @@ void Dispatcher::on_delivery(const Delivery& delivery) {
       subscriber.feed->deliver_replayed(route->tag, batch, delivery.index, delivery.count);
     mark_for_wake(*subscriber.feed);
   }
+  if (batch->aimed && delivery.reader == ReaderId{} && !core_.announces_filters())
+    report_unwanted(*route, *batch, delivery);
   BatchHome::drop(batch);
+}
+
+// A publisher that does not see this peer's filters may choose it as the only recipient of any event.
+void Dispatcher::report_unwanted(const Route& route, SharedBatch& batch, const Delivery& delivery) {
+  for (std::uint32_t i = delivery.index; i < delivery.index + delivery.count; ++i) {
+    wire::Target target;
+    if (batch.elsewhere[i] || !wire::parse_target(wire::target_of(batch.view(i)), target) || target.count() == 0 ||
+        std::ranges::any_of(route.subscribers, [&](const auto& s) { return s.feed->wants(batch, i); }))
+      continue;
+    const EventId id{batch.publisher, batch.incarnation, batch.first + i};
+    for (const auto& subscriber : route.subscribers)
+      if (!subscriber.provisional && subscriber_reads(subscriber, delivery.reader, delivery.order))
+        notify(*subscriber.feed, Gap{*route.name, id, id.seq, id.seq, Gap::Reason::refused});
+  }
 }
 
 void Dispatcher::on_gap(const GapNotice& notice) {
@@ -120,9 +137,10 @@ void Dispatcher::on_absence(const TopicNotice& notice) {
   }
   const Route* route = subscriptions_.find_route(notice.topic);
   if (!route) return;
-  // A history reader learns from the replicas what has expired.
+  // A history reader learns from the replicas what has expired, but not what another log of this name had.
+  const bool had_other_log = notice.peer != PeerId{};
   for (const auto& subscriber : route->subscribers)
-    if (!subscriber.provisional && subscriber.feed->reader == ReaderId{})
+    if (!subscriber.provisional && (had_other_log || subscriber.feed->reader == ReaderId{}))
       tell_unknown_gap(*subscriber.feed, *route->name, from);
 }
 

@@ -40,6 +40,7 @@ class Dispatcher {
 
   // --- Statuses
   void notify(Feed& feed, Item item);
+  void tell_unknown_gap(Feed& feed, const std::string& topic, WallTime from);
   // Notifies all subscribers of the route except the provisional ones.
   void notify_all(const Route& route, Status::Kind kind, const std::string& detail);
   // Sends `ready` to the waiting feeds whose topics are ready.
@@ -64,7 +65,7 @@ class Dispatcher {
 
  private:
   void note_replays(Feed& feed);
-  void tell_unknown_gap(Feed& feed, const std::string& topic, WallTime from);
+  void report_unwanted(const Route& route, SharedBatch& batch, const Delivery& delivery);
   void mark_deleted_topics(SharedBatch& batch) const;
 
   PeerCommon& common_;

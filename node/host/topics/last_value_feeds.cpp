@@ -34,14 +34,14 @@ bool LastValueFeeds::process_pending(Time now) {
   std::erase_if(waits_, [&](const Wait& wait) {
     const auto* route = wait.feed->opened ? subscriptions_.find_route(wait.feed->topic) : nullptr;
     if (route && (wait.query == 0 || !service_.collected(wait.query))) return false;
-    if (route) deliver(*wait.feed, *route);
+    if (route) deliver(*wait.feed, *route, service_.take_incomplete(wait.query, route->tag));
     return true;
   });
   return ran || waited;
 }
 
 // The events that the closed gate has dropped are in the cache, and so among the last values.
-void LastValueFeeds::deliver(Feed& feed, const SubscriptionTable::Route& route) {
+void LastValueFeeds::deliver(Feed& feed, const SubscriptionTable::Route& route, bool incomplete) {
   const auto notify = [&](Status::Kind kind) {
     Status status;
     status.kind = kind;
@@ -50,6 +50,8 @@ void LastValueFeeds::deliver(Feed& feed, const SubscriptionTable::Route& route) 
   notify(Status::Kind::ready);
   dispatcher_.watch_members(route);
   feed.last_value_gate.open();
+  if (const TopicRecord* record = core_.directory().find(route.tag); record && incomplete)
+    dispatcher_.tell_unknown_gap(feed, *route.name, WallTime{Duration{static_cast<Duration::rep>(record->created_us)}});
   for (const LastValueStore::Values& values : service_.values(route.tag)) {
     SharedBatch* batch = dispatcher_.share_batch(common_.home->slabs().copy(values.batch), route, 0);
     for (const std::uint32_t index : values.events) {

@@ -33,7 +33,7 @@ class LastValueFeeds {
     std::uint64_t query = 0;  // 0 until the topic is ready
   };
 
-  void deliver(Feed& feed, const SubscriptionTable::Route& route);
+  void deliver(Feed& feed, const SubscriptionTable::Route& route, bool incomplete);
 
   PeerCommon& common_;
   PeerCore& core_;

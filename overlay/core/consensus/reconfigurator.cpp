@@ -5,11 +5,19 @@
 #include "overlay/core/replicas/lost_replicas.hpp"
 #include "overlay/membership/replica_history.hpp"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
 namespace boato {
+namespace {
+
+bool was_told_live(const TopicState& topic) {
+  return std::ranges::any_of(topic.readers.plain(), [](const auto& reading) { return reading->reader.live(); });
+}
+
+}  // namespace
 
 void Reconfigurator::on(Time now, const LinkInfo& from, const wire::Nominate& message) {
   if (message.step == wire::NominateStep::ready) return prepare_as_nominee(now, from, message);
@@ -102,6 +110,26 @@ void Reconfigurator::on_deadline(Time now, TopicState& topic) {
   });
 }
 
+// A newcomer that has restarted has forgotten its nomination. If the log names it already, an election may
+// need its vote, and the replica that nominated it may be gone.
+void Reconfigurator::recall_newcomers(Time now, TopicState& topic) {
+  constexpr Duration stalled_after = std::chrono::seconds{1};
+  const Replication& r = *topic.replication;
+  const Seats* newest = topic.voter()->newest_configuration();
+  if (!newest || newest->number != wire::next_configuration(r.number) || !r.set.has(peer_.self.id)) return;
+  if (const auto since = topic.voter()->view().waits_since; !since || now - *since < stalled_after) return;
+  const std::vector<std::byte> packed = newest->peers().packed();
+  for (const Seat& seat : newest->voters) {
+    if (r.set.has(seat.peer)) continue;
+    if (const LinkInfo* link = peer_.links.find(seat.peer))
+      peer_.fx.send(link->id, Flow::control,
+                    wire::Nominate{topic.tag, newest->number, wire::NominateStep::ready, 0, packed});
+    else if (const auto addresses = peer_.addresses_of(topic, seat.peer); !addresses.empty())
+      peer_.fx.dial({seat.peer, addresses});
+  }
+  review_lost_replicas(now, peer_, topic, replicas_);
+}
+
 void Reconfigurator::become_replica(Time now, TopicState& topic, const TopicRecord& record) {
   replicas_.open_log(now, topic, record, true);
   if (!topic.replica()) return;
@@ -180,6 +208,9 @@ void Reconfigurator::adopt_record(Time now, TopicState& topic, const TopicRecord
     return;
   }
   replicas_.discard_voter_journal(topic);
+  // A reader that is live has passed the place of the events that the other log had.
+  if (topic.on_disk() && !topic.ordering && was_told_live(topic))
+    peer_.fx.tell({TopicNotice::Kind::absent, topic.tag, record.creator, record.created_us, {}});
   if (topic.history_server) topic.history_server->trimmer = {};
   r.set = record.replicas;
   const bool named = r.set.has(peer_.self.id);

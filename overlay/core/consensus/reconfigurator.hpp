@@ -26,6 +26,8 @@ class Reconfigurator {
   void on(Time now, const LinkInfo& from, const wire::Nominate& message);
   void on(Time now, const LinkInfo& from, const wire::Nominated& message);
   void on_deadline(Time now, TopicState& topic);
+  // Call it after a deadline of the topic's voter.
+  void recall_newcomers(Time now, TopicState& topic);
 
   // Applies a newer configuration of the same creation record. Sequence numbers continue.
   void apply_configuration(Time now, TopicState& topic, const TopicRecord& record);

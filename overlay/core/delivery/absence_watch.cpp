@@ -17,6 +17,9 @@ constexpr Duration silence_noticed_within = std::chrono::seconds{30};
 // The roster and the topic's record are up to date this long after the first contact.
 constexpr Duration absence_settles_after = std::chrono::seconds{10};
 constexpr Duration absence_remembered_for = std::chrono::hours{24};
+// Members keep the events of an idle topic at least so long, even if they are short of room.
+constexpr Duration match_late_after = std::chrono::seconds{5};
+constexpr Duration catching_up_for = std::chrono::minutes{10};
 constexpr std::size_t lost_members_max = 256;
 
 // In a total order, the sequence numbers show every loss.
@@ -43,6 +46,20 @@ void AbsenceWatch::on_step(Time now, Time last_step) {
   if (now - last_step >= suspension_least && peer_.links.size() > 0) begin_own_absence(last_step);
 }
 
+void AbsenceWatch::on_joined_alone(Time now, const TopicState& topic) {
+  if (!needs_absence_watch(topic) || topic.replication || absences_.contains(topic.tag)) return;
+  Absence& absence = absence_in(topic, now);
+  absence.cause = Cause::alone;
+  absence.judge_at = now + absence_settles_after;
+}
+
+void AbsenceWatch::on_matched(Time now, const TopicState& topic, const TopicRecord& record) {
+  const std::uint64_t now_us = peer_.self.wall_us(now);
+  const Duration age{static_cast<Duration::rep>(now_us - std::min(record.created_us, now_us))};
+  if (!topic.replication && age >= match_late_after)
+    absences_[topic.tag] = {now - std::min(age, now - Time{}), now + absence_settles_after, Cause::late};
+}
+
 AbsenceWatch::Absence& AbsenceWatch::absence_in(const TopicState& topic, Time since) {
   const auto [at, added] = absences_.try_emplace(topic.tag, Absence{since});
   if (added)
@@ -61,7 +78,7 @@ void AbsenceWatch::note_lost(Absence& absence, const MemberRecord& member) const
 // A member that died while no link was silent has crashed. It may be alive only behind a partition.
 void AbsenceWatch::note_silent_members(Time since) {
   for (const auto& topic : topics_.all()) {
-    if (!needs_absence_watch(*topic) || topic->replication) continue;
+    if (!needs_absence_watch(*topic)) continue;
     for (const Gone& gone : topic->members().gone())
       if (gone.since >= since && (gone.last->flags & wire::flag_leaving) == 0)
         note_lost(absence_in(*topic, since), *gone.last);
@@ -73,55 +90,85 @@ void AbsenceWatch::begin_own_absence(Time since) {
   for (const auto& topic : topics_.all()) {
     if (!needs_absence_watch(*topic)) continue;
     Absence& absence = absence_in(*topic, since);
-    if (!std::exchange(absence.own, true)) absence.since = since;
+    if (std::exchange(absence.cause, Cause::own) == Cause::silence) absence.since = since;
     absence.judge_at = never;
     for (const RingMember& member : topic->members().all()) note_lost(absence, *member.record);
   }
+}
+
+void AbsenceWatch::note_return(Time now, Time absent_since) {
+  returned_at_ = now;
+  last_absence_ = absent_since;
+  crowded_.clear();
 }
 
 // An implicit topic can begin and end within the absence, and leaves no trace then.
 void AbsenceWatch::end_own_absence(Time now) {
   const Time since = std::exchange(away_since_, never);
   if (now - since >= peer_.config.directory.lease_min) report({}, since);
+  note_return(now, since);
   for (auto& [tag, absence] : absences_)
-    if (absence.own) absence.judge_at = now + absence_settles_after;
+    if (absence.cause == Cause::own) absence.judge_at = now + absence_settles_after;
 }
 
 AbsenceWatch::Fate AbsenceWatch::fate_of(const TopicState& topic, const Absence& absence, const Lost& lost) {
   const Roster& roster = topic.members();
   if (has_process(roster, lost.process)) return Fate::returned;
-  if (absence.own || roster.find(lost.process.publisher)) return Fate::ended;
+  if (absence.cause == Cause::own || roster.find(lost.process.publisher)) return Fate::ended;
   const bool said_farewell = std::ranges::any_of(roster.gone(), [&](const Gone& gone) {
     return gone.last->id == lost.process.publisher && (gone.last->flags & wire::flag_leaving) != 0;
   });
   return said_farewell ? Fate::ended : Fate::unknown;
 }
 
+bool AbsenceWatch::has_lost(const TopicState& topic, const Absence& absence, Fate fate, bool must_take_all) {
+  return std::ranges::any_of(absence.lost, [&](const Lost& lost) {
+    return (lost.takes_all || !must_take_all) && fate_of(topic, absence, lost) == fate;
+  });
+}
+
+// The topic's record names a process that has come and gone without this peer's notice.
 bool AbsenceWatch::had_unseen_member(const TopicState& topic, const Absence& absence) const {
+  const auto was_met = [&](const StreamKey& process) {
+    return topic.streams.find(peer_.stream_tag(topic.id, process)) ||
+           std::ranges::any_of(topic.members().gone(), [&](const Gone& gone) {
+             return StreamKey{gone.last->id, gone.last->incarnation} == process &&
+                    (absence.cause == Cause::alone || gone.last->subscribes());
+           });
+  };
   bool found = false;
   each_named_member(peer_.directory.find(topic.tag), [&](const StreamKey& process) {
-    found = found || (!absence.known.contains(process) && !has_process(topic.members(), process));
+    found = found || (!absence.known.contains(process) && !has_process(topic.members(), process) &&
+                      process.publisher != peer_.self.id && (absence.cause == Cause::own || !was_met(process)));
   });
   return found;
 }
 
-bool AbsenceWatch::judge(Time now, const TopicState& topic, Absence& absence) {
-  const auto any = [&](Fate fate, bool must_take_all) {
-    return std::ranges::any_of(absence.lost, [&](const Lost& lost) {
-      return (lost.takes_all || !must_take_all) && fate_of(topic, absence, lost) == fate;
-    });
-  };
-  if (absence.judge_at == never && (any(Fate::returned, false) || any(Fate::ended, false)))
-    absence.judge_at = now + absence_settles_after;
-  if (now < absence.judge_at) return !absence.own && now - absence.since >= absence_remembered_for;
-
+// A witness has had every event for all members. It has not had all filtered and targeted ones.
+bool AbsenceWatch::may_have_missed(const TopicState& topic, const Absence& absence) const {
   const Duration retention =
       topic.replication ? topic.contract().retain_for : wire::retention_in_caches(topic.contract());
-  const bool outlasted = absence.own && retention > Duration{0} &&
-                         absence.judge_at - absence_settles_after - absence.since > retention;
-  const bool has_witness = topic.replication || any(Fate::returned, true);
-  const bool has_ended = any(Fate::ended, false) || (absence.own && had_unseen_member(topic, absence));
-  if (outlasted || (has_ended && !has_witness)) report(topic.tag, absence.since);
+  if (absence.cause == Cause::own && retention > Duration{0} &&
+      absence.judge_at - absence_settles_after - absence.since > retention)
+    return true;
+  const bool was_away = absence.cause == Cause::own || absence.cause == Cause::silence;
+  if (was_away && !topic.replica() && topic.multicast.orphans_revealed_at() > absence.since) return true;
+  if (topic.replication || has_lost(topic, absence, Fate::returned, true)) return false;
+  return has_lost(topic, absence, Fate::ended, false) ||
+         (absence.cause != Cause::silence && had_unseen_member(topic, absence));
+}
+
+bool AbsenceWatch::judge(Time now, const TopicState& topic, Absence& absence) {
+  if (absence.judge_at == never &&
+      (has_lost(topic, absence, Fate::returned, false) || has_lost(topic, absence, Fate::ended, false))) {
+    absence.judge_at = now + absence_settles_after;
+    note_return(now, absence.since);
+  }
+  if (now < absence.judge_at)
+    return absence.cause != Cause::own && now - absence.since >= absence_remembered_for;
+
+  if (may_have_missed(topic, absence)) report(topic.tag, absence.since);
+  if (absence.cause != Cause::own) absence.cause = Cause::silence;
   std::erase_if(absence.lost,
                 [&](const Lost& lost) { return fate_of(topic, absence, lost) != Fate::unknown; });
   absence.judge_at = never;
@@ -141,6 +188,21 @@ void AbsenceWatch::sweep(Time now) {
     const TopicState* topic = topics_.find(at->first);
     const bool settled = !topic || !needs_absence_watch(*topic) || judge(now, *topic, at->second);
     at = settled ? absences_.erase(at) : std::next(at);
+  }
+  if (returned_at_ != never && now - returned_at_ < catching_up_for) watch_crowded_topics(now);
+}
+
+// Members advertise only the newest streams. If those fill the stream set, older ones may have begun within
+// the absence too. A replica finds them by a state transfer.
+void AbsenceWatch::watch_crowded_topics(Time now) {
+  const std::size_t most = peer_.config.streams.streams_max;
+  for (const auto& topic : topics_.all()) {
+    if (!topic->replication || topic->streams.size() < most - most / 8 || !crowded_.insert(topic->tag).second)
+      continue;
+    if (needs_absence_watch(*topic)) report(topic->tag, last_absence_);
+    const Replication& r = *topic->replication;
+    if (topic->replica() && topic->transfers_state() && r.set.has(peer_.self.id) && !topic->history_server->inheritance)
+      replicas_.start_state_transfer(now, topics_.edit(*topic), r.set, r.number);
   }
 }
 

@@ -4,7 +4,7 @@
 // this peer was out of touch with them, or if the absence has outlasted the retention.
 #pragma once
 
-#include "overlay/core/base/topic_table.hpp"
+#include "overlay/core/replicas/replica_manager.hpp"
 #include "overlay/roster/member.hpp"
 #include "overlay/stream/stream_key.hpp"
 
@@ -16,10 +16,15 @@ namespace boato {
 
 class AbsenceWatch {
  public:
-  AbsenceWatch(PeerContext& peer, const TopicTable& topics) : peer_{peer}, topics_{topics} {}
+  AbsenceWatch(PeerContext& peer, TopicTable& topics, ReplicaManager& replicas)
+      : peer_{peer}, topics_{topics}, replicas_{replicas} {}
 
   // Call it before the peer handles anything, with the time of its last step.
   void on_step(Time now, Time last_step);
+  // No member has welcomed this peer, so another one may publish without knowing of it.
+  void on_joined_alone(Time now, const TopicState& topic);
+  // A pattern subscription is owed all events of this topic, and has only now learned of it.
+  void on_matched(Time now, const TopicState& topic, const TopicRecord& record);
   // Call it every second.
   void sweep(Time now);
 
@@ -29,10 +34,16 @@ class AbsenceWatch {
     StreamKey process;
     bool takes_all = false;  // it receives every event, so it can repair them
   };
+  enum class Cause : std::uint8_t {
+    silence,  // some members did not answer
+    own,      // this peer was suspended or cut off, so it has missed the changes of the roster too
+    alone,    // this peer has joined without an answer
+    late,     // this peer has joined late, so its roster has only hearsay of former members
+  };
   struct Absence {
     Time since{};
     Time judge_at = never;
-    bool own = false;  // this peer was suspended or cut off, so it has missed the changes of the roster too
+    Cause cause = Cause::silence;
     std::vector<Lost> lost{};
     std::set<StreamKey> known{};  // the members that the topic's record had named before
   };
@@ -42,17 +53,24 @@ class AbsenceWatch {
   void note_lost(Absence& absence, const MemberRecord& member) const;
   void note_silent_members(Time since);
   void begin_own_absence(Time since);
+  void note_return(Time now, Time absent_since);
   void end_own_absence(Time now);
   [[nodiscard]] static Fate fate_of(const TopicState& topic, const Absence& absence, const Lost& lost);
+  [[nodiscard]] static bool has_lost(const TopicState& topic, const Absence& absence, Fate fate, bool must_take_all);
   [[nodiscard]] bool had_unseen_member(const TopicState& topic, const Absence& absence) const;
+  [[nodiscard]] bool may_have_missed(const TopicState& topic, const Absence& absence) const;
   // Returns true when the absence is settled.
   bool judge(Time now, const TopicState& topic, Absence& absence);
+  void watch_crowded_topics(Time now);
   void report(TopicTag topic, Time since);
 
   PeerContext& peer_;
-  const TopicTable& topics_;
+  TopicTable& topics_;
+  ReplicaManager& replicas_;
   std::map<TopicTag, Absence> absences_;
   Time away_since_ = never;
+  Time returned_at_ = never, last_absence_ = never;  // the end and the start of the last absence of any kind
+  std::set<TopicTag> crowded_;                       // the topics that were found crowded since then
 };
 
 }  // namespace boato

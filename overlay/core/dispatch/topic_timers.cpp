@@ -35,6 +35,7 @@ void TopicTimers::run(Time now, TopicState& topic, bool repairs_waiting) {
 void TopicTimers::run_ordering(Time now, TopicState& topic) {
   if (OrderVoter* voter = topic.voter(); voter && voter->next_deadline() <= now) {
     voter->on_deadline(now, peer_.fx);
+    reconfigurator_.recall_newcomers(now, topic);
     topics_.schedule_sequencer(topic);
   }
   if (topic.ordering->position_deadline() <= now) delivery_.on_position_known(now, topic);

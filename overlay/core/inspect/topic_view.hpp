@@ -35,6 +35,7 @@ struct TopicView {
   bool ready = false;
   bool subscribed = false;
   std::size_t members = 0, receivers = 0, mesh = 0, fingers = 0, streams = 0;
+  std::vector<PeerId> full_replicas;
   std::size_t held_events = 0, held_for_causes = 0, held_for_quorum = 0, missing_ranges = 0, outstanding = 0;
   std::uint64_t received = 0, delivered = 0, duplicates = 0, lost = 0;
   std::vector<WaitingView> waiting;    // of the held events, the first of each stream

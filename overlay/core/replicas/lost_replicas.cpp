@@ -16,6 +16,15 @@ bool is_lost(Time now, const PeerContext& peer, const TopicState& topic, const T
          successor_of(peer, record, replica) || peer.nodes.is_gone(replica);
 }
 
+// The log may name a voter that the topic's record does not name yet.
+std::vector<PeerId> with_lost_newcomers(std::vector<PeerId> lost, const PeerContext& peer, const TopicState& topic) {
+  if (const Seats* newest = topic.voter() ? topic.voter()->newest_configuration() : nullptr)
+    for (const Seat& seat : newest->voters)
+      if (!topic.replication->set.has(seat.peer) && !peer.links.find(seat.peer) && peer.nodes.is_gone(seat.peer))
+        lost.push_back(seat.peer);
+  return lost;
+}
+
 }  // namespace
 
 std::optional<PeerId> successor_of(const PeerContext& peer, const TopicRecord& record,
@@ -43,8 +52,10 @@ void review_lost_replicas(Time now, PeerContext& peer, TopicState& topic, const 
     }
   }
   // A disk may return, so only an operator recovers a disk topic.
-  if (topic.on_disk() || lost.empty() || !peer.bootstrapped()) return;
-  if (topic.voter() && r.set.has(peer.self.id) && topic.voter()->is_deadlocked(lost)) {
+  if (topic.on_disk() || !peer.bootstrapped()) return;
+  const std::vector<PeerId> absent = with_lost_newcomers(lost, peer, topic);
+  if (absent.empty()) return;
+  if (topic.voter() && r.set.has(peer.self.id) && topic.voter()->is_deadlocked(absent)) {
     survivor = peer.self.id;
   } else if (r.set.size() - lost.size() >= r.set.quorum()) {
     return;

@@ -239,6 +239,7 @@ void ReplicaManager::on(const LinkInfo& from, const wire::Held& message) {
   if (!well_formed_have(message.streams)) return peer_.reject_malformed(from);
   Replication& r = *topic->replication;
   if (message.configuration > r.number) return;  // the directory will bring the new configuration
+  r.full.erase(from.peer);
   HaveReader reader{message.streams};
   HaveEntry entry;
   while (reader.next(entry))

@@ -8,6 +8,20 @@
 #include <algorithm>
 
 namespace boato {
+namespace {
+
+// The publisher keeps waiting for its receipt, and can name the cause if it gives up.
+void tell_publisher_of_room(PeerContext& peer, TopicState& topic, const Journal::Asked& write, bool is_full) {
+  Replication& r = *topic.replication;
+  if (!is_full) return static_cast<void>(r.full.erase(peer.self.id));
+  r.full.insert(peer.self.id);
+  const KeptStream* kept = r.holder->kept().find(write.stream);
+  const LinkInfo* link = kept ? peer.links.find(kept->key.publisher) : nullptr;
+  if (link && (link->flags & wire::flag_register) != 0)
+    peer.fx.send(link->id, Flow::control, wire::NoRoom{topic.tag, write.range.last, wire::StreamLimit::disk, 0});
+}
+
+}  // namespace
 
 ReplicaStorage::ReplicaStorage(PeerContext& peer, TopicTable& topics)
     : peer_{peer},
@@ -153,6 +167,7 @@ void ReplicaStorage::apply(Time now, Journal& journal, const Persisted& answer) 
     if (write.word > 0) return topic->replication->succession->on_saved(write.word, !refused, peer_.fx);
     topic->replication->holder->on_stored(now, write, refused);
     if (OrderVoter* voter = topic->voter()) voter->set_can_store(now, refused != Refusal::disk_full);
+    tell_publisher_of_room(peer_, *topic, write, refused == Refusal::disk_full);
     if (refused) peer_.fx.drop(DropReason::store_refused, write.topic, peer_.self.id, write.range.count());
     if (std::ranges::find(advanced, topic) == advanced.end()) advanced.push_back(topic);
   };

@@ -28,6 +28,7 @@ std::string limit_name(wire::StreamLimit limit) {
     case wire::StreamLimit::member: return "limits.streams_max";
     case wire::StreamLimit::replica: return "the limit of streams with stored events";
     case wire::StreamLimit::sequencer: return "the limit of streams in an ordered or uniform topic";
+    case wire::StreamLimit::disk: break;
   }
   return "a stream limit";
 }
@@ -37,6 +38,10 @@ std::string limit_name(wire::StreamLimit limit) {
 void StreamRefusals::on(const LinkInfo& from, const wire::NoRoom& message) {
   TopicState* topic = topics_.edit(message.topic);
   if (!topic) return peer_.drop_unknown_topic(from, message.topic);
+  if (message.limit == wire::StreamLimit::disk) {
+    if (topic->replication && topic->replication->set.has(from.peer)) topic->replication->full.insert(from.peer);
+    return;
+  }
   const std::size_t needed = refusals_needed(*topic, from);
   if (needed == 0 || message.last > topic->own_stream.last()) return;
 

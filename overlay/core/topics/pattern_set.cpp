@@ -44,6 +44,7 @@ PatternSet::Match PatternSet::match(Time now, const TopicRecord& named, Order of
     // An older implicit topic may return just after this peer has released it.
     const bool may_return = named.implicit && (peer_.self.flags & wire::flag_lifecycle) != 0 &&
                             now - pattern.since >= peer_.config.directory.lease_min;
+    result.is_younger |= named.created_us >= pattern.since_us;
     result.from_first_event |= is_news || may_return || named.created_us >= pattern.since_us;
   }
   return result;

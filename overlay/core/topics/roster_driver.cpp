@@ -194,6 +194,7 @@ void RosterDriver::on_roster_ready(Time now, TopicState& topic, LinkId welcomed_
     t.multicast.start(now);
   });
   if (topic.replica()) announce_contact(now, topic);  // new members and publishers must find the replicas
+  if (welcomed_by == LinkId{}) absences_.on_joined_alone(now, topic);
   const auto welcome = welcomed_by != LinkId{} ? std::optional{welcomed_by} : std::nullopt;
   with_channel(topic, [&](TopicState& t) {
     if (t.wants_events()) t.multicast.request_start(now, welcome, peer_.fx);

@@ -4,6 +4,7 @@
 
 #include <boato/result.hpp>
 
+#include "overlay/core/delivery/absence_watch.hpp"
 #include "overlay/core/delivery/delivery_pipeline.hpp"
 
 #include <cstdint>
@@ -16,8 +17,8 @@ struct OwnEntry;
 
 class RosterDriver {
  public:
-  RosterDriver(PeerContext& peer, TopicTable& topics, DeliveryPipeline& delivery)
-      : peer_{peer}, topics_{topics}, delivery_{delivery} {}
+  RosterDriver(PeerContext& peer, TopicTable& topics, DeliveryPipeline& delivery, AbsenceWatch& absences)
+      : peer_{peer}, topics_{topics}, delivery_{delivery}, absences_{absences} {}
 
   [[nodiscard]] OwnEntry own_entry(const TopicState& topic) const;
   void join(Time now, TopicState& topic);
@@ -56,6 +57,7 @@ class RosterDriver {
   PeerContext& peer_;
   TopicTable& topics_;
   DeliveryPipeline& delivery_;
+  AbsenceWatch& absences_;
   bool attributes_pending_ = false;
   Time attributes_announced_{};
   // The highest version of a goodbye. A topic that is reopened in the same instant must exceed it.

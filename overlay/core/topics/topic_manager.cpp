@@ -314,6 +314,7 @@ void TopicManager::match_patterns(Time now, const TopicRecord& named, bool is_ne
     peer_.fx.tell({TopicNotice::Kind::opened, topic->tag, {}, 0, topic->name});
   if (topic->uses.matched()) return update_orders(*topic);
   if (match.from_first_event && !topic->wants_events()) topic->multicast.want_history();
+  if (match.is_younger) absences_.on_matched(now, *topic, *carrier);
   topic->uses.set_matched(true);
   apply_uses(now, *topic);
 }

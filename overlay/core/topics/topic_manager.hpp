@@ -21,13 +21,14 @@ namespace boato {
 class TopicManager {
  public:
   TopicManager(PeerContext& peer, TopicTable& topics, ReplicaStorage& storage, ReplicaManager& replicas,
-               OrderChannels& channels, DeliveryPipeline& delivery, RosterDriver& rosters)
+               OrderChannels& channels, DeliveryPipeline& delivery, AbsenceWatch& absences, RosterDriver& rosters)
       : peer_{peer},
         topics_{topics},
         storage_{storage},
         replicas_{replicas},
         channels_{channels},
         delivery_{delivery},
+        absences_{absences},
         rosters_{rosters},
         patterns_{peer} {}
 
@@ -78,6 +79,7 @@ class TopicManager {
   ReplicaManager& replicas_;
   OrderChannels& channels_;
   DeliveryPipeline& delivery_;
+  AbsenceWatch& absences_;
   RosterDriver& rosters_;
   PatternSet patterns_;
   StreamEnds stream_ends_;

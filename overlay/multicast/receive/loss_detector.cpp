@@ -31,6 +31,8 @@ void LossDetector::on(Time now, const LinkInfo& from, const wire::Expired& expir
   if (context_.replicas && !is_replica(from.peer)) return;
   HaveReader reader{expired.streams};
   for (HaveEntry entry; reader.next(entry);) {
+    if (context_.replicas || entry.tag == stream_tag_in(context_, {from.peer, from.incarnation}))
+      positions_.on_evicted(now, entry);
     const auto stream = context_.streams.find(entry.tag);
     if (!stream) continue;
     if (context_.replicas)
@@ -102,9 +104,9 @@ void LossDetector::expect(Time now, StreamTag tag, Seq upto) {
   if (stream) puller_.wanted(now, *stream, upto, LinkId{});
 }
 
-void LossDetector::skip_lost(Time now, std::span<Puller::Lost> ranges) {
+void LossDetector::skip_lost(Time now, std::span<Puller::Lost> ranges, Effects& fx) {
   for (Puller::Lost& entry : ranges) {
-    positions_.classify(now, entry);
+    positions_.classify(now, entry, fx);
     context_.streams.skip(now, entry.stream, entry.range.last);
     if (entry.why == Puller::Lost::Why::in_vain) lost_ += entry.range.count();
     puller_.on_progress(now, entry.stream);

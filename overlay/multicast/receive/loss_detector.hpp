@@ -37,7 +37,7 @@ class LossDetector {
   void expect(Time now, StreamTag tag, Seq upto);
 
   // Moves the frontiers past the ranges that the Puller has given up. Their reasons may be corrected.
-  void skip_lost(Time now, std::span<Puller::Lost> ranges);
+  void skip_lost(Time now, std::span<Puller::Lost> ranges, Effects& fx);
   // The number of events that were requested in vain.
   [[nodiscard]] std::uint64_t lost() const { return lost_; }
 

@@ -43,6 +43,7 @@ void SparseStreams::forget(StreamIndex stream) {
 void SparseStreams::on(Time now, const LinkInfo& from, const wire::News& news) {
   for (const wire::StreamNews& item : news.streams) {
     if (item.publisher == context_.self.id || item.upto == Seq{}) continue;
+    if (reveals_orphans(item)) orphans_revealed_at_ = now;
     const auto stream = find_or_add(now, {item.publisher, item.incarnation});
     if (!stream) continue;
     make_sparse(*stream);
@@ -66,6 +67,15 @@ void SparseStreams::on(Time now, const LinkInfo& from, const wire::Vouched& vouc
 
 void SparseStreams::on_deadline(Time now, Effects& fx) {
   if (voucher_.next_deadline() <= now) voucher_.on_deadline(now, participation_.started(), mesh_, fx, moved_);
+}
+
+bool SparseStreams::reveals_orphans(const wire::StreamNews& item) const {
+  const MemberRecord* publisher = context_.roster.find(item.publisher);
+  if (publisher && publisher->incarnation == item.incarnation) return false;
+  const StreamTag tag = stream_tag_in(context_, {item.publisher, item.incarnation});
+  if (const auto known = context_.streams.find(tag)) return context_.streams[*known].highest() < item.upto;
+  const Tombstone* retired = context_.streams.retired().find(tag);
+  return !retired || retired->frontier < item.upto;
 }
 
 // NEWS is not signed. It adds only the streams of current members, or a peer could fill the stream set.

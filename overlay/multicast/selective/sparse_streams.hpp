@@ -47,8 +47,11 @@ class SparseStreams {
   void clear_moved() { moved_.clear(); }
   // The number of events that a VOUCHED has shown to be lost.
   [[nodiscard]] std::uint64_t lost() const { return lost_; }
+  // When a NEWS last revealed events whose publisher is gone. No member can say for whom they all were.
+  [[nodiscard]] Time orphans_revealed_at() const { return orphans_revealed_at_; }
 
  private:
+  [[nodiscard]] bool reveals_orphans(const wire::StreamNews& item) const;
   [[nodiscard]] std::optional<StreamIndex> find_or_add(Time now, const StreamKey& key);
 
   const MulticastContext& context_;
@@ -60,6 +63,7 @@ class SparseStreams {
   std::vector<Voucher::Moved> moved_;
   std::uint16_t filter_tag_ = 0;  // The interest_tag() of this member's filter, or 0 if it receives nothing.
   std::uint64_t lost_ = 0;
+  Time orphans_revealed_at_{};
 };
 
 }  // namespace boato

@@ -2,6 +2,7 @@
 #include "overlay/multicast/selective/voucher.hpp"
 
 #include "overlay/base/mutant.hpp"
+#include "overlay/multicast/base/common.hpp"
 #include "overlay/stream/have_codec.hpp"
 
 #include <algorithm>
@@ -111,6 +112,7 @@ void Voucher::on_interest(Time now) {
     context_.streams.refit(now, w.stream, std::span{held}.first(count));
     w.vouched = w.whole_from = s.frontier();
     w.untold = true;
+    if (w.orphan_since == never) w.doubt_since = std::min(w.doubt_since, now);
     w.attempts = 0;
     w.every = context_.config.vouch_every;
     if (!BOATO_MUTANT(225))  // 225: whether the publisher knows is not asked
@@ -233,7 +235,7 @@ void Voucher::ask(Time now, Watch& w, Effects& fx, std::vector<Moved>& moved) {
     return;
   }
   const MemberRecord* to = whom(now, w);
-  if (give_up(now, w, to, moved)) return;
+  if (give_up(now, w, to, moved, fx)) return;
   const auto backed_off = [&](Duration d) {
     return rng_.jitter(std::min(d * (1 << std::min<int>(w.attempts, 5)), context_.config.vouch_rest));
   };
@@ -256,11 +258,12 @@ void Voucher::lose(Time now, const Watch& w, Seq upto, std::vector<Moved>& moved
 // Whoever held something of a stream without a publisher had the time to hand it on, and caches forget. What
 // is missing below something that came may have been ours; of what lies beyond nobody can say more than that
 // it was.
-bool Voucher::give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Moved>& moved) {
+bool Voucher::give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Moved>& moved, Effects& fx) {
   if (w.orphan_since == never || (to && w.attempts <= 2) ||
       now - std::max(w.orphan_since, w.heard_at) < context_.config.vouch_orphans)
     return false;
   const Stream& s = context_.streams[w.stream];
+  if (w.doubt_since != never) report_unknown_loss(context_, std::exchange(w.doubt_since, never), fx);
   lose(now, w, std::max(s.highest(), w.refused), moved);
   context_.streams.skip(now, w.stream, w.exists);
   w.exists = w.vouched = s.frontier();
@@ -349,6 +352,12 @@ void Voucher::on(Time now, const wire::Vouched& m, std::vector<Moved>& moved) {
   const bool more = m.upto < w->exists && w->vouched > before;  // than one answer has room for
   w->exists = std::max(w->exists, m.upto);
   w->untold = false;
+  if (missing != Seq{})
+    w->doubt_since = std::min(w->doubt_since, w->whole_at);
+  if (missing == Seq{} && s.frontier() >= m.upto && !more) {
+    w->doubt_since = never;
+    w->whole_at = now;
+  }
   // An heir of the publisher that cannot help us on is as good as none.
   if (w->orphan_since == never || w->vouched > before) w->attempts = 0;
   w->every = missing == Seq{} ? std::min(2 * w->every, rest()) : context_.config.vouch_every;

@@ -101,6 +101,8 @@ class Voucher {
     Round round = Round::offer;     // at again_at
     Time orphan_since = never;      // its publisher is no member any more
     Time heard_at{};                // it was heard to go on: its publisher may live
+    Time whole_at{};                // when an answer last showed that nothing was missing
+    Time doubt_since = never;       // events for this member may lie above all that it has received
     Time again_at = never;          // what we hold is handed on
     std::vector<Seq> seen_again{};  // batches that somebody else has handed out again since
   };
@@ -114,7 +116,7 @@ class Voucher {
   void send(StreamTag stream, Seq upto, std::span<const SeqRange> held, std::uint64_t to, bool tell,
             Effects& fx);
   void lose(Time now, const Watch& w, Seq upto, std::vector<Moved>& moved, bool expired = false);
-  bool give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Moved>& moved);
+  bool give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Moved>& moved, Effects& fx);
   [[nodiscard]] const MemberRecord* whom(Time now, Watch& w);
   // Nobody need vouch for it.
   [[nodiscard]] bool is_sure(const Watch& w) const { return w.own || context_.kept != nullptr; }

@@ -5,6 +5,7 @@
 #include "overlay/multicast/base/mutants.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace boato {
 namespace {
@@ -14,6 +15,7 @@ constexpr Duration start_clock_margin = std::chrono::seconds{30};
 // After this time every hole counts as a loss. Four rounds of a minute suffice to hear of, and give up, as
 // many unnamed streams as the stream set can hold.
 constexpr Duration newcomer_period = std::chrono::minutes{10};
+constexpr std::size_t evicted_streams_max = 4096;
 
 }  // namespace
 
@@ -67,13 +69,30 @@ void StartPositions::on_hole(Time now, StreamIndex stream) {
     puller_.on_not_owed(stream, upto);
 }
 
+void StartPositions::on_evicted(Time now, const HaveEntry& entry) {
+  if (now - participation_.receiving_since() >= newcomer_period) return evicted_at_start_.clear();
+  if (now - participation_.receiving_since() < start_clock_margin && evicted_at_start_.size() < evicted_streams_max)
+    evicted_at_start_.emplace(entry.tag, entry.upto);
+}
+
+// A cache drops events within seconds only if its publisher is fast. Then some of them arrive live.
+bool StartPositions::was_evicted_before_start(const Puller::Lost& lost) const {
+  const Stream& stream = context_.streams[lost.stream];
+  const auto evicted = evicted_at_start_.find(stream.tag());
+  const CachedBatch* newest = context_.cache.find(context_.slot, lost.stream, stream.highest());
+  return evicted != evicted_at_start_.end() && evicted->second >= lost.range.last && (!newest || newest->hops == 0);
+}
+
 // Clocks alone do not justify hiding a gap. In an unreliable topic no other member was asked for the events,
 // so the gap is always reported there.
-void StartPositions::classify(Time now, Puller::Lost& lost) {
+void StartPositions::classify(Time now, Puller::Lost& lost, Effects& fx) {
   using Why = Puller::Lost::Why;
   if (context_.reliable && lost.why == Why::in_vain &&
-      before_subscription(now, lost.stream, Duration{0}) >= lost.range.last)
+      before_subscription(now, lost.stream, Duration{0}) >= lost.range.last) {
     lost.why = Why::before_us;
+    if (!was_evicted_before_start(lost) && std::exchange(unproven_reported_at_, now) != now)
+      report_unknown_loss(context_, participation_.receiving_since(), fx);
+  }
   if (lost.why == Why::before_us && !context_.streams[lost.stream].named()) last_unnamed_skip_ = now;
 }
 

@@ -9,6 +9,7 @@
 #include "overlay/stream/have_codec.hpp"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 
 namespace boato {
@@ -35,12 +36,16 @@ class StartPositions {
 
   // The stream has a hole. If the hole is older than the subscription, the Puller may give it up early.
   void on_hole(Time now, StreamIndex stream);
-  // The Puller has given up a range. If the range is older than the subscription, it is marked as no loss.
-  void classify(Time now, Puller::Lost& lost);
+  // A replica or the stream's publisher no longer has the events up to `entry.upto`.
+  void on_evicted(Time now, const HaveEntry& entry);
+  // The Puller has given up a range. If the range seems older than the subscription, it gets no exact gap.
+  // Unless its age is proven, the subscribers get a gap with a period.
+  void classify(Time now, Puller::Lost& lost, Effects& fx);
 
  private:
   [[nodiscard]] Seq adjust_to_received(StreamTag tag, Seq position) const;
   [[nodiscard]] Seq before_subscription(Time now, StreamIndex index, Duration clock_margin) const;
+  [[nodiscard]] bool was_evicted_before_start(const Puller::Lost& lost) const;
   [[nodiscard]] std::uint64_t published_us(const CachedBatch* cached) const;
 
   const MulticastContext& context_;
@@ -48,6 +53,8 @@ class StartPositions {
   Puller& puller_;
   Voucher& voucher_;
   Time last_unnamed_skip_{};  // When a stream that the start positions had omitted was last skipped.
+  Time unproven_reported_at_ = never;
+  std::map<StreamTag, Seq> evicted_at_start_;
 };
 
 }  // namespace boato
