@@ -11,6 +11,7 @@ target_sources(boato PRIVATE
   access/rights.cpp
   wire/attributes.cpp
   wire/batch.cpp
+  wire/placeholder.cpp
   wire/cause_namer.cpp
   wire/causes.cpp
   wire/contract.cpp

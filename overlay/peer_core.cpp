@@ -475,6 +475,7 @@ std::vector<UnreachableMember> PeerCore::unreachable(Time now) const {
   return unreachable_members(now, parts().peer, parts().topics);
 }
 AccessTable::Merge PeerCore::add_rule(Bytes statement) { return step()->access.add(statement); }
+const ForeignAuthority& PeerCore::foreign_authority() const { return parts().access.foreign(); }
 const AccessTable& PeerCore::access() const { return parts().peer.access; }
 bool PeerCore::may_publish(const TopicRecord& topic, const wire::BatchView& batch) const {
   return boato::may_publish(parts().last_step(), parts().peer, topic, batch);
@@ -501,8 +502,11 @@ bool PeerCore::reader_ready(TopicTag topic, ReaderId reader) const {
   return parts().readers.position_is_durable(topic, reader);
 }
 bool PeerCore::announces_filters() const { return parts().peer.config.interest_routed; }
-bool PeerCore::may_read(const PeerId& reader, TopicTag topic) const {
-  return may_receive(parts().last_step(), parts().peer, reader, topic);
+bool PeerCore::may_read(const PeerId& reader, TopicTag topic, Bytes batch) const {
+  return boato::may_read(parts().last_step(), parts().peer, reader, topic, batch);
+}
+bool PeerCore::has_partial_readers(std::string_view carrier) const {
+  return boato::has_partial_readers(parts().peer, carrier);
 }
 const CursorKeeper* PeerCore::cursors(TopicTag tag) const {
   const TopicState* topic = parts().topics.find(tag);

@@ -52,6 +52,7 @@ class Membership;
 class NodeRegister;
 class RecordPool;
 class Roster;
+class ForeignAuthority;
 struct CoreConfig;
 struct LinkSetup;
 struct MemberRecord;
@@ -128,6 +129,7 @@ class PeerCore {
   // Merges a signed rule, and spreads it if it is new.
   AccessTable::Merge add_rule(Bytes statement);
   [[nodiscard]] const AccessTable& access() const;
+  [[nodiscard]] const ForeignAuthority& foreign_authority() const;
   // For batches that arrive outside the topic's multicast.
   [[nodiscard]] bool may_publish(const TopicRecord& topic, const wire::BatchView& batch) const;
 
@@ -283,8 +285,10 @@ class PeerCore {
   [[nodiscard]] bool dial_failed(const PeerId& peer) const;
   // Names this peer as a contact of a topic whose roster it has joined.
   void announce_contact(Time now, TopicTag topic);
-  // Whether the reader may get events of the topic.
-  [[nodiscard]] bool may_read(const PeerId& reader, TopicTag topic) const;
+  // Whether the reader may get this batch of the topic.
+  [[nodiscard]] bool may_read(const PeerId& reader, TopicTag topic, Bytes batch) const;
+  // Whether some grant covers only some names of this domain or prefix topic.
+  [[nodiscard]] bool has_partial_readers(std::string_view carrier) const;
   // False with the setting `interest.routed=false`.
   [[nodiscard]] bool announces_filters() const;
   // Null unless this peer is a replica that has all cursors of the topic.

@@ -317,6 +317,9 @@ class Peer {
   // requesters can find the responder. Errors: bad_name, too_large, timeout.
   Result<Subscription> respond(std::string_view pattern, std::function<void(Request)> handler,
                                std::string group = {});
+  // The same. `on_end` runs on the delivery thread if the responder ends because this peer's grant has ended.
+  Result<Subscription> respond(std::string_view pattern, std::function<void(Request)> handler,
+                               std::string group, std::function<void(const Error&)> on_end);
 
   // Has the replicas of a topic forget a durable subscription. Whoever still reads with it gets
   // Status::fenced. Errors: no_such (none has it), timeout (not all replicas have answered: one that is away

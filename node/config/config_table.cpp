@@ -46,12 +46,19 @@ constexpr ConfigKey keys[] = {
     {"http.listen", Kind::text, "", false,
      "address for the live page, /metrics, /healthz and /readyz; a port alone means loopback; empty: "
      "disabled"},
+    {"http.metrics_listen", Kind::text, "", false,
+     "address for /metrics, /healthz and /readyz without the page"},
+    {"http.users_file", Kind::file, "", false,
+     "users who may see the page, read again on SIGHUP; empty: no login, and no page beyond loopback"},
 
     {"access.authority", Kind::text, "", false,
      "id of the overlay's authority, from 'boato access authority'; empty or none: every member has all "
      "rights"},
     {"access.local_check", Kind::flag, "true", false,
      "refuse at once what this peer may not do; false: leave the refusal to the other peers"},
+    {"access.frame_log", Kind::file, "", false,
+     "append every received frame to this file, unencrypted, to test what other peers reveal; empty: "
+     "disabled"},
 
     {"gateway.users_file", Kind::file, "", false,
      "users, password hashes and rights of gateway clients, read again on SIGHUP; empty: no login"},
@@ -61,6 +68,10 @@ constexpr ConfigKey keys[] = {
     {"gateway.tls_key_file", Kind::file, "", false, "its private key in PEM format"},
     {"gateway.tls_client_ca_file", Kind::file, "", false,
      "authorities of client certificates, whose common name is then the user"},
+    {"gateway.tls_crl_file", Kind::file, "", false,
+     "revocation lists of those authorities in PEM format, read again on SIGHUP"},
+    {"gateway.require_certificate", Kind::flag, "false", false,
+     "refuse TLS clients without a certificate; always on with a client authority and no users file"},
     {"gateway.login_within", Kind::duration, "10s", false, "timeout for a client's login"},
     {"gateway.client_bytes_max", Kind::size, "4MiB", false,
      "unsent data of one client at which it gets no further messages"},
@@ -90,6 +101,9 @@ constexpr ConfigKey keys[] = {
     {"mqtt.connections_max", Kind::count, "10000", false, "maximum number of client connections"},
     {"mqtt.ws_listen", Kind::text, "", false, "address for MQTT over WebSocket"},
     {"mqtt.wss_listen", Kind::text, "", false, "the same with TLS"},
+    {"mqtt.ws_origins", Kind::list, "", false,
+     "web origins whose pages may connect, or *; empty: any if clients need a password, else only the "
+     "gateway's host"},
     {"mqtt.native", Kind::list, "", false, "patterns of MQTT names that are boato topics of the same name"},
     {"mqtt.retain_for", Kind::duration, "24h", false,
      "how long QoS 1 and 2 messages wait for absent sessions"},

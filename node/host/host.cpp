@@ -382,8 +382,11 @@ void Host::turn() {
   access_->update(now_);
   if (access_->grants().step(now_)) {
     topics_->end_forbidden(now_);
+    queues_->end_forbidden();
+    requests_->end_forbidden(now_);
     carry_out();
   }
+  topics_->follow_grants(now_);
   inspector_->collect_responses(now_);
   store_state();
   // Writing tells the core how much waits, and links that break are told: both may answer.

@@ -159,13 +159,11 @@ Result<void> QueueRequests::take(Id id, Queue& queue, const Json& request) {
     held->leases.emplace(key, std::move(lease));
     mailbox->put(line);
   };
-  const auto on_status = [mailbox = mailbox_, id, queue](const Status& status) {
+  const auto on_status = [mailbox = mailbox_, id](const Status& status) {
     const bool closed = status.kind == Status::Kind::closed;
-    mailbox->put(envelope(
-        id,
-        to_line(closed ? to_json(queue.closed().value_or(Error{Errc::closed, status.detail}), "error")
-                       : to_json(status)),
-        closed));
+    const Json item =
+        closed ? to_json(Error{static_cast<Errc>(status.number), status.detail}, "error") : to_json(status);
+    mailbox->put(envelope(id, to_line(item), closed));
   };
   auto taking = queue.notify(on_lease, {static_cast<std::uint32_t>(at_once), count, on_status});
   if (!taking) return taking.error();

@@ -51,7 +51,7 @@ void ReplyRequests::on_respond(std::int64_t id, const Json& request) {
   ready.topic = text_in(request, "pattern");
   auto responder = hub_.peer().respond(
       ready.topic, [this, id](Request incoming) { pass_on(id, std::move(incoming)); },
-      text_in(request, "group"));
+      text_in(request, "group"), [this, id](const Error& why) { send_(id, to_json(why, "error"), true); });
   if (!responder) return send_(id, to_json(responder.error(), "error"), true);
   responders_.emplace(id, std::move(*responder));
   send_(id, to_json(ready), false);

@@ -5,6 +5,7 @@
 
 #include "overlay/interest/predicate.hpp"
 
+#include <functional>
 #include <string_view>
 
 namespace boato {
@@ -15,5 +16,10 @@ namespace boato {
 
 // Whether some event of this topic may be wanted, whatever else it is.
 [[nodiscard]] bool reaches(const Predicate& interest, std::string_view topic);
+
+// Whether the interest asks about the content only of events whose names `is_visible` accepts. It is given
+// names and patterns. False says nothing.
+[[nodiscard]] bool is_confined(const Predicate& interest,
+                               const std::function<bool(std::string_view)>& is_visible);
 
 }  // namespace boato

@@ -84,6 +84,13 @@ void Multicast::stop_receiving() {
   start_requester_.cancel();
 }
 
+void Multicast::on_unreadable(const Duty& duty, Effects& fx) {
+  const wire::BatchView batch = wire::view_of(duty.batch.bytes());
+  if (batch.publisher == context_.self.id && batch.incarnation == context_.self.incarnation &&
+      !participation_.guest())
+    send_log_.complete_unwanted({batch.first, batch.last()}, fx);
+}
+
 void Multicast::on_link_up(Time now, const LinkInfo& link, Effects& fx) {
   caster_.on_link_up(now, link, fx);
   courier_.on_link_up(now, link, fx);

@@ -88,6 +88,8 @@ class Multicast {
   void on_acknowledged(const Duty& duty, Effects& fx) {
     send_log_.on_acknowledged(wire::view_of(duty.batch.bytes()), router_.selective(), fx);
   }
+  // No other member may read the batch.
+  void on_unreadable(const Duty& duty, Effects& fx);
   [[nodiscard]] std::uint64_t unacknowledged() const { return send_log_.unacknowledged(); }
   [[nodiscard]] StreamTag own_tag() const { return context_.own_tag; }
 

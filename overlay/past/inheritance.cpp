@@ -88,7 +88,8 @@ bool Inheritance::on(Time now, const LinkInfo& from, const wire::PastGive& give,
     const StreamTag tag =
         wire::stream_tag(*context_.self.crypto, context_.topic, batch->publisher, batch->incarnation);
     const KeptStream* kept = context_.holder.kept().find(tag);
-    const auto estate = std::ranges::lower_bound(estates_, StreamKey{batch->publisher, batch->incarnation}, {}, &Estate::key);
+    const auto estate =
+        std::ranges::lower_bound(estates_, StreamKey{batch->publisher, batch->incarnation}, {}, &Estate::key);
     pass_brought_events_ |= estate != estates_.end() && estate->tag == tag && batch->first <= estate->upto &&
                             !(kept && kept->stored.accounted(SeqRange{batch->first, batch->last()}));
     context_.holder.keep(now, tag, *batch, body, context_.journal, fx);

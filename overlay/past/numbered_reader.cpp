@@ -5,6 +5,7 @@
 #include "overlay/past/spans.hpp"
 #include "overlay/wire/batch.hpp"
 #include "overlay/wire/contract.hpp"
+#include "overlay/wire/placeholder.hpp"
 
 #include <algorithm>
 #include <array>
@@ -450,7 +451,7 @@ bool NumberedReader::on(Time now, const LinkInfo& from, const wire::PastGive& gi
   if (body.size() > 0) {
     const auto batch = wire::parse_batch(body.bytes(), wire::payload_bytes_limit);
     if (!batch) return false;
-    if (from.id != LinkId{} && from.peer != batch->publisher) {
+    if (from.id != LinkId{} && from.peer != batch->publisher && !wire::is_placeholder(*batch)) {
       fx.count(Counter::signatures_checked);
       if (!wire::signature_holds(*context_.self.crypto, context_.self.network, context_.topic, *batch))
         return false;

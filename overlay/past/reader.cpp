@@ -4,6 +4,7 @@
 #include "overlay/base/mutant.hpp"
 #include "overlay/past/spans.hpp"
 #include "overlay/wire/event_topic.hpp"
+#include "overlay/wire/placeholder.hpp"
 
 #include <algorithm>
 
@@ -329,7 +330,7 @@ bool PastReader::on(Time now, const LinkInfo& from, const wire::PastGive& give, 
   if (body.size() > 0) {
     const auto batch = wire::parse_batch(body.bytes(), wire::payload_bytes_limit);
     if (!batch) return false;
-    if (from.id != LinkId{} && from.peer != batch->publisher) {
+    if (from.id != LinkId{} && from.peer != batch->publisher && !wire::is_placeholder(*batch)) {
       fx.count(Counter::signatures_checked);
       if (!wire::signature_holds(*context_.self.crypto, context_.self.network, context_.topic, *batch))
         return false;

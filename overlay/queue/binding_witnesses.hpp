@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds out whether some keeper has been subscribed to the bound topics in memory without interruption.
-// Each keeper that knows so says it in the log when another replica restarts. A restarted keeper that finds no
-// such report of a running process concludes that all keepers were down at once.
+// Each keeper that knows so says it in the log when another replica restarts. A restarted keeper that finds
+// no such report of a running process concludes that all keepers were down at once.
 #pragma once
 
 #include "overlay/base/mix.hpp"
@@ -56,7 +56,8 @@ class BindingWitnesses {
     std::uint64_t digest = 1;
     if (const TopicRecord* record = context_.core.directory().find(context_.tag))
       for (const PeerId& replica : record->replicas.voters())
-        if (const LinkInfo* link = context_.core.links().find(replica)) digest += mix(link->incarnation.raw());
+        if (const LinkInfo* link = context_.core.links().find(replica))
+          digest += mix(link->incarnation.raw());
     return digest;
   }
 

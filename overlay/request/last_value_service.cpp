@@ -69,7 +69,8 @@ bool LastValueService::on_message(const DirectMessage& message) {
   if (!from) return true;
   Bytes batch;
   if (wire::LastValue value; wire::decode(message.body.bytes(), value, &batch)) {
-    if (wire::LastValuesEvicted end; queries_.contains(value.query) && wire::decode(message.body.bytes(), end))
+    if (wire::LastValuesEvicted end;
+        queries_.contains(value.query) && wire::decode(message.body.bytes(), end))
       incomplete_.insert(value.query);
     on_value(from->id, value.query, batch);
     return true;
@@ -77,8 +78,8 @@ bool LastValueService::on_message(const DirectMessage& message) {
   wire::LastValueQuery query;
   if (!wire::decode(message.body.bytes(), query)) return false;
   const wire::LastValue answer{query.query};
-  if (core_.may_read(from->id, message.topic))
-    for (const LastValueStore::Values& kept : values(message.topic))
+  for (const LastValueStore::Values& kept : values(message.topic))
+    if (core_.may_read(from->id, message.topic, kept.batch))
       outbox_.send(*from, message.topic, wire::Service::last_values, answer, kept.batch);
   if (store_.has_evicted(message.topic))
     outbox_.send(*from, message.topic, wire::Service::last_values, wire::LastValuesEvicted{query.query});
@@ -129,7 +130,8 @@ bool LastValueService::step(Time now) {
     advance(number, query);
     if (now >= query.until && !query.awaited.empty()) incomplete_.insert(number);
   }
-  std::erase_if(incomplete_, [&](std::uint64_t number) { return number + last_values_queries_max < last_query_; });
+  std::erase_if(incomplete_,
+                [&](std::uint64_t number) { return number + last_values_queries_max < last_query_; });
   std::erase_if(queries_,
                 [&](const auto& entry) { return entry.second.awaited.empty() || now >= entry.second.until; });
   outbox_.flush(now);

@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Senders enforce the right to read. The intruders do not check their own grants."""
+import json
 import pathlib
+import socket
 import time
 
 from harness import LabTest, as_lines, main, payloads, until
@@ -28,7 +30,13 @@ class Guarded(LabTest):
             until(lambda: str(issued) in node.run("access", "ls", "--json").text, "the grant arrives")
 
     def member(self, name, *args):
-        return self.lab.node(name, "--set", "node.storage=false", *args, join=self.core, disk=True)
+        return self.lab.node(name, "--set", "node.storage=false", "--set", f"access.frame_log={name}.frames", *args,
+                             join=self.core, disk=True)
+
+    def files_with_marker(self, name):
+        """Searches the node's data folder, and all frames that it has received."""
+        files = [pathlib.Path(self.lab.path(f"{name}.frames")), *pathlib.Path(self.lab.path(name)).rglob("*")]
+        return [path for path in files if path.is_file() and MARKER.encode() in path.read_bytes()]
 
 
 class Matrix(Guarded):
@@ -53,7 +61,7 @@ class Matrix(Guarded):
         intruders = {name: self.member(name, *self.ruled, *UNCHECKED)
                      for name in ("none", "other", "expired", "revoked", "denied")}
         intruders["unaware"] = self.member("unaware")
-        self.grant(intruders["other"], "--subscribe", "elsewhere", "--publish", "boato/queue/group/#")
+        self.grant(intruders["other"], "--subscribe", "dev/2", "--publish", "boato/queue/group/#")
         self.grant(intruders["expired"], *ALL, "--expires", "2s")
         self.grant(intruders["revoked"], *ALL)
         self.grant(intruders["revoked"])
@@ -78,23 +86,92 @@ class Matrix(Guarded):
         self.assertEqual((core.history("kept"), core.run("queue", "peek", "jobs").text.split()), ([MARKER],) * 2)
         self.assertEqual([attempt.process.args for attempt in attempts if MARKER in attempt.out()], [])
         for name in intruders:
-            files = [path for path in pathlib.Path(self.lab.path(name)).rglob("*") if path.is_file()]
-            self.assertEqual([path for path in files if MARKER.encode() in path.read_bytes()], [])
+            self.assertEqual(self.files_with_marker(name), [])
+        self.assertNotEqual(self.files_with_marker("honest"), [])
+
+
+class PartialReaders(Guarded):
+    def publish_both(self, node, own, other, count):
+        publishers = [node.spawn("pub", topic, "--lines", "-a", f"note={text}", stdin=as_lines([text] * count))
+                      for topic, text in ((own, "own"), (other, MARKER))]
+        self.assertEqual([publisher.wait() for publisher in publishers], [0, 0])
+
+    def test_a_grant_for_one_name_gives_its_events_and_no_others(self):
+        kinds = {"fifo": (), "causal": ("--order", "causal"), "uniform": ("--reliability", "uniform"),
+                 "disk": DISK, "total": (*DISK, "--order", "total")}
+        devices = [self.member("honest", *self.ruled),
+                   self.member("hiding", *self.ruled, "--set", "interest.routed=false"),
+                   self.member("prying", *self.ruled, *UNCHECKED)]
+        whole = self.member("whole", *self.ruled)
+        self.grant(whole, "--subscribe", "#")
+        for device in devices:
+            self.grant(device, "--subscribe", "+/1")
+        for kind, args in kinds.items():
+            with self.subTest(kind):
+                self.core.run("topic", "create", f"{kind}/#", *args).ok()
+                readers = [device.sub(f"{kind}/1") for device in devices[:2]] + [devices[2].sub(f"{kind}/#")]
+                everything = whole.sub(f"{kind}/#")
+                self.publish_both(self.core, f"{kind}/1", f"{kind}/2", 500)
+                for reader in readers:
+                    reader.need(lambda: payloads(reader) == ["own"] * 500, "its events")
+                    self.assertEqual(reader.objects("gap"), [])
+                everything.need(lambda: len(payloads(everything)) == 1000, "all events")
+                if DISK[1] in args:
+                    self.assertEqual(devices[0].history(f"{kind}/1"), ["own"] * 500)
+                    self.assertEqual(devices[2].history(f"{kind}/#"), ["own"] * 500)
+        self.assertEqual([self.files_with_marker(device.name) for device in devices], [[]] * 3)
+
+    def test_the_carriers_own_name_gives_no_other_topic_of_its_domain(self):
+        self.core.run("topic", "create", "orders", "--order", "causal").ok()
+        self.core.run("topic", "create", "payments", "--domain", "orders").ok()
+        device = self.member("device", *self.ruled)
+        self.grant(device, "--subscribe", "orders")
+        reader = device.sub("orders")
+        self.assertEqual(self.core.run("pub", "payments", MARKER, "--json").ok().objects()[0]["level"], "accepted")
+        self.core.run("pub", "orders", "own").ok()
+        reader.need(lambda: payloads(reader) == ["own"], "its event")
+        self.assertEqual(self.files_with_marker("device"), [])
+
+    def test_an_old_batch_that_mixes_names_is_a_gap(self):
+        self.core.run("topic", "create", "dev/#", *DISK).ok()
+        requests = [{"id": n + 1, "do": "pub", "topic": f"dev/{n % 2}", "payload": "own" if n % 2 else MARKER}
+                    for n in range(2000)]
+        with socket.socket(socket.AF_UNIX) as control:
+            control.connect(self.lab.socket_path("core"))
+            control.sendall(as_lines(json.dumps(request) for request in requests))
+            until(lambda: len(self.core.history("dev/#")) == 2000, "the events are stored")
+        device = self.member("device", *self.ruled)
+        self.grant(device, "--subscribe", "dev/1")
+
+        items = device.run("sub", "dev/1", "--from", "beginning", "--exit-at-end", "--json").objects()
+
+        refused = sum(item["last"] - item["first"] + 1 for item in items if item["t"] == "gap")
+        self.assertGreater(refused, 0)
+        self.assertEqual(refused + sum(item["t"] == "event" for item in items), 1000)
+        self.assertEqual(self.files_with_marker("device"), [])
 
 
 class Grants(Guarded):
-    def test_a_grant_for_one_name_of_a_prefix_topic_gives_all_its_events(self):
-        self.core.run("topic", "create", "dev/#", *DISK).ok()
-        device = self.member("device", *self.ruled)
-        self.grant(device, "--subscribe", "dev/1")
-        own = device.sub("dev/1")
-        publishers = [self.core.spawn("pub", topic, "--lines", stdin=as_lines([text] * 2000))
-                      for topic, text in (("dev/1", "own"), ("dev/2", MARKER))]
-        self.assertEqual([publisher.wait() for publisher in publishers], [0, 0])
+    def test_a_peer_without_the_setting_is_told_why_it_is_refused(self):
+        self.core.run("topic", "create", "t").ok()
+        unaware, unchecked = self.member("unaware"), self.member("unchecked", *self.ruled, *UNCHECKED)
+        until(lambda: "access.authority" in unaware.run("doctor", "net").text, "the difference is a problem")
+        for node in (unaware, unchecked):
+            self.assertEqual(node.run("topic", "rm", "t").code, 4)
+        for command in (("sub", "t"), ("topic", "rm", "t")):
+            self.need_exit(self.lab.run(*command, "--join", self.core.address), 4, "has no grant")
+        self.assertIn("t", self.core.topics())
 
-        own.need(lambda: payloads(own) == ["own"] * 2000, "its events")
-        self.assertEqual(device.history("dev/1"), ["own"] * 2000)
-        self.assertEqual(device.run("sub", "dev/#").code, 4)
+    def test_a_grant_that_ends_ends_its_consumers_and_responders(self):
+        member = self.member("member", *self.ruled)
+        self.grant(member, *ALL)
+        self.core.run("queue", "create", "jobs").ok()
+        self.core.run("queue", "put", "jobs", "first").ok()
+        users = [member.spawn("queue", "watch", "jobs", "--ack"), member.sub("t", "--group", "g"),
+                 member.spawn_ready("reply", "echo", command=["cat"])]
+        users[0].need(users[0].lines, "the message")
+        self.grant(member)
+        self.assertEqual([(user.wait(), "may not" in user.err() + user.out()) for user in users], [(4, True)] * 3)
 
     def test_a_subscriber_without_the_right_holds_up_no_receipt(self):
         stranger = self.member("stranger")

@@ -2,7 +2,9 @@
 // The core has no check of its own rights, so every peer here behaves like one whose local check is disabled.
 #include "overlay/access/ban_list.hpp"
 #include "overlay/core/links/stragglers.hpp"
+#include "overlay/interest/topic_interest.hpp"
 #include "overlay/stream/have_codec.hpp"
+#include "overlay/wire/placeholder.hpp"
 #include "tests/core/lifecycle_lab.hpp"
 
 #include <set>
@@ -163,6 +165,44 @@ TEST(Access, NoFrameCarriesAnEventToAPeerThatMayNotSubscribe) {
 
   EXPECT_EQ(reached, std::set<std::size_t>{1});
   EXPECT_EQ(lab.at(0).core->topic(tag)->receivers, 2U);
+}
+
+TEST(Access, AFilterMustNotAskAboutEventsOutsideItsGrant) {
+  const auto is_allowed = [](const char* filter) {
+    return is_confined(*Predicate::parse(filter),
+                       [](std::string_view names) { return pattern_covers("dev/1/#", names); });
+  };
+  const auto where = Predicate::parse("x > 5 OR y = 'a'");
+  for (const char* pattern : {"dev/1", "dev/1/#", "dev/1/+/temp"})
+    EXPECT_TRUE(is_allowed(topic_interest(pattern, &*where).text().c_str())) << pattern;
+  EXPECT_TRUE(is_allowed("$topic = 'dev/2'"));
+  for (const char* pattern : {"dev/2", "dev/#", "dev/+/temp"})
+    EXPECT_FALSE(is_allowed(topic_interest(pattern, &*where).text().c_str())) << pattern;
+  for (const char* filter : {"x > 5", "$topic = 'dev/1' OR x > 5", "$topic IN ('dev/1', 'dev/2') AND x > 5",
+                             "$topic <> 'dev/1' AND x > 5"})
+    EXPECT_FALSE(is_allowed(filter)) << filter;
+}
+
+TEST(Access, APlaceholderWithContentIsNone) {
+  SlabPool slabs;
+  wire::BatchBuilder builder{slabs.take(1024)};
+  wire::EventView event;
+  event.payload = bytes("secret");
+  ASSERT_TRUE(builder.add(event));
+  const Signer signer = test_authority();
+  const NetworkId network{};
+  const TopicId topic{};
+  const EventRef real =
+      builder.finish({&toy_crypto(), &signer.secret, &network, &topic, signer.id, Incarnation{1}, Seq{1}});
+
+  const EventRef placeholder = wire::make_placeholder(
+      wire::view_of(real.bytes()), 7, [](const auto&) { return false; }, slabs);
+
+  EXPECT_EQ(wire::placeholder_version(*wire::parse_batch(placeholder.bytes())), 7U);
+  EXPECT_EQ(text(placeholder.bytes()).find("secret"), std::string_view::npos);
+  wire::BatchView unsigned_copy = wire::view_of(real.bytes());
+  unsigned_copy.signature = {};
+  EXPECT_FALSE(wire::is_placeholder(unsigned_copy));
 }
 
 TEST(Access, AnEventCannotBorrowAGrantedNameInAnotherTopic) {

@@ -61,8 +61,13 @@ void AccessKeeper::share_own_rights() {
   if (!settings_.check_own_rights) return;
   const AccessTable& table = core_.access();
   const PeerId& self = core_.self().id;
-  const Rights* grant = table.grant_of(self);
-  own_.set({self, table.denied(self), table.has_authority(), grant ? std::optional{*grant} : std::nullopt});
+  const ForeignAuthority& foreign = core_.foreign_authority();
+  const bool lacks_setting = !table.has_authority() && !settings_.drops_authority && foreign.id();
+  const Rights* grant = lacks_setting ? foreign.own_grant() : table.grant_of(self);
+  // While an authority is being introduced, a node's applications go on until the node has its grant.
+  const bool is_guest = (core_.self().flags & wire::flag_guest) != 0;
+  own_.set({self, table.denied(self), table.has_authority() || lacks_setting,
+            grant ? std::optional{*grant} : std::nullopt, lacks_setting && !is_guest});
 }
 
 // Rules change rarely, so the loop waits for the disk.

@@ -7,6 +7,7 @@
 #include "node/host/access/own_rights.hpp"
 #include "node/host/config/settings.hpp"
 #include "node/host/delivery/log.hpp"
+#include "overlay/core/access/foreign_authority.hpp"
 #include "overlay/peer_core.hpp"
 
 #include <optional>
@@ -25,6 +26,9 @@ class AccessKeeper {
   [[nodiscard]] Result<void> load();
   void update(Time now) {
     if (core_.access().digest() != digest_ || (failure_ && now >= retry_at_)) follow(now);
+    if (const std::uint64_t foreign = core_.foreign_authority().digest();
+        std::exchange(foreign_digest_, foreign) != foreign)
+      share_own_rights();
   }
   [[nodiscard]] GrantWatch& grants() { return grants_; }
   // Why the file lacks a rule.
@@ -42,7 +46,7 @@ class AccessKeeper {
   HostLog& log_;
   const std::string path_;
   GrantWatch grants_{core_.access(), core_.self(), log_};
-  std::uint64_t digest_ = 0;
+  std::uint64_t digest_ = 0, foreign_digest_ = 0;
   std::set<PeerId> denied_;  // as last logged
   std::optional<Error> failure_;
   Time retry_at_{};

@@ -20,7 +20,7 @@ Result<void> OwnRights::check_state(Right right, std::string_view name) const {
   std::string cause;
   if (state_.denied)
     cause = "it is denied";
-  else if (!state_.needs_grant)
+  else if (!state_.needs_grant || (state_.checks_only_administration && right != Right::administer))
     return {};
   else if (!state_.grant)
     cause = "it has no grant";

@@ -20,6 +20,7 @@ class OwnRights {
     PeerId self;
     bool denied = false, needs_grant = false;
     std::optional<Rights> grant{};
+    bool checks_only_administration = false;
   };
   void set(State state);
 

@@ -150,15 +150,22 @@ Result<void> Peer::request(std::string_view name, Bytes payload, const RequestOp
 
 Result<Subscription> Peer::respond(std::string_view pattern, std::function<void(Request)> handler,
                                    std::string group) {
+  return respond(pattern, std::move(handler), std::move(group), {});
+}
+
+Result<Subscription> Peer::respond(std::string_view pattern, std::function<void(Request)> handler,
+                                   std::string group, std::function<void(const Error&)> on_end) {
   constexpr auto start_within = std::chrono::seconds{25};  // joining a roster takes at most 20 s
   if (const auto valid = check_responder(pattern, group); !valid) return valid.error();
   if (!handler) return Error{Errc::bad_config, "a responder needs a handler"};
   const std::shared_ptr<PeerCommon>& common = impl_->common;
   if (const auto allowed = common->rights.check(Right::subscribe, pattern); !allowed) return allowed.error();
   const std::uint64_t id = ++common->last_request;
-  const auto state = std::make_shared<ResponderState>(common->delivery, std::move(handler), [common, id] {
-    common->inbox.post([common, id] { common->host->requests().remove_responder(common->host->now(), id); });
-  });
+  const auto state =
+      std::make_shared<ResponderState>(common->delivery, std::move(handler), std::move(on_end), [common, id] {
+        common->inbox.post(
+            [common, id] { common->host->requests().remove_responder(common->host->now(), id); });
+      });
   Subscription subscription = SubscriptionAccess::make(state);
   const auto started = std::make_shared<Answer<Result<void>>>();
   const auto added = common->inbox.call([&] {

@@ -127,6 +127,10 @@ ApiCall<void> remove_topic_call(PeerCommon& peer, std::string name) {
   };
   if (!is_decided()) co_await peer.host->calls().until(advance, deadline_after(peer, removal_within));
   if (!removed) co_return topic_removal_error(peer.host->core(), name, removed.error());
+  const PeerCore& core = peer.host->core();
+  if (!core.access().allows(peer.host->now(), core.self().id, Right::administer, name))
+    co_return Error{Errc::not_allowed,
+                    "the other peers keep " + name + ", because this peer may not administer it"};
   co_return co_await store_catalog(peer);
 }
 

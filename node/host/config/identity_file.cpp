@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -34,6 +35,19 @@ struct File {
   File& operator=(const File&) = delete;
 };
 
+// A container runtime mounts a secret read-only, with an owner and a mode that the container cannot change.
+// A read-only root, as systemd gives it to a service, does not count.
+bool is_mounted_secret(int fd) {
+  struct statvfs mount {};
+  if (::fstatvfs(fd, &mount) != 0 || (mount.f_flag & ST_RDONLY) == 0) return false;
+  struct statx file {
+  }, root{};
+  if (::statx(fd, "", AT_EMPTY_PATH, STATX_MNT_ID, &file) != 0 ||
+      ::statx(AT_FDCWD, "/", 0, STATX_MNT_ID, &root) != 0)
+    return false;
+  return (file.stx_mask & STATX_MNT_ID) == 0 || file.stx_mnt_id != root.stx_mnt_id;
+}
+
 Result<std::string> read_secret(const std::string& path, const char* what,
                                 KeyReaders readers = KeyReaders::owner) {
   const File file{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
@@ -41,7 +55,8 @@ Result<std::string> read_secret(const std::string& path, const char* what,
   struct stat info {};
   if (::fstat(file.fd, &info) != 0) return Error{Errc::bad_config, why(path)};
   if (!S_ISREG(info.st_mode)) return Error{Errc::bad_config, path + " is not a file"};
-  const bool shared = readers == KeyReaders::group && (info.st_mode & 077) == S_IRGRP;
+  const bool shared =
+      (readers == KeyReaders::group && (info.st_mode & 077) == S_IRGRP) || is_mounted_secret(file.fd);
   if ((info.st_mode & 077) != 0 && !shared)
     return Error{Errc::bad_config,
                  std::string{what} + " " + path + " is accessible to other users: chmod 600 '" + path + "'"};

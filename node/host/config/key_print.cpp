@@ -24,6 +24,12 @@ std::string fingerprint(const Key32& key) {
   return to_hex(view(digest).first(8));
 }
 
+std::string checksum(std::string_view text) {
+  const Bytes part = std::as_bytes(std::span{text});
+  const auto digest = sodium_crypto().hash(personal("boato/1 checksum"), {&part, 1});
+  return to_hex(view(digest).first(8));
+}
+
 Key32 fresh_key() {
   Key32 key{};
   BOATO_CHECK(::getrandom(key.data(), key.size(), 0) ==

@@ -7,6 +7,7 @@
 #include "overlay/base/crypto.hpp"
 
 #include <string>
+#include <string_view>
 
 namespace boato {
 
@@ -16,6 +17,9 @@ namespace boato {
 // Eight bytes of a hash, in hexadecimal: enough to see that two hosts have the same network key, useless for
 // anything else.
 [[nodiscard]] std::string fingerprint(const Key32& key);
+
+// Eight bytes of a hash, in hexadecimal. It shows whether a text was damaged on its way.
+[[nodiscard]] std::string checksum(std::string_view text);
 
 // Fresh from the system.
 [[nodiscard]] Key32 fresh_key();

@@ -2,13 +2,18 @@
 #include "node/host/config/settings.hpp"
 
 #include "node/host/config/placement.hpp"
+#include "node/util/file_handle.hpp"
 #include "node/util/nearest.hpp"
 #include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/fleet/node.hpp"
 #include "overlay/wire/attributes.hpp"
 
+#include <fcntl.h>
+
 #include <algorithm>
+#include <cerrno>
+#include <cstring>
 #include <limits>
 
 namespace boato {
@@ -184,9 +189,9 @@ constexpr Key keys[]{
 };
 
 // Keys that have an option of their own, or take a list.
-constexpr std::string_view other_keys[]{"network.name",  "network.key_file",  "network.listen",
-                                        "network.join",  "network.advertise", "node.site",
-                                        "replicas.place"};
+constexpr std::string_view other_keys[]{"network.name",   "network.key_file",  "network.listen",
+                                        "network.join",   "network.advertise", "node.site",
+                                        "replicas.place", "access.frame_log"};
 
 // An item may be a list itself, as the ready line prints it.
 std::vector<std::string> split_all(const std::vector<std::string>& lists) {
@@ -217,6 +222,10 @@ Result<void> apply(Settings& settings, Options& options, const std::string& name
     options.network = value;
   } else if (name == "network.key_file") {
     options.network_key_file = value;
+  } else if (name == "access.frame_log") {
+    settings.frame_log = value;
+    if (!FileHandle{::open(value.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)})
+      return Error{Errc::bad_config, "access.frame_log: " + value + ": " + std::strerror(errno)};
   } else if (name == "network.listen") {
     options.listen = parse_list(value);
   } else if (name == "network.join") {

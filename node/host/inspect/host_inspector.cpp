@@ -106,7 +106,8 @@ TopicInfo HostInspector::describe(const TopicRecord& named, const TopicRecord* c
   info.held_for_causes = view->held_for_causes;
   for (const WaitingView& waiting : view->waiting) info.waiting.push_back(to_info(waiting));
   info.held_for_quorum = view->held_for_quorum;
-  for (const PeerId& replica : view->full_replicas) info.full_replicas.push_back(core_.nodes().name_of(replica));
+  for (const PeerId& replica : view->full_replicas)
+    info.full_replicas.push_back(core_.nodes().name_of(replica));
   info.delivered = view->delivered;
   info.duplicates = view->duplicates;
   info.lost = view->lost;

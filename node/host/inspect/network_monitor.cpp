@@ -2,6 +2,7 @@
 #include "node/host/inspect/network_monitor.hpp"
 
 #include "overlay/base/text.hpp"
+#include "overlay/core/access/foreign_authority.hpp"
 #include "overlay/core/links/identity_watch.hpp"
 #include "overlay/membership/membership.hpp"
 
@@ -84,6 +85,10 @@ void NetworkMonitor::find_different_settings(Time now, std::vector<NetworkProble
                        std::to_string(heard.payload_max) + " B at peer " + to_text(link->peer) +
                        ": a larger event becomes a gap at the peer with the lower limit"});
   }
+  if (const auto authority = core_.foreign_authority().id())
+    out.push_back({ProblemKind::settings, authority,
+                   "linked peers have another access.authority than this one: set it to " +
+                       to_text(*authority) + ", or correct it there"});
   wire::AddressList refusing;
   for (const auto& [address, failure] : network_.dial_failures())
     if (failure.refusals >= refusals_reported && now - failure.at < refusal_lasts && !refusing.full() &&

@@ -36,6 +36,8 @@ struct Network::Sink {
   Time now;
   void on_up(const PeerHello& hello) const { network.on_up(now, connection, hello); }
   void on_frame(Flow flow, Bytes frame, const EventRef& ref) const {
+    if (network.frame_log_.is_open())
+      network.frame_log_.write(reinterpret_cast<const char*>(frame.data()), std::ssize(frame)).flush();
     if (connection.stage == Connection::Stage::up)
       network.parts_.core->on_frame(now, connection.id, flow, Frame{frame, ref, true});
   }
@@ -47,7 +49,10 @@ Network::Network(const Parts& parts, LinkSetup& setup)
       acceptor_{parts.loop, [this](int fd, const Address& from) { on_accept(fd, from); }},
       gate_{parts.settings->admission},
       in_(buffer_bytes),
-      out_(buffer_bytes) {}
+      out_(buffer_bytes) {
+  if (!parts.settings->frame_log.empty())
+    frame_log_.open(parts.settings->frame_log, std::ios::binary | std::ios::app);
+}
 
 Network::~Network() = default;
 

@@ -13,6 +13,7 @@
 #include "overlay/core/links/address_checks.hpp"
 #include "overlay/peer_core.hpp"
 
+#include <fstream>
 #include <functional>
 #include <map>
 #include <memory>
@@ -137,6 +138,7 @@ class Network {
   void remember(Time now, const Address& address, std::string cause, bool refused = false);
 
   Parts parts_;
+  std::ofstream frame_log_;  // open if `access.frame_log` names a file
   LinkSetup& setup_;
   LinkRenewal renewal_{*parts_.settings, setup_};
   std::set<Address> previous_key_at_;  // these have refused the current network key

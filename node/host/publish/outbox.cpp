@@ -2,6 +2,7 @@
 #include "node/host/publish/outbox.hpp"
 
 #include "overlay/base/check.hpp"
+#include "overlay/wire/event_topic.hpp"
 #include "overlay/wire/target.hpp"
 
 #include <algorithm>
@@ -165,10 +166,14 @@ Seq Outbox::add_again(const wire::EventView& event) {
 Seq Outbox::put(std::unique_lock<std::mutex>& lock, const wire::EventView& event, Bytes target, bool wake) {
   const std::size_t bytes = wire::BatchBuilder::event_bytes(event);
   Batch& open = open_.batch;
-  const bool goes_on = std::ranges::equal(target, target_);
+  const std::string_view name = separates_names_ ? wire::topic_of(event).name : std::string_view{};
+  const bool goes_on = std::ranges::equal(target, target_) && name == name_;
   const bool roomy =
       open.builder && (open.count == 0 || (goes_on && open.builder.size() + bytes <= wire::batch_bytes_soft));
-  if (!goes_on) target_.assign(target.begin(), target.end());
+  if (!goes_on) {
+    target_.assign(target.begin(), target.end());
+    name_ = name;
+  }
   if (!roomy || !open.builder.add(event)) {
     begin(bytes, !target.empty());
     const bool added = open.builder.add(event);

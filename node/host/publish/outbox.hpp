@@ -98,6 +98,11 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   // number would be above `last_max`.
   Result<Seq, Errc> add_batch(std::span<const wire::EventView> events, Seq last_max);
   [[nodiscard]] Seq last();
+  // While it is on, each batch has events of one name only, because a grant may cover just that one.
+  void separate_names(bool on) {
+    const std::lock_guard lock{mutex_};
+    separates_names_ = on;
+  }
   // The next event waits for slow subscribers.
   void pace() { paced_upto_.store(last().raw() + 1, std::memory_order_relaxed); }
   // Whether the event with this number precedes one that waits for slow subscribers, or is one.
@@ -154,6 +159,8 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   Ring<Entry> full_;               // those, which come before
   Entry open_;                     // this one: it takes events
   std::vector<std::byte> target_;  // of the events in it; a batch for some is for the same members as a whole
+  std::string name_;               // of their topic within the domain, if names are separated
+  bool separates_names_ = false;
   bool starts_small_ = false;
   bool signing_ = false;    // some thread has batches that belong between signed_ and full_
   bool awaited_ = false;    // by the loop

@@ -95,7 +95,12 @@ void LeaseFeed::on_news(Time, const QueueNews& news) {
 }
 
 void LeaseFeed::on_closed(const Error& why) {
-  tell(Status::Kind::closed, why.detail);
+  Status status;
+  status.kind = Status::Kind::closed;
+  status.topic = topic_;
+  status.detail = why.detail;
+  status.number = static_cast<std::uint64_t>(why.code);  // the control server reports this code
+  tell(std::move(status));
   Lock lock{mutex_};
   closed_ = why;
   release_buffered();

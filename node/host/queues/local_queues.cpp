@@ -136,6 +136,17 @@ bool LocalQueues::run(Time now) {
 
 Time LocalQueues::next_deadline() const { return service_->next_deadline(); }
 
+void LocalQueues::end_forbidden() {
+  for (const auto& [tag, open] : open_) {
+    const QueueHandle& queue = *open->handle();
+    const OwnRights& rights = queue.peer().rights;
+    auto allowed = rights.check(Right::publish, queue.topic()->name);
+    if (allowed && !queue.options().pattern.empty())
+      allowed = rights.check(Right::subscribe, queue.options().pattern);
+    if (!allowed) open->stop_taking(allowed.error());
+  }
+}
+
 void LocalQueues::begin_close(Time now) {
   for (const auto& [tag, open] : open_) open->stop_taking({Errc::closed, "the peer is closed"});
   run(now);

@@ -49,6 +49,8 @@ class LocalQueues {
   bool run(Time now);
   [[nodiscard]] Time next_deadline() const;
 
+  // Ends the consumers that this peer's grant no longer covers.
+  void end_forbidden();
   // Gives back the leases that nobody works on, and stops the keepers. Leases can still be settled.
   void begin_close(Time now);
   // See OperationOutlet::unordered.

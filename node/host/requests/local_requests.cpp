@@ -4,6 +4,7 @@
 #include "node/host/topics/peer_common.hpp"
 
 #include <utility>
+#include <vector>
 
 namespace boato {
 namespace {
@@ -28,6 +29,7 @@ void LocalRequests::request(Time now, OutgoingRequest request, Progress progress
 
 void LocalRequests::add_responder(std::uint64_t id, std::string pattern, std::string group,
                                   Responder responder) {
+  responder.pattern = pattern;
   responders_.emplace(id, std::move(responder));
   service_.responders().add(id, std::move(pattern), std::move(group));
 }
@@ -35,6 +37,18 @@ void LocalRequests::add_responder(std::uint64_t id, std::string pattern, std::st
 void LocalRequests::remove_responder(Time now, std::uint64_t id) {
   service_.responders().remove(now, id);
   responders_.erase(id);
+}
+
+void LocalRequests::end_forbidden(Time now) {
+  std::vector<std::uint64_t> ended;
+  for (const auto& [id, responder] : responders_) {
+    const auto allowed = peer_->rights.check(Right::subscribe, responder.pattern);
+    if (allowed) continue;
+    responder.started->give(allowed);
+    responder.state->end(allowed.error());
+    ended.push_back(id);
+  }
+  for (const std::uint64_t id : ended) remove_responder(now, id);
 }
 
 Event LocalRequests::event_of(const EventRef& batch, const std::shared_ptr<const std::string>& name) const {

@@ -24,6 +24,7 @@ class LocalRequests {
     std::shared_ptr<ResponderState> state;
     std::shared_ptr<Answer<Result<void>>> started;
     RequestState::Post post = nullptr;
+    std::string pattern{};
   };
 
   LocalRequests(std::shared_ptr<PeerCommon> peer, PeerCore& core, Rng rng);
@@ -31,6 +32,8 @@ class LocalRequests {
   void request(Time now, OutgoingRequest request, Progress progress);
   void add_responder(std::uint64_t id, std::string pattern, std::string group, Responder responder);
   void remove_responder(Time now, std::uint64_t id);
+  // Ends the responders that this peer's grant no longer covers.
+  void end_forbidden(Time now);
   void answer(const RequestTicket& ticket, wire::RequestOutcome outcome, Bytes body) {
     service_.responders().answer(ticket, outcome, body);
   }

@@ -36,6 +36,21 @@ void ResponderState::run() {
   schedule(lock);
 }
 
+void ResponderState::end(Error why) {
+  if (!on_end_) return;
+  delivery_->post([self = shared_from_this(), why = std::move(why)] {
+    std::unique_lock lock{self->mutex_};
+    self->idle_.wait(lock, [&] { return self->running_ == std::thread::id{}; });
+    if (self->cancelled_) return;
+    self->running_ = std::this_thread::get_id();
+    lock.unlock();
+    self->on_end_(why);
+    lock.lock();
+    self->running_ = {};
+    self->idle_.notify_all();
+  });
+}
+
 void ResponderState::pause() {
   const std::lock_guard lock{mutex_};
   paused_ = true;

@@ -21,10 +21,18 @@ class ResponderState final : public ItemSource, public std::enable_shared_from_t
  public:
   using Handler = std::function<void(Request)>;
 
-  ResponderState(std::shared_ptr<DeliveryThread> delivery, Handler handler, std::function<void()> cancelled)
-      : delivery_{std::move(delivery)}, handler_{std::move(handler)}, on_cancel_{std::move(cancelled)} {}
+  using OnEnd = std::function<void(const Error&)>;
+
+  ResponderState(std::shared_ptr<DeliveryThread> delivery, Handler handler, OnEnd on_end,
+                 std::function<void()> cancelled)
+      : delivery_{std::move(delivery)},
+        handler_{std::move(handler)},
+        on_end_{std::move(on_end)},
+        on_cancel_{std::move(cancelled)} {}
 
   void offer(Request request);
+  // No further request comes. The application is told why.
+  void end(Error why);
   void pause() override;
   void resume() override;
   // Declines the requests that the handler has not got.
@@ -36,6 +44,7 @@ class ResponderState final : public ItemSource, public std::enable_shared_from_t
 
   const std::shared_ptr<DeliveryThread> delivery_;
   const Handler handler_;
+  const OnEnd on_end_;
   const std::function<void()> on_cancel_;
   std::mutex mutex_;
   std::condition_variable idle_;

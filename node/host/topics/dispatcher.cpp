@@ -10,6 +10,7 @@
 #include "overlay/order/strength.hpp"
 #include "overlay/peer_core.hpp"
 #include "overlay/wire/contract.hpp"
+#include "overlay/wire/placeholder.hpp"
 #include "overlay/wire/target.hpp"
 
 #include <algorithm>
@@ -56,18 +57,24 @@ void Dispatcher::on_delivery(const Delivery& delivery) {
       subscriber.feed->deliver_replayed(route->tag, batch, delivery.index, delivery.count);
     mark_for_wake(*subscriber.feed);
   }
-  if (batch->aimed && delivery.reader == ReaderId{} && !core_.announces_filters())
-    report_unwanted(*route, *batch, delivery);
+  if (batch->aimed) report_refused(*route, *batch, delivery);
   BatchHome::drop(batch);
 }
 
-// A publisher that does not see this peer's filters may choose it as the only recipient of any event.
-void Dispatcher::report_unwanted(const Route& route, SharedBatch& batch, const Delivery& delivery) {
-  for (std::uint32_t i = delivery.index; i < delivery.index + delivery.count; ++i) {
+// Two kinds of events were meant for this peer and reach no subscription:
+//   - A placeholder hides an event that shares its batch with names that this peer may not read.
+//   - A publisher that does not see this peer's filters has chosen it as the only recipient.
+void Dispatcher::report_refused(const Route& route, SharedBatch& batch, const Delivery& delivery) {
+  const bool is_placeholder = wire::is_placeholder(wire::view_of(delivery.batch.bytes()));
+  if (!is_placeholder && (delivery.reader != ReaderId{} || core_.announces_filters())) return;
+  const auto is_unwanted = [&](std::uint32_t i) {
     wire::Target target;
-    if (batch.elsewhere[i] || !wire::parse_target(wire::target_of(batch.view(i)), target) || target.count() == 0 ||
-        std::ranges::any_of(route.subscribers, [&](const auto& s) { return s.feed->wants(batch, i); }))
-      continue;
+    return !batch.elsewhere[i] && wire::parse_target(wire::target_of(batch.view(i)), target) &&
+           target.count() > 0 &&
+           std::ranges::none_of(route.subscribers, [&](const auto& s) { return s.feed->wants(batch, i); });
+  };
+  for (std::uint32_t i = delivery.index; i < delivery.index + delivery.count; ++i) {
+    if (is_placeholder ? !wire::hides_covered_event(batch.view(i)) : !is_unwanted(i)) continue;
     const EventId id{batch.publisher, batch.incarnation, batch.first + i};
     for (const auto& subscriber : route.subscribers)
       if (!subscriber.provisional && subscriber_reads(subscriber, delivery.reader, delivery.order))

@@ -65,7 +65,7 @@ class Dispatcher {
 
  private:
   void note_replays(Feed& feed);
-  void report_unwanted(const Route& route, SharedBatch& batch, const Delivery& delivery);
+  void report_refused(const Route& route, SharedBatch& batch, const Delivery& delivery);
   void mark_deleted_topics(SharedBatch& batch) const;
 
   PeerCommon& common_;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/topics/handle_table.hpp"
 
+#include "overlay/access/access_table.hpp"
 #include "overlay/base/system_topics.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/membership/domains.hpp"
@@ -58,10 +59,25 @@ void HandleTable::add(TopicTag tag, const std::shared_ptr<PeerCommon>& peer) {
       common_.outboxes, tag, publisher_signs ? Outbox::Signer{&core_.self(), view->id} : Outbox::Signer{});
   handle->outbox->start_after(core_.last_published(tag));
   handle->outbox->start_small();
+  separate_names(*handle);
   handle->receipts = std::make_shared<ReceiptBook>(
       common_.id, common_.incarnation,
       [delivery = common_.delivery](std::function<void()> task) { delivery->post(std::move(task)); });
   entries_[tag].handle = std::move(handle);
+}
+
+void HandleTable::separate_names(const TopicHandle& handle) const {
+  if (core_.access().has_authority() && core_.domains().has(handle.name))
+    handle.outbox->separate_names(core_.has_partial_readers(handle.name));
+}
+
+// A new topic in a domain can make a grant partial too.
+void HandleTable::follow_grants(Time now) {
+  const AccessTable& access = core_.access();
+  if (!access.has_authority() || (access.digest() == grants_digest_ && now < follow_grants_at_)) return;
+  grants_digest_ = access.digest();
+  follow_grants_at_ = now + std::chrono::seconds{1};
+  for (const auto& [tag, entry] : entries_) separate_names(*entry.handle);
 }
 
 void HandleTable::refresh(TopicTag tag) {

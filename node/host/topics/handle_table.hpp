@@ -40,6 +40,9 @@ class HandleTable {
   std::uint64_t remove(TopicTag tag, const std::string& reason);
   // Copies the topic's current contract and replica count into its handles.
   void refresh(TopicTag tag);
+  // Call it in every loop iteration. Keeps the names apart in the batches of topics that have partial
+  // readers.
+  void follow_grants(Time now);
   // Invalidates the handles that the application holds. The stream, its queued events and its receipts go on,
   // and acquire() returns a new handle.
   void revoke(TopicTag tag);
@@ -83,8 +86,12 @@ class HandleTable {
                                                                  const std::string& name, Contract contract);
   std::uint64_t shut_down(const TopicHandle& handle, const std::string& reason);
 
+  void separate_names(const TopicHandle& handle) const;
+
   PeerCommon& common_;
   PeerCore& core_;
+  std::uint64_t grants_digest_ = 0;
+  Time follow_grants_at_{};
   std::map<TopicTag, Entry> entries_;
   Time checked_at_{};  // by release_unused()
 };

@@ -51,7 +51,8 @@ void LastValueFeeds::deliver(Feed& feed, const SubscriptionTable::Route& route, 
   dispatcher_.watch_members(route);
   feed.last_value_gate.open();
   if (const TopicRecord* record = core_.directory().find(route.tag); record && incomplete)
-    dispatcher_.tell_unknown_gap(feed, *route.name, WallTime{Duration{static_cast<Duration::rep>(record->created_us)}});
+    dispatcher_.tell_unknown_gap(feed, *route.name,
+                                 WallTime{Duration{static_cast<Duration::rep>(record->created_us)}});
   for (const LastValueStore::Values& values : service_.values(route.tag)) {
     SharedBatch* batch = dispatcher_.share_batch(common_.home->slabs().copy(values.batch), route, 0);
     for (const std::uint32_t index : values.events) {

@@ -49,6 +49,7 @@ class LocalTopics {
   void unsubscribe(Time now, const SubscriptionState* subscription);
   // Ends the subscriptions that this peer's grant no longer covers.
   void end_forbidden(Time now);
+  void follow_grants(Time now) { handles_.follow_grants(now); }
   // Wakes a subscription that the application has resumed.
   void schedule(const SubscriptionState* subscription);
   // Lets a lagging subscription catch up after its queue has drained.

@@ -5,6 +5,7 @@
 #include "overlay/core/access/read_guard.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/wire/event_topic.hpp"
+#include "overlay/wire/placeholder.hpp"
 
 #include <algorithm>
 
@@ -53,6 +54,8 @@ bool may_publish(Time now, const PeerContext& peer, const TopicRecord& carrier,
 
 bool admit_batch(Time now, PeerContext& peer, const LinkInfo& from, const TopicState& topic, Bytes batch,
                  BatchRoute route) {
+  if (const auto header = wire::parse_header(batch); header && wire::is_placeholder(*header))
+    return count_refusal(accepts_placeholder(now, peer, from.peer, topic, *header), peer, from, topic);
   // On an order channel only the batches of voters count.
   if (!peer.access.restricts() || topic.is_channel() || from.peer == peer.self.id) return true;
   const auto parsed = wire::parse_batch(batch, wire::payload_bytes_limit);

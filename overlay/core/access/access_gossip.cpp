@@ -91,6 +91,8 @@ void AccessGossip::on(const LinkInfo& from, const wire::AccessRules& message) {
     }
     merged = peer_.access.merge(statement);
     if (merged == Merge::changed) news.insert(news.end(), statement.whole.begin(), statement.whole.end());
+    if (merged == Merge::not_allowed && statement.issuer != peer_.config.access.authority)
+      foreign_.on_refused(from.id, statement);
     if (merged == Merge::not_allowed) peer_.fx.drop(DropReason::not_allowed, {}, statement.issuer);
     if (merged == Merge::full) peer_.fx.drop(DropReason::rules_full, {}, statement.issuer);
   }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "overlay/access/ban_list.hpp"
+#include "overlay/core/access/foreign_authority.hpp"
 #include "overlay/core/base/peer_context.hpp"
 
 #include <vector>
@@ -24,6 +25,8 @@ class AccessGossip {
   // Bans the senders of the bad signatures among the pending effects.
   void ban_forgers(Time now);
 
+  [[nodiscard]] const ForeignAuthority& foreign() const { return foreign_; }
+
   void on(const LinkInfo& from, const wire::AccessDigest& message);
   void on(const LinkInfo& from, const wire::AccessFetch& message);
   void on(const LinkInfo& from, const wire::AccessRules& message);
@@ -35,6 +38,7 @@ class AccessGossip {
 
   PeerContext& peer_;
   BanList bans_;
+  ForeignAuthority foreign_{peer_.self, peer_.links};
   bool digest_due_ = false;  // rules were merged that were too many to send on
 };
 

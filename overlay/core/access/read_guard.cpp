@@ -2,9 +2,13 @@
 #include "overlay/core/access/read_guard.hpp"
 
 #include "overlay/base/system_topics.hpp"
+#include "overlay/base/text.hpp"
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/interest/topic_interest.hpp"
 #include "overlay/wire/event_messages.hpp"
+#include "overlay/wire/event_topic.hpp"
 #include "overlay/wire/past_messages.hpp"
+#include "overlay/wire/placeholder.hpp"
 #include "overlay/wire/selective_messages.hpp"
 
 #include <algorithm>
@@ -24,6 +28,30 @@ std::optional<TopicTag> topic_of_frame(Bytes envelope) {
   return topic;
 }
 
+bool covers_event(const Rights& rights, std::string_view carrier, const wire::EventView& event) {
+  const std::string_view name = wire::topic_of(event).name;
+  return rights.covers(Right::subscribe, name.empty() ? carrier : name);
+}
+
+std::optional<std::uint64_t> grant_version(const PeerContext& peer, const PeerId& subject) {
+  const auto rule = peer.access.rules().find({subject, true});
+  return rule == peer.access.rules().end() ? std::nullopt : std::optional{rule->second.version};
+}
+
+// An older release would take a placeholder for a forgery, and a replica needs the real events.
+EventRef placeholder_for(Time now, PeerContext& peer, const LinkInfo& reader, TopicTag tag, Bytes bytes) {
+  const TopicRecord* carrier = peer.directory.find(tag);
+  const Rights* rights = peer.access.valid_grant(now, reader.peer);
+  if (!carrier || !rights || !peer.domains.has(carrier->name) || carrier->replicas.has(reader.peer) ||
+      (reader.flags & wire::flag_register) == 0)
+    return {};
+  const auto is_covered = [&](const wire::EventView& event) {
+    return covers_event(*rights, carrier->name, event);
+  };
+  return wire::make_placeholder(wire::view_of(bytes), grant_version(peer, reader.peer).value_or(0),
+                                is_covered, peer.slabs);
+}
+
 }  // namespace
 
 // The topics of request/reply carry no events. A requester checks the responder's grant for each name.
@@ -36,24 +64,77 @@ bool may_receive(Time now, const PeerContext& peer, const PeerId& reader, std::s
          });
 }
 
-bool may_receive(Time now, const PeerContext& peer, const PeerId& reader, TopicTag carrier) {
+bool may_read(Time now, const PeerContext& peer, const PeerId& reader, TopicTag carrier, Bytes batch) {
+  if (!peer.access.has_authority() || reader == peer.self.id) return true;
+  const Rights* rights = peer.access.valid_grant(now, reader);
   const TopicRecord* record = peer.directory.find(carrier);
-  return record ? may_receive(now, peer, reader, record->name) : !peer.access.has_authority();
+  if (!rights || !record) return false;
+  const bool covers_carrier = rights->covers(Right::subscribe, record->name);
+  if (covers_carrier && has_wildcard(record->name)) return true;
+  std::string_view covered;
+  wire::EventCursor events{wire::events_of(batch)};
+  for (wire::EventView event; events.next(event);) {
+    const std::string_view name = wire::topic_of(event).name;
+    if (name.empty() ? !covers_carrier : name != covered && !rights->covers(Right::subscribe, name))
+      return false;
+    covered = name;
+  }
+  return true;
+}
+
+bool may_filter(const PeerContext& peer, const PeerId& reader, std::string_view carrier,
+                std::string_view predicate) {
+  const Rights* rights = peer.access.has_authority() ? peer.access.grant_of(reader) : nullptr;
+  if (!rights || !peer.domains.has(carrier) || peer.covers_all_names(*rights, carrier)) return true;
+  const auto parsed = Predicate::parse(predicate);
+  return parsed && is_confined(*parsed, [&](std::string_view names) {
+           return rights->covers(Right::subscribe, names);
+         });
+}
+
+bool has_partial_readers(const PeerContext& peer, std::string_view carrier) {
+  std::vector<std::string_view> names{carrier};
+  peer.domains.each_in(carrier, [&](const TopicRecord& topic) { names.emplace_back(topic.name); });
+  return std::ranges::any_of(peer.access.rules(), [&](const auto& entry) {
+    const Rights& rights = entry.second.rights;
+    const auto is_covered = [&](std::string_view name) { return rights.covers(Right::subscribe, name); };
+    const auto reaches_carrier = [&](const std::string& pattern) {
+      return pattern_reaches(pattern, carrier);
+    };
+    return !std::ranges::all_of(names, is_covered) &&
+           (std::ranges::any_of(names, is_covered) ||
+            std::ranges::any_of(rights.of(Right::subscribe), reaches_carrier));
+  });
 }
 
 // An order channel has only sequence numbers, which publishers need too.
 void withhold_unreadable(Time now, PeerContext& peer, const TopicTable& topics) {
   if (!peer.access.has_authority()) return;
-  std::erase_if(peer.fx.pending_sends(), [&](const Send& send) {
+  bool has_withheld = false;
+  for (Send& send : peer.fx.pending_sends()) {
     const LinkInfo* link = send.body.empty() ? nullptr : peer.links.find(send.link);
-    if (!link) return false;
+    if (!link) continue;
     const auto tag =
         topic_of_frame<wire::Cast, wire::CastTo, wire::Repair, wire::PastGive>(peer.fx.envelope(send));
     const TopicState* topic = tag ? topics.find(*tag) : nullptr;
-    if (!tag || (topic && topic->is_channel()) || may_receive(now, peer, link->peer, *tag)) return false;
+    if (!tag || (topic && topic->is_channel()) || wire::is_placeholder(wire::view_of(send.body.bytes())) ||
+        may_read(now, peer, link->peer, *tag, send.body.bytes()))
+      continue;
+    send.body = placeholder_for(now, peer, *link, *tag, send.body.bytes());
+    if (!send.body.empty()) continue;
     peer.fx.drop(DropReason::not_allowed, *tag, link->peer);
-    return true;
-  });
+    send.size = 0;
+    has_withheld = true;
+  }
+  if (has_withheld) std::erase_if(peer.fx.pending_sends(), [](const Send& send) { return send.size == 0; });
+}
+
+// A sender with another version of the grant could hide events that this peer may read.
+bool accepts_placeholder(Time now, const PeerContext& peer, const PeerId& sender, const TopicState& topic,
+                         const wire::BatchView& placeholder) {
+  return !topic.replica() && !topic.is_channel() &&
+         wire::placeholder_version(placeholder) == grant_version(peer, peer.self.id) &&
+         (sender == placeholder.publisher || peer.access.allows(now, sender, Right::subscribe, topic.name));
 }
 
 }  // namespace boato

@@ -8,13 +8,24 @@
 
 namespace boato {
 
-// Whether the reader's grant covers any name of the carrier topic. Such a reader gets all of the carrier's
-// events, because the names share streams and a reader cannot pass a hole in a stream.
+// Whether the reader's grant covers any name of the carrier topic.
 [[nodiscard]] bool may_receive(Time now, const PeerContext& peer, const PeerId& reader,
                                std::string_view carrier);
-[[nodiscard]] bool may_receive(Time now, const PeerContext& peer, const PeerId& reader, TopicTag carrier);
+// Whether it covers every event of this batch, which must parse.
+[[nodiscard]] bool may_read(Time now, const PeerContext& peer, const PeerId& reader, TopicTag carrier,
+                            Bytes batch);
+// Whether others may evaluate the reader's predicate on the carrier's events. The results must not tell the
+// reader anything about the content of events that it may not read.
+[[nodiscard]] bool may_filter(const PeerContext& peer, const PeerId& reader, std::string_view carrier,
+                              std::string_view predicate);
+// Whether some grant covers only some names of the carrier.
+[[nodiscard]] bool has_partial_readers(const PeerContext& peer, std::string_view carrier);
 
-// Removes the pending frames with a batch that their receiver may not read.
+// Takes the batches that their receivers may not read out of the pending frames. In a domain or prefix topic
+// the names share streams, so a placeholder takes the place of such a batch.
 void withhold_unreadable(Time now, PeerContext& peer, const TopicTable& topics);
+// Whether this peer may take the placeholder's word that its grant does not cover those events.
+[[nodiscard]] bool accepts_placeholder(Time now, const PeerContext& peer, const PeerId& sender,
+                                       const TopicState& topic, const wire::BatchView& placeholder);
 
 }  // namespace boato

@@ -83,11 +83,20 @@ void PeerContext::dial_replica(const TopicRecord& record, const PeerId& replica)
   }
 }
 
+bool PeerContext::covers_all_names(const Rights& rights, std::string_view carrier) const {
+  bool covered = rights.covers(Right::subscribe, carrier);
+  if (covered && !rights.covers(Right::subscribe, "#"))
+    domains.each_in(carrier, [&](const TopicRecord& topic) {
+      covered = covered && rights.covers(Right::subscribe, topic.name);
+    });
+  return covered;
+}
+
 bool PeerContext::may_store(Time now, const PeerId& peer, std::optional<std::string_view> name) const {
   if (!access.has_authority()) return !access.denied(peer);
   const Rights* rights = access.valid_grant(now, peer);
   if (!rights) return false;
-  if (name) return rights->covers(Right::subscribe, *name);
+  if (name) return covers_all_names(*rights, *name);
   return !rights->of(Right::subscribe).empty() || !rights->of(Right::administer).empty();
 }
 

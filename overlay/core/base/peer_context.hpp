@@ -55,6 +55,8 @@ class PeerContext {
   void dial_replica(const TopicRecord& record, const PeerId& replica);
   // With an authority, a replica needs a grant to read its topic. Without a name, any such grant will do.
   [[nodiscard]] bool may_store(Time now, const PeerId& peer, std::optional<std::string_view> name) const;
+  // Whether the rights allow to subscribe to the topic, and to all topics in its domain.
+  [[nodiscard]] bool covers_all_names(const Rights& rights, std::string_view carrier) const;
   [[nodiscard]] StreamTag stream_tag(const TopicId& topic, const StreamKey& stream) const;
 
   // The peer has joined and has compared its directory with a neighbour, or it knows of no other peer.

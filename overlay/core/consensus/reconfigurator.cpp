@@ -14,7 +14,8 @@ namespace boato {
 namespace {
 
 bool was_told_live(const TopicState& topic) {
-  return std::ranges::any_of(topic.readers.plain(), [](const auto& reading) { return reading->reader.live(); });
+  return std::ranges::any_of(topic.readers.plain(),
+                             [](const auto& reading) { return reading->reader.live(); });
 }
 
 }  // namespace

@@ -138,8 +138,9 @@ bool AbsenceWatch::had_unseen_member(const TopicState& topic, const Absence& abs
   };
   bool found = false;
   each_named_member(peer_.directory.find(topic.tag), [&](const StreamKey& process) {
-    found = found || (!absence.known.contains(process) && !has_process(topic.members(), process) &&
-                      process.publisher != peer_.self.id && (absence.cause == Cause::own || !was_met(process)));
+    found =
+        found || (!absence.known.contains(process) && !has_process(topic.members(), process) &&
+                  process.publisher != peer_.self.id && (absence.cause == Cause::own || !was_met(process)));
   });
   return found;
 }
@@ -201,7 +202,8 @@ void AbsenceWatch::watch_crowded_topics(Time now) {
       continue;
     if (needs_absence_watch(*topic)) report(topic->tag, last_absence_);
     const Replication& r = *topic->replication;
-    if (topic->replica() && topic->transfers_state() && r.set.has(peer_.self.id) && !topic->history_server->inheritance)
+    if (topic->replica() && topic->transfers_state() && r.set.has(peer_.self.id) &&
+        !topic->history_server->inheritance)
       replicas_.start_state_transfer(now, topics_.edit(*topic), r.set, r.number);
   }
 }

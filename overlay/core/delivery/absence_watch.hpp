@@ -56,7 +56,8 @@ class AbsenceWatch {
   void note_return(Time now, Time absent_since);
   void end_own_absence(Time now);
   [[nodiscard]] static Fate fate_of(const TopicState& topic, const Absence& absence, const Lost& lost);
-  [[nodiscard]] static bool has_lost(const TopicState& topic, const Absence& absence, Fate fate, bool must_take_all);
+  [[nodiscard]] static bool has_lost(const TopicState& topic, const Absence& absence, Fate fate,
+                                     bool must_take_all);
   [[nodiscard]] bool had_unseen_member(const TopicState& topic, const Absence& absence) const;
   [[nodiscard]] bool may_have_missed(const TopicState& topic, const Absence& absence) const;
   // Returns true when the absence is settled.

@@ -5,6 +5,7 @@
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/order/numbered_run.hpp"
 #include "overlay/stream/have_codec.hpp"
+#include "overlay/wire/placeholder.hpp"
 
 #include <algorithm>
 #include <array>
@@ -150,11 +151,13 @@ bool DeliveryPipeline::restore_evicted(Time now, const LinkInfo& from, TopicStat
   const bool evicted = topic.streams[*stream].accounted(range) && !total->had_turn(*stream, range.last) &&
                        !peer_.cache.find(topic.slot, *stream, range.first);
   if (!evicted) return true;  // new events take the normal path
-  if (!topic.multicast.verify(*batch, peer_.fx)) {
+  const bool is_placeholder = wire::is_placeholder(*batch);
+  if (!is_placeholder && !topic.multicast.verify(*batch, peer_.fx)) {
     peer_.fx.refuse(DropReason::forged, from.id, from.peer, topic.tag);
     return false;
   }
-  peer_.cache.put(now, {topic.slot, *stream, Trust::verified, 0, from.id}, *batch, bytes, peer_.fx);
+  peer_.cache.put(now, {topic.slot, *stream, is_placeholder ? Trust::attested : Trust::verified, 0, from.id},
+                  *batch, bytes, peer_.fx);
   total->on_recalled(now, range);
   release(now, topic);
   return true;

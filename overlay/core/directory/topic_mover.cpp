@@ -75,7 +75,8 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
                 : "another declaration of " + winner.name + " is older: open it again with its contract"});
   // The subscribers have missed what was published in the other topic while they were in this one.
   if (!implicit && snapshot.uses.delivers())
-    peer_.fx.tell({TopicNotice::Kind::absent, winner.tag, winner.creator, std::max(opened_us, winner.created_us), {}});
+    peer_.fx.tell(
+        {TopicNotice::Kind::absent, winner.tag, winner.creator, std::max(opened_us, winner.created_us), {}});
 
   // The topic takes the place of the old one. Order channels can keep the table full all the same.
   TopicState* topic = &manager_.instantiate(now, winner);

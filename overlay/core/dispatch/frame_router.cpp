@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/dispatch/frame_router.hpp"
 
+#include "overlay/core/access/read_guard.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/links/relay_driver.hpp"
 #include "overlay/wire/directory_messages.hpp"
@@ -8,6 +9,7 @@
 #include "overlay/wire/roster_messages.hpp"
 #include "overlay/wire/selective_messages.hpp"
 
+#include <algorithm>
 #include <type_traits>
 #include <vector>
 
@@ -242,7 +244,19 @@ void FrameRouter::on_taken(Incoming& f) {
   if (!peer_.decode(f.from, f.in, f.fields, m)) return;
   std::vector<Duty> lost;
   const bool valid = peer_.casts.on_taken(f.from.id, m, lost, [&](Duty&& duty) {
-    if (TopicState* topic = topics_.edit(duty.topic)) topic->multicast.on_acknowledged(duty, peer_.fx);
+    TopicState* topic = topics_.edit(duty.topic);
+    if (!topic) return;
+    const auto is_reader = [&](const PeerId& id) {
+      return may_read(f.now, peer_, id, duty.topic, duty.batch.bytes());
+    };
+    const auto is_other_reader = [&](const RingMember& member) {
+      return member.record->id != peer_.self.id && is_reader(member.record->id);
+    };
+    // A member that got a placeholder does not hold the events.
+    if (topic->replication || is_reader(f.from.peer))
+      topic->multicast.on_acknowledged(duty, peer_.fx);
+    else if (std::ranges::none_of(topic->members().receivers(), is_other_reader))
+      topic->multicast.on_unreadable(duty, peer_.fx);
   });
   if (!valid) peer_.reject_malformed(f.from);
   links_.reassign_declined(f.now, lost);

@@ -2,6 +2,7 @@
 #include "overlay/core/dispatch/history_router.hpp"
 
 #include "overlay/core/access/access_checks.hpp"
+#include "overlay/core/access/read_guard.hpp"
 #include "overlay/core/base/topic_state.hpp"
 
 namespace boato {
@@ -56,7 +57,9 @@ void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastRead& mes
   TopicState* topic = find_served(from, message.topic);
   if (!topic || !admit_reader(now, peer_, from, *topic)) return;
   send_floor(from, *topic);
-  if (!topic->history_server->teller.on(from, message, topic->replication->holder->kept(), peer_.fx))
+  wire::PastRead read = message;
+  if (!read.where.empty() && !may_filter(peer_, from.peer, topic->name, read.where)) read.where = {};
+  if (!topic->history_server->teller.on(from, read, topic->replication->holder->kept(), peer_.fx))
     peer_.reject_malformed(from);
 }
 

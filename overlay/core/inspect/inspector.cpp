@@ -61,7 +61,8 @@ void describe_held_events(const TopicState& topic, TopicView& view) {
   view.held_for_causes = held.for_causes;
   view.held_for_quorum = held.for_quorum;
   if (const auto& r = topic.replication)
-    std::ranges::copy_if(r->full, std::back_inserter(view.full_replicas), [&](const PeerId& id) { return r->set.has(id); });
+    std::ranges::copy_if(r->full, std::back_inserter(view.full_replicas),
+                         [&](const PeerId& id) { return r->set.has(id); });
   if (held.events == 0) return;
   std::vector<Waiting> waits;
   topic.delivery.explain(waits);

@@ -17,10 +17,12 @@ bool is_lost(Time now, const PeerContext& peer, const TopicState& topic, const T
 }
 
 // The log may name a voter that the topic's record does not name yet.
-std::vector<PeerId> with_lost_newcomers(std::vector<PeerId> lost, const PeerContext& peer, const TopicState& topic) {
+std::vector<PeerId> with_lost_newcomers(std::vector<PeerId> lost, const PeerContext& peer,
+                                        const TopicState& topic) {
   if (const Seats* newest = topic.voter() ? topic.voter()->newest_configuration() : nullptr)
     for (const Seat& seat : newest->voters)
-      if (!topic.replication->set.has(seat.peer) && !peer.links.find(seat.peer) && peer.nodes.is_gone(seat.peer))
+      if (!topic.replication->set.has(seat.peer) && !peer.links.find(seat.peer) &&
+          peer.nodes.is_gone(seat.peer))
         lost.push_back(seat.peer);
   return lost;
 }

@@ -18,7 +18,8 @@ void tell_publisher_of_room(PeerContext& peer, TopicState& topic, const Journal:
   const KeptStream* kept = r.holder->kept().find(write.stream);
   const LinkInfo* link = kept ? peer.links.find(kept->key.publisher) : nullptr;
   if (link && (link->flags & wire::flag_register) != 0)
-    peer.fx.send(link->id, Flow::control, wire::NoRoom{topic.tag, write.range.last, wire::StreamLimit::disk, 0});
+    peer.fx.send(link->id, Flow::control,
+                 wire::NoRoom{topic.tag, write.range.last, wire::StreamLimit::disk, 0});
 }
 
 }  // namespace

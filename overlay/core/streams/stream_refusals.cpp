@@ -39,7 +39,8 @@ void StreamRefusals::on(const LinkInfo& from, const wire::NoRoom& message) {
   TopicState* topic = topics_.edit(message.topic);
   if (!topic) return peer_.drop_unknown_topic(from, message.topic);
   if (message.limit == wire::StreamLimit::disk) {
-    if (topic->replication && topic->replication->set.has(from.peer)) topic->replication->full.insert(from.peer);
+    if (topic->replication && topic->replication->set.has(from.peer))
+      topic->replication->full.insert(from.peer);
     return;
   }
   const std::size_t needed = refusals_needed(*topic, from);

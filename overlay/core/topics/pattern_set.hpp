@@ -19,7 +19,7 @@ class PatternSet {
   struct Match {
     bool wanted = false;
     bool from_first_event = false;  // the topic is younger than a matching pattern
-    bool is_younger = false;  // the topic was created after one of the patterns, by the clocks
+    bool is_younger = false;        // the topic was created after one of the patterns, by the clocks
     bool order_too_weak = false;    // a pattern matches the name but requests a stronger order
   };
 

@@ -24,6 +24,13 @@ std::string entry_text(const Predicate& wanted) {
   return wanted.takes_none() ? std::string{interest_nothing} : wanted.text();
 }
 
+bool may_be_receiver(Time now, const PeerContext& peer, const MemberRecord& member,
+                     std::string_view carrier) {
+  return may_receive(now, peer, member.id, carrier) &&
+         (member.interest != Interest::predicate || member.id == peer.self.id ||
+          may_filter(peer, member.id, carrier, member.interest_text()));
+}
+
 // An order channel has the same members as its topic.
 template <class F>
 void with_channel(TopicState& topic, F apply) {
@@ -34,8 +41,11 @@ void with_channel(TopicState& topic, F apply) {
 }  // namespace
 
 OwnEntry RosterDriver::own_entry(const TopicState& topic) const {
-  const std::string_view shown =
-      peer_.config.interest_routed ? topic.interest.announced() : interest_everything;
+  const std::string& announced = topic.interest.announced();
+  const bool is_routed =
+      peer_.config.interest_routed &&
+      (announced == interest_nothing || may_filter(peer_, peer_.self.id, topic.name, announced));
+  const std::string_view shown = is_routed ? std::string_view{announced} : interest_everything;
   return {topic.uses.delivers() ? shown : interest_nothing, peer_.self.attributes, topic.replica(),
           topic.own_stream.resumption(), left_version_};
 }
@@ -242,11 +252,15 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
 }
 
 bool RosterDriver::apply_grant(Time now, TopicState& topic, const PeerId& id) const {
-  return topic.roster().bar(id, topic.members().find(id) && !may_receive(now, peer_, id, topic.name));
+  const MemberRecord* member = topic.members().find(id);
+  return topic.roster().bar(id, member && !may_be_receiver(now, peer_, *member, topic.name));
 }
 
 void RosterDriver::follow_grants(Time now) {
-  if (std::exchange(grants_digest_, peer_.access.digest()) != peer_.access.digest()) sweep_grants(now);
+  if (!peer_.access.has_authority() ||
+      std::exchange(grants_digest_, peer_.access.digest()) == peer_.access.digest())
+    return;
+  sweep_grants(now);
 }
 
 // Besides the rules, the time and the topics of a domain decide who may receive.
@@ -254,10 +268,12 @@ void RosterDriver::sweep_grants(Time now) {
   if (!peer_.access.has_authority()) return;
   for (const auto& open : topics_.all()) {
     if (open->is_channel() || !open->role.joined()) continue;
+    if (peer_.domains.has(open->name) && open->wants_events() && !open->roster().announces(own_entry(*open)))
+      announce_interest(now, topics_.edit(*open));
     std::vector<PeerId> changed;
     for (const RingMember& member : open->members().all())
       if (member.record->interest != Interest::nothing &&
-          open->members().receives(*member.record) != may_receive(now, peer_, member.record->id, open->name))
+          open->members().receives(*member.record) != may_be_receiver(now, peer_, *member.record, open->name))
         changed.push_back(member.record->id);
     for (const PeerId& id : changed)
       if (TopicState& topic = topics_.edit(*open); apply_grant(now, topic, id))

@@ -21,7 +21,8 @@ namespace boato {
 class TopicManager {
  public:
   TopicManager(PeerContext& peer, TopicTable& topics, ReplicaStorage& storage, ReplicaManager& replicas,
-               OrderChannels& channels, DeliveryPipeline& delivery, AbsenceWatch& absences, RosterDriver& rosters)
+               OrderChannels& channels, DeliveryPipeline& delivery, AbsenceWatch& absences,
+               RosterDriver& rosters)
       : peer_{peer},
         topics_{topics},
         storage_{storage},

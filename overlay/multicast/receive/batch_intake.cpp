@@ -5,6 +5,7 @@
 #include "overlay/multicast/base/common.hpp"
 #include "overlay/multicast/base/mutants.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
+#include "overlay/wire/placeholder.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -66,7 +67,8 @@ bool BatchIntake::validate(const LinkInfo& from, const EventRef& bytes, std::uin
   const bool from_publisher = from.peer == batch->publisher;
   trust_ = from_publisher && context_.trusts(batch->publisher) ? Trust::verified : Trust::attested;
   // Nothing of a duplicate REPAIR is kept or forwarded. A duplicate CAST may still have to be forwarded.
-  return from_publisher || (hops == 0 && is_known()) || verify(from, fx);
+  // The core has admitted a placeholder.
+  return from_publisher || wire::is_placeholder(*batch) || (hops == 0 && is_known()) || verify(from, fx);
 }
 
 const Arrived* BatchIntake::on(Time now, const LinkInfo& from, const wire::Repair& repair,
@@ -108,7 +110,7 @@ const Arrived* BatchIntake::add_own(Time now, const wire::BatchView& batch, cons
 
 bool BatchIntake::verify_for_forwarding(const LinkInfo& from, Outcome outcome, Effects& fx) {
   if (trust_ == Trust::verified) return true;
-  if (!verify(from, fx)) return false;
+  if (wire::is_placeholder(current_.batch) || !verify(from, fx)) return false;
   if (outcome == Outcome::fresh) context_.cache.upgrade(cache_id_);
   return true;
 }

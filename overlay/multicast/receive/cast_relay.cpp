@@ -6,6 +6,7 @@
 #include "overlay/multicast/base/mutants.hpp"
 #include "overlay/multicast/tree/forwarding_only.hpp"
 #include "overlay/multicast/tree/make_duty.hpp"
+#include "overlay/wire/placeholder.hpp"
 
 #include <algorithm>
 
@@ -13,7 +14,9 @@ namespace boato {
 
 const Arrived* CastRelay::on(Time now, const LinkInfo& from, const wire::Cast& cast, const EventRef& bytes,
                              bool flood, Effects& fx) {
-  acknowledge(now, from, cast.number, bytes, fx);
+  const bool has_duty = (cast.flags & wire::cast_no_duty) == 0 &&
+                        members_in(context_.receivers(), {cast.lo, cast.hi}).size() > 1;
+  acknowledge(now, from, cast.number, bytes, has_duty, fx);
   if (cast.except.size() % 8 != 0 || cast.except.size() > 8 * wire::except_max) {
     refuse_malformed(context_, from, fx);
     return nullptr;
@@ -31,8 +34,13 @@ const Arrived* CastRelay::on(Time now, const LinkInfo& from, const wire::Cast& c
 
 const Arrived* CastRelay::on(Time now, const LinkInfo& from, const wire::CastTo& cast, const EventRef& bytes,
                              Effects& fx) {
-  acknowledge(now, from, cast.number, bytes, fx);
-  if (!read_recipients(cast.recipients, recipients_)) {
+  const bool is_well_formed = read_recipients(cast.recipients, recipients_);
+  const auto is_other = [own = name_of(context_.own_place())](const Recipient& entry) {
+    return entry.name != own;
+  };
+  acknowledge(now, from, cast.number, bytes, is_well_formed && std::ranges::any_of(recipients_, is_other),
+              fx);
+  if (!is_well_formed) {
     refuse_malformed(context_, from, fx);
     return nullptr;
   }
@@ -85,9 +93,13 @@ void CastRelay::forward_sequenced(Time now, StreamTag tag, SeqRange events, Effe
 }
 
 void CastRelay::acknowledge(Time now, const LinkInfo& from, std::uint64_t cast, const EventRef& bytes,
-                            Effects& fx) {
+                            bool has_duty, Effects& fx) {
   fx.count(Counter::casts_received);
-  if (must_decline(from, bytes))
+  // A placeholder cannot be forwarded, and a publisher outside the roster needs a member that forwards.
+  const auto header = wire::parse_header(bytes.bytes());
+  const bool cannot_forward =
+      header && wire::is_placeholder(*header) && (has_duty || !context_.roster.find(from.peer));
+  if (cannot_forward || must_decline(from, bytes))
     ledger_.declined(from.id, cast, fx);
   else
     ledger_.received(now, from.id, cast, fx);

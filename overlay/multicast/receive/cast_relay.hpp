@@ -42,7 +42,8 @@ class CastRelay {
  private:
   using Outcome = BatchIntake::Outcome;
 
-  void acknowledge(Time now, const LinkInfo& from, std::uint64_t cast, const EventRef& bytes, Effects& fx);
+  void acknowledge(Time now, const LinkInfo& from, std::uint64_t cast, const EventRef& bytes, bool has_duty,
+                   Effects& fx);
   [[nodiscard]] bool must_decline(const LinkInfo& from, const EventRef& bytes) const;
   void forward_interval(Time now, const LinkInfo& from, const wire::Cast& cast, Outcome outcome, bool flood,
                         Effects& fx);

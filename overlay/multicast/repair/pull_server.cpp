@@ -4,6 +4,7 @@
 #include "overlay/multicast/base/common.hpp"
 #include "overlay/multicast/base/mutants.hpp"
 #include "overlay/wire/past_messages.hpp"
+#include "overlay/wire/placeholder.hpp"
 
 #include <algorithm>
 #include <array>
@@ -89,6 +90,7 @@ bool PullServer::answer_from_cache(StreamIndex stream, SeqRange range, Answer& a
       return false;
     }
     if (cached.trust == Trust::attested) {
+      if (wire::is_placeholder(wire::view_of(cached.bytes.bytes()))) return true;
       if (!signatures_.parse_verified(cached, fx)) {
         invalid.push_back(cached.id);
         return true;

@@ -352,8 +352,7 @@ void Voucher::on(Time now, const wire::Vouched& m, std::vector<Moved>& moved) {
   const bool more = m.upto < w->exists && w->vouched > before;  // than one answer has room for
   w->exists = std::max(w->exists, m.upto);
   w->untold = false;
-  if (missing != Seq{})
-    w->doubt_since = std::min(w->doubt_since, w->whole_at);
+  if (missing != Seq{}) w->doubt_since = std::min(w->doubt_since, w->whole_at);
   if (missing == Seq{} && s.frontier() >= m.upto && !more) {
     w->doubt_since = never;
     w->whole_at = now;

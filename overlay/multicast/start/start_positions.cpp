@@ -71,7 +71,8 @@ void StartPositions::on_hole(Time now, StreamIndex stream) {
 
 void StartPositions::on_evicted(Time now, const HaveEntry& entry) {
   if (now - participation_.receiving_since() >= newcomer_period) return evicted_at_start_.clear();
-  if (now - participation_.receiving_since() < start_clock_margin && evicted_at_start_.size() < evicted_streams_max)
+  if (now - participation_.receiving_since() < start_clock_margin &&
+      evicted_at_start_.size() < evicted_streams_max)
     evicted_at_start_.emplace(entry.tag, entry.upto);
 }
 
@@ -80,7 +81,8 @@ bool StartPositions::was_evicted_before_start(const Puller::Lost& lost) const {
   const Stream& stream = context_.streams[lost.stream];
   const auto evicted = evicted_at_start_.find(stream.tag());
   const CachedBatch* newest = context_.cache.find(context_.slot, lost.stream, stream.highest());
-  return evicted != evicted_at_start_.end() && evicted->second >= lost.range.last && (!newest || newest->hops == 0);
+  return evicted != evicted_at_start_.end() && evicted->second >= lost.range.last &&
+         (!newest || newest->hops == 0);
 }
 
 // Clocks alone do not justify hiding a gap. In an unreliable topic no other member was asked for the events,
