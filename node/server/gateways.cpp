@@ -3,11 +3,13 @@
 
 #include "node/gateway/common/gateway.hpp"
 #include "node/gateway/protocols.hpp"
+#include "node/util/join_texts.hpp"
 #include "node/util/log.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace boato {
 namespace {
@@ -77,9 +79,14 @@ Result<void> Gateways::serve() {
 }
 
 Result<void> Gateways::reload() {
-  for (const auto& each : gateways_)
-    if (auto reloaded = each->reload(); !reloaded) return reloaded;
-  return {};
+  std::set<std::string> faults;
+  for (const auto& each : gateways_) {
+    if (const auto users = each->reload_users(); !users)
+      faults.insert("the users are unchanged: " + users.error().detail);
+    if (const auto tls = each->reload_certificates(); !tls)
+      faults.insert("the certificates are unchanged: " + tls.error().detail);
+  }
+  return faults.empty() ? Result<void>{} : Error{Errc::bad_config, join_texts(faults, "; ")};
 }
 
 void Gateways::stop() {

@@ -44,6 +44,9 @@ class Client {
   [[nodiscard]] virtual bool log_in_silently() = 0;
   // It has no rights before the login. A reload of the users file changes it.
   [[nodiscard]] virtual const User& user() const = 0;
+  // The connection was closed because its user was removed, or its certificate is no longer trusted. What the
+  // client has left behind must end too.
+  [[nodiscard]] virtual bool revoked() const = 0;
   // What the client calls itself, for `boato status`.
   virtual void set_label(std::string label) = 0;
   [[nodiscard]] virtual std::string local_address() const = 0;  // "host:port"

@@ -200,6 +200,7 @@ const User& Connection::user() const {
 }
 
 bool Connection::log_in_silently() {
+  on_certificates_changed();  // the handshake may have begun before a reload
   if (closed_) return false;
   const std::string name = stream_->certified_name();
   if (!user_ && (!name.empty() || !shared_.credentials.needs_login())) user_ = shared_.credentials.find(name);
@@ -208,6 +209,7 @@ bool Connection::log_in_silently() {
 
 void Connection::log_in(std::string name, std::optional<std::string> password,
                         std::function<void(const Result<void>&)> done) {
+  on_certificates_changed();  // the handshake may have begun before a reload
   if (closed_) return;
   const auto finish = [weak = weak_from_this(), name,
                        done = std::move(done)](const Result<std::shared_ptr<const User>>& user) {
@@ -232,15 +234,30 @@ void Connection::log_in(std::string name, std::optional<std::string> password,
     return loop.defer([finish] {
       finish(Error{Errc::not_allowed, "a user name and a password are needed"});
     });
-  shared_.credentials.check(name, std::move(password).value_or(""), finish);
+  shared_.credentials.check(address_.substr(0, address_.rfind(':')), name, std::move(password).value_or(""),
+                            finish);
 }
 
 void Connection::on_users_changed() {
   if (!user_ || closed_) return;
   const auto current = shared_.credentials.find(user_->name);
-  if (!current || (shared_.credentials.needs_login() && current->hash != user_->hash))
-    return close("the user was removed, or has a new password");
+  if (!current) return revoke("the user was removed");
+  const bool has_new_password = shared_.credentials.needs_login() && current->hash != user_->hash;
   user_ = current;
+  if (has_new_password) close("the user has a new password");
+}
+
+void Connection::on_certificates_changed() {
+  if (closed_ || stream_->is_trusted_by(shared_.tls)) return;
+  const bool is_login = user_ && user_->name == stream_->certified_name();
+  const std::string_view reason = "the client's certificate is no longer trusted";
+  return is_login ? revoke(reason) : close(reason);
+}
+
+void Connection::revoke(std::string_view reason) {
+  revoked_ = true;
+  user_ = std::make_shared<const User>(User{user_->name, {}, {}, {}});
+  close(reason);
 }
 
 }  // namespace boato::gateway

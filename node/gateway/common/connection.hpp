@@ -22,6 +22,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
   struct Shared {
     Context& context;
     Credentials credentials{context.loop};
+    TlsContext tls{};
     std::string protocol{};
     std::size_t client_bytes_max = context.settings.number("gateway.client_bytes_max");
     std::size_t memory_max = context.settings.number("gateway.memory_max");
@@ -38,6 +39,8 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
   void on_second();
   // Applies a reloaded users file. It closes the connection if the user or the password is gone.
   void on_users_changed();
+  // Closes the connection if the reloaded authorities and revocation lists reject its certificate.
+  void on_certificates_changed();
   // Ends the connection at once, after one attempt to send what was written.
   void end();
   // The same, after the session has told the client that the node stops.
@@ -54,6 +57,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
               std::function<void(const Result<void>&)> done) override;
   [[nodiscard]] bool log_in_silently() override;
   [[nodiscard]] const User& user() const override;
+  [[nodiscard]] bool revoked() const override { return revoked_; }
   void set_label(std::string label) override { label_ = std::move(label); }
   [[nodiscard]] std::string local_address() const override;
 
@@ -62,6 +66,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
 
   [[nodiscard]] std::size_t unsent() const { return output_.size() - sent_; }
   [[nodiscard]] bool wants_input() const;
+  void revoke(std::string_view reason);
   void receive();
   void offer(std::string_view fresh);
   void send();
@@ -78,7 +83,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
   std::size_t sent_ = 0, counted_ = 0;
   Clock::time_point deadline_ = Clock::now() + shared_.login_within;  // for the login, and then for closing
   bool reading_ = true, resumed_ = false, scheduled_ = false, closed_ = false;
-  bool input_ended_ = false, output_ended_ = false;
+  bool input_ended_ = false, output_ended_ = false, revoked_ = false;
   mutable bool owes_writable_ = false;
 };
 

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Checks logins against the users file, one password at a time. Loop thread only.
+// Checks logins against the users file. Loop thread only.
+// One password is hashed at a time. Hosts, and the names at one host, take turns, so that wrong passwords
+// delay another login by one hash each at most. A login that is known to be wrong needs no hash at all.
 #pragma once
 
 #include "node/gateway/common/users.hpp"
 #include "node/loop/loop.hpp"
 
-#include <array>
-#include <deque>
+#include <chrono>
+#include <list>
 #include <optional>
 
 namespace boato::gateway {
@@ -18,31 +20,38 @@ class Credentials {
   explicit Credentials(Loop& loop) : loop_{loop} {}
 
   // Without users, every name and password pass, with all rights.
-  void set_users(std::optional<Users> users);
+  void set_users(std::optional<Users> users) { users_ = std::move(users); }
   [[nodiscard]] bool needs_login() const { return users_.has_value(); }
   // Null if there is no such user.
   [[nodiscard]] std::shared_ptr<const User> find(const std::string& name) const;
-  // `done` runs later. Errors: not_allowed, would_block.
-  void check(const std::string& name, std::string password, Done done);
+  // `host` is where the client connects from. `done` runs later. Errors: not_allowed, would_block.
+  void check(std::string host, std::string name, std::string password, Done done);
 
  private:
-  using Proof = std::array<unsigned char, 32>;
+  using Clock = std::chrono::steady_clock;
   struct Attempt {
-    std::string name, password;
+    std::string host, name, password;
     Done done;
+    Clock::time_point began = Clock::now();
   };
   static constexpr std::size_t waiting_max = 1024;
 
+  // Answers the attempt if that needs no hash.
+  [[nodiscard]] bool settle(const Attempt& attempt);
+  void refuse(const Attempt& attempt);
+  void send_refusals();
+  void make_room();
   void check_next();
-  [[nodiscard]] bool is_proven(const Attempt& attempt) const;
-  [[nodiscard]] Proof proof_of(const std::string& password) const;
 
   Loop& loop_;
   std::optional<Users> users_;
-  // Keyed hashes of passwords that have passed, so that many clients of one user cost one Argon2id hash.
-  std::map<std::string, Proof> proven_;
-  Proof key_{};
-  std::deque<Attempt> waiting_;  // the first one is being checked
+  ProvenPasswords proven_;
+  std::list<Attempt> waiting_;
+  bool hashing_ = false;
+  std::uint64_t turn_ = 0;
+  std::map<std::string, std::uint64_t> host_turns_, name_turns_;  // the last of each, while logins wait
+  std::multimap<Clock::time_point, Done> refusals_;
+  Loop::Handle refusal_timer_;
 };
 
 }  // namespace boato::gateway

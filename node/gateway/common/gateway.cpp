@@ -41,6 +41,7 @@ Gateway::Gateway(std::string protocol, Peer& peer, Settings settings, LogLine lo
       loop_{std::move(loop)},
       context_{peer, *loop_, settings_, std::move(log)} {
   shared_.protocol = std::move(protocol);
+  context_.find_user = [this](const std::string& name) { return shared_.credentials.find(name); };
   shared_.on_ended = [this](const Connection& ended) { connections_.erase(&ended); };
 }
 
@@ -50,7 +51,8 @@ Result<std::unique_ptr<Gateway>> Gateway::bind(std::string protocol, Peer& peer,
   if (!loop) return Error{Errc::bad_config, "the node has run out of file descriptors (ulimit -n)"};
   std::unique_ptr<Gateway> gateway{
       new Gateway{std::move(protocol), peer, std::move(settings), std::move(log), std::move(loop)}};
-  if (const auto loaded = gateway->reload(); !loaded) return loaded.error();
+  if (const auto loaded = gateway->reload_users(); !loaded) return loaded.error();
+  if (const auto loaded = gateway->reload_certificates(); !loaded) return loaded.error();
   for (const char* key : listener_keys)
     if (const auto bound = gateway->listen(key); !bound) return bound.error();
   return gateway;
@@ -69,7 +71,8 @@ Result<void> Gateway::listen(const std::string& key) {
   };
   const AddressInfo address = resolve_listen_address(text);
   if (!address) return refuse("it must be a port, or an IP address and a port");
-  if (uses_tls(key) && !tls_) return refuse("TLS needs gateway.tls_cert_file and gateway.tls_key_file");
+  if (uses_tls(key) && !shared_.tls)
+    return refuse("TLS needs gateway.tls_cert_file and gateway.tls_key_file");
   FileHandle socket{::socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
   const int on = 1;
   ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
@@ -77,7 +80,7 @@ Result<void> Gateway::listen(const std::string& key) {
     return refuse(std::strerror(errno));
   const std::string bound = socket_address(socket.get(), false);
   if (!bound.starts_with("127.") && !bound.starts_with("[::1]") && !settings_.flag("gateway.open")) {
-    if (!shared_.credentials.needs_login())
+    if (!shared_.credentials.needs_login() && !(uses_tls(key) && requires_certificate(settings_)))
       return refuse("anyone could connect: set gateway.users_file, or gateway.open = true");
     if (!uses_tls(key))
       return refuse("passwords would travel in clear text: use " + shared_.protocol +
@@ -122,7 +125,8 @@ void Gateway::accept(Listener& listener) {
     ::setsockopt(socket.get(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
     std::string address = socket_address(socket.get(), true);
     const auto connection = std::make_shared<Connection>(
-        shared_, Stream{std::move(socket), uses_tls(listener.key) ? tls_ : nullptr}, std::move(address));
+        shared_, Stream{std::move(socket), uses_tls(listener.key) ? shared_.tls : nullptr},
+        std::move(address));
     ++context_.counts.connections;
     connections_.emplace(connection.get(), connection);
     connection->start(service_->accept(connection, listener.key));
@@ -180,19 +184,24 @@ void Gateway::stop() {
   running_ = false;
 }
 
-Result<void> Gateway::reload() {
-  std::optional<Users> users;
-  if (const std::string path = settings_.text("gateway.users_file"); !path.empty()) {
-    auto read = read_users(path);
-    if (!read) return read.error();
-    users = std::move(*read);
-  }
+Result<void> Gateway::reload_users() {
+  const std::string path = settings_.text("gateway.users_file");
+  if (path.empty()) return {};
+  auto users = read_users(path);
+  if (!users) return users.error();
+  call([&] {
+    shared_.credentials.set_users(std::move(*users));
+    for (const auto& [key, connection] : connections_) connection->on_users_changed();
+  });
+  return {};
+}
+
+Result<void> Gateway::reload_certificates() {
   const auto tls = load_tls(settings_);
   if (!tls) return tls.error();
   call([&] {
-    tls_ = *tls;
-    shared_.credentials.set_users(std::move(users));
-    for (const auto& [key, connection] : connections_) connection->on_users_changed();
+    shared_.tls = *tls;
+    for (const auto& [key, connection] : connections_) connection->on_certificates_changed();
   });
   return {};
 }

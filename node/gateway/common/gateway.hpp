@@ -31,8 +31,9 @@ class Gateway {
   [[nodiscard]] Result<void> serve(ServiceFactory factory);
   // Closes all connections. Call it before the peer closes, and destroy the gateway after that.
   void stop();
-  // Reads the users and certificates again. Errors: bad_config (nothing has changed).
-  [[nodiscard]] Result<void> reload();
+  // These read their files again. Errors: bad_config (nothing has changed).
+  [[nodiscard]] Result<void> reload_users();
+  [[nodiscard]] Result<void> reload_certificates();
   [[nodiscard]] GatewayStatus status();
 
  private:
@@ -53,7 +54,6 @@ class Gateway {
   std::unique_ptr<Loop> loop_;
   Context context_;
   Connection::Shared shared_{context_};
-  TlsContext tls_;
   std::vector<Listener> listeners_;
   std::unique_ptr<Service> service_;
   std::unordered_map<const Connection*, std::shared_ptr<Connection>> connections_;

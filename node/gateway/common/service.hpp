@@ -33,6 +33,8 @@ struct Context {
   const Settings& settings;
   LogLine log;
   std::map<std::string, std::string> addresses{};  // "host:port" by key, such as "listen", with the real port
+  // Null if the users file has no such user.
+  std::function<std::shared_ptr<const User>(const std::string& name)> find_user{};
   Counts counts{};
   AsyncPeer calls{peer, loop};
 };

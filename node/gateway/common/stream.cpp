@@ -28,12 +28,37 @@ Stream::Outcome socket_outcome(ssize_t size) {
   return {0, size == 0 || (errno != EAGAIN && errno != EINTR)};
 }
 
+// An authority without a list has revoked nothing.
+int allow_missing_list(int passed, X509_STORE_CTX* check) {
+  if (passed != 0 || X509_STORE_CTX_get_error(check) != X509_V_ERR_UNABLE_TO_GET_CRL) return passed;
+  X509_STORE_CTX_set_error(check, X509_V_OK);
+  return 1;
+}
+
+bool load_revocations(SSL_CTX* tls, const std::string& file) {
+  X509_STORE* store = SSL_CTX_get_cert_store(tls);
+  X509_LOOKUP* lookup = X509_STORE_add_lookup(store, X509_LOOKUP_file());
+  if (lookup == nullptr || X509_load_crl_file(lookup, file.c_str(), X509_FILETYPE_PEM) <= 0) return false;
+  X509_STORE_set_verify_cb(store, allow_missing_list);
+  return X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL) == 1;
+}
+
 }  // namespace
+
+bool requires_certificate(const Settings& settings) {
+  return settings.flag("gateway.require_certificate") ||
+         (!settings.text("gateway.tls_client_ca_file").empty() &&
+          settings.text("gateway.users_file").empty());
+}
 
 Result<TlsContext> load_tls(const Settings& settings) {
   const std::string certificate = settings.text("gateway.tls_cert_file"),
                     authorities = settings.text("gateway.tls_client_ca_file");
   const std::string key = settings.text("gateway.tls_key_file");
+  const std::string revocations = settings.text("gateway.tls_crl_file");
+  if (authorities.empty() && (requires_certificate(settings) || !revocations.empty()))
+    return Error{Errc::bad_config,
+                 "gateway.require_certificate and gateway.tls_crl_file need gateway.tls_client_ca_file"};
   if (certificate.empty()) return TlsContext{};
   const TlsContext context{SSL_CTX_new(TLS_server_method()), SSL_CTX_free};
   const auto unusable = [&](const char* name) {
@@ -51,7 +76,10 @@ Result<TlsContext> load_tls(const Settings& settings) {
   if (!authorities.empty()) {
     if (SSL_CTX_load_verify_file(tls, authorities.c_str()) != 1)
       return unusable("gateway.tls_client_ca_file");
-    SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, nullptr);
+    if (!revocations.empty() && !load_revocations(tls, revocations)) return unusable("gateway.tls_crl_file");
+    SSL_CTX_set_verify(
+        tls, SSL_VERIFY_PEER | (requires_certificate(settings) ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
+        nullptr);
   }
   SSL_CTX_set_min_proto_version(tls, TLS1_2_VERSION);
   SSL_CTX_set_options(tls, SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF | SSL_OP_NO_TICKET);
@@ -104,6 +132,20 @@ void Stream::finish_writing() {
 
 bool Stream::has_input() const { return tls_ && SSL_pending(tls_.get()) > 0; }
 bool Stream::reads_need_writing() const { return tls_ && SSL_want_write(tls_.get()); }
+
+bool Stream::is_trusted_by(const TlsContext& tls) const {
+  X509* certificate = tls_ ? SSL_get0_peer_certificate(tls_.get()) : nullptr;
+  if (certificate == nullptr || SSL_get_SSL_CTX(tls_.get()) == tls.get()) return true;
+  const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> check{X509_STORE_CTX_new(),
+                                                                              X509_STORE_CTX_free};
+  if (!check || X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(tls.get()), certificate,
+                                    SSL_get_peer_cert_chain(tls_.get())) != 1)
+    return false;
+  X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
+  const bool trusted = X509_verify_cert(check.get()) == 1;
+  ERR_clear_error();
+  return trusted;
+}
 
 std::string Stream::certified_name() const {
   const X509* certificate = tls_ ? SSL_get0_peer_certificate(tls_.get()) : nullptr;

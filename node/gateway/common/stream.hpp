@@ -19,6 +19,8 @@ namespace boato::gateway {
 using TlsContext = std::shared_ptr<ssl_ctx_st>;
 // Null if no certificate is configured. Errors: bad_config.
 [[nodiscard]] Result<TlsContext> load_tls(const Settings& settings);
+// Whether every TLS client must show a certificate.
+[[nodiscard]] bool requires_certificate(const Settings& settings);
 
 class Stream {
  public:
@@ -43,6 +45,8 @@ class Stream {
   [[nodiscard]] bool encrypted() const { return tls_ != nullptr; }
   // The common name of the client's verified certificate. Empty if there is none.
   [[nodiscard]] std::string certified_name() const;
+  // False if the client has shown a certificate that this context would not accept. Its dates do not count.
+  [[nodiscard]] bool is_trusted_by(const TlsContext& tls) const;
 
  private:
   Outcome tls_outcome(int result, std::size_t size);

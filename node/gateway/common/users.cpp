@@ -4,6 +4,7 @@
 #include "node/util/file_text.hpp"
 #include "node/util/printable.hpp"
 #include "node/util/units.hpp"
+#include "overlay/parse/topic_pattern.hpp"
 
 #include <sodium.h>
 
@@ -29,22 +30,52 @@ bool glob_matches(std::string_view pattern, std::string_view name) {
 }
 
 bool any_matches(const std::vector<std::string>& patterns, std::string_view name) {
-  return std::ranges::any_of(patterns,
-                             [&](const std::string& pattern) { return glob_matches(pattern, name); });
+  return std::ranges::any_of(patterns, [&](const std::string& pattern) {
+    return pattern.find('*') == std::string::npos ? wildcards_match(pattern, name)
+                                                  : glob_matches(pattern, name);
+  });
+}
+
+// Why the pattern can match no name, or nothing.
+std::string_view pattern_fault(std::string_view pattern) {
+  if (pattern.empty()) return "is empty";
+  if (printable(pattern) != pattern) return "is not printable UTF-8";
+  if (pattern.find('*') != std::string_view::npos && pattern.find_first_of("+#") != std::string_view::npos)
+    return "mixes * with + or #";
+  for (Levels levels = pattern; levels;) {
+    const std::string_view level = take_level(levels);
+    if (level == "#" && levels) return "has # before its last level";
+    if (level.size() > 1 && level.find_first_of("+#") != std::string_view::npos)
+      return "has + or # within a level; * matches any text";
+  }
+  return {};
+}
+
+// libsodium accepts a digest of any length, so a hash that lost its end would only reject every password.
+bool is_password_hash(const std::string& hash) {
+  const std::size_t digits = hash.size() - hash.rfind('$') - 1;
+  return hash.starts_with("$argon2id$") && (digits == 22 || digits == 43 || digits == 86) &&
+         sodium_init() >= 0 &&
+         crypto_pwhash_str_needs_rehash(hash.c_str(), crypto_pwhash_OPSLIMIT_INTERACTIVE,
+                                        crypto_pwhash_MEMLIMIT_INTERACTIVE) >= 0;
 }
 
 // The error names what is wrong with the line.
 Result<User> parse_user(std::istringstream& words, std::string name) {
   User user{std::move(name), {}, {}, {}};
   words >> user.hash;
-  if (user.hash != "-" && !user.hash.starts_with("$argon2id$"))
+  if (user.hash != "-" && !is_password_hash(user.hash))
     return Error{Errc::bad_config, "the second word must be the output of 'boato key password', or -"};
   for (std::string word; words >> word;) {
     const std::string right = word.substr(0, word.find('=') + 1);
     if (right != "read=" && right != "write=")
       return Error{Errc::bad_config, "'" + printable(word) + "' must begin with read= or write="};
-    for (std::string& pattern : parse_list(word.substr(right.size())))
+    for (std::string& pattern : parse_list(word.substr(right.size()))) {
+      if (const std::string_view fault = pattern_fault(pattern); !fault.empty())
+        return Error{Errc::bad_config,
+                     "'" + printable(pattern) + "' can match nothing: it " + std::string{fault}};
       (right == "read=" ? user.read : user.write).push_back(std::move(pattern));
+    }
   }
   return user;
 }
@@ -58,9 +89,26 @@ bool User::has_password(std::string_view password) const {
   return crypto_pwhash_str_verify(hash.c_str(), password.data(), password.size()) == 0;
 }
 
-Result<Users> read_users(const std::string& path) {
+ProvenPasswords::ProvenPasswords() {
+  if (sodium_init() >= 0) randombytes_buf(key_.data(), key_.size());
+}
+
+ProvenPasswords::Proof ProvenPasswords::proof_of(std::string_view password) const {
+  Proof proof{};
+  crypto_generichash(proof.data(), proof.size(), reinterpret_cast<const unsigned char*>(password.data()),
+                     password.size(), key_.data(), key_.size());
+  return proof;
+}
+
+std::optional<bool> ProvenPasswords::verdict(const User& user, std::string_view password) const {
+  const auto at = proofs_.find(user.name);
+  if (at == proofs_.end() || at->second.first != user.hash) return std::nullopt;
+  return at->second.second == proof_of(password);
+}
+
+Result<Users> read_users(const std::string& path, std::string_view key) {
   const auto content = read_file(path, std::size_t{64} << 20);
-  if (!content) return Error{Errc::bad_config, "gateway.users_file: " + content.error().detail};
+  if (!content) return Error{Errc::bad_config, std::string{key} + ": " + content.error().detail};
   Users users;
   std::istringstream lines{content->starts_with("\xef\xbb\xbf") ? content->substr(3) : *content};
   std::size_t number = 0;

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // The users of the gateways, and the names that each one may read and write.
 // Each line of the users file is "NAME HASH read=PATTERN,... write=PATTERN,...". The hash is the output of
-// `boato key password`, or "-" for a user who logs in by certificate only. In a pattern, '*' matches any
-// text.
+// `boato key password`, or "-" for a user who logs in by certificate only. A pattern has the wildcards
+// of a grant, or else '*' for any text.
 #pragma once
 
 #include <boato/result.hpp>
 
+#include <array>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,8 +30,27 @@ struct User {
 
 using Users = std::map<std::string, std::shared_ptr<const User>, std::less<>>;
 
-// Errors: bad_config.
-[[nodiscard]] Result<Users> read_users(const std::string& path);
+// Keyed hashes of the passwords that have passed, so that many logins of one user cost one Argon2id hash.
+class ProvenPasswords {
+ public:
+  ProvenPasswords();
+
+  void add(const User& user, std::string_view password) {
+    proofs_[user.name] = {user.hash, proof_of(password)};
+  }
+  // Whether the password is right. Empty if no password has passed for the user's present hash.
+  [[nodiscard]] std::optional<bool> verdict(const User& user, std::string_view password) const;
+
+ private:
+  using Proof = std::array<unsigned char, 32>;
+  [[nodiscard]] Proof proof_of(std::string_view password) const;
+
+  Proof key_{};
+  std::map<std::string, std::pair<std::string, Proof>> proofs_;  // by name, with the user's hash
+};
+
+// `key` names the setting in errors. Errors: bad_config.
+[[nodiscard]] Result<Users> read_users(const std::string& path, std::string_view key = "gateway.users_file");
 // Errors: internal.
 [[nodiscard]] Result<std::string> hash_password(std::string_view password);
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 find_library(BOATO_WSLAY wslay REQUIRED)
-find_library(BOATO_HTTP_PARSER http_parser REQUIRED)
+find_path(BOATO_BEAST boost/beast/http/parser.hpp REQUIRED)
 
 boato_gateway(mqtt
   SOURCES
@@ -33,4 +33,5 @@ boato_gateway(mqtt
     upgrade.cpp
     websocket.cpp
     wire.cpp
-  LINK OpenSSL::Crypto ${BOATO_WSLAY} ${BOATO_HTTP_PARSER})
+  LINK OpenSSL::Crypto ${BOATO_WSLAY})
+target_include_directories(boato_mqtt SYSTEM PRIVATE ${BOATO_BEAST})

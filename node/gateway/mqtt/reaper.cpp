@@ -18,7 +18,7 @@ Reaper::Reaper(Broker& broker, const Registry& registry) : broker_{broker}, regi
       summaries_.erase(client);
     else
       summaries_[client] = {record->owner, !record->offline_since, false,
-                            std::min(record->will_at(), record->expires_at())};
+                            std::min(record->will_at(), record->expires_at()), record->user};
   });
 }
 
@@ -38,7 +38,8 @@ void Reaper::sweep() {
   std::size_t writes = 0;
   for (auto& [client, summary] : summaries_) {
     if (summary.writing || (summary.owner != self && !(is_first && has_failed(summary.owner)))) continue;
-    if (!summary.online && summary.due > now) {
+    if (!summary.online && summary.due > now &&
+        (summary.owner != self || broker_.context.find_user(summary.user))) {
       next = std::min(next, summary.due - now);
     } else if (!registry_.has(client) && !broker_.records.is_saving(client) &&
                ++writes <= writes_per_sweep_max) {
@@ -54,6 +55,8 @@ void Reaper::sweep() {
 void Reaper::reap(const std::string& client) {
   std::optional<Record> record = broker_.records.find(client);
   if (!record->offline_since) record->abandon();
+  if (!registry_.may_publish_will(*record)) record->will.reset();
+  if (record->owner == broker_.context.peer.id() && registry_.is_orphaned(*record)) record->expiry = 0;
   const MessagePtr will = wall_now() >= record->will_at() ? std::exchange(record->will, nullptr) : nullptr;
   TableChange change{record_key(client), std::nullopt, broker_.table.find(record_key(client))->version};
   if (record->will || wall_now() < record->expires_at()) change.value = encode_record(*record);

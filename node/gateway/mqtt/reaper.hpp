@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Looks after the sessions without a connection: it publishes delayed wills, and erases expired sessions.
+// Looks after the sessions without a connection: it publishes delayed wills, and erases the sessions that
+// have expired or whose user was removed.
 // A session is the duty of its last gateway, or of the live gateway with the lowest ID if that one is gone.
 #pragma once
 
@@ -19,6 +20,7 @@ class Reaper {
     PeerId owner;
     bool online = false, writing = false;
     WallTime due;
+    std::string user;
   };
   [[nodiscard]] bool has_failed(const PeerId& gateway);
   void reap(const std::string& client);

@@ -37,6 +37,17 @@ bool Registry::is_alive(const PeerId& gateway) const {
          std::ranges::count(broker_.table.gateways(), gateway, &Member::id) > 0;
 }
 
+// Each node has its own users file, so a session's last gateway decides while it runs.
+bool Registry::is_orphaned(const Record& record) const {
+  return (record.owner == broker_.context.peer.id() || !is_alive(record.owner)) &&
+         !broker_.context.find_user(record.user);
+}
+
+bool Registry::may_publish_will(const Record& record) const {
+  const auto user = record.will ? broker_.context.find_user(record.user) : nullptr;
+  return user && user->may_write(record.will->name);
+}
+
 void Registry::open(Request request) {
   broker_.kept.open({});
   if ((request.clean_start && !checks_user_) || has(request.client)) return claim(request);
@@ -71,7 +82,8 @@ void Registry::end_handovers(const std::string& client) {
 void Registry::claim(const Request& request) {
   if (request.wire->client().closed()) return;
   if (const auto former = checks_user_ ? broker_.records.find(request.client) : std::nullopt;
-      former && former->user != request.record.user && wall_now() < former->expires_at())
+      former && former->user != request.record.user && wall_now() < former->expires_at() &&
+      !is_orphaned(*former))
     return request.wire->refuse({Reason::not_authorized, "the client ID belongs to another user"});
   if (const auto& persistent = broker_.records.persistent(); request.record.expiry > 0 &&
                                                              persistent.size() >= broker_.sessions_max &&
@@ -104,9 +116,10 @@ std::optional<Record> Registry::take_former(const Request& request, OpenSession&
       is_alive(former->owner))
     return former;
   if (!former->offline_since) former->abandon();
-  session.resumed = !request.clean_start && wall_now() < former->expires_at();
+  session.resumed = !request.clean_start && wall_now() < former->expires_at() &&
+                    (!checks_user_ || former->user == request.record.user);
   if (session.resumed && closing != sessions_.end()) session.publisher = closing->second->publisher;
-  if (former->will && (!session.resumed || wall_now() >= former->will_at()))
+  if (may_publish_will(*former) && (!session.resumed || wall_now() >= former->will_at()))
     std::make_shared<Publisher>(broker_, std::vector<std::uint16_t>{})->publish_will(*former->will);
   return former;
 }
@@ -157,11 +170,12 @@ void Registry::close(const std::string& client, const Wire& wire) {
   const std::shared_ptr<OpenSession> session = at->second;
   Record& record = session->record;
   record.offline_since = wall_now();
+  if (wire.client().revoked()) record.expiry = 0;
   if (const std::size_t left_out = record.expiry == 0 ? 0 : session->subscriber->save(record); left_out > 0)
     broker_.context.counts.drops["not_saved"] += left_out;
   session->subscriber.reset();
   session->publisher->on_progress({});
-  if (!wire.accepted()) record.will.reset();
+  if (!wire.accepted() || wire.client().revoked() || !may_publish_will(record)) record.will.reset();
   if (record.will_at() == record.offline_since)
     session->publisher->publish_will(*std::exchange(record.will, nullptr));
   session->publisher->on_progress([this, weak = std::weak_ptr{session}] { finish_close(weak.lock()); });

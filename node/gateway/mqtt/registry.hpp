@@ -42,6 +42,10 @@ class Registry {
   [[nodiscard]] bool has(const std::string& client) const { return sessions_.contains(client); }
   [[nodiscard]] bool idle() const { return sessions_.empty(); }
   [[nodiscard]] bool is_alive(const PeerId& gateway) const;
+  // The session's user was removed, so it no longer holds its client ID.
+  [[nodiscard]] bool is_orphaned(const Record& record) const;
+  // The record has a will, and its user may still write there.
+  [[nodiscard]] bool may_publish_will(const Record& record) const;
   void each_subscriber(const std::function<void(Subscriber&)>& visit);
   void on_second();
 

@@ -36,7 +36,7 @@ class MqttService final : public Service {
                                                 std::string_view listener) override {
     if (!uses_websocket(listener))
       return std::make_shared<ClientHandler>(broker_, registry_, std::move(client));
-    auto socket = std::make_shared<WebSocket>(broker_.context.loop, std::move(client));
+    auto socket = std::make_shared<WebSocket>(broker_.context.loop, origins_, std::move(client));
     socket->carry(std::make_shared<ClientHandler>(broker_, registry_, socket));
     return socket;
   }
@@ -65,6 +65,10 @@ class MqttService final : public Service {
 
   std::unique_ptr<Table> table_;
   Broker broker_;
+  // A browser sends no password by itself, but it does send its certificate.
+  OriginRule origins_{broker_.context.settings.list("mqtt.ws_origins"),
+                      !broker_.context.settings.text("gateway.users_file").empty() &&
+                          broker_.context.settings.text("gateway.tls_client_ca_file").empty()};
   Registry registry_{broker_};
   Reaper reaper_{broker_, registry_};
   std::vector<std::unique_ptr<Feed>> natives_;

@@ -4,6 +4,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace boato::gateway::mqtt {
 
@@ -13,6 +14,14 @@ struct Upgrade {
   std::string_view refusal{};  // empty: the connection is a WebSocket now
 };
 
-[[nodiscard]] Upgrade answer_upgrade(std::string_view input);
+// Which web pages may connect. A client that sends no Origin header is no page.
+struct OriginRule {
+  std::vector<std::string> listed;  // if it is not empty, no others may
+  bool needs_password = false;      // without a list: any page may, and else only those of the gateway's host
+};
+
+// `local_address` is the "host:port" at which the connection has arrived.
+[[nodiscard]] Upgrade answer_upgrade(std::string_view input, const OriginRule& origins,
+                                     std::string_view local_address);
 
 }  // namespace boato::gateway::mqtt

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/mqtt/websocket.hpp"
 
-#include "node/gateway/mqtt/upgrade.hpp"
-
 #include <wslay/wslay.h>
 
 namespace boato::gateway::mqtt {
@@ -13,13 +11,13 @@ constexpr std::size_t frame_bytes = std::size_t{16} << 10;
 
 }  // namespace
 
-WebSocket::WebSocket(Loop& loop, std::shared_ptr<Client> connection)
-    : loop_{loop}, connection_{std::move(connection)} {}
+WebSocket::WebSocket(Loop& loop, const OriginRule& origins, std::shared_ptr<Client> connection)
+    : loop_{loop}, origins_{origins}, connection_{std::move(connection)} {}
 
 WebSocket::~WebSocket() { wslay_event_context_free(framing_); }
 
 std::size_t WebSocket::upgrade(std::string_view input) {
-  const Upgrade answer = answer_upgrade(input);
+  const Upgrade answer = answer_upgrade(input, origins_, connection_->local_address());
   if (answer.size == 0) return 0;
   connection_->write(answer.response);
   if (answer.refusal.empty())

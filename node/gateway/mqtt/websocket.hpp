@@ -3,6 +3,7 @@
 #pragma once
 
 #include "node/gateway/common/client.hpp"
+#include "node/gateway/mqtt/upgrade.hpp"
 #include "node/loop/loop.hpp"
 
 struct wslay_event_context;
@@ -11,7 +12,7 @@ namespace boato::gateway::mqtt {
 
 class WebSocket final : public Session, public Client, public std::enable_shared_from_this<WebSocket> {
  public:
-  WebSocket(Loop& loop, std::shared_ptr<Client> connection);
+  WebSocket(Loop& loop, const OriginRule& origins, std::shared_ptr<Client> connection);
   ~WebSocket() override;
   WebSocket(const WebSocket&) = delete;
   WebSocket& operator=(const WebSocket&) = delete;
@@ -36,6 +37,7 @@ class WebSocket final : public Session, public Client, public std::enable_shared
   }
   [[nodiscard]] bool log_in_silently() override { return connection_->log_in_silently(); }
   [[nodiscard]] const User& user() const override { return connection_->user(); }
+  [[nodiscard]] bool revoked() const override { return connection_->revoked(); }
   void set_label(std::string label) override { connection_->set_label(std::move(label)); }
   [[nodiscard]] std::string local_address() const override { return connection_->local_address(); }
 
@@ -47,6 +49,7 @@ class WebSocket final : public Session, public Client, public std::enable_shared
   void flush();
 
   Loop& loop_;
+  const OriginRule& origins_;
   std::shared_ptr<Client> connection_;
   std::shared_ptr<Session> session_;
   wslay_event_context* framing_ = nullptr;  // null before the upgrade
