@@ -167,6 +167,8 @@ set(program_sources
   cli/command_list.cpp
   cli/data_check.cpp
   cli/guest_state.cpp
+  cli/host_setup.cpp
+  cli/invitation.cpp
   cli/job_pool.cpp
   cli/messaging.cpp
   cli/messaging_options.cpp
@@ -192,6 +194,7 @@ set(program_sources
   commands/reply_command.cpp
   commands/req_command.cpp
   commands/set_command.cpp
+  commands/setup_commands.cpp
   commands/sub_command.cpp
   commands/top_command.cpp
   commands/topic_command.cpp
@@ -213,6 +216,7 @@ set(program_sources
   http/http_routes.cpp
   http/http_server.cpp
   http/metrics_text.cpp
+  http/page_login.cpp
   main.cpp
   server/access_requests.cpp
   server/admin_requests.cpp

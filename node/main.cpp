@@ -28,12 +28,13 @@ Exit run_version(Report& report) {
 }
 
 using Command = Exit (*)(const Arguments&, const Config&, Report&);
-constexpr std::array<std::pair<std::string_view, Command>, 20> commands{
-    {{"node", run_node},   {"pub", run_pub},         {"sub", run_sub},          {"topic", run_topic},
-     {"queue", run_queue}, {"status", run_status},   {"set", run_set},          {"leave", run_leave},
-     {"nodes", run_nodes}, {"backup", run_transfer}, {"restore", run_transfer}, {"group", run_group},
-     {"req", run_req},     {"reply", run_reply},     {"peers", run_peers},      {"topo", run_topo},
-     {"trace", run_trace}, {"access", run_access},   {"top", run_top},          {"doctor", run_doctor}}};
+constexpr std::array<std::pair<std::string_view, Command>, 21> commands{
+    {{"node", run_node},    {"pub", run_pub},         {"sub", run_sub},          {"topic", run_topic},
+     {"queue", run_queue},  {"status", run_status},   {"set", run_set},          {"leave", run_leave},
+     {"nodes", run_nodes},  {"backup", run_transfer}, {"restore", run_transfer}, {"group", run_group},
+     {"req", run_req},      {"reply", run_reply},     {"peers", run_peers},      {"topo", run_topo},
+     {"trace", run_trace},  {"access", run_access},   {"top", run_top},          {"doctor", run_doctor},
+     {"invite", run_invite}}};
 
 Exit run_command(const Arguments& arguments, Report& report) {
   if (arguments.command == "version") return run_version(report);
@@ -42,6 +43,8 @@ Exit run_command(const Arguments& arguments, Report& report) {
     return Exit::done;
   }
   if (arguments.command == "key") return run_key(arguments, report);
+  if (arguments.command == "init") return run_init(arguments, report);
+  if (arguments.command == "join") return run_join(arguments, report);
   if (arguments.command == "filter") return run_filter(arguments, report);
   if (arguments.command == "config") return run_config(arguments, report);
   const auto config = Config::load(arguments.sources);

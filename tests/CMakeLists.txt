@@ -192,6 +192,7 @@ if(BOATO_BUILD_TESTS)
   )
 
   boato_test(core SHORT
+    core/absence_test.cpp
     core/access_test.cpp
     core/amendments_test.cpp
     core/checkpoint_test.cpp
@@ -298,6 +299,7 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(no_loss cli cli/no_loss.py)
     boato_script_test(access cli cli/access.py)
     boato_script_test(read_rights cli cli/read_rights.py)
+    boato_script_test(setup cli cli/setup_commands.py)
     boato_script_test(observe cli cli/observe.py)
     boato_script_test(second_decoder cli cli/second_decoder.py)
     boato_script_test(queues cli cli/queues.py)

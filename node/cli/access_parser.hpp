@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The command line of `boato access`.
+// The command line of `boato access`, `init`, `invite` and `join`.
 #pragma once
 
 #include "node/cli/arguments.hpp"
@@ -10,6 +10,52 @@
 
 namespace boato {
 
+inline void add_authority_key(CLI::App& app, AccessArguments& access) {
+  app.add_option("--authority-key", access.key_file,
+                 "the authority's key (default: authority.key beside the configuration)")
+      ->type_name("FILE");
+}
+
+inline void add_expiry(CLI::App& app, AccessArguments& access) {
+  app.add_option("--expires", access.expires, "a duration such as 30d, or a time (default 365d)")
+      ->type_name("WHEN");
+}
+
+inline void add_rights(CLI::App& app, AccessArguments& access) {
+  const auto patterns = [&](const char* name, std::vector<std::string>& into, const char* what) {
+    app.add_option(name, into, what)->type_name("PATTERN")->allow_extra_args(false);
+  };
+  patterns("--publish", access.publish, "topics that the peer may publish to");
+  patterns("--subscribe", access.subscribe, "topics that it may subscribe to");
+  patterns("--administer", access.administer,
+           "topics that it may declare, change and remove, and whose cursors it may delete");
+  add_expiry(app, access);
+}
+
+inline void add_setup_options(CLI::App& init, CLI::App& invite, CLI::App& join, Arguments& arguments) {
+  SetupArguments& setup = arguments.setup;
+  init.add_option("--name", setup.names, "node name (default: the host's name)")->type_name("N")->expected(1);
+  join.add_option("INVITATION", setup.invitation, "the file or the line from 'boato invite'; '-' is stdin")
+      ->required();
+  for (CLI::App* app : {&init, &join}) {
+    app->add_option("--listen", setup.listen, "address to listen on (0.0.0.0:7470)")
+        ->type_name("ADDR")
+        ->allow_extra_args(false);
+    app->add_option("--data-dir", setup.data_dir, "folder for the identity and the store")->type_name("DIR");
+    CLI::Option* run = app->add_flag("--run", setup.run, "then run the node, like 'boato node'");
+    app->add_flag("--system", setup.system, "set up the package's service, in /etc/boato and /var/lib/boato")
+        ->excludes(run);
+  }
+  invite.add_option("NAME", setup.names, "the names of the new hosts")->required();
+  add_rights(invite, arguments.access);
+  add_authority_key(invite, arguments.access);
+  invite.add_option("--seed", setup.seeds, "address to join through (default: this host and its seeds)")
+      ->type_name("ADDR")
+      ->allow_extra_args(false);
+  invite.add_flag("--print", setup.print,
+                  "print each invitation as a line, instead of writing NAME.invitation");
+}
+
 // `add_common` adds the options of the actions that need a peer.
 inline void add_access_actions(CLI::App& command, AccessArguments& access,
                                const std::function<void(CLI::App*)>& add_common) {
@@ -17,31 +63,18 @@ inline void add_access_actions(CLI::App& command, AccessArguments& access,
   const auto rule = [&](const char* name, const char* what) {
     CLI::App* app = command.add_subcommand(name, what);
     app->add_option("PEER", access.peer, "the peer's id or name")->required();
-    app->add_option("--authority-key", access.key_file,
-                    "sign the rule with this key of the overlay's authority")
-        ->type_name("FILE");
+    add_authority_key(*app, access);
     add_common(app);
     return app;
   };
   rule("deny", "close a peer's links everywhere, and refuse its events");
   rule("allow", "let a denied peer in again");
   CLI::App* grant = rule("grant", "replace a peer's grant; one without patterns revokes all rights");
-  grant->get_option("--authority-key")->required();
-  const auto patterns = [&](const char* name, std::vector<std::string>& into, const char* what) {
-    grant->add_option(name, into, what)->type_name("PATTERN")->allow_extra_args(false);
-  };
-  patterns("--publish", access.publish, "topics that the peer may publish to");
-  patterns("--subscribe", access.subscribe, "topics that it may subscribe to");
-  patterns("--administer", access.administer,
-           "topics that it may declare, change and remove, and whose cursors it may delete");
+  add_rights(*grant, access);
   CLI::App* renew = command.add_subcommand("renew", "extend every grant that has not expired");
-  renew->add_option("--authority-key", access.key_file, "the authority's key file")
-      ->type_name("FILE")
-      ->required();
+  add_authority_key(*renew, access);
+  add_expiry(*renew, access);
   add_common(renew);
-  for (CLI::App* app : {grant, renew})
-    app->add_option("--expires", access.expires, "a duration such as 30d, or a time (default 365d)")
-        ->type_name("WHEN");
   add_common(command.add_subcommand("ls", "list the denials and grants"));
   command
       .add_subcommand("authority",

@@ -348,6 +348,7 @@ void ArgumentParser::add_tools() {
   }
   key->add_subcommand("password", "read a password from stdin, and print its hash for gateway.users_file");
   add_access_actions(*command("access"), args_.access, [this](CLI::App* app) { join_option(app); });
+  add_setup_options(*command("init"), *command("invite"), *command("join"), args_);
   command("completion")->add_option("SHELL", sink_, "bash")->required()->check(CLI::IsMember({"bash"}));
   CLI::App* filter = command("filter");
   filter->require_subcommand(1);

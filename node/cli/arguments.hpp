@@ -122,6 +122,12 @@ struct AccessArguments {
   std::vector<std::string> publish{}, subscribe{}, administer{};
 };
 
+struct SetupArguments {
+  std::vector<std::string> names{}, listen{}, seeds{};
+  std::string invitation{}, data_dir{};
+  bool run = false, system = false, print = false;
+};
+
 struct TopArguments {
   std::uint64_t count = 0;  // of screens; 0: no end
 };
@@ -161,6 +167,7 @@ struct Arguments {
   TraceArguments trace{};
   KeyArguments key{};
   AccessArguments access{};
+  SetupArguments setup{};
   TopArguments top{};
   FilterArguments filter{};
   DoctorArguments doctor{};

@@ -134,6 +134,21 @@ constexpr CommandText texts[] = {
      "  boato trace orders q3f7...:1764000000:1 --json | jq 'select(.fate == \"waits\")'\n\n"
      "Peers cache events for about a minute. For an older event, a peer reports only that it is not "
      "missing."},
+    {"init", "set up the first host of a guarded overlay", "boato init --run",
+     "  boato init --name a --run\n"
+     "  sudo boato init --system && sudo systemctl enable --now boato\n\n"
+     "It creates the network key, the authority's key, an identity with all rights, and the configuration.\n"
+     "The files go to ~/.config/boato, or beside the file of --config. It overwrites none of them."},
+    {"invite", "write the secret with which a new host joins", "boato invite db2 db3",
+     "  boato invite db2 db3                 writes db2.invitation and db3.invitation, with all rights\n"
+     "  boato invite edge-7 --publish 'sensors/7/#' --subscribe commands/7 --expires 90d\n"
+     "  boato invite db4 --print | ssh db4 sudo boato join --system -\n\n"
+     "An invitation holds the network key, a new identity and its grant. Only a host that may subscribe\n"
+     "to '#' stores topics. 'boato access deny ID' makes a lost invitation useless."},
+    {"join", "set up this host from an invitation", "boato join db2.invitation --run",
+     "  boato join db2.invitation --run\n"
+     "  sudo boato join db2.invitation --system && sudo systemctl enable --now boato\n\n"
+     "The files go to ~/.config/boato, or beside the file of --config. It overwrites none of them."},
     {"key", "create or show a network key or an identity", "boato key new network.key",
      "  boato key new network.key            a network key for a closed overlay; copy it to every host\n"
      "  boato key new --identity DIR         an identity in a data folder\n"

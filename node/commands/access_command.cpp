@@ -3,6 +3,7 @@
 #include <boato/access.hpp>
 
 #include "node/cli/ask.hpp"
+#include "node/cli/grant_arguments.hpp"
 #include "node/commands/commands.hpp"
 #include "node/host/config/identity_file.hpp"
 #include "node/host/config/key_print.hpp"
@@ -39,14 +40,10 @@ Result<AccessRule> rule_from(const AccessArguments& access) {
   AccessRule rule{};
   rule.kind = access.action == "deny" ? AccessRule::Kind::deny : AccessRule::Kind::allow;
   if (access.action != "grant" && access.action != "renew") return rule;
-  const auto life = parse_duration(access.expires.empty() ? "365d" : access.expires);
-  const auto expires = life ? access_time_now() + bounded(*life) : parse_wall_time(access.expires);
-  if (!expires || *expires <= access_time_now())
-    return Error{
-        Errc::bad_config,
-        "--expires needs a duration such as 30d, or a time in the future such as 2031-01-01T00:00:00Z"};
+  auto grant = grant_from(access);
+  if (!grant) return grant.error();
   rule.kind = AccessRule::Kind::grant;
-  rule.grant = {access.publish, access.subscribe, access.administer, *expires};
+  rule.grant = std::move(*grant);
   return rule;
 }
 
@@ -128,8 +125,15 @@ void print_rules(const Json& state, bool listing, Report& report) {
 }  // namespace
 
 Exit run_access(const Arguments& arguments, const Config& config, Report& report) {
-  const AccessArguments& access = arguments.access;
+  AccessArguments access = arguments.access;
   if (access.action == "authority") return show_authority(access.key_file, report);
+  if (const std::string usual = authority_key_of(access, config);
+      !config.file().empty() && ::access(usual.c_str(), F_OK) == 0)
+    access.key_file = usual;
+  if (access.key_file.empty() && (access.action == "grant" || access.action == "renew"))
+    return report.error(
+        Error{Errc::bad_config,
+              "--authority-key is required, because no authority.key lies beside the configuration"});
   const auto rule = rule_from(access);
   if (!rule) return report.error(rule.error());
   Signals signals{SIGINT, SIGTERM};

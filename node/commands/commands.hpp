@@ -29,6 +29,9 @@ Exit run_access(const Arguments& arguments, const Config& config, Report& report
 Exit run_top(const Arguments& arguments, const Config& config, Report& report);
 Exit run_filter(const Arguments& arguments, Report& report);
 Exit run_doctor(const Arguments& arguments, const Config& config, Report& report);
+Exit run_init(const Arguments& arguments, Report& report);
+Exit run_invite(const Arguments& arguments, const Config& config, Report& report);
+Exit run_join(const Arguments& arguments, Report& report);
 Exit run_key(const Arguments& arguments, Report& report);
 Exit run_config(const Arguments& arguments,
                 Report& report);  // loads the config itself: that may be what fails

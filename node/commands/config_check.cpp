@@ -2,11 +2,14 @@
 #include "node/commands/config_check.hpp"
 
 #include "node/format/item_json.hpp"
+#include "node/gateway/common/users.hpp"
 #include "node/host/api/validation.hpp"
 #include "node/http/http_server.hpp"
 #include "node/server/control_path.hpp"
 #include "node/server/domain_contract.hpp"
 #include "node/util/text.hpp"
+
+#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -51,8 +54,12 @@ std::optional<Error> first_fault(const Config& config) {
                      printable(name) + "'"};
   if (const std::string obstacle = obstacle_in(config.text("node.data_dir")); !obstacle.empty())
     return Error{Errc::bad_config, "node.data_dir: " + printable(obstacle) + " is not a folder"};
-  if (const std::string& http = config.text("http.listen"); !http.empty())
-    if (const auto address = parse_http_address(http); !address) return address.error();
+  for (const char* key : {"http.listen", "http.metrics_listen"})
+    if (const std::string& http = config.text(key); !http.empty())
+      if (const auto address = parse_http_address(http, key); !address) return address.error();
+  for (const char* key : {"gateway.users_file", "http.users_file"})
+    if (const std::string& file = config.text(key); !file.empty() && ::access(file.c_str(), R_OK) == 0)
+      if (const auto users = gateway::read_users(file, key); !users) return users.error();
   AttributeSet attributes;
   const auto checked = check_options(config.options(attributes));
   return checked ? std::nullopt : std::optional{checked.error()};

@@ -23,6 +23,7 @@
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
 
+#include <grp.h>
 #include <malloc.h>
 #include <pthread.h>
 
@@ -31,6 +32,7 @@
 #include <signal.h>
 #include <sys/eventfd.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -51,6 +53,13 @@ constexpr std::size_t broadcast_shown_max = 1000;
 std::string system_node_name() {
   std::array<char, 65> host{};
   return ::gethostname(host.data(), host.size() - 1) == 0 && is_node_name(host.data()) ? host.data() : "";
+}
+
+bool is_readable_by(const std::string& file, const std::string& group_name) {
+  struct stat facts {};
+  const group* readers = group_name.empty() ? nullptr : ::getgrnam(group_name.c_str());
+  return readers != nullptr && ::stat(file.c_str(), &facts) == 0 && facts.st_gid == readers->gr_gid &&
+         (facts.st_mode & S_IRGRP) != 0;
 }
 
 class NodeRun {
@@ -85,7 +94,7 @@ class NodeRun {
   std::optional<Peer> peer_;
   std::unique_ptr<Hub> hub_;
   std::unique_ptr<ControlServer> server_;
-  std::unique_ptr<HttpServer> metrics_;
+  std::unique_ptr<HttpServer> page_, metrics_;
   std::optional<ServiceNotifier> notifier_;
   Subscription to_all_;
   std::optional<LateDeclarations> late_;
@@ -128,11 +137,22 @@ std::optional<Exit> NodeRun::start() {
   auto server = ControlServer::start(config_, *hub_);
   if (!server) return cannot_start(server.error());
   server_ = std::move(*server);
-  if (const std::string& address = config_.text("http.listen"); !address.empty()) {
-    auto metrics = HttpServer::start(address, *hub_);
-    if (!metrics) return cannot_start(metrics.error());
-    metrics_ = std::move(*metrics);
+  for (const auto& [key, http] : {std::pair{"http.listen", &page_}, {"http.metrics_listen", &metrics_}}) {
+    if (config_.text(key).empty()) continue;
+    auto started = HttpServer::start(config_, key, *hub_);
+    if (!started) return cannot_start(started.error());
+    *http = std::move(*started);
   }
+  if (page_ && page_->withholds_page())
+    log_->line("warn", "http.closed",
+               Json{{"reason",
+                     "beyond loopback the page needs http.users_file: only the metrics and health checks are "
+                     "served"}});
+  if (const std::string& key = config_.text("network.key_file");
+      is_readable_by(key, config_.text("node.socket_group")))
+    log_->line("warn", "key.shared",
+               Json{{"reason", "the users of this node's socket can read the network key: give " + key +
+                                   " to the node's user, with mode 600"}});
   if (config_.flag("network.open") && config_.text("network.key_file").empty()) {
     log_->line("warn", "node.open",
                Json{{"reason", "open overlay: anyone who can reach this node can join"}});
@@ -271,7 +291,8 @@ void NodeRun::say_ready() {
                   {"name", peer_->name()},
                   {"listen", listen},
                   {"control", server_->path()},
-                  {"http", metrics_ ? metrics_->address() : ""},
+                  {"http", page_ ? page_->address() : ""},
+                  {"metrics", metrics_ ? metrics_->address() : ""},
                   {"version", version}});
 }
 
@@ -315,8 +336,9 @@ void NodeRun::reload_secrets() {
   else if (*keys)
     log_->line("info", "key.reload", Json{{"reason", "the network keys have changed"}});
   if (const auto users = hub_->gateways().reload(); !users)
-    log_->line("error", "gateway.reload",
-               Json{{"reason", "the users and certificates are unchanged: " + users.error().detail}});
+    log_->line("error", "gateway.reload", Json{{"reason", users.error().detail}});
+  if (const auto users = page_ ? page_->reload() : Result<void>{}; !users)
+    log_->line("error", "http.reload", Json{{"reason", "the users are unchanged: " + users.error().detail}});
 }
 
 // Closes gracefully; another INT or TERM ends it at once.
@@ -343,6 +365,7 @@ Exit NodeRun::drain(Signals& signals) {
     ::_exit(code(Exit::lost));
   }
   closing.join();
+  page_.reset();
   metrics_.reset();
   server_.reset();
   if (*closed && (*closed)->unsent == 0) return Exit::done;

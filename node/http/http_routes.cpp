@@ -99,6 +99,17 @@ HttpAnswer HttpRoutes::answer(const HttpRequest& request) {
     return {MHD_HTTP_OK, metrics_text(node_metrics(hub_)), "text/plain; version=0.0.4; charset=utf-8"};
   if (path == "/healthz") return health(hub_);
   if (path == "/readyz") return readiness(hub_);
+  if (login_ == nullptr)
+    return {MHD_HTTP_NOT_FOUND, "not found; the paths are /metrics, /healthz and /readyz\n"};
+  switch (login_->check(request.client, request.login)) {
+    case PageLogin::Verdict::no_users:
+      return {MHD_HTTP_FORBIDDEN, "beyond loopback the page needs a login: set http.users_file\n"};
+    case PageLogin::Verdict::unknown:
+      return {MHD_HTTP_UNAUTHORIZED, "the page needs a user name and a password\n"};
+    case PageLogin::Verdict::too_soon:
+      return {MHD_HTTP_TOO_MANY_REQUESTS, "a login has just failed; try again\n"};
+    case PageLogin::Verdict::allowed: break;
+  }
   return path.starts_with("/api/") ? answer_api(path, request) : page_file(path);
 }
 

@@ -10,6 +10,7 @@
 // /api/path?topic=NAME&event=E   the path of an event, or of a publisher's newest one; the same
 #pragma once
 
+#include "node/http/page_login.hpp"
 #include "node/http/slow_answer.hpp"
 #include "node/server/hub.hpp"
 
@@ -20,6 +21,8 @@ namespace boato {
 struct HttpRequest {
   std::string_view method, path;
   std::string host, topic, event;
+  std::string client{};                                        // its IP address
+  std::optional<std::pair<std::string, std::string>> login{};  // name and password
 };
 
 struct HttpAnswer {
@@ -30,7 +33,8 @@ struct HttpAnswer {
 
 class HttpRoutes {
  public:
-  HttpRoutes(Hub& hub, bool loopback) : hub_{hub}, loopback_{loopback} {}
+  // Without `login` there is no page.
+  HttpRoutes(Hub& hub, bool loopback, PageLogin* login) : hub_{hub}, loopback_{loopback}, login_{login} {}
 
   [[nodiscard]] HttpAnswer answer(const HttpRequest& request);
 
@@ -39,6 +43,7 @@ class HttpRoutes {
 
   Hub& hub_;
   const bool loopback_;
+  PageLogin* const login_;
   SlowAnswer topology_, path_;
 };
 

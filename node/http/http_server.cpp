@@ -48,6 +48,24 @@ bool has_valid_host(MHD_Connection* connection, std::string_view protocol) {
   });
 }
 
+std::string client_host(MHD_Connection* connection) {
+  std::array<char, NI_MAXHOST> host{};
+  const sockaddr* address =
+      MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
+  ::getnameinfo(address, address->sa_family == AF_INET6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in),
+                host.data(), host.size(), nullptr, 0, NI_NUMERICHOST);
+  return host.data();
+}
+
+std::optional<std::pair<std::string, std::string>> basic_login(MHD_Connection* connection) {
+  using Text = std::unique_ptr<char, decltype(&MHD_free)>;
+  char* given = nullptr;
+  const Text name{MHD_basic_auth_get_username_password(connection, &given), MHD_free},
+      password{given, MHD_free};
+  if (!name || !password) return std::nullopt;
+  return std::pair{std::string{name.get()}, std::string{password.get()}};
+}
+
 // The library calls this after the headers, for each part of a body, and at the end of the request.
 MHD_Result on_http_request(void* routes, MHD_Connection* connection, const char* path, const char* method,
                            const char* protocol, const char*, std::size_t* body_bytes, void** request_state) {
@@ -56,8 +74,13 @@ MHD_Result on_http_request(void* routes, MHD_Connection* connection, const char*
     const char* found = MHD_lookup_connection_value(connection, kind, name);
     return std::string{found == nullptr ? "" : found};
   };
-  const HttpRequest request{method, path, value(MHD_HEADER_KIND, MHD_HTTP_HEADER_HOST),
-                            value(MHD_GET_ARGUMENT_KIND, "topic"), value(MHD_GET_ARGUMENT_KIND, "event")};
+  const HttpRequest request{method,
+                            path,
+                            value(MHD_HEADER_KIND, MHD_HTTP_HEADER_HOST),
+                            value(MHD_GET_ARGUMENT_KIND, "topic"),
+                            value(MHD_GET_ARGUMENT_KIND, "event"),
+                            client_host(connection),
+                            basic_login(connection)};
   HttpAnswer answer = has_valid_host(connection, protocol)
                           ? static_cast<HttpRoutes*>(routes)->answer(request)
                           : HttpAnswer{MHD_HTTP_BAD_REQUEST, "a request needs one valid Host header\n"};
@@ -72,6 +95,9 @@ MHD_Result on_http_request(void* routes, MHD_Connection* connection, const char*
   MHD_add_response_header(response, MHD_HTTP_HEADER_CONNECTION, "close");
   if (answer.status == MHD_HTTP_METHOD_NOT_ALLOWED)
     MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, "GET, HEAD");
+  if (answer.status == MHD_HTTP_UNAUTHORIZED)
+    MHD_add_response_header(response, MHD_HTTP_HEADER_WWW_AUTHENTICATE,
+                            R"(Basic realm="boato", charset="UTF-8")");
   const MHD_Result queued = MHD_queue_response(connection, answer.status, response);
   MHD_destroy_response(response);
   return queued;
@@ -101,7 +127,7 @@ std::string real_address(int fd) {
 
 }  // namespace
 
-Result<SocketAddress> parse_http_address(const std::string& text) {
+Result<SocketAddress> parse_http_address(const std::string& text, std::string_view key) {
   const std::string whole = parse_count(text) ? "127.0.0.1:" + text : text;
   const std::size_t colon = std::min(whole.rfind(':'), whole.size());
   // Unlike other addresses, this one may have an IPv6 zone, and IPv6 without brackets.
@@ -116,7 +142,8 @@ Result<SocketAddress> parse_http_address(const std::string& text) {
   if (!endpoint || !endpoint->address || endpoint->id ||
       (!zone.empty() && (!v6 || scope == 0 || scope > UINT32_MAX)))
     return Error{Errc::bad_config,
-                 "http.listen must be a port, or an IP address and a port such as 127.0.0.1:9470, not '" +
+                 std::string{key} +
+                     " must be a port, or an IP address and a port such as 127.0.0.1:9470, not '" +
                      printable(text) + "'"};
   SocketAddress address = to_socket(*endpoint->address);
   if (address.storage.ss_family == AF_INET6)
@@ -124,12 +151,15 @@ Result<SocketAddress> parse_http_address(const std::string& text) {
   return address;
 }
 
-Result<std::unique_ptr<HttpServer>> HttpServer::start(const std::string& address, Hub& hub) {
-  const auto found = parse_http_address(address);
+Result<std::unique_ptr<HttpServer>> HttpServer::start(const Config& config, std::string_view key, Hub& hub) {
+  const std::string& address = config.text(key);
+  const auto found = parse_http_address(address, key);
   if (!found) return found.error();
   const std::string whole = printable(parse_count(address) ? "127.0.0.1:" + address : address);
   std::unique_ptr<HttpServer> server{new HttpServer{
-      hub, whole.starts_with("127.") || whole.starts_with("[::1]") || whole.starts_with("::1:")}};
+      hub, whole.starts_with("127.") || whole.starts_with("[::1]") || whole.starts_with("::1:"),
+      key == "http.listen", config.text("http.users_file")}};
+  if (const auto loaded = server->reload(); !loaded) return loaded.error();
   server->listener_ =
       FileHandle{::socket(found->storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_TCP)};
   server->stop_ = FileHandle{::eventfd(0, EFD_CLOEXEC)};
@@ -139,7 +169,7 @@ Result<std::unique_ptr<HttpServer>> HttpServer::start(const std::string& address
       ::bind(server->listener_.get(), found->get(), found->size) != 0 ||
       ::listen(server->listener_.get(), http_clients_max) != 0) {
     return Error{Errc::bad_config, "cannot serve HTTP on " + whole + ": " + std::strerror(errno) +
-                                       "; choose another address for http.listen"};
+                                       "; choose another address for " + std::string{key}};
   }
   // This class accepts the connections, because the library spins when descriptors run out.
   server->daemon_ = MHD_start_daemon(

@@ -4,6 +4,7 @@
 
 #include <boato/result.hpp>
 
+#include "node/config/config.hpp"
 #include "node/host/base/addresses.hpp"
 #include "node/http/http_routes.hpp"
 #include "node/util/file_handle.hpp"
@@ -20,25 +21,31 @@ struct MHD_Daemon;
 namespace boato {
 
 // Reads http.listen: an IP address and a port, or a port alone for 127.0.0.1. Errors: bad_config.
-[[nodiscard]] Result<SocketAddress> parse_http_address(const std::string& text);
+[[nodiscard]] Result<SocketAddress> parse_http_address(const std::string& text,
+                                                       std::string_view key = "http.listen");
 
 class HttpServer {
  public:
   using Deadlines = std::map<MHD_Connection*, std::chrono::steady_clock::time_point>;
 
-  // Errors: bad_config.
-  static Result<std::unique_ptr<HttpServer>> start(const std::string& address, Hub& hub);
+  // `key` is http.listen, or http.metrics_listen for a server without the page. Errors: bad_config.
+  static Result<std::unique_ptr<HttpServer>> start(const Config& config, std::string_view key, Hub& hub);
   ~HttpServer();
   HttpServer(const HttpServer&) = delete;
   HttpServer& operator=(const HttpServer&) = delete;
 
   [[nodiscard]] const std::string& address() const { return address_; }  // with the real port
+  [[nodiscard]] bool withholds_page() const { return login_.admits_nobody(); }
+  // Reads the users again. Errors: bad_config.
+  [[nodiscard]] Result<void> reload() { return login_.load(); }
 
  private:
-  HttpServer(Hub& hub, bool loopback) : routes_{hub, loopback} {}
+  HttpServer(Hub& hub, bool loopback, bool has_page, std::string users_file)
+      : login_{std::move(users_file), loopback}, routes_{hub, loopback, has_page ? &login_ : nullptr} {}
   void run();
   void accept_one();
 
+  PageLogin login_;
   HttpRoutes routes_;
   std::string address_;
   FileHandle listener_, stop_;

@@ -4,7 +4,8 @@
 namespace boato {
 
 Space space_of(const struct statvfs& info) {
-  const std::uint64_t used = std::uint64_t{info.f_blocks} - std::min<std::uint64_t>(info.f_bfree, info.f_blocks);
+  const std::uint64_t used =
+      std::uint64_t{info.f_blocks} - std::min<std::uint64_t>(info.f_bfree, info.f_blocks);
   return {std::uint64_t{info.f_bavail} * info.f_frsize, (used + info.f_bavail) * info.f_frsize};
 }
 

@@ -13,5 +13,5 @@ VOLUME /var/lib/boato
 EXPOSE 7470
 HEALTHCHECK CMD ["boato", "status"]
 ENTRYPOINT ["boato"]
-# Give it a key, such as: -v ./network.key:/network.key -e BOATO_NETWORK_KEY_FILE=/network.key
+# Give it a key, such as: -v ./network.key:/network.key:ro -e BOATO_NETWORK_KEY_FILE=/network.key
 CMD ["node", "--listen", "0.0.0.0:7470"]

@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+// `boato init`, `boato invite` and `boato join`. None of them needs a running node.
+#include <boato/access.hpp>
+
+#include "node/cli/grant_arguments.hpp"
+#include "node/cli/host_setup.hpp"
+#include "node/commands/commands.hpp"
+#include "node/host/base/addresses.hpp"
+#include "node/host/base/durable_files.hpp"
+#include "node/host/config/identity_file.hpp"
+#include "node/host/net/interfaces.hpp"
+#include "node/server/control_path.hpp"
+#include "node/util/file_text.hpp"
+#include "node/util/join_texts.hpp"
+#include "node/util/text.hpp"
+
+#include <netdb.h>
+#include <unistd.h>
+
+#include <set>
+
+namespace boato {
+namespace {
+
+constexpr std::size_t invitation_bytes_max = std::size_t{64} << 10;
+
+Result<void> check_host_name(const std::string& name) {
+  if (is_node_name(name)) return {};
+  return Error{Errc::bad_config,
+               "'" + printable(name) + "' is no node name: use at most 64 letters, digits, '.', '_' or '-'"};
+}
+
+// Gives the invitation a new identity and its grant.
+Result<void> admit_host(Invitation& invitation, const AccessArguments& access,
+                        const std::string& authority_key) {
+  auto grant = grant_from(access);
+  if (!grant) return grant.error();
+  if (grant->publish.empty() && grant->subscribe.empty() && grant->administer.empty())
+    grant->publish = grant->subscribe = grant->administer = {"#"};
+  invitation.identity = fresh_key();
+  invitation.stores = std::ranges::count(grant->subscribe, "#") > 0;
+  auto statement = sign_rule(authority_key, invitation.network,
+                             {peer_of(invitation.identity), AccessRule::Kind::grant, *grant});
+  if (!statement) return statement.error();
+  invitation.grant = std::move(*statement);
+  return {};
+}
+
+// The address at which others most likely reach this host.
+std::optional<std::string> own_host_address() {
+  std::vector<Address> candidates = default_route_sources();
+  for (const InterfaceAddress& each : read_interfaces().value_or(std::vector<InterfaceAddress>{}))
+    if (each.running && !each.bridge) candidates.push_back(each.address);
+  for (const Address& candidate : candidates) {
+    const SocketAddress socket = to_socket(candidate);
+    std::array<char, NI_MAXHOST> host{};
+    ::getnameinfo(socket.get(), socket.size, host.data(), host.size(), nullptr, 0, NI_NUMERICHOST);
+    if (socket.storage.ss_family == AF_INET && !std::string_view{host.data()}.starts_with("127."))
+      return host.data();
+  }
+  return std::nullopt;
+}
+
+// This host's addresses, and its own seeds.
+Result<std::vector<std::string>> seeds_for_invitation(const Arguments& arguments, const Config& config) {
+  std::vector<std::string> seeds = arguments.setup.seeds;
+  if (seeds.empty()) {
+    seeds = config.list(config.list("network.advertise").empty() ? "network.listen" : "network.advertise");
+    for (std::string& seed : seeds)
+      if (seed.starts_with("0.0.0.0:") || seed.starts_with("[::]:"))
+        seed = own_host_address().value_or("127.0.0.1") + seed.substr(seed.rfind(':'));
+    std::ranges::copy(config.list("network.join"), std::back_inserter(seeds));
+  }
+  for (const std::string& seed : seeds)
+    if (const auto endpoint = parse_endpoint(seed); !endpoint || endpoint->port == 0)
+      return Error{Errc::bad_config,
+                   "the new host cannot join through '" + printable(seed) + "': give --seed HOST:PORT"};
+  return seeds;
+}
+
+// What all invitations of this overlay have in common.
+Result<Invitation> common_invitation(const Arguments& arguments, const Config& config,
+                                     const std::string& authority_key) {
+  Invitation common;
+  common.network = config.text("network.name");
+  common.authority = config.text("access.authority");
+  if (common.authority.empty() || common.authority == "none" || config.text("network.key_file").empty())
+    return Error{Errc::bad_config, "this host has no network key or no authority: run 'boato init' first"};
+  const auto authority = read_key_file(authority_key, "the authority's key file");
+  if (!authority) return authority.error();
+  if (to_text(peer_of(*authority)) != common.authority)
+    return Error{Errc::bad_config, printable(authority_key) + " is not the key of access.authority"};
+  const auto key = read_key_file(config.text("network.key_file"), "the network key", KeyReaders::group);
+  if (!key) return key.error();
+  common.network_key = *key;
+  auto seeds = seeds_for_invitation(arguments, config);
+  if (!seeds) return seeds.error();
+  common.seeds = std::move(*seeds);
+  return common;
+}
+
+Result<void> hand_out_invitation(const Invitation& invitation, bool print, Report& report) {
+  const std::string file = invitation.name + ".invitation", id = to_text(peer_of(invitation.identity));
+  Json item{{"t", "invitation"}, {"name", invitation.name}, {"id", id}, {"seeds", invitation.seeds}};
+  item[print ? "line" : "file"] = print ? to_text(invitation) : file;
+  if (!print) {
+    NewFile written{file};
+    written.write(to_text(invitation) + '\n');
+    if (!written.create())
+      return Error{Errc::bad_config, "cannot write " + file + ": " + std::strerror(errno)};
+  }
+  report.out.line(report.json() ? to_line(item) : print ? to_text(invitation) : file);
+  report.say(invitation.name + " is " + id + ", and joins through " +
+             printable(join_texts(invitation.seeds, ", ")));
+  return {};
+}
+
+Exit finish_setup(const Arguments& arguments, const HostSetup& setup, const Invitation& invitation,
+                  Report& report) {
+  const std::string file = setup.config_file(), id = to_text(peer_of(invitation.identity));
+  if (report.json())
+    report.out.line(to_line(Json{{"t", "setup"}, {"name", invitation.name}, {"id", id}, {"config", file}}));
+  report.say("wrote " + printable(file) + " for the node " + invitation.name);
+  if (!arguments.setup.run) {
+    const std::string option =
+        arguments.sources.file.empty() ? "" : " --config " + printable(arguments.sources.file);
+    report.say("start it with: " +
+               (arguments.setup.system ? "systemctl enable --now boato" : "boato" + option + " node"));
+    return Exit::done;
+  }
+  Arguments node = arguments;
+  node.sources.file = file;
+  const auto config = Config::load(node.sources);
+  return config ? run_node(node, *config, report) : report.error(config.error());
+}
+
+}  // namespace
+
+Exit run_init(const Arguments& arguments, Report& report) {
+  Invitation own;
+  std::array<char, 65> host{};
+  ::gethostname(host.data(), host.size() - 1);
+  own.name = arguments.setup.names.empty() ? host.data() : arguments.setup.names.front();
+  own.network = "default";
+  own.network_key = fresh_key();
+  if (const auto valid = check_host_name(own.name); !valid) return report.error(valid.error());
+  const auto setup = HostSetup::plan(arguments);
+  if (!setup) return report.error(setup.error());
+  if (const auto made = setup->make_folder(); !made) return report.error(made.error());
+
+  const std::string key_file = authority_key_beside(setup->config_file());
+  const Key32 authority = fresh_key();
+  own.authority = to_text(peer_of(authority));
+  if (const auto written = write_key_file(key_file, authority); !written)
+    return report.error(written.error());
+  auto written = admit_host(own, {}, key_file);
+  if (written) written = setup->write(own);
+  if (!written) {
+    ::unlink(key_file.c_str());
+    return report.error(written.error());
+  }
+  report.say("created " + printable(key_file) + ": it signs invitations and grants, and no node needs it");
+  return finish_setup(arguments, *setup, own, report);
+}
+
+Exit run_invite(const Arguments& arguments, const Config& config, Report& report) {
+  const std::string key_file = authority_key_of(arguments.access, config);
+  auto invitation = common_invitation(arguments, config, key_file);
+  if (!invitation) return report.error(invitation.error());
+  std::set<std::string> names{config.text("node.name")};
+  for (const std::string& name : arguments.setup.names) {
+    if (const auto valid = check_host_name(name); !valid) return report.error(valid.error());
+    if (!names.insert(name).second)
+      return report.error(Error{Errc::conflict, "two hosts would have the name " + name});
+    if (!arguments.setup.print && ::access((name + ".invitation").c_str(), F_OK) == 0)
+      return report.error(Error{Errc::conflict, name + ".invitation exists: use it, or remove it first"});
+  }
+  for (const std::string& name : arguments.setup.names) {
+    invitation->name = name;
+    auto done = admit_host(*invitation, arguments.access, key_file);
+    if (done) done = hand_out_invitation(*invitation, arguments.setup.print, report);
+    if (!done) return report.error(done.error());
+  }
+  const AccessArguments& rights = arguments.access;
+  if (rights.publish.empty() && rights.subscribe.empty() && rights.administer.empty())
+    report.say("no rights were named, so the invitation gives all rights");
+  report.say("an invitation is a secret for one host: run 'boato join' with it there, and then delete it");
+  return Exit::done;
+}
+
+Exit run_join(const Arguments& arguments, Report& report) {
+  const std::string& given = arguments.setup.invitation;
+  const bool is_line = given.starts_with(Invitation::prefix) && given.find(':') != std::string::npos;
+  const Result<std::string> text = given == "-" ? text_from(STDIN_FILENO, invitation_bytes_max).value_or("")
+                                   : is_line    ? given
+                                                : read_file(given, invitation_bytes_max);
+  if (!text) return report.error(text.error());
+  const auto invitation = parse_invitation(*text);
+  if (!invitation) return report.error(invitation.error());
+  const auto setup = HostSetup::plan(arguments);
+  if (!setup) return report.error(setup.error());
+  if (const auto written = setup->write(*invitation); !written) return report.error(written.error());
+  return finish_setup(arguments, *setup, *invitation, report);
+}
+
+}  // namespace boato

@@ -1,0 +1,114 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""init, invite and join; key files that a container mounts; the login of the page."""
+import base64
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import urllib.error
+import urllib.request
+
+from harness import LabTest, main, payloads, until
+
+
+class Setup(LabTest):
+    def at(self, host, *args, **how):
+        return self.lab.run("--config", f"{host}/boato.toml", *args, **how)
+
+    def start(self, host, *args):
+        node = self.lab.start(host, "--config", f"{host}/boato.toml", *args, "--listen", self.lab.address(), "--run")
+        node.need(node.lines, "its ready line")
+        return node
+
+    def test_five_guarded_hosts_need_seven_commands(self):
+        self.start("a", "init", "--name", "a")
+        files = self.at("a", "invite", "b", "c", "d").ok().text.split()
+        self.assertEqual(files, [f"{name}.invitation" for name in "bcd"])
+        line = self.at("a", "invite", "e", "--publish", "sensors/#", "--print").ok().text.strip()
+        for host, invitation in (*((name, f"{name}.invitation") for name in "bcd"), ("e", line)):
+            self.start(host, "join", invitation)
+
+        self.assertEqual(len(self.at("b", "topic", "create", "sensors/1", "--durability", "disk", "--json").ok()
+                             .objects()[0]["replicas"]), 3)
+        reader = self.lab.sub("d", "sensors/1", "--json", "--config", "d/boato.toml")
+        self.at("e", "pub", "sensors/1", "21.5").ok()
+        reader.need(lambda: payloads(reader) == ["21.5"], "the event")
+        self.need_exit(self.at("e", "sub", "sensors/1"), 4, "may not subscribe")
+        self.at("a", "access", "grant", "d").ok()
+        self.assertEqual(reader.wait(), 4)
+        for secret in ("a/authority.key", "b/network.key", "b/data/identity", "b.invitation"):
+            self.assertEqual(os.stat(self.lab.path(secret)).st_mode & 0o777, 0o600)
+
+    def test_the_default_files_serve_every_later_command(self):
+        self.lab.run("init", "--name", "a", "--listen", self.lab.address()).ok()
+        node = self.lab.start("a", "node")
+        node.need(node.lines, "its ready line")
+        self.assertIn("administer #", self.lab.run("access", "ls").ok().text)
+        self.need_exit(self.lab.run("init"), 4, "set up already")
+
+    def test_a_damaged_invitation_writes_nothing(self):
+        line = pathlib.Path(__file__).with_name("invitation-1.txt").read_text().strip()
+        flipped = line[:60] + ("A" if line[60] != "A" else "B") + line[61:]
+        for text, cause in ((line[:-20], "damaged"), (flipped, "damaged"), ("hello", "no invitation"),
+                            (line.replace("-1:", "-2:"), "later release"), ("boato-invitation-1:", "damaged")):
+            self.need_exit(self.at("b", "join", "-", stdin=text.encode()), 2, cause)
+        self.assertFalse(os.path.exists(self.lab.path("b")))
+        self.at("b", "join", "-", stdin=f"\ufeff{line[:70]}\r\n{line[70:]}\r\n".encode()).ok()
+        self.at("b", "config", "check").ok()
+
+    def test_an_invitation_needs_the_overlays_authority(self):
+        self.need_exit(self.lab.run("invite", "b"), 2, "boato init")
+        self.at("a", "init", "--name", "a").ok()
+        self.lab.run("access", "authority", "other.key").ok()
+        self.need_exit(self.at("a", "invite", "b", "--authority-key", "other.key"), 2, "not the key")
+        self.need_exit(self.at("a", "invite", "b", "b"), 4, "two hosts")
+        self.assertFalse(os.path.exists(self.lab.path("b.invitation")))
+
+
+class MountedKeys(LabTest):
+    def test_a_key_that_others_can_read_is_usable_only_on_a_read_only_mount(self):
+        enter = ["unshare", "--map-root-user", "--mount"]
+        if not shutil.which("unshare") or subprocess.run([*enter, "true"], check=False).returncode != 0:
+            self.skipTest("no mount namespaces")
+        fingerprint = self.lab.run("key", "new", "net.key").ok().text
+        os.chmod(self.lab.path("net.key"), 0o444)
+        self.need_exit(self.lab.run("key", "show", "net.key"), 2, "chmod 600")
+        mounted = [*enter, "sh", "-c", 'mount --bind -o ro net.key net.key && exec "$@"', "sh"]
+        self.assertEqual(self.lab.run("key", "show", "net.key", enter=mounted).ok().text, fingerprint)
+
+
+class Page(LabTest):
+    def get(self, node, listener, path, login=None):
+        node.need(lambda: "node.ready" in node.err(), "its log")
+        port = re.search(rf'{listener}=[\d.]+:(\d+)', node.err())[1]
+        headers = {"Authorization": "Basic " + base64.b64encode(login.encode()).decode()} if login else {}
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        try:
+            with opener.open(urllib.request.Request(f"http://127.0.0.1:{port}{path}", headers=headers)) as answer:
+                return answer.status
+        except urllib.error.HTTPError as error:
+            error.close()
+            return error.code
+
+    def test_metrics_listen_apart_and_the_page_is_closed_beyond_loopback(self):
+        node = self.lab.node("a", "--http", "0.0.0.0:0", "--set", "http.metrics_listen=0")
+        paths = ("/metrics", "/healthz", "/", "/api/node")
+        self.assertEqual([self.get(node, "metrics", path) for path in paths], [200, 200, 404, 404])
+        self.assertEqual([self.get(node, "http", path) for path in paths], [200, 200, 403, 403])
+
+    def test_the_page_needs_a_user_of_its_file(self):
+        users = pathlib.Path(self.lab.path("users"))
+        users.write_text("ana " + self.lab.run("key", "password", stdin=b"secret").ok().text)
+        node = self.lab.node("a", "--http", "0.0.0.0:0", "--set", "http.users_file=users")
+        logins = (None, "ana:secret", "ana:wrong", "ana:secret")
+        self.assertEqual([self.get(node, "http", "/api/node", login) for login in logins], [401, 200, 401, 200])
+        users.write_text("")
+        node.send(signal.SIGHUP)
+        until(lambda: self.get(node, "http", "/", "ana:secret") == 401, "the user is removed")
+
+
+if __name__ == "__main__":
+    main()
