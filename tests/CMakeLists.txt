@@ -198,6 +198,7 @@ if(BOATO_BUILD_TESTS)
     core/checkpoint_test.cpp
     core/fleet_test.cpp
     core/genesis_test.cpp
+    core/keeper_rank_test.cpp
     core/later_release_test.cpp
     core/lifecycle_test.cpp
     core/prefix_test.cpp

@@ -95,8 +95,9 @@ struct TopicNotice {
     rerouted,  // the new record `text` is a prefix topic or lies under one: names may have another carrier
     copy_deleted,  // this peer was replaced as a replica of `text`, and has deleted its copy
     forked,        // this voter has given up a log that contradicts the elected one: `text` says so
-    absent,        // unknown events may be lost since the wall-clock time `number`; without a topic: of any
-             // pattern; with `peer`: they were in that peer's older declaration
+    // Unknown events may be lost since the wall-clock time `number`. Without a topic, they are of any
+    // pattern. With `peer`, they were in that peer's older declaration.
+    absent,
   };
   Kind kind{};
   TopicTag topic;

@@ -35,6 +35,7 @@ void Keeper::on_delivery(Time now, const Delivery& delivery) {
     if (!follower_.on_event(event, changes_)) continue;
     sessions_.on_applied(stream, state(), changes_);
     if (changes_.bound) witnesses_.on_report(stream);
+    if (serving_ && changes_.waits) waiting_.on_request(now, stream.publisher);
     if (serving_) consumers_.on_grants(state(), changes_);
     if (timers_origin_) timers_.on_changes(now, state(), changes_);
     if (serving_)
@@ -172,9 +173,8 @@ void Keeper::do_duties(Time now, const Figures& current) {
 
 void Keeper::run(Time now, const ReplicaStanding& standing) {
   // The effect of another keeper's duty takes about two round trips to arrive.
-  delay_ = standing.rank == 0
-               ? Duration{}
-               : (context_.config.stagger + 2 * context_.round_trip()) * static_cast<int>(standing.rank);
+  const std::size_t rank = standing.rank - std::min(standing.rank, waiting_.ahead(now));
+  delay_ = rank == 0 ? Duration{} : (context_.config.stagger + 2 * context_.round_trip()) * static_cast<int>(rank);
   follow_log(now, standing.generation);
   if (follower_.read_from()) open_reader(now);
   const bool connected = !standing.minority && context_.port.open(now, context_.topic) == context_.tag;

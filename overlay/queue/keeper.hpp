@@ -11,6 +11,7 @@
 #include "overlay/queue/sessions.hpp"
 #include "overlay/queue/timers.hpp"
 #include "overlay/queue/trimmer.hpp"
+#include "overlay/queue/waiting_keepers.hpp"
 
 namespace boato::queue {
 
@@ -40,7 +41,7 @@ class Keeper {
 
   // It has the current state and reaches a quorum.
   [[nodiscard]] bool serving() const { return serving_ && follower_.current(); }
-  // No reachable replica comes before this one.
+  // No reachable replica comes before this one, except those that wait for the log.
   [[nodiscard]] bool first() const { return delay_ == Duration{0}; }
   [[nodiscard]] const State& state() const { return follower_.state(); }
   [[nodiscard]] Figures figures(Time now) const;
@@ -70,6 +71,7 @@ class Keeper {
   Intake intake_{context_};
   Trimmer trimmer_{context_, payloads_};
   BindingWitnesses witnesses_{context_};
+  WaitingKeepers waiting_{context_};
 
   std::uint64_t log_id_ = context_.log_id();
   ReaderId reader_{};

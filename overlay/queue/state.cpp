@@ -26,7 +26,7 @@ void Changes::clear() {
   mortal.clear();
   outcomes.clear();
   dead.clear();
-  bound = false;
+  bound = waits = false;
 }
 
 void State::Step::report(Outcome outcome) const {
@@ -129,6 +129,7 @@ void State::on(const Step& step, const AckAndPut& next) {
 }
 
 void State::on(const Step& step, const Due& due) {
+  step.changes.waits = due.timeouts.empty();
   if (due.origin != origin_) return;
   for (const Timeout& timeout : due.timeouts) time_out(step, timeout);
 }

@@ -27,6 +27,7 @@ struct Changes {
   std::vector<Outcome> outcomes;
   std::vector<Forward> dead;
   bool bound = false;  // the event's publisher has reported on the binding
+  bool waits = false;  // the event's publisher is a keeper that waits for the log or for a checkpoint
 
   void clear();
 };
@@ -96,7 +97,10 @@ class State {
   void on(const Step& step, const Forwarded& forwarded);
   void on(const Step& step, const Move& move);
   void on(const Step& step, const Checkpoint& checkpoint);
-  void on(const Step& step, WantCheckpoint) { checkpoint_wanted_at_ = step.at.position; }
+  void on(const Step& step, WantCheckpoint) {
+    step.changes.waits = true;
+    checkpoint_wanted_at_ = step.at.position;
+  }
   void on(const Step& step, const Bound& bound);
   void on(const Step& step, const Lost& lost);
 

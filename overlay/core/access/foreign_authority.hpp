@@ -5,6 +5,7 @@
 
 #include "overlay/access/access_table.hpp"
 #include "overlay/effects/link_table.hpp"
+#include "overlay/wire/records.hpp"
 
 #include <algorithm>
 #include <optional>
