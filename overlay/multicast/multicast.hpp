@@ -68,6 +68,7 @@ class Multicast {
   void raise_mark(const StartMark& value) { start_server_.raise_mark(value); }
   [[nodiscard]] std::uint64_t mark() const { return start_server_.mark().number; }
   [[nodiscard]] std::uint64_t mark_generation() const { return start_server_.mark().generation; }
+  [[nodiscard]] std::set<StreamTag>& streams_beyond_mark() { return start_server_.streams_beyond_mark(); }
   void on(Time now, const LinkInfo& from, const wire::StartAsk& m, Effects& fx) {
     start_server_.on(now, from, m, fx);
   }

@@ -37,6 +37,14 @@ class OrderedTopic : public ::testing::Test {
     return static_cast<std::size_t>(
         std::ranges::count(lab.at(others[0]).notices, TopicNotice::Kind::renumbered, &TopicNotice::kind));
   }
+  void set_replicas(std::uint8_t count) {
+    Contract contract = record(others[0]).contract;
+    contract.replicas = count;
+    ASSERT_TRUE(lab.at(others[0]).core->update_topic(lab.now(), "t", contract));
+    lab.settle(others[0]);
+    lab.pass(std::chrono::seconds{10});
+    EXPECT_EQ(record(others[0]).replicas.size(), count);
+  }
   void lose_voters(std::size_t count) {
     for (std::size_t i = 0; i < count; ++i) lab.kill(voters[i]);
     lab.pass(std::chrono::minutes{12});
@@ -122,6 +130,36 @@ TEST_F(OrderedTopic, AVoterHandsOverWithoutANewGeneration) {
   EXPECT_EQ(renumberings(), 0U);
 }
 
+TEST_F(OrderedTopic, AJoinerGetsTheNumbersOfAVoterThatItsInformantDoesNotKnowYet) {
+  set_replicas(1);
+  const std::size_t leaving =
+      *std::ranges::find_if(voters, [&](std::size_t i) { return record(0).replicas.has(lab.at(i).self.id); });
+  const std::size_t informant = lab.add(wire::flag_guest), joiner = lab.add(wire::flag_guest);
+  lab.pass(std::chrono::seconds{5});
+  lab.open(informant, Use::subscribe);
+  ASSERT_TRUE(lab.gather(tag));
+  lab.drop = [&](const Lab::Packet& packet, wire::Kind kind) {
+    const bool has_record = kind >= wire::Kind::topic_push && kind <= wire::Kind::name_answer;
+    return (has_record && packet.to == informant) ||
+           (kind == wire::Kind::start_ask && packet.from == joiner && packet.to != informant);
+  };
+  for (int i = 0; i < 40; ++i) {
+    static_cast<void>(lab.at(leaving).core->hand_over(lab.now()));
+    lab.settle(leaving);
+    lab.pass(std::chrono::milliseconds{50});
+  }
+  publish("unseen");
+  ASSERT_TRUE(record(informant).replicas.has(lab.at(leaving).self.id));
+  ASSERT_FALSE(record(joiner).replicas.has(lab.at(leaving).self.id));
+  lab.open(joiner, Use::subscribe);
+  ASSERT_TRUE(lab.gather(tag));
+
+  lab.drop = {};
+  publish("after");
+
+  EXPECT_EQ(times(lab.at(joiner), "after"), 1U);
+}
+
 // The log's generation comes from a voter whose clock is far ahead. That voter has been removed since.
 class SlowerClock : public OrderedTopic {
  protected:
@@ -140,14 +178,6 @@ class SlowerClock : public OrderedTopic {
     ASSERT_TRUE(record(0).replicas.has(lab.at(last).self.id));
   }
 
-  void set_replicas(std::uint8_t count) {
-    Contract contract = record(others[0]).contract;
-    contract.replicas = count;
-    ASSERT_TRUE(lab.at(others[0]).core->update_topic(lab.now(), "t", contract));
-    lab.settle(others[0]);
-    lab.pass(std::chrono::seconds{10});
-    EXPECT_EQ(record(others[0]).replicas.size(), count);
-  }
   void restart(std::size_t peer, Duration clock_ahead) {
     lab.kill(peer);
     lab.restart(peer, others[0], clock_ahead);

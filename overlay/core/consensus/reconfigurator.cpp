@@ -180,14 +180,13 @@ void Reconfigurator::apply_contract(Time now, TopicState& topic, const TopicReco
 
 void Reconfigurator::apply_voters(Time now, TopicState& topic, const TopicRecord& record) {
   TopicState& channel = topic.channel();
-  const wire::ReplicaSet former = channel.replication->set;
   apply_configuration(now, channel, channels_.channel_record(record));
   if (topic.voter() && channels_.is_outdated(*topic.voter(), record)) topic.ordering->stop_voter();
   if (topic.replica() && record.replicas.has(peer_.self.id)) channels_.become_voter(now, topic, record);
   if (OrderVoter* voter = topic.voter())
     voter->propose_voters(now, record.configuration(), record.replicas, true);
   topics_.schedule_sequencer(topic);
-  delivery_.apply_early_numbers(now, channel, former);
+  delivery_.apply_early_numbers(now, channel);
   readers_.pass_numbers(now, channel);
 }
 

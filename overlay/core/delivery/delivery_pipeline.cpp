@@ -15,6 +15,11 @@
 namespace boato {
 namespace {
 
+bool has_voted(const PeerContext& peer, const TopicState& channel, const PeerId& sender) {
+  const TopicRecord* record = peer.directory.find(channel.application_topic().tag);
+  return channel.replication->set.has(sender) || (record && record->had(sender));
+}
+
 // Raises a replica's floor if the run commits a stored checkpoint.
 void note_committed(Time now, TopicState& topic, const NumberedRun& run) {
   for (const auto& event :
@@ -59,9 +64,13 @@ void DeliveryPipeline::on_channel_batch(Time now, TopicState& channel, const Arr
     if (reading->takes()) reading->reader.on_live(now, arrived.batch, arrived.bytes, arrived.hops, peer_.fx);
   if (!channel.readers.plain().empty()) readers_.pass_numbers(now, channel);
   const PeerId& sender = arrived.batch.publisher;
-  const TopicRecord* record = peer_.directory.find(topic.tag);
-  if (!channel.replication->set.has(sender) && !(record && record->had(sender)))
+  if (!has_voted(peer_, channel, sender)) {
+    // The sender may be a new voter, whose configuration arrives later than its first numbers.
+    std::set<StreamTag>& early = channel.multicast.streams_beyond_mark();
+    if (early.insert(channel.streams[arrived.stream].tag()).second)
+      std::erase_if(early, [&](StreamTag tag) { return !channel.streams.find(tag); });
     return peer_.fx.drop(DropReason::unwanted, topic.tag, sender, arrived.batch.count);
+  }
   apply_runs(now, topic, arrived.batch, arrived.fresh.ranges());
   if (arrived.hops > 0) on_position_known(now, topic);  // a repaired batch may be old
   topics_.schedule_sequencer(topic);
@@ -122,11 +131,12 @@ void DeliveryPipeline::apply_run(TopicState& topic, const NumberedRun& run) {
     total->on_run(run, peer_.fx);
 }
 
-void DeliveryPipeline::apply_early_numbers(Time now, TopicState& channel, const wire::ReplicaSet& former) {
+void DeliveryPipeline::apply_early_numbers(Time now, TopicState& channel) {
   if (BOATO_MUTANT(mutant::early_numbers_forgotten)) return;
   std::vector<EventRef> early;
   channel.streams.each([&](StreamIndex index, const Stream& s) {
-    if (!s.named() || former.has(s.key().publisher) || !channel.replication->set.has(s.key().publisher))
+    if (!s.named() || !has_voted(peer_, channel, s.key().publisher) ||
+        channel.multicast.streams_beyond_mark().erase(s.tag()) == 0)
       return;
     peer_.cache.each(channel.slot, index, {Seq{1}, s.highest()}, [&](const CachedBatch& cached) {
       early.push_back(cached.bytes);

@@ -34,7 +34,7 @@ class DeliveryPipeline {
   // Reports the ranges that repair has given up on.
   void report_lost(TopicState& topic, std::span<const Puller::Lost> ranges);
   // Applies announcements of new voters that arrived before this peer learned of the reconfiguration.
-  void apply_early_numbers(Time now, TopicState& channel, const wire::ReplicaSet& former);
+  void apply_early_numbers(Time now, TopicState& channel);
   void on(Time now, const LinkInfo& from, const wire::Decided& message);
   void on(const LinkInfo& from, const wire::KnownGeneration& message);
   void on_deadline(Time now, TopicState& topic);

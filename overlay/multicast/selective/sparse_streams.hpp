@@ -63,7 +63,7 @@ class SparseStreams {
   std::vector<Voucher::Moved> moved_;
   std::uint16_t filter_tag_ = 0;  // The interest_tag() of this member's filter, or 0 if it receives nothing.
   std::uint64_t lost_ = 0;
-  Time orphans_revealed_at_{};
+  Time orphans_revealed_at_ = Time::min();
 };
 
 }  // namespace boato

@@ -117,6 +117,7 @@ const StartServer::Snapshot* StartServer::find_snapshot(Time now, const PeerId& 
 std::vector<StartServer::Position> StartServer::current_positions(Time now) const {
   std::vector<Seq> by_index(context_.streams.slots());
   context_.streams.each([&](StreamIndex index, const Stream& stream) {
+    if (streams_beyond_mark_.contains(stream.tag())) return;
     by_index[index.raw()] = stream.highest();
     if (!context_.causal || !context_.reliable || stream.complete()) return;
     // In a causal topic the joiner starts below a recent hole, which will close. An older hole may be a loss.

@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <set>
 #include <vector>
 
 namespace boato {
@@ -37,6 +38,8 @@ class StartServer {
 
   void raise_mark(const StartMark& mark) { mark_ = std::max(mark_, mark); }
   [[nodiscard]] const StartMark& mark() const { return mark_; }
+  // The mark does not account for the events of these streams yet, so a joiner must read them whole.
+  [[nodiscard]] std::set<StreamTag>& streams_beyond_mark() { return streams_beyond_mark_; }
 
  private:
   struct Position {
@@ -60,6 +63,7 @@ class StartServer {
   const Participation& participation_;
   std::vector<Snapshot> snapshots_;  // The oldest comes first.
   StartMark mark_;
+  std::set<StreamTag> streams_beyond_mark_;
 };
 
 }  // namespace boato
