@@ -244,6 +244,45 @@ TEST(Lifecycle, ATopicMovesWhileAnOrderChannelKeepsTheTableFull) {
   EXPECT_EQ(lab.at(0).core->topic(tag)->contract, declared);
 }
 
+// The parameter is the subscriber that gets the event before the first move. The other one gets it from
+// there.
+class SecondMove : public ::testing::TestWithParam<std::size_t> {};
+
+TEST_P(SecondMove, NoEventComesTwice) {
+  const std::size_t early = GetParam(), late = 1 - early;
+  Lab lab{overlay_size};
+  lab.pass(seconds{5});
+  bool is_declared = false;
+  lab.drop = [&](const Lab::Packet& packet, wire::Kind kind) {
+    return (packet.from == 3 && kind >= wire::Kind::topic_push && kind <= wire::Kind::name_answer) ||
+           (packet.to == late && !packet.body.empty() && !is_declared);
+  };
+  const TopicTag tag = lab.open(3, Use::publish, Contract{.retain_for = minutes{20}});
+  lab.pass(seconds{1});
+  lab.open(0, Use::subscribe);
+  lab.pass(seconds{1});
+  lab.open(1, Use::subscribe);
+  lab.pass(seconds{1});
+  lab.open(2, Use::publish);
+  lab.pass(seconds{5});
+  lab.publish(2, tag, "once");
+  lab.pass(seconds{1});
+  lab.kill(2);
+  lab.open(0, Use::publish, Contract{.retain_for = minutes{30}});
+  lab.pass(milliseconds{100});
+  is_declared = true;
+  lab.pass(seconds{20});
+  ASSERT_EQ(times(lab.at(late), "once"), 1U);
+
+  lab.drop = {};
+  lab.pass(minutes{2});
+
+  EXPECT_EQ(std::ranges::count(lab.at(early).notices, TopicNotice::Kind::moved, &TopicNotice::kind), 2);
+  EXPECT_EQ(times(lab.at(early), "once"), 1U);
+}
+
+INSTANTIATE_TEST_SUITE_P(Subscribers, SecondMove, ::testing::Values(0, 1));
+
 TEST(Lifecycle, TwoDeclarationsStillConflict) {
   Lab lab{2};
   lab.pass(seconds{5});

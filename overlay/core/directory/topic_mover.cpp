@@ -15,7 +15,8 @@ struct TopicMover::Snapshot {
   UseCounts uses;
   std::string interest;
   struct Delivered {
-    StreamKey key;
+    StreamTag tag;
+    std::optional<StreamKey> key;  // an earlier move leaves a stream unnamed
     Seq frontier;
     std::vector<CachedBatch> batches;  // of another peer's stream, up to the frontier
   };
@@ -27,12 +28,13 @@ struct TopicMover::Snapshot {
 TopicMover::Snapshot TopicMover::take_snapshot(const TopicState& old) const {
   Snapshot snapshot{old.uses, old.interest.wanted(), {}, {}, {}};
   old.streams.each([&](StreamIndex index, const Stream& stream) {
-    if (!old.uses.delivers() || !stream.named()) return;
+    if (!old.uses.delivers() || (!stream.named() && stream.frontier() == Seq{})) return;
+    const auto key = stream.named() ? std::optional{stream.key()} : std::nullopt;
     // A publisher of release 0.1.0 restarts its stream at 1, so its old positions mean nothing.
-    const MemberRecord* publisher = old.members().find(stream.key().publisher);
+    const MemberRecord* publisher = key ? old.members().find(key->publisher) : nullptr;
     const bool restarts = publisher && (publisher->flags & wire::flag_lifecycle) == 0;
     if (restarts || old.ordering) return;
-    snapshot.delivered.push_back({stream.key(), stream.frontier(), {}});
+    snapshot.delivered.push_back({stream.tag(), key, stream.frontier(), {}});
     if (stream.tag() == old.multicast.own_tag() || stream.frontier() == Seq{}) return;
     peer_.cache.each(old.slot, index, {Seq{1}, stream.frontier()}, [&](const CachedBatch& batch) {
       snapshot.delivered.back().batches.push_back(batch);
@@ -92,14 +94,15 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
 // Events that were delivered before the move are not delivered again. This is not possible where voters
 // decide, since every event then gets a sequence number.
 void TopicMover::resume_delivery(Time now, TopicState& topic, const Snapshot& snapshot) {
-  for (const auto& [key, frontier, batches] : snapshot.delivered) {
+  for (const auto& [tag, key, frontier, batches] : snapshot.delivered) {
     const bool own = key == StreamKey{peer_.self.id, peer_.self.incarnation};
     // Another peer's stream stays unnamed until it sends again. A history reader would otherwise wait for
     // events that no replica will get.
-    auto index = own ? std::nullopt : topic.streams.start_at(now, peer_.stream_tag(topic.id, key), frontier);
+    auto index = own ? std::nullopt : topic.streams.start_at(now, tag, frontier);
     if (!index) {
+      if (!key) continue;
       const auto place =
-          topic.streams.find_or_add(now, key, own ? StreamSet::Room::reserved : StreamSet::Room::shared);
+          topic.streams.find_or_add(now, *key, own ? StreamSet::Room::reserved : StreamSet::Room::shared);
       if (place.found != StreamSet::Found::known && place.found != StreamSet::Found::added) continue;
       if (!own) topic.streams.skip(now, place.index, frontier);
       index = place.index;
