@@ -3,6 +3,7 @@
 """Slow, dead and absent readers get their events or a gap, queues keep what they were given, and disks are freed."""
 import os
 import pathlib
+import shutil
 import signal
 import subprocess
 import time
@@ -201,6 +202,21 @@ class Queues(LabTest):
         member, worker = a.sub("news", "--group", "readers"), a.spawn("queue", "watch", "jobs")
         member.need(lambda: unknown_gaps(member), "a gap")
         worker.need(lambda: "lost its state" in worker.err(), "a warning")
+
+
+class Stalls(LabTest):
+    def test_a_log_begins_without_a_first_replica_that_is_forgotten(self):
+        nodes = a, b, _ = self.lab.cluster()
+        create_topic(nodes, "t", *DISK, "--order", "total")
+        kill_all(nodes)
+        for node in (a, b):  # as if they had crashed before they stored anything of the topic
+            shutil.rmtree(self.lab.path(f"{node.name}/store"))
+            node.start(wait=False)
+        for node in (a, b):
+            node.ready()
+        self.assertEqual(a.run("pub", "t", "x", "-W", "2s").code, 6)
+        until(lambda: a.run("nodes", "forget", "c").code == 0, "c is forgotten")
+        a.run("pub", "t", "y", "-W", "60s").ok()
 
 
 class DiskSpace(LabTest):
