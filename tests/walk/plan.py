@@ -76,7 +76,10 @@ class Plan:
         rng, earlier = self.rng, list(self.machines)
         name = "abcdefghijklmnopqrstuvwxyz"[len(self.machines)]
         join = tuple(sorted({"a", rng.choice(earlier)})) if earlier else ()
-        self.machines[name] = Machine(name, rng.random() < self.folder_share, rng.random() < self.declaring_share, join)
+        folder, declares = rng.random() < self.folder_share, rng.random() < self.declaring_share
+        # A node refuses to start if it declares a disk topic and no node has a data folder.
+        has_disk = folder or any(machine.folder for machine in self.machines.values())
+        self.machines[name] = Machine(name, folder, declares and (has_disk or not self.configured.disk), join)
         return name
 
     def clock(self):
