@@ -174,7 +174,8 @@ void Keeper::do_duties(Time now, const Figures& current) {
 void Keeper::run(Time now, const ReplicaStanding& standing) {
   // The effect of another keeper's duty takes about two round trips to arrive.
   const std::size_t rank = standing.rank - std::min(standing.rank, waiting_.ahead(now));
-  delay_ = rank == 0 ? Duration{} : (context_.config.stagger + 2 * context_.round_trip()) * static_cast<int>(rank);
+  delay_ =
+      rank == 0 ? Duration{} : (context_.config.stagger + 2 * context_.round_trip()) * static_cast<int>(rank);
   follow_log(now, standing.generation);
   if (follower_.read_from()) open_reader(now);
   const bool connected = !standing.minority && context_.port.open(now, context_.topic) == context_.tag;

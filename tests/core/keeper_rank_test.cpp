@@ -17,8 +17,8 @@ Delivery delivery_of(lab::Lab& lab, const Self& publisher, const Operation& oper
   EXPECT_TRUE(builder.add(event));
   const TopicId topic{};
   Delivery delivery;
-  delivery.batch = builder.finish({publisher.crypto, publisher.secret, &publisher.network, &topic, publisher.id,
-                                   publisher.incarnation, Seq{1}, false});
+  delivery.batch = builder.finish({publisher.crypto, publisher.secret, &publisher.network, &topic,
+                                   publisher.id, publisher.incarnation, Seq{1}, false});
   delivery.count = 1;
   delivery.number = 1;
   return delivery;
@@ -41,7 +41,8 @@ TEST_P(KeeperRank, TheSecondKeeperIsFirstWhileTheFirstWaitsForTheLog) {
   port.lacks_room = [](TopicTag) { return false; };
   const FindClient no_client;
   const Observer no_observer;
-  Keeper second{{config, *lab.at(index[voters[1]]).core, port, tag, topic_of("q")}, {}, 0, no_client, no_observer};
+  Keeper second{
+      {config, *lab.at(index[voters[1]]).core, port, tag, topic_of("q")}, {}, 0, no_client, no_observer};
   const auto is_first_after = [&](Duration time) {
     second.run(lab.now() + time, {.member = true, .rank = 1});
     return second.first();
