@@ -77,6 +77,7 @@ TEST_F(Inherits, WhatAQuorumOfTheFormerReplicasHolds) {
 }
 
 TEST_F(Inherits, NotWhatNoReplicaCanSupply) {
+  std::ranges::copy(peer(9).raw, secret.begin() + 32);  // the toy signature depends only on this half
   tell(2, 4);
   tell(3, 4);
   keep(3);

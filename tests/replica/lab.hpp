@@ -47,7 +47,6 @@ struct ReplicaLab {
       EXPECT_TRUE(builder.add(event));
     }
     const NetworkId network{};
-    std::ranges::copy(peer(of).raw, secret.begin() + 32);  // the toy signature depends only on this half
     Batch made;
     made.bytes = builder.finish(
         {self.crypto, &secret, &network, &topic, peer(of), Incarnation{1}, Seq{first}, divisible});
