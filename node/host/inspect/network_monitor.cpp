@@ -114,6 +114,7 @@ std::vector<NetworkProblem> NetworkMonitor::problems(Time now) const {
 }
 
 void NetworkMonitor::tick(Time now) {
+  expects_peers_ = expects_peers_ || network_.has_met_a_node();
   if (linked_to_a_node()) {
     expects_peers_ = true;
     last_linked_ = now;

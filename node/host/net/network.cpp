@@ -298,6 +298,7 @@ void Network::on_up(Time now, Connection& c, const PeerHello& hello) {
     ++counts_.links_refused;
     return end(now, c, CloseReason::full);
   }
+  has_met_a_node_ = has_met_a_node_ || (up.flags & wire::flag_guest) == 0;
   parts_.core->on_link_up(now, up);
 }
 

@@ -82,6 +82,8 @@ class Network {
   // --- the end
   void stop_accepting() { acceptor_.close(); }
   void close_all(Time now, CloseReason why);
+  // Whether a peer that is no guest has ever been linked, however briefly.
+  [[nodiscard]] bool has_met_a_node() const { return has_met_a_node_; }
   [[nodiscard]] bool flushed() const;  // nothing waits on any link
   [[nodiscard]] bool empty() const { return connections_.empty(); }
 
@@ -146,6 +148,7 @@ class Network {
   AdmissionGate gate_;
   std::vector<std::unique_ptr<Connection>> connections_;  // by id
   std::vector<Connection*> dirty_;
+  bool has_met_a_node_ = false;
   struct Down {
     LinkId link;
     CloseReason why{};
