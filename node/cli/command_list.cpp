@@ -144,7 +144,7 @@ constexpr CommandText texts[] = {
      "  boato invite edge-7 --publish 'sensors/7/#' --subscribe commands/7 --expires 90d\n"
      "  boato invite db4 --print | ssh db4 sudo boato join --system -\n\n"
      "An invitation holds the network key, a new identity and its grant. Only a host that may subscribe\n"
-     "to '#' stores topics. 'boato access deny ID' makes a lost invitation useless."},
+     "to '#' stores topics. If one is lost, run 'boato access deny ID' and rotate the network key."},
     {"join", "set up this host from an invitation", "boato join db2.invitation --run",
      "  boato join db2.invitation --run\n"
      "  sudo boato join db2.invitation --system && sudo systemctl enable --now boato\n\n"

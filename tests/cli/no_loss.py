@@ -118,7 +118,7 @@ class AbsentReaders(LabTest):
         time.sleep(5)  # a restarted keeper waits 3 s for the others' word
         self.assertEqual(missed(), [0])
         restart_together(nodes)
-        until(lambda: any(missed()), "the interruption is counted")
+        until(lambda: missed() == [1], "the interruption is counted")
 
     def test_a_cursor_follows_a_recovery_that_restarts_the_numbers_below_it(self):
         a, b, c = self.lab.cluster()
