@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/backup/topic_load.hpp"
 
+#include "node/host/api/peer_impl.hpp"
 #include "node/host/api/system_topics.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/topics/peer_common.hpp"
+#include "overlay/membership/directory.hpp"
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/target.hpp"
 
@@ -78,6 +80,26 @@ Result<void> TopicLoad::confirm() {
                "other sequence numbers"};
 }
 
+// A uniform topic gives its receipts before the commit, and a new cursor counts back from the last commit.
+Result<void> TopicLoad::await_commit() {
+  if (follower_) return {};
+  auto subscription = job_.peer.subscribe(topic_.name(), SubscribeOptions{});
+  if (!subscription) return subscription.error();
+  follower_.emplace(std::move(*subscription));
+  const PeerImpl& impl = PeerAccess::impl(job_.peer);
+  const auto is_committed = [&] {
+    const PeerCore& core = impl.host->core();
+    const TopicRecord* record = core.directory().find(topic_.name());
+    const auto view = record ? core.topic(record->tag) : std::nullopt;
+    return view && view->order && view->order->number >= count_;
+  };
+  for (const auto until = std::chrono::steady_clock::now() + stall_max; std::chrono::steady_clock::now() < until;) {
+    if (impl.common->inbox.call(is_committed).value_or(false)) return {};
+    if (const auto items = follower_->poll(std::chrono::milliseconds{5}); !items) return items.error();
+  }
+  return Error{Errc::timeout, "the replicas did not commit the events in time"};
+}
+
 Result<void> TopicLoad::create_cursor(const std::string& name, Start from) {
   auto subscription =
       job_.peer.subscribe(topic_.name(), {.from = from, .durable = name, .commit = Commit::manual});
@@ -102,6 +124,8 @@ Result<void> TopicLoad::set_cursor(const std::string& name, std::uint64_t next) 
   const std::uint64_t left = count_ + 1 - std::min(next, count_ + 1);
   Start from = Start::number(next);
   if (!wire::is_total(topic_.contract().order)) {
+    if (wire::is_decided(topic_.contract()))
+      if (auto committed = await_commit(); !committed) return committed;
     from = left > 0 ? Start::events(left) : Start::now();
     if (last_ && !wire::is_decided(topic_.contract())) from = Start::number(last_->id().seq + 1 - left);
   }

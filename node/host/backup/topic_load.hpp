@@ -25,6 +25,7 @@ class TopicLoad {
   [[nodiscard]] Result<void> publish(const Topic& topic, const wire::EventView& event,
                                      std::uint64_t keep_from);
   [[nodiscard]] Result<void> confirm();
+  [[nodiscard]] Result<void> await_commit();
   [[nodiscard]] Result<void> create_cursor(const std::string& name, Start from);
 
   Job& job_;
@@ -32,6 +33,7 @@ class TopicLoad {
   std::map<std::string, Topic, std::less<>> others_;  // of the domain
   ReceiptWindow window_;
   std::optional<Publication> last_;
+  std::optional<Subscription> follower_;  // It keeps this peer informed of the commits of a uniform topic.
   std::uint64_t count_ = 0;
   bool has_events_ = false;
 };
