@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds out whether some keeper has been subscribed to the bound topics in memory without interruption.
-// Each keeper that knows so says it in the log when another replica restarts. A restarted keeper that finds
-// no such report of a running process concludes that all keepers were down at once.
+// Each keeper that knows so says it in the log when another replica restarts. A restarted keeper looks for such
+// a report of a process that has run beside its own subscription. Without one, all keepers were down at once.
 #pragma once
 
 #include "overlay/base/mix.hpp"
 #include "overlay/queue/context.hpp"
 
 #include <algorithm>
-#include <map>
+#include <set>
 #include <utility>
 
 namespace boato::queue {
@@ -24,15 +24,26 @@ class BindingWitnesses {
   explicit BindingWitnesses(const Context& context) : context_{context} {}
 
   void on_report(const StreamKey& keeper) {
-    Incarnation& newest = reporters_[keeper.publisher];
-    newest = std::max(newest, keeper.incarnation);
+    if (!is_witness_) reporters_.insert(keeper);
   }
 
-  // Call it while the keeper serves and its subscription is ready. `delay` staggers the keepers.
-  [[nodiscard]] Verdict judge(Time now, Duration delay) {
-    if (!is_witness_ && !has_running_reporter()) {
+  // Call it while the keeper's subscription is ready.
+  void note_companions() {
+    const TopicRecord* record = is_witness_ ? nullptr : context_.core.directory().find(context_.tag);
+    if (!record) return;
+    companions_.insert({context_.core.self().id, context_.core.self().incarnation});
+    for (const PeerId& replica : record->replicas.voters())
+      if (const LinkInfo* link = context_.core.links().find(replica))
+        companions_.insert({replica, link->incarnation});
+  }
+
+  // Call it while the keeper serves as well. Only the first keeper reports an interruption, so that it counts
+  // once.
+  [[nodiscard]] Verdict judge(Time now, bool is_first) {
+    const auto has_reported = [&](const StreamKey& process) { return reporters_.contains(process); };
+    if (!is_witness_ && std::ranges::none_of(companions_, has_reported)) {
       waits_since_ = std::min(waits_since_, now);
-      if (now - waits_since_ < answer_within + delay) return Verdict::nothing;
+      if (!is_first || now - waits_since_ < answer_within) return Verdict::nothing;
       is_witness_ = true;
       return Verdict::interrupted;
     }
@@ -44,14 +55,6 @@ class BindingWitnesses {
  private:
   static constexpr Duration answer_within = std::chrono::seconds{3};
 
-  [[nodiscard]] bool has_running_reporter() const {
-    const Self& self = context_.core.self();
-    return std::ranges::any_of(reporters_, [&](const auto& reporter) {
-      const LinkInfo* link = context_.core.links().find(reporter.first);
-      return link ? link->incarnation == reporter.second
-                  : reporter.first == self.id && reporter.second == self.incarnation;
-    });
-  }
   [[nodiscard]] std::uint64_t linked_processes() const {
     std::uint64_t digest = 1;
     if (const TopicRecord* record = context_.core.directory().find(context_.tag))
@@ -62,7 +65,7 @@ class BindingWitnesses {
   }
 
   const Context& context_;
-  std::map<PeerId, Incarnation> reporters_;
+  std::set<StreamKey> reporters_, companions_;  // They stop growing once this keeper is a witness.
   Time waits_since_ = never;
   std::uint64_t confirmed_for_ = 0;
   bool is_witness_ = false;

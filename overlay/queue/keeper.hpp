@@ -46,7 +46,8 @@ class Keeper {
   [[nodiscard]] const State& state() const { return follower_.state(); }
   [[nodiscard]] Figures figures(Time now) const;
   [[nodiscard]] const Context& context() const { return context_; }
-  [[nodiscard]] BindingWitnesses::Verdict judge_binding(Time now) { return witnesses_.judge(now, delay_); }
+  [[nodiscard]] BindingWitnesses::Verdict judge_binding(Time now) { return witnesses_.judge(now, first()); }
+  void note_subscribed() { witnesses_.note_companions(); }
   // Call wake() after adding to it.
   [[nodiscard]] Intake& intake() { return intake_; }
 

@@ -231,6 +231,7 @@ bool Binding::has_source_in_memory() const {
 
 void Binding::report(Time now, queue::Keeper& keeper) {
   using Verdict = queue::BindingWitnesses::Verdict;
+  if (live_) keeper.note_subscribed();
   if (now < report_at_ || !keeper.serving()) return;
   const bool bound = keeper.figures(now).bound;
   const Verdict verdict = bound && live_ ? keeper.judge_binding(now) : Verdict::nothing;
