@@ -452,8 +452,8 @@ bool PeerCore::topic_accepted(TopicTag tag) const {
   return topic && (topic->role.outside() || replicas_have_accepted(parts().peer, *topic));
 }
 
-void PeerCore::recover(Time now, std::vector<StoredTopic> stored) {
-  step(now)->storage.recover(now, std::move(stored));
+void PeerCore::recover(Time now, std::vector<StoredTopic> stored, std::optional<Incarnation> made_by) {
+  step(now)->storage.recover(now, std::move(stored), made_by);
 }
 void PeerCore::restore_fleet(Time now, const SavedFleet& saved) { step(now)->fleet.restore(now, saved); }
 SavedFleet PeerCore::saved_fleet() const { return parts().fleet.saved(); }

@@ -75,7 +75,8 @@ class PeerCore {
   // --- Input from the host
 
   // Passes the contents of the peer's store. Call it before start(). Self must have wire::flag_storage.
-  void recover(Time now, std::vector<StoredTopic> stored);
+  // `made_by` is the process that created the store, if that is known.
+  void recover(Time now, std::vector<StoredTopic> stored, std::optional<Incarnation> made_by = {});
   // Gives relayed links the network keys and limits of the host's links, and a secret random seed for their
   // handshakes. Without this call they have no network key, and their secrets derive from the identity.
   // `setup` must outlive the core. Its keys may change.

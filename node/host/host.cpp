@@ -163,7 +163,7 @@ Result<void> Host::start() {
       std::make_unique<PeerCore>(parts_.settings.core, self_, common_->home->slabs(), *records_, Rng{seed()});
 
   if (store_) {
-    core_->recover(now_, std::move(store_->state()));
+    core_->recover(now_, std::move(store_->state()), store_->ensure_created());
     store_->start({[this](const Persisted& answer) { core_->on_persisted(monotonic_now(), answer); },
                    [this] {
                      store_->tick(now_, *log_);

@@ -30,6 +30,8 @@ struct PastConfig {
   // Who has lost its disk waits so long for others that may have what it lost. By then they would be
   // replaced.
   Duration mourn_for = std::chrono::minutes{10};
+  // The same wait for a first replica whose store is older than the topic.
+  Duration newcomer_waits = std::chrono::seconds{3};
 
   // Cursors.
   Duration save_every = std::chrono::seconds{1};

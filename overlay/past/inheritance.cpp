@@ -119,7 +119,7 @@ void Inheritance::ask(Time now, Effects& fx) {
   if (heard_enough(now) || ask_at_ > now) return;
   // The first questions often come before a link or the new configuration, and a stopping node waits for
   // this.
-  const Duration waited = now - (give_up_at_ - context_.config.mourn_for);
+  const Duration waited = now - started_;
   ask_at_ = now + std::min(std::max(waited, heir_retry), context_.config.again_after);
   const auto ask = [&](const PeerId& peer) {
     if (const LinkInfo* link = context_.links.find(peer))

@@ -53,9 +53,10 @@ class Inheritance {
         number_{number},
         own_{own} {}
 
-  void start(Time now) {
-    due_ = now;
-    give_up_at_ = now + context_.config.mourn_for;
+  // After `patience`, it stops waiting for the replicas that have not answered.
+  void start(Time now, Duration patience) {
+    due_ = started_ = now;
+    give_up_at_ = now + patience;
   }
   // All that a quorum held is on this peer's disk.
   [[nodiscard]] bool done() const { return done_; }
@@ -92,7 +93,7 @@ class Inheritance {
   Time give_up_at_ = never;      // who has not answered by then is gone, and what only it had with it
   std::vector<Estate> estates_;  // by key
   std::vector<StreamSpan> spans_;
-  Time ask_at_{};
+  Time started_{}, ask_at_{};
   std::optional<LinkId> source_;  // whose order of arrival is read
   std::uint64_t place_ = 1;       // in it; 0: it has ended
   Time asked_until_ = never;

@@ -29,6 +29,7 @@ struct StoredTopic {
   std::vector<DurableCursor> cursors{};
   std::vector<std::vector<std::byte>> order{};  // records of the voters' log, if it has a total order
   LogFloor floor{};
+  bool order_is_damaged = false;  // `order` is empty for that reason
 };
 
 }  // namespace boato

@@ -102,8 +102,7 @@ Election::Outcome Election::tally() const {
     has_quorum = has_quorum && valid >= set.seats.quorum();
   }
   if (has_quorum) return Outcome::won;
-  if (sets.empty() && (has_quorum_of_founders() || lacks_only_forgotten_voters()))
-    return Outcome::creates_log;
+  if (sets.empty() && has_quorum_of_founders()) return Outcome::creates_log;
   const std::size_t voters = sets.empty() ? slots_.initial().size() : sets.back().seats.voters.size();
   if (sets.empty())
     for (Slot slot = 0; slot < voters; ++slot) missing += ballot_.votes[slot] ? 0 : 1;
@@ -120,17 +119,6 @@ bool Election::has_quorum_of_founders() const {
   for (Slot slot = 0; slot < founders_.size(); ++slot)
     valid += ballot_.votes[slot] == founders_[slot] ? 1 : 0;
   return valid >= slots_.initial().quorum();
-}
-
-// A forgotten voter never answers, and what it remembers is gone.
-bool Election::lacks_only_forgotten_voters() const {
-  const auto voters = slots_.initial().voters();
-  std::size_t votes = 0;
-  for (Slot slot = 0; slot < voters.size(); ++slot) {
-    if (!ballot_.votes[slot] && std::ranges::count(forgotten_, voters[slot]) == 0) return false;
-    votes += ballot_.votes[slot] ? 1 : 0;
-  }
-  return !forgotten_.empty() && votes >= slots_.initial().quorum();
 }
 
 bool Election::lead_if_elected(Time now) {

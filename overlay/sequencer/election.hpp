@@ -40,8 +40,6 @@ class Election {
   void set_founders(std::span<const Incarnation> founders) {
     founders_.assign(founders.begin(), founders.end());
   }
-  // The voters that an operator has declared gone for good.
-  void set_forgotten(std::vector<PeerId> voters) { forgotten_ = std::move(voters); }
   // Starts a pre-vote, if this voter is eligible.
   void campaign(Time now, Effects& fx);
   void on_pre_vote(Time now, Slot from, const wire::Canvassed& answer, Effects& fx);
@@ -61,7 +59,6 @@ class Election {
 
  private:
   [[nodiscard]] bool has_quorum_of_founders() const;
-  [[nodiscard]] bool lacks_only_forgotten_voters() const;
   // Holds for each slot the incarnation that has granted its vote.
   using Votes = std::array<std::optional<Incarnation>, places_max>;
   struct Ballot {
@@ -103,7 +100,6 @@ class Election {
   std::uint64_t attempt_ = 0;  // Identifies the latest pre-vote.
   FailedPreVote failed_;
   std::vector<Incarnation> founders_;
-  std::vector<PeerId> forgotten_;
 };
 
 }  // namespace boato::sequencer

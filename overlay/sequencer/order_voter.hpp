@@ -52,7 +52,11 @@ class OrderVoter {
   [[nodiscard]] std::uint32_t genesis() const { return context_.genesis; }
   // A majority of the first voters can create the log if they still have these incarnations.
   void set_founders(std::span<const Incarnation> founders) { election_.set_founders(founders); }
-  void set_forgotten(std::vector<PeerId> voters) { election_.set_forgotten(std::move(voters)); }
+  // For a new voter whose earlier process has stored no record, and has therefore promised nothing.
+  void continue_incarnation(Incarnation earlier) {
+    slots_.restore_incarnation(earlier);
+    progress_.update_own_incarnation();
+  }
 
   // Payload
 

@@ -205,18 +205,41 @@ class Queues(LabTest):
 
 
 class Stalls(LabTest):
-    def test_a_log_begins_without_a_first_replica_that_is_forgotten(self):
+    def miss_creation(self, *contract):
+        """Two of three first replicas restart before they hear of the topic, and the third is gone."""
+        a, b, c, *others = self.lab.cluster(names="abcde")
+        replicas = [a, b, c]
+        for node in replicas:
+            node.run("set", "rack:i64=1").ok()
+        until(lambda: all(sum("rack" in node["tags"] for node in n.run("nodes", "--json").objects()) == 3
+                          for n in others), "the tags are known", 60)
+        for node in (a, b):
+            node.send(signal.SIGSTOP)
+        others[0].run("topic", "create", "t", *DISK, *contract, "--place", "rack = 1", "-W", "3s")
+        self.assertEqual(len(others[0].info("t")["replicas"]), 3)
+        kill_all(replicas)
+        for node in (a, b):
+            node.join = others[0]
+            node.start()
+        return others[0]
+
+    def test_a_log_begins_after_its_first_replicas_have_missed_the_creation(self):
+        node = self.miss_creation("--order", "total")
+        node.run("pub", "t", "x", "-W", "30s").ok()
+        self.assertEqual(node.history("t"), ["x"])
+
+    def test_no_log_begins_after_a_majority_has_lost_its_stores(self):
         nodes = a, b, _ = self.lab.cluster()
         create_topic(nodes, "t", *DISK, "--order", "total")
+        a.run("pub", "t", "x").ok()
         kill_all(nodes)
-        for node in (a, b):  # as if they had crashed before they stored anything of the topic
+        for node in (a, b):
             shutil.rmtree(self.lab.path(f"{node.name}/store"))
             node.start(wait=False)
         for node in (a, b):
             node.ready()
-        self.assertEqual(a.run("pub", "t", "x", "-W", "2s").code, 6)
         until(lambda: a.run("nodes", "forget", "c").code == 0, "c is forgotten")
-        a.run("pub", "t", "y", "-W", "60s").ok()
+        self.assertEqual(a.run("pub", "t", "y", "-W", "6s").code, 6)
 
 
 class DiskSpace(LabTest):

@@ -26,7 +26,7 @@ class Inherits : public ::testing::Test, protected lab::ReplicaLab {
   void begin(const wire::ReplicaSet& before, Inheritance::Own own) {
     heir.emplace(Inheritance::Context{config, self, links, tag, topic, holder, journal}, before, present,
                  number, own);
-    heir->start(now);
+    heir->start(now, config.mourn_for);
   }
   // Peer `by` says that it keeps so many events of peer 9.
   void tell(std::uint8_t by, std::uint64_t upto, bool whole = false, bool lost = false) {

@@ -75,7 +75,7 @@ class Hosts:
     def wipe(self, node, part):
         """Without a part, the identity goes too."""
         def remove():
-            with contextlib.suppress(FileNotFoundError):  # a node opens its store with its first replica
+            with contextlib.suppress(FileNotFoundError):  # the node may have been killed while it started
                 shutil.rmtree(os.path.join(self.folder_of(node), part))
             if not part:
                 node.first_of_identity = len(node.runs)

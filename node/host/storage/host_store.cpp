@@ -90,12 +90,20 @@ Result<void> HostStore::recover() {
         stored.cursors = log.cursors;
       }
     // Records that do not check are none: the voter is then one that has lost what it remembered.
-    if (auto order = reader.orders(topic.path.log)) stored.order = std::move(*order);
+    auto order = reader.orders(topic.path.log);
+    stored.order_is_damaged = !order;
+    if (order) stored.order = std::move(*order);
     const auto held = reader.held(topic.path);
     if (!held) return fail(held.error());
     for (const HeldStream& stream : *held) stored.streams.push_back(sound(stream));
   }
   return {};
+}
+
+// If this fails, the first write tries again and reports the cause.
+std::optional<Incarnation> HostStore::ensure_created() {
+  if (!store_ && !make()) return std::nullopt;
+  return Incarnation{store_->view().incarnation};
 }
 
 void HostStore::fail(std::string why) {
@@ -113,7 +121,7 @@ void HostStore::persist(Persist batch) {
   submit();
 }
 
-// The first write creates the store. Writes wait while that fails, as on a full disk.
+// Writes wait while the store cannot be created, as on a full disk.
 void HostStore::create(Time now) {
   if (store_ || closed_ || waiting_.empty() || now < create_at_) return;
   create_at_ = now + std::chrono::seconds{1};

@@ -16,6 +16,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -35,10 +36,12 @@ class HostStore {
     std::function<void(const Read&)> read;
   };
 
-  // Opens the store in `folder`, which belongs to this process, if there is one: a peer that was never a
-  // replica has none, and it is made for the first thing to be kept. Errors: bad_config, with what to do.
+  // Opens the store in `folder`, which belongs to this process, if there is one. Errors: bad_config, with
+  // what to do.
   [[nodiscard]] static Result<std::unique_ptr<HostStore>> open(const std::string& folder,
                                                                std::uint64_t fresh_incarnation, Inbox& inbox);
+  // Creates the store if there is none. Returns the process that created it.
+  [[nodiscard]] std::optional<Incarnation> ensure_created();
   void start(Calls calls) { calls_ = std::move(calls); }
   // What it held when it was opened.
   [[nodiscard]] std::vector<StoredTopic>& state() { return state_; }

@@ -53,11 +53,6 @@ void review_lost_replicas(Time now, PeerContext& peer, TopicState& topic, const 
       if (r.succession) r.succession->on_gone(now, replica);
     }
   }
-  if (topic.on_disk() && topic.voter()) {
-    std::vector<PeerId> forgotten = lost;
-    std::erase_if(forgotten, [&](const PeerId& replica) { return !peer.nodes.is_gone(replica); });
-    topic.voter()->set_forgotten(std::move(forgotten));
-  }
   // A disk may return, so only an operator recovers a disk topic.
   if (topic.on_disk() || !peer.bootstrapped()) return;
   const std::vector<PeerId> absent = with_lost_newcomers(lost, peer, topic);

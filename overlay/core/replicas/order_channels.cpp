@@ -146,6 +146,9 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
   StoredTopic* stored = storage_.recovered(record.id);
   const bool same_record = stored && stored->genesis.starts_with(text(record.genesis));
   const auto journal = same_record ? std::exchange(stored->order, {}) : StoredTopic{}.order;
+  const auto founder = storage_.unbroken_since(record);
+  const bool has_never_voted = founder && *founder != peer_.self.incarnation && storage_.note_voter(record.id) &&
+                               journal.empty() && !(stored && stored->order_is_damaged);
   if (!promise.empty()) {
     BOATO_CHECK(o.voter()->recover(std::span{&promise, 1}));
   } else if (!journal.empty() && !BOATO_MUTANT(mutant::voter_ignores_its_journal)) {
@@ -155,6 +158,7 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
     o.announced.resume(view.generation, view.number);
     o.channel().multicast.raise_mark({view.generation, view.number});
   } else {
+    if (has_never_voted) o.voter()->continue_incarnation(*founder);
     const std::uint64_t newest = o.channel().multicast.mark();
     o.announced.resume(o.announced.generation(), newest);  // a late voter has not seen the earlier runs
     const bool restarted = record.predates(peer_.self.id, peer_.self.incarnation) && newest == 0;

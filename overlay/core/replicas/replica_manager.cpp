@@ -96,6 +96,7 @@ void ReplicaManager::delete_stored(TopicState& topic) {
 
 // A single replica has nobody to catch up with, so it continues with what it has.
 void ReplicaManager::distrust_store(Time now) {
+  storage_.distrust();
   for (const auto& open : topics_.all()) {
     const TopicRecord* record = peer_.directory.find(open->application_topic().tag);
     if (!record || !open->replica() || !open->on_disk() || !record->replicas.has(peer_.self.id) ||
@@ -212,7 +213,12 @@ void ReplicaManager::start_state_transfer(Time now, TopicState& topic, const wir
       Inheritance::Context{peer_.config.past, peer_.self, peer_.links, topic.tag, topic.id, *r.holder,
                            storage_.journal_of(topic)},
       former, r.set, number, own);
-  topic.history_server->inheritance->start(now);
+  // A replica that has only missed the topic's creation still asks the others, since its folder may be a
+  // snapshot of a running node.
+  const TopicRecord* record = peer_.directory.find(topic.application_topic().tag);
+  const PastConfig& past = peer_.config.past;
+  const bool has_lost_nothing = r.lost && record && storage_.unbroken_since(*record);
+  topic.history_server->inheritance->start(now, has_lost_nothing ? past.newcomer_waits : past.mourn_for);
 }
 
 bool ReplicaManager::catch_up(Time now, TopicState& topic, const wire::ReplicaSet& former) {

@@ -31,10 +31,19 @@ ReplicaStorage::ReplicaStorage(PeerContext& peer, TopicTable& topics)
       memory_journal_{peer.config.replication.journal},
       memory_{peer.config.replication.ram} {}
 
-void ReplicaStorage::recover(Time now, std::vector<StoredTopic> stored) {
+void ReplicaStorage::recover(Time now, std::vector<StoredTopic> stored, std::optional<Incarnation> made_by) {
+  made_by_ = made_by;
   recovered_ = std::move(stored);
   for (const StoredTopic& topic : recovered_)
     if (!topic.genesis.empty()) peer_.directory.recover(now, bytes(topic.genesis));
+}
+
+std::optional<Incarnation> ReplicaStorage::unbroken_since(const TopicRecord& record) const {
+  const auto founder = record.founders.index_of(peer_.self.id);
+  if (!made_by_ || !founder || record.founder_incarnations.empty() || record.configuration() != 1 ||
+      record.contract.durability != Durability::disk || *made_by_ > record.founder_incarnations[*founder])
+    return std::nullopt;
+  return record.founder_incarnations[*founder];
 }
 
 StoredTopic* ReplicaStorage::recovered(const TopicId& topic) {

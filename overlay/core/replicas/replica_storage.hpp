@@ -8,6 +8,8 @@
 #include "overlay/replica/ram_store.hpp"
 #include "overlay/replica/stored.hpp"
 
+#include <optional>
+#include <set>
 #include <vector>
 
 namespace boato {
@@ -17,7 +19,14 @@ class ReplicaStorage {
   ReplicaStorage(PeerContext& peer, TopicTable& topics);
 
   // Takes the contents of the store at start-up and adds its topics to the directory.
-  void recover(Time now, std::vector<StoredTopic> stored);
+  void recover(Time now, std::vector<StoredTopic> stored, std::optional<Incarnation> made_by);
+  // The incarnation in which this peer became a first replica of the disk topic, if its store is at least as
+  // old. Whatever the store lacks of the topic, the peer has then never acknowledged.
+  [[nodiscard]] std::optional<Incarnation> unbroken_since(const TopicRecord& record) const;
+  // The data folder is an old copy, so the store's age proves nothing.
+  void distrust() { made_by_.reset(); }
+  // True only for the first voter of the topic in this process.
+  [[nodiscard]] bool note_voter(const TopicId& topic) { return voted_.insert(topic).second; }
   // What the store held of a topic at start-up, or null.
   [[nodiscard]] StoredTopic* recovered(const TopicId& topic);
 
@@ -59,6 +68,8 @@ class ReplicaStorage {
   Journal memory_journal_;
   RamStore memory_;
   std::vector<StoredTopic> recovered_;
+  std::optional<Incarnation> made_by_;
+  std::set<TopicId> voted_;  // only topics that are older than this process
 };
 
 }  // namespace boato

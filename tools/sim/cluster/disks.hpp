@@ -26,6 +26,7 @@ class Disks {
 
   // The peer must have a disk for these functions.
   void set_faults(std::uint32_t peer, bool full, bool slow);
+  Incarnation open(std::uint32_t peer, Incarnation opener) { return disks_.at(peer).open(opener); }
   void crash(std::uint32_t peer) { disks_.at(peer).crash(rng_); }
   void wipe(std::uint32_t peer) { disks_.at(peer).wipe(scheduler_.now()); }
   void write(std::uint32_t peer, Persist persist);

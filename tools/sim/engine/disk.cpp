@@ -119,6 +119,7 @@ void Disk::crash(Rng& rng) {
 }
 
 void Disk::wipe(Time now) {
+  made_by_.reset();
   wiped_at_ = now;
   lost_ = std::exchange(topics_, {});
   metas_.clear();

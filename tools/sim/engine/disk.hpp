@@ -33,6 +33,8 @@ class Disk {
   // Power is gone: of what waits, some of the oldest has made it.
   void crash(Rng& rng);
   void wipe(Time now);
+  // Returns the process that created the store. That is `opener` for a new or wiped disk.
+  Incarnation open(Incarnation opener) { return *(made_by_ = made_by_.value_or(opener)); }
 
   void set_full(bool full) { full_ = full; }
   void set_slow(bool slow) { slow_ = slow; }
@@ -82,6 +84,7 @@ class Disk {
 
   Topics topics_, lost_;
   std::optional<Time> wiped_at_;
+  std::optional<Incarnation> made_by_;
   std::map<TopicId, LogMeta> metas_;
   std::map<LogSlot, TopicId> slots_;  // of the process that runs
   std::deque<Persist> waiting_;

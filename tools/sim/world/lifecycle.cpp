@@ -36,7 +36,8 @@ void Lifecycle::start(std::uint32_t index) {
   peer.boot(cluster_.options.core, cluster_.peers.slabs(), cluster_.peers.records(), cluster_.rng);
   stepper_.clear_timer(peer);
   monitors_.failures().on_start(peer);
-  if (const Disk* disk = cluster_.disks.find(index)) peer.core().recover(peer.now(), disk->state());
+  if (const Disk* disk = cluster_.disks.find(index))
+    peer.core().recover(peer.now(), disk->state(), cluster_.disks.open(index, peer.self().incarnation));
   cluster_.folders.restore(peer);
   if (application_factory_) peer.set_application(application_factory_(index));
   cluster_.trace.mix(0, peer.self().incarnation.raw());
