@@ -24,15 +24,39 @@ Seq QuorumChecker::ever_held(const SimTopic& topic, const PeerId& voter, const S
   return peer ? std::max(earlier, peer->core().kept_upto(topic.tag, stream)) : earlier;
 }
 
-void QuorumChecker::on_delivery(const SimPeer& peer, const Delivery& delivery) const {
+std::size_t QuorumChecker::count_holders(const SimTopic& topic, const TopicRecord& record,
+                                         const StreamKey& stream, Seq event) const {
+  return static_cast<std::size_t>(std::ranges::count_if(record.replicas.voters(), [&](const PeerId& voter) {
+    return ever_held(topic, voter, stream) >= event;
+  }));
+}
+
+// A commit of new voters can reach a member before the record that names them.
+bool QuorumChecker::quorum_has_held(const SimTopic& topic, const TopicRecord& record, const StreamKey& stream,
+                                    Seq event) const {
+  if (count_holders(topic, record, stream, event) >= record.replicas.quorum()) return true;
+  for (const SimPeer& other : cluster_.peers) {
+    const TopicRecord* later = other.up() ? other.core().directory().find(topic.tag) : nullptr;
+    if (later && later->configuration() > record.configuration() &&
+        count_holders(topic, *later, stream, event) >= later->replicas.quorum())
+      return true;
+  }
+  return false;
+}
+
+void QuorumChecker::on_delivery(const SimPeer& peer, const Delivery& delivery) {
   const SimTopic* topic = cluster_.topics.find(delivery.topic);
   const TopicRecord* record = is_uniform_topic(topic) ? peer.core().directory().find(topic->tag) : nullptr;
   if (!record) return;
   const auto [stream, range] = events_of(delivery);
-  std::size_t holders = 0;
-  for (const PeerId& voter : record->replicas.voters())
-    holders += ever_held(*topic, voter, stream) >= range.last ? 1 : 0;
-  if (holders >= record->replicas.quorum()) return;
+  // An event stays safe when the replicas change before a slow member delivers it.
+  Seq& safe = safe_upto_[{topic->index, stream}];
+  if (range.last <= safe) return;
+  if (quorum_has_held(*topic, *record, stream, range.last)) {
+    safe = range.last;
+    return;
+  }
+  const std::size_t holders = count_holders(*topic, *record, stream, range.last);
   reporter_.violation("uniform", peer.index(),
                       "delivers event " + std::to_string(range.last.raw()) + " of peer " +
                           std::to_string(cluster_.peers.index_of(stream.publisher)) + ", which " +

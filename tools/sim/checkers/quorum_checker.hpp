@@ -20,7 +20,7 @@ class QuorumChecker {
   QuorumChecker(const Cluster& cluster, Reporter reporter, Ghost& ghost)
       : cluster_{cluster}, reporter_{reporter}, ghost_{ghost} {}
 
-  void on_delivery(const SimPeer& peer, const Delivery& delivery) const;
+  void on_delivery(const SimPeer& peer, const Delivery& delivery);
   void on_notice(const TopicNotice& notice);
   // The peer's core still exists.
   void on_process_end(const SimPeer& peer);
@@ -30,6 +30,10 @@ class QuorumChecker {
  private:
   // The result includes what the voter's earlier incarnations held.
   [[nodiscard]] Seq ever_held(const SimTopic& topic, const PeerId& voter, const StreamKey& stream) const;
+  [[nodiscard]] std::size_t count_holders(const SimTopic& topic, const TopicRecord& record,
+                                          const StreamKey& stream, Seq event) const;
+  [[nodiscard]] bool quorum_has_held(const SimTopic& topic, const TopicRecord& record,
+                                     const StreamKey& stream, Seq event) const;
   void note_memory_loss(const SimPeer& peer, const SimTopic& topic, const TopicRecord& record);
   [[nodiscard]] bool too_few_voters_run(const SimTopic& topic, const TopicRecord& record) const;
   [[nodiscard]] bool stuck_in_growth(const SimTopic& topic, const TopicRecord& record) const;
@@ -39,6 +43,8 @@ class QuorumChecker {
   Ghost& ghost_;
   // How far a voter held a stream when its process ended. The key is the topic, the voter and the stream.
   std::map<std::tuple<std::uint32_t, PeerId, StreamKey>, Seq> held_at_end_;
+  // How far a quorum held a stream of a topic when a member delivered it.
+  std::map<std::pair<std::uint32_t, StreamKey>, Seq> safe_upto_;
   // For each topic in memory, the voters that have recently lost their state.
   std::map<std::uint32_t, std::vector<PeerId>> lost_state_;
 };
