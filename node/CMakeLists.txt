@@ -80,6 +80,7 @@ set(host_sources
   host/inspect/network_monitor.cpp
   host/inspect/node_log.cpp
   host/inspect/replica_survey.cpp
+  host/inspect/routing_metrics.cpp
   host/inspect/state_log.cpp
   host/inspect/survey.cpp
   host/net/acceptor.cpp
@@ -116,6 +117,7 @@ set(host_sources
   host/storage/store_reads.cpp
   host/storage/topic_file.cpp
   host/topics/audit_publisher.cpp
+  host/topics/combined_filter.cpp
   host/topics/cursor_survey.cpp
   host/topics/dispatcher.cpp
   host/topics/handle_table.cpp
@@ -126,6 +128,7 @@ set(host_sources
   host/topics/prefix_mover.cpp
   host/topics/publish_pump.cpp
   host/topics/replay_readers.cpp
+  host/topics/subscriber_index.cpp
   host/topics/subscription_table.cpp
   host/topics/topic_errors.cpp
   host/topics/topic_opener.cpp

@@ -19,6 +19,7 @@ target_sources(boato PRIVATE
   wire/hash_tree.cpp
   wire/packer.cpp
   wire/replica_set.cpp
+  wire/site.cpp
   wire/statement.cpp
   wire/condition.cpp
   wire/event_topic.cpp
@@ -67,6 +68,7 @@ target_sources(boato PRIVATE
   membership/topic_record.cpp
   membership/views.cpp
   relay/circuit_switch.cpp
+  relay/hole_puncher.cpp
   relay/link_mover.cpp
   relay/path_dialer.cpp
   relay/path_search.cpp
@@ -100,6 +102,7 @@ target_sources(boato PRIVATE
   interest/covers.cpp
   interest/explain.cpp
   interest/expression.cpp
+  interest/filter_summary.cpp
   interest/interest_index.cpp
   interest/interest_index_match.cpp
   interest/json_lexer.cpp
@@ -114,6 +117,8 @@ target_sources(boato PRIVATE
   interest/program.cpp
   interest/range_list.cpp
   interest/subject.cpp
+  interest/summariser.cpp
+  interest/summary_reference.cpp
   interest/syntax_error.cpp
   interest/values.cpp
   stream/checkpoint_assembler.cpp
@@ -187,12 +192,14 @@ target_sources(boato PRIVATE
   multicast/selective/chooser.cpp
   multicast/selective/content_router.cpp
   multicast/selective/courier.cpp
+  multicast/selective/filtered_runs.cpp
   multicast/selective/orphan_recovery.cpp
   multicast/selective/picking.cpp
   multicast/selective/recipients.cpp
   multicast/selective/roster_interests.cpp
   multicast/selective/roster_targets.cpp
   multicast/selective/sparse_streams.cpp
+  multicast/selective/summary_exchange.cpp
   multicast/selective/vouch_scanner.cpp
   multicast/selective/vouch_server.cpp
   multicast/selective/voucher.cpp

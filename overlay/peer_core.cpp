@@ -323,6 +323,15 @@ bool PeerCore::announce_stop(Time now) {
   return !waits && own.unstored().empty();
 }
 
+Result<void, Errc> PeerCore::set_interest(Time now, TopicTag topic,
+                                          std::shared_ptr<const FilterSummary> summary,
+                                          std::string_view added) {
+  const Step core = step(now);
+  const auto result = core->rosters.set_interest(now, topic, std::move(summary), added);
+  if (result) core->finish_step(now);
+  return result;
+}
+
 Result<void, Errc> PeerCore::set_interest(Time now, TopicTag topic, std::string_view predicate) {
   const Step core = step(now);
   const auto result = core->rosters.set_interest(now, topic, predicate);

@@ -45,6 +45,7 @@ class CursorKeeper;
 class Directory;
 class Domains;
 class EventCache;
+class FilterSummary;
 class IdentityWatch;
 class Introductions;
 class LocalReplicas;
@@ -211,6 +212,10 @@ class PeerCore {
   // Sets the predicate for the events that other members send to this peer. Every matching event that is
   // published from now on arrives, and some others may. Errors: no_such, bad_predicate.
   Result<void, Errc> set_interest(Time now, TopicTag topic, std::string_view predicate);
+  // The same for more predicates than a roster entry holds. `added` is one more, or empty.
+  // Errors: no_such, too_large (`added` does not fit).
+  Result<void, Errc> set_interest(Time now, TopicTag topic, std::shared_ptr<const FilterSummary> summary,
+                                  std::string_view added);
   // Opens every matching topic, now and later. TopicNotice::opened precedes the events of each topic.
   // TopicNotice::unordered reports a topic that does not offer the order.
   Result<void, Errc> subscribe_pattern(Time now, std::string_view pattern, std::optional<Order> order = {});

@@ -97,6 +97,7 @@ if(BOATO_BUILD_TESTS)
     interest/index_test.cpp
     interest/like_test.cpp
     interest/payload_test.cpp
+    interest/summary_test.cpp
     interest/topic_interest_test.cpp
   )
   boato_test(stream SHORT
@@ -312,6 +313,7 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(logs cli cli/logs.py)
     boato_script_test(uniform cli cli/uniform.py)
     boato_script_test(filters cli cli/filters.py)
+    boato_script_test(routing cli cli/routing.py)
     boato_script_test(targets cli cli/targets.py)
     boato_script_test(groups cli cli/groups.py)
     boato_script_test(request_reply cli cli/request_reply.py)
@@ -333,6 +335,7 @@ if(BOATO_BUILD_TESTS)
     set_tests_properties(netns.storm netns.order netns.slow PROPERTIES SKIP_RETURN_CODE 77)
     boato_network_test(addresses)
     boato_network_test(direct)
+    boato_network_test(distance)
     boato_network_test(relayed)
   endif()
   if(TARGET boato_node AND TARGET boato_c)
@@ -352,7 +355,8 @@ if(BOATO_BUILD_TESTS)
 
   # These suites run only in tools/check --all.
   foreach(suite IN ITEMS cli.admin cli.backup cli.lifecycle cli.ordered cli.ordered_disk cli.outsiders cli.queue_faults
-                         cli.no_loss cli.replacement crash.disks crash.kills networks.relayed walk.seeds)
+                         cli.no_loss cli.replacement crash.disks crash.kills networks.distance networks.relayed
+                         walk.seeds)
     if(TEST ${suite})
       set_property(TEST ${suite} APPEND PROPERTY LABELS slow)
     endif()

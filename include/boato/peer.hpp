@@ -229,6 +229,10 @@ struct TopicInfo {
   std::vector<LocalInterest> local;
   std::vector<std::string> replica_names;  // in the order of `replicas`; the start of the id if none is known
   std::vector<std::string> full_replicas;  // the names of those that have no room for this peer's last events
+  // Bytes of events since this peer opened the topic. The received ones include headers, duplicates, history
+  // and sequence numbers. The delivered ones are those that a subscription has taken.
+  std::uint64_t bytes_received = 0, bytes_delivered = 0, bytes_from_other_sites = 0;
+  std::string unrouted;  // why this peer gets all events although its subscriptions have filters
 };
 
 class Peer {

@@ -212,9 +212,18 @@ void print_one(const Json& item, Report& report) {
                  (cursor.contains("owner_name") ? " (" + printable(cursor.value("owner_name", "")) + ")"
                                                 : "")});
     }
+    const auto bytes_of = [&](const char* key) { return std::to_string(item.value(key, std::uint64_t{0})); };
+    if (item.contains("bytes_received")) {
+      rows.push_back({"bytes received", bytes_of("bytes_received") + ", " +
+                                            bytes_of("bytes_from_other_sites") +
+                                            " of them from other sites"});
+      rows.push_back({"bytes delivered", bytes_of("bytes_delivered")});
+    }
     rows.push_back({"with a predicate", count(item, "filtered")});
     if (const std::string interest = item.value("interest", ""); !interest.empty())
       rows.push_back({"local filter", printable(interest)});
+    if (const std::string unrouted = item.value("unrouted", ""); !unrouted.empty())
+      rows.push_back({"filter not routed", printable(unrouted)});
     for (const Json& local : item.value("local", Json::array())) {
       const std::string covered = local.value("covered_by", "");
       rows.push_back({"subscription", printable(local.value("where", "")) +

@@ -253,7 +253,7 @@ Options Config::options(AttributeSet& memory) const {
                         spec.key.starts_with("access.") || spec.key == "interest.routed" ||
                         spec.key == "node.site" || spec.key == "network.open" ||
                         spec.key == "network.advertise" || spec.key == "network.relay" ||
-                        spec.key == "network.discover";
+                        spec.key == "network.punch" || spec.key == "network.discover";
     if (!passed || is_default(spec.key)) continue;
     std::string joined = join_texts(list(spec.key), ",");
     if (spec.kind == ConfigKind::size && !joined.empty()) joined = std::to_string(number(spec.key));

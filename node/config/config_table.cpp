@@ -42,6 +42,7 @@ constexpr ConfigKey keys[] = {
     {"network.open", Kind::flag, "false", false,
      "allow non-loopback addresses without a network key; anyone can then join"},
     {"network.relay", Kind::flag, "true", false, "carry the links of peers that cannot dial each other"},
+    {"network.punch", Kind::flag, "true", false, "try to replace relayed links by direct ones through NATs"},
 
     {"http.listen", Kind::text, "", false,
      "address for the live page, /metrics, /healthz and /readyz; a port alone means loopback; empty: "

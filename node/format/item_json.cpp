@@ -314,6 +314,10 @@ Json to_json(const TopicInfo& info) {
             {"filtered", info.filtered},
             {"selective", info.selective},
             {"interest", info.interest},
+            {"unrouted", info.unrouted},
+            {"bytes_received", info.bytes_received},
+            {"bytes_delivered", info.bytes_delivered},
+            {"bytes_from_other_sites", info.bytes_from_other_sites},
             {"local", std::move(local)}};
   if (info.order) json["order"] = order_json(*info.order);
   return json;

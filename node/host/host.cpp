@@ -6,6 +6,7 @@
 #include "node/host/base/clock.hpp"
 #include "node/host/config/key_print.hpp"
 #include "node/host/inspect/health_metrics.hpp"
+#include "node/host/inspect/routing_metrics.hpp"
 #include "node/host/storage/nodes_file.hpp"
 #include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
@@ -311,7 +312,9 @@ Result<bool> Host::reload_network_keys() {
 
 std::vector<Metric> Host::metrics() {
   std::vector<Metric> all = inspector_->metrics();
-  add_health_metrics(*core_, common_->timings, store_.get(), all);
+  std::vector<TopicView> topics = core_->topics();
+  add_routing_metrics(topics, topics_->subscriptions(), all);
+  add_health_metrics(*core_, common_->timings, store_.get(), std::move(topics), all);
   return all;
 }
 

@@ -13,6 +13,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace boato {
 
@@ -84,5 +85,12 @@ class ByteWriter {
 };
 
 [[nodiscard]] std::string to_hex(Bytes b);
+
+inline void append_varint(std::uint64_t number, std::vector<std::byte>& out) {
+  std::array<std::byte, 10> buffer{};
+  ByteWriter writer{buffer};
+  writer.varint(number);
+  out.insert(out.end(), writer.written().begin(), writer.written().end());
+}
 
 }  // namespace boato

@@ -142,6 +142,9 @@ struct DialWish {
   bool relayable = false;  // the peer accepts relayed links, so it can be reached without addresses
   std::uint32_t attempt = 0;  // set by the core; the host returns it in a failed dial
   wire::RelayHints relays{};  // as the peer's record names them
+  // If not 0, the host connects from this port while the peer connects to it. No failure is reported.
+  std::uint16_t punch_port = 0;
+  bool responds = false;  // this end of a punched connection answers the handshake
 };
 
 class Effects {

@@ -9,8 +9,10 @@ bool accepts_no_connections(const Self& self, const LinkTable& links) {
   if ((self.flags & wire::flag_circuits) == 0) return false;
   if ((self.flags & wire::flag_no_inbound) != 0) return true;
   if (links.size() == 0 || !began_relayed(links.all().back().id)) return false;
-  const auto relayed = [](const LinkInfo& link) { return link.relays > 0; };
-  const auto accepted = [](const LinkInfo& link) { return link.relays == 0 && !link.dialed; };
+  const auto relayed = [](const LinkInfo& link) { return link.relays > 0 || link.punched; };
+  const auto accepted = [](const LinkInfo& link) {
+    return link.relays == 0 && !link.dialed && !link.punched;
+  };
   return std::ranges::any_of(links.all(), relayed) && std::ranges::none_of(links.all(), accepted);
 }
 

@@ -33,6 +33,7 @@ struct LinkUp {
   std::uint8_t relays = 0;             // between the two ends; 0: the link is direct
   std::string name{};                  // these two are from the peer's record
   std::vector<std::byte> attributes{};
+  bool punched = false;  // both ends have connected at once, through their NATs
 };
 
 // What waits at this end of a link, as its host tells it.
@@ -65,6 +66,9 @@ struct LinkInfo {
   std::uint8_t relays = 0;         // between the two ends; 0: the link is direct
   bool hidden = false;             // the other end says that it accepts no connections
   bool awaited = false;            // it is about to lag, and publishers wait for it
+  bool other_site = false;         // the two ends named different sites in the handshake
+  bool punched = false;            // as in LinkUp
+  Address observed{};              // this end of the connection as the other end sees it; zero if unknown
 };
 
 class LinkTable {

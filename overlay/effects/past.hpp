@@ -66,7 +66,8 @@ struct ReadWish {
   std::vector<StreamSpan> ranges{};
   std::uint64_t place = 0;
   PastStart start{};
-  std::string where{};  // the reader's predicate; empty: it wants everything
+  std::string where{};       // the reader's predicate; empty: it wants everything
+  std::uint64_t window = 0;  // bytes that the answer may still have, in further pages
 
   // The ranges belong to an order channel. The answer says where a reader of this sequence number begins.
   [[nodiscard]] bool seeks_number() const { return start.kind == PastKind::beginning; }

@@ -4,6 +4,7 @@
 #include "overlay/base/text.hpp"
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/records.hpp"
+#include "overlay/wire/site.hpp"
 
 #include <algorithm>
 
@@ -13,14 +14,6 @@ namespace {
 constexpr std::size_t node_text_bytes_max = 64, node_statement_bytes_max = 1024;
 // Successors of a number up to here do not overflow.
 constexpr std::uint64_t node_number_max = std::uint64_t{1} << 62;
-
-std::string site_in(const std::vector<Attribute>& attributes) {
-  const auto site = std::ranges::find(attributes, site_attribute, &Attribute::name);
-  if (site == attributes.end()) return {};
-  if (const auto* number = std::get_if<std::int64_t>(&site->value)) return std::to_string(*number);
-  const auto* name = std::get_if<std::string_view>(&site->value);
-  return name ? std::string{*name} : std::string{};
-}
 
 }  // namespace
 
@@ -40,7 +33,7 @@ std::optional<NodeFacts> decode_node(const wire::StatementView& statement) {
                    .by_neighbour = statement.issuer != record.node,
                    .name = std::string{record.name},
                    .release = std::string{record.release},
-                   .site = site_in(attributes),
+                   .site = wire::site_name(record.attributes),
                    .key_prints = std::string{record.key_prints},
                    .flags = record.flags,
                    .stores = record.stores,

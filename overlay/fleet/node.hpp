@@ -11,9 +11,6 @@
 
 namespace boato {
 
-// The attribute that names a node's site.
-inline constexpr std::string_view site_attribute = "site";
-
 // A decoded statement of type node_record.
 struct NodeFacts {
   PeerId id;

@@ -73,6 +73,27 @@ std::optional<Area> Area::make(Kind kind, std::vector<double> numbers, std::stri
   return area;
 }
 
+std::pair<Place, Place> Area::bounds() const {
+  constexpr double margin = 1e-4, per_radian = 180 / std::numbers::pi;  // The margin exceeds any rounding.
+  Place low{numbers_[0], numbers_[1]}, high = low;
+  if (kind_ == Kind::box) high = {numbers_[2], numbers_[3]};
+  for (std::size_t i = 0; i < corners(); ++i) {
+    low = {std::min(low.latitude, numbers_[2 * i]), std::min(low.longitude, numbers_[2 * i + 1])};
+    high = {std::max(high.latitude, numbers_[2 * i]), std::max(high.longitude, numbers_[2 * i + 1])};
+  }
+  bool wraps = low.longitude > high.longitude || high.longitude - low.longitude >= 180;
+  if (kind_ == Kind::circle) {
+    const double angle = numbers_[2] / earth_metres;
+    wraps = std::abs(low.latitude) + angle * per_radian >= 89;
+    const double half = wraps ? 0 : std::asin(std::sin(angle) / std::cos(low.latitude / per_radian));
+    low = {low.latitude - angle * per_radian, low.longitude - half * per_radian};
+    high = {high.latitude + angle * per_radian, high.longitude + half * per_radian};
+  }
+  wraps = wraps || low.longitude - margin <= -180 || high.longitude + margin >= 180;
+  return {{low.latitude - margin, wraps ? -180 : low.longitude - margin},
+          {high.latitude + margin, wraps ? 180 : high.longitude + margin}};
+}
+
 bool Area::holds(Place place) const {
   switch (kind_) {
     case Kind::circle: return in_circle(place);

@@ -11,6 +11,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace boato {
@@ -34,6 +35,9 @@ class Area {
                                   std::size_t& which);
 
   [[nodiscard]] bool holds(Place place) const;  // of a place on earth
+  // The south-western and north-eastern corners of a box that contains the area. It spans all longitudes if
+  // the area crosses the date line.
+  [[nodiscard]] std::pair<Place, Place> bounds() const;
   [[nodiscard]] Kind kind() const { return kind_; }
   [[nodiscard]] std::span<const double> numbers() const { return numbers_; }
   [[nodiscard]] std::size_t corners() const { return kind_ == Kind::polygon ? numbers_.size() / 2 : 0; }

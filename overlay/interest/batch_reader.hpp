@@ -28,6 +28,10 @@ class BatchReader {
   // Of the event that was read last, as it stands in it; empty: it is for everybody.
   [[nodiscard]] Bytes target() const { return target_; }
 
+  // Every event then counts as one for everybody.
+  void ignore_targets() { reads_targets_ = false; }
+  [[nodiscard]] bool reads_targets() const { return reads_targets_; }
+
   // An event whose attributes are none (its publisher signed what it should not) is asked about as if it had
   // none; who takes everything is handed it anyway. Valid until the next one is read.
   Subject read(const PeerId& publisher, std::uint64_t seq, const wire::EventView& event) {
@@ -39,7 +43,7 @@ class BatchReader {
     if (!wire::decode_attributes(event.attributes, attributes_)) attributes_.clear();
     wire::EventExt ext;
     const bool with_ext = !event.ext.empty() && wire::decode_ext(event.ext, ext);
-    target_ = with_ext && (event.flags & wire::event_for_some) != 0 ? ext.target : Bytes{};
+    target_ = reads_targets_ && with_ext && (event.flags & wire::event_for_some) != 0 ? ext.target : Bytes{};
     const bool of_another = with_ext && (event.flags & wire::event_with_topic) != 0 && !ext.topic.empty();
     facts_.topic = of_another ? ext.topic : topic_;
     facts_.publisher = publisher_text_;
@@ -69,6 +73,7 @@ class BatchReader {
   std::string publisher_text_;
   std::vector<Attribute> attributes_;
   Bytes target_;
+  bool reads_targets_ = true;
 };
 
 }  // namespace boato

@@ -116,6 +116,7 @@ void Planner::leaf(const Program::Node& node) {
     if (is_number && relation != Relation::unequal) return number(name, relation, value);
   }
   out_.exact = false;
+  out_.others.push_back(&node);
   needs(node);
 }
 

@@ -29,10 +29,11 @@ struct Conjunction {
     std::uint16_t name = 0;
     std::vector<Value> values{};  // views into the program
   };
-  std::vector<Range> ranges{};         // one for each name
-  std::vector<Values> values{};        // each of one value, then those of several
-  std::vector<std::uint16_t> names{};  // other attributes that must be there
-  bool exact = true;                   // ranges and values say all
+  std::vector<Range> ranges{};                 // one for each name
+  std::vector<Values> values{};                // each of one value, then those of several
+  std::vector<std::uint16_t> names{};          // other attributes that must be there
+  std::vector<const Program::Node*> others{};  // the conditions that are neither values nor ranges
+  bool exact = true;                           // ranges and values say all
 };
 
 inline constexpr std::size_t conjunctions_max = 16;

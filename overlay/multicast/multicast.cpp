@@ -21,7 +21,7 @@ Multicast::Multicast(const MulticastContext& context, CastLedger& ledger, Rng rn
       pull_server_{context_, signatures_},
       courier_{context_, ledger, caster_.warm(), Rng{rng_}.fork("courier")},
       voucher_{context_, courier_, Rng{rng_}.fork("voucher")},
-      router_{context_, participation_, send_log_, signatures_, courier_},
+      router_{context_, participation_, send_log_, signatures_, courier_, summaries_},
       sparse_{context_, participation_, mesh_, puller_, courier_, voucher_},
       vouch_server_{context_, participation_, ledger, send_log_, signatures_, courier_, voucher_, router_},
       orphans_{context_, participation_, rng_, signatures_, courier_, voucher_, router_},
@@ -35,7 +35,7 @@ Multicast::Multicast(const MulticastContext& context, CastLedger& ledger, Rng rn
       selective_sender_{context_, send_log_, signatures_, courier_, voucher_, router_, sparse_},
       retransmitter_{context_, participation_, rng_, send_log_, caster_, router_},
       sender_(context_, participation_, send_log_, caster_, mesh_, courier_, voucher_, router_, intake_,
-              selective_sender_, retransmitter_) {
+              selective_sender_, retransmitter_, summaries_) {
   context_.own_tag = stream_tag_in(context_, {context_.self.id, context_.self.incarnation});
   set_retention(context_.retention);
 }
@@ -91,11 +91,32 @@ void Multicast::on_unreadable(const Duty& duty, Effects& fx) {
     send_log_.complete_unwanted({batch.first, batch.last()}, fx);
 }
 
+void Multicast::expect(Time now, StreamTag tag, Seq upto) {
+  if (const auto stream = sparse_.expect(now, tag))
+    voucher_.hear(now, *stream, upto);
+  else
+    detector_.expect(now, tag, upto);
+}
+
+std::string Multicast::obstacle_to_routing() const {
+  const Roster& roster = context_.roster;
+  const std::size_t receivers = roster.receivers().size();
+  if (context_.kept) return "this peer is a replica, and stores every event";
+  if (context_.centralised) return "the topic's sequencer is centralised";
+  if (!context_.routes_by_content()) return "a member runs a release that cannot route this kind of topic";
+  if (context_.lacks_witness() && context_.streams.size() > 1)
+    return "events with causes go to all members, since none is a replica or subscribes without a filter";
+  if (receivers > context_.config.select_always && 4 * roster.filtered() < 3 * receivers)
+    return "more than a quarter of the " + std::to_string(receivers) + " receivers have no filter";
+  return {};
+}
+
 void Multicast::on_link_up(Time now, const LinkInfo& link, Effects& fx) {
   caster_.on_link_up(now, link, fx);
   courier_.on_link_up(now, link, fx);
   selective_sender_.drain_unreachable(now, fx);
   mesh_.on_link_up(now, link, fx);
+  summaries_.on_link_up(now, link, fx);
   fingers_.on_change(now);
   start_requester_.on_link_up(link, fx);
 }
@@ -124,6 +145,7 @@ void Multicast::on_member_joined(Time now, const PeerId& peer, Effects& fx) {
 void Multicast::on_member_changed(Time now, const PeerId& peer, Effects& fx) {
   start_server_.on_member_changed(now, peer);
   voucher_.on_member(now, peer);
+  summaries_.on_roster_changed(now);
   if (const auto link = caster_.on_member_changed(peer)) sync_.on_new_receiver(now, *link, fx);
   mesh_.on_member_changed(now);
   fingers_.on_member_changed(now);
@@ -132,7 +154,8 @@ void Multicast::on_member_changed(Time now, const PeerId& peer, Effects& fx) {
 Time Multicast::next_deadline() const {
   return std::min({caster_.next_deadline(), mesh_.next_deadline(), fingers_.next_deadline(),
                    puller_.next_deadline(), courier_.next_deadline(), voucher_.next_deadline(),
-                   retransmitter_.next_deadline(), start_requester_.next_deadline()});
+                   retransmitter_.next_deadline(), start_requester_.next_deadline(),
+                   summaries_.next_deadline()});
 }
 
 void Multicast::on_deadline(Time now, bool repairs_waiting, Effects& fx, std::vector<Puller::Lost>& lost) {
@@ -144,7 +167,12 @@ void Multicast::on_deadline(Time now, bool repairs_waiting, Effects& fx, std::ve
   courier_.on_deadline(now, fx);
   selective_sender_.drain_unreachable(now, fx);
   sparse_.on_deadline(now, fx);
+  if (!context_.reliable || !context_.routes_by_content()) voucher_.again().clear();
   orphans_.run_due_rounds(now, fx);
+  if (summaries_.next_deadline() <= now) {
+    summaries_.on_deadline(now, fx);
+    sender_.send_pending(now, fx);
+  }
   detector_.skip_lost(now, lost, fx);
   retransmitter_.on_deadline(now, fx);
   start_requester_.on_deadline(now, fx);

@@ -16,6 +16,7 @@
 
 #include <optional>
 #include <span>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -41,6 +42,7 @@ class Multicast {
   void set_entry(Time now, std::optional<LinkId> entry, Effects& fx);
   void set_retention(Duration retention);
   void set_kept(const KeptStreams* kept) { context_.kept = kept; }
+  void set_memory(VouchServer::ReadMemory read) { vouch_server_.set_memory(std::move(read)); }
   // Retires a stream and drops its cached events. The caller's other users of the index must forget it.
   void retire(Time now, StreamIndex stream);
 
@@ -119,7 +121,12 @@ class Multicast {
 
   // --- Repair.
 
-  void expect(Time now, StreamTag tag, Seq upto) { detector_.expect(now, tag, upto); }
+  // The events of the stream up to here exist.
+  void expect(Time now, StreamTag tag, Seq upto);
+  // An event that is here waits for this one, which may have been filtered.
+  void hurry(Time now, StreamTag tag, Seq awaited) {
+    if (const auto stream = sparse_.expect(now, tag)) voucher_.hurry(now, *stream, awaited);
+  }
   void on(Time now, const LinkInfo& from, const wire::Have& m, Effects& fx) {
     detector_.on(now, from, m, fx);
   }
@@ -147,7 +154,19 @@ class Multicast {
 
   // --- Content routing and gap verification.
 
-  [[nodiscard]] bool routes_by_content() const { return router_.enabled(); }
+  [[nodiscard]] bool routes_targets() const { return router_.routes_targets(); }
+  [[nodiscard]] bool is_filtered() const { return sparse_.is_filtered(); }
+  // Why publishers may send this member every event, whatever its filter is. Empty: they do not.
+  [[nodiscard]] std::string obstacle_to_routing() const;
+  [[nodiscard]] bool awaits_questions(Time now) const { return voucher_.awaits_questions(now); }
+  [[nodiscard]] bool delays_sending() const { return summaries_.delays_sending(); }
+  const std::string& set_own_summary(SummaryExchange::Summary summary) {
+    return summaries_.set_own(std::move(summary));
+  }
+  void on(Time, const LinkInfo& from, const wire::SummaryAsk& m, Effects& fx) { summaries_.on(from, m, fx); }
+  void on(Time now, const LinkInfo& from, const wire::SummaryPart& m, Effects& fx) {
+    summaries_.on(now, from, m, fx);
+  }
   [[nodiscard]] bool selective() const { return router_.selective(); }
   [[nodiscard]] bool needs_divisible_batch() const { return router_.needs_divisible_batch(); }
   [[nodiscard]] bool matches_self(Bytes batch, Seq seq) { return router_.matches_self(batch, seq); }
@@ -155,15 +174,17 @@ class Multicast {
                                                                          std::string_view where) {
     return router_.matching_members(event, where);
   }
-  void on_own_entry_changed(Time now) { sparse_.on_own_entry_changed(now); }
+  // True: the filter has changed.
+  bool on_own_entry_changed(Time now) { return sparse_.on_own_entry_changed(now); }
   void on(Time now, const LinkInfo& from, const wire::News& m, Effects&) { sparse_.on(now, from, m); }
-  void on(Time now, const LinkInfo& from, const wire::Vouched& m, Effects& fx) {
-    sparse_.on(now, from, m, fx);
+  void on(Time now, const LinkInfo& from, const wire::Vouched& m, const EventRef& body, Effects& fx) {
+    sparse_.on(now, from, m, body, fx);
   }
   void on(Time now, const LinkInfo& from, const wire::Offer& m, Effects& fx) {
     orphans_.on(now, from, m, fx);
   }
   void on(Time now, const LinkInfo& from, const wire::Vouch& m, const EventRef& body, Effects& fx) {
+    if (m.to == context_.own_place()) summaries_.need(now, fx);
     vouch_server_.on(now, from, m, body, fx);
   }
   // The store has completed a read of VouchServer::store_reader.
@@ -172,6 +193,7 @@ class Multicast {
   }
   // The caller passes these on to the delivery queue.
   [[nodiscard]] std::span<const Voucher::Moved> moved() const { return sparse_.moved(); }
+  [[nodiscard]] std::vector<FilteredRun> take_filtered() { return voucher_.take_filtered(); }
   void clear_moved() { sparse_.clear_moved(); }
   [[nodiscard]] Time orphans_revealed_at() const { return sparse_.orphans_revealed_at(); }
 
@@ -219,6 +241,7 @@ class Multicast {
   Puller puller_;
   PullServer pull_server_;
 
+  SummaryExchange summaries_{context_};
   Courier courier_;
   Voucher voucher_;
   ContentRouter router_;

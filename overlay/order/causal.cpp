@@ -12,7 +12,7 @@ namespace boato {
 
 bool CausalOrder::on_batch(Time now, const Arrival& arrival, std::span<const SeqRange> fresh, Effects& fx) {
   meet(arrival.stream, fx);
-  await(now, arrival, fx);
+  await(now, arrival.stream, arrival.batch->first, wire::causes_of(arrival.bytes->bytes()), fx);
   const bool all = fifo_.on_batch(now, arrival, fresh, fx);
   moved(arrival.stream, fx);
   return all;
@@ -21,8 +21,17 @@ bool CausalOrder::on_batch(Time now, const Arrival& arrival, std::span<const Seq
 void CausalOrder::on_gap(StreamIndex stream, const StreamKey& key, SeqRange range, GapReason reason,
                          Effects& fx) {
   meet(stream, fx);
+  if (reliable_ && reason != GapReason::not_for_you && !BOATO_MUTANT(455)) {
+    losses_.push_back({stream, key, range, reason});
+    return settle(fx);
+  }
   fifo_.on_gap(stream, key, range, reason, fx);
   if (!BOATO_MUTANT(455)) moved(stream, fx);  // 455: who waits for a lost event waits on
+}
+
+void CausalOrder::on_filtered(Time now, StreamIndex stream, Seq event, Bytes causes, Effects& fx) {
+  meet(stream, fx);
+  await(now, stream, event, causes, fx);
 }
 
 void CausalOrder::start_at(StreamIndex stream, Seq frontier, Effects& fx) {
@@ -39,9 +48,10 @@ void CausalOrder::on_refill(const Arrival& arrival, SeqRange range, Effects& fx)
 
 void CausalOrder::forget(StreamIndex stream) {
   fifo_.forget(stream);
+  std::erase_if(losses_, [&](const Loss& loss) { return loss.stream == stream; });
   Way& way = way_of(stream);
   for (WaitId id : way.batches) {
-    std::erase(list_of(waits_[id].causes.back()), id);
+    unlist(id);
     std::erase(again_, id);
     waits_[id].causes.clear();
     free_.push_back(id);
@@ -115,15 +125,18 @@ std::vector<CausalOrder::WaitId>& CausalOrder::list_of(const wire::Cause& cause)
   return stream ? way_of(*stream).awaited : strange_;
 }
 
+// The cause's stream may have become known since the batch was listed.
+void CausalOrder::unlist(WaitId id) {
+  if (std::erase(list_of(waits_[id].causes.back()), id) == 0) std::erase(strange_, id);
+}
+
 // --- waiting
 
 // If the batch has causes that have not had their turn, its stream goes no further than it.
-void CausalOrder::await(Time now, const Arrival& arrival, Effects& fx) {
-  const Bytes causes = wire::causes_of(arrival.bytes->bytes());
-  const Seq first = arrival.batch->first;
-  if (causes.empty() || first < fifo_.next_of(arrival.stream)) return;
+void CausalOrder::await(Time now, StreamIndex stream, Seq first, Bytes causes, Effects& fx) {
+  if (causes.empty() || first < fifo_.next_of(stream)) return;
   const auto waits_for = [&](WaitId id) { return waits_[id].first == first; };
-  if (std::ranges::any_of(way_of(arrival.stream).batches, waits_for)) return;
+  if (std::ranges::any_of(way_of(stream).batches, waits_for)) return;
   if (free_.empty()) {
     free_.push_back(static_cast<WaitId>(waits_.size()));
     waits_.emplace_back();
@@ -132,18 +145,18 @@ void CausalOrder::await(Time now, const Arrival& arrival, Effects& fx) {
   Wait& wait = waits_[id];
   wire::CausesReader reader{causes};
   wire::Cause cause;
-  const StreamTag own = way_of(arrival.stream).tag;
+  const StreamTag own = way_of(stream).tag;
   while (reader.next(cause))
     if (cause.stream != own && !had_turn(cause)) wait.causes.push_back(cause);
   if (!look_for_cause(id)) return;
   free_.pop_back();
-  wait.stream = arrival.stream;
+  wait.stream = stream;
   wait.first = first;
   wait.since = now;
   deadline_ = std::min(deadline_, now + (reliable_ ? config_.cause_wait : config_.gap_wait));
-  std::vector<WaitId>& batches = way_of(arrival.stream).batches;
+  std::vector<WaitId>& batches = way_of(stream).batches;
   batches.insert(std::ranges::upper_bound(batches, first, {}, [&](WaitId i) { return waits_[i].first; }), id);
-  fifo_.set_limit(arrival.stream, waits_[batches.front()].first, fx);
+  fifo_.set_limit(stream, waits_[batches.front()].first, fx);
 }
 
 // False: all causes have had their turn.
@@ -176,7 +189,7 @@ void CausalOrder::retire(StreamIndex stream, Effects& fx) {
     const std::vector<WaitId>& batches = way_of(stream).batches;
     if (batches.empty() || waits_[batches.front()].first >= fifo_.next_of(stream)) return;
     const WaitId id = batches.front();
-    std::erase(list_of(waits_[id].causes.back()), id);
+    unlist(id);
     std::erase(again_, id);
     end(id, fx);
   }
@@ -187,8 +200,27 @@ void CausalOrder::moved(StreamIndex stream, Effects& fx) {
   settle(fx);
 }
 
+// The causes of lost events are unknown. A stream therefore passes a loss only when nothing else can be
+// delivered, and only up to the next number that a batch waits for: that batch may be a cause of the rest.
+bool CausalOrder::pass_loss(Effects& fx) {
+  const auto loss = std::ranges::find_if(
+      losses_, [&](const Loss& entry) { return entry.range.first <= fifo_.next_of(entry.stream); });
+  if (loss == losses_.end()) return false;
+  Loss step = *loss;
+  for (const Wait& wait : waits_)
+    for (const wire::Cause& cause : wait.causes)
+      if (cause.stream == way_of(step.stream).tag && step.range.holds(cause.seq)) step.range.last = cause.seq;
+  if (step.range.last == loss->range.last)
+    losses_.erase(loss);
+  else
+    loss->range.first = next(step.range.last);
+  fifo_.on_gap(step.stream, step.key, step.range, step.reason, fx);
+  moved_.push_back(step.stream);
+  return true;
+}
+
 void CausalOrder::settle(Effects& fx) {
-  while (!moved_.empty() || !again_.empty()) {
+  while (!moved_.empty() || !again_.empty() || pass_loss(fx)) {
     if (!again_.empty()) {
       const WaitId id = again_.back();
       again_.pop_back();
@@ -215,7 +247,7 @@ void CausalOrder::on_deadline(Time now, Effects& fx) {
   for (WaitId id = 0; id < waits_.size(); ++id) {
     if (waits_[id].causes.empty() || waits_[id].since + patience > now) continue;
     if (reliable_ && !hopeless(now, id)) continue;
-    std::erase(list_of(waits_[id].causes.back()), id);
+    unlist(id);
     if (reliable_) {
       fx.count(Counter::causes_forgone);
       waits_[id].causes.pop_back();
@@ -229,7 +261,8 @@ void CausalOrder::on_deadline(Time now, Effects& fx) {
   for (const Wait& wait : waits_) {
     if (wait.causes.empty()) continue;
     const Time due = wait.since + patience;
-    deadline_ = std::min(deadline_, due > now ? due : now + patience);
+    deadline_ =
+        std::min(deadline_, due > now ? due : now + std::min<Duration>(patience, std::chrono::seconds{1}));
   }
 }
 
@@ -242,8 +275,9 @@ bool CausalOrder::hopeless(Time now, WaitId id) const {
     if (!stream) return steps == 0;
     const std::vector<WaitId>* batches =
         stream->raw() < ways_.size() ? &ways_[stream->raw()].batches : nullptr;
-    if (!batches || batches->empty())
-      return steps == 0 && streams_->last_change(*stream) + config_.cause_wait <= now;
+    // Giving up a sparse stream changes it once more, late in the wait.
+    const Duration quiet = (*streams_)[*stream].sparse() ? config_.cause_wait / 5 : config_.cause_wait;
+    if (!batches || batches->empty()) return steps == 0 && streams_->last_change(*stream) + quiet <= now;
     at = batches->front();
     if (at == id) return true;
   }

@@ -32,6 +32,16 @@ class CausalOrder {
   // As FifoOrder's.
   bool on_batch(Time now, const Arrival& arrival, std::span<const SeqRange> fresh, Effects& fx);
   void on_gap(StreamIndex stream, const StreamKey& key, SeqRange range, GapReason reason, Effects& fx);
+  // Call it before the gap for a filtered event. Later events still come after its causes.
+  void on_filtered(Time now, StreamIndex stream, Seq event, Bytes causes, Effects& fx);
+  // Calls f(StreamTag, Seq) for the causes that hold up a stream, if any event is held.
+  template <class F>
+  void each_awaited(F&& f) const {
+    if (!fifo_.holds_events()) return;
+    for (const Way& way : ways_)
+      if (!way.batches.empty())
+        for (const wire::Cause& cause : waits_[way.batches.front()].causes) f(cause.stream, cause.seq);
+  }
   void start_at(StreamIndex stream, Seq frontier, Effects& fx);
   void forget(StreamIndex stream);
   // These had their turn while the topic was open here before.
@@ -67,17 +77,26 @@ class CausalOrder {
     wire::Cause cause;
     bool lost = false;  // given up before a batch of the stream came: to be stated then
   };
+  struct Loss {
+    StreamIndex stream;
+    StreamKey key;
+    SeqRange range;
+    GapReason reason;
+  };
   static constexpr std::size_t over_max = 256;
 
   Way& way_of(StreamIndex stream);
   void meet(StreamIndex stream, Effects& fx);
-  void await(Time now, const Arrival& arrival, Effects& fx);
+  void await(Time now, StreamIndex stream, Seq first, Bytes causes, Effects& fx);
   [[nodiscard]] bool had_turn(const wire::Cause& cause) const;
   [[nodiscard]] std::vector<WaitId>& list_of(const wire::Cause& cause);
+  void unlist(WaitId id);
   bool look_for_cause(WaitId id);
   void retire(StreamIndex stream, Effects& fx);
   void end(WaitId id, Effects& fx);
   void moved(StreamIndex stream, Effects& fx);
+  // False: no stream has reached a loss.
+  bool pass_loss(Effects& fx);
   void settle(Effects& fx);
   [[nodiscard]] bool hopeless(Time now, WaitId id) const;
   void lose(const wire::Cause& cause, Effects& fx);
@@ -94,6 +113,7 @@ class CausalOrder {
   std::vector<WaitId> again_;       // whose cause has had its turn: look for the next
   std::vector<StreamIndex> moved_;  // whoever waits for them has to be looked at
   std::vector<Over> over_;          // of streams that are not here (any more)
+  std::vector<Loss> losses_;        // that their streams have not passed yet
   Time deadline_ = never;
 };
 

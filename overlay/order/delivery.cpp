@@ -83,7 +83,7 @@ void DeliveryQueue::forget(StreamIndex stream) {
 }
 
 void DeliveryQueue::had(std::span<const wire::Cause> causes) {
-  if (CausalOrder* causal = std::get_if<CausalOrder>(&policy_)) causal->had(causes);
+  if (CausalOrder* policy = causal()) policy->had(causes);
 }
 
 bool DeliveryQueue::spilled() const {

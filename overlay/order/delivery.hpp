@@ -32,6 +32,9 @@ class DeliveryQueue {
   [[nodiscard]] TotalOrder* total() { return std::get_if<TotalOrder>(&policy_); }
   [[nodiscard]] const TotalOrder* total() const { return std::get_if<TotalOrder>(&policy_); }
 
+  // Null unless the order is causal.
+  [[nodiscard]] CausalOrder* causal() { return std::get_if<CausalOrder>(&policy_); }
+
   // The runs of a batch that were new (Fresh::ranges). Whoever accounted them calls this once, in the same
   // turn. False: some had to be left to the event cache (counted as held_overflow here); nothing is lost by
   // it, and no number is un-accounted. Call refill after each on_batch and on_gap of a queue that has

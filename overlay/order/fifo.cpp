@@ -62,6 +62,7 @@ FifoOrder::Held FifoOrder::pop_front(Queue& q) {
   Held item = std::move(q.held[0]);
   q.held.pop_front();
   budget_->give(cost(item));
+  batches_ -= item.bytes ? 1 : 0;
   return item;
 }
 
@@ -118,6 +119,7 @@ void FifoOrder::insert(Queue& q, StreamIndex stream, const Held& item) {
   while (place > 0 && q.held[place - 1].range.first > item.range.first) --place;
   if (q.held.empty() && q.spilled.raw() == 0) waiting_.push_back(stream);
   q.held.insert(place, item);
+  batches_ += item.bytes ? 1 : 0;
   if (gives_up_) deadline_ = std::min(deadline_, item.at + config_.gap_wait);
 }
 
@@ -175,7 +177,9 @@ void FifoOrder::on_gap(StreamIndex stream, const StreamKey& key, SeqRange range,
   if (range.last < q.next) return;
   Seq from = std::max(range.first, q.next);
   // What is held inside the run stays: the gap is stated for the rest.
-  for (std::size_t i = 0; i < q.held.size() && from <= range.last; ++i) {
+  std::size_t i = q.held.size();
+  while (i > 0 && q.held[i - 1].range.last >= from) --i;
+  for (; i < q.held.size() && from <= range.last; ++i) {
     const SeqRange have = q.held[i].range;
     if (have.last < from) continue;
     if (have.first > range.last) break;

@@ -72,6 +72,7 @@ class FifoOrder {
   // Waits no longer for anything up to `upto`: what is not here, or lies beyond the limit, is stated as lost.
   void lose(StreamIndex stream, const StreamKey& key, Seq upto, Effects& fx);
 
+  [[nodiscard]] bool holds_events() const { return batches_ > 0 || spilled(); }
   [[nodiscard]] bool spilled() const { return spilled_ > 0; }
   // f(StreamIndex, SeqRange) for each stream whose next numbers may have been spilled: from the one it waits
   // for up to what it holds. f must not change the queue.
@@ -160,6 +161,7 @@ class FifoOrder {
   std::vector<StreamIndex> waiting_;  // those that hold or have spilled something
   std::vector<StreamIndex> due_;      // of on_deadline
   std::size_t spilled_ = 0;           // of them, those that have spilled
+  std::size_t batches_ = 0;           // held items that are no gaps
   Time deadline_ = never;
 };
 

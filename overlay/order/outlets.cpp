@@ -119,6 +119,12 @@ void Outlets::advance(StreamIndex stream, const StreamKey& key, Seq frontier, Ef
   for (const auto& queue : weaker_) queue->advance(stream, key, frontier, fx);
 }
 
+void Outlets::on_filtered(Time now, StreamIndex stream, SeqRange events, Bytes causes, Effects& fx) {
+  now_ = now;
+  if (CausalOrder* causal = queue_.causal()) causal->on_filtered(now, stream, events.first, causes, fx);
+  on_gap(stream, streams_[stream].key(), events, GapReason::not_for_you, fx);
+}
+
 void Outlets::forget(StreamIndex stream) {
   if (gate_) gate_->forget(stream);
   queue_.forget(stream);

@@ -37,6 +37,14 @@ class Outlets {
   void on_gap(StreamIndex stream, const StreamKey& key, SeqRange range, GapReason reason, Effects& fx);
   void start_at(StreamIndex stream, Seq frontier, Effects& fx);
   void advance(StreamIndex stream, const StreamKey& key, Seq frontier, Effects& fx);
+  // In an ordered topic this takes the place of advance(). `causes` are those of the first event.
+  void on_filtered(Time now, StreamIndex stream, SeqRange events, Bytes causes, Effects& fx);
+  // Calls f(StreamTag, Seq) for missing events that hold up the events of other streams.
+  template <class F>
+  void each_awaited(F&& f) {
+    if (const TotalOrder* total = queue_.total(); total && total->is_pressed()) total->each_missing(f);
+    if (const CausalOrder* causal = queue_.causal()) causal->each_awaited(f);
+  }
   void forget(StreamIndex stream);
   // Takes back from the cache what could not be held, if its turn has come.
   void refill(TopicSlot topic, const EventCache& cache, Effects& fx);

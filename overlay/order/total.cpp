@@ -19,6 +19,7 @@ TotalOrder::Queue& TotalOrder::queue_of(StreamIndex stream) {
 
 void TotalOrder::drop_front(Queue& q) {
   budget_->give(cost(q.held.front()));
+  batches_ -= q.held.front().bytes ? 1 : 0;
   q.held.pop_front();
 }
 
@@ -26,6 +27,7 @@ void TotalOrder::insert(StreamIndex stream, Held item) {
   Queue& q = queue_of(stream);
   std::size_t at = q.held.size();
   while (at > 0 && q.held[at - 1].range.first > item.range.first) --at;
+  batches_ += item.bytes ? 1 : 0;
   q.held.insert(at, std::move(item));
   if (!std::exchange(q.listed, true)) waiting_.push_back(stream);
 }
@@ -54,7 +56,9 @@ void TotalOrder::on_gap(StreamIndex stream, SeqRange range, GapReason reason) {
   Queue& q = queue_of(stream);
   if (next_ == 0 || range.last <= q.passed()) return;
   Seq from = std::max(range.first, next(q.passed()));
-  for (std::size_t i = 0; i < q.held.size() && from <= range.last; ++i) {  // what is held inside stays
+  std::size_t i = q.held.size();
+  while (i > 0 && q.held[i - 1].range.last >= from) --i;
+  for (; i < q.held.size() && from <= range.last; ++i) {  // what is held inside stays
     const SeqRange have = q.held[i].range;
     if (have.last < from) continue;
     if (have.first > range.last) break;
@@ -122,6 +126,16 @@ void TotalOrder::forget(StreamIndex stream) {
   if (q.listed) std::erase(waiting_, stream);
   q = Queue{};
   if (recall_ && recall_->stream == stream) recall_.reset();
+}
+
+void TotalOrder::forget_filtered() {
+  for (const StreamIndex stream : waiting_) {
+    Ring<Held>& held = queues_[stream.raw()].held;
+    Ring<Held> kept;
+    for (std::size_t i = 0; i < held.size(); ++i)
+      if (held[i].bytes || held[i].reason != GapReason::not_for_you) kept.push_back(std::move(held[i]));
+    held = std::move(kept);
+  }
 }
 
 // --- numbers

@@ -61,6 +61,10 @@ class TotalOrder {
   void on_gap(StreamIndex stream, SeqRange range, GapReason reason);
   void start_at(StreamIndex stream, Seq frontier);
   void forget(StreamIndex stream);
+  // The filter has changed, so the events that it had left out and that have no turn yet are recalled.
+  void forget_filtered();
+  // An event, or a long row of numbers, waits for its turn.
+  [[nodiscard]] bool is_pressed() const { return batches_ > 0 || runs_.size() > config_.runs_max / 64; }
 
   // What is due and has left the cache, after drain(): to be asked for now. Whoever gets some of it back puts
   // it there and says so; when nobody has answered it is given up, and drain() is due once more.
@@ -184,6 +188,7 @@ class TotalOrder {
   Time ask_at_ = never, hole_at_ = never;
   std::uint64_t planned_for_ = 0;  // the number that these wait for
   std::optional<Recall> recall_;
+  std::size_t batches_ = 0;  // held items that are no gaps
 };
 
 }  // namespace boato

@@ -31,10 +31,16 @@ std::size_t PastReader::quorum() const {
                          : context_.set.quorum();
 }
 
-std::optional<LinkId> PastReader::any_link() {
+bool PastReader::is_far(LinkId link) const {
+  const LinkInfo* info = context_.links.find(link);
+  return info && has_nearer_replica(*info, context_.set, context_.links, context_.self.id);
+}
+
+std::optional<LinkId> PastReader::any_link(bool only_near) {
   const auto voters = context_.set.voters();
   for (std::size_t i = 0; i < voters.size(); ++i)
-    if (const auto link = link_to(voters[++turn_ % voters.size()])) return link;
+    if (const auto link = link_to(voters[++turn_ % voters.size()]); link && !(only_near && is_far(*link)))
+      return link;
   return std::nullopt;
 }
 
@@ -137,8 +143,10 @@ void PastReader::ask(Time now, Effects& fx) {
   if (asked_) {
     if (now < asked_until_) return wake(asked_until_);
     asked_.reset();
+    asks_all_until_ = now + context_.config.unsure_after;
     if (++silent_ >= silent_max && asked_place_) end_place(now);
   }
+  if (main_ && is_far(*main_)) end_place(now);
   std::array<std::byte, spans_part_bytes> room;
   SpanWriter writer{room};
   asked_due_ = now + rng_.jitter(context_.config.again_after);
@@ -153,18 +161,19 @@ void PastReader::ask(Time now, Effects& fx) {
     const Seq upto = limited(t, t.ahead > Seq{} ? Seq{t.ahead.raw() - 1} : t.want);
     if (!writer.add({t.key.publisher, t.key.incarnation, t.done, upto})) break;
     ++count;
+    if (now - t.since > 2 * context_.config.unsure_after) asks_all_until_ = now + context_.config.again_after;
     t.due = asked_due_;
     wake(t.due);
   }
   if (count == 0 && place_ == 0) return;
   asked_place_ = count == 0;
-  asked_ = asked_place_ ? main_ : any_link();
+  asked_ = asked_place_ ? main_ : any_link(now >= asks_all_until_);
   if (!asked_) return wake(now + asking_retry);
   asked_until_ = now + 2 * context_.config.again_after;
   wake(asked_until_);
-  fx.send(
-      *asked_, Flow::control,
-      wire::PastRead{context_.tag, id_.raw(), asked_place_ ? place_ : 0, writer.written(), context_.where});
+  answer_is_empty_ = true;
+  window_.send(now, *asked_,
+               {context_.tag, id_.raw(), asked_place_ ? place_ : 0, writer.written(), context_.where}, fx);
   fx.count(Counter::pulls_sent);
 }
 

@@ -156,6 +156,14 @@ void NumberedReader::expire(StreamTag tag, SeqRange range) {
   if (range.first <= range.last) keep(tag, range.first, {range.last, {}});
 }
 
+void NumberedReader::on_filtered(Time now, StreamTag stream, SeqRange events) {
+  if (context_.where.empty() || !read_ || given_.size() >= context_.config.runs_max) return;
+  const bool served = served_;
+  keep(stream, events.first, {events.last, {}, true});
+  served_ = served;
+  if (!runs_.empty()) wake(now);
+}
+
 void NumberedReader::keep(StreamTag tag, Seq first, Given given) {
   if (given.last <= sources_[tag].done) return;
   const auto [at, fresh] = given_.try_emplace({tag, first}, given);
@@ -239,6 +247,13 @@ bool NumberedReader::serve(Time now, TopicSlot slot, const StreamSet& streams, c
   if (const Given* here = given(run.stream, run.first)) {
     out.batch = here->bytes;
     last = here->last;
+    if (here->filtered) {
+      const std::uint64_t count = std::min(run.last(), last).raw() - run.first.raw() + 1;
+      tell_gap(count, GapReason::not_for_you, fx);
+      begun_ = true;
+      pass(count);
+      return true;
+    }
     if (here->bytes.empty()) {
       skip_to_floor(fx);
       if (next_ != run.number) return true;
@@ -274,7 +289,7 @@ bool NumberedReader::serve(Time now, TopicSlot slot, const StreamSet& streams, c
       if (later.stream != run.stream) continue;
       bool exists =
           std::any_of(given_.lower_bound({run.stream, Seq{}}), given_.upper_bound({run.stream, later.last()}),
-                      [](const auto& entry) { return !entry.second.bytes.empty(); });
+                      [](const auto& entry) { return !entry.second.bytes.empty() || entry.second.filtered; });
       if (index)
         cache.each(slot, *index, {later.first, later.last()}, [&](const CachedBatch&) {
           exists = true;
@@ -307,7 +322,9 @@ std::optional<LinkId> NumberedReader::any_link() {
     const LinkInfo* link = context_.links.find(voter);
     if (voter != context_.self.id && !link) continue;
     ++reachable;
-    if (!chosen && link) chosen = link->id;
+    if (!chosen && link &&
+        (asks_front_ || asks_all_ || !has_nearer_replica(*link, context_.set, context_.links, PeerId{})))
+      chosen = link->id;
   }
   if (!chosen && reachable > 0) chosen = LinkId{};  // a replica on this peer is spoken to over link zero
   if (reachable < (channel_start_.minority ? 1 : context_.set.quorum()))
@@ -319,18 +336,20 @@ std::optional<LinkId> NumberedReader::any_link() {
 // known. While much of that waits for its turn, only for the very next.
 void NumberedReader::ask(Time now, const StreamSet& streams, Effects& fx) {
   if (asked_ && now < asked_until_) return wake(asked_until_);
+  asks_all_ = asked_.has_value();
   asked_.reset();
   if (now < ask_at_) return wake(ask_at_);
   const NumberedRun& front = runs_.front();
   // The copy of a live event is on its way.
   const auto index = streams.find(front.stream);
   const bool came = index && streams[*index].accounted(front.first);
-  if (read_ && next_ > past_ && !came && now - waits_since_ < context_.config.hole_wait)
+  if (read_ && next_ > past_ && !came && now >= eager_until_ &&
+      now - waits_since_ < context_.config.hole_wait)
     return wake(waits_since_ + context_.config.hole_wait);
   std::size_t unnamed = 0;
   spans_.clear();
   const bool only_front = asks_front_ || given_bytes_ >= context_.config.cached_bytes;
-  const std::size_t looked_at = only_front ? 1 : context_.config.runs_asked;
+  const std::size_t looked_at = only_front ? 1 : context_.config.runs_asked * (1 + (window_.bytes() >> 20));
   for (std::size_t i = 0; i < runs_.size() && i < looked_at; ++i) {
     const NumberedRun& run = runs_[i];
     Source& source = sources_[run.stream];
@@ -369,7 +388,7 @@ void NumberedReader::ask(Time now, const StreamSet& streams, Effects& fx) {
   SpanWriter writer{room};
   for (const StreamSpan& span : spans_)
     if (!writer.add(span)) break;
-  fx.send(*asked_, Flow::control, wire::PastRead{context_.tag, id_.raw(), 0, writer.written(), {}});
+  window_.send(now, *asked_, {context_.tag, id_.raw(), 0, writer.written(), context_.where}, fx);
 }
 
 void NumberedReader::on_deadline(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache,
@@ -408,7 +427,10 @@ void NumberedReader::on_deadline(Time now, TopicSlot slot, const StreamSet& stre
 void NumberedReader::set_room(Time now, bool room) {
   if (std::exchange(room_, room) == room) return;
   waits_since_ = never;
-  if (room) wake(now);
+  if (room)
+    wake(now);
+  else
+    window_.on_backpressure();
 }
 
 // --- answers
@@ -445,9 +467,20 @@ bool NumberedReader::on(Time now, const LinkInfo& from, const wire::PastGive& gi
                         Effects& fx) {
   if (!context_.set.has(from.peer)) return true;
   if (!read_spans(give.spans, spans_)) return false;
-  for (const StreamSpan& s : spans_)
-    expire(wire::stream_tag(*context_.self.crypto, context_.topic, s.publisher, s.incarnation),
-           {next(s.from), s.upto});
+  const bool filtered = (give.flags & wire::past_passed) != 0;
+  if (filtered && context_.where.empty()) return false;
+  if (asked_ == from.id) {
+    window_.on_part(now, give);
+    asked_until_ = now + 2 * context_.config.again_after;
+    if (window_.bytes() > 0) wake(now);
+  }
+  for (const StreamSpan& s : spans_) {
+    const StreamTag tag = wire::stream_tag(*context_.self.crypto, context_.topic, s.publisher, s.incarnation);
+    if (filtered)
+      keep(tag, next(s.from), {s.upto, {}, true});
+    else
+      expire(tag, {next(s.from), s.upto});
+  }
   if (body.size() > 0) {
     const auto batch = wire::parse_batch(body.bytes(), wire::payload_bytes_limit);
     if (!batch) return false;

@@ -17,6 +17,7 @@
 #include "overlay/effects/self.hpp"
 #include "overlay/order/numbered_run.hpp"
 #include "overlay/past/config.hpp"
+#include "overlay/past/read_window.hpp"
 #include "overlay/stream/event_cache.hpp"
 #include "overlay/stream/stream_set.hpp"
 #include "overlay/wire/past_messages.hpp"
@@ -27,6 +28,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -42,6 +44,7 @@ class NumberedReader {
     TopicTag tag;
     TopicId topic;
     Order order;
+    std::string where{};  // replicas may leave out what this predicate does not take; empty: nothing
   };
   // `from`: the first number that is wanted; 1: the first that is kept.
   NumberedReader(const Context& context, ReaderId id, std::uint64_t from)
@@ -73,7 +76,10 @@ class NumberedReader {
   // A live batch has arrived. Its number may have come first.
   void on_payload(Time now) {
     if (!runs_.empty()) wake(now);
+    if (!context_.where.empty()) eager_until_ = now + context_.config.hole_wait;
   }
+  // These live events have not matched this peer's filter, which includes that of the reader.
+  void on_filtered(Time now, StreamTag stream, SeqRange events);
 
   void set_room(Time now, bool room);
   // Answers of replicas. False: malformed, or a signature that does not hold.
@@ -94,7 +100,8 @@ class NumberedReader {
   };
   struct Given {  // by a replica, before its turn
     Seq last;
-    EventRef bytes;  // empty: it has expired
+    EventRef bytes;  // empty: it has expired, or is filtered
+    bool filtered = false;
   };
   using GivenAt = std::pair<StreamTag, Seq>;
 
@@ -143,7 +150,10 @@ class NumberedReader {
   std::uint64_t waits_for_ = 0;  // ... which is this one
   std::optional<LinkId> asked_;
   Time asked_until_{}, ask_at_{};
-  bool served_ = false;           // the answer has had something
+  Time eager_until_{};  // a live event waits, and the missing ones before it were probably filtered
+  ReadWindow window_;
+  bool asks_all_ = false;  // the last request had no answer, so the distant replicas take their turns too
+  bool served_ = false;    // the answer has had something
   bool own_store_lacks_ = false;  // the last request to this peer's own replica brought nothing
   bool answer_is_empty_ = true;
   bool asks_front_ = false;  // a replica has lacked the next event, so the others are asked for it alone

@@ -232,7 +232,8 @@ void PastReader::begin(Time now, const StreamSet& known) {
 }
 
 void PastReader::set_room(Time now, bool room) {
-  if (std::exchange(room_, room) == room || !room) return;
+  if (std::exchange(room_, room) == room) return;
+  if (!room) return window_.on_backpressure();
   for (Track& t : tracks_)
     if (t.want > t.done) t.since = t.due = now;
   wake(now);
@@ -312,6 +313,11 @@ bool PastReader::on(Time now, const LinkInfo& from, const wire::PastGive& give, 
                     Effects& fx) {
   if (!context_.set.has(from.peer) || !begun_) return true;
   if (!read_spans(give.spans, spans_)) return false;
+  if (asked_ == from.id) {
+    window_.on_part(now, give);
+    asked_until_ = now + 2 * context_.config.again_after;
+    answer_is_empty_ = answer_is_empty_ && body.size() == 0 && spans_.empty();
+  }
   const bool passed = (give.flags & wire::past_passed) != 0;
   if (passed && context_.where.empty()) return false;  // we want everything: nothing is hidden from us
   for (const StreamSpan& s : spans_) {
@@ -374,6 +380,7 @@ void PastReader::answered(Time now, const LinkInfo& from, const wire::PastGive& 
   if (asked_ != from.id) return;
   asked_.reset();
   silent_ = 0;
+  if (answer_is_empty_ && !asked_place_) asks_all_until_ = now + context_.config.unsure_after;
   if (asked_place_) {
     if (place_ > 0) place_ = std::max(place_, give.place);
     if (!more) end_place(now);

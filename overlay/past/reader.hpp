@@ -18,6 +18,7 @@
 #include "overlay/effects/self.hpp"
 #include "overlay/order/outlets.hpp"
 #include "overlay/past/config.hpp"
+#include "overlay/past/read_window.hpp"
 #include "overlay/stream/event_cache.hpp"
 #include "overlay/stream/stream_set.hpp"
 #include "overlay/wire/past_messages.hpp"
@@ -53,6 +54,7 @@ class PastReader {
   PastReader(const Context& context, ReaderId id, PastStart start, Rng rng)
       : context_{context}, id_{id}, start_{std::move(start)}, rng_{rng} {}
 
+  [[nodiscard]] const std::string& where() const { return context_.where; }
   [[nodiscard]] ReaderId id() const { return id_; }
   // Before begin(): a cursor has taken these streams up to `upto`. It is owed what lies above, and all of the
   // others.
@@ -149,7 +151,8 @@ class PastReader {
   [[nodiscard]] std::size_t quorum() const;
   [[nodiscard]] bool sure(Time now) const;
   [[nodiscard]] std::optional<LinkId> link_to(const PeerId& voter) const;
-  [[nodiscard]] std::optional<LinkId> any_link();
+  [[nodiscard]] bool is_far(LinkId link) const;
+  [[nodiscard]] std::optional<LinkId> any_link(bool only_near = false);
   void ask_starts(Time now, Effects& fx);
   void ask_values(Time now, Effects& fx);
   void from_cache(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache, Effects& fx);
@@ -195,7 +198,10 @@ class PastReader {
   std::optional<LinkId> asked_;
   Time asked_until_ = never, asked_due_ = never;
   bool asked_place_ = false;
-  unsigned silent_ = 0;  // questions in a row without an answer
+  ReadWindow window_;
+  bool answer_is_empty_ = true;
+  Time asks_all_until_{};  // a near replica has failed, so the distant ones take their turns too
+  unsigned silent_ = 0;    // questions in a row without an answer
   // Last values: from one replica, until it has given all.
   bool values_ = false;
   std::optional<LinkId> values_of_;

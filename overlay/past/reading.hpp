@@ -49,7 +49,7 @@ struct Telling {
   std::optional<Inheritance> inheritance{};  // it does not hold everything yet
   Trimmer trimmer{};                         // idle unless the topic has checkpoints
   [[nodiscard]] Time next_deadline() const {
-    return std::min({cursors.next_deadline(), trimmer.next_deadline(),
+    return std::min({teller.next_deadline(), cursors.next_deadline(), trimmer.next_deadline(),
                      inheritance ? inheritance->next_deadline() : never});
   }
 };

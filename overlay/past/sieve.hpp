@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 namespace boato {
 
@@ -23,21 +24,36 @@ class Sieve {
     if (auto predicate = Predicate::parse(where)) predicate_ = std::move(*predicate);
   }
 
-  // The numbers of a batch of which the reader wants nothing.
-  [[nodiscard]] std::optional<StreamSpan> leaves_out(const EventRef& bytes) {
+  // The runs of the batch's events that the reader wants. Empty: it gets the whole batch.
+  [[nodiscard]] std::optional<std::vector<SeqRange>> wanted(const EventRef& bytes) {
     if (!predicate_) return std::nullopt;
     const auto batch = wire::parse_batch(bytes.bytes(), wire::payload_bytes_limit);
     if (!batch) return std::nullopt;
     const std::uint64_t cost = std::uint64_t{predicate_->cost()} * batch->count;
     if (cost > left_ns_) return std::nullopt;
     left_ns_ -= cost;
-    bool wanted = false;
-    events_.each(*batch, [&](const Subject& event) { return !(wanted = predicate_->matches(event)); });
-    if (wanted) return std::nullopt;
-    return StreamSpan{batch->publisher, batch->incarnation, Seq{batch->first.raw() - 1}, batch->last()};
+    std::vector<SeqRange> runs;
+    std::size_t matches = 0;
+    // A piece repeats the header and costs the reader a signature check, so many pieces save nothing.
+    const auto is_worth_cutting = [&] {
+      const std::size_t spared = batch->events.size() * (batch->count - matches) / batch->count;
+      return matches == 0 || (batch->divisible() && spared >= runs.size() * piece_worth_bytes);
+    };
+    Seq seq = batch->first;
+    events_.each(*batch, [&](const Subject& event) {
+      if (predicate_->matches(event)) {
+        ++matches;
+        if (runs.empty() || next(runs.back().last) != seq) runs.push_back({seq, seq});
+        runs.back().last = seq;
+      }
+      seq = next(seq);
+      return is_worth_cutting();
+    });
+    return is_worth_cutting() ? std::optional{std::move(runs)} : std::nullopt;
   }
 
  private:
+  static constexpr std::size_t piece_worth_bytes = 4096;
   std::uint64_t left_ns_ = 20'000'000;  // for one answer of the store, by the worst case of each event
   std::optional<Predicate> predicate_;
   BatchReader events_;

@@ -3,8 +3,10 @@
 
 #include "overlay/base/mutant.hpp"
 #include "overlay/interest/limits.hpp"
+#include "overlay/past/read_window.hpp"
 #include "overlay/past/sieve.hpp"
 #include "overlay/past/spans.hpp"
+#include "overlay/stream/divider.hpp"
 #include "overlay/wire/batch.hpp"
 
 #include <algorithm>
@@ -14,6 +16,10 @@ namespace boato {
 namespace {
 
 constexpr std::size_t left_out_max = 128;  // spans of one message
+// A page must fit into the link's repair queue behind this backlog.
+constexpr std::size_t page_backlog_max = std::size_t{256} << 10;
+constexpr std::size_t page_charge_least = std::size_t{64} << 10;  // also if its events were filtered
+constexpr Duration page_poll_every = std::chrono::milliseconds{1};
 
 }  // namespace
 
@@ -111,10 +117,15 @@ void PastTeller::tell(LinkId to, ReaderId reader, const PastStart& start, std::u
   send(false);
 }
 
-bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const KeptStreams& kept, Effects& fx) {
+bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const KeptStreams& kept, Effects& fx,
+                    std::uint64_t window) {
   if (read.where.size() > predicate_bytes_max) return false;
   ReadWish wish{from.id,    context_.tag, context_.topic,         ReaderId{read.reader}, {},
                 read.place, {},           std::string{read.where}};
+  wish.window = std::min(window, read_window_max);
+  std::erase_if(next_pages_, [&](const NextPage& page) {
+    return page.wish.to == wish.to && page.wish.reader == wish.reader;
+  });
   if (read.place > 0) {
     this->read(std::move(wish), kept, fx);
     return true;
@@ -188,20 +199,77 @@ void PastTeller::on_read(const ReadWish& wish, const ReadAnswer& answer, const K
     why = reason;
     left_out.push_back(span);
   };
+  std::size_t sent = 0;
+  const auto send = [&](const EventRef& batch) {
+    give(wish, why, 0, left_out, batch, fx);
+    left_out.clear();
+    sent += batch.size();
+  };
+  Divider divider;
   Sieve sieve{wish.where, context_.name};
   auto gone = answer.expired.begin();
   for (std::size_t i = 0; i <= answer.batches.size(); ++i) {
     for (; gone != answer.expired.end() && gone->before <= i; ++gone) leave_out(gone->span, 0);
     if (i == answer.batches.size()) break;
-    if (const auto unwanted = sieve.leaves_out(answer.batches[i])) {
-      leave_out(*unwanted, wire::past_passed);
+    const EventRef& bytes = answer.batches[i];
+    const auto wanted = sieve.wanted(bytes);
+    if (!wanted || (!wanted->empty() && !context_.slabs)) {
+      send(bytes);
       continue;
     }
-    give(wish, why, 0, left_out, answer.batches[i], fx);
-    left_out.clear();
+    const wire::BatchView batch = wire::view_of(bytes.bytes());
+    Seq done{batch.first.raw() - 1};
+    const auto pass_upto = [&](Seq last) {
+      if (done < last) leave_out({batch.publisher, batch.incarnation, done, last}, wire::past_passed);
+    };
+    if (!wanted->empty()) divider.begin(*context_.self.crypto, batch);
+    for (const SeqRange& run : *wanted) {
+      pass_upto(Seq{run.first.raw() - 1});
+      send(divider.cut(*context_.slabs, run));
+      done = run.last;
+    }
+    pass_upto(batch.last());
   }
-  give(wish, end | why, answer.place, left_out, {}, fx);
+  if (!plan_next_page(wish, answer, sent))
+    give(wish, end | why, answer.place, left_out, {}, fx);
+  else if (!left_out.empty())
+    give(wish, why, 0, left_out, {}, fx);
   fx.count(Counter::pulls_answered);
+}
+
+bool PastTeller::plan_next_page(ReadWish wish, const ReadAnswer& answer, std::size_t sent) {
+  const std::size_t used = std::max(sent, page_charge_least);
+  if (!answer.more || answer.batches.empty() || wish.window <= used ||
+      next_pages_.size() >= context_.config.reads_max)
+    return false;
+  wish.window -= used;
+  if (wish.place > 0) {
+    wish.place = answer.place;
+  } else {
+    const wire::BatchView last = wire::view_of(answer.batches.back().bytes());
+    auto span = std::ranges::find_if(wish.ranges, [&](const StreamSpan& s) {
+      return s.publisher == last.publisher && s.incarnation == last.incarnation;
+    });
+    if (span == wish.ranges.end()) return false;
+    span->from = std::max(span->from, last.last());
+    wish.ranges.erase(wish.ranges.begin(), span->from < span->upto ? span : span + 1);
+    if (wish.ranges.empty()) return false;
+  }
+  next_pages_.push_back({std::move(wish)});
+  due_ = Time{};
+  return true;
+}
+
+void PastTeller::on_deadline(Time now, const LinkTable& links, const KeptStreams& kept, Effects& fx) {
+  for (NextPage& page : std::exchange(next_pages_, {})) {
+    const LinkInfo* link = links.find(page.wish.to);
+    if (!link) continue;
+    if (std::exchange(page.is_flushed, true) && link->repair_backlog <= page_backlog_max)
+      read(std::move(page.wish), kept, fx);
+    else
+      next_pages_.push_back(std::move(page));
+  }
+  due_ = next_pages_.empty() ? never : now + page_poll_every;
 }
 
 }  // namespace boato

@@ -34,13 +34,17 @@ class PastTeller {
     std::function<bool(const StreamKey&)> expects{};
     // Reads an in-memory store at once. Empty: the host reads the store on disk.
     std::function<ReadAnswer(const ReadWish&)> read_memory{};
+    SlabPool* slabs = nullptr;  // for pieces of batches; null: batches travel whole
   };
   explicit PastTeller(Context context) : context_{std::move(context)} {}
 
   void on(const LinkInfo& from, const wire::PastAsk& ask, const KeptStreams& kept, Effects& fx);
   // False: malformed.
   [[nodiscard]] bool on(const LinkInfo& from, const wire::PastRead& read, const KeptStreams& kept,
-                        Effects& fx);
+                        Effects& fx, std::uint64_t window = 0);
+  // Reads the next pages of long answers, as far as their links have room.
+  void on_deadline(Time now, const LinkTable& links, const KeptStreams& kept, Effects& fx);
+  [[nodiscard]] Time next_deadline() const { return due_; }
   void on_read(const ReadWish& wish, const ReadAnswer& answer, const KeptStreams& kept, Effects& fx);
   void on_link_down(LinkId link) {
     std::erase_if(reading_, [&](const auto& reader) { return std::get<LinkId>(reader) == link; });
@@ -53,8 +57,16 @@ class PastTeller {
             std::span<const StreamSpan> starts, const KeptStreams& kept, Effects& fx) const;
   void give(const ReadWish& wish, unsigned flags, std::uint64_t place, std::span<const StreamSpan> left_out,
             const EventRef& batch, Effects& fx) const;
+  // Returns true if the answer goes on with another page.
+  bool plan_next_page(ReadWish wish, const ReadAnswer& answer, std::size_t sent);
 
+  struct NextPage {
+    ReadWish wish;
+    bool is_flushed = false;  // the link's backlog includes the previous page
+  };
   const Context context_;
+  std::vector<NextPage> next_pages_;
+  Time due_ = never;
   std::vector<std::tuple<LinkId, ReaderId, PastKind>> reading_;
 };
 

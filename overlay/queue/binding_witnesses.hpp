@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds out whether some keeper has been subscribed to the bound topics in memory without interruption.
-// Each keeper that knows so says it in the log when another replica restarts. A restarted keeper looks for such
-// a report of a process that has run beside its own subscription. Without one, all keepers were down at once.
+// Each keeper that knows so says it in the log when another replica restarts. A restarted keeper looks for
+// such a report of a process that has run beside its own subscription. Without one, all keepers were down at
+// once.
 #pragma once
 
 #include "overlay/base/mix.hpp"

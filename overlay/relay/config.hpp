@@ -8,6 +8,7 @@ namespace boato {
 // What relaying may cost this peer.
 struct RelayConfig {
   bool enabled = true;              // the host sets wire::flag_relay
+  bool punches = true;              // tries direct connections through NATs
   std::size_t circuits_max = 1024;  // carried for one linked peer
   std::size_t buffer_bytes_max = std::size_t{32}
                                  << 20;            // received from one linked peer and not yet forwarded

@@ -85,7 +85,10 @@ void Holder::keep(Time now, StreamTag tag, const wire::BatchView& batch, const E
 void Holder::ask(Time now, KeptStream& kept, const wire::BatchView& batch, const EventRef& bytes,
                  Journal& journal) {
   const SeqRange range{batch.first, batch.last()};
-  if (!journal.has_room()) return owe(now, {kept.tag, range, kept.stored.frontier()});
+  // A stored piece that `stored` has no room to record would conflict with its whole batch for ever.
+  const bool may_be_forgotten = batch.total() > batch.count && range.first > next(kept.stored.frontier()) &&
+                                kept.stored.above().size() + kept.in_flight.size() >= RangeSet::ranges_max;
+  if (may_be_forgotten || !journal.has_room()) return owe(now, {kept.tag, range, kept.stored.frontier()});
   kept.in_flight.push_back(range);
   kept.asked_upto = std::max(kept.asked_upto, range.last);
   if (context_.pinned)

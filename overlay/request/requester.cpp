@@ -89,7 +89,7 @@ void Requester::send_to_responders(Time now, Open& open) {
                 matches.end());
     std::ranges::stable_sort(matches, {}, [&](const ResponderSurvey::Match& match) {
       const auto load = load_.find(match.responder);
-      return load == load_.end() ? 0 : load->second;
+      return std::pair{match.other_site, load == load_.end() ? 0 : load->second};
     });
   }
   const auto within_us = static_cast<std::uint64_t>(std::max(open.deadline - now, Duration{0}).count());

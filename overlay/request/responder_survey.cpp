@@ -40,8 +40,10 @@ std::vector<ResponderSurvey::Match> ResponderSurvey::matching(Time now, std::str
   for (const auto& [id, candidate] : candidates_) {
     if (candidate.offers.empty() || !outbox_.is_up(candidate.link)) continue;
     if (!core_.access().allows(now, id, Right::subscribe, name)) continue;
+    const LinkInfo* link = core_.links().find(id);
     for (const Offer& offer : candidate.offers)
-      if (pattern_takes(offer.pattern, name)) matches.push_back({{candidate.link, offer.id}, offer.group});
+      if (pattern_takes(offer.pattern, name))
+        matches.push_back({{candidate.link, offer.id}, offer.group, link && link->other_site});
   }
   return matches;
 }

@@ -30,6 +30,7 @@ class ResponderSurvey {
   struct Match {
     ResponderRef responder;
     std::string_view group;  // valid until the survey changes
+    bool other_site = false;
   };
 
   ResponderSurvey(Time now, PeerCore& core, DirectOutbox& outbox, std::string topic);

@@ -5,6 +5,7 @@
 
 #include "overlay/base/strong.hpp"
 #include "overlay/wire/fields.hpp"
+#include "overlay/wire/site.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -42,6 +43,7 @@ struct MemberRecord {
   std::uint16_t statement_bytes = 0;
   Interest interest = Interest::everything;  // what it is sent: a replica everything
   bool dialable = false;                     // it has addresses, or accepts relayed links
+  wire::Site site = 0;
 
   [[nodiscard]] EntryVersion entry_version() const { return {incarnation, version}; }
   [[nodiscard]] Bytes statement() const {  // as it travels
@@ -65,6 +67,11 @@ static_assert(sizeof(RingMember) == 16);
 
 // How many members of `ring` (sorted by place) lie before `place`.
 [[nodiscard]] std::size_t rank_of(std::span<const RingMember> ring, std::uint64_t place);
+
+[[nodiscard]] inline bool has_place(std::span<const RingMember> ring, std::uint64_t place) {
+  const std::size_t rank = rank_of(ring, place);
+  return rank < ring.size() && ring[rank].place == place;
+}
 
 // [lo, hi) on the ring of places; hi = 0 stands for 2^64. lo = hi = 0 is the whole ring.
 struct Interval {

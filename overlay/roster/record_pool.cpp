@@ -175,6 +175,7 @@ Verdict RecordPool::make_record(Time now, const wire::StatementView& statement, 
   record->interest =
       (entry.flags & wire::flag_replica) != 0 ? Interest::everything : interest_of(entry.interest);
   record->dialable = !entry.addresses.empty() || (entry.flags & wire::flag_circuits) != 0;
+  record->site = wire::site_of(entry.attributes);
   const Bytes whole = record->statement();
   record->hash =
       get_be<std::uint64_t>(view(crypto_.hash(personal("boato/1 roster"), std::span{&whole, 1})).data());

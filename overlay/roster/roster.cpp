@@ -43,7 +43,6 @@ void erase(std::vector<RingMember>& ring, std::span<const MemberRecord* const> s
   ring.erase(to, ring.end());
 }
 
-bool has_predicate(const MemberRecord& record) { return record.interest == Interest::predicate; }
 bool leaving(const MemberRecord& record) { return (record.flags & wire::flag_leaving) != 0; }
 
 // Equal versions with other bytes are a fault of their maker; the greater hash wins, so that all agree.
@@ -163,7 +162,7 @@ void Roster::settle() {
   others_ += fresh_others;
   for (const RingMember& m : added_) {
     digest_ += m.record->hash;
-    filtered_ += has_predicate(*m.record) ? 1 : 0;
+    census_.count(*m.record, 1);
   }
   std::erase_if(added_, [this](const RingMember& m) { return !receives(*m.record); });
   insert(receivers_, added_);
@@ -196,8 +195,8 @@ void Roster::replace(const MemberRecord* known, const MemberRecord* record) {
     if (--others_ == 0) all_ = {};
   }
   digest_ += record->hash - known->hash;
-  filtered_ += has_predicate(*record) ? 1 : 0;
-  filtered_ -= has_predicate(*known) ? 1 : 0;
+  census_.count(*record, 1);
+  census_.count(*known, -1);
   pool_.drop(known);
   ++revision_;
 }
@@ -224,7 +223,7 @@ void Roster::take_out(std::span<const MemberRecord* const> sorted) {
   erase(receivers_, sorted);
   for (const MemberRecord* record : sorted) {
     digest_ -= record->hash;
-    filtered_ -= has_predicate(*record) ? 1 : 0;
+    census_.count(*record, -1);
     if (!receives(*record) && --others_ == 0) all_ = {};
     pool_.drop(record);
   }
@@ -239,14 +238,14 @@ void Roster::set(std::span<const MemberRecord* const> records) {
   receivers_ = {};
   all_ = {};
   others_ = 0;
-  filtered_ = 0;
+  census_ = {};
   digest_ = 0;
   std::vector<RingMember> ring;
   ring.reserve(records.size());
   for (const MemberRecord* record : records) {
     ring.push_back(member_of(record));
     others_ += receives(*record) ? 0 : 1;
-    filtered_ += has_predicate(*record) ? 1 : 0;
+    census_.count(*record, 1);
     digest_ += record->hash;
   }
   if (!std::ranges::is_sorted(ring, ring_before)) std::ranges::sort(ring, ring_before);
@@ -355,14 +354,15 @@ void Roster::check_invariants() const {
   BOATO_CHECK(std::ranges::is_sorted(all(), ring_before) && std::ranges::is_sorted(receivers_, ring_before));
   BOATO_CHECK(all().size() == size());
   std::uint64_t sum = 0;
-  std::size_t others = 0, with_predicate = 0;
+  std::size_t others = 0;
+  Census census;
   for (const RingMember& m : all()) {
     BOATO_CHECK(m.place == ring_place(m.record->id) && m.record->refs > 0);
     sum += m.record->hash;
     others += receives(*m.record) ? 0 : 1;
-    with_predicate += has_predicate(*m.record) ? 1 : 0;
+    census.count(*m.record, 1);
   }
-  BOATO_CHECK(sum == digest_ && others == others_ && with_predicate == filtered_);
+  BOATO_CHECK(sum == digest_ && others == others_ && census == census_);
   for (const Suspect& s : suspects()) {
     BOATO_CHECK(find(s.entry->id) == s.entry && s.accusers.size() > 0);
     const auto& by = s.accusers.by;  // one voice each

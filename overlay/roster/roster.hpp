@@ -7,6 +7,7 @@
 #pragma once
 
 #include "overlay/base/rng.hpp"
+#include "overlay/roster/census.hpp"
 #include "overlay/roster/member.hpp"
 #include "overlay/roster/place_set.hpp"
 #include "overlay/roster/record_pool.hpp"
@@ -80,7 +81,8 @@ class Roster {
   // A barred peer is no receiver, whatever its entry says. True if that is a change.
   bool bar(const PeerId& peer, bool barred);
   // Members with a predicate. None: nobody need ask what an event says.
-  [[nodiscard]] std::size_t filtered() const { return filtered_; }
+  [[nodiscard]] std::size_t filtered() const { return static_cast<std::size_t>(census_.filtered); }
+  [[nodiscard]] const Census& census() const { return census_; }
   [[nodiscard]] const MemberRecord* find(const PeerId& peer) const;
   // Nearest members on the ring that are not suspected, other than `peer` itself, which need not be a member.
   [[nodiscard]] Neighbours neighbours(const PeerId& peer) const;
@@ -160,7 +162,7 @@ class Roster {
   std::vector<RingMember> all_;  // empty while every member is a receiver
   std::vector<PeerId> barred_;   // sorted
   std::size_t others_ = 0;
-  std::size_t filtered_ = 0;
+  Census census_;
   std::vector<RingMember> added_;  // by merge_one, until settle
   PlaceSet<Suspect> suspects_;
   PlaceSet<Gone> gone_;

@@ -49,6 +49,7 @@ void Stream::skip(Seq upto) {
   frontier_ = upto;
   above_.drop_upto(upto);
   settle();
+  begun_ = begun_ || frontier_ > upto;
 }
 
 bool Stream::raise_floor(Seq floor) {

@@ -31,6 +31,7 @@ enum CastFlags : std::uint8_t {
   cast_flood =
       2,  // mass death: whoever finds the batch new sends it on to all its mesh links, with an empty interval
   cast_no_duty = 4,  // the interval is empty: only for the receiver
+  cast_in_site = 8,  // the interval includes only the members at the receiver's site
 };
 
 struct CastRun {

@@ -105,6 +105,7 @@ enum class Kind : std::uint8_t {
   dial_back = 135,
   link_move = 136,
   link_moved = 137,
+  punch = 138,
   // addresses and diagnostics
   introduction = 144,
   shared_identity = 145,
@@ -121,6 +122,9 @@ enum class Kind : std::uint8_t {
   node_push = 162,
   vote_request = 163,
   vote_reply = 164,
+  // multicast: summaries of many filters
+  summary_ask = 168,
+  summary_part = 169,
 };
 
 // CIRCUIT_OPEN, CIRCUIT_DATA or CIRCUIT_CLOSE. Circuits have their own flow control and cannot repair a lost

@@ -62,6 +62,14 @@ struct PastRead {
       Fields<&PastRead::topic, &PastRead::reader, &PastRead::place, &PastRead::spans, &PastRead::where>{};
 };
 
+// A PastRead with an appended field, which earlier releases skip. Receiver: continue the answer with further
+// pages until it has about `window` bytes.
+struct LongPastRead : PastRead {
+  std::uint64_t window = 0;
+  static constexpr auto fields = Fields<&PastRead::topic, &PastRead::reader, &PastRead::place,
+                                        &PastRead::spans, &PastRead::where, &LongPastRead::window>{};
+};
+
 enum PastFlags : std::uint8_t {
   past_last = 1,    // the answer ends here
   past_more = 2,    // with it: there is more of what was asked for

@@ -104,4 +104,18 @@ struct LinkMoved {
   static constexpr auto fields = Fields<&LinkMoved::tag>{};
 };
 
+enum class PunchStep : std::uint8_t {
+  offer = 0,   // Receiver: answer with your own endpoint.
+  answer = 1,  // Receiver: send `go`, and connect after half of the round trip.
+  go = 2,      // Receiver: connect now.
+};
+
+// Sent on a relayed link. `endpoint` has the sender's public address, and the port that it will connect from.
+struct Punch {
+  static constexpr Kind kind = Kind::punch;
+  PunchStep step{};
+  AddressList endpoint;
+  static constexpr auto fields = Fields<&Punch::step, &Punch::endpoint>{};
+};
+
 }  // namespace boato::wire

@@ -6,6 +6,7 @@
 #include "overlay/wire/fields.hpp"
 #include "overlay/wire/kind.hpp"
 
+#include <string_view>
 #include <tuple>
 
 namespace boato::wire {
@@ -65,6 +66,7 @@ struct Vouch {
 // Travels to the member `to` as VOUCH does. `wanted`: one entry as of HAVE: of the numbers behind its upto up
 // to `upto` here, exactly its runs are for the interest of that entry of the receiver. Receiver:
 // the others are accounted for; what it misses is on its way, or is asked for again.
+// In a causal topic the body has the causes of the others (multicast/selective/filtered_causes.hpp).
 struct Vouched {
   static constexpr Kind kind = Kind::vouched;
   TopicTag topic;
@@ -89,6 +91,25 @@ struct Offer {
   std::uint8_t hops = 0;
   static constexpr auto fields =
       Fields<&Offer::topic, &Offer::to, &Offer::holder, &Offer::events, &Offer::age_ms, &Offer::hops>{};
+};
+
+// Receiver: send the filter summary that your roster entry names by this digest.
+struct SummaryAsk {
+  static constexpr Kind kind = Kind::summary_ask;
+  TopicTag topic;
+  std::string_view digest;
+  static constexpr auto fields = Fields<&SummaryAsk::topic, &SummaryAsk::digest>{};
+};
+
+// The parts of a summary (interest/filter_summary.hpp) arrive in order.
+struct SummaryPart {
+  static constexpr Kind kind = Kind::summary_part;
+  TopicTag topic;
+  std::string_view digest;
+  std::uint32_t offset = 0, total = 0;
+  Bytes part;
+  static constexpr auto fields = Fields<&SummaryPart::topic, &SummaryPart::digest, &SummaryPart::offset,
+                                        &SummaryPart::total, &SummaryPart::part>{};
 };
 
 }  // namespace boato::wire

@@ -125,22 +125,25 @@ class Machine(Namespace):
 
 
 class Nat(Machine):
-    """A masquerading router with a private segment `inside`. It drops inbound connections to unmapped ports."""
+    """A masquerading router with a private segment `inside`. It drops inbound connections to unmapped ports.
 
-    def __init__(self, network, outside):
+    Unless it `keeps_ports`, each connection gets a random outside port, which defeats hole punching.
+    """
+
+    def __init__(self, network, outside, keeps_ports=False):
         self.inside = network.segment()
         super().__init__(network, "nat", [outside, self.inside])
         self.inside.gateway = self.ips[1]
         self.sh("echo 1 > /proc/sys/net/ipv4/ip_forward")
         self.nft("""table ip nat {
                       chain pre { type nat hook prerouting priority -100; }
-                      chain post { type nat hook postrouting priority 100; oifname "eth0" masquerade; }
+                      chain post { type nat hook postrouting priority 100; oifname "eth0" masquerade PORTS; }
                       chain local { type filter hook input priority 0; iifname "eth0" ct state new drop; }
                       chain pass {
                         type filter hook forward priority 0;
                         iifname "eth0" ct state new ct status ! dnat drop;
                       }
-                    }""")
+                    }""".replace("PORTS", "" if keeps_ports else "fully-random"))
 
     def map_port(self, port, machine, to=PORT):
         """Forwards an outside port to a machine inside, like `docker run -p`. Returns the outside address."""
@@ -165,9 +168,9 @@ class Network:
     def nat(self, outside):
         return Nat(self, outside)
 
-    def behind_nat(self, name, outside):
+    def behind_nat(self, name, outside, keeps_ports=False):
         """A machine behind a NAT router of its own."""
-        return self.machine(name, self.nat(outside).inside)
+        return self.machine(name, Nat(self, outside, keeps_ports).inside)
 
     def two_homes_and_two_relays(self):
         """Two nodes behind NATs, and a list of two public nodes. The homes are given only the first as a seed."""

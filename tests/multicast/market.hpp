@@ -15,7 +15,7 @@ class Market : public ::testing::Test {
  protected:
   void gather(std::size_t peers, const std::function<std::string(std::size_t)>& wants,
               const std::optional<Contract>& contract = {}) {
-    lab = std::make_unique<Lab>(peers);
+    lab = std::make_unique<Lab>(peers, config);
     for (std::size_t i = 1; i < peers; ++i) {
       const auto opened =
           lab->at(i).core->open_topic(lab->now(), "t", contract, Use::subscribe, {.interest = wants(i)});
@@ -31,13 +31,14 @@ class Market : public ::testing::Test {
   void publish(std::int64_t x) { publish_all({x}); }
   // In one batch.
   void publish_all(std::initializer_list<std::int64_t> xs) {
-    wire::BatchBuilder batch{lab->slabs().take(wire::batch_header_bytes + xs.size() * 128)};
+    wire::BatchBuilder batch{
+        lab->slabs().take(wire::batch_header_bytes + xs.size() * (128 + payload.size()))};
     for (const std::int64_t x : xs) {
       std::array<std::byte, wire::attribute_bytes_max> room;
       const Attribute bears{"x", x};
       wire::EventView event;
       event.attributes = Bytes{room}.first(*wire::encode_attributes(std::span{&bears, 1}, room));
-      event.payload = bytes("payload");
+      event.payload = bytes(payload);
       ASSERT_TRUE(batch.add(event));
     }
     const Seq first{lab->at(0).published + 1};
@@ -59,6 +60,8 @@ class Market : public ::testing::Test {
         std::ranges::count(lab->at(peer).gaps, GapReason::lost, &GapNotice::reason));
   }
 
+  CoreConfig config;
+  std::string payload = "payload";
   std::unique_ptr<Lab> lab;
   TopicTag tag{};
 };

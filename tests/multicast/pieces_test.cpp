@@ -15,6 +15,7 @@ using ::testing::IsEmpty;
 
 class Pieces : public Market {
  protected:
+  Pieces() { payload.assign(400, 'x'); }
   // Which events each member was sent, wanted or not.
   void count_events() {
     lab->change = [this](Lab::Packet& packet, wire::Kind kind) {
@@ -40,6 +41,18 @@ TEST_F(Pieces, EachMemberIsSentItsEventsAlone) {
   EXPECT_THAT(came[4], ElementsAre(2));
   EXPECT_THAT(came[7], ElementsAre(6));
   for (std::size_t i : {1U, 2U, 5U}) EXPECT_THAT(came[i], IsEmpty());
+}
+
+TEST_F(Pieces, ABatchStaysWholeIfItsPiecesWouldBeLarger) {
+  payload = "tiny";
+  gather(12, own_number);
+  count_events();
+
+  publish_all({3, 4, 3, 3, 99, 3});
+  lab->pass(milliseconds{100});
+
+  EXPECT_THAT(came[3], ElementsAre(1, 2, 3, 4, 5, 6));
+  EXPECT_THAT(came[4], ElementsAre(2));
 }
 
 TEST_F(Pieces, NeighboursThatTheSameMembersWantTravelTogether) {

@@ -117,7 +117,18 @@ TEST_F(Market, NarrowingIsToldLateAndWideningAtOnce) {
   EXPECT_EQ(told(), "x < 7");
 }
 
+TEST_F(Market, ASmallTopicIsRoutedHoweverManyWantAnEvent) {
+  gather(8, [](std::size_t i) { return i == 3 ? own_number(i) : std::string{"TRUE"}; });
+
+  publish(1);
+  lab->pass(seconds{1});
+
+  EXPECT_EQ(lab->sent[wire::Kind::cast], 0U);
+  EXPECT_EQ(lab->sent[wire::Kind::cast_to], 6U);
+}
+
 TEST_F(Market, WhatManyWantIsHandedToAll) {
+  config.multicast.select_always = 0;
   gather(8, [](std::size_t i) { return i % 2 == 0 ? std::string{"x < 5"} : std::string{"x >= 5"}; });
 
   publish(1);
@@ -128,6 +139,7 @@ TEST_F(Market, WhatManyWantIsHandedToAll) {
 }
 
 TEST_F(Market, AStreamThatTurnsPlainLeavesNobodyInDoubt) {
+  config.multicast.select_always = 0;
   gather(12, own_number);
   for (const std::int64_t x : {3, 4, 5}) publish(x);
   lab->pass(seconds{3});

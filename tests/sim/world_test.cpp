@@ -199,6 +199,40 @@ TEST_P(DomainSwarmOf, KeepsEveryRule) {
 }
 INSTANTIATE_TEST_SUITE_P(Slice, DomainSwarmOf, ::testing::Range<std::uint64_t>(5000, 5012));
 
+class SiteSwarmOf : public ::testing::TestWithParam<std::uint64_t> {};
+
+TEST_P(SiteSwarmOf, MissesNoMatch) {
+  const std::uint64_t seed = GetParam();
+  Scenario world = with_sites(draw_scenario(seed, 8, 16), seed);
+  if (seed % 3 == 1) world = with_total(world, seed);
+  if (seed % 3 == 2) world = with_causes(world, seed);
+  const Report report = play(world, seed);
+
+  const char* kind = seed % 3 == 0 ? "" : seed % 3 == 1 ? "--total " : "--causal ";
+  EXPECT_TRUE(report.good()) << to_text(report) << "replay: boato-sim swarm " << kind
+                             << "--sites --seeds 1 --from " << seed << " --peers 8-16 --outbound 0";
+}
+INSTANTIATE_TEST_SUITE_P(Slice, SiteSwarmOf, ::testing::Range<std::uint64_t>(1, 13));
+
+// 150: a member is far behind on a lossy link. 230 and 435: its questions go unanswered for a while.
+// 312: the topic is causal and unreliable. 537: a hole is older than the subscription.
+// 1317: causes are lost with their publisher. 1509: resent events overflow a link.
+// 2337: a cause never comes. 3326: a cause names an unknown stream. 3370: the publisher's link is banned.
+// 4202: a replica gets many scattered pieces.
+TEST(SiteWorlds, HardOnesMissNoMatch) {
+  const std::map<std::uint64_t, bool SwarmOptions::*> worlds{
+      {150, &SwarmOptions::sites},   {230, &SwarmOptions::total},   {312, &SwarmOptions::causal},
+      {435, &SwarmOptions::uniform}, {537, &SwarmOptions::disks},   {1317, &SwarmOptions::causal},
+      {1509, &SwarmOptions::disks},  {2337, &SwarmOptions::causal}, {3326, &SwarmOptions::causal},
+      {3370, &SwarmOptions::causal}, {4202, &SwarmOptions::total}};
+  for (const auto& [seed, kind] : worlds) {
+    SwarmOptions options;
+    options.sites = options.*kind = true;
+    const Report report = play(swarm_scenario(seed, options), seed);
+    EXPECT_TRUE(report.good()) << seed << to_text(report);
+  }
+}
+
 class NatSwarmOf : public ::testing::TestWithParam<std::uint64_t> {};
 
 // In the worlds 19 and 22, searches for dead peers once flooded the relays at rest. World 112 is a line of

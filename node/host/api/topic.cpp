@@ -11,6 +11,7 @@
 #include "node/host/publish/verdict_book.hpp"
 #include "node/host/topics/peer_common.hpp"
 #include "node/util/units.hpp"
+#include "overlay/interest/summary_reference.hpp"
 #include "overlay/roster/roster.hpp"
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/contract.hpp"
@@ -328,7 +329,7 @@ ApiCall<std::vector<Member>> members_call(std::shared_ptr<TopicHandle> opened) {
     Member& member = out.emplace_back();
     member.id = m.record->id;
     member.receives = receives;
-    member.interest = text.empty() ? interest_everything : text;
+    member.interest = interest_in_words(text.empty() ? interest_everything : text);
     const Bytes said = m.record->attributes();
     if (said.empty()) continue;
     member.memory = std::make_shared<const std::vector<std::byte>>(said.begin(), said.end());

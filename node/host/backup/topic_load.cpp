@@ -93,7 +93,8 @@ Result<void> TopicLoad::await_commit() {
     const auto view = record ? core.topic(record->tag) : std::nullopt;
     return view && view->order && view->order->number >= count_;
   };
-  for (const auto until = std::chrono::steady_clock::now() + stall_max; std::chrono::steady_clock::now() < until;) {
+  for (const auto until = std::chrono::steady_clock::now() + stall_max;
+       std::chrono::steady_clock::now() < until;) {
     if (impl.common->inbox.call(is_committed).value_or(false)) return {};
     if (const auto items = follower_->poll(std::chrono::milliseconds{5}); !items) return items.error();
   }

@@ -8,6 +8,7 @@
 #include "overlay/base/text.hpp"
 #include "overlay/fleet/node.hpp"
 #include "overlay/wire/attributes.hpp"
+#include "overlay/wire/site.hpp"
 
 #include <fcntl.h>
 
@@ -183,6 +184,8 @@ constexpr Key keys[]{
     key(
         "network.relay", [](Settings& s) -> auto& { return s.core.relay.enabled; }),
     key(
+        "network.punch", [](Settings& s) -> auto& { return s.core.relay.punches; }),
+    key(
         "network.discover", [](Settings& s) -> auto& { return s.discover; }),
     key(
         "network.open", [](Settings& s) -> auto& { return s.open; }),
@@ -234,8 +237,8 @@ Result<void> apply(Settings& settings, Options& options, const std::string& name
     if (value.size() > 64 || !is_utf8(value))
       return Error{Errc::bad_config, "node.site must be UTF-8 of at most 64 bytes"};
     std::erase_if(options.attributes,
-                  [](const Attribute& attribute) { return attribute.name == site_attribute; });
-    if (!value.empty()) options.attributes.push_back({site_attribute, std::string_view{value}});
+                  [](const Attribute& attribute) { return attribute.name == wire::site_attribute; });
+    if (!value.empty()) options.attributes.push_back({wire::site_attribute, std::string_view{value}});
   } else if (name == "replicas.place") {
     auto place = canonical_placement(value);
     if (!place) return Error{Errc::bad_config, "replicas.place: " + place.error().detail};

@@ -75,7 +75,7 @@ void add_link_gauges(const PeerCore& core, std::vector<Metric>& out) {
 }  // namespace
 
 void add_health_metrics(PeerCore& core, const Timings& timings, const HostStore* store,
-                        std::vector<Metric>& out) {
+                        std::vector<TopicView> topics, std::vector<Metric>& out) {
   add_histogram("boato_receipt_seconds", {}, timings.stored.histogram(), out);
   add_histogram("boato_order_receipt_seconds", {}, timings.ordered.histogram(), out);
   add_histogram("boato_delivery_seconds", {}, timings.delivery, out);
@@ -85,7 +85,6 @@ void add_health_metrics(PeerCore& core, const Timings& timings, const HostStore*
     out.push_back({"boato_store_writable", {}, store->status().reason.empty() ? 1.0 : 0.0});
   }
 
-  std::vector<TopicView> topics = core.topics();
   double held = 0;
   for (const TopicView& topic : topics) held += static_cast<double>(topic.held_events);
   out.push_back({"boato_held_events", {}, held});

@@ -6,6 +6,7 @@
 
 #include "node/host/publish/timings.hpp"
 #include "node/host/storage/host_store.hpp"
+#include "overlay/core/inspect/topic_view.hpp"
 #include "overlay/peer_core.hpp"
 
 #include <vector>
@@ -14,6 +15,6 @@ namespace boato {
 
 // `store` may be null.
 void add_health_metrics(PeerCore& core, const Timings& timings, const HostStore* store,
-                        std::vector<Metric>& out);
+                        std::vector<TopicView> topics, std::vector<Metric>& out);
 
 }  // namespace boato

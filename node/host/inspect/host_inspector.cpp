@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/inspect/host_inspector.hpp"
 
+#include "node/host/inspect/routing_metrics.hpp"
 #include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/fleet/node_register.hpp"
+#include "overlay/interest/summary_reference.hpp"
 #include "overlay/membership/domains.hpp"
 #include "overlay/membership/membership.hpp"
 #include "overlay/membership/placement_rule.hpp"
@@ -113,7 +115,13 @@ TopicInfo HostInspector::describe(const TopicRecord& named, const TopicRecord* c
   info.lost = view->lost;
   info.filtered = view->filtered;
   info.selective = view->selective;
-  info.interest = view->interest;
+  info.interest = interest_in_words(view->interest);
+  info.bytes_received = view->bytes_received;
+  info.bytes_from_other_sites = view->bytes_from_other_sites;
+  if (const auto* route = subscriptions_.find_route(carrier->tag)) {
+    info.bytes_delivered = route->bytes_delivered;
+    info.unrouted = obstacle_to_routing(*view, *route);
+  }
   info.local = subscriptions_.interests(carrier->tag, named.name);
   if (view->order) info.order = to_order_info(*view->order);
   return info;

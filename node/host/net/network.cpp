@@ -290,6 +290,8 @@ void Network::on_up(Time now, Connection& c, const PeerHello& hello) {
   c.key_print = renewal_.key_print(hello.previous_key);
   ++links_up_;
   if (c.dial != 0) {
+    if (const auto dial = dials_.find(c.dial); dial != dials_.end())
+      up.punched = dial->second.wish.punch_port != 0;
     dial_failures_.erase(c.remote);
     dials_.erase(std::exchange(c.dial, 0));
   }

@@ -106,6 +106,8 @@ class Network {
     std::uint64_t check = 0;  // if not 0, the dial only tests an address for this check
     bool renews = false;      // the core has not asked for it, and is not told of a failure
     bool tried_both_keys = false;
+    // Its failure says something about the address.
+    [[nodiscard]] bool is_remembered() const { return check == 0 && wish.punch_port == 0; }
   };
   struct Check {
     AddressChecks::Request request;

@@ -6,6 +6,7 @@
 #include "overlay/base/text.hpp"
 #include "overlay/core/links/identity_watch.hpp"
 
+#include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -25,11 +26,29 @@ constexpr Duration after_refusals = std::chrono::seconds{9};
 constexpr std::size_t remembered_keys_max = 4096;
 constexpr Duration renewal_within = std::chrono::seconds{3};
 
+// Port 0 leaves the choice to connect().
+bool bind_port(int fd, const Address& remote, std::uint16_t port) {
+  if (port == 0) return true;
+  SocketAddress local = to_socket(remote);
+  if (is_v4(remote)) {
+    auto& v4 = reinterpret_cast<sockaddr_in&>(local.storage);
+    v4.sin_addr = {};
+    v4.sin_port = htons(port);
+  } else {
+    auto& v6 = reinterpret_cast<sockaddr_in6&>(local.storage);
+    v6.sin6_addr = {};
+    v6.sin6_port = htons(port);
+  }
+  return ::bind(fd, local.get(), local.size) == 0;
+}
+
 }  // namespace
 
 void Network::dial(Time now, const DialWish& wish) {
   const std::uint64_t dial = ++last_dial_;
   Dial& added = dials_.emplace(dial, Dial{wish, {}}).first->second;
+  added.renews = wish.punch_port != 0;
+  added.tried_both_keys = added.renews;
   for (const Address& address : wish.addresses) {
     const auto failure = dial_failures_.find(address);
     const bool paused = wish.peer == PeerId{} && failure != dial_failures_.end() &&
@@ -62,11 +81,12 @@ bool Network::connect(Time now, std::uint64_t dial, const Address& address) {
   const SocketAddress target = to_socket(address);
   const int fd = ::socket(target.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd >= 0) tune(fd);
-  if (fd < 0 || (::connect(fd, target.get(), target.size) != 0 && errno != EINPROGRESS)) {
+  if (fd < 0 || !bind_port(fd, address, each.wish.punch_port) ||
+      (::connect(fd, target.get(), target.size) != 0 && errno != EINPROGRESS)) {
     const int error = errno;
     if (fd >= 0) ::close(fd);
     if (error == ECONNREFUSED) note_vacant(each, address);
-    if (each.check == 0) remember(now, address, std::strerror(error));
+    if (each.is_remembered()) remember(now, address, std::strerror(error));
     return false;
   }
   Connection& c = add(fd, address);
@@ -115,6 +135,7 @@ void Network::on_connected(Time now, Connection& c) {
     const auto known = std::ranges::find(expected_, c.remote, &std::pair<Address, PeerId>::first);
     if (known != expected_.end()) expected = known->second;
   }
+  if (each.wish.responds) return make_link(now, c, Link::Role::responder, std::nullopt);
   make_link(now, c, Link::Role::initiator, expected);
 }
 
@@ -145,7 +166,7 @@ void Network::on_attempt_failed(Time now, const Connection& c, bool greeting, Cl
     parts_.core->identities().on_twin(now, twin);
   }
   if (own_id || why == CloseReason::wrong_peer) note_vacant(each, c.remote);
-  if (each.check == 0) remember(now, c.remote, std::move(text), refused);
+  if (each.is_remembered()) remember(now, c.remote, std::move(text), refused);
   if (const auto failure = dial_failures_.find(c.remote); failure != dial_failures_.end() && own_id)
     failure->second.own = true;
   try_next(now, c.dial);

@@ -35,11 +35,17 @@ bool subscriber_receives(const SubscriptionTable::Subscriber& subscriber, const 
 
 void Dispatcher::on_delivery(const Delivery& delivery) {
   const Route* route = subscriptions_.find_route(delivery.topic);
+  if (!route) return;
   const auto receives = [&](const auto& subscriber) {
     return subscriber_receives(subscriber, delivery) ||
            (delivery.reader != ReaderId{} && subscriber.feed->replays_with(delivery.topic, delivery.reader));
   };
-  if (!route || std::ranges::none_of(route->subscribers, receives)) return;
+  SubscriberIndex* index = delivery.reader == ReaderId{} ? SubscriptionTable::index_of(*route) : nullptr;
+  const std::size_t indexed = index ? index->indexed(delivery.order) : 0;
+  matches_.clear();
+  for (const auto& subscriber : index ? index->unindexed() : std::span{route->subscribers})
+    if (receives(subscriber)) matches_.push_back({&subscriber, delivery.index, delivery.count});
+  if (matches_.empty() && indexed == 0) return;
   SharedBatch* batch = share_batch(delivery.batch, *route, delivery.hops);
   if (delivery.reader == ReaderId{} && delivery.index < batch->events.size()) {
     const auto age = static_cast<Duration::rep>(wall_now_us() - batch->view(delivery.index).time_us);
@@ -49,24 +55,50 @@ void Dispatcher::on_delivery(const Delivery& delivery) {
   batch->numbered = delivery.index;
   batch->generation = delivery.generation;
   batch->uncounted = !wire::is_total(delivery.order);
-  for (const auto& subscriber : route->subscribers) {
-    if (!receives(subscriber)) continue;
-    if (subscriber.feed->reader == delivery.reader)
-      subscriber.feed->deliver(subscriber.reads(route->tag), batch, delivery.index, delivery.count);
+  if (indexed > 0) {
+    const std::size_t unindexed = matches_.size();
+    index->match(*batch, delivery, matches_);
+    std::erase_if(matches_,
+                  [&](const SubscriberIndex::Match& match) { return !receives(*match.subscriber); });
+    std::uint64_t filtered = indexed * delivery.count;
+    for (const SubscriberIndex::Match& match : std::span{matches_}.subspan(unindexed))
+      filtered -= match.count;
+    common_.home->count_filtered(filtered);
+  }
+  route->bytes_delivered += wanted_bytes(*batch, delivery);
+  for (const auto& [subscriber, first, count] : matches_) {
+    if (subscriber->feed->reader == delivery.reader)
+      subscriber->feed->deliver(subscriber->reads(route->tag), batch, first, count);
     else
-      subscriber.feed->deliver_replayed(route->tag, batch, delivery.index, delivery.count);
-    mark_for_wake(*subscriber.feed);
+      subscriber->feed->deliver_replayed(route->tag, batch, first, count);
+    mark_for_wake(*subscriber->feed);
   }
   if (batch->aimed) report_refused(*route, *batch, delivery);
   BatchHome::drop(batch);
 }
 
+// The size of the events that at least one of `matches_` takes.
+std::size_t Dispatcher::wanted_bytes(SharedBatch& batch, const Delivery& delivery) const {
+  const auto takes_all = [&](const SubscriberIndex::Match& match) { return !match.subscriber->filter(); };
+  const bool all = !batch.aimed && std::ranges::any_of(matches_, takes_all);
+  if (all && delivery.count == batch.events.size()) return wire::events_of(delivery.batch.bytes()).size();
+  std::size_t bytes = 0;
+  for (std::uint32_t i = delivery.index; i < std::uint32_t{delivery.index} + delivery.count; ++i) {
+    const auto takes = [&](const SubscriberIndex::Match& match) {
+      return i - match.index < match.count && match.subscriber->feed->wants(batch, i);
+    };
+    if (all || std::ranges::any_of(matches_, takes)) bytes += wire::BatchBuilder::event_bytes(batch.view(i));
+  }
+  return bytes;
+}
+
 // Two kinds of events were meant for this peer and reach no subscription:
 //   - A placeholder hides an event that shares its batch with names that this peer may not read.
-//   - A publisher that does not see this peer's filters has chosen it as the only recipient.
+//   - A publisher that does not see this peer's exact filters has chosen it as the only recipient.
 void Dispatcher::report_refused(const Route& route, SharedBatch& batch, const Delivery& delivery) {
   const bool is_placeholder = wire::is_placeholder(wire::view_of(delivery.batch.bytes()));
-  if (!is_placeholder && (delivery.reader != ReaderId{} || core_.announces_filters())) return;
+  const bool is_exact = core_.announces_filters() && !route.interest.is_inexact();
+  if (!is_placeholder && (delivery.reader != ReaderId{} || is_exact)) return;
   const auto is_unwanted = [&](std::uint32_t i) {
     wire::Target target;
     return !batch.elsewhere[i] && wire::parse_target(wire::target_of(batch.view(i)), target) &&
@@ -91,9 +123,12 @@ void Dispatcher::on_gap(const GapNotice& notice) {
   gap.last = notice.last.raw();
   if (!notice.by_number) gap.stream = EventId{notice.publisher, notice.incarnation.raw(), gap.first};
   gap.reason = static_cast<Gap::Reason>(notice.reason);
-  for (const auto& subscriber : route->subscribers) {
+  const bool is_live = notice.reader == ReaderId{};
+  const SubscriberIndex* index =
+      is_live && notice.reason == GapReason::not_for_you ? SubscriptionTable::index_of(*route) : nullptr;
+  if (index) common_.home->count_filtered(index->indexed(notice.order) * (gap.last - gap.first + 1));
+  for (const auto& subscriber : index ? index->unindexed() : std::span{route->subscribers}) {
     Feed& feed = *subscriber.feed;
-    const bool is_live = notice.reader == ReaderId{};
     if (!is_live && feed.replays_with(route->tag, notice.reader)) {
       feed.tell_replayed(route->tag, gap);
       mark_for_wake(feed);

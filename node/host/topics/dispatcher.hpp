@@ -65,12 +65,14 @@ class Dispatcher {
 
  private:
   void note_replays(Feed& feed);
+  [[nodiscard]] std::size_t wanted_bytes(SharedBatch& batch, const Delivery& delivery) const;
   void report_refused(const Route& route, SharedBatch& batch, const Delivery& delivery);
   void mark_deleted_topics(SharedBatch& batch) const;
 
   PeerCommon& common_;
   PeerCore& core_;
   SubscriptionTable& subscriptions_;
+  std::vector<SubscriberIndex::Match> matches_;  // of the current delivery
   std::vector<Feed*> to_wake_;
   std::vector<Feed*> replaying_;
   std::vector<std::shared_ptr<SubscriptionState>> to_schedule_;  // scratch buffer of wake()

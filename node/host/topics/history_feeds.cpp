@@ -105,8 +105,11 @@ Result<void> HistoryFeeds::open_reader(Time now, const Route& route, Feed& feed)
   // topics.
   const std::string cursor =
       filter && !options.durable.empty() ? name + ": " + options.durable : options.durable;
-  const auto reader =
-      core_.open_reader(now, route.tag, start, cursor, filter ? filter->text() : options.where);
+  std::string where = filter ? filter->text() : options.where;
+  if (reads_every_event(feed, subscriptions_.contract_of(route.tag))) where.clear();
+  // The reader trusts that the announced filter includes its own.
+  subscriptions_.flush_interests(now);
+  const auto reader = core_.open_reader(now, route.tag, start, cursor, std::move(where));
   if (!reader) return history_reader_error(reader.error(), name, record);
   feed.reader = *reader;
   if (std::ranges::find(readers_, &feed) == readers_.end()) readers_.push_back(&feed);

@@ -17,7 +17,7 @@ class HistoryFeeds {
  public:
   using Route = SubscriptionTable::Route;
 
-  HistoryFeeds(PeerCore& core, const SubscriptionTable& subscriptions, Dispatcher& dispatcher)
+  HistoryFeeds(PeerCore& core, SubscriptionTable& subscriptions, Dispatcher& dispatcher)
       : core_{core}, subscriptions_{subscriptions}, dispatcher_{dispatcher} {}
 
   Result<void> open_reader(Time now, const Route& route, Feed& feed);
@@ -61,7 +61,7 @@ class HistoryFeeds {
   void update_backpressure(Time now, Feed& feed);
 
   PeerCore& core_;
-  const SubscriptionTable& subscriptions_;
+  SubscriptionTable& subscriptions_;
   Dispatcher& dispatcher_;
   std::vector<Feed*> readers_;  // the feeds that have a reader, or had one until their topic was closed
   std::vector<PendingSave> saves_;

@@ -46,6 +46,8 @@ void SubscriptionTable::remove_subscriber(Route& route, const Feed& feed) {
   const auto subscriber = std::ranges::find(route.subscribers, &feed, &Subscriber::feed);
   if (subscriber == route.subscribers.end()) return;
   route.subscribers.erase(subscriber);
+  if (route.index) route.index->remove(feed);
+  route.interest.on_removed();
   mark_interest_changed(route);
 }
 
@@ -60,6 +62,12 @@ const SubscriptionTable::Route* SubscriptionTable::find_route(TopicTag tag) cons
   if (found == routes_.end()) return nullptr;
   last_found_ = &found->second;
   return last_found_;
+}
+
+SubscriberIndex* SubscriptionTable::index_of(const Route& route) {
+  if (!route.index && route.subscribers.size() >= SubscriberIndex::subscribers_least)
+    route.index = std::make_unique<SubscriberIndex>(*route.name, route.subscribers);
+  return route.index.get();
 }
 
 bool SubscriptionTable::lags(TopicTag tag) const {
@@ -104,7 +112,7 @@ void SubscriptionTable::attach(TopicTag tag, Feed& feed) {
       first_time ? route.subscribers.end() : std::ranges::find(route.subscribers, &feed, &Subscriber::feed);
   if (attached != route.subscribers.end()) {
     if (attached->provisional && !provisional) ready_waits_.push_back({&feed, tag});
-    attached->provisional = provisional;
+    if (std::exchange(attached->provisional, provisional) != provisional) route.index.reset();
     return;
   }
   const Order provided = contract_order(tag);
@@ -112,7 +120,8 @@ void SubscriptionTable::attach(TopicTag tag, Feed& feed) {
   if (!gives(provided, requested)) return;  // Dispatcher::on_order_mismatch notifies the feed.
   route.subscribers.push_back(
       {&feed, served_as(provided, requested), domain_filter(route, feed), provisional, is_on_disk(tag)});
-  if (!route.takes_all) mark_interest_changed(route);
+  if (route.index) route.index->add(route.subscribers.back());
+  if (route.interest.on_added(route.subscribers.back(), contract_of(tag))) mark_interest_changed(route);
   if (!provisional && tag != feed.shadowed) ready_waits_.push_back({&feed, tag});
 }
 
@@ -137,8 +146,11 @@ void SubscriptionTable::cancel_ready_wait(const Feed& feed, TopicTag tag) {
 std::vector<Feed*> SubscriptionTable::update_orders(TopicTag tag) {
   const Order provided = contract_order(tag);
   std::vector<Feed*> detached;
-  std::vector<Subscriber>& subscribers = routes_.at(tag).subscribers;
-  for (Subscriber& subscriber : subscribers) {
+  Route& route = routes_.at(tag);
+  route.index.reset();
+  route.interest.reset();
+  mark_interest_changed(route);
+  for (Subscriber& subscriber : route.subscribers) {
     Feed& feed = *subscriber.feed;
     subscriber.on_disk = is_on_disk(tag);
     const Order requested = feed.order().value_or(provided);
@@ -148,7 +160,7 @@ std::vector<Feed*> SubscriptionTable::update_orders(TopicTag tag) {
       detached.push_back(&feed);
   }
   for (const Feed* feed : detached) {
-    remove_subscriber(routes_.at(tag), *feed);
+    remove_subscriber(route, *feed);
     cancel_ready_wait(*feed, tag);
   }
   return detached;
@@ -182,22 +194,25 @@ std::shared_ptr<const Predicate> SubscriptionTable::domain_filter(const Route& r
 }
 
 void SubscriptionTable::mark_interest_changed(Route& route) {
-  route.takes_all = false;
   if (!std::exchange(route.interest_changed, true)) changed_interests_.push_back(route.tag);
 }
 
 void SubscriptionTable::flush_interests(Time now) {
-  std::vector<const Predicate*> filters;
+  while (!interest_deadlines_.empty() && interest_deadlines_.begin()->first <= now) {
+    const auto route = routes_.find(interest_deadlines_.extract(interest_deadlines_.begin()).value().second);
+    if (route != routes_.end()) mark_interest_changed(route->second);
+  }
   for (const TopicTag tag : std::exchange(changed_interests_, {})) {
     const auto found = routes_.find(tag);
     if (found == routes_.end()) continue;
     Route& route = found->second;
-    if (!std::exchange(route.interest_changed, false) || route.subscribers.empty()) continue;
-    filters.clear();
-    for (const Subscriber& subscriber : route.subscribers) filters.push_back(subscriber.filter());
-    const bool matches_all = std::ranges::find(filters, nullptr) != filters.end();
-    const std::string interest = matches_all ? "TRUE" : merged(filters);
-    route.takes_all = core_.set_interest(now, tag, interest) && interest == "TRUE";
+    if (!std::exchange(route.interest_changed, false)) continue;
+    // The core forgets the filter when the last subscription ends.
+    if (route.subscribers.empty())
+      route.interest.reset();
+    else
+      route.interest.report(now, core_, tag, route.subscribers);
+    if (const Time due = route.interest.next_deadline(); due != never) interest_deadlines_.emplace(due, tag);
   }
 }
 
@@ -229,14 +244,10 @@ std::vector<LocalInterest> SubscriptionTable::interests(TopicTag tag, std::strin
   return out;
 }
 
-bool SubscriptionTable::is_on_disk(TopicTag tag) const {
+const Contract& SubscriptionTable::contract_of(TopicTag tag) const {
+  static const Contract unknown;
   const TopicRecord* record = core_.directory().find(tag);
-  return record && record->contract.durability == Durability::disk;
-}
-
-Order SubscriptionTable::contract_order(TopicTag tag) const {
-  const TopicRecord* record = core_.directory().find(tag);
-  return record ? record->contract.order : Contract{}.order;
+  return record ? record->contract : unknown;
 }
 
 }  // namespace boato

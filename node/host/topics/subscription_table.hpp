@@ -6,13 +6,16 @@
 #include <boato/peer.hpp>
 
 #include "node/host/delivery/feed.hpp"
+#include "node/host/topics/combined_filter.hpp"
 #include "node/host/topics/handle_table.hpp"
 #include "node/host/topics/member_events.hpp"
+#include "node/host/topics/subscriber_index.hpp"
 
 #include <cstdint>
 #include <list>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -22,21 +25,7 @@ namespace boato {
 
 class SubscriptionTable {
  public:
-  // A feed that is attached to a topic.
-  struct Subscriber {
-    Feed* feed;
-    Order order;                                     // the order in which the feed receives this topic
-    std::shared_ptr<const Predicate> domain_filter;  // see SubscriptionTable::domain_filter
-    // True for a pattern that is attached to a domain but matches none of the domain's topics yet.
-    bool provisional;
-    bool on_disk;  // the topic is
-
-    [[nodiscard]] FeedTopic reads(TopicTag tag) const { return {tag, order, on_disk}; }
-    // Null matches all events.
-    [[nodiscard]] const Predicate* filter() const {
-      return domain_filter ? domain_filter.get() : feed->predicate();
-    }
-  };
+  using Subscriber = TopicSubscriber;
   // The subscribers of one topic. Every topic that is in use has a route, even if it is only published to.
   // The topics in a domain share the route of their carrier.
   struct Route {
@@ -44,8 +33,10 @@ class SubscriptionTable {
     std::shared_ptr<const std::string> name;  // delivered events share it
     std::vector<Subscriber> subscribers;
     bool interest_changed = false;
-    bool takes_all = false;  // the combined filter is TRUE, so another subscriber cannot widen it
-    mutable std::optional<MemberEvents> members{};  // from the first `ready` on, unless they are hidden
+    CombinedFilter interest{};
+    mutable std::unique_ptr<SubscriberIndex> index{};  // see SubscriptionTable::index_of
+    mutable std::uint64_t bytes_delivered = 0;         // of the events that a subscription has taken
+    mutable std::optional<MemberEvents> members{};     // from the first `ready` on, unless they are hidden
   };
   // A feed that is due to receive the status `ready` for a topic.
   struct ReadyWait {
@@ -66,6 +57,8 @@ class SubscriptionTable {
 
   // --- Routes
   [[nodiscard]] const Route* find_route(TopicTag tag) const;
+  // Null if the route has few subscribers. The index is built when it is first needed.
+  [[nodiscard]] static SubscriberIndex* index_of(const Route& route);
   // Whether a subscription of the topic has no room for further events.
   [[nodiscard]] bool lags(TopicTag tag) const;
   // Creates the route if it does not exist, and attaches the pattern feeds to a new route.
@@ -102,8 +95,9 @@ class SubscriptionTable {
   // domain.
   [[nodiscard]] std::vector<LocalInterest> interests(TopicTag tag, std::string_view name) const;
 
-  // Returns the default order if the topic is unknown.
-  [[nodiscard]] Order contract_order(TopicTag tag) const;
+  // Returns the default contract if the topic is unknown.
+  [[nodiscard]] const Contract& contract_of(TopicTag tag) const;
+  [[nodiscard]] Order contract_order(TopicTag tag) const { return contract_of(tag).order; }
 
  private:
   struct FeedEntry {
@@ -113,7 +107,9 @@ class SubscriptionTable {
   };
 
   [[nodiscard]] bool is_unused(const Route& route) const;
-  [[nodiscard]] bool is_on_disk(TopicTag tag) const;
+  [[nodiscard]] bool is_on_disk(TopicTag tag) const {
+    return contract_of(tag).durability == Durability::disk;
+  }
   void remove_subscriber(Route& route, const Feed& feed);
   void mark_interest_changed(Route& route);
 
@@ -126,6 +122,7 @@ class SubscriptionTable {
   mutable const Route* last_found_ = nullptr;  // caches the result of find_route()
   std::vector<ReadyWait> ready_waits_;
   std::vector<TopicTag> changed_interests_;  // the routes that have interest_changed set
+  std::set<std::pair<Time, TopicTag>> interest_deadlines_;
 };
 
 }  // namespace boato

@@ -6,9 +6,8 @@
 
 namespace boato {
 namespace {
-// Causes and sequence numbers can make any member wait for any event, so every member must receive it.
-bool allows_selective_routing(const Contract& contract) {
-  return contract.order != Order::causal && !wire::is_decided(contract);
+bool is_centralised(const TopicRecord& record) {
+  return !record.replicas.empty() && record.contract.sequencer == Sequencer::centralised;
 }
 }  // namespace
 
@@ -33,28 +32,29 @@ TopicState::TopicState(const World& world, const TopicRecord& record, TopicSlot 
                             world.config.replication,
                             Replication::Seats{record.replicas, record.configuration(), record.genesis_hash},
                             record.tag, world.self, world.links)},
-      multicast{MulticastContext{
-                    world.config.multicast,
-                    world.self,
-                    world.links,
-                    members(),
-                    streams,
-                    world.cache,
-                    world.slabs,
-                    record.tag,
-                    record.id,
-                    topic_slot,
-                    name,
-                    record.contract.reliability != Reliability::unreliable,
-                    replication ? &replication->set : nullptr,
-                    nullptr,
-                    allows_selective_routing(record.contract) && !is_channel(),
-                    is_channel(),
-                    replication && record.contract.sequencer == Sequencer::centralised && !is_channel(),
-                    record.contract.order == Order::causal && !wire::is_decided(record.contract),
-                    is_channel() ? Duration{0} : wire::retention_in_caches(record.contract),
-                    &world.isolated_until,
-                    &world.cut_off},
+      multicast{MulticastContext{world.config.multicast,
+                                 world.self,
+                                 world.links,
+                                 members(),
+                                 streams,
+                                 world.cache,
+                                 world.slabs,
+                                 record.tag,
+                                 record.id,
+                                 topic_slot,
+                                 name,
+                                 record.contract.reliability != Reliability::unreliable,
+                                 replication ? &replication->set : nullptr,
+                                 nullptr,
+                                 !is_centralised(record) && !is_channel(),
+                                 is_channel(),
+                                 is_centralised(record) && !is_channel(),
+                                 record.contract.order == Order::causal && !wire::is_decided(record.contract),
+                                 is_channel() ? Duration{0} : wire::retention_in_caches(record.contract),
+                                 &world.isolated_until,
+                                 &world.cut_off,
+                                 {},
+                                 wire::is_decided(record.contract)},
                 world.casts, rng.fork("multicast")} {}
 
 LogFloor TopicState::own_floor() const {

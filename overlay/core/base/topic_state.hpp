@@ -12,6 +12,7 @@
 #include "overlay/core/per_topic/own_interest.hpp"
 #include "overlay/core/per_topic/own_stream.hpp"
 #include "overlay/core/per_topic/owned.hpp"
+#include "overlay/core/per_topic/received_bytes.hpp"
 #include "overlay/core/per_topic/retirement_schedule.hpp"
 #include "overlay/core/per_topic/topic_readers.hpp"
 #include "overlay/core/per_topic/topic_role.hpp"
@@ -116,6 +117,7 @@ class TopicState {
   OwnStream own_stream;
   DeliveryProgress progress;
   RetirementSchedule retirement;
+  ReceivedBytes received;
 
   StreamSet streams;
   Outlets delivery;

@@ -45,7 +45,8 @@ void DeliveryPipeline::on_batch(Time now, TopicState& topic, const Arrived& arri
   resume_revived(topic);
   if (topic.is_channel()) return on_channel_batch(now, topic, arrived);
   const Stream& stream = topic.streams[arrived.stream];
-  const Stream* filtered = stream.sparse() && !topic.replica() ? &stream : nullptr;
+  const bool may_skip = stream.sparse() && !topic.replica() && topic.contract().order != Order::causal;
+  const Stream* filtered = may_skip ? &stream : nullptr;
   for (auto& reading : topic.readers.plain())
     if (reading->takes())
       reading->reader.on_live(now, arrived.batch, arrived.bytes, arrived.hops, peer_.fx, filtered);
@@ -54,6 +55,8 @@ void DeliveryPipeline::on_batch(Time now, TopicState& topic, const Arrived& arri
   topic.progress.count(arrived.fresh.events());
   topic.delivery.on_batch(now, {arrived.stream, &arrived.batch, &arrived.bytes, arrived.hops},
                           arrived.fresh.ranges(), peer_.fx);
+  // A total order would take the numbers that the batch has skipped for evicted ones.
+  if (stream.sparse()) apply_skips(now, topic);
   release(now, topic);
 }
 
@@ -221,19 +224,29 @@ void DeliveryPipeline::report_lost(TopicState& topic, std::span<const Puller::Lo
   }
 }
 
-void DeliveryPipeline::apply_skips(TopicState& topic) {
+void DeliveryPipeline::apply_skips(Time now, TopicState& topic) {
   resume_revived(topic);
   const auto skips = topic.wants_events() ? topic.multicast.moved() : std::span<const Voucher::Moved>{};
   // All gaps are reported before any event behind them is delivered.
   for (const Voucher::Moved& skip : skips)
     if (skip.lost.last != Seq{})
       report_gap(topic, skip.stream, topic.streams[skip.stream].key(), skip.lost, skip.expired);
-  if (topic.uses.delivers())
+  const bool is_ordered = topic.ordering || topic.contract().order == Order::causal;
+  const bool has_moved = !skips.empty();
+  if (topic.uses.delivers() && !is_ordered)
     for (const Voucher::Moved& skip : skips) {
       const Stream& stream = topic.streams[skip.stream];
       topic.delivery.advance(skip.stream, stream.key(), stream.frontier(), peer_.fx);
     }
   topic.multicast.clear_moved();
+  if (!is_ordered) return;
+  const std::vector<FilteredRun> filtered = topic.multicast.take_filtered();
+  for (const FilteredRun& run : filtered) {
+    for (auto& reader : topic.readers.numbered())
+      reader->on_filtered(now, topic.streams[run.stream].tag(), run.events);
+    if (topic.uses.delivers()) topic.delivery.on_filtered(now, run.stream, run.events, run.causes, peer_.fx);
+  }
+  if (has_moved || !filtered.empty()) release(now, topic);
 }
 
 void DeliveryPipeline::notify_ready(Time now, TopicState& topic) {
@@ -333,6 +346,9 @@ void DeliveryPipeline::release(Time now, TopicState& topic) {
   if (topic.delivery.gate()) topic.delivery.release(now, payload_lookup(topic), peer_.fx);
   topic.delivery.refill(topic.slot, peer_.cache, peer_.fx);
   if (topic.progress.replaying()) notify_live(topic);
+  if (topic.multicast.is_filtered())
+    topic.delivery.each_awaited(
+        [&](StreamTag tag, Seq awaited) { topic.multicast.hurry(now, tag, awaited); });
 }
 
 // A replay ends when every event that was committed before it has been delivered.

@@ -30,7 +30,7 @@ class DeliveryPipeline {
   // Puts a repaired batch back into the cache if total order waits for it. False: the batch is forged.
   bool restore_evicted(Time now, const LinkInfo& from, TopicState& topic, const EventRef& bytes);
   // Applies frontiers that advanced without events, because the events were filtered, expired or lost.
-  void apply_skips(TopicState& topic);
+  void apply_skips(Time now, TopicState& topic);
   // Reports the ranges that repair has given up on.
   void report_lost(TopicState& topic, std::span<const Puller::Lost> ranges);
   // Applies announcements of new voters that arrived before this peer learned of the reconfiguration.

@@ -39,19 +39,20 @@ bool supports_numbered_start(const LinkTable& links, const TopicState& topic, co
 Result<ReaderId, Errc> HistoryReaders::open(Time now, TopicState& topic, PastStart start, std::string durable,
                                             std::string where) {
   const PastConfig& config = peer_.config.past;
+  if (!peer_.config.interest_routed) where.clear();
   if (topic.ordering && !supports_numbered_start(peer_.links, topic, start, !durable.empty()))
     return Errc::not_allowed;
   if (topic.ordering && durable.empty() && start.kind != PastKind::events) {
     if (topic.readers.numbered().size() >= config.readers_max) return Errc::too_large;
     const ReaderId id{++last_id_};
     add_numbered(now, topic, id, start.kind == PastKind::number ? std::max<std::uint64_t>(start.value, 1) : 1,
-                 start);
+                 start, std::move(where));
     return id;
   }
   if (!topic.replication) return Errc::not_allowed;
   // A causal reader needs every event: a filtered one may link two events that match.
   const bool causal = topic.contract().order == Order::causal && !topic.ordering;
-  if (causal || !peer_.config.interest_routed) where.clear();
+  if (causal) where.clear();
   if (topic.readers.plain().size() >= config.readers_max) return Errc::too_large;
   const ReaderId id{++last_id_};
   const wire::ReplicaSet& replicas = topic.replication->set;
@@ -79,12 +80,13 @@ Result<ReaderId, Errc> HistoryReaders::open_replay(Time now, TopicState& topic, 
   if (topic.readers.plain().size() + topic.readers.numbered().size() >= 2 * config.readers_max)
     return Errc::too_large;
   const ReaderId id{++last_id_};
+  if (!peer_.config.interest_routed) where.clear();
   if (missing.number > 0) {
-    add_numbered(now, topic, id, missing.number, {});
+    add_numbered(now, topic, id, missing.number, {}, std::move(where));
     return id;
   }
   const bool causal = missing.order == Order::causal;
-  if (causal || !peer_.config.interest_routed) where.clear();
+  if (causal) where.clear();
   PastReader reader{{config, peer_.self, peer_.links, topic.replication->set, topic.tag, topic.id, nullptr,
                      std::move(where), causal ? &topic.delivery : nullptr},
                     id,
@@ -204,14 +206,14 @@ void HistoryReaders::start_numbered(Time now, TopicState& topic, Reading& readin
     reading.cursor->begin(now, spans_of(before, 0));
   reading.passed_on = true;
   add_numbered(now, topic, reading.reader.id(), before.number + 1, before.number == 0 ? start : PastStart{},
-               before.generation);
+               reading.reader.where(), before.generation);
 }
 
 void HistoryReaders::add_numbered(Time now, TopicState& topic, ReaderId id, std::uint64_t from,
-                                  const PastStart& start, std::uint64_t generation) {
+                                  const PastStart& start, std::string where, std::uint64_t generation) {
   NumberedReader& reader =
       topic.readers.add_numbered({peer_.config.past, peer_.self, peer_.links, topic.replication->set,
-                                  topic.tag, topic.id, topic.contract().order},
+                                  topic.tag, topic.id, topic.contract().order, std::move(where)},
                                  id, from);
   if (generation > 0)
     reader.continue_generation(generation, generation != topic.channel().multicast.mark_generation());

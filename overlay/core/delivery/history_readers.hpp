@@ -48,7 +48,7 @@ class HistoryReaders {
   void start_numbered(Time now, TopicState& topic, Reading& reading);
   // `generation` is that of the number before `from`, if the reader is owed all that follows that event.
   void add_numbered(Time now, TopicState& topic, ReaderId id, std::uint64_t from, const PastStart& start,
-                    std::uint64_t generation = 0);
+                    std::string where, std::uint64_t generation = 0);
 
   PeerContext& peer_;
   TopicTable& topics_;

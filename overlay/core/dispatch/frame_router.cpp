@@ -167,14 +167,19 @@ void FrameRouter::to_multicast(Incoming& f) {
       const bool own = topic->streams[stream].tag() == topic->multicast.own_tag();
       if (!own || !topic->replays()) topic->delivery.start_at(stream, frontier, peer_.fx);
     });
+    delivery_.apply_skips(f.now, *topic);
     delivery_.notify_ready(f.now, topic->application_topic());
   } else if constexpr (std::is_same_v<M, wire::Retired>) {
     retirer_.on(f.now, f.from, *topic, m);
   } else {
-    topic->multicast.on(f.now, f.from, m, peer_.fx);
+    if constexpr (std::is_same_v<M, wire::Vouched>)
+      topic->multicast.on(f.now, f.from, m, f.body().empty() ? EventRef{} : peer_.body_of(f.frame, f.in),
+                          peer_.fx);
+    else
+      topic->multicast.on(f.now, f.from, m, peer_.fx);
     if constexpr (std::is_same_v<M, wire::Mesh>) rosters_.apply_mesh_changes(f.now, *topic);
     if constexpr (std::is_same_v<M, wire::Pull>) storage_.serve_pull(f.from, *topic);
-    delivery_.apply_skips(*topic);
+    delivery_.apply_skips(f.now, *topic);
   }
 }
 
@@ -197,6 +202,7 @@ void FrameRouter::on_cast(Incoming& f) {
   if (!topic) return decline_cast(f, m.topic, m.number);
   if ((f.from.flags & wire::flag_guest) != 0) topic->role.note_guest_batch(f.now);
   const EventRef batch = peer_.body_of(f.frame, f.in);
+  topic->application_topic().received.count(f.from, batch.size());
   if (!admit(f.now, f.from, *topic, batch.bytes(), BatchRoute::multicast))
     return peer_.casts.declined(f.from.id, m.number, peer_.fx);
   retirer_.make_room(f.now, *topic);
@@ -210,6 +216,7 @@ void FrameRouter::on_cast(Incoming& f) {
 void FrameRouter::on_repair(Time now, const LinkInfo& from, const wire::Repair& message,
                             const EventRef& batch) {
   TopicState* topic = find_started(from, message.topic);
+  if (topic) topic->application_topic().received.count(from, batch.size());
   if (!topic || !admit(now, from, *topic, batch.bytes(), BatchRoute::stored) ||
       !delivery_.restore_evicted(now, from, *topic, batch))
     return;
@@ -234,7 +241,7 @@ bool FrameRouter::admit(Time now, const LinkInfo& from, const TopicState& topic,
 void FrameRouter::on_batch(Time now, const LinkInfo& from, TopicState& topic, const Arrived* arrived) {
   if (arrived) delivery_.on_batch(now, topic, *arrived);
   storage_.store_received(now, topic, from);
-  delivery_.apply_skips(topic);
+  delivery_.apply_skips(now, topic);
   if (arrived) retirer_.on_events(now, topic, arrived->batch.publisher);
   retirer_.schedule(now, topic);
 }
@@ -301,6 +308,8 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::news: return to_multicast<wire::News>(f);
     case Kind::offer: return to_multicast<wire::Offer>(f);
     case Kind::vouched: return to_multicast<wire::Vouched>(f);
+    case Kind::summary_ask: return to_multicast<wire::SummaryAsk>(f);
+    case Kind::summary_part: return to_multicast<wire::SummaryPart>(f);
     case Kind::start_ask: return to_multicast<wire::StartAsk>(f);
     case Kind::start_tell: return to_multicast<wire::StartTell>(f);
     case Kind::expired: return to_multicast<wire::Expired>(f);
@@ -329,7 +338,9 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
 
     case Kind::past_ask: return to<wire::PastAsk>(history_, f);
     case Kind::past_tell: return to<wire::PastTell>(history_, f);
-    case Kind::past_read: return to<wire::PastRead>(history_, f);
+    case Kind::past_read:
+      return f.fields < wire::width<wire::LongPastRead> ? to<wire::PastRead>(history_, f)
+                                                        : to<wire::LongPastRead>(history_, f);
     case Kind::past_give: return to<wire::PastGive>(history_, f);
     case Kind::trimmed: return to<wire::Trimmed>(history_, f);
     case Kind::cursor_ask: return to<wire::CursorAsk>(history_, f);
@@ -397,6 +408,7 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::path_query:
     case Kind::path_answer:
     case Kind::dial_back:
+    case Kind::punch:
     case Kind::link_move:
     case Kind::link_moved: return relays_.on_message(f.now, f.from, kind, f.frame, f.in, f.fields);
   }

@@ -53,13 +53,13 @@ void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastAsk& mess
     topic->history_server->teller.on(from, message, topic->replication->holder->kept(), peer_.fx);
 }
 
-void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastRead& message) {
+void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastRead& message, std::uint64_t window) {
   TopicState* topic = find_served(from, message.topic);
   if (!topic || !admit_reader(now, peer_, from, *topic)) return;
   send_floor(from, *topic);
   wire::PastRead read = message;
   if (!read.where.empty() && !may_filter(peer_, from.peer, topic->name, read.where)) read.where = {};
-  if (!topic->history_server->teller.on(from, read, topic->replication->holder->kept(), peer_.fx))
+  if (!topic->history_server->teller.on(from, read, topic->replication->holder->kept(), peer_.fx, window))
     peer_.reject_malformed(from);
 }
 
@@ -103,7 +103,8 @@ void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastTell& mes
 }
 
 void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastGive& message, const EventRef& body) {
-  const TopicState* topic = topics_.find(message.topic);
+  TopicState* topic = topics_.edit(message.topic);
+  if (topic) topic->application_topic().received.count(from, body.size());
   if (topic && !admit_batch(now, peer_, from, *topic, body.bytes(), BatchRoute::stored)) return;
   route_answer(now, from, message, body);
 }

@@ -15,7 +15,10 @@ class HistoryRouter {
 
   // Requests to this peer as a replica.
   void on(Time now, const LinkInfo& from, const wire::PastAsk& message);
-  void on(Time now, const LinkInfo& from, const wire::PastRead& message);
+  void on(Time now, const LinkInfo& from, const wire::PastRead& message, std::uint64_t window = 0);
+  void on(Time now, const LinkInfo& from, const wire::LongPastRead& message) {
+    on(now, from, message, message.window);
+  }
   void on(Time now, const LinkInfo& from, const wire::CursorAsk& message);
   void on(Time now, const LinkInfo& from, const wire::Trimmed& message);
   // Answers to this peer's requests.

@@ -18,7 +18,7 @@ void TopicTimers::run(Time now, TopicState& topic, bool repairs_waiting) {
   lost_.clear();
   if (topic.multicast.next_deadline() <= now) topic.multicast.on_deadline(now, repairs_waiting, fx, lost_);
   delivery_.report_lost(topic, lost_);
-  delivery_.apply_skips(topic);
+  delivery_.apply_skips(now, topic);
   retirer_.on_deadline(now, topic, replicas_.disk_journal());
   if (topic.interest.next_deadline() <= now) rosters_.announce_interest(now, topic);
   delivery_.on_deadline(now, topic);

@@ -201,6 +201,9 @@ std::optional<TopicView> Inspector::topic(TopicTag tag) const {
   view.lost = topic->multicast.counts().lost;
   view.selective = topic->multicast.selective();
   view.interest = rosters_.own_entry(*topic).interest;
+  view.unrouted = rosters_.obstacle_to_routing(*topic);
+  view.bytes_received = topic->received.all;
+  view.bytes_from_other_sites = topic->received.from_other_sites;
   describe_held_events(*topic, view);
   if (topic->replication) describe_replication(*topic, view);
   if (topic->ordering) view.order = describe_order(*topic, peer_.self.id);

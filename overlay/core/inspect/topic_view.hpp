@@ -48,6 +48,8 @@ struct TopicView {
   std::size_t filtered = 0;            // members with a predicate
   bool selective = false;              // what we publish goes to those that want it alone
   std::string interest;                // of ours, as the other members know it
+  std::string unrouted;                // why we get every event, whatever our filter is
+  std::uint64_t bytes_received = 0, bytes_from_other_sites = 0;
 };
 
 }  // namespace boato

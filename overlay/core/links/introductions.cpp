@@ -24,6 +24,7 @@ void Introductions::on(const LinkInfo& from, const wire::Introduction& message) 
   LinkInfo* link = peer_.links.edit(from.id);
   if (!link) return;
   link->addresses = from.other_host ? without_loopback(message.addresses) : message.addresses;
+  if (!message.observed.empty()) link->observed = message.observed[0];
   link->seedless = message.seedless;
   std::erase_if(heard_, [&](const Heard& h) { return h.link == from.id || !peer_.links.find(h.link); });
   heard_.push_back({from.id, message.observed.empty() ? std::nullopt : std::optional{message.observed[0]},

@@ -3,6 +3,7 @@
 
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/links/relay_driver.hpp"
+#include "overlay/wire/site.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -64,7 +65,10 @@ std::optional<LinkInfo> LinkManager::on_link_up(Time now, const LinkUp& up) {
   }
   fx.count(Counter::links_up);
   peer_.note_link_up();
-  const LinkInfo link = peer_.links.add(up, now);
+  LinkInfo& added = peer_.links.add(up, now);
+  added.other_site = wire::site_of(up.attributes) != wire::site_of(peer_.self.attributes);
+  added.punched = up.punched;
+  const LinkInfo link = added;
   peer_.casts.on_link_up(link.id);
   peer_.dialer.on_link_up(now, link);
   relays_.on_link_up(now, link);

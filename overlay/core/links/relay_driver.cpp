@@ -35,6 +35,7 @@ void RelayDriver::make_direct(Time now, LinkId id, const LinkUp& connection) {
   link->addresses = connection.addresses;
   link->remote = connection.remote;
   link->other_host = connection.other_host;
+  link->punched = connection.punched;
   link->since = now;
 }
 
@@ -43,6 +44,10 @@ void RelayDriver::on_message(Time now, const LinkInfo& from, wire::Kind kind, co
   using wire::Kind;
   if (kind == Kind::link_moved) {
     if (const auto direct = mover_.on_moved(from.id)) make_direct(now, from.id, *direct);
+    return;
+  }
+  if (kind == Kind::punch) {
+    if (wire::Punch m; peer_.decode(from, in, fields, m)) puncher_.on(now, from, m);
     return;
   }
   // LINK_MOVE arrives here if this end had no relayed link to continue.
@@ -109,10 +114,12 @@ void RelayDriver::on_deadline(Time now) {
   circuits_.on_deadline(now);
   search_.on_deadline(now);
   dialer_.on_deadline(now);
+  puncher_.on_deadline(now);
 }
 
 Time RelayDriver::next_deadline() const {
-  return std::min({circuits_.next_deadline(), search_.next_deadline(), dialer_.next_deadline()});
+  return std::min({circuits_.next_deadline(), search_.next_deadline(), dialer_.next_deadline(),
+                   puncher_.next_deadline()});
 }
 
 void RelayDriver::sweep(Time now) {
@@ -120,6 +127,7 @@ void RelayDriver::sweep(Time now) {
   relayed_.sweep(now);
   mover_.sweep(now);
   dialer_.sweep(now);
+  if (in_use_) puncher_.sweep(now);
   homes_ = home_relays(peer_.self, peer_.links);
   if (!relayed_.empty() && accepts_no_connections(peer_.self, peer_.links)) look_for_home_relay(now);
 }

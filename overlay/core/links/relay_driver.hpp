@@ -4,6 +4,7 @@
 #pragma once
 
 #include "overlay/core/base/peer_context.hpp"
+#include "overlay/relay/hole_puncher.hpp"
 #include "overlay/relay/link_mover.hpp"
 #include "overlay/relay/path_dialer.hpp"
 
@@ -46,7 +47,10 @@ class RelayDriver {
   // A dial that needs a path, and waits for search(). Null: none.
   [[nodiscard]] const DialWish* next_search() const { return dialer_.next_search(); }
   void search(Time now, const PeerId& peer, SearchEffort effort) { dialer_.search(now, peer, effort); }
-  void take_direct_dials(std::vector<DialWish>& out) { dialer_.take_direct_dials(out); }
+  void take_direct_dials(std::vector<DialWish>& out) {
+    dialer_.take_direct_dials(out);
+    puncher_.take_dials(out);
+  }
   void on_deadline(Time now);
   [[nodiscard]] Time next_deadline() const;
   void sweep(Time now);
@@ -87,6 +91,7 @@ class RelayDriver {
   LinkMover mover_{context_, relayed_};
   PathSearch search_{context_, circuits_, rng_.fork("search")};
   PathDialer dialer_{context_, relayed_, search_, rng_.fork("dialer")};
+  HolePuncher puncher_{context_, Rng{rng_}.fork("puncher")};
   wire::RelayHints homes_;
   std::vector<Send> diverted_;  // scratch space
   unsigned home_tries_ = 0;

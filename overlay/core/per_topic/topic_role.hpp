@@ -24,6 +24,15 @@ class TopicRole {
     if (!joined()) kind_ = stays_outside ? Kind::outside : Kind::none;
   }
 
+  // A guest that publishes much joins the roster, because only a member can route by content.
+  [[nodiscard]] bool publishes_much() const { return published_outside_ >= outside_bytes_max; }
+  // True: the guest must join now.
+  [[nodiscard]] bool note_published_outside(std::size_t bytes) {
+    if (!outside()) return false;
+    published_outside_ += bytes;
+    return publishes_much();
+  }
+
   // The links of the repair mesh that the roster machine has been notified of.
   [[nodiscard]] std::span<const LinkId> reported_mesh() const { return reported_mesh_; }
   void note_mesh_reported(std::span<const LinkId> links) {
@@ -37,7 +46,10 @@ class TopicRole {
  private:
   enum class Kind : std::uint8_t { none, outside, member };
 
+  static constexpr std::size_t outside_bytes_max = std::size_t{64} << 10;
+
   Kind kind_ = Kind::none;
+  std::size_t published_outside_ = 0;
   std::vector<LinkId> reported_mesh_;
   Time last_guest_batch_{};
 };

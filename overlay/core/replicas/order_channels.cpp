@@ -147,8 +147,9 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
   const bool same_record = stored && stored->genesis.starts_with(text(record.genesis));
   const auto journal = same_record ? std::exchange(stored->order, {}) : StoredTopic{}.order;
   const auto founder = storage_.unbroken_since(record);
-  const bool has_never_voted = founder && *founder != peer_.self.incarnation && storage_.note_voter(record.id) &&
-                               journal.empty() && !(stored && stored->order_is_damaged);
+  const bool has_never_voted = founder && *founder != peer_.self.incarnation &&
+                               storage_.note_voter(record.id) && journal.empty() &&
+                               !(stored && stored->order_is_damaged);
   if (!promise.empty()) {
     BOATO_CHECK(o.voter()->recover(std::span{&promise, 1}));
   } else if (!journal.empty() && !BOATO_MUTANT(mutant::voter_ignores_its_journal)) {

@@ -70,6 +70,9 @@ void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& re
     topic.history_server->trimmer.raise(now, stored->floor);
   save_record(topic, &record);
   topic.multicast.set_kept(&r.holder->kept());
+  if (!topic.on_disk())
+    topic.multicast.set_memory(
+        [&store = storage_.memory()](const ReadWish& wish) { return read_memory(store, wish); });
   if (topic.transfers_state() && r.set.has(self.id) && !r.is_whole())
     start_state_transfer(now, topic, record.former(), r.number);
   if (stored) restore(now, topic, *stored);
@@ -124,6 +127,7 @@ void ReplicaManager::start_history_server(TopicState& topic) {
   };
   PastTeller::Context teller{peer_.config.past, peer_.self, topic.tag, topic.id, topic.name,
                              r.number,          r.whole,    r.lost,    expects};
+  teller.slabs = &peer_.slabs;
   if (!topic.on_disk())
     teller.read_memory = [&store = storage_.memory()](const ReadWish& wish) {
       return read_memory(store, wish);
@@ -291,6 +295,8 @@ void ReplicaManager::on(const LinkInfo& from, const wire::Expired& message) {
 void ReplicaManager::on_deadline(Time now, TopicState& topic) {
   Replication& r = *topic.replication;
   if (r.settling.next_deadline() <= now) r.settling.on_deadline(now, peer_.fx);
+  if (topic.history_server && topic.history_server->teller.next_deadline() <= now)
+    topic.history_server->teller.on_deadline(now, peer_.links, r.holder->kept(), peer_.fx);
   if (topic.history_server && topic.history_server->cursors.next_deadline() <= now)
     topic.history_server->cursors.on_deadline(now, storage_.journal_of(topic));
   if (topic.history_server && topic.history_server->trimmer.next_deadline() <= now) trim(now, topic);

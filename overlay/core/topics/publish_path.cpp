@@ -53,6 +53,10 @@ bool PublishPath::publish(Time now, TopicState& topic, wire::BatchBuilder& batch
                                        self.incarnation, first, topic.multicast.needs_divisible_batch()});
   if (!send(now, topic, bytes)) return false;
   fx.count(Counter::events_published, count);
+  if (topic.role.note_published_outside(bytes.size())) {
+    topic.multicast.set_entry(now, std::nullopt, fx);
+    manager_.apply_uses(now, topic);
+  }
   return true;
 }
 
@@ -78,7 +82,9 @@ bool PublishPath::send(Time now, TopicState& topic, const EventRef& bytes, bool 
 
 bool PublishPath::has_room(TopicTag tag) const {
   const TopicState* topic = topics_.find(tag);
-  return topic && topic->multicast.caster().has_room() &&
+  // A batch that is signed before the roster is known cannot be divided among its members.
+  if (!topic || (topic->role.publishes_much() && !topic->roster().ready())) return false;
+  return !topic->multicast.delays_sending() && topic->multicast.caster().has_room() &&
          (!topic->replication || (topic->replication->settling.has_room() &&
                                   topic->replication->set.size() >= topic->contract().min_replicas));
 }
@@ -100,6 +106,7 @@ bool PublishPath::should_stay(Time now) const {
   return peer_.links.size() > 0 && std::ranges::any_of(topics_.all(), [&](const auto& topic) {
            if (guest && topic->ordering && topic->replication->settling.decided() < topic->own_stream.last())
              return true;
+           if (topic->multicast.awaits_questions(now)) return true;
            const TopicRecord* record = peer_.directory.find(topic->tag);
            return record && record->creator == peer_.self.id && !topic->own_stream.empty() &&
                   now < topic->opening.at + peer_.config.stay_after_founding;
@@ -118,9 +125,11 @@ std::vector<PeerId> PublishPath::pick_recipients(TopicTag tag, Pick how, std::st
   if (!topic || !topic->role.joined()) return {};
   const PeerId& self = peer_.self.id;
   const AnycastAttributes here = anycast_attributes(peer_.self.attributes);
+  const wire::Site site = wire::site_of(peer_.self.attributes);
   std::vector<TurnCandidate> candidates;
   for (const MemberRecord* member : topic->multicast.matching_members(event, where)) {
     TurnCandidate candidate{member->id, {}, {}, {}, topic->members().suspected(member->id)};
+    candidate.other_site = site != 0 && member->site != site;
     const LinkInfo* link = peer_.links.find(member->id);
     if (link && link->rtt > Duration{0}) candidate.rtt = link->rtt;
     if (member->id == self) candidate.rtt = Duration{0};
@@ -134,7 +143,7 @@ std::vector<PeerId> PublishPath::pick_recipients(TopicTag tag, Pick how, std::st
   std::vector<PeerId> keys = in_turn(std::move(candidates), how, peer_.rng);
   // Fallback recipients need an acknowledgement, which only selective topics send. Local delivery cannot
   // fail.
-  if (!keys.empty() && (keys.front() == self || !topic->multicast.routes_by_content())) keys.resize(1);
+  if (!keys.empty() && (keys.front() == self || !topic->multicast.routes_targets())) keys.resize(1);
   if (keys.size() > 1) std::erase(keys, self);
   return keys;
 }

@@ -6,6 +6,7 @@
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/interest/covers.hpp"
 #include "overlay/interest/predicate.hpp"
+#include "overlay/interest/summary_reference.hpp"
 #include "overlay/membership/spare_contact.hpp"
 #include "overlay/roster/member_dial.hpp"
 
@@ -29,6 +30,11 @@ bool may_be_receiver(Time now, const PeerContext& peer, const MemberRecord& memb
   return may_receive(now, peer, member.id, carrier) &&
          (member.interest != Interest::predicate || member.id == peer.self.id ||
           may_filter(peer, member.id, carrier, member.interest_text()));
+}
+
+void on_own_entry_changed(Time now, TopicState& topic) {
+  if (topic.multicast.on_own_entry_changed(now) && topic.delivery.total())
+    topic.delivery.total()->forget_filtered();
 }
 
 // An order channel has the same members as its topic.
@@ -59,7 +65,7 @@ void RosterDriver::join(Time now, TopicState& topic) {
   const TopicRecord* record = peer_.directory.find(topic.tag);
   const std::vector<Bytes> contacts = record ? contact_entries(*record) : std::vector<Bytes>{};
   topic.roster().start(now, own_entry(topic), contacts, peer_.fx);
-  topic.multicast.on_own_entry_changed(now);
+  on_own_entry_changed(now, topic);
   apply_roster_changes(now, topic);
 }
 
@@ -125,6 +131,7 @@ Result<void, Errc> RosterDriver::set_interest(Time now, TopicTag tag, std::strin
     BOATO_CHECK(announced.has_value());
     const bool can_wait =
         topic->role.joined() && topic->uses.delivers() &&
+        !SummaryReference::is_one(topic->interest.announced()) && !SummaryReference::is_one(wanted->text()) &&
         (provably_narrower(*announced, *wanted) || BOATO_MUTANT(mutant::wider_interest_announced_late));
     if (can_wait)
       topic->interest.announce_at(now + peer_.config.narrow_after);
@@ -134,12 +141,35 @@ Result<void, Errc> RosterDriver::set_interest(Time now, TopicTag tag, std::strin
   return {};
 }
 
+Result<void, Errc> RosterDriver::set_interest(Time now, TopicTag tag, SummaryExchange::Summary summary,
+                                              std::string_view added) {
+  TopicState* topic = topics_.edit(tag);
+  if (!topic) return Errc::no_such;
+  SummaryReference reference{{}, std::nullopt, true};
+  if (!added.empty()) {
+    auto parsed = Predicate::parse(added);
+    if (!parsed) return Errc::too_large;
+    reference.added = std::move(*parsed);
+  }
+  reference.only_names = reference.permits(*summary);
+  reference.digest = topic->multicast.set_own_summary(std::move(summary));
+  const std::string text = reference.text();
+  return text.empty() ? Errc::too_large : set_interest(now, tag, text);
+}
+
+std::string RosterDriver::obstacle_to_routing(const TopicState& topic) const {
+  if (!peer_.config.interest_routed) return "interest.routed is false";
+  if (!may_filter(peer_, peer_.self.id, topic.name, topic.interest.announced()))
+    return "it reads events of names that this peer's grant does not cover";
+  return topic.multicast.obstacle_to_routing();
+}
+
 void RosterDriver::announce_interest(Time now, TopicState& topic) {
   topic.interest.announce();
   if (!topic.role.joined() || !topic.wants_events() || topic.roster().announces(own_entry(topic))) return;
   topic.roster().update_entry(now, own_entry(topic), peer_.fx);
   apply_roster_changes(now, topic);
-  topic.multicast.on_own_entry_changed(now);
+  on_own_entry_changed(now, topic);
 }
 
 void RosterDriver::on_attributes_changed(Time now) {
@@ -156,7 +186,7 @@ void RosterDriver::announce_pending_attributes(Time now) {
     TopicState& topic = topics_.edit(*open);
     topic.roster().update_entry(now, own_entry(topic), peer_.fx);
     apply_roster_changes(now, topic);
-    topic.multicast.on_own_entry_changed(now);
+    on_own_entry_changed(now, topic);
   }
 }
 

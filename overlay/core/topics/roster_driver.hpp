@@ -15,6 +15,8 @@ namespace boato {
 class Predicate;
 struct OwnEntry;
 
+class FilterSummary;
+
 class RosterDriver {
  public:
   RosterDriver(PeerContext& peer, TopicTable& topics, DeliveryPipeline& delivery, AbsenceWatch& absences)
@@ -33,6 +35,10 @@ class RosterDriver {
   static void reset_interest(TopicState& topic, const Predicate& wanted);
   // A wider interest is announced at once, a narrower one after CoreConfig::narrow_after.
   Result<void, Errc> set_interest(Time now, TopicTag tag, std::string_view predicate);
+  Result<void, Errc> set_interest(Time now, TopicTag tag, std::shared_ptr<const FilterSummary> summary,
+                                  std::string_view added);
+  // Why this peer gets every event of the topic, whatever its filter is. Empty: it does not.
+  [[nodiscard]] std::string obstacle_to_routing(const TopicState& topic) const;
   void announce_interest(Time now, TopicState& topic);
   // Attributes are announced at most once in CoreConfig::attributes_every.
   void on_attributes_changed(Time now);

@@ -67,6 +67,7 @@ struct MulticastConfig {
   Duration pull_after = std::chrono::milliseconds{40};       // least wait before a hole is asked for
   Duration pull_after_max = std::chrono::milliseconds{300};  // twice the topic's usual spread, at most
   Duration spread_at_first = std::chrono::milliseconds{75};  // of a topic without events yet
+  Duration pull_after_far = std::chrono::milliseconds{600};  // if only another site has advertised the events
   Duration pull_again = std::chrono::milliseconds{120};      // on top of 1.5 RTT
   std::size_t pull_numbers_max = 8192;                       // per PULL and stream
   // Who reads a topic from its beginning takes nothing that lies so far above what it has: it would have to
@@ -83,6 +84,8 @@ struct MulticastConfig {
   // Of the members, in 1/65536: a stream is handed out selectively while the mean share that wanted its last
   // batches is at most select_above, and again once it has been below select_below for select_after.
   std::uint32_t select_above = 65536 / 4, select_below = 65536 * 15 / 100;
+  // With at most so many receivers, a single filter is reason enough: the lists are short.
+  std::size_t select_always = 256;
   std::size_t select_batches = 64;
   Duration select_after = std::chrono::seconds{10};
   // Parts whose members have no link with us wait for one: for so many links at most.
@@ -99,10 +102,13 @@ struct MulticastConfig {
   Duration vouch_every = std::chrono::seconds{1};
   Duration vouch_rest = std::chrono::seconds{8};
   Duration vouch_apart = std::chrono::milliseconds{2};
-  std::size_t vouch_events_max = 4096;                  // looked at for one answer
-  std::size_t vouch_bytes_max = std::size_t{64} << 10;  // of batches sent with one answer
+  std::size_t vouch_events_max = 4096;                   // looked at for one answer
+  std::size_t vouch_bytes_max = std::size_t{256} << 10;  // of batches sent with one answer
   // A publisher is gone, nobody else answers and nothing more is heard. So long its events are offered, too.
   Duration vouch_orphans = std::chrono::seconds{60};
+  // With voters, events of a sparse stream are requested for so long. Few members hold them, and the link to
+  // those may be banned for a minute.
+  Duration vouch_committed = std::chrono::seconds{90};
   // A publisher is gone, and nobody takes everything: what came in the last again_for is handed on by whoever
   // has it, after again_after + [0, again_spread), unless somebody else was first.
   Duration again_for = std::chrono::seconds{30}, again_after = std::chrono::milliseconds{500};

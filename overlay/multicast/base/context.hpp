@@ -4,6 +4,7 @@
 #include "overlay/effects/link_table.hpp"
 #include "overlay/effects/self.hpp"
 #include "overlay/multicast/base/config.hpp"
+#include "overlay/multicast/base/site_rings.hpp"
 #include "overlay/roster/roster.hpp"
 #include "overlay/stream/event_cache.hpp"
 #include "overlay/stream/kept_streams.hpp"
@@ -39,6 +40,39 @@ struct MulticastContext {
   const Time* isolated_until = nullptr;        // until then the peer may be cut off from its overlay
   const bool* cut_off = nullptr;               // the peer's last neighbour has fallen silent
   StreamTag own_tag{};                         // of the stream that this peer publishes; set by Multicast
+  bool decided = false;                        // voters commit the events
+  mutable SiteRings rings{};                   // read it through sites()
+  // The delivery queues must be told which events were filtered, because other streams wait for them.
+  [[nodiscard]] bool ordered() const { return causal || decided; }
+  // Earlier releases route only these topics by content. In the others, a target does not narrow the route.
+  [[nodiscard]] bool basic() const { return reliable && !ordered(); }
+  [[nodiscard]] bool routes_by_content() const {
+    return by_interest && (basic() || roster.census().older == 0);
+  }
+  // The topic is causal, and no member may receive every event of a publisher. If that publisher crashes,
+  // nobody can tell the causes of its filtered events.
+  [[nodiscard]] bool lacks_witness() const {
+    return causal && reliable && !replicas && roster.filtered() > 1 &&
+           roster.receivers().size() <= roster.filtered() + 1;
+  }
+  // Whether a peer with these flags copes with a sparse stream of this topic.
+  [[nodiscard]] bool takes_sparse(std::uint32_t flags) const {
+    return basic() || (flags & wire::flag_routes) != 0;
+  }
+  [[nodiscard]] const SiteRings& sites() const {
+    rings.follow(roster, receivers(), self.id);
+    return rings;
+  }
+  [[nodiscard]] std::span<const RingMember> receivers_at(wire::Site site) const {
+    const auto& all = sites().all();
+    const auto ring = all.find(site);
+    return ring != all.end() ? ring->second : all.empty() ? receivers() : std::span<const RingMember>{};
+  }
+  // Whether this peer is the first to request from another site what its own site lacks.
+  [[nodiscard]] bool fetches_for_site() const {
+    const auto members = receivers_at(sites().own());
+    return kept || members.empty() || members.front().record->id == self.id;
+  }
   // What a voter says of numbers on its own link may be passed on unchecked: who trusts it with the order can
   // trust it with a signature.
   [[nodiscard]] bool trusts(const PeerId& publisher) const {

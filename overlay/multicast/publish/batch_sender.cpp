@@ -17,7 +17,7 @@ const Arrived* BatchSender::publish(Time now, const wire::BatchView& batch, cons
   log_.append(now, {batch.first, batch.last()});
   retransmitter_.on_published(now);
   send_pending(now, fx);
-  if (flood && !router_.last_was_listed())
+  if (flood && !router_.last_was_listed() && !summaries_.delays_sending())
     for (const LinkId link : mesh_.links()) caster_.flood(bytes, 0, link, fx);
   return arrived;
 }
@@ -29,6 +29,8 @@ void BatchSender::send_pending(Time now, Effects& fx) {
   if (!own) return;
   const Seq last = context_.streams[*own].frontier();
   if (log_.sent_upto() >= last) return;
+  if (router_.enabled()) summaries_.need(now, fx);
+  if (summaries_.delays_sending()) return;
   const bool alone = retransmitter_.is_alone();
   context_.cache.each(context_.slot, *own, {next(log_.sent_upto()), last}, [&](const CachedBatch& cached) {
     log_.set_sent_upto(cached.last);

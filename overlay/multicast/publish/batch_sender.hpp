@@ -16,7 +16,8 @@ class BatchSender {
  public:
   BatchSender(const MulticastContext& context, const Participation& participation, SendLog& log,
               Caster& caster, Mesh& mesh, Courier& courier, Voucher& voucher, ContentRouter& router,
-              BatchIntake& intake, SelectiveSender& selective, Retransmitter& retransmitter)
+              BatchIntake& intake, SelectiveSender& selective, Retransmitter& retransmitter,
+              SummaryExchange& summaries)
       : context_{context},
         participation_{participation},
         log_{log},
@@ -27,7 +28,8 @@ class BatchSender {
         router_{router},
         intake_{intake},
         selective_{selective},
-        retransmitter_{retransmitter} {}
+        retransmitter_{retransmitter},
+        summaries_{summaries} {}
 
   // `flood`: the batch also goes to all mesh neighbours. Null: see BatchIntake::add_own().
   const Arrived* publish(Time now, const wire::BatchView& batch, const EventRef& bytes, bool flood,
@@ -51,6 +53,7 @@ class BatchSender {
   BatchIntake& intake_;
   SelectiveSender& selective_;
   Retransmitter& retransmitter_;
+  SummaryExchange& summaries_;
 };
 
 }  // namespace boato

@@ -78,7 +78,7 @@ void Retransmitter::send_to_matching_member(Time now, SeqRange events, const Eve
   });
   if (audience == audiences.end()) return log_.complete_unwanted(events, fx);
   // A target may have matched other members when the batch was published.
-  if (wire::begins_for_some(bytes.bytes())) return;
+  if (context_.basic() && wire::begins_for_some(bytes.bytes())) return;
   const Audience one{batch.divisible() ? events : audience->events,
                      {audience->places[rng_.below(audience->places.size())]}};
   router_.resend(now, batch, bytes, std::span{&one, 1}, fx);

@@ -31,8 +31,9 @@ bool SelectiveSender::send(Time now, const CachedBatch& cached, Effects& fx) {
   const wire::BatchView batch = wire::view_of(cached.bytes.bytes());
   const Duty duty = make_duty(context_, cached.bytes);
   const std::span<const Recipient> list = portions->front().members;
-  const wire::Target target =
-      wire::begins_for_some(cached.bytes.bytes()) ? target_of_batch(batch) : wire::Target{};
+  const wire::Target target = context_.basic() && wire::begins_for_some(cached.bytes.bytes())
+                                  ? target_of_batch(batch)
+                                  : wire::Target{};
   if (portions->size() > 1)
     send_divided(now, batch, duty, *portions, fx);
   else if (target.count() > 0)

@@ -122,11 +122,15 @@ void CastRelay::forward_interval(Time now, const LinkInfo& from, const wire::Cas
   Duty duty = make_duty(context_, arrived.bytes, arrived.hops);
   for (std::size_t at = 0; at < cast.except.size(); at += 8)
     duty.except.add(get_be<std::uint64_t>(cast.except.data() + at));
+  if ((cast.flags & wire::cast_in_site) != 0) {
+    duty.flags |= wire::cast_in_site;
+    duty.site = context_.sites().own();
+  }
   AcceptedIntervals::Pieces intervals;
   if ((cast.flags & wire::cast_no_duty) == 0)
     intervals = accepted_.accept({ring_place(batch.publisher) ^ batch.incarnation.raw(), batch.first},
                                  {cast.lo, cast.hi});
-  const bool forwards = has_recipient(intervals, duty.except);
+  const bool forwards = has_recipient(intervals, duty);
   const bool floods = (flood || (cast.flags & wire::cast_flood) != 0) && outcome == Outcome::fresh;
   if (floods || (cast.flags & wire::cast_takeover) != 0) mesh_.on_trouble(now);
   // A leaf of the tree thus verifies no signature of a batch that came directly from its publisher.
@@ -146,11 +150,12 @@ void CastRelay::forward_interval(Time now, const LinkInfo& from, const wire::Cas
 }
 
 // Whether the intervals contain a receiver besides this member, the publisher and the excepted members.
-bool CastRelay::has_recipient(const AcceptedIntervals::Pieces& intervals, const Excepted& except) const {
+bool CastRelay::has_recipient(const AcceptedIntervals::Pieces& intervals, const Duty& duty) const {
   const std::uint64_t publisher = ring_place(intake_.current().batch.publisher);
   for (std::size_t i = 0; i < intervals.count; ++i)
-    for (const RingMember& member : members_in(context_.receivers(), intervals.piece[i]))
-      if (member.place != context_.own_place() && member.place != publisher && !except.holds(member.place))
+    for (const RingMember& member : members_in(ring_of(context_, duty), intervals.piece[i]))
+      if (member.place != context_.own_place() && member.place != publisher &&
+          !duty.except.holds(member.place))
         return true;
   return false;
 }

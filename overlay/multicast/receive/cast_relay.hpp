@@ -47,7 +47,7 @@ class CastRelay {
   [[nodiscard]] bool must_decline(const LinkInfo& from, const EventRef& bytes) const;
   void forward_interval(Time now, const LinkInfo& from, const wire::Cast& cast, Outcome outcome, bool flood,
                         Effects& fx);
-  [[nodiscard]] bool has_recipient(const AcceptedIntervals::Pieces& intervals, const Excepted& except) const;
+  [[nodiscard]] bool has_recipient(const AcceptedIntervals::Pieces& intervals, const Duty& duty) const;
 
   const MulticastContext& context_;
   const Participation& participation_;

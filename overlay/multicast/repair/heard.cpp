@@ -22,7 +22,11 @@ constexpr Duration widen_after = std::chrono::seconds{1};  // four refusals
 void Puller::on_heard(Time now, LinkId from) {
   if (std::ranges::find(speakers_, from) == speakers_.end() && speakers_.size() < speakers_max)
     speakers_.push_back(from);
-  if (heard_due_ == never) heard_due_ = now + rng_.jitter(wait_for(now, from));
+  const LinkInfo* link = context_.links.find(from);
+  const bool is_far = link && link->other_site && context_.sites().in_use();
+  if (heard_due_ == never)
+    heard_due_ =
+        now + rng_.jitter(wait_for(now, from) + (is_far ? context_.config.pull_after_far : Duration{0}));
 }
 
 void Puller::on_have_not(Time now, StreamTag tag) {

@@ -169,6 +169,13 @@ void Mesh::holders(StreamIndex stream, Seq seq, std::vector<LinkId>& out) const 
     if (n.confirmed && n.known.size() > stream.raw() && n.known[stream.raw()] >= seq) out.push_back(n.link);
 }
 
+// NEWS takes the place of HAVE for a sparse stream.
+bool Mesh::gets_news(LinkId link, const Stream& stream) const {
+  if (!stream.sparse()) return false;
+  const LinkInfo* info = context_.links.find(link);
+  return !info || context_.takes_sparse(info->flags);
+}
+
 void Mesh::tell_all(LinkId link, Effects& fx) const {
   std::array<std::byte, have_bytes_max> room;
   HaveWriter writer{room};
@@ -177,7 +184,7 @@ void Mesh::tell_all(LinkId link, Effects& fx) const {
     writer = HaveWriter{room};
   };
   context_.streams.each([&](StreamIndex, const Stream& s) {
-    if ((s.frontier().raw() == 0 && s.above().empty()) || s.sparse()) return;
+    if ((s.frontier().raw() == 0 && s.above().empty()) || gets_news(link, s)) return;
     if (!writer.add(s)) {
       send();
       static_cast<void>(writer.add(s));
@@ -218,7 +225,7 @@ void Mesh::flush(Time now, Round round, Effects& fx) {
     };
     context_.streams.each_changed(since, [&](StreamIndex index, const Stream& s) {
       const Seq known = n.known.size() > index.raw() ? n.known[index.raw()] : Seq{};
-      if (known >= s.highest() || s.sparse()) return true;
+      if (known >= s.highest() || gets_news(n.link, s)) return true;
       if (told >= told_most ||
           (round == Round::polite && knowing(index, s.highest()) >= context_.config.have_enough)) {
         put_off = true;

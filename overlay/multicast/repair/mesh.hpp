@@ -60,6 +60,7 @@ class Mesh {
   void check_invariants() const;
 
  private:
+  [[nodiscard]] bool gets_news(LinkId link, const Stream& stream) const;
   struct Neighbour {
     LinkId link;
     PeerId peer;

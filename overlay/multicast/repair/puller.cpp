@@ -185,6 +185,19 @@ void Puller::ask(Time now, Hole& hole, const Mesh& mesh, const WarmLinks& warm, 
     for (const WarmLink& w : warm.all())
       if (w.link != hole.asked) candidates_.push_back(w.link);
   if (candidates_.empty() && context_.links.find(hole.source)) candidates_.push_back(hole.source);
+  const auto is_far = [&](LinkId id) {
+    const LinkInfo* info = context_.links.find(id);
+    return !info || info->other_site;
+  };
+  const bool has_near = !std::ranges::all_of(candidates_, is_far);
+  // The events are probably on the long link. If not, one member fetches them for its site.
+  const Duration far_after = context_.config.pull_after_far * (context_.fetches_for_site() ? 1 : 4);
+  const bool stays_near = !go_on && context_.sites().in_use() && now - hole.since < far_after;
+  if (has_near && (hole.attempts < 2 || stays_near)) std::erase_if(candidates_, is_far);
+  if (!has_near && stays_near) {
+    hole.due = now + rng_.jitter(context_.config.pull_after_far / 4);
+    return;
+  }
 
   ++hole.attempts;
   if (candidates_.empty() || hole.attempts > 3) look_further(s.key().publisher, hole.attempts, fx);
@@ -257,13 +270,15 @@ void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effe
     give_up_heard(now, warm, fx, lost);
     ask_heard(now, warm, fx);
   }
-  const Duration patience =
+  const Duration usual_patience =
       context_.reliable ? context_.config.give_up_after : context_.config.give_up_unreliable;
   for (std::size_t i = 0; i < holes_.size(); ++i) {
     Hole& hole = holes_[i];
     if (hole.due > now) continue;
     excuse(now, hole, warm.all().empty());
     const Stream& s = context_.streams[hole.stream];
+    const Duration patience =
+        context_.decided && s.sparse() ? context_.config.vouch_committed : usual_patience;
     // The first hole, as far as it lies at or below `gone`.
     const auto give_up = [&](Seq gone, Lost::Why why) {
       const Seq upto =
@@ -276,7 +291,7 @@ void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effe
     if (hole.attempts >= asked_for_forgotten) hole.hopeless = hole.forgotten;
     if (hole.expired > s.frontier()) {
       give_up(hole.expired, Lost::Why::expired);
-    } else if (hole.attempts >= asked_in_vain && hole.not_owed > s.frontier()) {
+    } else if (hole.attempts >= asked_in_vain && hole.not_owed > s.frontier() && !s.begun()) {
       // Clocks may be wrong: what somebody has is taken all the same.
       give_up(hole.not_owed, Lost::Why::before_us);
     } else if (hole.hopeless > s.frontier()) {

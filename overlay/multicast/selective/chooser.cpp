@@ -2,9 +2,11 @@
 #include "overlay/multicast/selective/chooser.hpp"
 
 #include "overlay/base/mutant.hpp"
+#include "overlay/multicast/selective/filtered_causes.hpp"
 #include "overlay/wire/target.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace boato {
 
@@ -109,7 +111,8 @@ void Chooser::list(SeqRange events, std::uint64_t me, bool to_some) {
       list_.back().tag = 0;
       continue;
     }
-    Recipient r{name, c.tag, events.first.raw() - 1 - last_of(c.place).raw()};
+    const Seq claimed_from = std::max(last_of(c.place), caused_ < events.first ? caused_ : caused_before_);
+    Recipient r{name, c.tag, events.first.raw() - 1 - claimed_from.raw()};
     if (BOATO_MUTANT(222)) r.skip = events.first.raw() - 1;  // 222: claims that nothing before was for it
     if (BOATO_MUTANT(252) && events.first > next(head_)) r.tag = 0;  // 252: claims nothing amid a batch
     if (to_some) note(c.place, events.last);
@@ -120,8 +123,8 @@ void Chooser::list(SeqRange events, std::uint64_t me, bool to_some) {
 }
 
 std::optional<std::span<const Chooser::Portion>> Chooser::choose(Time now, const wire::BatchView& batch,
-                                                                 std::uint64_t me) {
-  const bool aimed = wire::all_for_some(batch);
+                                                                 std::uint64_t me, bool must_select) {
+  const bool aimed = reader_.reads_targets() && wire::all_for_some(batch);
   if (roster_.filtered() == 0 && !listing_ && !aimed) {  // nobody asks what events say
     head_ = batch.last();
     plain_upto_ = head_;
@@ -130,16 +133,17 @@ std::optional<std::span<const Chooser::Portion>> Chooser::choose(Time now, const
   follow();
   const bool was = listing_, was_selective = selective_;
   const bool possible = (roster_.filtered() > 0 || aimed) && !interests_.twins();
-  const bool apart = possible && !aimed && batch.divisible() && interests_.match_each(reader_, batch);
+  const bool apart =
+      possible && !aimed && batch.divisible() && interests_.match_each(reader_, batch, must_select);
   // A stream is selective by what its events are, however many lie in a batch.
   const bool several = possible && !aimed && !apart && batch.count > 1;
   const std::size_t wanted =
       possible && !apart && !several ? interests_.match(reader_, batch) : interests_.receivers();
   if (aimed && possible) remember(batch);
   if (!aimed)  // whom one is for says nothing of the next
-    selective_ = decide(now, apart     ? interests_.share_of_each()
-                             : several ? interests_.share_of_some(reader_, batch)
-                                       : interests_.share(wanted)) &&
+    selective_ = (must_select || decide(now, apart     ? interests_.share_of_each()
+                                             : several ? interests_.share_of_some(reader_, batch)
+                                                       : interests_.share(wanted))) &&
                  possible;
   const bool to_some = possible && (selective_ || (aimed && few(batch, wanted)));
   if (!was && !to_some) {
@@ -151,6 +155,7 @@ std::optional<std::span<const Chooser::Portion>> Chooser::choose(Time now, const
     plain_upto_ = Seq{batch.first.raw() - 1};
     sent_.clear();
   }
+  if (!skips_causes_ && has_causes(batch)) caused_before_ = std::exchange(caused_, batch.first);
   list_.clear();
   portions_.clear();
   ends_.clear();

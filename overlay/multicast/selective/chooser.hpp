@@ -27,6 +27,9 @@ class Chooser {
           const wire::ReplicaSet* keepers = nullptr)
       : config_{config}, roster_{roster}, interests_{roster, seed, keepers}, reader_{topic} {}
 
+  void use(const SummaryExchange& summaries) { interests_.use(summaries); }
+  // Each batch of an unreliable topic repeats the earlier causes, so a claim may skip events that have some.
+  void skip_causes() { skips_causes_ = true; }
   // Up to here everything was handed to everybody.
   void begin(Seq upto) { head_ = plain_upto_ = upto; }
   // There was nobody to hand it to.
@@ -40,9 +43,15 @@ class Chooser {
     std::span<const Recipient> members;
   };
   // The batch as a whole comes first, then runs of its events, each once; nothing: hand it to everybody.
-  // Valid until the next call. `first` of the batches of a stream comes in order.
+  // Valid until the next call. `first` of the batches of a stream comes in order. `must_select`: the batch is
+  // listed however many members want it.
   [[nodiscard]] std::optional<std::span<const Portion>> choose(Time now, const wire::BatchView& batch,
-                                                               std::uint64_t me);
+                                                               std::uint64_t me, bool must_select = false);
+  // The batches up to here have gone to everybody without a last list.
+  void stop_listing(Seq upto) {
+    begin(upto);
+    selective_ = listing_ = false;
+  }
   // The next batch should be divisible: its events are for different members, or may be.
   [[nodiscard]] bool divides() const { return selective_ || (head_ == Seq{} && roster_.filtered() > 0); }
   [[nodiscard]] bool selective() const { return selective_; }
@@ -91,9 +100,11 @@ class Chooser {
   std::deque<Aimed> aimed_;
   std::size_t aimed_places_ = 0;                                            // in all of them
   static constexpr std::size_t aimed_max = 4096, aimed_places_max = 65536;  // x 48 B, x 8 B; the last ones
-  Seq head_{};              // last own number that was handed out
-  Seq plain_upto_{};        // up to here everything went to everybody
-  std::vector<Sent> sent_;  // by place; since then
+  Seq head_{};                      // last own number that was handed out
+  Seq plain_upto_{};                // up to here everything went to everybody
+  Seq caused_{}, caused_before_{};  // the last two events with causes, which no claim may skip
+  std::vector<Sent> sent_;          // by place; since then
+  bool skips_causes_ = false;
   std::vector<Recipient> list_;
   std::vector<Portion> portions_;
   std::vector<std::size_t> ends_;  // in list_, of each

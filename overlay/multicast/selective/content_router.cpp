@@ -4,6 +4,7 @@
 #include "overlay/multicast/base/common.hpp"
 #include "overlay/multicast/base/mutants.hpp"
 #include "overlay/multicast/tree/make_duty.hpp"
+#include "overlay/wire/causes.hpp"
 #include "overlay/wire/target.hpp"
 
 #include <algorithm>
@@ -13,14 +14,28 @@ namespace boato {
 
 bool ContentRouter::needs_divisible_batch() const {
   if (!enabled() || BOATO_MUTANT(mutant::batches_not_divisible)) return false;
+  // Only a batch's first event has causes, and an unreliable topic cannot wait to learn them.
+  if (context_.causal && !context_.reliable) return false;
+  if (must_select()) return true;
   return chooser_ ? chooser_->divides() : log_.sent_upto() == Seq{} && context_.roster.filtered() > 0;
 }
 
+// In a small topic, one other member with a filter is enough.
+bool ContentRouter::must_select() const {
+  const Roster& roster = context_.roster;
+  if (roster.filtered() == 0 || roster.receivers().size() > context_.config.select_always) return false;
+  const MemberRecord* own = roster.find(context_.self.id);
+  return roster.filtered() > 1 || !own || own->interest != Interest::predicate;
+}
+
 std::optional<std::span<const Chooser::Portion>> ContentRouter::choose(Time now, const EventRef& bytes) {
-  if (!enabled() || is_for_everybody(bytes.bytes())) return std::nullopt;
+  const bool is_routed = enabled() && !(context_.lacks_witness() && !wire::causes_of(bytes.bytes()).empty());
+  // A member of an earlier release must get no list in such a topic, not even a last one.
+  if (!is_routed && chooser_) chooser_->stop_listing(wire::view_of(bytes.bytes()).last());
+  if (!is_routed || is_for_everybody(bytes.bytes())) return std::nullopt;
   const auto batch = parse_in(context_, bytes);
   BOATO_CHECK(batch.has_value());
-  return chooser(seq_before(batch->first)).choose(now, *batch, context_.own_place());
+  return chooser(seq_before(batch->first)).choose(now, *batch, context_.own_place(), must_select());
 }
 
 // No filter was evaluated for these events. A member that returns must not be told that they did not match.
@@ -51,7 +66,8 @@ bool ContentRouter::matches_self(Bytes bytes, Seq seq) {
   const auto batch = wire::parse_batch(bytes, context_.config.payload_max);
   if (!batch) return false;
   runs_.clear();
-  chooser().interests().wanted(chooser().reader(), context_.own_place(), *batch, runs_);
+  BatchReader reader{context_.name};
+  chooser().interests().wanted(reader, context_.own_place(), *batch, runs_);
   return std::ranges::any_of(runs_, [&](const SeqRange& run) { return run.holds(seq); });
 }
 
@@ -99,6 +115,9 @@ Chooser& ContentRouter::chooser(Seq broadcast_upto) {
     chooser_.emplace(context_.config, context_.roster, context_.name, mix(context_.own_tag.raw()),
                      context_.replicas);
     chooser_->begin(broadcast_upto);
+    chooser_->use(summaries_);
+    if (!context_.reliable) chooser_->skip_causes();
+    if (!context_.basic()) chooser_->reader().ignore_targets();
   }
   return *chooser_;
 }

@@ -26,19 +26,20 @@ struct Audience {
 class ContentRouter {
  public:
   ContentRouter(const MulticastContext& context, const Participation& participation, const SendLog& log,
-                BatchSignatures& signatures, Courier& courier)
+                BatchSignatures& signatures, Courier& courier, const SummaryExchange& summaries)
       : context_{context},
         participation_{participation},
         log_{log},
         signatures_{signatures},
-        courier_{courier} {}
+        courier_{courier},
+        summaries_{summaries} {}
 
   // --- The own stream.
 
   // Whether own events may be sent only to the members that they are for, and to replicas.
-  [[nodiscard]] bool enabled() const {
-    return context_.by_interest && context_.reliable && !participation_.guest();
-  }
+  [[nodiscard]] bool enabled() const { return context_.routes_by_content() && !participation_.guest(); }
+  // Whether the target of an event narrows its route too.
+  [[nodiscard]] bool routes_targets() const { return enabled() && context_.basic(); }
   // Whether so few members want the own events that they are routed by content.
   [[nodiscard]] bool selective() const { return chooser_ && chooser_->selective(); }
   // Whether the last own batch went to a list of recipients instead of everybody.
@@ -82,6 +83,7 @@ class ContentRouter {
   // `broadcast_upto`: if the Chooser is new, all own events up to this number went to everybody.
   [[nodiscard]] Chooser& chooser(Seq broadcast_upto);
   [[nodiscard]] Chooser& chooser() { return chooser(log_.sent_upto()); }
+  [[nodiscard]] bool must_select() const;
   [[nodiscard]] bool is_for_everybody(Bytes batch) const;
 
   const MulticastContext& context_;
@@ -89,6 +91,7 @@ class ContentRouter {
   const SendLog& log_;
   BatchSignatures& signatures_;
   Courier& courier_;
+  const SummaryExchange& summaries_;
   std::optional<Chooser> chooser_;
   std::vector<const MemberRecord*> matching_;  // The result of matching_members().
   std::vector<SeqRange> runs_;                 // Scratch space of matches_self().

@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 
 namespace boato {
 namespace {
@@ -68,6 +69,12 @@ void Courier::bring(Time now, std::span<const Recipient> list, const Duty& duty,
                     Effects& fx) {
   if (list.empty()) return;
   see_links(duty);
+  std::vector<Recipient> local;
+  if (context_.sites().in_use()) {
+    local = bring_to_sites(now, list, duty, publisher, fx);
+    list = local;
+    if (list.empty()) return;
+  }
   std::erase_if(cold_, [&](const Cold& c) { return now - c.at > context_.config.cold_for; });
   heads_.clear();
   if (list.size() <= parts_max)
@@ -96,6 +103,55 @@ void Courier::bring(Time now, std::span<const Recipient> list, const Duty& duty,
   send_parts(now, list, duty, fx);
 }
 
+std::vector<Recipient> Courier::bring_to_sites(Time now, std::span<const Recipient> list, const Duty& duty,
+                                               const PeerId& publisher, Effects& fx) {
+  const wire::Site own = context_.sites().own();
+  std::map<wire::Site, std::vector<Recipient>> by_site;
+  for (const Recipient& recipient : list) {
+    const MemberRecord* record = member(recipient.name);
+    by_site[record ? record->site : own].push_back(recipient);
+  }
+  std::vector<Recipient> left;
+  bool needs_other_sites = false;
+  for (const auto& [site, recipients] : by_site) {
+    if (site != own && bring_to_site(now, recipients, duty, publisher, fx)) continue;
+    needs_other_sites = needs_other_sites || site != own;
+    left.insert(left.end(), recipients.begin(), recipients.end());
+  }
+  std::ranges::sort(left, {}, &Recipient::name);
+  // No member of another site carries a batch between two members of this one.
+  if (!needs_other_sites && duty.takeovers == 0)
+    std::erase_if(near_, [&](const Near& link) {
+      const MemberRecord* record = member(link.name);
+      return record && record->site != own;
+    });
+  return left;
+}
+
+bool Courier::bring_to_site(Time now, std::span<const Recipient> list, const Duty& duty,
+                            const PeerId& publisher, Effects& fx) {
+  const LinkInfo* head = nullptr;
+  for (const Recipient& recipient : list)
+    if (const LinkInfo* link = link_to(recipient.name); link && (!head || forwards_badly(*head))) head = link;
+  if (head) {
+    parts_.clear();
+    for (std::uint32_t i = 0; i < list.size(); ++i) parts_.push_back({head->id, i});
+    send_parts(now, list, duty, fx);
+    return true;
+  }
+  auto dialled = std::ranges::find_if(list, [&](const Recipient& r) { return awaits(r.name); });
+  if (dialled == list.end())
+    dialled = std::ranges::find_if(list, [&](const Recipient& r) { return may_dial(r.name); });
+  if (dialled == list.end() || pending_.size() >= pending_max) return false;
+  await(now, list, dialled->name, duty, publisher, fx);
+  return true;
+}
+
+bool Courier::forwards_badly(const LinkInfo& link) const {
+  return (link.flags & (wire::flag_weak | wire::flag_guest | wire::flag_no_inbound)) != 0 ||
+         needs_relays(link) || context_.roster.suspected(link.peer);
+}
+
 const LinkInfo* Courier::link_to(std::uint64_t name) const {
   const auto at = std::ranges::lower_bound(near_, name, {}, &Near::name);
   return at != near_.end() && at->name == name ? at->link : nullptr;
@@ -121,9 +177,7 @@ void Courier::head_many(std::span<const Recipient> list) {
     for (std::size_t i = head.slice.first; i < head.slice.last; ++i) {
       const LinkInfo* link = link_to(list[i].name);
       if (!link) continue;
-      const bool good = (link->flags & (wire::flag_weak | wire::flag_guest | wire::flag_no_inbound)) == 0 &&
-                        !needs_relays(*link) && !context_.roster.suspected(link->peer);
-      if (const std::pair rank{good, mix(me ^ list[i].name)}; rank >= best) {
+      if (const std::pair rank{!forwards_badly(*link), mix(me ^ list[i].name)}; rank >= best) {
         best = rank;
         head = {i, head.slice, link};
       }
@@ -278,7 +332,7 @@ void Courier::send_parts(Time now, std::span<const Recipient> list, const Duty& 
     part.list = slab.slice(used, static_cast<std::uint32_t>(out.used()));
     used += static_cast<std::uint32_t>(out.used());
     fx.send(
-        link->id, Flow::reliable,
+        link->id, context_.reliable ? Flow::reliable : Flow::unreliable,
         wire::CastTo{context_.tag, part.list.bytes(), part.flags, part.hops, ledger_.next_number(link->id)},
         part.batch);
     fx.count(Counter::casts_sent);

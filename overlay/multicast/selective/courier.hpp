@@ -73,8 +73,15 @@ class Courier {
     Duty duty;
   };
   void see_links(const Duty& duty);
+  // Sends one copy to each other site of the list. Returns the recipients that are left.
+  [[nodiscard]] std::vector<Recipient> bring_to_sites(Time now, std::span<const Recipient> list,
+                                                      const Duty& duty, const PeerId& publisher, Effects& fx);
+  // False: no recipient is linked or can be dialled.
+  bool bring_to_site(Time now, std::span<const Recipient> list, const Duty& duty, const PeerId& publisher,
+                     Effects& fx);
   [[nodiscard]] const LinkInfo* nearest(std::uint64_t name, std::uint64_t within) const;
   [[nodiscard]] const LinkInfo* link_to(std::uint64_t name) const;  // of near_
+  [[nodiscard]] bool forwards_badly(const LinkInfo& link) const;
   void head_few(std::span<const Recipient> list);
   void head_many(std::span<const Recipient> list);
   void head_others(std::span<const Recipient> list, std::size_t k);

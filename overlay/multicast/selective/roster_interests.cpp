@@ -6,6 +6,7 @@
 #include "overlay/wire/target.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 namespace boato {
@@ -79,10 +80,23 @@ void RosterInterests::enter(const RingMember& member) {
       by_text_.emplace(text, entry.interest);
       if (groups_.size() <= entry.interest.raw()) groups_.resize(entry.interest.raw() + std::size_t{1});
       groups_[entry.interest.raw()] = Group{{}, entry.tag};
+      groups_[entry.interest.raw()].reference = SummaryReference::parse(text);
+      attach_summary(groups_[entry.interest.raw()]);
     }
     insert_sorted(groups_[entry.interest.raw()].places, member.place);
   }
   next_.push_back(entry);
+}
+
+void RosterInterests::attach_summary(Group& group) const {
+  if (!summaries_ || !group.reference || group.summary) return;
+  auto summary = summaries_->find(group.reference->digest);
+  if (summary && group.reference->permits(*summary)) group.summary = std::move(summary);
+}
+
+void RosterInterests::attach_summaries() {
+  summaries_seen_ = summaries_->revision();
+  for (Group& group : groups_) attach_summary(group);
 }
 
 void RosterInterests::leave(const Entry& entry) {
@@ -93,6 +107,7 @@ void RosterInterests::leave(const Entry& entry) {
   if (!group.places.empty()) return;
   by_text_.erase(index_.predicate(entry.interest).text());
   index_.remove(entry.interest);
+  group = {};
 }
 
 std::size_t RosterInterests::match(BatchReader& reader, const wire::BatchView& batch) {
@@ -149,7 +164,17 @@ std::uint32_t RosterInterests::share_of_some(BatchReader& reader, const wire::Ba
   return share(members, events);
 }
 
-bool RosterInterests::match_each(BatchReader& reader, const wire::BatchView& batch) {
+// Each piece repeats the header, and has a path of hashes.
+void RosterInterests::prefer_whole_batch(const wire::BatchView& batch) {
+  const std::size_t piece_bytes = wire::batch_header_bytes + 32 * std::bit_width(std::size_t{batch.count});
+  for (const InterestId id : matched_) {
+    Group& group = groups_[id.raw()];
+    const std::size_t spared = batch.events.size() * (batch.count - group.events) / batch.count;
+    if (4 * group.events > batch.count && spared < (group.runs - 1) * piece_bytes) group.events = batch.count;
+  }
+}
+
+bool RosterInterests::match_each(BatchReader& reader, const wire::BatchView& batch, bool coarse) {
   ++round_;
   matched_.clear();
   ids_.clear();
@@ -167,9 +192,11 @@ bool RosterInterests::match_each(BatchReader& reader, const wire::BatchView& bat
     for (const InterestId id : found_) {
       Group& group = groups_[id.raw()];
       if (std::exchange(group.matched, round_) != round_) {
-        group.events = 0;
+        group.events = group.runs = 0;
         matched_.push_back(id);
       }
+      if (group.events == 0 || group.last + 1 != ends_.size()) ++group.runs;
+      group.last = ends_.size();
       ++group.events;
       members += group.places.size();
     }
@@ -178,6 +205,7 @@ bool RosterInterests::match_each(BatchReader& reader, const wire::BatchView& bat
     return true;
   });
   if (aimed) return false;
+  if (coarse) prefer_whole_batch(batch);
   share_of_each_ = share(members, batch.count);
   const auto some = [&](InterestId id) { return groups_[id.raw()].events < batch_events_; };
   const auto same = [&](const Run& a, const Run& b) {
@@ -204,6 +232,7 @@ void RosterInterests::mark(const Subject& event) {
   ++events_;
   found_.clear();
   if (index_.size() > 0) index_.match(event, found_);
+  std::erase_if(found_, [&](InterestId id) { return groups_[id.raw()].rejects(event); });
   for (const InterestId id : found_) groups_[id.raw()].takes = events_;
 }
 
@@ -282,10 +311,9 @@ const RosterInterests::Entry* RosterInterests::find(std::uint64_t place) const {
 bool RosterInterests::wants(BatchReader& reader, std::uint64_t place, const wire::BatchView& batch) const {
   const Entry* entry = find(place);
   if (!entry) return false;
-  const Predicate* predicate = entry->interest == everything ? nullptr : &index_.predicate(entry->interest);
   bool wanted = false;
   reader.each(batch, [&](const Subject& subject) {
-    wanted = (!predicate || predicate->matches(subject)) && is_meant(reader.target(), *entry);
+    wanted = matches(*entry, subject) && is_meant(reader.target(), *entry);
     return !wanted;
   });
   return wanted;
@@ -308,9 +336,8 @@ bool RosterInterests::interested(BatchReader& reader, std::uint64_t place,
                                  const wire::BatchView& batch) const {
   const Entry* entry = find(place);
   if (!entry || entry->interest == everything) return entry != nullptr;
-  const Predicate& predicate = index_.predicate(entry->interest);
   bool wanted = false;
-  reader.each(batch, [&](const Subject& subject) { return !(wanted = predicate.matches(subject)); });
+  reader.each(batch, [&](const Subject& subject) { return !(wanted = matches(*entry, subject)); });
   return wanted;
 }
 
@@ -324,11 +351,10 @@ void RosterInterests::wanted(BatchReader& reader, std::uint64_t place, const wir
                              std::vector<SeqRange>& out) const {
   const Entry* entry = find(place);
   if (!entry) return;
-  const Predicate* predicate = entry->interest == everything ? nullptr : &index_.predicate(entry->interest);
   Seq seq = batch.first;
   const std::size_t before = out.size();
   reader.each(batch, [&](const Subject& subject) {
-    const bool takes = (!predicate || predicate->matches(subject)) && is_meant(reader.target(), *entry);
+    const bool takes = matches(*entry, subject) && is_meant(reader.target(), *entry);
     if (takes && out.size() > before && next(out.back().last) == seq)
       out.back().last = seq;
     else if (takes)

@@ -10,8 +10,10 @@
 
 #include "overlay/interest/batch_reader.hpp"
 #include "overlay/interest/interest_index.hpp"
+#include "overlay/interest/summary_reference.hpp"
 #include "overlay/multicast/selective/recipients.hpp"
 #include "overlay/multicast/selective/roster_targets.hpp"
+#include "overlay/multicast/selective/summary_exchange.hpp"
 #include "overlay/roster/roster.hpp"
 #include "overlay/wire/replica_set.hpp"
 
@@ -29,9 +31,13 @@ class RosterInterests {
   // Roster and keepers outlive this. `keepers`: replicas, who get every event; null: the topic has none.
   RosterInterests(const Roster& roster, std::uint64_t seed, const wire::ReplicaSet* keepers = nullptr);
 
+  // `summaries` outlives this. Without it, a member that names a summary gets every event.
+  void use(const SummaryExchange& summaries) { summaries_ = &summaries; }
+
   // Becomes what the roster is. changed(place) for each receiver that is new or has another interest.
   template <class Changed>
   void sync(Changed&& changed) {
+    if (summaries_ && summaries_seen_ != summaries_->revision()) attach_summaries();
     if (seen_ == roster_.revision()) return;
     seen_ = roster_.revision();
     news_.clear();
@@ -51,7 +57,8 @@ class RosterInterests {
   [[nodiscard]] std::uint32_t share(std::size_t members, std::size_t events = 1) const;
   // Looks at each event by itself: then whole() are the members that want all of them, and runs() neighbours
   // that the same others want. False: some are for some by their target, and the batch is one for match().
-  bool match_each(BatchReader& reader, const wire::BatchView& batch);
+  // `coarse`: a member gets the whole batch if that is no larger than its pieces.
+  bool match_each(BatchReader& reader, const wire::BatchView& batch, bool coarse = false);
   struct Run {
     SeqRange events;
     std::uint32_t from = 0, to = 0;  // in ids_
@@ -108,7 +115,22 @@ class RosterInterests {
     std::uint64_t matched = 0;  // the last round in which it did, for an event without a target
     std::uint64_t takes = 0;    // the last event that it took
     std::size_t events = 0;     // of the batch at hand
+    std::size_t runs = 0;       // that these events form
+    std::size_t last = 0;       // the index of the last of them
+    std::optional<SummaryReference> reference{};
+    SummaryExchange::Summary summary{};  // null until it has arrived
+    // The predicate of a reference matches every event, and the summary narrows that.
+    [[nodiscard]] bool rejects(const Subject& event) const {
+      return summary && !reference->matches(*summary, event);
+    }
   };
+  void attach_summary(Group& group) const;
+  void attach_summaries();
+  void prefer_whole_batch(const wire::BatchView& batch);
+  [[nodiscard]] bool matches(const Entry& entry, const Subject& event) const {
+    return entry.interest == everything ||
+           (index_.predicate(entry.interest).matches(event) && !groups_[entry.interest.raw()].rejects(event));
+  }
   void rebuild();
   void enter(const RingMember& member);
   void leave(const Entry& entry);
@@ -132,6 +154,8 @@ class RosterInterests {
 
   const Roster& roster_;
   const wire::ReplicaSet* keepers_;
+  const SummaryExchange* summaries_ = nullptr;
+  std::uint64_t summaries_seen_ = 0;
   RosterTargets targets_;
   InterestIndex index_;
   std::map<std::string, InterestId, std::less<>> by_text_;

@@ -22,16 +22,42 @@ void SparseStreams::skip_filtered(Time now, StreamIndex stream, const Recipient&
   if (self.tag != filter_tag_ && !BOATO_MUTANT(mutant::skip_of_outdated_filter_accepted)) return;
   // A replica must get every event, so it skips none.
   if (self.tag == 0 || self.skip == 0 || context_.kept) return;
-  Fresh unused;
-  context_.streams.account(now, stream, {Seq{first.raw() - self.skip}, seq_before(first)}, unused);
+  voucher_.pass(now, stream, {Seq{first.raw() - self.skip}, seq_before(first)});
 }
 
-void SparseStreams::on_own_entry_changed(Time now) {
+bool SparseStreams::is_filtered() const {
+  if (context_.roster.filtered() == 0 || context_.kept || !context_.routes_by_content()) return false;
+  const MemberRecord* own = context_.roster.find(context_.self.id);
+  return own && own->interest == Interest::predicate;
+}
+
+// The member may have received nothing of the stream, and knows only its tag then. Replicas and unfiltered
+// members can answer for a stream whose publisher is gone.
+std::optional<StreamIndex> SparseStreams::expect(Time now, StreamTag tag) {
+  auto stream = context_.streams.find(tag);
+  if (stream && context_.streams[*stream].sparse()) return context_.kept ? std::nullopt : stream;
+  if (!is_filtered() || !participation_.started() || tag == context_.own_tag) return std::nullopt;
+  if (!stream || !context_.streams[*stream].named())
+    for (const RingMember& member : context_.roster.all())
+      if (const StreamKey key{member.record->id, member.record->incarnation};
+          stream_tag_in(context_, key) == tag)
+        stream = find_or_add(now, key);
+  // A cause may be forged, and must not fill the stream set.
+  if (!stream && context_.reliable &&
+      (context_.decided || context_.streams.size() < context_.config.again_batches_max))
+    stream = context_.streams.start_at(now, tag, Seq{});
+  if (stream) make_sparse(*stream);
+  return stream;
+}
+
+bool SparseStreams::on_own_entry_changed(Time now) {
   std::uint16_t tag = 0;
   if (const MemberRecord* own = context_.roster.find(context_.self.id);
       own && own->interest != Interest::nothing)
     tag = interest_tag(own->interest == Interest::everything ? interest_everything : own->interest_text());
-  if (std::exchange(filter_tag_, tag) != tag) voucher_.on_interest(now);
+  if (std::exchange(filter_tag_, tag) == tag) return false;
+  voucher_.on_interest(now);
+  return true;
 }
 
 void SparseStreams::forget(StreamIndex stream) {
@@ -55,12 +81,14 @@ void SparseStreams::on(Time now, const LinkInfo& from, const wire::News& news) {
   }
 }
 
-void SparseStreams::on(Time now, const LinkInfo& from, const wire::Vouched& vouched, Effects& fx) {
+void SparseStreams::on(Time now, const LinkInfo& from, const wire::Vouched& vouched, const EventRef& body,
+                       Effects& fx) {
   if (HaveEntry entry; !HaveReader{vouched.wanted}.next(entry)) return refuse_malformed(context_, from, fx);
-  if (vouched.to != context_.own_place()) return relay_to_member(context_, courier_, from, vouched, fx);
-  if (!participation_.receiving()) return;
+  if (vouched.to != context_.own_place()) return relay_to_member(context_, courier_, from, vouched, fx, body);
+  const auto causes = context_.causal ? read_filtered_causes(body.bytes()) : FilteredCauses{};
+  if (!participation_.receiving() || !causes) return;
   const std::size_t before = moved_.size();
-  voucher_.on(now, vouched, moved_);
+  voucher_.on(now, vouched, moved_, *causes);
   for (const Voucher::Moved& entry : moved().subspan(before))
     if (entry.lost.last > Seq{} && !entry.expired) lost_ += entry.lost.count();
 }

@@ -33,12 +33,16 @@ class SparseStreams {
   void make_sparse(StreamIndex stream);
   // Accounts for the numbers before `first` that a recipient list declares as filtered for this member.
   void skip_filtered(Time now, StreamIndex stream, const Recipient& self, Seq first);
-  // This member's roster entry was replaced, and its filter may have changed.
-  void on_own_entry_changed(Time now);
+  // This member's roster entry was replaced, and its filter may have changed. True: it has.
+  bool on_own_entry_changed(Time now);
+  // Whether publishers send this member only what matches its filter.
+  [[nodiscard]] bool is_filtered() const;
+  // Delivery needs events of this stream. Returns it if the Voucher is the one to find them.
+  [[nodiscard]] std::optional<StreamIndex> expect(Time now, StreamTag tag);
   void forget(StreamIndex stream);
 
   void on(Time now, const LinkInfo& from, const wire::News& news);
-  void on(Time now, const LinkInfo& from, const wire::Vouched& vouched, Effects& fx);
+  void on(Time now, const LinkInfo& from, const wire::Vouched& vouched, const EventRef& body, Effects& fx);
   void on_deadline(Time now, Effects& fx);
 
   // The sparse streams whose frontier may have moved since clear_moved(), with any range that is lost.

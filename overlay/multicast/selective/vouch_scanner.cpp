@@ -72,6 +72,13 @@ bool VouchScanner::scan_batch(Scan& state, const CachedBatch& cached, Effects& f
   matches_.clear();
   const bool remembered =
       router_.append_matching_runs(ring_place(query.requester.id), *batch, query.own, matches_);
+  const bool first_is_filtered =
+      run.first == batch->first && (matches_.empty() || matches_[0].first > run.first);
+  if (const Bytes causes = context_.causal && first_is_filtered ? causes_in(*batch) : Bytes{};
+      !causes.empty() && !state.findings.causes.add(run.first, causes)) {
+    state.exclude_from(run.first);
+    return false;
+  }
   state.work += remembered ? 1 + batch->count / 16 : batch->count;
   state.position = run.last;
   for (const SeqRange& whole : matches_) {
@@ -100,6 +107,7 @@ bool VouchScanner::add_match(Scan& state, const CachedBatch& cached, const wire:
 
 bool VouchScanner::collect_missing(Scan& state, const CachedBatch& cached, const wire::BatchView& batch,
                                    SeqRange match) {
+  if (!context_.reliable) return true;
   not_held_.clear();
   append_not_held(state.query.held, match, not_held_);
   if (!not_held_.empty() && !batch.divisible()) not_held_.assign(1, {batch.first, batch.last()});

@@ -5,6 +5,7 @@
 #include "overlay/effects/past.hpp"
 #include "overlay/multicast/base/batch_signatures.hpp"
 #include "overlay/multicast/selective/content_router.hpp"
+#include "overlay/multicast/selective/filtered_causes.hpp"
 #include "overlay/multicast/tree/cast_ledger.hpp"
 #include "overlay/stream/have_codec.hpp"
 
@@ -30,6 +31,7 @@ class VouchScanner {
     Seq vouched_upto;
     wire::List<SeqRange, RangeSet::ranges_max> matching;
     std::vector<EventRef> missing;  // The matching events that the requester must be sent.
+    FilteredCausesWriter causes{};
   };
 
   VouchScanner(const MulticastContext& context, const CastLedger& ledger, BatchSignatures& signatures,

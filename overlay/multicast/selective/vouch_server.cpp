@@ -53,6 +53,13 @@ void VouchServer::answer(Time now, const Request& request, Effects& fx) {
   Seq upto = own ? log_.sent_upto() : stream.highest();
   if (delegate(now, request, *requester, *index, upto, fx)) return;
 
+  // A replica in memory that began late has never had the earlier events. They have not expired.
+  const KeptStream* kept = context_.kept ? context_.kept->find(held.tag) : nullptr;
+  if (kept && kept->begins > next(held.upto) && kept->floor < kept->begins) {
+    if (own) redirect_to_replica(vouch, *requester, fx);
+    return;
+  }
+
   const Seq oldest_cached = first_cached(context_, *index, upto);
   const bool vouches = can_vouch(*index, held.upto, oldest_cached);
   Seq vouch_limit = upto;
@@ -92,7 +99,8 @@ void VouchServer::answer(Time now, const Request& request, Effects& fx) {
   fx.count(Counter::vouches_answered);
   send_to_member(
       courier_,
-      wire::Vouched{context_.tag, vouch.asker, vouch.entry, findings.vouched_upto, matching.bytes(), 0}, fx);
+      wire::Vouched{context_.tag, vouch.asker, vouch.entry, findings.vouched_upto, matching.bytes(), 0}, fx,
+      context_.causal ? context_.slabs.copy(findings.causes.bytes()) : EventRef{});
 }
 
 // An answer is valid for one filter only. If the roster has another entry of the requester, the request is
@@ -132,6 +140,12 @@ bool VouchServer::read_store(Time now, const Request& request, SeqRange range, E
   const wire::Vouch& vouch = request.message;
   const StreamSpan span{kept->key.publisher, kept->key.incarnation,
                         std::max(seq_before(range.first), kept->floor), range.last};
+  if (read_memory_) {
+    const ReadAnswer stored =
+        read_memory_({LinkId{}, context_.tag, context_.id, store_reader, {span}, 0, {}, {}});
+    answer(now, {vouch, request.held, false, &stored}, fx);
+    return true;
+  }
   // A new request replaces the requester's earlier one for the same publisher.
   std::erase_if(waiting_, [&](const Waiting& w) {
     return now - w.since > vouch_read_timeout ||

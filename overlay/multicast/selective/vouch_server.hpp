@@ -11,6 +11,7 @@
 #include "overlay/multicast/selective/vouch_scanner.hpp"
 #include "overlay/multicast/selective/voucher.hpp"
 
+#include <functional>
 #include <vector>
 
 namespace boato {
@@ -34,6 +35,9 @@ class VouchServer {
   // `body` is the requester's roster entry. If the VOUCH is for this member, the caller has merged the entry
   // into the roster, and passes it only if it was new.
   void on(Time now, const LinkInfo& from, const wire::Vouch& vouch, const EventRef& body, Effects& fx);
+  using ReadMemory = std::function<ReadAnswer(const ReadWish&)>;
+  // This member's replica is in memory, and is read at once.
+  void set_memory(ReadMemory read) { read_memory_ = std::move(read); }
   // Answers the requests that waited for this read.
   void on_store_read(Time now, const StreamSpan& span, const ReadAnswer& result, Effects& fx);
 
@@ -69,6 +73,7 @@ class VouchServer {
   Voucher& voucher_;
   ContentRouter& router_;
   VouchScanner scanner_;
+  ReadMemory read_memory_;
   std::vector<Waiting> waiting_;  // These requests wait for the store.
 };
 

@@ -46,6 +46,7 @@ void Voucher::watch(StreamIndex stream) {
   Watch w;
   w.own = s.key().publisher == context_.self.id && s.key().incarnation == context_.self.incarnation;
   w.stream = stream;
+  w.filtered = FilteredRuns{context_.ordered()};
   w.vouched = w.whole_from = s.frontier();
   w.every = context_.config.vouch_every;
   watches_.push_back(w);
@@ -54,6 +55,8 @@ void Voucher::watch(StreamIndex stream) {
 bool Voucher::settled(const Watch& w) const {
   if (is_sure(w)) return true;
   const Stream& s = context_.streams[w.stream];
+  if (w.urgent) return false;
+  if (!context_.reliable) return s.complete();
   return !w.untold && w.vouched >= w.exists && s.frontier() >= w.exists && s.complete();
 }
 
@@ -62,9 +65,51 @@ void Voucher::hear(Time now, StreamIndex stream, Seq upto) {
   if (!w || upto <= w->exists) return;
   w->exists = upto;
   w->heard_at = now;
-  news_at_ = std::min(news_at_, now + rng_.jitter(context_.config.news_every));
-  if (w->due == never && !is_sure(*w) && !BOATO_MUTANT(224))  // 224: what did not come is not asked for
-    w->due = now + rng_.jitter(w->every);
+  if (!context_.reliable) return;
+  news_at_ = std::min(news_at_, now + rng_.jitter(news_every()));
+  if (is_sure(*w) || BOATO_MUTANT(224)) return;  // 224: what did not come is not asked for
+  if (w->due == never) w->due = now + rng_.jitter(w->every);
+  if (context_.lacks_witness()) hurry(now, stream, upto);
+}
+
+Duration Voucher::news_every() const {
+  return context_.lacks_witness() ? std::max(context_.config.vouch_after, apart())
+                                  : context_.config.news_every;
+}
+
+bool Voucher::awaits_questions(Time now) const {
+  return context_.lacks_witness() && std::ranges::any_of(watches_, [&](const Watch& w) {
+           return w.own && now - w.heard_at < context_.config.vouch_every;
+         });
+}
+
+// One question is open at a time. A number that an answer has not reached is not asked for again at once,
+// because a cause may be forged.
+void Voucher::hurry(Time now, StreamIndex stream, Seq awaited) {
+  Watch* w = find(stream);
+  if (!w || is_sure(*w) || awaited <= std::max(w->answered, w->hurried) ||
+      context_.streams[stream].frontier() >= awaited)
+    return;
+  w->hurried = awaited;
+  w->urgent = true;
+  if (w->attempts == 0 || w->due == never) w->due = now;
+}
+
+void Voucher::pass(Time now, StreamIndex stream, SeqRange events, Bytes causes) {
+  Watch* w = find(stream);
+  BOATO_CHECK(w != nullptr);
+  w->filtered.add(now, context_.streams, {stream, events, {causes.begin(), causes.end()}});
+  has_filtered_ = has_filtered_ || w->filtered.has_accounted();
+}
+
+std::vector<FilteredRun> Voucher::take_filtered() {
+  std::vector<FilteredRun> reached;
+  if (!std::exchange(has_filtered_, false)) return reached;
+  for (Watch& w : watches_) {
+    w.filtered.take_reached(context_.streams[w.stream].frontier(), reached);
+    has_filtered_ = has_filtered_ || w.filtered.has_accounted();
+  }
+  return reached;
 }
 
 void Voucher::on_hole(Time now, StreamIndex stream) {
@@ -74,6 +119,26 @@ void Voucher::on_hole(Time now, StreamIndex stream) {
   const bool asked = w->attempts > 0;
   w->due =
       std::min(w->due, now + rng_.jitter(asked ? context_.config.vouch_again : context_.config.vouch_after));
+  // No list skips an event with causes, and an unreliable topic soon reports a hole as a loss.
+  const MemberRecord* own = context_.roster.find(context_.self.id);
+  if ((context_.causal || !context_.reliable) && own && own->interest == Interest::predicate)
+    hurry(now, stream, context_.streams[stream].highest());
+}
+
+bool Voucher::give_up_unreliable(Time now, Watch& w, std::vector<Moved>& moved) {
+  const Stream& s = context_.streams[w.stream];
+  if (w.hole_since != never && now - w.hole_since >= context_.config.give_up_unreliable) {
+    lose(now, w, w.hole_below, moved);
+    moved.push_back({w.stream, {}});
+    w.urgent = false;
+    w.attempts = 0;
+  }
+  if (w.hole_since == never || s.frontier() >= w.hole_below) {
+    w.hole_below = s.highest();
+    w.hole_since = s.complete() ? never : now;
+  }
+  w.vouched = s.frontier();
+  return settled(w);
 }
 
 void Voucher::on_refused(Time now, StreamIndex stream, Seq upto) {
@@ -82,7 +147,7 @@ void Voucher::on_refused(Time now, StreamIndex stream, Seq upto) {
 }
 
 void Voucher::on_neighbour(Time now) {
-  if (watches_.empty()) return;
+  if (watches_.empty() || !context_.reliable) return;
   for (Watch& w : watches_) w.told_all = Seq{};
   news_at_ = std::min(news_at_, now + rng_.jitter(context_.config.vouch_again));
 }
@@ -111,6 +176,9 @@ void Voucher::on_interest(Time now) {
                         });
     context_.streams.refit(now, w.stream, std::span{held}.first(count));
     w.vouched = w.whole_from = s.frontier();
+    w.filtered.clear();
+    w.answered = w.hurried = {};
+    w.resends = false;
     w.untold = true;
     if (w.orphan_since == never) w.doubt_since = std::min(w.doubt_since, now);
     w.attempts = 0;
@@ -199,6 +267,16 @@ void Voucher::on_again(StreamIndex stream, Seq first) {
 
 void Voucher::on_lacked(Time now, StreamIndex stream) {
   Watch* w = find(stream);
+  if (w) {
+    w->filtered.retry(now, context_.streams);
+    has_filtered_ = has_filtered_ || w->filtered.has_accounted();
+  }
+  // The events of the last answer are here, so the next ones can be requested without a pause.
+  if (w && w->resends && context_.streams[stream].frontier() >= w->answered) {
+    w->resends = false;
+    w->vouched = std::max(w->vouched, w->answered);
+    if (!context_.streams[stream].complete() || w->exists > context_.streams[stream].frontier()) w->due = now;
+  }
   if (!w || w->orphan_since == never || (w->round == Round::hand_out && w->again_at != never)) return;
   w->round = Round::offer;
   w->again_at = std::min(w->again_at, now + rng_.jitter(context_.config.vouch_every));
@@ -219,17 +297,22 @@ bool Voucher::was_again(StreamIndex stream, Seq first) const {
 // The publisher while its start of this stream is a member; then one that takes everything.
 const MemberRecord* Voucher::whom(Time now, Watch& w) {
   look_for_publisher(now, w);
+  // The roster may still list a publisher that is out of reach, and the events of others wait for this
+  // answer.
+  if ((w.urgent || (context_.ordered() && w.attempts > 1)) && w.attempts % 2 == 1)
+    if (const MemberRecord* other = one_that_has_all()) return other;
   return w.orphan_since == never ? context_.roster.find(context_.streams[w.stream].key().publisher)
                                  : one_that_has_all();
 }
 
 void Voucher::ask(Time now, Watch& w, Effects& fx, std::vector<Moved>& moved) {
   w.due = never;
-  if (settled(w)) return;
+  if (context_.reliable ? settled(w) : give_up_unreliable(now, w, moved)) return;
   // All that was heard of is here. While a stream goes on a question only brings copies of what is on its
   // way, so what relays claim is looked after ever more seldom.
   const Stream& s = context_.streams[w.stream];
-  if (!w.untold && w.orphan_since == never && s.complete() && s.frontier() >= w.exists && w.every < rest()) {
+  if (!w.untold && !w.urgent && w.orphan_since == never && s.complete() && s.frontier() >= w.exists &&
+      w.every < rest()) {
     w.every = std::min(2 * w.every, rest());
     w.due = now + rng_.jitter(w.every);
     return;
@@ -239,7 +322,10 @@ void Voucher::ask(Time now, Watch& w, Effects& fx, std::vector<Moved>& moved) {
   const auto backed_off = [&](Duration d) {
     return rng_.jitter(std::min(d * (1 << std::min<int>(w.attempts, 5)), context_.config.vouch_rest));
   };
-  w.due = now + backed_off(context_.config.vouch_again);
+  w.due = now +
+          (context_.reliable ? backed_off(context_.config.vouch_again) : context_.config.give_up_unreliable);
+  if (!context_.reliable) w.urgent = false;
+  if (w.attempts == 0) begin_asking(now, w);
   w.attempts = static_cast<std::uint8_t>(std::min(w.attempts + 1, 100));
   if (to) question(w, ring_place(to->id), w.untold || w.attempts > 1, fx);
 }
@@ -259,16 +345,39 @@ void Voucher::lose(Time now, const Watch& w, Seq upto, std::vector<Moved>& moved
 // is missing below something that came may have been ours; of what lies beyond nobody can say more than that
 // it was.
 bool Voucher::give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Moved>& moved, Effects& fx) {
+  if (context_.ordered() && context_.links.size() == 0) return false;
+  if (context_.decided) return give_up_committed(now, w, moved);
   if (w.orphan_since == never || (to && w.attempts <= 2) ||
       now - std::max(w.orphan_since, w.heard_at) < context_.config.vouch_orphans)
     return false;
   const Stream& s = context_.streams[w.stream];
-  if (w.doubt_since != never) report_unknown_loss(context_, std::exchange(w.doubt_since, never), fx);
+  const Time doubt = std::exchange(w.doubt_since, never);
+  if (doubt != never && context_.reliable) report_unknown_loss(context_, doubt, fx);
   lose(now, w, std::max(s.highest(), w.refused), moved);
-  context_.streams.skip(now, w.stream, w.exists);
+  if (s.frontier() < w.exists) pass(now, w.stream, {next(s.frontier()), w.exists});
+  w.urgent = false;
   w.exists = w.vouched = s.frontier();
   w.untold = false;
   moved.push_back({w.stream, {}});
+  return true;
+}
+
+void Voucher::begin_asking(Time now, Watch& w) const {
+  w.asked_since = now;
+  w.asked_upto = std::max({context_.streams[w.stream].highest(), w.refused, w.urgent ? w.hurried : Seq{}});
+}
+
+// Replicas keep what is committed, but those in memory may have lost it. Only the numbers that were missing
+// all the time are given up, so a member that returns from a partition first asks for the others.
+bool Voucher::give_up_committed(Time now, Watch& w, std::vector<Moved>& moved) {
+  if (w.attempts <= 2 || now - w.asked_since < context_.config.vouch_committed) return false;
+  const Stream& s = context_.streams[w.stream];
+  lose(now, w, w.asked_upto, moved);
+  begin_asking(now, w);
+  w.vouched = s.frontier();
+  if (s.frontier() < std::max(w.exists, w.asked_upto)) return false;
+  w.urgent = w.untold = false;
+  w.attempts = 0;
   return true;
 }
 
@@ -319,7 +428,7 @@ void Voucher::ask_holder(StreamTag stream, Seq upto, std::uint64_t holder, Effec
   send(stream, upto, {}, holder, true, fx);
 }
 
-void Voucher::on(Time now, const wire::Vouched& m, std::vector<Moved>& moved) {
+void Voucher::on(Time now, const wire::Vouched& m, std::vector<Moved>& moved, const FilteredCauses& causes) {
   HaveReader reader{m.wanted};
   HaveEntry entry;
   const MemberRecord* own = context_.roster.find(context_.self.id);
@@ -331,9 +440,15 @@ void Voucher::on(Time now, const wire::Vouched& m, std::vector<Moved>& moved) {
   const Stream& s = streams[w->stream];
   // It is no longer held where it was published, or kept; whether some of it was ours nobody knows.
   if (entry.upto > w->vouched) lose(now, *w, entry.upto, moved, context_.replicas != nullptr);
-  Fresh fresh;
   const auto not_ours = [&](std::uint64_t first, std::uint64_t last) {
-    if (first <= last) streams.account(now, w->stream, {Seq{first}, Seq{last}}, fresh);
+    while (first <= last) {
+      const auto own_causes = causes.find(Seq{first}), later = causes.upper_bound(Seq{first});
+      const std::uint64_t upto = later == causes.end() ? last : std::min(last, later->first.raw() - 1);
+      pass(now, w->stream, {Seq{first}, Seq{upto}},
+           own_causes == causes.end() ? Bytes{} : own_causes->second);
+      if (upto == last) return;
+      first = upto + 1;
+    }
   };
   std::uint64_t from = entry.upto.raw() + 1;
   Seq missing{};
@@ -351,7 +466,9 @@ void Voucher::on(Time now, const wire::Vouched& m, std::vector<Moved>& moved) {
       std::max(w->vouched, std::min(s.frontier(), missing == Seq{} ? m.upto : Seq{missing.raw() - 1}));
   const bool more = m.upto < w->exists && w->vouched > before;  // than one answer has room for
   w->exists = std::max(w->exists, m.upto);
-  w->untold = false;
+  w->untold = w->urgent = false;
+  w->resends = missing != Seq{};
+  if (std::exchange(w->answered, m.upto) < m.upto) w->hurried = {};
   if (missing != Seq{}) w->doubt_since = std::min(w->doubt_since, w->whole_at);
   if (missing == Seq{} && s.frontier() >= m.upto && !more) {
     w->doubt_since = never;
@@ -364,6 +481,8 @@ void Voucher::on(Time now, const wire::Vouched& m, std::vector<Moved>& moved) {
            : s.frontier() < m.upto || more ? now + rng_.jitter(context_.config.vouch_after)
            : settled(*w)                   ? never
                                            : now + rng_.jitter(w->every);
+  if (!context_.reliable && w->hole_since != never)
+    w->due = std::min(w->due, w->hole_since + context_.config.give_up_unreliable);
   moved.push_back({w->stream, {}});
 }
 
@@ -374,11 +493,15 @@ void Voucher::tell_news(Time now, Mesh& mesh, Effects& fx) {
   const std::size_t from = links.empty() ? 0 : rng_.below(links.size());
   for (std::size_t i = 0; i < links.size(); ++i) {
     const LinkId link = links[(from + i) % links.size()];
+    if (const LinkInfo* info = context_.links.find(link); info && !context_.takes_sparse(info->flags))
+      continue;
     wire::News news{context_.tag, {}};
     for (const Watch& w : watches_) {
       const bool goes_on = w.exists > w.told;
       if (goes_on ? i >= context_.config.have_tell : w.exists <= w.told_all) continue;
-      if (mesh.known(link, w.stream) >= w.exists || news.streams.full()) continue;
+      if (mesh.known(link, w.stream) >= w.exists || news.streams.full() ||
+          !context_.streams[w.stream].named())
+        continue;
       const StreamKey& key = context_.streams[w.stream].key();
       news.streams.push_back({key.publisher, key.incarnation, w.exists});
       mesh.knows(link, w.stream, w.exists);
@@ -393,7 +516,7 @@ void Voucher::tell_news(Time now, Mesh& mesh, Effects& fx) {
       w.told_all = w.exists;
     w.told = w.exists;
   }
-  if (more) news_at_ = now + rng_.jitter(context_.config.news_every);
+  if (more) news_at_ = now + rng_.jitter(news_every());
 }
 
 Time Voucher::next_deadline() const {

@@ -16,6 +16,8 @@
 #include "overlay/multicast/base/context.hpp"
 #include "overlay/multicast/repair/mesh.hpp"
 #include "overlay/multicast/selective/courier.hpp"
+#include "overlay/multicast/selective/filtered_causes.hpp"
+#include "overlay/multicast/selective/filtered_runs.hpp"
 #include "overlay/wire/selective_messages.hpp"
 
 #include <optional>
@@ -33,6 +35,15 @@ class Voucher {
   void hear(Time now, StreamIndex stream, Seq upto);
   // Something below what came is missing, or may be.
   void on_hole(Time now, StreamIndex stream);
+  // Delivery waits for this number, so it is asked for now.
+  void hurry(Time now, StreamIndex stream, Seq awaited);
+  // Accounts for numbers that are not for this member. `causes` are those of the first.
+  void pass(Time now, StreamIndex stream, SeqRange events, Bytes causes = {});
+  // In an ordered topic: the passed numbers that a frontier has reached. No change of the filter revokes
+  // them.
+  [[nodiscard]] std::vector<FilteredRun> take_filtered();
+  // Other members may not have asked yet about the last own events, and nobody else could answer them.
+  [[nodiscard]] bool awaits_questions(Time now) const;
   // Events up to this number came, and the stream had no room for another run.
   void on_refused(Time now, StreamIndex stream, Seq upto);
   // There is a new neighbour on the mesh, which was told nothing yet.
@@ -65,7 +76,7 @@ class Voucher {
     bool expired = false;  // replicas have let go of it
   };
   // Adds nothing if it is not for us, or brings nothing new. Malformed ones are the caller's to refuse.
-  void on(Time now, const wire::Vouched& m, std::vector<Moved>& moved);
+  void on(Time now, const wire::Vouched& m, std::vector<Moved>& moved, const FilteredCauses& causes = {});
 
   [[nodiscard]] Time next_deadline() const;
   // Asks and tells what is due; `asking`: we are owed events. What was given up goes to `moved`.
@@ -93,6 +104,8 @@ class Voucher {
     Seq refused;         // highest number that came and found no room
     Seq whole_from;      // above it our interest was what it is
     Time shown_at{};     // when a holder was last asked
+    Time asked_since{};  // no answer has brought progress since then
+    Seq asked_upto;      // the highest number that was missing then
     Time due = never;
     Duration every{0};
     std::uint8_t attempts = 0;  // since the last answer
@@ -105,6 +118,13 @@ class Voucher {
     Time doubt_since = never;       // events for this member may lie above all that it has received
     Time again_at = never;          // what we hold is handed on
     std::vector<Seq> seen_again{};  // batches that somebody else has handed out again since
+    Seq answered{};                 // how far the last answer reached
+    Seq hurried{};                  // the last number that hurry() has asked for
+    bool urgent = false;            // the next question must not be put off
+    bool resends = false;           // the last answer has announced events that are missing
+    Time hole_since = never;        // in an unreliable topic: the holes below `hole_below` were there by then
+    Seq hole_below{};
+    FilteredRuns filtered{};
   };
   Watch* find(StreamIndex stream);
   [[nodiscard]] const Watch* find(StreamIndex stream) const;
@@ -117,9 +137,14 @@ class Voucher {
             Effects& fx);
   void lose(Time now, const Watch& w, Seq upto, std::vector<Moved>& moved, bool expired = false);
   bool give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Moved>& moved, Effects& fx);
+  void begin_asking(Time now, Watch& w) const;
+  bool give_up_committed(Time now, Watch& w, std::vector<Moved>& moved);
   [[nodiscard]] const MemberRecord* whom(Time now, Watch& w);
   // Nobody need vouch for it.
   [[nodiscard]] bool is_sure(const Watch& w) const { return w.own || context_.kept != nullptr; }
+  [[nodiscard]] Duration news_every() const;
+  // Returns true if the holes of an unreliable stream need no further question.
+  bool give_up_unreliable(Time now, Watch& w, std::vector<Moved>& moved);
   void look_for_publisher(Time now, Watch& w);
   void tell_news(Time now, Mesh& mesh, Effects& fx);
 
@@ -128,6 +153,7 @@ class Voucher {
   Rng rng_;
   std::vector<Watch> watches_;
   Time news_at_ = never;
+  bool has_filtered_ = false;  // in some watch
   std::vector<StreamIndex> again_;
 };
 

@@ -59,6 +59,10 @@ std::optional<StreamIndex> StartPositions::start_late(Time now, StreamTag tag, S
 // Two clocks may be hours apart, so the publisher's clock alone must confirm the age. The stream's first and
 // newest events must be further apart than the subscription was old when the newest arrived.
 void StartPositions::on_hole(Time now, StreamIndex stream) {
+  // The cache may evict the batch that shows the hole's age before the hole is given up.
+  if (const Seq old = before_subscription(now, stream, Duration{0});
+      old > Seq{} && old_holes_.size() < evicted_streams_max)
+    old_holes_.insert_or_assign(context_.streams[stream].tag(), old);
   const Seq upto = before_subscription(now, stream, start_clock_margin);
   if (upto == Seq{}) return;
   const CachedBatch* newest = context_.cache.find(context_.slot, stream, context_.streams[stream].highest());
@@ -89,8 +93,11 @@ bool StartPositions::was_evicted_before_start(const Puller::Lost& lost) const {
 // so the gap is always reported there.
 void StartPositions::classify(Time now, Puller::Lost& lost, Effects& fx) {
   using Why = Puller::Lost::Why;
-  if (context_.reliable && lost.why == Why::in_vain &&
-      before_subscription(now, lost.stream, Duration{0}) >= lost.range.last) {
+  const auto old_hole = old_holes_.extract(context_.streams[lost.stream].tag());
+  const Seq old_upto =
+      std::max(old_hole && !context_.streams[lost.stream].begun() ? old_hole.mapped() : Seq{},
+               before_subscription(now, lost.stream, Duration{0}));
+  if (context_.reliable && lost.why == Why::in_vain && old_upto >= lost.range.last) {
     lost.why = Why::before_us;
     if (!was_evicted_before_start(lost) && std::exchange(unproven_reported_at_, now) != now)
       report_unknown_loss(context_, participation_.receiving_since(), fx);

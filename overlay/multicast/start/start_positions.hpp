@@ -55,6 +55,7 @@ class StartPositions {
   Time last_unnamed_skip_{};  // When a stream that the start positions had omitted was last skipped.
   Time unproven_reported_at_ = never;
   std::map<StreamTag, Seq> evicted_at_start_;
+  std::map<StreamTag, Seq> old_holes_;  // The ends of holes that seemed older than the subscription.
 };
 
 }  // namespace boato

@@ -158,6 +158,10 @@ void CastLedger::plan(const Line& line) {
 bool CastLedger::held_up(Time now, const Line& line, const LinkTable& links) const {
   const LinkInfo* link = links.find(line.link);
   const Waiting& first = line.waiting[line.late];
+  // Another child at that site would be behind the same long link. This one is waited for while it answers.
+  if (link && link->other_site && !first.duty.in_person && now - first.since < config_.bulky_wait_max &&
+      now - std::max(first.since, link->last_heard) < config_.taken_max)
+    return true;
   if (!link || link->lagging || now - first.since >= config_.held_up_max) return false;
   if (link->backlog <= link->repair_backlog + (line.bytes_sent - first.bytes_upto)) return false;
   std::size_t all = 0;

@@ -50,6 +50,7 @@ struct Duty {
   std::uint8_t hops = 0;  // of the frame that carries it
   std::uint8_t flags = 0;
   bool in_person = false;  // its only recipient is to take it itself, from us
+  wire::Site site = 0;     // of the members in the interval, if the flags have wire::cast_in_site
 };
 
 // A duty that nobody has taken in time, and who should have.

@@ -2,8 +2,10 @@
 #include "overlay/multicast/tree/caster.hpp"
 
 #include "overlay/base/bytes.hpp"
+#include "overlay/base/mix.hpp"
 #include "overlay/base/mutant.hpp"
 #include "overlay/effects/home_relays.hpp"
+#include "overlay/multicast/tree/make_duty.hpp"
 #include "overlay/roster/member_dial.hpp"
 #include "overlay/wire/event_messages.hpp"
 #include "overlay/wire/records.hpp"
@@ -37,6 +39,9 @@ void Caster::forward(Time now, const Duty& duty, const PeerId& publisher, Effect
     if (const LinkInfo* link = context_.links.find(*entry_)) send(now, *link, duty, fx);
     return;
   }
+  if ((duty.flags & wire::cast_in_site) == 0 && duty.interval == Interval{} && context_.sites().in_use())
+    return forward_to_sites(now, duty, publisher, fx);
+  const auto ring = ring_of(context_, duty);
   const std::uint64_t me = context_.own_place(), source = ring_place(publisher);
   const auto served = [&](const RingMember& m) {
     return m.place == me || m.place == source || duty.except.holds(m.place);
@@ -45,7 +50,7 @@ void Caster::forward(Time now, const Duty& duty, const PeerId& publisher, Effect
                                                                         : context_.config.fan_out;
   const std::size_t direct_max = duty.batch.size() > context_.config.bulky_bytes ? k : parts_max;
   // Cut as the fingers are, even where so many have it already that the others could be served one by one.
-  const bool sliced = members_in(context_.receivers(), duty.interval).size() > direct_max + 1;
+  const bool sliced = members_in(ring, duty.interval).size() > direct_max + 1;
   const auto skipped = [&](const RingMember& m) { return !sliced && served(m); };
   const auto hand_on = [&](const Part& part) {
     std::size_t todo = 0;  // none, one or more
@@ -61,7 +66,22 @@ void Caster::forward(Time now, const Duty& duty, const PeerId& publisher, Effect
     if (part.interval.holds(me) && !BOATO_MUTANT(202)) piece.except.add(me);  // 202: the child sends it back
     give(now, choose(part, piece, source, todo), std::move(piece), publisher, fx);
   };
-  split(context_.receivers(), duty.interval, k, skipped, hand_on, direct_max);
+  split(ring, duty.interval, k, skipped, hand_on, direct_max);
+}
+
+// One member of each other site gets the batch, and forwards it there.
+void Caster::forward_to_sites(Time now, Duty duty, const PeerId& publisher, Effects& fx) {
+  const std::uint64_t source = ring_place(publisher);
+  const auto lacks_it = [&](const RingMember& m) { return m.place != source && !duty.except.holds(m.place); };
+  duty.flags |= wire::cast_in_site;
+  duty.takeovers = 0;
+  for (const auto& [site, members] : context_.sites().all()) {
+    duty.site = site;
+    if (site == context_.sites().own())
+      forward(now, duty, publisher, fx);
+    else if (std::ranges::any_of(members, lacks_it))
+      give(now, choose({{}, members}, duty, source, members.size()), duty, publisher, fx);
+  }
 }
 
 bool Caster::take_over(Time now, Duty duty, const PeerId& publisher, Effects& fx) {
@@ -70,7 +90,7 @@ bool Caster::take_over(Time now, Duty duty, const PeerId& publisher, Effects& fx
     fx.drop(DropReason::undeliverable, context_.tag, publisher);
     return false;
   }
-  const Part part{duty.interval, members_in(context_.receivers(), duty.interval)};
+  const Part part{duty.interval, members_in(ring_of(context_, duty), duty.interval)};
   const std::uint64_t me = context_.own_place(), source = ring_place(publisher);
   // A silent child that is still linked has its copy if it lives; the next one shall not wait for it as well.
   const std::uint64_t child = duty.takeovers > 0 ? duty.tried[duty.takeovers - 1] : me;
@@ -98,8 +118,12 @@ bool Caster::take_over(Time now, Duty duty, const PeerId& publisher, Effects& fx
 Caster::Choice Caster::choose(const Part& part, const Duty& duty, std::uint64_t publisher, std::size_t todo) {
   const auto fits = [&](std::uint64_t place) {
     return place != context_.own_place() && place != publisher && !duty.except.holds(place) &&
-           !was_tried(duty, place);
+           !was_tried(duty, place) &&
+           ((duty.flags & wire::cast_in_site) == 0 || has_place(part.members, place));
   };
+  // Batches enter another site over one link, so that they stay in order.
+  const bool is_far = (duty.flags & wire::cast_in_site) != 0 && duty.site != context_.sites().own();
+  const auto rank = [&](const LinkInfo& link) { return mix(ring_place(link.peer) ^ context_.own_place()); };
   for (const bool picky : {true, false}) {
     Duration best = Duration::max();
     std::uint64_t good = 0;
@@ -115,6 +139,8 @@ Caster::Choice Caster::choose(const Part& part, const Duty& duty, std::uint64_t 
           continue;
         if (measure)
           best = std::min(best, link->rtt);
+        else if (is_far)
+          chosen = chosen && rank(*chosen) < rank(*link) ? chosen : link;
         else if (2 * link->rtt <= 3 * best + std::chrono::microseconds{500} && rng_.below(++good) == 0)
           chosen = link;  // each of them with the same chance
       }

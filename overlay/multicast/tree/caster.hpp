@@ -58,6 +58,7 @@ class Caster {
     const LinkInfo* link = nullptr;        // a warm one
     const MemberRecord* member = nullptr;  // or one to dial
   };
+  void forward_to_sites(Time now, Duty duty, const PeerId& publisher, Effects& fx);
   [[nodiscard]] bool usable(const LinkInfo& link) const;
   [[nodiscard]] Choice choose(const Part& part, const Duty& duty, std::uint64_t publisher, std::size_t todo);
   void give(Time now, const Choice& choice, Duty part, const PeerId& publisher, Effects& fx);

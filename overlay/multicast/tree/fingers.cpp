@@ -30,6 +30,8 @@ void Fingers::on_deadline(Time now, const WarmLinks& warm, Effects& fx) {
   std::size_t missing = 0, dials = 0;
   Part slowest{};
   Duration slowest_rtt{};
+  const SiteRings& sites = context_.sites();
+  const auto own_ring = sites.in_use() ? context_.receivers_at(sites.own()) : context_.receivers();
   const auto nobody = [](const RingMember&) { return false; };
 
   // The lowest round trip of the links into the slice, or the one of before if it is not much worse; else up
@@ -43,7 +45,7 @@ void Fingers::on_deadline(Time now, const WarmLinks& warm, Effects& fx) {
     const LinkInfo* kept = nullptr;
     for (const WarmLink& w : warm.in(part.interval)) {
       const LinkInfo* link = context_.links.find(w.link);
-      if (!link) continue;
+      if (!link || (sites.in_use() && !has_place(part.members, w.place))) continue;
       if (better(*link, best)) best = link;
       if (std::ranges::binary_search(before_, w.link) && better(*link, kept)) kept = link;
     }
@@ -62,16 +64,20 @@ void Fingers::on_deadline(Time now, const WarmLinks& warm, Effects& fx) {
     if (dials < context_.config.finger_dials && dial_one_of(part, fx)) ++dials;
   };
 
+  for (const auto& [site, others] : sites.all())
+    if (sites.in_use() && site != sites.own()) want(Part{{}, others});
+  slowest = {};  // Another link to a distant site would be as slow.
+
   Interval mine{};  // shrinks around our place until its members are served one by one
   for (int level = 0; level < 24; ++level) {
-    const auto ring = members_in(context_.receivers(), mine);
+    const auto ring = members_in(own_ring, mine);
     if (ring.size() <= parts_max + 1) {
       for (const RingMember& m : ring)
         if (m.place != me) want(Part{{m.place, m.place + 1}, std::span{&m, 1}});
       break;
     }
     Interval next = mine;
-    split(context_.receivers(), mine, context_.config.fan_out, nobody, [&](const Part& part) {
+    split(own_ring, mine, context_.config.fan_out, nobody, [&](const Part& part) {
       if (part.interval.holds(me))
         next = part.interval;
       else

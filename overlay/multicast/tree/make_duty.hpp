@@ -3,6 +3,7 @@
 
 #include "overlay/multicast/base/context.hpp"
 #include "overlay/multicast/tree/cast_ledger.hpp"
+#include "overlay/wire/event_messages.hpp"
 
 #include <cstdint>
 #include <utility>
@@ -16,6 +17,11 @@ namespace boato {
   duty.batch = std::move(batch);
   duty.hops = hops;
   return duty;
+}
+
+// The members that the duty's interval refers to.
+[[nodiscard]] inline std::span<const RingMember> ring_of(const MulticastContext& context, const Duty& duty) {
+  return (duty.flags & wire::cast_in_site) != 0 ? context.receivers_at(duty.site) : context.receivers();
 }
 
 // The duty to send a batch to the member at this place only.

@@ -26,8 +26,8 @@ T one_of(Rng& rng, const std::array<T, N>& values) {
 constexpr std::array<double, 3> deliveries_most{2'000, 6'000, 20'000};
 
 // A generator of its own: worlds without filters are the worlds they were.
-void draw_filters(Scenario& s, Rng rng) {
-  if (!rng.chance(0.4)) return;
+void draw_filters(Scenario& s, Rng rng, double chance = 0.4) {
+  if (!rng.chance(chance)) return;
   s.grace =
       seconds{60};  // partitions and pauses last: an event may be long on its way to a filter that takes it
   for (TopicPlan& t : s.topics) {
@@ -275,6 +275,15 @@ Scenario with_total(Scenario s, std::uint64_t seed) {
     if (topic.durability == Durability::memory)
       topic.replicas = one_of(rng, std::array<std::uint32_t, 4>{1, 3, 3, 5});
   }
+  return s;
+}
+
+Scenario with_sites(Scenario s, std::uint64_t seed) {
+  Rng rng = Rng{seed}.fork("sites");
+  s.sites = static_cast<std::uint32_t>(2 + rng.below(3));
+  if (std::ranges::any_of(s.topics, [](const TopicPlan& topic) { return topic.selectivity > 0; })) return s;
+  draw_filters(s, rng.fork("filters"), 1);
+  std::ranges::stable_sort(s.actions, {}, &Action::at);
   return s;
 }
 

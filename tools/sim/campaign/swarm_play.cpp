@@ -64,6 +64,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   Scenario scenario = draw_scenario(seed, options.peers_min, options.peers_max);
   if (const unsigned outbound = options.outbound.value_or(draw_outbound(seed)); outbound > 0)
     scenario = with_nats(std::move(scenario), seed, outbound / 100.0);
+  if (options.sites) scenario = with_sites(std::move(scenario), seed);
   if (options.causal) scenario = with_causes(std::move(scenario), seed);
   if (options.targets) scenario = with_targets(std::move(scenario), seed);
   if (options.disks) scenario = with_disks(std::move(scenario), seed);
@@ -76,9 +77,10 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
 std::string replay_of(const SwarmOptions& o, std::uint64_t seed) {
   return std::string{"boato-sim swarm"} + (o.disks ? " --disks" : "") + (o.causal ? " --causal" : "") +
          (o.total ? " --total" : "") + (o.uniform ? " --uniform" : "") + (o.targets ? " --targets" : "") +
-         (o.domains ? " --domains" : "") + (o.queues ? " --queues" : "") + (o.names ? " --names" : "") +
-         (o.outbound ? " --outbound " + std::to_string(*o.outbound) : "") + " --seeds 1 --from " +
-         std::to_string(seed) + " --peers " + std::to_string(o.peers_min) + "-" + std::to_string(o.peers_max);
+         (o.domains ? " --domains" : "") + (o.sites ? " --sites" : "") + (o.queues ? " --queues" : "") +
+         (o.names ? " --names" : "") + (o.outbound ? " --outbound " + std::to_string(*o.outbound) : "") +
+         " --seeds 1 --from " + std::to_string(seed) + " --peers " + std::to_string(o.peers_min) + "-" +
+         std::to_string(o.peers_max);
 }
 
 bool play_swarm(const SwarmOptions& o) {

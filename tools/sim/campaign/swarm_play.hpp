@@ -19,6 +19,7 @@ struct SwarmOptions {
   bool total = false;                // see with_total
   bool uniform = false;              // see with_uniform
   bool domains = false;              // see with_domains
+  bool sites = false;                // see with_sites
   bool queues = false;               // see with_queues
   bool names = false;                // see with_names
   std::optional<unsigned> outbound;  // percent of the peers; see with_nats

@@ -36,8 +36,13 @@ void SimPeer::make_storage_node() {
 }
 
 void SimPeer::set_attribute(const Attribute& attribute) {
-  attributes_.resize(64);
-  attributes_.resize(*wire::encode_attributes(std::span{&attribute, 1}, attributes_));
+  std::vector<Attribute> list;
+  if (!attributes_.empty()) BOATO_CHECK(wire::decode_attributes(attributes_, list));
+  std::erase_if(list, [&](const Attribute& other) { return other.name == attribute.name; });
+  list.insert(std::ranges::upper_bound(list, attribute.name, {}, &Attribute::name), attribute);
+  std::vector<std::byte> encoded(64);
+  encoded.resize(*wire::encode_attributes(list, encoded));
+  attributes_ = std::move(encoded);
   self_.attributes = attributes_;
 }
 

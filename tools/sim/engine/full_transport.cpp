@@ -34,6 +34,7 @@ class FullTransport::Receiver {
         wire::statement_holds(t_.crypto_, t_.network_, statement) &&
         wire::decode_record(statement.body, record)) {
       up.flags = record.flags;
+      up.attributes.assign(record.attributes.begin(), record.attributes.end());
       up.addresses = record.addresses;
     }
     ends.told[end_] = true;
@@ -224,6 +225,7 @@ void FullTransport::on_look(Time now, std::uint32_t key) {
   }
   pump(now, connection, end);
   if (!link.up()) return;
+  if (c.refused[end]) plan_look(now, connection, end);  // The next report ends the lag.
   tell_backlog(connection, end, link.queued_bytes(Flow::reliable), link.queued_bytes(Flow::repair));
 }
 

@@ -77,6 +77,7 @@ LinkUp Transport::up_of(std::uint32_t connection, std::uint8_t end) const {
   up.flags = other.flags;
   up.addresses = other.addresses;
   up.name = other.name;
+  up.attributes.assign(other.attributes.begin(), other.attributes.end());
   return up;
 }
 

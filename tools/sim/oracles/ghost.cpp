@@ -354,6 +354,8 @@ void Ghost::not_for(Time now, std::uint32_t peer, const GapNotice& gap) {
   const std::uint32_t topic = topic_of(gap.topic);
   const std::uint32_t at = topic == none ? none : stream_of(topic, gap.publisher, gap.incarnation);
   const std::uint32_t session = topic == none ? none : session_of(peer, topic, gap.reader);
+  if (gap.by_number && session != none)
+    return numbers_.filtered(now, session, gap.first.raw(), gap.last.raw());
   if (at == none || session == none) return;
   const Session& s = sessions_[session];
   const Stream& stream = streams_[at];

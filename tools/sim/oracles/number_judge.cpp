@@ -34,6 +34,7 @@ void NumberJudge::delivered(Time now, std::uint32_t session, std::uint32_t topic
 
 void NumberJudge::gap(Time now, std::uint32_t session, std::uint64_t first, std::uint64_t last) {
   Session& s = sessions_[session];
+  if (s.last.number > 0 && topics_[s.topic].refounded) return;  // delivered() has stopped following it
   if (s.last.number > 0 && first <= s.last.number)
     verdicts_.add(
         now, "total",
@@ -41,6 +42,12 @@ void NumberJudge::gap(Time now, std::uint32_t session, std::uint64_t first, std:
   if (s.last.number > 0 && first > s.last.number + 1)
     s.left_out.push_back({{s.last.generation, s.last.number + 1}, first - s.last.number - 1});
   if (s.last.number > 0) s.last.number = std::max(s.last.number, last);
+}
+
+void NumberJudge::filtered(Time now, std::uint32_t session, std::uint64_t first, std::uint64_t last) {
+  Session& s = sessions_[session];
+  if (s.last.number > 0) s.left_out.push_back({{s.last.generation, first}, last - first + 1});
+  gap(now, session, first, last);
 }
 
 void NumberJudge::receipt(Time now, std::uint32_t topic, const Place& at, const Event& event) {

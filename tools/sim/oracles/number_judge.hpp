@@ -39,6 +39,8 @@ class NumberJudge {
   void delivered(Time now, std::uint32_t session, std::uint32_t topic, const Place& place,
                  const Event& event);
   void gap(Time now, std::uint32_t session, std::uint64_t first, std::uint64_t last);
+  // These numbers are said not to match the filter. They count as left out without a gap.
+  void filtered(Time now, std::uint32_t session, std::uint64_t first, std::uint64_t last);
   // Its publisher was told.
   void receipt(Time now, std::uint32_t topic, const Place& place, const Event& event);
   // Two foundings met: what was numbered by the one that gave way does not count.

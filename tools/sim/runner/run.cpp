@@ -46,6 +46,7 @@ Run::Run(Scenario scenario, RunOptions options)
   w.real_crypto = scenario_.real_crypto;
   w.check_every = scenario_.check_every;
   w.grace = scenario_.grace;
+  w.sites = scenario_.sites;
   w.trace = options_.trace;
   w.core.relay.relayed_links_max = links_max;
   w.core.fleet.expect = scenario_.expect;

@@ -226,6 +226,7 @@ class Parser {
     if (key == "introduced") return boolean(value, s.introduced);
     if (key == "real_crypto") return boolean(value, s.real_crypto);
     if (key == "judge_rest") return boolean(value, s.judge_rest);
+    if (key == "sites") return whole(value, s.sites);
     if (key == "grace") return duration(value, s.grace);
     if (key == "calm") return range(value, s.calm.from, s.calm.until);
     if (key == "trouble") return range(value, s.trouble.from, s.trouble.until);

@@ -120,6 +120,8 @@ struct Scenario {
   Duration duration = std::chrono::seconds{60};
   Duration quiet = std::chrono::seconds{30};  // after everything is healed, before the oracles of rest
   Duration idle_from{0}, idle_until{0};       // idle bytes are taken between these
+  std::uint32_t sites =
+      0;  // Peer i is at site i % sites. With sites, every second peer summarises its filter.
   Duration grace = std::chrono::seconds{10};  // within it an event reaches those whose filters take it
   Window calm, trouble;                       // latencies of events published then are compared
   bool watch_deaths = false;                  // who believes whom dead, and when: costs time
@@ -175,5 +177,7 @@ struct ScenarioError {
 [[nodiscard]] Scenario with_uniform(Scenario scenario, std::uint64_t seed);
 // The same world, where each topic is two or three that share its order.
 [[nodiscard]] Scenario with_domains(Scenario scenario, std::uint64_t seed);
+// The same world at two to four sites, with filters.
+[[nodiscard]] Scenario with_sites(Scenario scenario, std::uint64_t seed);
 
 }  // namespace boato::sim

@@ -41,6 +41,7 @@ std::string to_text(const Scenario& s) {
       << "\njudge_rest = " << (s.judge_rest ? "true" : "false")
       << "\nwatch_deaths = " << (s.watch_deaths ? "true" : "false") << "\ngrace = " << text_of(s.grace)
       << "\nbaselines = " << (s.baselines ? "true" : "false") << "\n";
+  if (s.sites > 0) out << "sites = " << s.sites << "\n";
   if (s.idle_until.count() > 0)
     out << "idle = " << text_of(s.idle_from) << " .. " << text_of(s.idle_until) << "\n";
   for (const auto& [key, window] : {std::pair{"calm", s.calm}, std::pair{"trouble", s.trouble}})

@@ -38,12 +38,10 @@ void HistoryClients::open_reader(ProcessId process, std::uint32_t topic, std::si
         reader_retry_interval, [this, process, topic, durable] { open_reader(process, topic, durable); });
   const TopicUse* use = cluster_.subscriptions.find(process.peer, topic);
   std::optional<Filter> filter;
-  if (!wire::is_decided(source.contract)) {
-    if (durable > 0)
-      filter = cluster_.readers.durable(durable).filter;
-    else if (use)
-      filter = use->filter;
-  }
+  if (durable > 0)
+    filter = cluster_.readers.durable(durable).filter;
+  else if (use)
+    filter = use->filter;
   const auto id = peer.core().open_reader(peer.now(), source.tag, {PastKind::beginning, 0, {}},
                                           durable > 0 ? ReaderTable::cursor_name(durable) : "",
                                           filter ? text_of(*filter) : "");

@@ -2,6 +2,7 @@
 #include "tools/sim/world/lifecycle.hpp"
 
 #include "overlay/effects/link_table.hpp"
+#include "overlay/wire/site.hpp"
 
 namespace boato::sim {
 namespace {
@@ -13,6 +14,8 @@ constexpr Duration leaving_time = std::chrono::seconds{1};
 std::uint32_t Lifecycle::add_peer() {
   const std::uint32_t index = cluster_.network.add_peer();
   cluster_.subscriptions.add_peer();
+  if (const std::uint32_t sites = cluster_.options.sites; sites > 0)
+    cluster_.peers[index].set_attribute({wire::site_attribute, std::int64_t{index % sites}});
   replace_key(index);
   return index;
 }

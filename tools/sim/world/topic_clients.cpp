@@ -3,6 +3,7 @@
 
 #include "overlay/core/inspect/topic_view.hpp"
 #include "overlay/effects/link_table.hpp"
+#include "overlay/interest/summariser.hpp"
 #include "overlay/membership/directory.hpp"
 #include "overlay/wire/contract.hpp"
 
@@ -168,7 +169,14 @@ void TopicClients::update_interest(const SimPeer& peer, const TopicUse& use) {
     if (reader.process != peer.process() || reader.topic != use.topic) continue;
     interest.insert(0, "(").append(") OR (").append(text_of(reader.filter.value_or(Filter{}))).append(")");
   }
-  BOATO_CHECK(peer.core().set_interest(peer.now(), cluster_.topics[use.topic].tag, interest));
+  const TopicTag tag = cluster_.topics[use.topic].tag;
+  if (cluster_.options.sites == 0 || peer.index() % 2 == 0 || interest.find("TRUE") != std::string::npos) {
+    BOATO_CHECK(peer.core().set_interest(peer.now(), tag, interest));
+    return;
+  }
+  const auto predicate = Predicate::parse(interest);
+  const auto summary = std::make_shared<const FilterSummary>(std::move(*summarise(std::array{&*predicate})));
+  BOATO_CHECK(peer.core().set_interest(peer.now(), tag, summary, {}));
 }
 
 void TopicClients::change_attribute(std::uint32_t index) {
