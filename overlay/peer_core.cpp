@@ -323,11 +323,10 @@ bool PeerCore::announce_stop(Time now) {
   return !waits && own.unstored().empty();
 }
 
-Result<void, Errc> PeerCore::set_interest(Time now, TopicTag topic,
-                                          std::shared_ptr<const FilterSummary> summary,
+Result<void, Errc> PeerCore::set_interest(Time now, TopicTag topic, const FilterSummary& summary,
                                           std::string_view added) {
   const Step core = step(now);
-  const auto result = core->rosters.set_interest(now, topic, std::move(summary), added);
+  const auto result = core->rosters.set_interest(now, topic, summary, added);
   if (result) core->finish_step(now);
   return result;
 }

@@ -214,7 +214,7 @@ class PeerCore {
   Result<void, Errc> set_interest(Time now, TopicTag topic, std::string_view predicate);
   // The same for more predicates than a roster entry holds. `added` is one more, or empty.
   // Errors: no_such, too_large (`added` does not fit).
-  Result<void, Errc> set_interest(Time now, TopicTag topic, std::shared_ptr<const FilterSummary> summary,
+  Result<void, Errc> set_interest(Time now, TopicTag topic, const FilterSummary& summary,
                                   std::string_view added);
   // Opens every matching topic, now and later. TopicNotice::opened precedes the events of each topic.
   // TopicNotice::unordered reports a topic that does not offer the order.

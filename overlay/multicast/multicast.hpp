@@ -160,9 +160,7 @@ class Multicast {
   [[nodiscard]] std::string obstacle_to_routing() const;
   [[nodiscard]] bool awaits_questions(Time now) const { return voucher_.awaits_questions(now); }
   [[nodiscard]] bool delays_sending() const { return summaries_.delays_sending(); }
-  const std::string& set_own_summary(SummaryExchange::Summary summary) {
-    return summaries_.set_own(std::move(summary));
-  }
+  const std::string& set_own_summary(const FilterSummary& summary) { return summaries_.set_own(summary); }
   void on(Time, const LinkInfo& from, const wire::SummaryAsk& m, Effects& fx) { summaries_.on(from, m, fx); }
   void on(Time now, const LinkInfo& from, const wire::SummaryPart& m, Effects& fx) {
     summaries_.on(now, from, m, fx);

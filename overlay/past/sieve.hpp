@@ -8,6 +8,7 @@
 #include "overlay/effects/past.hpp"
 #include "overlay/interest/batch_reader.hpp"
 #include "overlay/interest/predicate.hpp"
+#include "overlay/stream/stream_key.hpp"
 
 #include <cstdint>
 #include <optional>

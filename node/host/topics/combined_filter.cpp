@@ -45,7 +45,7 @@ void CombinedFilter::report(Time now, PeerCore& core, TopicTag topic,
                             std::span<const TopicSubscriber> subscribers) {
   if (std::exchange(has_removed_, false) && is_inexact())
     rebuild_at_ = std::min(rebuild_at_, now + summary_rebuilt_after);
-  if (now < rebuild_at_ && (takes_all_ || (summary_ && core.set_interest(now, topic, summary_, added_))))
+  if (now < rebuild_at_ && (takes_all_ || (summary_ && core.set_interest(now, topic, *summary_, added_))))
     return;
   rebuild(now, core, topic, subscribers);
 }
@@ -67,8 +67,8 @@ void CombinedFilter::rebuild(Time now, PeerCore& core, TopicTag topic,
       return static_cast<void>(core.set_interest(now, topic, text));
     auto summary = summarise(filters);
     if (summary) {
-      summary_ = std::make_shared<const FilterSummary>(std::move(*summary));
-      return static_cast<void>(core.set_interest(now, topic, summary_, {}));
+      summary_ = std::move(*summary);
+      return static_cast<void>(core.set_interest(now, topic, *summary_, {}));
     }
     obstacle_ = summary.error();
   }

@@ -9,7 +9,7 @@
 #include "node/host/topics/subscriber.hpp"
 #include "overlay/interest/filter_summary.hpp"
 
-#include <memory>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -36,7 +36,7 @@ class CombinedFilter {
  private:
   void rebuild(Time now, PeerCore& core, TopicTag topic, std::span<const TopicSubscriber> subscribers);
 
-  std::shared_ptr<const FilterSummary> summary_;
+  std::optional<FilterSummary> summary_;
   std::string added_;  // The disjunction of the filters that the summary lacks.
   std::string obstacle_;
   Time rebuild_at_ = never;

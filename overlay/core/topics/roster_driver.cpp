@@ -141,7 +141,7 @@ Result<void, Errc> RosterDriver::set_interest(Time now, TopicTag tag, std::strin
   return {};
 }
 
-Result<void, Errc> RosterDriver::set_interest(Time now, TopicTag tag, SummaryExchange::Summary summary,
+Result<void, Errc> RosterDriver::set_interest(Time now, TopicTag tag, const FilterSummary& summary,
                                               std::string_view added) {
   TopicState* topic = topics_.edit(tag);
   if (!topic) return Errc::no_such;
@@ -151,8 +151,8 @@ Result<void, Errc> RosterDriver::set_interest(Time now, TopicTag tag, SummaryExc
     if (!parsed) return Errc::too_large;
     reference.added = std::move(*parsed);
   }
-  reference.only_names = reference.permits(*summary);
-  reference.digest = topic->multicast.set_own_summary(std::move(summary));
+  reference.only_names = reference.permits(summary);
+  reference.digest = topic->multicast.set_own_summary(summary);
   const std::string text = reference.text();
   return text.empty() ? Errc::too_large : set_interest(now, tag, text);
 }

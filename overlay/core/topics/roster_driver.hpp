@@ -35,7 +35,7 @@ class RosterDriver {
   static void reset_interest(TopicState& topic, const Predicate& wanted);
   // A wider interest is announced at once, a narrower one after CoreConfig::narrow_after.
   Result<void, Errc> set_interest(Time now, TopicTag tag, std::string_view predicate);
-  Result<void, Errc> set_interest(Time now, TopicTag tag, std::shared_ptr<const FilterSummary> summary,
+  Result<void, Errc> set_interest(Time now, TopicTag tag, const FilterSummary& summary,
                                   std::string_view added);
   // Why this peer gets every event of the topic, whatever its filter is. Empty: it does not.
   [[nodiscard]] std::string obstacle_to_routing(const TopicState& topic) const;

@@ -89,9 +89,15 @@ void RosterInterests::enter(const RingMember& member) {
 }
 
 void RosterInterests::attach_summary(Group& group) const {
-  if (!summaries_ || !group.reference || group.summary) return;
-  auto summary = summaries_->find(group.reference->digest);
-  if (summary && group.reference->permits(*summary)) group.summary = std::move(summary);
+  if (!summaries_ || !group.reference || group.uses_summary) return;
+  const FilterSummary* summary = summaries_->find(group.reference->digest);
+  group.uses_summary = summary && group.reference->permits(*summary);
+}
+
+bool RosterInterests::rejects(InterestId id, const Subject& event) const {
+  const Group& group = groups_[id.raw()];
+  const FilterSummary* summary = group.uses_summary ? summaries_->find(group.reference->digest) : nullptr;
+  return summary && !group.reference->matches(*summary, event);
 }
 
 void RosterInterests::attach_summaries() {
@@ -232,7 +238,7 @@ void RosterInterests::mark(const Subject& event) {
   ++events_;
   found_.clear();
   if (index_.size() > 0) index_.match(event, found_);
-  std::erase_if(found_, [&](InterestId id) { return groups_[id.raw()].rejects(event); });
+  std::erase_if(found_, [&](InterestId id) { return rejects(id, event); });
   for (const InterestId id : found_) groups_[id.raw()].takes = events_;
 }
 

@@ -118,18 +118,16 @@ class RosterInterests {
     std::size_t runs = 0;       // that these events form
     std::size_t last = 0;       // the index of the last of them
     std::optional<SummaryReference> reference{};
-    SummaryExchange::Summary summary{};  // null until it has arrived
-    // The predicate of a reference matches every event, and the summary narrows that.
-    [[nodiscard]] bool rejects(const Subject& event) const {
-      return summary && !reference->matches(*summary, event);
-    }
+    bool uses_summary = false;  // it has arrived, and the reference permits it
   };
+  // The predicate of a reference matches every event, and the summary narrows that.
+  [[nodiscard]] bool rejects(InterestId id, const Subject& event) const;
   void attach_summary(Group& group) const;
   void attach_summaries();
   void prefer_whole_batch(const wire::BatchView& batch);
   [[nodiscard]] bool matches(const Entry& entry, const Subject& event) const {
     return entry.interest == everything ||
-           (index_.predicate(entry.interest).matches(event) && !groups_[entry.interest.raw()].rejects(event));
+           (index_.predicate(entry.interest).matches(event) && !rejects(entry.interest, event));
   }
   void rebuild();
   void enter(const RingMember& member);

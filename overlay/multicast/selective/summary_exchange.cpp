@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstring>
 
 namespace boato {
 namespace {
@@ -28,18 +29,21 @@ std::string SummaryExchange::digest_of(Bytes encoded) const {
   return digits;
 }
 
-const std::string& SummaryExchange::set_own(Summary summary) {
-  if (summary == own_) return own_digest_;
-  own_ = std::move(summary);
-  own_digest_ = own_ ? digest_of(own_->encoded()) : std::string{};
+const std::string& SummaryExchange::set_own(const FilterSummary& summary) {
+  const Bytes encoded = summary.encoded();
+  if (own_ && own_->encoded().size() == encoded.size() &&
+      std::memcmp(own_->encoded().data(), encoded.data(), encoded.size()) == 0)
+    return own_digest_;
+  own_ = FilterSummary::decode({encoded.begin(), encoded.end()});
+  own_digest_ = digest_of(encoded);
   ++revision_;
   return own_digest_;
 }
 
-SummaryExchange::Summary SummaryExchange::find(const std::string& digest) const {
-  if (digest == own_digest_) return own_;
+const FilterSummary* SummaryExchange::find(const std::string& digest) const {
+  if (own_ && digest == own_digest_) return &*own_;
   const auto named = named_.find(digest);
-  return named == named_.end() ? nullptr : named->second.summary;
+  return named == named_.end() || !named->second.summary ? nullptr : &*named->second.summary;
 }
 
 void SummaryExchange::need(Time now, Effects& fx) {
@@ -118,8 +122,7 @@ void SummaryExchange::on(Time now, const LinkInfo& from, const wire::SummaryPart
   if (named.parts.size() < part.total) return;
   if (digest_of(named.parts) != part.digest) return refuse_malformed(context_, from, fx);
   // A summary that cannot be decoded may be of a later release. Its member keeps getting every event.
-  if (auto summary = FilterSummary::decode(std::exchange(named.parts, {})))
-    named.summary = std::make_shared<const FilterSummary>(std::move(*summary));
+  named.summary = FilterSummary::decode(std::exchange(named.parts, {}));
   ++revision_;
   deadline_ = std::min(deadline_, now);
 }

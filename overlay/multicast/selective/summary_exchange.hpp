@@ -9,7 +9,7 @@
 #include "overlay/wire/selective_messages.hpp"
 
 #include <map>
-#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,14 +17,12 @@ namespace boato {
 
 class SummaryExchange {
  public:
-  using Summary = std::shared_ptr<const FilterSummary>;
-
   explicit SummaryExchange(const MulticastContext& context) : context_{context} {}
 
   // Returns the summary's digest.
-  const std::string& set_own(Summary summary);
-  // Null: the summary has not arrived.
-  [[nodiscard]] Summary find(const std::string& digest) const;
+  const std::string& set_own(const FilterSummary& summary);
+  // Null: the summary has not arrived. The result is valid until the next call that is not const.
+  [[nodiscard]] const FilterSummary* find(const std::string& digest) const;
   // It rises when a summary arrives.
   [[nodiscard]] std::uint64_t revision() const { return revision_; }
 
@@ -46,7 +44,7 @@ class SummaryExchange {
  private:
   struct Named {
     PeerId member;  // one of those that name it
-    Summary summary{};
+    std::optional<FilterSummary> summary{};
     std::vector<std::byte> parts{};
     Time ask_at{};
     unsigned attempts = 0;
@@ -58,7 +56,7 @@ class SummaryExchange {
   [[nodiscard]] std::size_t held_bytes() const;
 
   const MulticastContext& context_;
-  Summary own_;
+  std::optional<FilterSummary> own_;
   std::string own_digest_;
   std::map<std::string, Named, std::less<>> named_;  // by digest
   std::uint64_t revision_ = 0, roster_revision_ = 0;

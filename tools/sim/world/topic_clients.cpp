@@ -175,8 +175,8 @@ void TopicClients::update_interest(const SimPeer& peer, const TopicUse& use) {
     return;
   }
   const auto predicate = Predicate::parse(interest);
-  const auto summary = std::make_shared<const FilterSummary>(std::move(*summarise(std::array{&*predicate})));
-  BOATO_CHECK(peer.core().set_interest(peer.now(), tag, summary, {}));
+  const auto summary = summarise(std::array{&*predicate});
+  BOATO_CHECK(peer.core().set_interest(peer.now(), tag, *summary, {}));
 }
 
 void TopicClients::change_attribute(std::uint32_t index) {
