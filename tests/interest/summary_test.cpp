@@ -3,7 +3,6 @@
 #include "overlay/interest/summariser.hpp"
 #include "overlay/interest/summary_reference.hpp"
 #include "tests/interest/dice.hpp"
-#include "tests/interest/lab.hpp"
 
 #include <gtest/gtest.h>
 
@@ -15,6 +14,12 @@
 namespace boato {
 namespace {
 
+Predicate summary_predicate(std::string_view text) {
+  auto predicate = Predicate::parse(text);
+  BOATO_CHECK(predicate.has_value());
+  return std::move(*predicate);
+}
+
 Result<FilterSummary, std::string> summary_of(const std::vector<Predicate>& predicates) {
   std::vector<const Predicate*> pointers(predicates.size());
   std::ranges::transform(predicates, pointers.begin(), [](const Predicate& p) { return &p; });
@@ -25,7 +30,7 @@ std::vector<Predicate> numbered_predicates(int count,
                                            const std::function<std::string(const std::string&)>& text) {
   std::vector<Predicate> predicates;
   predicates.reserve(static_cast<std::size_t>(count));
-  for (int i = 0; i < count; ++i) predicates.push_back(parsed(text(std::to_string(i))));
+  for (int i = 0; i < count; ++i) predicates.push_back(summary_predicate(text(std::to_string(i))));
   return predicates;
 }
 
@@ -99,9 +104,10 @@ TEST(Summary, RefusesEveryTruncation) {
 TEST(SummaryReference, IsACanonicalPredicateThatTakesEveryEvent) {
   const EventFacts facts{.topic = "t", .publisher = {}, .key = {}, .type = {}};
   for (const bool only_names : {false, true}) {
-    const std::string text = SummaryReference{"abc", parsed("$topic = 'it''s'"), only_names}.text();
-    EXPECT_EQ(parsed(text).text(), text);
-    EXPECT_TRUE(parsed(text).matches({{}, &facts}));
+    const std::string text =
+        SummaryReference{"abc", summary_predicate("$topic = 'it''s'"), only_names}.text();
+    EXPECT_EQ(summary_predicate(text).text(), text);
+    EXPECT_TRUE(summary_predicate(text).matches({{}, &facts}));
     EXPECT_EQ(interest_in_words(text), "summary abc OR $topic = 'it''s'");
   }
   EXPECT_FALSE(SummaryReference::parse("$size >= 0 OR $topic = '#summary abc' OR x = 'y'").has_value());
