@@ -86,7 +86,6 @@ class Doctor(LabTest):
     def test_no_rescue_beside_a_node_or_without_a_store(self):
         folder = self.lab.path("a")
         self.lab.node("a", "--data-dir", folder)
-        os.mkdir(os.path.join(folder, "store"))
         self.need_exit(self.lab.run("doctor", folder, "--rescue"), 2, "in use by another peer")
         self.need_exit(self.lab.run("doctor", self.data(), "--rescue"), 5, "no store")
 

@@ -4,6 +4,7 @@
 import contextlib
 import itertools
 import os
+import shutil
 import subprocess
 import sys
 
@@ -89,7 +90,10 @@ class FullDisk(store_lab.StoreTest):
         self.assertEqual((self.history(2), self.reserve()), (["one", "two"], RESERVE))
 
     def test_a_store_is_created_once_there_is_space(self):
-        self.fill(leave=MIB // 64)  # enough for the node's vote on the creation
+        self.node.stop()
+        shutil.rmtree(self.store)
+        self.fill(leave=MIB // 32)  # enough for the node's start, and for its vote on the creation
+        self.node.start()
         self.lab.start("create", "topic", "create", "t", "--durability", "disk", "--replicas", "1")
         self.node.logged("store.blocked")
         os.remove(self.filler)
