@@ -92,8 +92,10 @@ class FullDisk(store_lab.StoreTest):
     def test_a_store_is_created_once_there_is_space(self):
         self.node.stop()
         shutil.rmtree(self.store)
-        self.fill(leave=MIB // 32)  # enough for the node's start, and for its vote on the creation
+        self.fill(leave=MIB // 32)  # enough for the node's start
         self.node.start()
+        os.truncate(self.filler, os.path.getsize(self.filler) - MIB // 64)  # enough for its vote on the creation
+        until(lambda: not os.path.exists(os.path.join(self.folder, "nodes.new")), "the node's record is written")
         self.lab.start("create", "topic", "create", "t", "--durability", "disk", "--replicas", "1")
         self.node.logged("store.blocked")
         os.remove(self.filler)

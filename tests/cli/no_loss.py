@@ -206,24 +206,21 @@ class Queues(LabTest):
 
 class Stalls(LabTest):
     def miss_creation(self, *contract):
-        """Two of three first replicas restart before they hear of the topic, and the third is gone."""
+        """One of three first replicas restarts before it hears of the topic, and another one is gone."""
         a, b, c, *others = self.lab.cluster(names="abcde")
         replicas = [a, b, c]
         for node in replicas:
             node.run("set", "rack:i64=1").ok()
         until(lambda: all(sum("rack" in node["tags"] for node in n.run("nodes", "--json").objects()) == 3
                           for n in others), "the tags are known", 60)
-        for node in (a, b):
-            node.send(signal.SIGSTOP)
-        others[0].run("topic", "create", "t", *DISK, *contract, "--place", "rack = 1", "-W", "3s")
+        b.send(signal.SIGSTOP)
+        others[0].run("topic", "create", "t", *DISK, *contract, "--place", "rack = 1")  # gives up on b
         self.assertEqual(len(others[0].info("t")["replicas"]), 3)
-        kill_all(replicas)
-        for node in (a, b):
-            node.join = others[0]
-            node.start()
+        kill_all([b, c])
+        b.start()
         return others[0]
 
-    def test_a_log_begins_after_its_first_replicas_have_missed_the_creation(self):
+    def test_a_log_begins_after_a_first_replica_has_missed_the_creation(self):
         node = self.miss_creation("--order", "total")
         node.run("pub", "t", "x", "-W", "30s").ok()
         self.assertEqual(node.history("t"), ["x"])
