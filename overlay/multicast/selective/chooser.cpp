@@ -2,11 +2,9 @@
 #include "overlay/multicast/selective/chooser.hpp"
 
 #include "overlay/base/mutant.hpp"
-#include "overlay/multicast/selective/filtered_causes.hpp"
 #include "overlay/wire/target.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace boato {
 
@@ -155,7 +153,6 @@ std::optional<std::span<const Chooser::Portion>> Chooser::choose(Time now, const
     plain_upto_ = Seq{batch.first.raw() - 1};
     sent_.clear();
   }
-  if (!skips_causes_ && has_causes(batch)) caused_before_ = std::exchange(caused_, batch.first);
   list_.clear();
   portions_.clear();
   ends_.clear();

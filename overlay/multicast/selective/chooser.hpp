@@ -28,8 +28,11 @@ class Chooser {
       : config_{config}, roster_{roster}, interests_{roster, seed, keepers}, reader_{topic} {}
 
   void use(const SummaryExchange& summaries) { interests_.use(summaries); }
-  // Each batch of an unreliable topic repeats the earlier causes, so a claim may skip events that have some.
-  void skip_causes() { skips_causes_ = true; }
+  // Call it before choose() for a batch whose causes every member must learn. No claim skips its first event.
+  void note_causes(Seq first) {
+    caused_before_ = caused_;
+    caused_ = first;
+  }
   // Up to here everything was handed to everybody.
   void begin(Seq upto) { head_ = plain_upto_ = upto; }
   // There was nobody to hand it to.
@@ -104,7 +107,6 @@ class Chooser {
   Seq plain_upto_{};                // up to here everything went to everybody
   Seq caused_{}, caused_before_{};  // the last two events with causes, which no claim may skip
   std::vector<Sent> sent_;          // by place; since then
-  bool skips_causes_ = false;
   std::vector<Recipient> list_;
   std::vector<Portion> portions_;
   std::vector<std::size_t> ends_;  // in list_, of each

@@ -29,13 +29,17 @@ bool ContentRouter::must_select() const {
 }
 
 std::optional<std::span<const Chooser::Portion>> ContentRouter::choose(Time now, const EventRef& bytes) {
-  const bool is_routed = enabled() && !(context_.lacks_witness() && !wire::causes_of(bytes.bytes()).empty());
+  // Each batch of an unreliable topic repeats the earlier causes, so no member needs those of a filtered one.
+  const bool has_causes = context_.causal && context_.reliable && !wire::causes_of(bytes.bytes()).empty();
+  const bool is_routed = enabled() && !(has_causes && context_.lacks_witness());
   // A member of an earlier release must get no list in such a topic, not even a last one.
   if (!is_routed && chooser_) chooser_->stop_listing(wire::view_of(bytes.bytes()).last());
   if (!is_routed || is_for_everybody(bytes.bytes())) return std::nullopt;
   const auto batch = parse_in(context_, bytes);
   BOATO_CHECK(batch.has_value());
-  return chooser(seq_before(batch->first)).choose(now, *batch, context_.own_place(), must_select());
+  Chooser& selector = chooser(seq_before(batch->first));
+  if (has_causes) selector.note_causes(batch->first);
+  return selector.choose(now, *batch, context_.own_place(), must_select());
 }
 
 // No filter was evaluated for these events. A member that returns must not be told that they did not match.
@@ -116,7 +120,6 @@ Chooser& ContentRouter::chooser(Seq broadcast_upto) {
                      context_.replicas);
     chooser_->begin(broadcast_upto);
     chooser_->use(summaries_);
-    if (!context_.reliable) chooser_->skip_causes();
     if (!context_.basic()) chooser_->reader().ignore_targets();
   }
   return *chooser_;

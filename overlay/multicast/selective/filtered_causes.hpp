@@ -5,7 +5,6 @@
 #pragma once
 
 #include "overlay/base/bytes.hpp"
-#include "overlay/wire/attributes.hpp"
 #include "overlay/wire/batch.hpp"
 
 #include <map>
@@ -13,14 +12,6 @@
 #include <vector>
 
 namespace boato {
-
-[[nodiscard]] inline Bytes causes_in(const wire::BatchView& batch) {
-  wire::EventView first;
-  wire::EventExt ext;
-  const bool has_ext = wire::EventCursor{batch.events}.next(first) && !first.ext.empty();
-  return has_ext && wire::decode_ext(first.ext, ext) ? ext.causes : Bytes{};
-}
-[[nodiscard]] inline bool has_causes(const wire::BatchView& batch) { return !causes_in(batch).empty(); }
 
 class FilteredCausesWriter {
  public:

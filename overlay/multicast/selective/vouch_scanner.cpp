@@ -3,6 +3,7 @@
 
 #include "overlay/multicast/base/common.hpp"
 #include "overlay/multicast/base/mutants.hpp"
+#include "overlay/wire/causes.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -74,7 +75,8 @@ bool VouchScanner::scan_batch(Scan& state, const CachedBatch& cached, Effects& f
       router_.append_matching_runs(ring_place(query.requester.id), *batch, query.own, matches_);
   const bool first_is_filtered =
       run.first == batch->first && (matches_.empty() || matches_[0].first > run.first);
-  if (const Bytes causes = context_.causal && first_is_filtered ? causes_in(*batch) : Bytes{};
+  if (const Bytes causes =
+          context_.causal && first_is_filtered ? wire::causes_of(cached.bytes.bytes()) : Bytes{};
       !causes.empty() && !state.findings.causes.add(run.first, causes)) {
     state.exclude_from(run.first);
     return false;
