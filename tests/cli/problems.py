@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A node reports network problems in its log, in `status` and in /readyz, and a restarted seed rejoins."""
+import os
 import shutil
 import signal
 
@@ -14,6 +15,11 @@ def problems(host):
 
 
 class Problems(LabTest):
+    def copy_identity(self, source, target):
+        """The other files of a running node change during a copy."""
+        os.mkdir(self.lab.path(target), 0o700)
+        shutil.copy(self.lab.path(f"{source}/identity"), self.lab.path(target))
+
     def need_problem(self, host, kind, code):
         problem = until(lambda: problems(host).get(kind), f"{host.name} reports {kind}")
         status, body = host.http("/readyz")
@@ -46,7 +52,7 @@ class Problems(LabTest):
 
     def test_a_cloned_identity_is_reported_by_both_and_by_the_witness(self):
         a, original = self.lab.cluster(*HTTP, names="ab")
-        shutil.copytree(self.lab.path("b"), self.lab.path("clone"))
+        self.copy_identity("b", "clone")
         clone = self.lab.node("clone", *HTTP, join=a, disk=True)
         self.assertIn(clone.address, self.need_problem(original, "shared_identity", 503)["detail"])
         self.assertIn(original.address, self.need_problem(clone, "shared_identity", 503)["detail"])
@@ -54,7 +60,7 @@ class Problems(LabTest):
 
     def test_a_clone_that_dials_its_original_says_so(self):
         original = self.lab.node("a", disk=True)
-        shutil.copytree(self.lab.path("a"), self.lab.path("clone"))
+        self.copy_identity("a", "clone")
         clone = self.lab.node("clone", "--data-dir", "clone", join=original.address, wait=False)
         clone.need(lambda: "network.shared_identity" in clone.err(), "the log line")
 
