@@ -3,6 +3,7 @@
 
 #include "overlay/membership/membership.hpp"
 #include "tools/sim/monitors/overlay_survey.hpp"
+#include "tools/sim/runner/final_state.hpp"
 #include "tools/sim/runner/opening.hpp"
 
 #include <algorithm>
@@ -273,6 +274,7 @@ Report Run::finish() {
                                                 world_->now() - since);
       world_->check_at_rest();
     }
+    trace_final_state(world_->cluster());
     world_->checkers().check_end();
   }
   Report report;
