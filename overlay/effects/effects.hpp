@@ -61,7 +61,8 @@ struct GapNotice {
   GapReason reason{};
   Order order = Order::fifo;  // both as in Delivery
   ReaderId reader{};
-  bool by_number = false;  // of no stream: numbers [first, last] of the topic's total order
+  bool by_number = false;        // of no stream: numbers [first, last] of the topic's total order
+  std::uint64_t generation = 0;  // of those numbers; 0: not known
 };
 
 // What happened to a topic that the application has opened.
@@ -98,6 +99,7 @@ struct TopicNotice {
     // Unknown events may be lost since the wall-clock time `number`. Without a topic, they are of any
     // pattern. With `peer`, they were in that peer's older declaration.
     absent,
+    overruled,  // this peer stored the topic under a declaration that has lost to the older one of `peer`
   };
   Kind kind{};
   TopicTag topic;

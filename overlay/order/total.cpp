@@ -80,6 +80,7 @@ bool TotalOrder::recall(StreamIndex stream, Seq first) {
   } else {
     const Seq most{first.raw() + config_.recall_events - 1};
     recall_ = {stream, {first, std::max(first, std::min(most, (*streams_)[stream].frontier()))}};
+    queue_of(stream).recalled = std::max(queue_of(stream).recalled, recall_->range.last);
   }
   return recall_->awaited = true;
 }
@@ -255,17 +256,19 @@ void TotalOrder::advance(NumberedRun& run, std::uint64_t count) {
   old_.reset();
 }
 
-void TotalOrder::tell_gap(std::uint64_t number, std::uint64_t count, GapReason reason, Effects& fx) const {
+void TotalOrder::tell_gap(std::uint64_t number, std::uint64_t count, GapReason reason, Effects& fx,
+                          std::uint64_t generation) const {
   if (BOATO_MUTANT(555)) return;  // loses in silence
   GapNotice gap{outlet_.topic, {}, {}, Seq{number}, Seq{number + count - 1}, reason, outlet_.order};
   gap.by_number = true;
+  gap.generation = generation;
   fx.deliver(gap);
 }
 
 void TotalOrder::hand_out(StreamIndex stream, const NumberedRun& run, std::uint32_t count, const Held& item,
                           Effects& fx) {
   first_ = false;
-  if (item.bytes.empty()) return tell_gap(run.number, count, item.reason, fx);
+  if (item.bytes.empty()) return tell_gap(run.number, count, item.reason, fx, run.generation);
   // Batches have at most 256 events.
   Delivery out{outlet_.topic,
                stream,
@@ -289,7 +292,7 @@ bool TotalOrder::serve(NumberedRun& run, StreamIndex stream, const Shelf& shelf,
   if (const Seq skipped = first_ ? q.passed() : q.done; run.first <= skipped) {
     const auto count = std::min<std::uint64_t>(run.count, skipped.raw() - run.first.raw() + 1);
     if (!first_ && (outlet_.order == Order::total || outlet_.order == Order::total_causal))
-      tell_gap(run.number, count, GapReason::repeated, fx);
+      tell_gap(run.number, count, GapReason::repeated, fx, run.generation);
     advance(run, count);
     return true;
   }
@@ -391,6 +394,11 @@ void TotalOrder::plan(Time now) {
   const bool beginning = (first_ && next_ == 1) || next_ < old_below_;
   hole_at_ = hole ? now + (beginning ? config_.hole_at_first : config_.hole_wait) : never;
   ask_at_ = hole ? never : now + config_.ask_after;
+  hole_since_ = now;
+}
+
+void TotalOrder::extend_hole(Time now) {
+  if (hole_at_ <= now && now - hole_since_ < config_.hole_wait) hole_at_ = now + std::chrono::seconds{1};
 }
 
 void TotalOrder::on_deadline(Time now, Effects& fx) {

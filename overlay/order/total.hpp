@@ -72,6 +72,9 @@ class TotalOrder {
   [[nodiscard]] std::optional<StreamIndex> recalled() const {
     return recall_ ? std::optional{recall_->stream} : std::nullopt;
   }
+  [[nodiscard]] bool was_recalled(StreamIndex stream, Seq seq) const {
+    return stream.raw() < queues_.size() && seq <= queues_[stream.raw()].recalled;
+  }
   void on_recalled(Time now, SeqRange came);
   [[nodiscard]] bool gives_up(Time now);
 
@@ -100,6 +103,9 @@ class TotalOrder {
     }
   }
 
+  // Missing announcements are being repaired, so a hole waits for up to hole_wait. Call it before
+  // on_deadline.
+  void extend_hole(Time now);
   void on_deadline(Time now, Effects& fx);
   [[nodiscard]] Time next_deadline() const {
     return std::min({ask_at_, hole_at_, recall_ && recall_->awaited ? recall_->ask_at : never});
@@ -136,6 +142,7 @@ class TotalOrder {
     // Events up to here were published before this member began. One that gets its number later is still
     // owed.
     Seq before;
+    Seq recalled;  // the highest number that a recall has asked for
     [[nodiscard]] Seq passed() const { return std::max(done, before); }
   };
   struct Recall {
@@ -164,7 +171,8 @@ class TotalOrder {
   bool serve_cached(NumberedRun& run, StreamIndex stream, const Shelf& shelf, Effects& fx);
   void hand_out(StreamIndex stream, const NumberedRun& run, std::uint32_t count, const Held& item,
                 Effects& fx);
-  void tell_gap(std::uint64_t number, std::uint64_t count, GapReason reason, Effects& fx) const;
+  void tell_gap(std::uint64_t number, std::uint64_t count, GapReason reason, Effects& fx,
+                std::uint64_t generation = 0) const;
   void advance(NumberedRun& run, std::uint64_t count);
   void let_go_refused();
   void begin_new_log(std::uint64_t generation, Effects& fx);
@@ -186,6 +194,7 @@ class TotalOrder {
   std::optional<OldLog> old_;
   std::uint64_t old_below_ = 0;  // numbers below are an old log's, whose voters repeat nothing
   Time ask_at_ = never, hole_at_ = never;
+  Time hole_since_{};
   std::uint64_t planned_for_ = 0;  // the number that these wait for
   std::optional<Recall> recall_;
   std::size_t batches_ = 0;  // held items that are no gaps

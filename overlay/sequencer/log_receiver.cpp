@@ -60,7 +60,7 @@ void LogReceiver::append(Time now, const LinkInfo& from, const wire::Order& mess
 
 void LogReceiver::note_fork(const OrderEpoch& other) {
   is_forked_ = true;
-  has_lost_fork_ = context_.config.disk && other > log_.epoch();
+  has_lost_fork_ = other > log_.epoch();
 }
 
 // A snapshot beyond the commit position has no chain to compare, but it must have every committed event.

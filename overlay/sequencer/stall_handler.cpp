@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/sequencer/stall_handler.hpp"
 
+#include <algorithm>
+#include <utility>
+
 namespace boato::sequencer {
 
 bool StallHandler::has_reason_to_wait() const {
@@ -63,9 +66,14 @@ bool StallHandler::should_resign(Time now) const {
 
 // In memory, restarted voters may have copied a log whose committed payload is gone everywhere. None of them
 // is eligible while it waits for that payload.
-bool StallHandler::is_payload_lost(Time now) const {
-  return !config_.disk && !slots_.has_committed_slot() && !slots_.link(epoch_.leader()) &&
-         log_.whole() < log_.committed() && timer_.has_waited(now, 2 * config_.again_max);
+// A leader that has skipped the payload cannot supply it either.
+bool StallHandler::is_payload_lost(Time now) {
+  const bool waits = !config_.disk && !slots_.has_committed_slot() && log_.whole() < log_.committed();
+  if (std::exchange(whole_, log_.whole()) != log_.whole() || !waits) whole_since_ = never;
+  if (!waits) return false;
+  whole_since_ = std::min(whole_since_, now);
+  return slots_.link(epoch_.leader()) ? now - whole_since_ >= 30 * config_.again_max
+                                      : timer_.has_waited(now, 2 * config_.again_max);
 }
 
 }  // namespace boato::sequencer

@@ -37,7 +37,7 @@ class StallHandler {
 
  private:
   [[nodiscard]] bool should_resign(Time now) const;
-  [[nodiscard]] bool is_payload_lost(Time now) const;
+  [[nodiscard]] bool is_payload_lost(Time now);
 
   const SequencerConfig& config_;
   const OrderLog& log_;
@@ -52,6 +52,8 @@ class StallHandler {
   LogFetcher& fetcher_;
   LogReceiver& receiver_;
   Election& election_;
+  std::uint64_t whole_ = 0;  // the last position with payload
+  Time whole_since_ = never;
 };
 
 }  // namespace boato::sequencer

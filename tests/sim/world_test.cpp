@@ -233,6 +233,35 @@ TEST(SiteWorlds, HardOnesMissNoMatch) {
   }
 }
 
+// Each of these worlds once stalled, lost a match or never came to rest.
+TEST(SiteWorlds, RecoverFromFailedPublishersAndVoters) {
+  using Kinds = std::vector<bool SwarmOptions::*>;
+  const std::map<std::uint64_t, Kinds> worlds{
+      {2209, {&SwarmOptions::total}},                        // a voter left, and another lost its state
+      {2512, {&SwarmOptions::disks}},                        // five replicas propose moves at once
+      {4619, {&SwarmOptions::disks, &SwarmOptions::total}},  // the first numbers of a new log are late
+      {4704, {&SwarmOptions::disks, &SwarmOptions::causal}},
+      {5148, {}},                      // a newcomer gets more old runs than a stream holds
+      {5223, {&SwarmOptions::total}},  // the publisher and all replicas crash
+      {5228, {&SwarmOptions::total}},
+      {5244, {&SwarmOptions::total}},
+      {5309, {&SwarmOptions::causal}},   // the filter changes while filtered numbers wait above a hole
+      {5420, {&SwarmOptions::uniform}},  // two declarations with the same voters have two logs
+      {5424, {&SwarmOptions::uniform}},  // a restarted replica hears of streams that nobody holds
+      {6327, {&SwarmOptions::causal}},
+      {7345, {&SwarmOptions::causal}},
+      {7420, {&SwarmOptions::uniform}},  // restarted voters wait for payload that their leader has skipped
+      {7700,
+       {&SwarmOptions::disks, &SwarmOptions::causal}}};  // start positions pass an event that is held back
+  for (const auto& [seed, kinds] : worlds) {
+    SwarmOptions options;
+    options.sites = true;
+    for (const auto kind : kinds) options.*kind = true;
+    const Report report = play(swarm_scenario(seed, options), seed);
+    EXPECT_TRUE(report.good()) << seed << to_text(report);
+  }
+}
+
 class NatSwarmOf : public ::testing::TestWithParam<std::uint64_t> {};
 
 // In the worlds 19 and 22, searches for dead peers once flooded the relays at rest. World 112 is a line of

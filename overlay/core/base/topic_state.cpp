@@ -54,7 +54,8 @@ TopicState::TopicState(const World& world, const TopicRecord& record, TopicSlot 
                                  &world.isolated_until,
                                  &world.cut_off,
                                  {},
-                                 wire::is_decided(record.contract)},
+                                 wire::is_decided(record.contract),
+                                 record.contract.durability == Durability::disk},
                 world.casts, rng.fork("multicast")} {}
 
 LogFloor TopicState::own_floor() const {

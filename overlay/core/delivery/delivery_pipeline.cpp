@@ -20,6 +20,12 @@ bool has_voted(const PeerContext& peer, const TopicState& channel, const PeerId&
   return channel.replication->set.has(sender) || (record && record->had(sender));
 }
 
+bool has_holes(const TopicState& channel) {
+  bool found = channel.multicast.puller().missing() > 0;
+  channel.streams.each([&](StreamIndex, const Stream& stream) { found = found || !stream.complete(); });
+  return found;
+}
+
 // Raises a replica's floor if the run commits a stored checkpoint.
 void note_committed(Time now, TopicState& topic, const NumberedRun& run) {
   for (const auto& event :
@@ -156,10 +162,12 @@ void DeliveryPipeline::apply_early_numbers(Time now, TopicState& channel) {
 bool DeliveryPipeline::restore_evicted(Time now, const LinkInfo& from, TopicState& topic,
                                        const EventRef& bytes) {
   TotalOrder* const total = topic.delivery.total();
-  const auto stream = total ? total->recalled() : std::nullopt;
-  if (!stream) return true;
+  if (!total || !total->begun()) return true;
+  // The rest of an answer may arrive when delivery already waits for another stream.
   const auto batch = wire::parse_batch(bytes.bytes(), peer_.config.multicast.payload_max);
-  if (!batch || topic.streams[*stream].key() != StreamKey{batch->publisher, batch->incarnation}) return true;
+  const auto stream =
+      batch ? topic.streams.find(StreamKey{batch->publisher, batch->incarnation}) : std::nullopt;
+  if (!stream || !total->was_recalled(*stream, batch->first)) return true;
   const SeqRange range{batch->first, batch->last()};
   const bool evicted = topic.streams[*stream].accounted(range) && !total->had_turn(*stream, range.last) &&
                        !peer_.cache.find(topic.slot, *stream, range.first);
@@ -171,7 +179,7 @@ bool DeliveryPipeline::restore_evicted(Time now, const LinkInfo& from, TopicStat
   }
   peer_.cache.put(now, {topic.slot, *stream, is_placeholder ? Trust::attested : Trust::verified, 0, from.id},
                   *batch, bytes, peer_.fx);
-  total->on_recalled(now, range);
+  if (total->recalled() == stream) total->on_recalled(now, range);
   release(now, topic);
   return true;
 }
@@ -199,6 +207,8 @@ void DeliveryPipeline::on_deadline(Time now, TopicState& topic) {
   if (topic.ordering) queries_.report_generation(now, topic);
   if (const TotalOrder* total = topic.delivery.total(); total && total->asks(now))
     total->each_missing([&](StreamTag tag, Seq upto) { topic.multicast.expect(now, tag, upto); });
+  if (TotalOrder* total = topic.delivery.total(); total && has_holes(topic.channel()))
+    total->extend_hole(now);
   queries_.request_commit_state(now, topic);
   topic.delivery.on_deadline(now, peer_.fx);
   release(now, topic);

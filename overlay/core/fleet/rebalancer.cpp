@@ -10,6 +10,7 @@ namespace boato {
 namespace {
 
 constexpr Duration move_poll_every = std::chrono::milliseconds{50};
+constexpr unsigned move_backoff_steps = 7;
 constexpr Duration move_given_up_after = std::chrono::minutes{30};
 // Grants expire, and topics become healthy, without a change of the register or the directory.
 constexpr Duration next_search_after = std::chrono::seconds{30};
@@ -63,10 +64,15 @@ bool Rebalancer::advance_move(Time now) {
     return !record->replicas.has(peer_.self.id) && !tally.lagging.empty();
   }
   if (!is_healthy(*topic)) return false;
-  if (topic->replication->succession->proposing()) return true;
+  if (topic->replication->succession->proposing() || now < move_->propose_at) return true;
   // Another replica that lags would leave the new set without a spare vote.
   if (!survey_.poll(now, *record, move_->began).lagging.empty())
     return now - move_->began < next_search_after;
+  // Several replicas may propose moves at once, and each ballot would interrupt the others for ever.
+  if (const unsigned failed = move_->proposals++; failed > 0) {
+    const Duration backoff = move_poll_every * (1 << std::min(failed, move_backoff_steps));
+    move_->propose_at = now + peer_.rng.jitter(backoff);
+  }
   std::vector<PeerId> next{record->replicas.voters().begin(), record->replicas.voters().end()};
   std::ranges::replace(next, peer_.self.id, move_->to);
   topics_.edit(*topic).replication->succession->propose_now(now, wire::ReplicaSet{next}, peer_.fx);

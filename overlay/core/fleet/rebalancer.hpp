@@ -29,6 +29,8 @@ class Rebalancer {
     std::uint64_t configuration = 0;  // before the move
     PeerId to;
     Time began{};
+    Time propose_at{};
+    unsigned proposals = 0;
   };
 
   // False: the move is over.

@@ -27,6 +27,24 @@ std::vector<PeerId> with_lost_newcomers(std::vector<PeerId> lost, const PeerCont
   return lost;
 }
 
+// A voter that has said farewell has lost its log in memory, so a new log need not wait for it. A restart
+// usually brings it back sooner.
+void add_departed_voters(Time now, const PeerContext& peer, const TopicState& topic,
+                         const TopicRecord& record, std::vector<PeerId>& lost) {
+  constexpr Duration restart_within = std::chrono::seconds{15};
+  const auto since = topic.voter() ? topic.voter()->view().waits_since : std::nullopt;
+  if (!since || now - *since < restart_within) return;
+  for (const PeerId& voter : topic.replication->set.voters()) {
+    if (peer.links.find(voter) || topic.members().find(voter) || std::ranges::count(lost, voter) > 0)
+      continue;
+    const bool has_left = std::ranges::count(record.farewells, voter, &TopicContact::peer) > 0 ||
+                          std::ranges::any_of(topic.members().gone(), [&](const Gone& gone) {
+                            return gone.last->id == voter && (gone.last->flags & wire::flag_leaving) != 0;
+                          });
+    if (has_left) lost.push_back(voter);
+  }
+}
+
 }  // namespace
 
 std::optional<PeerId> successor_of(const PeerContext& peer, const TopicRecord& record,
@@ -55,7 +73,8 @@ void review_lost_replicas(Time now, PeerContext& peer, TopicState& topic, const 
   }
   // A disk may return, so only an operator recovers a disk topic.
   if (topic.on_disk() || !peer.bootstrapped()) return;
-  const std::vector<PeerId> absent = with_lost_newcomers(lost, peer, topic);
+  std::vector<PeerId> absent = with_lost_newcomers(lost, peer, topic);
+  add_departed_voters(now, peer, topic, *record, absent);
   if (absent.empty()) return;
   if (topic.voter() && r.set.has(peer.self.id) && topic.voter()->is_deadlocked(absent)) {
     survivor = peer.self.id;

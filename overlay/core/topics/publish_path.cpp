@@ -52,7 +52,7 @@ bool PublishPath::publish(Time now, TopicState& topic, wire::BatchBuilder& batch
   const EventRef bytes = batch.finish({self.crypto, self.secret, &self.network, &topic.id, self.id,
                                        self.incarnation, first, topic.multicast.needs_divisible_batch()});
   if (!send(now, topic, bytes)) return false;
-  fx.count(Counter::events_published, count);
+  if (!topic.is_channel()) fx.count(Counter::events_published, count);
   if (topic.role.note_published_outside(bytes.size())) {
     topic.multicast.set_entry(now, std::nullopt, fx);
     manager_.apply_uses(now, topic);

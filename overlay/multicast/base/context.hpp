@@ -41,6 +41,7 @@ struct MulticastContext {
   const bool* cut_off = nullptr;               // the peer's last neighbour has fallen silent
   StreamTag own_tag{};                         // of the stream that this peer publishes; set by Multicast
   bool decided = false;                        // voters commit the events
+  bool on_disk = false;                        // the replicas keep their events over a restart
   mutable SiteRings rings{};                   // read it through sites()
   // The delivery queues must be told which events were filtered, because other streams wait for them.
   [[nodiscard]] bool ordered() const { return causal || decided; }

@@ -33,6 +33,17 @@ void FilteredRuns::retry(Time now, StreamSet& streams) {
     add(now, streams, std::move(refused_.extract(refused_.begin()).mapped()));
 }
 
+void FilteredRuns::on_filter_changed(const Stream& stream) {
+  refused_.clear();
+  for (const auto& entry : std::exchange(accounted_, {})) {
+    const FilteredRun& run = entry.second;
+    each_accounted(stream, run.events, [&](SeqRange part) {
+      FilteredRun& kept = accounted_[part.first] = {run.stream, part, {}};
+      if (part.first == run.events.first) kept.causes = run.causes;
+    });
+  }
+}
+
 void FilteredRuns::take_reached(Seq frontier, std::vector<FilteredRun>& out) {
   while (!accounted_.empty() && accounted_.begin()->first <= frontier)
     out.push_back(std::move(accounted_.extract(accounted_.begin()).mapped()));

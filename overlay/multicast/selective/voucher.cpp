@@ -166,17 +166,20 @@ void Voucher::on_interest(Time now) {
     // What was accounted for above a hole was not asked by our present interest, unless we hold it.
     std::array<SeqRange, RangeSet::ranges_max> held;
     std::size_t count = 0;
+    const auto keep = [&](SeqRange run) {
+      if (count > 0 && next(held[count - 1].last) >= run.first)
+        held[count - 1].last = std::max(held[count - 1].last, run.last);
+      else if (count < held.size())
+        held[count++] = run;
+    };
     context_.cache.each(context_.slot, w.stream, {next(s.frontier()), Seq{~std::uint64_t{0}}},
                         [&](const CachedBatch& b) {
-                          if (count > 0 && next(held[count - 1].last) == b.first)
-                            held[count - 1].last = b.last;
-                          else if (count < held.size())
-                            held[count++] = {b.first, b.last};
+                          each_accounted(s, {b.first, b.last}, keep);
                           return count < held.size();
                         });
     context_.streams.refit(now, w.stream, std::span{held}.first(count));
     w.vouched = w.whole_from = s.frontier();
-    w.filtered.clear();
+    w.filtered.on_filter_changed(s);
     w.answered = w.hurried = {};
     w.resends = false;
     w.untold = true;
@@ -318,7 +321,9 @@ void Voucher::ask(Time now, Watch& w, Effects& fx, std::vector<Moved>& moved) {
     return;
   }
   const MemberRecord* to = whom(now, w);
+  w.unanswerable_since = to ? never : std::min(w.unanswerable_since, now);
   if (give_up(now, w, to, moved, fx)) return;
+  if (!to && !context_.decided) make_room(now, w, moved);
   const auto backed_off = [&](Duration d) {
     return rng_.jitter(std::min(d * (1 << std::min<int>(w.attempts, 5)), context_.config.vouch_rest));
   };
@@ -362,6 +367,24 @@ bool Voucher::give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Mo
   return true;
 }
 
+// The publisher failed before it had answered this newcomer. Events from before this process then fill the
+// stream's runs, and leave no room for the later ones. Their holes would become a gap in the end anyway.
+void Voucher::make_room(Time now, Watch& w, std::vector<Moved>& moved) {
+  const Stream& s = context_.streams[w.stream];
+  if (w.whole_at != Time{} || w.orphan_since == never || w.refused <= s.highest()) return;
+  Seq old{};
+  context_.cache.each(context_.slot, w.stream, {next(s.frontier()), s.highest()}, [&](const CachedBatch& b) {
+    wire::EventCursor events{wire::view_of(b.bytes.bytes()).events};
+    wire::EventView first;
+    if (!events.next(first) || first.time_us >= context_.self.incarnation.raw()) return false;
+    old = b.first;
+    return true;
+  });
+  lose(now, w, old, moved);
+  w.vouched = s.frontier();
+  moved.push_back({w.stream, {}});
+}
+
 void Voucher::begin_asking(Time now, Watch& w) const {
   w.asked_since = now;
   w.asked_upto = std::max({context_.streams[w.stream].highest(), w.refused, w.urgent ? w.hurried : Seq{}});
@@ -370,8 +393,13 @@ void Voucher::begin_asking(Time now, Watch& w) const {
 // Replicas keep what is committed, but those in memory may have lost it. Only the numbers that were missing
 // all the time are given up, so a member that returns from a partition first asks for the others.
 bool Voucher::give_up_committed(Time now, Watch& w, std::vector<Moved>& moved) {
-  if (w.attempts <= 2 || now - w.asked_since < context_.config.vouch_committed) return false;
   const Stream& s = context_.streams[w.stream];
+  if (!context_.on_disk && w.unanswerable_since != never &&
+      now - std::max(w.unanswerable_since, w.heard_at) >= context_.config.vouch_orphans)
+    w.asked_upto =
+        std::max({w.asked_upto, w.exists, s.highest()});  // the publisher and all replicas are gone
+  else if (w.attempts <= 2 || now - w.asked_since < context_.config.vouch_committed)
+    return false;
   lose(now, w, w.asked_upto, moved);
   begin_asking(now, w);
   w.vouched = s.frontier();

@@ -98,14 +98,15 @@ class Voucher {
  private:
   struct Watch {
     StreamIndex stream;
-    Seq exists;          // highest number heard of
-    Seq vouched;         // up to here we have what is ours
-    Seq told, told_all;  // of `exists`, to some neighbours and to all
-    Seq refused;         // highest number that came and found no room
-    Seq whole_from;      // above it our interest was what it is
-    Time shown_at{};     // when a holder was last asked
-    Time asked_since{};  // no answer has brought progress since then
-    Seq asked_upto;      // the highest number that was missing then
+    Seq exists;                       // highest number heard of
+    Seq vouched;                      // up to here we have what is ours
+    Seq told, told_all;               // of `exists`, to some neighbours and to all
+    Seq refused;                      // highest number that came and found no room
+    Seq whole_from;                   // above it our interest was what it is
+    Time shown_at{};                  // when a holder was last asked
+    Time asked_since{};               // no answer has brought progress since then
+    Seq asked_upto;                   // the highest number that was missing then
+    Time unanswerable_since = never;  // no member could be asked since then
     Time due = never;
     Duration every{0};
     std::uint8_t attempts = 0;  // since the last answer
@@ -137,6 +138,7 @@ class Voucher {
             Effects& fx);
   void lose(Time now, const Watch& w, Seq upto, std::vector<Moved>& moved, bool expired = false);
   bool give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Moved>& moved, Effects& fx);
+  void make_room(Time now, Watch& w, std::vector<Moved>& moved);
   void begin_asking(Time now, Watch& w) const;
   bool give_up_committed(Time now, Watch& w, std::vector<Moved>& moved);
   [[nodiscard]] const MemberRecord* whom(Time now, Watch& w);

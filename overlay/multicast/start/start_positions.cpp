@@ -112,7 +112,8 @@ Seq StartPositions::adjust_to_received(StreamTag tag, Seq position) const {
   if (!index || context_.streams.last_change(*index) < participation_.receiving_since()) return position;
   const Stream& stream = context_.streams[*index];
   // In a causal topic, an early batch may have causes that will not be delivered.
-  if (context_.causal && !stream.begun()) return position;
+  // Once the stream has begun, a batch below the frontier may still wait for its causes.
+  if (context_.causal) return stream.begun() ? Seq{} : position;
   if (stream.frontier() > Seq{}) return std::min(position, stream.frontier());
   if (stream.complete()) return position;
   return std::min(position, seq_before(stream.above().ranges().front().first));
@@ -122,8 +123,9 @@ Seq StartPositions::adjust_to_received(StreamTag tag, Seq position) const {
 // `clock_margin` before the subscription. Otherwise 0.
 Seq StartPositions::before_subscription(Time now, StreamIndex index, Duration clock_margin) const {
   const Stream& stream = context_.streams[index];
-  if (!participation_.started() || participation_.wants_history() || context_.kept || stream.sparse() ||
-      BOATO_MUTANT(mutant::events_before_subscription_lost))
+  // A replica needs old events too, but it cannot store a stream of which no member has a batch.
+  if (!participation_.started() || participation_.wants_history() || (context_.kept && stream.named()) ||
+      stream.sparse() || BOATO_MUTANT(mutant::events_before_subscription_lost))
     return {};
   const Time subscribed = participation_.receiving_since();
   if (now - subscribed >= newcomer_period) return {};

@@ -306,6 +306,7 @@ void Ghost::gap(Time now, std::uint32_t peer, const GapNotice& gap, bool keeps) 
   const std::uint32_t session = topic == none ? none : session_of(peer, topic, gap.reader);
   if (gap.by_number) {
     if (session == none) return bad("a gap without a subscription");
+    numbers_.enter_generation(session, generation_of(topics_[topic].contract, gap.generation));
     return numbers_.gap(now, session, gap.first.raw(), gap.last.raw());
   }
   if (gap.publisher == PeerId{} && session != none) {  // some stream of which nothing has come
@@ -354,8 +355,10 @@ void Ghost::not_for(Time now, std::uint32_t peer, const GapNotice& gap) {
   const std::uint32_t topic = topic_of(gap.topic);
   const std::uint32_t at = topic == none ? none : stream_of(topic, gap.publisher, gap.incarnation);
   const std::uint32_t session = topic == none ? none : session_of(peer, topic, gap.reader);
-  if (gap.by_number && session != none)
+  if (gap.by_number && session != none) {
+    numbers_.enter_generation(session, generation_of(topics_[topic].contract, gap.generation));
     return numbers_.filtered(now, session, gap.first.raw(), gap.last.raw());
+  }
   if (at == none || session == none) return;
   const Session& s = sessions_[session];
   const Stream& stream = streams_[at];

@@ -48,10 +48,15 @@ void Ghost::judge_numbers(Time now) {
   known.name = [&](const NumberJudge::Event& e) { return name(streams_[e.stream], e.seq); };
   known.lost = [&](const NumberJudge::Event& e) {
     bool anybody = false;
-    for (const std::uint32_t s : topics_[streams_[e.stream].topic].sessions) {
+    const Topic& topic = topics_[streams_[e.stream].topic];
+    // With filters, the last copy of an event can end with the replicas' memory. Its loss must be reported.
+    const bool may_be_gone = topic.undecided && topic.contract.durability == Durability::memory &&
+                             streams_[e.stream].ended != never;
+    for (const std::uint32_t s : topic.sessions) {
       if (sessions_[s].ended != never || sessions_[s].ready == never || !owed(s, e)) continue;
       if (got(s, e)) return false;
-      anybody = true;
+      anybody = anybody || !may_be_gone || sessions_[s].filters.empty() ||
+                !numbers_.was_reported(s, topic.order, e);
     }
     return anybody;
   };

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/sim/oracles/number_judge.hpp"
 
+#include <algorithm>
+
 namespace boato::sim {
 
 void NumberJudge::place(Time now, Topic& topic, const Place& place, const Event& event) {
@@ -33,7 +35,28 @@ void NumberJudge::delivered(Time now, std::uint32_t session, std::uint32_t topic
 }
 
 void NumberJudge::gap(Time now, std::uint32_t session, std::uint64_t first, std::uint64_t last) {
+  sessions_[session].gaps.emplace_back(first, last);
+  pass(now, sessions_[session], first, last);
+}
+
+void NumberJudge::enter_generation(std::uint32_t session, std::uint64_t generation) {
   Session& s = sessions_[session];
+  if (generation <= s.last.generation) return;
+  s.last = {generation, 0};
+  s.gaps.clear();
+}
+
+bool NumberJudge::was_reported(std::uint32_t session, std::uint32_t topic, const Event& event) const {
+  const auto s = sessions_.find(session);
+  const auto t = topics_.find(topic);
+  if (s == sessions_.end() || t == topics_.end() || t->second.events.empty()) return false;
+  const auto number = t->second.numbers.find({t->second.events.rbegin()->first.generation, event});
+  return number != t->second.numbers.end() && std::ranges::any_of(s->second.gaps, [&](const auto& gap) {
+           return gap.first <= number->second && number->second <= gap.second;
+         });
+}
+
+void NumberJudge::pass(Time now, Session& s, std::uint64_t first, std::uint64_t last) {
   if (s.last.number > 0 && topics_[s.topic].refounded) return;  // delivered() has stopped following it
   if (s.last.number > 0 && first <= s.last.number)
     verdicts_.add(
@@ -47,7 +70,7 @@ void NumberJudge::gap(Time now, std::uint32_t session, std::uint64_t first, std:
 void NumberJudge::filtered(Time now, std::uint32_t session, std::uint64_t first, std::uint64_t last) {
   Session& s = sessions_[session];
   if (s.last.number > 0) s.left_out.push_back({{s.last.generation, first}, last - first + 1});
-  gap(now, session, first, last);
+  pass(now, s, first, last);
 }
 
 void NumberJudge::receipt(Time now, std::uint32_t topic, const Place& at, const Event& event) {

@@ -41,6 +41,10 @@ class NumberJudge {
   void gap(Time now, std::uint32_t session, std::uint64_t first, std::uint64_t last);
   // These numbers are said not to match the filter. They count as left out without a gap.
   void filtered(Time now, std::uint32_t session, std::uint64_t first, std::uint64_t last);
+  // The next gap has numbers of this generation.
+  void enter_generation(std::uint32_t session, std::uint64_t generation);
+  // Whether a gap has told the subscriber that this event will not come.
+  [[nodiscard]] bool was_reported(std::uint32_t session, std::uint32_t topic, const Event& event) const;
   // Its publisher was told.
   void receipt(Time now, std::uint32_t topic, const Place& place, const Event& event);
   // Two foundings met: what was numbered by the one that gave way does not count.
@@ -65,8 +69,10 @@ class NumberJudge {
   struct Session {
     std::uint32_t topic = 0;
     Place last;
-    std::vector<std::pair<Place, std::uint64_t>> left_out;  // from, and how many
+    std::vector<std::pair<Place, std::uint64_t>> left_out;      // from, and how many
+    std::vector<std::pair<std::uint64_t, std::uint64_t>> gaps;  // the first and last number of each
   };
+  void pass(Time now, Session& session, std::uint64_t first, std::uint64_t last);
   void place(Time now, Topic& topic, const Place& place, const Event& event);
 
   Verdicts& verdicts_;

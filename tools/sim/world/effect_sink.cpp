@@ -35,6 +35,11 @@ std::string EffectSink::link_text(LinkId link) const {
          std::to_string(link.raw());
 }
 
+std::string EffectSink::topic_text(TopicTag tag) const {
+  const SimTopic* topic = cluster_.topics.find(tag);
+  return std::to_string(topic ? topic->index : cluster_.topics.size());
+}
+
 void EffectSink::on_send(LinkId link, Flow flow, Bytes envelope, EventRef body) {
   hash(Effect::send, std::uint64_t{link.raw()} << 8 | static_cast<std::uint64_t>(flow),
        hash_sent_frame(envelope, body.size()));
@@ -72,11 +77,9 @@ void EffectSink::on_deliver(const Delivery& delivery) {
 
 void EffectSink::log_delivery(const Delivery& delivery) const {
   const auto [stream, range] = events_of(delivery);
-  const SimTopic* topic = cluster_.topics.find(delivery.topic);
   log("deliver " + range_text(range.first, range.last) + " of " +
-      std::to_string(cluster_.peers.index_of(stream.publisher)) + " in topic " +
-      std::to_string(topic ? topic->index : cluster_.topics.size()) + " after " +
-      std::to_string(delivery.hops) + " hops" +
+      std::to_string(cluster_.peers.index_of(stream.publisher)) + " in topic " + topic_text(delivery.topic) +
+      " after " + std::to_string(delivery.hops) + " hops" +
       (delivery.reader == ReaderId{} ? "" : ", reader " + std::to_string(delivery.reader.raw())));
 }
 
@@ -88,7 +91,8 @@ void EffectSink::on_gap(const GapNotice& gap) {
                                {gap.first, gap.last}, 0);
   if (cluster_.trace.logs())
     log("gap " + range_text(gap.first, gap.last) + " of " +
-        std::to_string(cluster_.peers.index_of(gap.publisher)));
+        std::to_string(cluster_.peers.index_of(gap.publisher)) + " in topic " + topic_text(gap.topic) +
+        " for reason " + std::to_string(static_cast<int>(gap.reason)));
 }
 
 void EffectSink::on_notice(const TopicNotice& notice) {
@@ -98,7 +102,8 @@ void EffectSink::on_notice(const TopicNotice& notice) {
   to_.publishers.on_notice(peer_.index(), notice);
   cluster_.readers.on_notice(peer_.index(), notice);
   if (notice.kind == TopicNotice::Kind::ready) to_.monitors.failures().on_ready(peer_);
-  if (cluster_.trace.logs()) log("notice " + std::to_string(static_cast<int>(notice.kind)));
+  if (cluster_.trace.logs())
+    log("notice " + std::to_string(static_cast<int>(notice.kind)) + " in topic " + topic_text(notice.topic));
 }
 
 void EffectSink::on_taken(const TakenNotice& receipt) {

@@ -62,6 +62,7 @@ class EffectSink {
   void log_send(LinkId link, Bytes envelope, std::size_t body_bytes) const;
   void log_delivery(const Delivery& delivery) const;
   [[nodiscard]] std::string link_text(LinkId link) const;
+  [[nodiscard]] std::string topic_text(TopicTag tag) const;
 
   const EffectTargets& to_;
   Cluster& cluster_;
