@@ -18,6 +18,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 
 namespace boato {
 namespace {
@@ -57,6 +58,7 @@ struct Host::Effects {
   void on_notice(TopicNotice&& notice) const {
     host.state_log_->on_notice(host.now_, notice);
     host.node_log_->on_notice(host.now_, notice);
+    host.reporter_->on_notice(host.now_, notice);
     // Subscribers get the events of the former contract before they are told of the new one.
     if (notice.kind == TopicNotice::Kind::moved) dispatch_until(notice.deliveries_before);
     if (notice.reader != ReaderId{} || notice.kind == TopicNotice::Kind::live)
@@ -146,6 +148,8 @@ Host::Host(HostParts parts) : parts_{std::move(parts)}, common_{parts_.common} {
 Host::~Host() {
   if (loop_ && loop_->started()) close(Duration{0});
   requests_.reset();
+  reports_.reset();
+  reporter_.reset();
   inspector_.reset();
   queues_.reset();
   topics_.reset();
@@ -210,6 +214,9 @@ Result<void> Host::start() {
                                           [this](TopicTag tag) { return lacks_room(tag); });
   inspector_ = std::make_unique<HostInspector>(*common_, *core_, *network_, topics_->subscriptions(), drops_,
                                                counts_, addresses_);
+  reporter_ = std::make_unique<NodeReporter>(*core_, *network_, *queues_, store_.get(), counts_);
+  reports_ =
+      std::make_unique<ReportExchange>(*core_, std::bind_front(&NodeReporter::answer, reporter_.get()));
   requests_ = std::make_unique<LocalRequests>(common_, *core_, Rng{seed()});
 
   if (auto opened = open_network(*remembers_peers); !opened) return opened;
@@ -380,6 +387,7 @@ void Host::turn() {
   if (topics_->process_pending(now_)) carry_out();
   if (queues_->run(now_)) again_ = true;
   requests_->step(now_);
+  reports_->step(now_);
   if (topics_->publish(now_)) again_ = true;
   carry_out();
   access_->update(now_);
@@ -416,7 +424,7 @@ bool Host::lacks_room(TopicTag topic) const {
 void Host::route_direct() {
   for (const DirectMessage& message : core_->take_direct())
     if (!requests_->on_direct(now_, message) && !queues_->on_direct(now_, message) &&
-        !topics_->on_direct(now_, message))
+        !topics_->on_direct(now_, message) && !reports_->on_direct(now_, message))
       note_drop({DropReason::unknown_kind, message.topic, message.from, 1});
 }
 
@@ -444,7 +452,7 @@ Result<void, Errc> Host::remove_topic(std::string_view name) {
 void Host::arm() {
   if (phase_ == Phase::ended) return;
   const Time due = std::min({core_->next_deadline(), queues_->next_deadline(), requests_->next_deadline(),
-                             calls_.next_deadline(), hand_over_at_});
+                             reports_->next_deadline(), calls_.next_deadline(), hand_over_at_});
   if (armed_ <= due && armed_ > now_) return;  // a timer that comes too early costs one empty turn
   armed_ = due;
   if (due != never) Loop::restart(timer_, due - now_);
@@ -470,6 +478,7 @@ void Host::tick() {
   monitor_->tick(now_);
   state_log_->tick(now_);
   node_log_->tick(now_);
+  reporter_->tick(now_);
   common_->timings.stored.trim(now_);
   common_->timings.ordered.trim(now_);
   std::lock_guard lock{mutex_};

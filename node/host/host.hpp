@@ -16,6 +16,8 @@
 #include "node/host/inspect/host_inspector.hpp"
 #include "node/host/inspect/network_monitor.hpp"
 #include "node/host/inspect/node_log.hpp"
+#include "node/host/inspect/node_reporter.hpp"
+#include "node/host/inspect/report_exchange.hpp"
 #include "node/host/inspect/state_log.hpp"
 #include "node/host/net/discovery.hpp"
 #include "node/host/net/network.hpp"
@@ -80,6 +82,8 @@ class Host {
   [[nodiscard]] LocalTopics& topics() { return *topics_; }
   [[nodiscard]] LocalQueues& queues() { return *queues_; }
   [[nodiscard]] HostInspector& inspector() { return *inspector_; }
+  [[nodiscard]] NodeReporter& reporter() { return *reporter_; }
+  [[nodiscard]] ReportExchange& reports() { return *reports_; }
   [[nodiscard]] LocalRequests& requests() { return *requests_; }
   [[nodiscard]] const NetworkMonitor& monitor() const { return *monitor_; }
   [[nodiscard]] AccessKeeper& access() { return *access_; }
@@ -150,6 +154,8 @@ class Host {
   std::unique_ptr<LocalTopics> topics_;
   std::unique_ptr<LocalQueues> queues_;
   std::unique_ptr<HostInspector> inspector_;
+  std::unique_ptr<NodeReporter> reporter_;
+  std::unique_ptr<ReportExchange> reports_;
   std::unique_ptr<LocalRequests> requests_;
   std::unique_ptr<SeedList> seeds_;
   std::unique_ptr<OwnAddresses> own_addresses_;

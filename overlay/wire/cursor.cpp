@@ -38,8 +38,8 @@ bool Cursor::array(std::uint32_t& count) {
     require(count > 0xffff);
   }
   // Every element takes at least one byte: a count that cannot be true fails before anything is kept for it.
-  if (!ok() || !require(count <= in_.left() && count <= elements_max - elements_)) return false;
-  elements_ += count;
+  if (!ok() || !require(count <= in_.left() && count <= elements_left_)) return false;
+  elements_left_ -= count;
   return true;
 }
 

@@ -20,7 +20,8 @@ inline constexpr int depth_max = 4;
 
 class Cursor {
  public:
-  explicit Cursor(Bytes in) : in_{in}, size_{in.size()} {}
+  explicit Cursor(Bytes in, std::size_t elements = elements_max)
+      : in_{in}, size_{in.size()}, elements_left_{elements} {}
 
   bool array(std::uint32_t& count);
   bool uint(std::uint64_t& value);
@@ -45,7 +46,7 @@ class Cursor {
   bool lengths(std::uint8_t base, std::size_t least8, std::uint64_t& length);
   ByteReader in_;
   std::size_t size_;
-  std::size_t elements_ = 0;
+  std::size_t elements_left_;
 };
 
 }  // namespace boato::wire

@@ -17,7 +17,8 @@ enum class Service : std::uint8_t {
   requester = 4,
   last_values = 5,
   pacing = 6,
-  cursors = 7
+  cursors = 7,
+  reports = 8
 };
 
 // The body belongs to the service. The link authenticates the sender, so nothing is signed.

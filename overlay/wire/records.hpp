@@ -26,10 +26,11 @@ enum PeerFlags : std::uint32_t {
   flag_access = 4096,      // understands the messages of access_messages.hpp
   flag_register = 8192,    // understands the messages of node_messages.hpp
   flag_routes = 16384,     // routes every kind of topic by content and by site, and understands PUNCH
+  flag_reports = 32768,    // answers the queries of report_messages.hpp
 };
 // The flags that every peer of this release has.
-inline constexpr std::uint32_t release_flags =
-    flag_lifecycle | flag_circuits | flag_introduces | flag_access | flag_register | flag_routes;
+inline constexpr std::uint32_t release_flags = flag_lifecycle | flag_circuits | flag_introduces |
+                                               flag_access | flag_register | flag_routes | flag_reports;
 
 // Statement type 1. Travels in the handshake's identity payload.
 struct PeerRecord {

@@ -15,6 +15,7 @@ struct GatewayStatus {
   Counts counts;
   std::size_t open = 0, buffered_bytes = 0;
   std::vector<ClientInfo> clients;  // those with the most unsent bytes
+  std::uint64_t certificate_expires_us = 0;
 };
 
 // Any thread but the gateway's own may call the public functions.

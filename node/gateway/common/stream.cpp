@@ -8,9 +8,11 @@
 
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <ctime>
 
 namespace boato::gateway {
 namespace {
@@ -44,6 +46,13 @@ bool load_revocations(SSL_CTX* tls, const std::string& file) {
 }
 
 }  // namespace
+
+std::uint64_t certificate_expires_us(const TlsContext& tls) {
+  const X509* certificate = tls ? SSL_CTX_get0_certificate(tls.get()) : nullptr;
+  std::tm end{};
+  if (certificate == nullptr || ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) != 1) return 0;
+  return static_cast<std::uint64_t>(std::max<std::time_t>(::timegm(&end), 1)) * 1'000'000;
+}
 
 bool requires_certificate(const Settings& settings) {
   return settings.flag("gateway.require_certificate") ||

@@ -7,6 +7,7 @@
 #include "node/gateway/common/settings.hpp"
 #include "node/util/file_handle.hpp"
 
+#include <cstdint>
 #include <memory>
 #include <span>
 #include <string>
@@ -19,6 +20,8 @@ namespace boato::gateway {
 using TlsContext = std::shared_ptr<ssl_ctx_st>;
 // Null if no certificate is configured. Errors: bad_config.
 [[nodiscard]] Result<TlsContext> load_tls(const Settings& settings);
+// In microseconds since the epoch. 0 without a certificate.
+[[nodiscard]] std::uint64_t certificate_expires_us(const TlsContext& tls);
 // Whether every TLS client must show a certificate.
 [[nodiscard]] bool requires_certificate(const Settings& settings);
 

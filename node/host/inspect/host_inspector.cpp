@@ -62,6 +62,10 @@ void HostInspector::start_survey(Time now, Duration within, std::size_t peers_ma
                          : std::make_unique<Survey>(now + bounded(within), peers_max, ++last_survey_token_,
                                                     question, std::move(done)));
   surveys_.back()->start(now, core_, addresses_);
+  // A view lists only some of a busy peer's links.
+  if (!record)
+    for (const auto& [id, node] : core_.nodes().all())
+      if (node.up()) surveys_.back()->add(id, node.addresses);
 }
 
 void HostInspector::collect_responses(Time now) {

@@ -57,6 +57,13 @@ bool NetworkMonitor::linked_to_a_node() const {
 }
 
 void NetworkMonitor::find_isolation(Time now, std::vector<NetworkProblem>& out) const {
+  if (core_.access().denied(core_.self().id))
+    return out.push_back(
+        {ProblemKind::alone,
+         {},
+         "this peer is denied, so the other peers refuse its links: run 'boato access allow " +
+             to_text(core_.self().id) + "' at another node",
+         true});
   if (!expects_peers_ || now - last_linked_ < alone_after || linked_to_a_node()) return;
   std::string detail = "this peer is alone: it has no link to another node";
   if (const std::string failures = seeds_.failures(); !failures.empty()) detail += " (" + failures + ")";

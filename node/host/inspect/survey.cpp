@@ -75,12 +75,14 @@ void Survey::start(Time now, PeerCore& core, const std::vector<Address>& own_add
   ask_more(now, core);
 }
 
+void Survey::add(const PeerId& peer, const wire::AddressList& addresses) {
+  if (peers_.size() >= peers_max_ && !peers_.contains(peer)) return;
+  Entry& entry = peers_[peer];
+  if (entry.addresses.empty()) entry.addresses = addresses;
+}
+
 void Survey::learn(const PeerView& view) {
-  for (const PeerView::Link& link : view.links) {
-    if (peers_.size() >= peers_max_ && !peers_.contains(link.peer)) continue;
-    Entry& entry = peers_[link.peer];
-    if (entry.addresses.empty()) entry.addresses = link.addresses;
-  }
+  for (const PeerView::Link& link : view.links) add(link.peer, link.addresses);
 }
 
 void Survey::ask_more(Time now, PeerCore& core) {

@@ -26,6 +26,8 @@ class Survey {
   Survey(Time until, std::span<const PeerId> peers, std::uint32_t token, const ViewQuestion& question,
          Done done);
 
+  // The peer is asked even if no answer names it.
+  void add(const PeerId& peer, const wire::AddressList& addresses);
   void start(Time now, PeerCore& core, const std::vector<Address>& own_addresses);
   // True if it was for this survey.
   bool on_view(Time now, PeerCore& core, const PeerView& view);

@@ -148,6 +148,7 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
       common_.inbox.wake();
       break;
     case Kind::copy_deleted:
+    case Kind::overruled:
     case Kind::forked: break;  // Subscribers learn of a fork from the new generation.
     case Kind::reconfigured: handles_.refresh(notice.topic); break;
     case Kind::renumbered:

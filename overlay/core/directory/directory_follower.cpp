@@ -77,6 +77,8 @@ void DirectoryFollower::on_conflict_lost(Time now, TopicTag tag, const TopicReco
     if (topic) manager_.destroy(now, *topic);
     return;
   }
+  if (winner && topic && topic->replica() && topic->replication->founding != winner->genesis_hash)
+    peer_.fx.tell({TopicNotice::Kind::overruled, tag, winner->creator, 0, {}});
   if (winner && topic && winner->accepts(topic->contract())) {
     if (topic->replication) reconfigurator_.adopt_record(now, *topic, *winner);
     return;

@@ -75,8 +75,13 @@ void describe_replication(const TopicState& topic, TopicView& view) {
   view.replicas_reachable = r.links.reachable();
   view.keeps = topic.replica();
   if (view.keeps)
-    for (const KeptStream& s : r.holder->kept().all())
+    for (const KeptStream& s : r.holder->kept().all()) {
       view.kept_events += s.stored.frontier().raw() - std::min(s.floor, s.stored.frontier()).raw();
+      const auto stream = topic.streams.find(s.tag);
+      const Seq whole = std::max(s.stored.frontier(), s.floor);
+      if (stream) view.kept_behind += std::max(topic.streams[*stream].highest(), whole).raw() - whole.raw();
+    }
+  view.has_lost_its_copy = r.lost;
   if (topic.history_server)
     view.cursors = topic.history_server->cursors.cursors(
         r.holder->kept(), topic.ordering ? std::optional{topic.channel().multicast.mark()} : std::nullopt);
@@ -202,6 +207,7 @@ std::optional<TopicView> Inspector::topic(TopicTag tag) const {
   view.selective = topic->multicast.selective();
   view.interest = rosters_.own_entry(*topic).interest;
   view.unrouted = rosters_.obstacle_to_routing(*topic);
+  view.published = topic->own_stream.last().raw();
   view.bytes_received = topic->received.all;
   view.bytes_from_other_sites = topic->received.from_other_sites;
   describe_held_events(*topic, view);

@@ -50,6 +50,9 @@ struct TopicView {
   std::string interest;                // of ours, as the other members know it
   std::string unrouted;                // why we get every event, whatever our filter is
   std::uint64_t bytes_received = 0, bytes_from_other_sites = 0;
+  std::uint64_t published = 0;     // by this process
+  std::uint64_t kept_behind = 0;   // events that this replica has heard of, from its first hole on
+  bool has_lost_its_copy = false;  // this replica is still fetching what it had
 };
 
 }  // namespace boato

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/api/reports.hpp"
+
+#include "node/host/api/calls.hpp"
+#include "node/host/api/peer_impl.hpp"
+
+namespace boato {
+namespace {
+
+ApiCall<ReportExchange::Round> reports_call(PeerCommon& peer, std::map<PeerId, report::Question> questions,
+                                            Duration within) {
+  const std::shared_ptr<ReportExchange::Round> round = peer.host->reports().ask(questions);
+  co_await peer.host->calls().until([&] { return round->awaited.empty(); }, deadline_after(peer, within));
+  co_return std::move(*round);
+}
+
+}  // namespace
+
+Reports collect_reports(const Peer& peer, std::map<PeerId, report::Question> questions, Duration within) {
+  PeerCommon& common = *PeerAccess::impl(peer).common;
+  const auto round = await_call(common, reports_call(common, std::move(questions), within));
+  Reports reports;
+  if (!round) return reports;
+  reports.unable = round->unable;
+  for (const auto& [id, encoded] : round->complete)
+    if (report::Node node; report::decode(encoded, node)) reports.by_peer.emplace(id, std::move(node));
+  return reports;
+}
+
+void probe_silent_nodes(const Peer& peer, std::span<const PeerId> nodes) {
+  const PeerImpl& impl = PeerAccess::impl(peer);
+  impl.common->inbox.call([&] {
+    for (const PeerId& id : nodes) impl.host->core().probe_node(impl.host->now(), id);
+  });
+}
+
+void report_gateways(const Peer& peer, std::vector<report::Gateway> gateways) {
+  const PeerImpl& impl = PeerAccess::impl(peer);
+  impl.common->inbox.call([&] { impl.host->reporter().set_gateways(std::move(gateways)); });
+}
+
+}  // namespace boato

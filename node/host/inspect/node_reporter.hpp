@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+// Writes this peer's report, and keeps the parts of it that outlast a moment: the last hour and the
+// incidents. Loop thread only.
+#pragma once
+
+#include "node/host/inspect/host_inspector.hpp"
+#include "node/host/inspect/node_report.hpp"
+#include "node/host/queues/local_queues.hpp"
+#include "node/host/storage/host_store.hpp"
+
+#include <deque>
+
+namespace boato {
+
+class NodeReporter {
+ public:
+  // All arguments must outlive the reporter. `store` is null if the peer has none.
+  NodeReporter(PeerCore& core, Network& network, const LocalQueues& queues, const HostStore* store,
+               const HostInspector::CoreCounters& core_counters)
+      : core_{core}, network_{network}, queues_{queues}, store_{store}, core_counters_{core_counters} {}
+
+  [[nodiscard]] report::Node answer(Time now, const PeerId& asker, const report::Question& question);
+  void set_gateways(std::vector<report::Gateway> gateways) { gateways_ = std::move(gateways); }
+  void on_notice(Time now, const TopicNotice& notice);
+  void tick(Time now);
+
+ private:
+  [[nodiscard]] std::uint64_t published() const;
+  void add_summary(Time now, report::Node& node);
+  void add_members(const std::string& topic, report::Node& node) const;
+
+  PeerCore& core_;
+  Network& network_;
+  const LocalQueues& queues_;
+  const HostStore* store_;
+  const HostInspector::CoreCounters& core_counters_;
+  std::vector<report::Gateway> gateways_;
+  std::vector<report::Incident> incidents_;
+  std::deque<report::Sample> history_;
+  report::Sample open_;  // the running slot, with the counters at its start
+};
+
+}  // namespace boato
