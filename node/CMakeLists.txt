@@ -31,6 +31,7 @@ set(host_sources
   host/api/queue_events.cpp
   host/api/queue_moving.cpp
   host/api/queue_opening.cpp
+  host/api/reports.cpp
   host/api/request.cpp
   host/api/state_comparison.cpp
   host/api/storage.cpp
@@ -79,7 +80,10 @@ set(host_sources
   host/inspect/host_inspector.cpp
   host/inspect/network_monitor.cpp
   host/inspect/node_log.cpp
+  host/inspect/node_report.cpp
+  host/inspect/node_reporter.cpp
   host/inspect/replica_survey.cpp
+  host/inspect/report_exchange.cpp
   host/inspect/routing_metrics.cpp
   host/inspect/state_log.cpp
   host/inspect/survey.cpp
@@ -168,6 +172,7 @@ set(program_sources
   cli/beside.cpp
   cli/client.cpp
   cli/command_list.cpp
+  cli/completion.cpp
   cli/data_check.cpp
   cli/guest_state.cpp
   cli/host_setup.cpp
@@ -176,16 +181,20 @@ set(program_sources
   cli/messaging.cpp
   cli/messaging_options.cpp
   cli/network_check.cpp
+  cli/overlay_text.cpp
   cli/payload_source.cpp
   cli/queue_parser.cpp
   cli/status_summary.cpp
   cli/store_rescue.cpp
+  cli/table.cpp
   commands/access_command.cpp
+  commands/completion_command.cpp
   commands/config_check.cpp
   commands/config_command.cpp
   commands/doctor_command.cpp
   commands/filter_command.cpp
   commands/group_command.cpp
+  commands/health_command.cpp
   commands/key_command.cpp
   commands/leave_command.cpp
   commands/look_commands.cpp
@@ -216,8 +225,17 @@ set(program_sources
   format/queue_json.cpp
   format/report.cpp
   format/start_text.cpp
+  health/monitor.cpp
+  health/node_rules.cpp
+  health/overlay.cpp
+  health/problem.cpp
+  health/topic_rules.cpp
+  health/views.cpp
+  http/console_api.cpp
   http/http_routes.cpp
   http/http_server.cpp
+  http/local_client.cpp
+  http/message_browser.cpp
   http/metrics_text.cpp
   http/page_login.cpp
   main.cpp
@@ -233,6 +251,7 @@ set(program_sources
   server/gateways.cpp
   server/group_memberships.cpp
   server/group_requests.cpp
+  server/health_requests.cpp
   server/hub.cpp
   server/late_declarations.cpp
   server/node_requests.cpp
@@ -272,7 +291,8 @@ if(host_sources)
   target_include_directories(boato_host PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(boato_host
     PUBLIC boato Threads::Threads
-    PRIVATE boato_store $<BUILD_INTERFACE:boato_warnings> PkgConfig::uv PkgConfig::sodium PkgConfig::utf8proc)
+    PRIVATE boato_store $<BUILD_INTERFACE:boato_warnings> $<BUILD_INTERFACE:boato_msgpack> PkgConfig::uv
+      PkgConfig::sodium PkgConfig::utf8proc)
   if(BOATO_WITH_OPENSSL)
     target_link_libraries(boato_host PRIVATE OpenSSL::Crypto)
     target_compile_definitions(boato_host PRIVATE BOATO_OPENSSL)
@@ -317,12 +337,12 @@ endif()
 
 if(BOATO_BUILD_FUZZ AND TARGET boato_program_needs)
   # The fuzz targets have their own main(), and need the program without its command line.
-  list(FILTER program_sources INCLUDE REGEX "^(config|format|http|server|util)/|config_check")
+  list(FILTER program_sources INCLUDE REGEX "^(config|format|health|http|server|util)/|config_check")
   add_library(boato_program STATIC ${program_sources})
   target_link_libraries(boato_program PUBLIC boato_program_needs)
   boato_unity(boato_program)
   boato_unit(boato_program node_server commands http)
-  boato_unit(boato_program node_format config util)
+  boato_unit(boato_program node_format config health util)
 elseif(TARGET boato_program_needs)
   add_executable(boato_node ${program_sources})
   set_target_properties(boato_node PROPERTIES OUTPUT_NAME boato)
@@ -340,6 +360,6 @@ elseif(TARGET boato_program_needs)
   boato_unit(boato_node node_server commands cli/store_rescue.cpp)
   boato_unit(boato_node node_cli config main.cpp commands/trace_command.cpp)
   boato_unit(boato_node node_format util commands/sub_command.cpp commands/look_commands.cpp)
-  boato_unit(boato_node node_format http commands/access_command.cpp commands/top_command.cpp)
+  boato_unit(boato_node node_format health http commands/access_command.cpp commands/top_command.cpp)
   boato_precompile(boato_node <nlohmann/json.hpp>)
 endif()

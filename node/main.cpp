@@ -6,7 +6,6 @@
 #include "node/commands/commands.hpp"
 #include "node/host/base/process.hpp"
 #include "node/util/build_commit.hpp"
-#include "node/util/embedded.hpp"
 
 #include <signal.h>
 
@@ -28,20 +27,17 @@ Exit run_version(Report& report) {
 }
 
 using Command = Exit (*)(const Arguments&, const Config&, Report&);
-constexpr std::array<std::pair<std::string_view, Command>, 21> commands{
-    {{"node", run_node},    {"pub", run_pub},         {"sub", run_sub},          {"topic", run_topic},
-     {"queue", run_queue},  {"status", run_status},   {"set", run_set},          {"leave", run_leave},
-     {"nodes", run_nodes},  {"backup", run_transfer}, {"restore", run_transfer}, {"group", run_group},
-     {"req", run_req},      {"reply", run_reply},     {"peers", run_peers},      {"topo", run_topo},
-     {"trace", run_trace},  {"access", run_access},   {"top", run_top},          {"doctor", run_doctor},
-     {"invite", run_invite}}};
+constexpr std::array<std::pair<std::string_view, Command>, 22> commands{
+    {{"node", run_node},     {"pub", run_pub},         {"sub", run_sub},          {"topic", run_topic},
+     {"queue", run_queue},   {"status", run_status},   {"set", run_set},          {"leave", run_leave},
+     {"nodes", run_nodes},   {"backup", run_transfer}, {"restore", run_transfer}, {"group", run_group},
+     {"req", run_req},       {"reply", run_reply},     {"peers", run_peers},      {"topo", run_topo},
+     {"trace", run_trace},   {"access", run_access},   {"top", run_top},          {"doctor", run_doctor},
+     {"invite", run_invite}, {"health", run_health}}};
 
 Exit run_command(const Arguments& arguments, Report& report) {
   if (arguments.command == "version") return run_version(report);
-  if (arguments.command == "completion") {
-    report.out.write(embedded_file("boato.bash").value_or(""));
-    return Exit::done;
-  }
+  if (arguments.command == "completion") return run_completion(arguments, report);
   if (arguments.command == "key") return run_key(arguments, report);
   if (arguments.command == "init") return run_init(arguments, report);
   if (arguments.command == "join") return run_join(arguments, report);

@@ -217,6 +217,7 @@ if(BOATO_BUILD_TESTS)
     host/domain_test.cpp
     host/drops_test.cpp
     host/filter_test.cpp
+    host/node_report_test.cpp
     host/foresight_test.cpp
     host/inputs_test.cpp
     host/lifecycle_test.cpp
@@ -291,6 +292,10 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(tool_files cli cli/tool_files.py)
     boato_script_test(full_disk cli cli/full_disk.py)
     set_tests_properties(cli.full_disk PROPERTIES SKIP_RETURN_CODE 77)
+    boato_script_test(health cli cli/health.py)
+    set_tests_properties(cli.health PROPERTIES SKIP_RETURN_CODE 77)
+    boato_script_test(http_api cli cli/http_api.py)
+    boato_script_test(terminal cli cli/terminal.py)
     boato_script_test(guests cli cli/guests.py)
     boato_script_test(durable cli cli/durable.py)
     boato_script_test(lifecycle cli cli/lifecycle.py)
@@ -354,7 +359,8 @@ if(BOATO_BUILD_TESTS)
   endif()
 
   # These suites run only in tools/check --all.
-  foreach(suite IN ITEMS cli.admin cli.backup cli.lifecycle cli.ordered cli.ordered_disk cli.outsiders cli.queue_faults
+  foreach(suite IN ITEMS cli.admin cli.backup cli.health cli.lifecycle cli.ordered cli.ordered_disk cli.outsiders
+                         cli.queue_faults
                          cli.no_loss cli.replacement crash.disks crash.kills networks.distance networks.relayed
                          walk.seeds)
     if(TEST ${suite})

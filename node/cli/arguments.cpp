@@ -4,6 +4,7 @@
 #include "node/cli/access_parser.hpp"
 #include "node/cli/argument_parser.hpp"
 #include "node/cli/command_list.hpp"
+#include "node/cli/completion.hpp"
 #include "node/cli/literal_words.hpp"
 #include "node/format/item_json.hpp"
 #include "node/format/predicate_report.hpp"
@@ -30,6 +31,10 @@ std::vector<std::string> option_names(const CLI::App* app) {
     for (const std::string& name : option->get_lnames()) names.push_back("--" + name);
   }
   return names;
+}
+
+CLI::IsMember one_of_words(std::span<const char* const> words) {
+  return CLI::IsMember{std::vector<std::string>{words.begin(), words.end()}};
 }
 
 // CLI11 alone would read 010 as octal, and -1 as the largest number.
@@ -75,7 +80,6 @@ ArgumentParser::ArgumentParser() {
   app_.add_flag("--json", args_.json, "print one JSON object per line");
   app_.add_flag("-v,--verbose", args_.verbose, "print more details");
   app_.add_flag("-q,--quiet", args_.quiet, "print no messages except errors");
-  app_.footer("\n" + command_list());
   add_node();
   add_pub();
   add_sub();
@@ -89,6 +93,10 @@ ArgumentParser::ArgumentParser() {
     join_option(app);
   }
   add_tools();
+  // The commands have taken the default layout. The list of commands needs a narrower one to fit 80 columns.
+  app_.formatter(std::make_shared<CLI::Formatter>());
+  app_.get_formatter()->column_width(20);
+  app_.footer("Run 'boato COMMAND --help' for its options and examples.");
 }
 
 void ArgumentParser::add_node() {
@@ -106,7 +114,7 @@ void ArgumentParser::add_node() {
   app->add_option("--attr", node_attributes_, "attribute of this peer")
       ->type_name("name[:type]=value")
       ->allow_extra_args(false);
-  app->add_option("--http", http_, "serve the live page, /metrics, /healthz and /readyz on this address")
+  app->add_option("--http", http_, "serve the console, /metrics, /healthz and /readyz on this address")
       ->type_name("ADDR");
   app->add_option("--kafka", gateways_["kafka"], "serve Kafka clients on this address")->type_name("ADDR");
   app->add_option("--amqp", gateways_["amqp"], "serve AMQP 0-9-1 clients on this address")->type_name("ADDR");
@@ -292,6 +300,14 @@ void ArgumentParser::add_messaging() {
 
 void ArgumentParser::add_looking() {
   join_option(command("status"));
+  CLI::App* health = command("health");
+  health->require_subcommand(0, 1);
+  health->add_flag("--critical", args_.health.critical_only, "exit with code 0 if there are only warnings");
+  join_option(health);
+  health->add_subcommand("resolve", "stop reporting a topic's fork or name conflict")
+      ->add_option_function<std::string>(
+          "TOPIC", [this](const std::string& topic) { args_.health.resolve = topic; }, "the topic")
+      ->required();
   add_number(command("top"), "-C,--count", args_.top.count, "exit after this many screens")->type_name("N");
   command("leave")->add_option("-W,--within", topic_within_, "timeout (default 1h)")->type_name("TIME");
   command("set")
@@ -309,7 +325,7 @@ void ArgumentParser::add_looking() {
   CLI::App* topo = command("topo");
   topo->add_option("ACTION", args_.topo.action, "show, json, dot, svg, stats, diff, tree")
       ->required()
-      ->check(CLI::IsMember({"show", "json", "dot", "svg", "stats", "diff", "tree"}));
+      ->check(one_of_words(topo_actions));
   topo->add_option("FILE|TOPIC", args_.topo.files,
                    "diff: two files written by 'topo json'; tree: the topic whose newest event is shown");
   topo->add_option("--publisher", args_.topo.publisher,
@@ -349,7 +365,10 @@ void ArgumentParser::add_tools() {
   key->add_subcommand("password", "read a password from stdin, and print its hash for gateway.users_file");
   add_access_actions(*command("access"), args_.access, [this](CLI::App* app) { join_option(app); });
   add_setup_options(*command("init"), *command("invite"), *command("join"), args_);
-  command("completion")->add_option("SHELL", sink_, "bash")->required()->check(CLI::IsMember({"bash"}));
+  command("completion")
+      ->add_option("SHELL", args_.completion.shell, "bash, zsh or fish")
+      ->required()
+      ->check(one_of_words(completion_shells));
   CLI::App* filter = command("filter");
   filter->require_subcommand(1);
   for (const auto& [action, what] :
@@ -433,6 +452,8 @@ std::variant<Arguments, Exit> ArgumentParser::parse(int argc, char** argv) {
     write_all(STDERR_FILENO, command_list());
     return Exit::usage;
   }
+  if (std::string_view{argv[1]} == "__complete")
+    return complete_words(app_, std::span{argv, static_cast<std::size_t>(argc)}.subspan(2));
   try {
     parse_literally(app_, std::span{argv, static_cast<std::size_t>(argc)}.subspan(1));
   } catch (const CLI::CallForHelp&) {

@@ -8,6 +8,7 @@
 #include "node/util/exit_code.hpp"
 #include "node/util/json.hpp"
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -132,6 +133,22 @@ struct TopArguments {
   std::uint64_t count = 0;  // of screens; 0: no end
 };
 
+struct HealthArguments {
+  std::optional<std::string> resolve{};  // a topic
+  bool critical_only = false;
+};
+
+inline constexpr std::array<const char*, 3> completion_shells{"bash", "zsh", "fish"};
+inline constexpr std::array<const char*, 7> topo_actions{"show",  "json", "dot", "svg",
+                                                         "stats", "diff", "tree"};
+
+struct CompletionArguments {
+  std::string shell{};  // its script is wanted; otherwise the candidates for the word that is being typed
+  std::string typed{};
+  std::vector<std::string> words{};
+  std::string names{};  // "topics", "queues" or "nodes" are candidates too
+};
+
 struct FilterArguments {
   std::string action{}, expression{};
   std::string events{};  // a file, or "-"; empty: none
@@ -169,6 +186,8 @@ struct Arguments {
   AccessArguments access{};
   SetupArguments setup{};
   TopArguments top{};
+  HealthArguments health{};
+  CompletionArguments completion{};
   FilterArguments filter{};
   DoctorArguments doctor{};
   ConfigArguments config{};

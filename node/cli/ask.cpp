@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/ask.hpp"
 
-#include "node/util/unicode.hpp"
-
 #include <signal.h>
 
 #include <algorithm>
@@ -27,6 +25,14 @@ Asked ask_once(const Arguments& arguments, const Config& config, Report& report,
   return {std::move(*items), {}};
 }
 
+std::optional<Json> ask_local_health(const Config& config) {
+  Signals signals{SIGINT, SIGTERM};
+  const auto client = Client::open_local(config, signals);
+  if (!client) return std::nullopt;
+  const auto items = (*client)->ask(Json{{"do", "health"}}, health_answer_within);
+  return items && !items->empty() ? std::optional{items->front()} : std::nullopt;
+}
+
 std::uint32_t count_partitions(Client& client, const std::string& name) {
   if (name.find_first_of("+#") != std::string::npos) return 0;
   // A guest has only just joined, and must first learn which topics there are.
@@ -37,23 +43,6 @@ std::uint32_t count_partitions(Client& client, const std::string& name) {
                                      {"within_us", static_cast<std::uint64_t>(within.count())}},
                                 within);
   return items && !items->empty() ? items->front().value("partitions", std::uint32_t{0}) : 0;
-}
-
-std::string table(const std::vector<std::vector<std::string>>& rows) {
-  std::vector<std::size_t> widths;
-  for (const auto& row : rows) {
-    widths.resize(std::max(widths.size(), row.size()));
-    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], display_width(row[i]));
-  }
-  std::string text;
-  for (const auto& row : rows) {
-    for (std::size_t i = 0; i < row.size(); ++i) {
-      text += row[i];
-      if (i + 1 < row.size()) text.append(widths[i] - display_width(row[i]) + 2, ' ');
-    }
-    text += '\n';
-  }
-  return text;
 }
 
 std::string awaited_words(const Json& waiting) {

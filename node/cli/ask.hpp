@@ -4,6 +4,7 @@
 
 #include "node/cli/arguments.hpp"
 #include "node/cli/client.hpp"
+#include "node/cli/table.hpp"
 
 #include <functional>
 #include <vector>
@@ -21,11 +22,14 @@ Asked ask_once(const Arguments& arguments, const Config& config, Report& report,
                Duration within, const std::function<bool(const Result<std::vector<Json>>&)>& enough = {},
                Duration patience = std::chrono::seconds{1});
 
+// Two surveys of a large overlay with silent nodes.
+inline constexpr Duration health_answer_within = std::chrono::minutes{2};
+// The problems of the overlay, as the local node finds them. Empty if no node runs, or one of an older
+// release.
+[[nodiscard]] std::optional<Json> ask_local_health(const Config& config);
+
 // What events that are held back wait for: "q3f...:1764...:4, which comes before".
 [[nodiscard]] std::string awaited_words(const Json& waiting);
-
-// Columns as wide as their widest entry.
-[[nodiscard]] std::string table(const std::vector<std::vector<std::string>>& rows);
 
 // The number of partitions of a name. It is 0 for a plain topic, a pattern, or a node that knows no
 // partitions.

@@ -27,14 +27,18 @@ int poll_timeout(ClientTime until) {
 
 }  // namespace
 
-Result<std::unique_ptr<Client>> Client::open(const Config& config, bool guest_only, Signals& signals) {
+Result<std::unique_ptr<Client>> Client::open_local(const Config& config, Signals& signals) {
+  auto socket = connect_control(config);
+  if (!socket) return socket.error();
   std::unique_ptr<Client> client{new Client{signals}};
-  if (!guest_only) {
-    auto socket = connect_control(config);
-    if (socket) client->socket_ = std::move(*socket);
-    if (socket) return client;
-    if (config.list("network.join").empty()) return socket.error();
-  }
+  client->socket_ = std::move(*socket);
+  return client;
+}
+
+Result<std::unique_ptr<Client>> Client::open(const Config& config, bool guest_only, Signals& signals) {
+  if (!guest_only)
+    if (auto local = open_local(config, signals); local || config.list("network.join").empty()) return local;
+  std::unique_ptr<Client> client{new Client{signals}};
   if (const auto joined = client->become_guest(config, config.list("network.join")); !joined)
     return joined.error();
   return client;

@@ -41,6 +41,8 @@ class Client {
 
   // Errors: closed, unreachable (no node; joining failed), bad_config. `guest_only`: never a local node.
   static Result<std::unique_ptr<Client>> open(const Config& config, bool guest_only, Signals& signals);
+  // Never a guest. Errors: closed.
+  static Result<std::unique_ptr<Client>> open_local(const Config& config, Signals& signals);
   ~Client();
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;

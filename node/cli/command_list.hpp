@@ -11,13 +11,12 @@ namespace boato {
 
 struct CommandText {
   std::string_view name, what;
-  std::string_view example;   // one, for the list
   std::string_view examples;  // for the command's own help
 };
 
 [[nodiscard]] std::span<const CommandText> command_texts();
 [[nodiscard]] const CommandText& command_text(std::string_view name);
 [[nodiscard]] std::vector<std::string> command_names();
-[[nodiscard]] std::string command_list();  // all, with one example each
+[[nodiscard]] std::string command_list();
 
 }  // namespace boato

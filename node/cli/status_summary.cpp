@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/status_summary.hpp"
 
+#include "node/cli/overlay_text.hpp"
+#include "node/cli/table.hpp"
 #include "node/util/text.hpp"
 
-#include <array>
 #include <cstdint>
-#include <cstdio>
 #include <string_view>
 #include <vector>
 
@@ -57,26 +57,6 @@ std::uint64_t total(const Json& counters, std::string_view name) {
     if (matches && value.is_number_unsigned()) sum += value.get<std::uint64_t>();
   }
   return sum;
-}
-
-std::string rounded_size(std::uint64_t bytes) {
-  if (bytes < 1024) return std::to_string(bytes) + " B";
-  constexpr std::array units{"KiB", "MiB", "GiB", "TiB"};
-  double size = static_cast<double>(bytes) / 1024;
-  std::size_t unit = 0;
-  for (; size >= 1024 && unit + 1 < units.size(); ++unit) size /= 1024;
-  std::array<char, 32> text{};
-  std::snprintf(text.data(), text.size(), "%.1f %s", size, units[unit]);
-  return text.data();
-}
-
-// Shows the two largest units, such as "3h 12m".
-std::string rounded_duration(std::uint64_t seconds) {
-  const std::uint64_t minutes = seconds / 60, hours = minutes / 60, days = hours / 24;
-  if (days > 0) return std::to_string(days) + "d " + std::to_string(hours % 24) + "h";
-  if (hours > 0) return std::to_string(hours) + "h " + std::to_string(minutes % 60) + "m";
-  if (minutes > 0) return std::to_string(minutes) + "m " + std::to_string(seconds % 60) + "s";
-  return std::to_string(seconds) + "s";
 }
 
 std::string addresses_in(const Json& status, const char* key) {
@@ -137,13 +117,13 @@ Rows warnings(const Json& status, const Json& counters) {
 }
 
 std::string aligned(const Rows& rows) {
-  constexpr std::size_t label_width = 15;
-  std::string text;
+  constexpr std::size_t label_width = 13;
+  TableRows cells;
   for (Row row : rows) {
     row.label.resize(label_width, ' ');
-    text.append(row.label).append(row.value).append("\n");
+    cells.push_back({row.label, row.value});
   }
-  return text;
+  return table(cells);
 }
 
 }  // namespace

@@ -26,6 +26,8 @@ Exit run_peers(const Arguments& arguments, const Config& config, Report& report)
 Exit run_trace(const Arguments& arguments, const Config& config, Report& report);
 Exit run_topo(const Arguments& arguments, const Config& config, Report& report);
 Exit run_access(const Arguments& arguments, const Config& config, Report& report);
+Exit run_health(const Arguments& arguments, const Config& config, Report& report);
+Exit run_completion(const Arguments& arguments, Report& report);
 Exit run_top(const Arguments& arguments, const Config& config, Report& report);
 Exit run_filter(const Arguments& arguments, Report& report);
 Exit run_doctor(const Arguments& arguments, const Config& config, Report& report);

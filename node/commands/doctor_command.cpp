@@ -2,6 +2,7 @@
 #include "node/cli/ask.hpp"
 #include "node/cli/data_check.hpp"
 #include "node/cli/network_check.hpp"
+#include "node/cli/overlay_text.hpp"
 #include "node/cli/store_rescue.hpp"
 #include "node/commands/commands.hpp"
 #include "node/format/progress.hpp"
@@ -38,9 +39,9 @@ class Doctor {
     } else if (finding.state != State::ok || !report_.quiet()) {
       std::string state{word(finding.state)}, what = finding.what;
       state.resize(6, ' ');
-      what.resize(std::max<std::size_t>(what.size() + 1, 12), ' ');
-      report_.out.line(state + what + printable(finding.detail));
-      if (!finding.cure.empty()) report_.out.line("      -> " + printable(finding.cure));
+      what.resize(std::max<std::size_t>(what.size(), 10), ' ');
+      report_.out.write(table({{state + what, printable(finding.detail)}}));
+      if (!finding.cure.empty()) report_.out.write(table({{"    ", "-> " + printable(finding.cure)}}));
     }
     report_.out.flush();
   }
@@ -81,6 +82,15 @@ bool is_folder(const std::string& path) {
   return ::stat(path.c_str(), &facts) == 0 && S_ISDIR(facts.st_mode);
 }
 
+// `critical` is the state of a critical problem. It is a note where the exit code judges only this host.
+void tell_health(const Json& health, State critical, Doctor& doctor) {
+  const Json problems = health.value("problems", Json::array());
+  if (problems.empty()) doctor.tell({State::ok, "overlay", health_line(health)});
+  for (const Json& problem : problems)
+    doctor.tell({problem.value("severity", "") == "critical" ? critical : State::note, "overlay",
+                 problem.value("detail", ""), problem.value("remedy", "")});
+}
+
 Exit examine_network(const Arguments& arguments, const Config& config, Report& report) {
   const Asked asked = ask_once(arguments, config, report, Json{{"do", "net"}}, std::chrono::seconds{15});
   if (asked.failed) return *asked.failed;
@@ -89,6 +99,7 @@ Exit examine_network(const Arguments& arguments, const Config& config, Report& r
     if (report.json()) report.out.line(to_line(network));
     for (const Finding& finding : check_network(network)) doctor.tell(finding);
   }
+  if (const auto health = ask_local_health(config)) tell_health(*health, State::note, doctor);
   return doctor.end(nullptr);
 }
 
@@ -99,7 +110,11 @@ Exit run_doctor(const Arguments& arguments, const Config& config, Report& report
   // An existing data folder of that name keeps its meaning.
   if (folder == "net" && !arguments.doctor.rescue && ::access("net/identity", F_OK) != 0)
     return examine_network(arguments, config, report);
+  const auto health = folder.empty() && !arguments.doctor.rescue ? ask_local_health(config) : std::nullopt;
   if (folder.empty()) folder = config.value("node.data_dir").texts.front();
+  Doctor doctor{report};
+  if (health) tell_health(*health, folder.empty() ? State::wrong : State::note, doctor);
+  if (health && folder.empty()) return doctor.end(nullptr);
   if (folder.empty()) {
     return report.error(
         Exit::usage, Errc::bad_config,
@@ -108,7 +123,6 @@ Exit run_doctor(const Arguments& arguments, const Config& config, Report& report
   if (!is_folder(folder))
     return report.error(Exit::no_such, Errc::no_such, "there is no data folder " + folder);
   if (arguments.doctor.rescue) return rescue_store(folder, report);
-  Doctor doctor{report};
   for (const Finding& finding : check_folder(folder)) doctor.tell(finding);
   const std::string store = folder + "/store";
   if (!is_folder(store)) {

@@ -2,6 +2,7 @@
 // status, peers, topo: looking at a peer and at the overlay around it.
 #include "node/cli/ask.hpp"
 #include "node/cli/beside.hpp"
+#include "node/cli/overlay_text.hpp"
 #include "node/cli/status_summary.hpp"
 #include "node/commands/commands.hpp"
 #include "node/format/queue_json.hpp"
@@ -101,6 +102,13 @@ void print_drops(const Json& drops, bool with_names, Report& report) {
     report.out.write("and " + std::to_string(drops.size() - rows_max) + " more: see 'boato status --json'\n");
 }
 
+// The node's own state is on the screen before the survey begins.
+void print_health(const Arguments& arguments, const Config& config, Report& report) {
+  report.out.flush();
+  if (const auto health = arguments.join_given ? std::nullopt : ask_local_health(config))
+    report.out.write("\noverlay: " + health_line(*health) + '\n' + table(problem_rows(*health, false)));
+}
+
 }  // namespace
 
 Exit run_status(const Arguments& arguments, const Config& config, Report& report) {
@@ -113,6 +121,7 @@ Exit run_status(const Arguments& arguments, const Config& config, Report& report
     print_queues(asked.items.front(), report);
     print_gateways(asked.items.front(), report);
     print_drops(asked.items.front().value("drops", Json::array()), true, report);
+    print_health(arguments, config, report);
     report.out.line("\nRun 'boato status -v' for all fields and counters.");
   } else if (!asked.items.empty()) {
     std::vector<std::vector<std::string>> rows;
@@ -132,6 +141,7 @@ Exit run_status(const Arguments& arguments, const Config& config, Report& report
     print_queues(asked.items.front(), report);
     print_gateways(asked.items.front(), report);
     print_drops(asked.items.front().value("drops", Json::array()), ::isatty(STDOUT_FILENO) == 1, report);
+    print_health(arguments, config, report);
   }
   report.out.flush();
   return Exit::done;

@@ -390,14 +390,21 @@ Exit NodeRun::run(Signals& signals) {
   log_->flush();
   // The ready line waits until stdout takes it, so that signals are handled meanwhile.
   pollfd polled[2] = {{signals.fd(), POLLIN, 0}, {STDOUT_FILENO, POLLOUT, 0}};
-  while (true) {
-    if (::poll(polled, 2, 10'000) > 0 && polled[1].revents != 0) {
+  constexpr auto tidy_every = std::chrono::seconds{10};
+  const bool has_gateways = !hub_->gateways().empty();
+  for (auto tidied = Clock::now();;) {
+    if (has_gateways) hub_->gateways().report_to(*peer_);
+    const int ready = ::poll(polled, 2, has_gateways ? 2'000 : 10'000);
+    if (ready > 0 && polled[1].revents != 0) {
       polled[1].fd = -1;
       say_ready();
     }
-    log_->unfold();
-    hub_->drop_idle_topics();
-    hub_->names().learn_links();
+    if (ready != 0 || Clock::now() - tidied >= tidy_every) {
+      tidied = Clock::now();
+      log_->unfold();
+      hub_->drop_idle_topics();
+      hub_->names().learn_links();
+    }
     const int signal = signals.take();
     if (signal == SIGINT || signal == SIGTERM) return drain(signals);
     if (signal != 0) on_signal(signal);

@@ -37,6 +37,11 @@ class Printer {
   // Of consumer groups, how many events were printed since the last call.
   [[nodiscard]] std::map<std::int64_t, std::uint64_t>& group_printed() { return group_printed_; }
   [[nodiscard]] const std::optional<Exit>& failed() const { return failed_; }
+  // Why a topic was refused that has never been ready.
+  [[nodiscard]] std::optional<std::string> refusal() const {
+    return refusals_.empty() ? std::nullopt : std::optional{refusals_.begin()->second};
+  }
+  [[nodiscard]] bool all_ready() const { return ready_.size() == patterns_.size(); }
   [[nodiscard]] bool lost() const { return lost_; }
   [[nodiscard]] std::uint64_t events() const { return events_; }
 
@@ -63,6 +68,8 @@ class Printer {
   bool terminal_;
   std::map<std::int64_t, std::string> patterns_;
   std::set<std::int64_t> ready_, live_;
+  std::set<std::string> ready_topics_;
+  std::map<std::string, std::string> refusals_;                            // by topic
   std::map<std::pair<std::int64_t, std::string>, std::uint64_t> printed_;  // by subscription and stream
   std::map<std::int64_t, std::string> last_printed_;
   std::map<std::int64_t, std::uint64_t> group_printed_;
@@ -74,8 +81,9 @@ class Printer {
 
 void Printer::on_answer(const Reply& answer) {
   if (!failed_ && !answer.frame.empty()) return on_events(answer.frame);
-  if (failed_ || complete() || !answer.item.is_object()) return;
+  if (failed_ || !answer.item.is_object()) return;
   const std::string t = answer.item.value("t", "");
+  if (complete() && t != "error") return;
   if (t == "event") on_event(answer.id, answer.item);
   if (t == "gap") on_gap(answer.id, answer.item);
   if (t == "rollback") on_rollback(answer.id, answer.item);
@@ -169,6 +177,13 @@ void Printer::on_status(std::int64_t id, const Json& item) {
   if (const auto found = patterns_.find(id); state == "ready" && found != patterns_.end()) {
     if (found->second == item.value("topic", "")) on_ready(id);
   }
+  const std::string topic = item.value("topic", "");
+  if (state == "ready") {
+    ready_topics_.insert(topic);
+    refusals_.erase(topic);
+  }
+  if (state == "topic_refused" && !topic.empty() && !ready_topics_.contains(topic))
+    refusals_[topic] = item.value("detail", "");
   if (state == "live" && item.value("behind", std::uint64_t{0}) == 0) live_.insert(id);
   const bool past = arguments_.sub.from != "now" || !arguments_.sub.durable.empty();
   if (past && (state == "topic_refused" || state == "fenced"))
@@ -229,6 +244,17 @@ Result<void> commit_to_group(Printer& printer, Client& client, bool last) {
   return {};
 }
 
+// The node answers in order, so a refusal of a subscription precedes the answer to a later request.
+void await_refusals(Printer& printer, Client& client) {
+  const ClientTime until = std::chrono::steady_clock::now() + std::chrono::seconds{10};
+  const std::int64_t last = client.request(Json{{"do", "peers"}});
+  while (client.wait(until) == Client::Wake::answers)
+    while (const auto answer = client.take()) {
+      if (answer->id == last) return;
+      if (answer->item.is_object() && answer->item.value("t", "") == "error") printer.on_answer(*answer);
+    }
+}
+
 // Replaces each partitioned name by its partitions.
 std::vector<std::string> with_partitions(Client& client, const std::vector<std::string>& patterns) {
   std::vector<std::string> names;
@@ -281,8 +307,8 @@ Exit run_sub(const Arguments& arguments, const Config& config, Report& report) {
       commit_printed(printer, **client, false);
       static_cast<void>(commit_to_group(printer, **client, false));
     }
-    if (report.out.reader_gone() || printer.complete()) break;
     if (printer.failed()) return *printer.failed();
+    if (report.out.reader_gone() || printer.complete()) break;
     switch ((*client)->wait(until, -1, true)) {
       case Client::Wake::reader_gone: end = Exit::done; break;
       case Client::Wake::closed: end = report.error(Error{Errc::closed, "the node has stopped"}); break;
@@ -303,6 +329,12 @@ Exit run_sub(const Arguments& arguments, const Config& config, Report& report) {
       case Client::Wake::answers:
       case Client::Wake::input: break;
     }
+  }
+  if (end.value_or(Exit::done) == Exit::done) {
+    if (!printer.all_ready()) await_refusals(printer, **client);
+    end = printer.failed();
+    if (!end && printer.refusal())
+      end = report.error(Exit::refused, Errc::not_allowed, "a topic was refused: " + *printer.refusal());
   }
   if (!report.out.reader_gone()) commit_printed(printer, **client, true);
   if (!report.out.reader_gone() && end != Exit::no_node)

@@ -1,116 +1,148 @@
 // SPDX-License-Identifier: Apache-2.0
-// `boato top`: the local node in the terminal, once a second.
-#include "node/cli/ask.hpp"
-#include "node/cli/status_summary.hpp"
+// `boato top`: the views of the console in the terminal, once a second.
+#include "node/cli/client.hpp"
+#include "node/cli/keyboard.hpp"
+#include "node/cli/overlay_text.hpp"
 #include "node/commands/commands.hpp"
-#include "node/format/queue_json.hpp"
+#include "node/format/item_json.hpp"
 #include "node/util/text.hpp"
 
 #include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <csignal>
 #include <map>
 
 namespace boato {
 namespace {
 
+// The keys 1 to 6 choose among them. The overview shows the top of each other one.
+constexpr std::array<std::string_view, 6> top_views{"overview", "nodes",  "topics",
+                                                    "queues",   "groups", "gateways"};
+constexpr std::size_t piped_lines_max = 500;
+
 class TopScreen {
  public:
-  // `rows_max` applies to each table.
-  Result<std::string> draw(Client& client, std::size_t rows_max) {
-    std::map<std::string, std::vector<Json>> answers;
-    for (const char* verb : {"status", "peers", "topics"}) {
-      auto items = client.ask(Json{{"do", verb}}, std::chrono::seconds{10});
-      if (!items) return items.error();
-      answers[verb] = std::move(*items);
-    }
-    const Json status = answers["status"].empty() ? Json::object() : answers["status"].front();
-    std::string screen = printable(status.value("name", "")) + "  " + status.value("id", "").substr(0, 12) +
-                         "  network " + printable(status.value("network", "")) + "  up " +
-                         count(status, "uptime_s") + " s  store " + status.value("store", "") + '\n';
-    for (const Json& problem : status.value("problems", Json::array()))
-      screen += "PROBLEM  " + printable(problem.value("detail", "")) + '\n';
-    for (Rows rows : {link_rows(answers["peers"]), topic_rows(answers["topics"]),
-                      queue_rows(status.value("queues", Json::array())),
-                      gateway_rows(status.value("gateways", Json::array()))}) {
-      if (rows.size() <= 1) continue;
-      const std::size_t hidden = rows.size() - std::min(rows.size(), rows_max);
-      rows.resize(rows.size() - hidden);
-      screen += '\n' + table(rows) + (hidden > 0 ? "and " + std::to_string(hidden) + " more\n" : "");
+  void set(Json view) {
+    const std::string name = view.value("t", "");
+    views_[name] = std::move(view);
+  }
+  // False: the key has no meaning.
+  bool choose(char key) {
+    if (key == '\t') chosen_ = (chosen_ + 1) % top_views.size();
+    const auto index = static_cast<std::size_t>(key - '1');
+    if (index < top_views.size()) chosen_ = index;
+    return key == '\t' || index < top_views.size();
+  }
+
+  [[nodiscard]] std::string draw(std::size_t lines, std::size_t columns, bool has_keys) const {
+    std::string screen = has_keys ? table({{tabs()}}, columns) : "";
+    screen += table({{health_line(view("health"))}, {totals_line(view("overview"))}}, columns);
+    if (chosen_ == 0) screen += fitted(problem_rows(view("health"), false), lines / 3, columns);
+    std::vector<TableRows> tables;
+    for (std::size_t i = 1; i < top_views.size(); ++i)
+      if (TableRows rows = view_rows(view(top_views.at(i))); chosen_ == 0 ? rows.size() > 1 : chosen_ == i)
+        tables.push_back(std::move(rows));
+    for (std::size_t i = 0; i < tables.size(); ++i) {
+      const std::size_t left = lines - std::min(lines, line_count(screen));
+      screen += fitted(std::move(tables[i]),
+                       std::min(left, std::max<std::size_t>(left / (tables.size() - i), 4)), columns);
     }
     return screen;
   }
 
  private:
-  using Rows = std::vector<std::vector<std::string>>;
-
-  static std::uint64_t number(const Json& item, const char* key) { return item.value(key, std::uint64_t{0}); }
-  static std::string count(const Json& item, const char* key) { return std::to_string(number(item, key)); }
-
-  static Rows link_rows(const std::vector<Json>& links) {
-    Rows rows{{"PEER", "NAME", "LINK", "ROUND TRIP"}};
-    for (const Json& link : links)
-      rows.push_back({link.value("id", "").substr(0, 12), printable(link.value("name", "")),
-                      link.value("relayed", false) ? "relayed" : "direct", count(link, "rtt_us") + " us"});
-    return rows;
+  static std::size_t line_count(const std::string& text) {
+    return static_cast<std::size_t>(std::ranges::count(text, '\n'));
   }
 
-  // The busiest topics come first.
-  Rows topic_rows(const std::vector<Json>& topics) {
-    const auto now = std::chrono::steady_clock::now();
-    const double seconds = std::chrono::duration<double>(now - std::exchange(drawn_at_, now)).count();
-    const auto before = std::exchange(events_, {});
-    std::multimap<std::uint64_t, std::vector<std::string>, std::greater<>> by_rate;
-    for (const Json& topic : topics) {
-      if (!topic.value("open", false)) continue;
-      const std::string name = topic.value("topic", "");
-      const std::uint64_t events = events_[name] =
-          std::max({number(topic, "received"), number(topic, "delivered"), number(topic, "kept")});
-      const std::uint64_t earlier = before.contains(name) ? std::min(before.at(name), events) : events;
-      const auto rate = static_cast<std::uint64_t>(static_cast<double>(events - earlier) / seconds);
-      std::uint64_t lag = 0;
-      for (const Json& cursor : topic.value("cursors", Json::array()))
-        lag = std::max(lag, number(cursor, "behind"));
-      const std::size_t replicas = topic.value("replicas", Json::array()).size();
-      by_rate.emplace(
-          rate,
-          std::vector{printable(name), count(topic, "members"),
-                      replicas == 0 ? "-" : count(topic, "reachable") + '/' + std::to_string(replicas),
-                      std::to_string(rate), count(topic, "held"), std::to_string(lag), count(topic, "lost")});
+  // An empty line and as many rows as fit.
+  static std::string fitted(TableRows rows, std::size_t lines, std::size_t columns) {
+    const std::size_t all = rows.size();
+    for (rows.resize(std::min(all, lines)); !rows.empty(); rows.pop_back()) {
+      std::string text = '\n' + table(rows, columns);
+      if (rows.size() < all) text += "and " + std::to_string(all - rows.size()) + " more\n";
+      if (line_count(text) <= lines) return text;
     }
-    Rows rows{{"TOPIC", "MEMBERS", "REPLICAS", "EVENTS/S", "HELD", "CURSOR LAG", "LOST"}};
-    for (auto& [rate, row] : by_rate) rows.push_back(std::move(row));
-    return rows;
+    return {};
   }
 
-  std::map<std::string, std::uint64_t> events_;
-  ClientTime drawn_at_{};
+  [[nodiscard]] Json view(std::string_view name) const {
+    const auto found = views_.find(name);
+    return found == views_.end() ? Json::object() : found->second;
+  }
+
+  [[nodiscard]] std::string tabs() const {
+    std::string text;
+    for (std::size_t i = 0; i < top_views.size(); ++i)
+      text.append(i == chosen_ ? "[" : " ")
+          .append(std::to_string(i + 1))
+          .append(" ")
+          .append(top_views.at(i))
+          .append(i == chosen_ ? "]" : " ");
+    return text + " q quit";
+  }
+
+  std::map<std::string, Json, std::less<>> views_;
+  std::size_t chosen_ = 0;
 };
+
+void draw_top(const TopScreen& screen, bool has_keys, Report& report) {
+  winsize window{};
+  const bool is_terminal = ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0;
+  const std::size_t lines = is_terminal && window.ws_row > 1 ? window.ws_row - 1U : piped_lines_max;
+  const std::string text = screen.draw(lines, output_columns(), is_terminal && has_keys);
+  report.out.write(is_terminal ? "\x1b[H\x1b[2J" + text : text + '\n');
+  report.out.flush();
+}
+
+// Returns the id of the last request. The node answers in order.
+std::int64_t request_top_views(Client& client) {
+  std::int64_t last = client.request(Json{{"do", "overlay"}, {"view", "health"}});
+  for (const std::string_view view : top_views)
+    last = client.request(Json{{"do", "overlay"}, {"view", view}});
+  return last;
+}
 
 }  // namespace
 
 Exit run_top(const Arguments& arguments, const Config& config, Report& report) {
   if (report.json())
-    return report.error(Error{Errc::bad_config, "top has no JSON output: use 'boato status --json'"});
+    return report.error(Error{Errc::bad_config, "top has no JSON output: use 'boato health --json'"});
   Signals signals{SIGINT, SIGTERM};
-  const auto client = Client::open(config, false, signals);
-  if (!client) return report.error(client.error());
-  TopScreen top;
-  for (std::uint64_t drawn = 1;; ++drawn) {
-    winsize window{};
-    const bool terminal = ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0;
-    const auto screen =
-        top.draw(**client, terminal && window.ws_row > 0 ? std::max(3, window.ws_row / 3 - 2) : 100);
-    if (!screen) return report.error(screen.error());
-    report.out.write(terminal ? "\x1b[H\x1b[2J" + *screen : *screen + '\n');
-    report.out.flush();
-    if (drawn == arguments.top.count) break;
-    const Client::Wake wake = (*client)->wait(std::chrono::steady_clock::now() + std::chrono::seconds{1});
+  const auto opened = Client::open(config, false, signals);
+  if (!opened) return report.error(opened.error());
+  Client& client = **opened;
+  const Keyboard keyboard;
+  TopScreen screen;
+  std::uint64_t drawn = 0;
+  std::int64_t awaited = request_top_views(client);
+  for (ClientTime ask_at = ClientTime::max(); !report.out.reader_gone();) {
+    const Client::Wake wake = client.wait(ask_at, keyboard.fd(), true);
     if (wake == Client::Wake::signal || wake == Client::Wake::reader_gone) break;
+    if (wake == Client::Wake::closed) return report.error(Error{Errc::closed, "the node has stopped"});
+    if (wake == Client::Wake::time_over) {
+      awaited = request_top_views(client);
+      ask_at = ClientTime::max();
+    }
+    if (wake == Client::Wake::input) {
+      const char key = keyboard.take().value_or('q');
+      if (key == 'q' || key == 'Q') break;
+      if (screen.choose(key) && drawn > 0) draw_top(screen, true, report);
+    }
+    while (auto answer = client.take()) {
+      if (!answer->item.is_object()) continue;
+      if (answer->item.value("t", "") == "error") return report.error(error_of(answer->item));
+      screen.set(std::move(answer->item));
+      if (answer->id != awaited) continue;
+      draw_top(screen, keyboard.fd() >= 0, report);
+      if (++drawn == arguments.top.count) return client.leave(report);
+      ask_at = std::chrono::steady_clock::now() + std::chrono::seconds{1};
+    }
   }
-  return (*client)->leave(report);
+  return client.leave(report);
 }
 
 }  // namespace boato

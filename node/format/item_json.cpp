@@ -206,6 +206,7 @@ Json to_json(const Topology& view) {
   Json json{{"id", to_text(view.id)}, {"name", view.name},       {"addresses", view.addresses},
             {"topics", view.topics},  {"passive", view.passive}, {"links", std::move(links)}};
   if (view.way != Topology::Way::none) json["way"] = way_name(view.way);
+  if (view.fate != Topology::Fate::none) json["fate"] = fate_name(view.fate);
   if (view.from) json["from"] = to_text(*view.from);
   if (view.hops > 0) json["hops"] = view.hops;
   return json;

@@ -3,8 +3,8 @@
 
 #include <boato/storage.hpp>
 
-#include "node/format/item_json.hpp"
-#include "node/format/start_text.hpp"
+#include "node/health/views.hpp"
+#include "node/http/local_client.hpp"
 #include "node/http/metrics_text.hpp"
 #include "node/server/node_status.hpp"
 #include "node/util/embedded.hpp"
@@ -17,10 +17,11 @@
 namespace boato {
 namespace {
 
-constexpr Duration page_survey_within = std::chrono::seconds{2};
-constexpr std::size_t page_topics_max = 500;
+// Every node may be scraped, so scrapes cause fewer surveys than a console does.
+constexpr int metrics_survey_slowdown = 4;
+constexpr Duration metrics_survey_grace = std::chrono::minutes{3};
 
-HttpAnswer health(Hub& hub) {
+HttpAnswer liveness(Hub& hub) {
   // The answer comes from the loop; if that hangs there is none, which a health check takes for what it is.
   const auto from = std::chrono::steady_clock::now();
   const StoreStatus store = store_status(hub.peer());
@@ -48,6 +49,7 @@ HttpAnswer page_file(std::string_view path) {
   const auto content = embedded_file(name);
   for (const auto& [ending, type] : {std::pair{".html", "text/html; charset=utf-8"},
                                      {".css", "text/css; charset=utf-8"},
+                                     {".svg", "image/svg+xml"},
                                      {".js", "text/javascript; charset=utf-8"}})
     if (content && name.ends_with(ending)) return {MHD_HTTP_OK, std::string{*content}, type};
   return {MHD_HTTP_NOT_FOUND, "not found; the paths are /, /metrics, /healthz and /readyz\n"};
@@ -60,30 +62,12 @@ bool names_loopback(std::string_view host) {
          host.find_first_not_of("0123456789.") == std::string_view::npos;
 }
 
-Json page_node_json(Hub& hub) {
-  std::vector<TopicInfo> topics = hub.peer().topics();
-  Json node = status_json(hub);
-  node["problems"] = node_problems(hub, topics);
-  std::ranges::stable_sort(topics, std::greater{}, [](const TopicInfo& t) {
-    return std::pair{t.open, t.received + t.delivered};
-  });
-  topics.resize(std::min(topics.size(), page_topics_max));
-  node["topic_list"] = Json::array();
-  for (const TopicInfo& topic : topics) node["topic_list"].push_back(to_json(topic));
-  return node;
-}
-
-std::string page_topology_text(Hub& hub) {
-  Json peers = Json::array();
-  for (const Topology& view : hub.names().survey(page_survey_within)) peers.push_back(to_json(view));
-  return to_line(Json{{"t", "topology"}, {"peers", std::move(peers)}});
-}
-
-std::string page_path_text(Hub& hub, const std::string& topic, const std::string& event) {
-  const std::optional<EventId> id = parse_event_id(event);
-  const auto tree = id ? hub.peer().trace(topic, *id, page_survey_within)
-                       : event_tree_of(hub, topic, event, page_survey_within);
-  return to_line(tree ? to_json(*tree) : to_json(tree.error(), "error"));
+// A scrape gets the survey that an earlier one has started.
+HttpAnswer metrics_answer(Hub& hub) {
+  std::vector<Metric> metrics = node_metrics(hub);
+  if (const auto snapshot = hub.health().latest(metrics_survey_slowdown, metrics_survey_grace))
+    health::add_metrics(*snapshot, metrics);
+  return {MHD_HTTP_OK, metrics_text(metrics), "text/plain; version=0.0.4; charset=utf-8"};
 }
 
 }  // namespace
@@ -95,9 +79,8 @@ HttpAnswer HttpRoutes::answer(const HttpRequest& request) {
   // A server must accept the absolute form of a target (RFC 9112, section 3.2.2).
   if (constexpr std::string_view scheme = "http://"; path.starts_with(scheme))
     path.remove_prefix(std::min(path.find('/', scheme.size()), path.size()));
-  if (path == "/metrics")
-    return {MHD_HTTP_OK, metrics_text(node_metrics(hub_)), "text/plain; version=0.0.4; charset=utf-8"};
-  if (path == "/healthz") return health(hub_);
+  if (path == "/metrics") return metrics_answer(hub_);
+  if (path == "/healthz") return liveness(hub_);
   if (path == "/readyz") return readiness(hub_);
   if (login_ == nullptr)
     return {MHD_HTTP_NOT_FOUND, "not found; the paths are /metrics, /healthz and /readyz\n"};
@@ -110,25 +93,19 @@ HttpAnswer HttpRoutes::answer(const HttpRequest& request) {
       return {MHD_HTTP_TOO_MANY_REQUESTS, "a login has just failed; try again\n"};
     case PageLogin::Verdict::allowed: break;
   }
-  return path.starts_with("/api/") ? answer_api(path, request) : page_file(path);
-}
-
-HttpAnswer HttpRoutes::answer_api(std::string_view path, const HttpRequest& request) {
+  constexpr std::string_view api = "/api/";
+  if (!path.starts_with(api)) return page_file(path);
   if (loopback_ && !names_loopback(request.host))
     return {MHD_HTTP_FORBIDDEN, "open the page as localhost, or by its IP address\n"};
-  std::optional<std::string> text;
-  if (path == "/api/node")
-    text = to_line(page_node_json(hub_));
-  else if (path == "/api/topology")
-    text = topology_.get("overlay", [this] { return page_topology_text(hub_); });
-  else if (path == "/api/path")
-    text = path_.get(
-        request.topic + '\n' + request.event,
-        [this, topic = request.topic, event = request.event] { return page_path_text(hub_, topic, event); });
-  else
-    return page_file(path);
-  if (!text) return {MHD_HTTP_ACCEPTED, "the peers are being asked; try again\n"};
-  return {MHD_HTTP_OK, std::move(*text), "application/json"};
+  return api_.answer(path.substr(api.size()), request, [&] { return reader_of(request); });
+}
+
+// Any user of the host can connect over loopback. Without a login, messages are for those who could read the
+// node's files anyway.
+MessageBrowser::Reader HttpRoutes::reader_of(const HttpRequest& request) const {
+  if (login_->has_users()) return login_->find(request.login ? request.login->first : "");
+  if (!is_own_users_connection(request.client_port, request.server_port)) return nullptr;
+  return std::make_shared<const gateway::User>(gateway::User{"", "", {"#"}, {}});
 }
 
 }  // namespace boato

@@ -57,6 +57,26 @@ std::string client_host(MHD_Connection* connection) {
   return host.data();
 }
 
+// `look_up` is getpeername or getsockname. The port has the same place in IPv4 and IPv6 addresses.
+std::uint16_t connection_port(MHD_Connection* connection, int (*look_up)(int, sockaddr*, socklen_t*)) {
+  sockaddr_in6 address{};
+  socklen_t size = sizeof address;
+  look_up(MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
+          reinterpret_cast<sockaddr*>(&address), &size);
+  return ntohs(address.sin6_port);
+}
+
+std::map<std::string, std::string> query_arguments(MHD_Connection* connection) {
+  using Arguments = std::map<std::string, std::string>;
+  const auto collect = [](void* into, MHD_ValueKind, const char* name, const char* value) {
+    static_cast<Arguments*>(into)->emplace(name, value == nullptr ? "" : value);
+    return MHD_YES;
+  };
+  Arguments arguments;
+  MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND, collect, &arguments);
+  return arguments;
+}
+
 std::optional<std::pair<std::string, std::string>> basic_login(MHD_Connection* connection) {
   using Text = std::unique_ptr<char, decltype(&MHD_free)>;
   char* given = nullptr;
@@ -70,16 +90,14 @@ std::optional<std::pair<std::string, std::string>> basic_login(MHD_Connection* c
 MHD_Result on_http_request(void* routes, MHD_Connection* connection, const char* path, const char* method,
                            const char* protocol, const char*, std::size_t* body_bytes, void** request_state) {
   if (std::exchange(*request_state, routes) == nullptr || std::exchange(*body_bytes, 0) > 0) return MHD_YES;
-  const auto value = [&](MHD_ValueKind kind, const char* name) {
-    const char* found = MHD_lookup_connection_value(connection, kind, name);
-    return std::string{found == nullptr ? "" : found};
-  };
+  const char* host = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_HOST);
   const HttpRequest request{method,
                             path,
-                            value(MHD_HEADER_KIND, MHD_HTTP_HEADER_HOST),
-                            value(MHD_GET_ARGUMENT_KIND, "topic"),
-                            value(MHD_GET_ARGUMENT_KIND, "event"),
+                            host == nullptr ? "" : host,
+                            query_arguments(connection),
                             client_host(connection),
+                            connection_port(connection, ::getpeername),
+                            connection_port(connection, ::getsockname),
                             basic_login(connection)};
   HttpAnswer answer = has_valid_host(connection, protocol)
                           ? static_cast<HttpRoutes*>(routes)->answer(request)
@@ -197,7 +215,8 @@ void HttpServer::run() {
     pollfd polled[3] = {{stop_.get(), POLLIN, 0}, {listener, POLLIN, 0}, {events, POLLIN, 0}};
     MHD_UNSIGNED_LONG_LONG wait_ms = 0;
     const bool has_work = MHD_get_timeout(daemon_, &wait_ms) == MHD_YES && wait_ms == 0;
-    const int timeout = has_work ? 0 : deadlines_.empty() ? -1 : 1000;
+    const bool has_timers = routes_.tidy() || !deadlines_.empty();
+    const int timeout = has_work ? 0 : has_timers ? 1000 : -1;
     if (::poll(polled, 3, timeout) < 0 && errno != EINTR) return;
     if (polled[0].revents != 0) return;
     if (polled[1].revents != 0) accept_one();

@@ -12,6 +12,12 @@ Result<void> PageLogin::load() {
   return {};
 }
 
+std::shared_ptr<const gateway::User> PageLogin::find(const std::string& name) {
+  const std::lock_guard lock{mutex_};
+  const auto user = users_.find(name);
+  return user == users_.end() ? nullptr : user->second;
+}
+
 PageLogin::Verdict PageLogin::check(const std::string& host,
                                     const std::optional<std::pair<std::string, std::string>>& login) {
   if (file_.empty()) return loopback_ ? Verdict::allowed : Verdict::no_users;

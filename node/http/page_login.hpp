@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Decides who may see the live page. The users are those of a file like gateway.users_file.
+// Decides who may see the console. The users are those of a file like gateway.users_file.
 #pragma once
 
 #include "node/gateway/common/users.hpp"
@@ -22,6 +22,9 @@ class PageLogin {
   // Any thread. Errors: bad_config (the users stay as they were).
   [[nodiscard]] Result<void> load();
   [[nodiscard]] bool admits_nobody() const { return file_.empty() && !loopback_; }
+  [[nodiscard]] bool has_users() const { return !file_.empty(); }
+  // Null if there is no such user.
+  [[nodiscard]] std::shared_ptr<const gateway::User> find(const std::string& name);
   // `login` is a name and a password. A new password takes about 50 ms to check.
   [[nodiscard]] Verdict check(const std::string& host,
                               const std::optional<std::pair<std::string, std::string>>& login);

@@ -1,45 +1,58 @@
 // SPDX-License-Identifier: Apache-2.0
-// Computes an answer on a thread of its own, so that a survey does not hold up /healthz. One thread may use
+// Computes answers on threads of their own, so that a survey does not hold up /healthz. One thread may use
 // it.
 #pragma once
+
+#include "node/http/api_answer.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <functional>
 #include <future>
-#include <optional>
+#include <map>
 #include <string>
 
 namespace boato {
 
-class SlowAnswer {
+class SlowAnswers {
  public:
-  // Returns the last answer to this question, if there is one. It starts `compute` if that answer is older
-  // than a second, and than three times what it took. One computation runs at a time.
-  std::optional<std::string> get(const std::string& question, const std::function<std::string()>& compute) {
+  // Returns the last answer to this question, or status 202 if there is no recent one. It starts `compute` if
+  // that answer is older than `life`, and than three times what it took.
+  HttpAnswer get(const std::string& question, Duration life, const std::function<HttpAnswer()>& compute) {
     const Clock::time_point now = Clock::now();
-    if (running_.valid() && running_.wait_for(std::chrono::seconds{0}) == std::future_status::ready)
-      last_ = running_.get();
-    const auto life = std::max<Clock::duration>(std::chrono::seconds{1}, 3 * last_.took);
-    if (!running_.valid() && (last_.question != question || now - last_.at > life))
-      running_ = std::async(std::launch::async, [question, compute, now] {
-        std::string text = compute();
-        return Answer{question, std::move(text), Clock::now(), Clock::now() - now};
+    for (auto& [asked, entry] : entries_)
+      if (entry.running.valid() &&
+          entry.running.wait_for(std::chrono::seconds{0}) == std::future_status::ready)
+        entry.last = entry.running.get();
+    std::erase_if(entries_, [&](const auto& each) {
+      return !each.second.running.valid() && now > each.second.last.stale_at + served_when_stale_for;
+    });
+    if (!entries_.contains(question) && entries_.size() >= questions_max)
+      return error_answer({Errc::would_block, "the node is answering too many questions; try again"});
+    Entry& entry = entries_[question];
+    if (!entry.running.valid() && now >= entry.last.stale_at)
+      entry.running = std::async(std::launch::async, [compute, life, now] {
+        HttpAnswer answer = compute();
+        const Clock::time_point end = Clock::now();
+        return Computed{std::move(answer), end + std::max<Clock::duration>(life, 3 * (end - now))};
       });
-    if (last_.question != question || now - last_.at > life + std::chrono::seconds{10}) return std::nullopt;
-    return last_.text;
+    return entry.last.answer;
   }
 
  private:
   using Clock = std::chrono::steady_clock;
-  struct Answer {
-    std::string question, text;
-    Clock::time_point at{};
-    Clock::duration took{};
+  static constexpr std::size_t questions_max = 64;
+  static constexpr std::chrono::seconds served_when_stale_for{5};
+  struct Computed {
+    HttpAnswer answer = pending_answer();
+    Clock::time_point stale_at{};
+  };
+  struct Entry {
+    Computed last;
+    std::future<Computed> running;
   };
 
-  Answer last_;
-  std::future<Answer> running_;
+  std::map<std::string, Entry> entries_;
 };
 
 }  // namespace boato

@@ -3,6 +3,7 @@
 
 #include "node/gateway/common/gateway.hpp"
 #include "node/gateway/protocols.hpp"
+#include "node/host/api/reports.hpp"
 #include "node/util/join_texts.hpp"
 #include "node/util/log.hpp"
 #include "node/util/text.hpp"
@@ -123,6 +124,25 @@ Json Gateways::status() const {
     list.push_back(std::move(item));
   }
   return list;
+}
+
+void Gateways::report_to(const Peer& peer) const {
+  std::vector<report::Gateway> reports;
+  for (const auto& each : gateways_) {
+    const gateway::GatewayStatus status = each->status();
+    report::Gateway reported{status.protocol,
+                             {},
+                             status.open,
+                             status.counts.messages_in,
+                             status.counts.messages_out,
+                             status.certificate_expires_us};
+    for (const auto& [key, address] : status.addresses) reported.listen.push_back(address);
+    for (const gateway::ClientInfo& client : status.clients)
+      reported.clients.push_back(
+          {client.address, client.user, client.label, client.encrypted, client.unsent_bytes});
+    reports.push_back(std::move(reported));
+  }
+  report_gateways(peer, std::move(reports));
 }
 
 void Gateways::add_metrics(std::vector<Metric>& metrics) const {

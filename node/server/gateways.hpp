@@ -36,6 +36,9 @@ class Gateways {
   // For the ready line: {"mqtt", "127.0.0.1:1883"}, {"mqtt_tls", ...}.
   [[nodiscard]] std::vector<std::pair<std::string, std::string>> addresses() const;
   [[nodiscard]] Json status() const;
+  [[nodiscard]] bool empty() const { return gateways_.empty(); }
+  // Passes the present state to the peer, which reports it in surveys.
+  void report_to(const Peer& peer) const;
   void add_metrics(std::vector<Metric>& metrics) const;
 
  private:

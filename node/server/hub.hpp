@@ -5,6 +5,7 @@
 #include <boato/peer.hpp>
 
 #include "node/config/config.hpp"
+#include "node/health/monitor.hpp"
 #include "node/server/gateways.hpp"
 #include "node/server/group_memberships.hpp"
 #include "node/server/peer_names.hpp"
@@ -52,6 +53,7 @@ class Hub {
 
   [[nodiscard]] GroupMemberships& groups() { return groups_; }
   [[nodiscard]] PeerNames& names() { return names_; }
+  [[nodiscard]] health::Monitor& health() { return health_; }
   [[nodiscard]] Gateways& gateways() { return gateways_; }
 
   // Asks the program to end, as TERM would.
@@ -76,6 +78,7 @@ class Hub {
   GroupMemberships groups_;
   PeerNames names_{peer_};
   Gateways gateways_;
+  health::Monitor health_{peer_};
   std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
   mutable std::mutex mutex_;
   Handles recent_, older_;  // guarded by mutex_, as all below

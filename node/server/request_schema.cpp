@@ -139,6 +139,8 @@ const std::vector<Verb>& verbs() {
        {{"within_us", "check"}}},
       {"transfer", {{"action"}, {"file"}, {"queue"}, {"to"}, {"count", count}}},
       {"status"},
+      {"health", {{"resolve"}}},
+      {"overlay", {{"view"}, {"name"}}},
       {"net"},
       {"frames"},
       {"peers"},

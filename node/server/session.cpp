@@ -7,6 +7,7 @@
 #include "node/host/api/system_topics.hpp"
 #include "node/server/access_requests.hpp"
 #include "node/server/admin_requests.hpp"
+#include "node/server/health_requests.hpp"
 #include "node/server/node_requests.hpp"
 #include "node/server/node_status.hpp"
 #include "node/server/request_fields.hpp"
@@ -86,8 +87,9 @@ void Session::on_request(Id id, const Json& request) {
     return answer(id, Json{{"t", "frames"}, {"version", 1}}, true);
   }
   if (verb == "status") return answer(id, status_json(hub_), true);
-  if (verb == "access") {
-    const auto item = administer_access(hub_, request);
+  if (verb == "access" || verb == "health" || verb == "overlay") {
+    const auto item =
+        verb == "access" ? administer_access(hub_, request) : answer_health_request(hub_, request);
     return item ? answer(id, *item, true) : refuse(id, item.error());
   }
   if (verb == "nodes") {
@@ -307,7 +309,8 @@ void Session::on_topic(Id id, const Json& request) {
   for (Json& cursor : item["cursors"]) hub_.names().add_name(cursor, "owner", "owner_name");
   if (item.contains("order")) hub_.names().add_name(item["order"], "holder", "holder_name");
   if (flag_in(request, "stores") && !found->replicas.empty())
-    if (const auto replicas = hub_.peer().replicas(name)) {
+    if (const auto replicas =
+            hub_.peer().replicas(found->contract.domain.empty() ? name : found->contract.domain)) {
       item["stores"] = Json::array();
       for (const ReplicaInfo& replica : *replicas) item["stores"].push_back(to_json(replica));
     }

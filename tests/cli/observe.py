@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """What an operator sees and uses: metrics, readiness, log events, names, top, completion, and a system node."""
+import json
 import os
 import re
 import shutil
@@ -38,7 +39,7 @@ class Observing(LabTest):
         heard[0].need(lambda: heard[0].lines() == ["only for alpha", "for all"], "both events")
         heard[1].need(lambda: heard[1].lines() == ["for all"], "one event")
 
-        text = a.http("/metrics")[1]
+        text = until(lambda: "boato_health_problems" in (page := a.http("/metrics")[1]) and page, "a survey")
         checked = subprocess.run(["promtool", "check", "metrics"], input=text, capture_output=True, text=True)
         self.assertEqual(checked.returncode, 0, checked.stdout + checked.stderr)
         for line in (
@@ -53,8 +54,15 @@ class Observing(LabTest):
             self.assertRegex(text, line)
         rules = os.path.join(SOURCE, "tools/package/alerts.yml")
         subprocess.run(["promtool", "check", "rules", rules], check=True, capture_output=True)
+        with open(os.path.join(SOURCE, "tools/package/grafana.json")) as file:
+            queries = [target["expr"] for panel in json.load(file)["panels"] for target in panel["targets"]]
+        records = [{"record": f"panel{number}", "expr": query.replace("$__rate_interval", "1m")}
+                   for number, query in enumerate(queries)]
+        with open(self.lab.path("panels.yml"), "w") as file:
+            json.dump({"groups": [{"name": "dashboard", "rules": records}]}, file)
+        subprocess.run(["promtool", "check", "rules", self.lab.path("panels.yml")], check=True, capture_output=True)
         with open(rules) as file:
-            for name in set(re.findall(r"boato_\w+", file.read())) - {"boato_drops_total"}:
+            for name in set(re.findall(r"boato_\w+", file.read() + " ".join(queries))) - {"boato_drops_total"}:
                 self.assertIn(name, text)
 
         for command in (

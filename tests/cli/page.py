@@ -1,110 +1,138 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The live page in headless Chromium. With BOATO_SCREENSHOTS set to a folder, it also saves pictures there."""
-import os
+"""The console in headless Chromium."""
 import socket
 import subprocess
 
-from selenium import webdriver
-from selenium.webdriver.chrome.service import Service
-from selenium.webdriver.common.by import By
+from selenium.webdriver import ActionChains
+
+from browser import Browser
+from fleet_lab import ORDERED, await_admission
 from harness import LabTest, Process, library_variables, main, until
 
-HOSTILE = "<script>"
+HOSTILE = "<img src=x>"
 MQTT_CONNECT = b"\x10\x13\0\x04MQTT\x04\x02\0\0\0\x07meter-7"
 
 
-class Page(LabTest):
-    def open(self, node):
-        options = webdriver.ChromeOptions()
-        for flag in (
-            "headless",
-            "no-sandbox",
-            "disable-gpu",
-            "disable-quic",
-            "disable-background-networking",
-            "no-proxy-server",
-            "disable-dev-shm-usage",
-            "window-size=1300,860",
-            "host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-        ):
-            options.add_argument(f"--{flag}")
-        options.set_capability("goog:loggingPrefs", {"browser": "SEVERE"})
-        self.browser = webdriver.Chrome(service=Service("/usr/bin/chromedriver", self.lab.port()), options=options)
-        self.addCleanup(self.browser.quit)
-        self.browser.get("http://" + node.http_address())
+class Console(LabTest):
+    def setUp(self):
+        super().setUp()
+        self.page = Browser(self.lab)
 
-    def texts(self, selector):
-        return self.browser.execute_script(
-            "return [...document.querySelectorAll(arguments[0])].map(e => e.textContent)", selector
-        )
+    def tearDown(self):
+        self.assertEqual(self.page.errors(), [])
 
-    def shows(self, selector, text):
-        until(lambda: any(text in each for each in self.texts(selector)), f"{selector} shows {text}")
+    def test_the_views_show_what_happens_at_other_nodes(self):
+        page = self.page
+        a = self.lab.node("a", "--set", "node.site=east", disk=True)
+        b = self.lab.node("b", "--set", "node.site=east", "--mqtt", "127.0.0.1:0", join=a, disk=True)
+        c = self.lab.node("c", "--set", "node.site=west", join=a, disk=True)
+        watcher = self.lab.node("watcher", "--http", "0", "--set", "node.storage=false", join=a)
+        await_admission([a, b, c])
+        self.enterContext(socket.create_connection(b.ready()["mqtt"].split(":"))).sendall(MQTT_CONNECT)
+        a.run("topic", "create", "orders", *ORDERED).ok()
+        a.run("queue", "create", "invoices").ok()
+        a.run("queue", "put", "invoices", "--lines", stdin=b"first\n" + b"more\n" * 49).ok()
+        self.lab.node("edge", "--set", "node.storage=false", join=a).sub("orders", "--where", "total > 100")
+        b.sub("orders", "--group", "billing")
+        a.run("pub", "orders", "big", "--attr", "total:i64=500").ok()
 
-    def picture(self, name):
-        if folder := os.environ.get("BOATO_SCREENSHOTS"):
-            places = (
-                "return [...document.querySelectorAll('.node')].map(e => e.getAttribute('transform')).sort().join()"
-            )
-            last = []
-            until(
-                lambda: last.append(self.browser.execute_script(places)) or len(last) > 30 and last[-30] == last[-1],
-                "the layout rests",
-            )
-            self.browser.save_screenshot(os.path.join(folder, f"{name}.png"))
+        page.open(watcher, "queues")
+        page.shows("tbody tr", "invoices", "50", "3 of 3")
+        page.press("invoices")
+        page.press("Waiting messages")
+        page.shows("#browsed", "50 messages")
+        self.assertEqual(page.texts("#messages pre")[0], "first")
+        self.assertEqual(a.run("queue", "info", "invoices", "--json").objects()[0]["waiting"], 50)
 
-    def test_it_follows_a_fleet_and_opens_a_simulated_one(self):
-        first = self.lab.node("lisbon", "--http", "0", "--data-dir", "lisbon", "--mqtt", "127.0.0.1:0")
-        self.enterContext(socket.create_connection(first.ready()["mqtt"].split(":"))).sendall(MQTT_CONNECT)
-        nodes = {
-            name: self.lab.node(name, "--data-dir", name, join=first) for name in ("porto", "braga", "faro", "evora")
-        }
-        at = {"BOATO_NODE_NAME": "lisbon"}
-        self.lab.run("topic", "create", "orders", "--order", "total", "--durability", "disk", env=at)
-        self.lab.run("queue", "create", "invoices", env=at)
-        for name in ("lisbon", *nodes):
-            self.lab.sub(name, "sensors/temp", "orders", env={"BOATO_NODE_NAME": name})
-        self.open(first)
-        self.assertEqual(self.lab.run("pub", "sensors/temp", "21", env={"BOATO_NODE_NAME": "faro"}).code, 0)
-        until(lambda: sorted(self.texts(".node text")) == sorted(["lisbon", *nodes]), "all names")
-        for selector, text in (
-            ("#problems", "No problems"),
-            ("#topics td", "orders"),
-            ("#queues td", "invoices"),
-            ("#clients td", "meter-7"),
-            (".rtt", " ms"),
-        ):
-            self.shows(selector, text)
-        self.browser.find_element(By.NAME, "topic").send_keys("sensors/temp\n")
-        self.shows("#traced", "Event 1 of faro")
-        self.assertEqual(len(self.texts(".node.reached")), 5)
-        self.picture("5")
+        page.press("Topics")
+        page.press("orders")
+        page.shows("tr", "edge", "total > 100")
+        page.shows("tr", "leader")
+        page.type("[name=where]", "total >> 1\n")
+        page.shows("#browsed pre", "total >> 1\n", "^")
+        page.type("[name=where]", "total > 7\n")
+        page.shows("#browsed", "Live")
+        for text, total in (("small", 1), (HOSTILE, 8)):
+            a.run("pub", "orders", text, "--attr", f"total:i64={total}").ok()
+        until(lambda: page.texts("#messages pre") == [HOSTILE], "the tail shows the matching event")
+        page.press("History")
+        until(lambda: page.texts("#messages pre") == ["big", HOSTILE], "the history shows the matching events")
+        page.press("Path")
+        page.shows("#caption", "Event 1 of a in orders", "missing at 0")
 
+        page.press("Groups")
+        page.press("billing")
+        page.shows(".tile", "Consumers", "1")
+        page.press("Gateways")
+        page.press("mqtt at b")
+        page.shows("td", "meter-7")
+        page.press("b")
+        page.shows("dl", "east", b.address, "orders")
+        page.press("Show in the topology")
+        page.shows("#caption", "b has")
+        self.assertEqual(page.texts(".site text"), ["east · 2 nodes", "west · 1 node", "No site · 2 nodes"])
+        self.assertEqual(page.texts("#graph .device"), ["edge: device, up", "watcher: device, up"])
+
+        c.kill()
+        page.open(watcher, "topology?topic=orders")
+        page.shows(".node.down", "c: storage")
+        page.shows("#caption", "Replicas:")
+        page.press("Overview")
+        page.shows(".problem", "Node down: c")
+        until(lambda: page.driver.execute_script(
+            "return Object.values(Chart.instances).some(chart => chart.data.datasets[0].data.length)"), "a chart")
+        watcher.kill()
+        page.shows("#failure", "does not answer")
+        self.assertEqual([error for error in page.errors() if "Failed to fetch" not in error], [])
+        page.driver.get("about:blank")
+        page.errors()
+
+    def test_names_stay_text_and_the_keyboard_and_a_narrow_screen_work(self):
+        page, node = self.page, self.lab.node("a", "--http", "0")
         # The command line takes no such name for a node, but the library does.
-        script = f"import boato, sys\npeer = boato.Peer('{first.address}', name='{HOSTILE}')\nsys.stdin.read()"
+        script = f"import boato, sys\npeer = boato.Peer('{node.address}', name='{HOSTILE}')\nsys.stdin.read()"
         Process(self.lab, "hostile", ["/usr/bin/python3", "-c", script], stdin=subprocess.PIPE, env=library_variables())
-        self.lab.run("topic", "create", "<img src=x>", env=at)
-        self.shows(".node text", HOSTILE)
-        self.shows("#topics td", "<img src=x>")
-        self.assertEqual(self.texts("body script, body img"), [])
+        for name in (HOSTILE, "50%/a?b=c&d", "x" * 200, "plain"):
+            node.run("topic", "create", name).ok()
+        page.open(node)
+        page.shows("#state", "")
+        ActionChains(page.driver).send_keys("4").perform()
+        page.shows("td", HOSTILE)
+        ActionChains(page.driver).send_keys("/50%").perform()
+        until(lambda: len(page.texts("tbody tr")) == 1, "one row")
+        page.find("tbody a").send_keys("\n")
+        page.shows("h1", "Topic 50%/a?b=c&d")
+        page.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride",
+                                    {"width": 360, "height": 700, "deviceScaleFactor": 1, "mobile": False})
+        for view, selector, text in (("Topology", ".labels text", HOSTILE), ("Nodes", "td", HOSTILE),
+                                     ("Topics", "td", HOSTILE), (HOSTILE, "h1", HOSTILE),
+                                     ("Overview", ".tile", "4 topics")):
+            page.press(view)
+            page.shows(selector, text)
+            self.assertEqual(page.texts("main img"), [])
+            self.assertLessEqual(page.driver.execute_script("return document.documentElement.scrollWidth"), 360, view)
+        page.press("Dark theme")
+        page.open(node)
+        page.find("html[data-theme=dark]")
 
-        nodes["braga"].kill()
-        self.shows("#problems", "braga does not answer")
-        self.assertEqual(self.texts(".node.down text"), ["braga"])
-        self.picture("killed")
-
-        for size in (50, 1000) if "BOATO_SCREENSHOTS" in os.environ else (50,):
-            with open(self.lab.path(f"{size}.json"), "wb") as file:
-                self.lab.run("sim", "topo", "quiet-1000", "--peers", str(size), "--at", "25s", "--format", "json",
-                             stdout=file, within=300)
-            self.browser.find_element(By.ID, "file").send_keys(self.lab.path(f"{size}.json"))
-            self.shows("#summary", f"{size} nodes")
-            self.browser.find_element(By.ID, "search").clear()
-            self.browser.find_element(By.ID, "search").send_keys("peer 17")
-            self.shows("#selected h2", "peer 17 ")
-            self.picture(str(size))
-        self.assertEqual([entry for entry in self.browser.get_log("browser") if "favicon" not in entry["message"]], [])
+    def test_it_opens_a_simulated_topology_also_without_its_libraries(self):
+        page, node = self.page, self.lab.node("a", "--http", "0")
+        with open(self.lab.path("50.json"), "wb") as file:
+            self.lab.run("sim", "topo", "quiet-1000", "--peers", "50", "--at", "25s", "--format", "json", stdout=file)
+        page.driver.execute_cdp_cmd("Network.enable", {})
+        for blocked in ([], ["*/libraries.js"]):
+            page.driver.execute_cdp_cmd("Network.setBlockedURLs", {"urls": blocked})
+            page.open(node, "topology")
+            page.find("#file").send_keys(self.lab.path("50.json"))
+            page.shows("#caption", "50 nodes", "forwarded to")
+            page.type("[name=node]", "peer 17\n")
+            page.shows("#caption", "peer 17 has")
+            page.press("All links")
+            page.shows("#caption", "between gossip neighbours")
+        page.press("Overview")
+        page.shows(".card", "no chart library")
+        page.shows(".tile", "Nodes up")
 
 
 if __name__ == "__main__":

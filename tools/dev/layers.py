@@ -64,7 +64,7 @@ FOLDERS = {
     "overlay/core": ["per_topic", "base", "access", "streams", "replicas", "delivery", "topics", "consensus",
                      "directory", "fleet", "links", "inspect", "dispatch", "."],
     "node/host": ["base", "delivery", "publish", "config", "access", "net", "storage", "topics", "queues", "requests", "inspect", ".", "api", "backup"],
-    "node": ["format", "config", "server", "http", "cli", "commands", "."],
+    "node": ["format", "config", "health", "server", "http", "cli", "commands", "."],
     "tools/sim": ["engine", "oracles", "metrics", "baselines", "cluster", "checkers", "monitors", "world", "runner", "queues", "names", "campaign", "mutation", "."],
 }
 

@@ -1,18 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-# Bash completion for boato. The commands and options come from the program's own help.
+# Bash completion for boato. The program lists the candidates, and the local node knows the names.
 _boato() {
-  local current=${COMP_WORDS[COMP_CWORD]} program=${COMP_WORDS[0]} path=() word help actions
-  help=$("$program" --help 2>/dev/null)
-  for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}" ""; do
-    actions=$(sed -n '/^Subcommands:/,/^$/s/^  \([a-z][a-z-]*\).*/\1/p' <<<"$help")
-    if [[ -n $word ]] && grep -qxF -- "$word" <<<"$actions"; then
-      path+=("$word")
-      help=$("$program" "${path[@]}" --help 2>/dev/null)
-    fi
-  done
-  if [[ $current == -* ]]; then
-    actions="$(sed -n '/^Options:/,/^$/p' <<<"$help" | grep -oE '^  (-[A-Za-z],)?--[a-z-]+' | grep -oE -- '--[a-z-]+') --json --config --set"
-  fi
-  mapfile -t COMPREPLY < <(compgen -W "$actions" -- "$current" | sort -u)
+  local candidate typed=${COMP_WORDS[COMP_CWORD]}
+  COMPREPLY=()
+  while IFS= read -r candidate; do
+    [[ $typed == [\'\"]* ]] || printf -v candidate %q "$candidate"
+    COMPREPLY+=("$candidate")
+  done < <("${COMP_WORDS[0]}" __complete "${COMP_WORDS[@]:1:COMP_CWORD-1}" "$(tr -d "\\\\'\"" <<<"$typed")" 2>/dev/null)
 }
 complete -o default -F _boato boato

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+// The health model: what is wrong with an overlay. The rules read nothing but their argument, so every node
+// that gets the same answers finds the same problems. docs/guide/console.md lists them.
+#pragma once
+
+#include "node/health/overlay.hpp"
+#include "node/health/problem.hpp"
+
+namespace boato::health {
+
+// Each problem has one subject.
+[[nodiscard]] std::vector<Problem> find_problems(const Overlay& overlay);
+
+[[nodiscard]] Subject node_subject(const Overlay& overlay, const PeerId& id);
+void find_node_problems(const Overlay& overlay, std::vector<Problem>& out);
+void find_topic_problems(const Overlay& overlay, std::vector<Problem>& out);
+
+}  // namespace boato::health
