@@ -57,6 +57,7 @@ static_checks() {
   group format tools/dev/format --check
   group layers tools/dev/layers.py --check
   group "flake8 and mypy" tools/dev/lint.py --only python
+  group "eslint and tsc" tools/dev/web/lint
   group "house rules" tools/dev/tidy.py
   group clang-tidy tools/dev/lint.py --only cpp
 }
