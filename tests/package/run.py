@@ -71,6 +71,8 @@ class Packages(LabTest):
                 "share/man/man1/boato-access.1.gz",
                 "share/man/man5/boato.toml.5.gz",
                 "share/bash-completion/completions/boato",
+                "share/fish/vendor_completions.d/boato.fish",
+                "share/zsh/vendor-completions/_boato",
                 "lib/systemd/system/boato.service",
             },
             files,

@@ -8,6 +8,10 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }} does not answer"}
+      - alert: BoatoProblem
+        expr: max by (kind, severity, name) (boato_health_problem)
+        for: 2m
+        annotations: {summary: "{{ $labels.kind }}: {{ $labels.name }}. 'boato health' prints the cause and the remedy"}
       - alert: BoatoNodeAlone
         expr: boato_links{role="any"} == 0 and on (job) count by (job) (up) > 1
         for: 2m
