@@ -144,6 +144,7 @@ void Multicast::on_member_joined(Time now, const PeerId& peer, Effects& fx) {
 
 void Multicast::on_member_changed(Time now, const PeerId& peer, Effects& fx) {
   start_server_.on_member_changed(now, peer);
+  sparse_.on_member(now, peer);
   voucher_.on_member(now, peer);
   summaries_.on_roster_changed(now);
   if (const auto link = caster_.on_member_changed(peer)) sync_.on_new_receiver(now, *link, fx);

@@ -251,6 +251,7 @@ TEST(SiteWorlds, RecoverFromFailedPublishersAndVoters) {
       {6327, {&SwarmOptions::causal}},
       {7345, {&SwarmOptions::causal}},
       {7420, {&SwarmOptions::uniform}},  // restarted voters wait for payload that their leader has skipped
+      {8801, {&SwarmOptions::targets}},  // NEWS of a stream comes before its publisher's roster entry
       {7700,
        {&SwarmOptions::disks, &SwarmOptions::causal}}};  // start positions pass an event that is held back
   for (const auto& [seed, kinds] : worlds) {

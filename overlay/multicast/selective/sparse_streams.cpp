@@ -71,14 +71,42 @@ void SparseStreams::on(Time now, const LinkInfo& from, const wire::News& news) {
     if (item.publisher == context_.self.id || item.upto == Seq{}) continue;
     if (reveals_orphans(item)) orphans_revealed_at_ = now;
     const auto stream = find_or_add(now, {item.publisher, item.incarnation});
-    if (!stream) continue;
-    make_sparse(*stream);
+    if (!stream) {
+      keep_early(item);
+      continue;
+    }
     mesh_.knows(from.id, *stream, item.upto);
-    voucher_.hear(now, *stream, item.upto);
-    if (!receives_subset(context_, *stream) && participation_.started() &&
-        item.upto > context_.streams[*stream].highest())
-      puller_.wanted(now, *stream, item.upto, from.id);
+    hear(now, *stream, item.upto, from.id);
   }
+}
+
+void SparseStreams::hear(Time now, StreamIndex stream, Seq upto, LinkId from) {
+  make_sparse(stream);
+  voucher_.hear(now, stream, upto);
+  if (!receives_subset(context_, stream) && participation_.started() &&
+      upto > context_.streams[stream].highest())
+    puller_.wanted(now, stream, upto, from);
+}
+
+void SparseStreams::keep_early(const wire::StreamNews& item) {
+  constexpr std::size_t early_news_max = 64;
+  const auto known = std::ranges::find_if(early_news_, [&](const wire::StreamNews& each) {
+    return each.publisher == item.publisher && each.incarnation == item.incarnation;
+  });
+  if (known != early_news_.end()) {
+    known->upto = std::max(known->upto, item.upto);
+    return;
+  }
+  if (early_news_.size() == early_news_max) early_news_.erase(early_news_.begin());
+  early_news_.push_back(item);
+}
+
+void SparseStreams::on_member(Time now, const PeerId& peer) {
+  std::erase_if(early_news_, [&](const wire::StreamNews& item) {
+    const auto stream = item.publisher == peer ? find_or_add(now, {peer, item.incarnation}) : std::nullopt;
+    if (stream) hear(now, *stream, item.upto, LinkId{});
+    return stream.has_value();
+  });
 }
 
 void SparseStreams::on(Time now, const LinkInfo& from, const wire::Vouched& vouched, const EventRef& body,

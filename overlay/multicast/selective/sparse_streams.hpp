@@ -40,6 +40,8 @@ class SparseStreams {
   // Delivery needs events of this stream. Returns it if the Voucher is the one to find them.
   [[nodiscard]] std::optional<StreamIndex> expect(Time now, StreamTag tag);
   void forget(StreamIndex stream);
+  // Applies the NEWS that came before this member's roster entry.
+  void on_member(Time now, const PeerId& peer);
 
   void on(Time now, const LinkInfo& from, const wire::News& news);
   void on(Time now, const LinkInfo& from, const wire::Vouched& vouched, const EventRef& body, Effects& fx);
@@ -55,6 +57,8 @@ class SparseStreams {
   [[nodiscard]] Time orphans_revealed_at() const { return orphans_revealed_at_; }
 
  private:
+  void hear(Time now, StreamIndex stream, Seq upto, LinkId from);
+  void keep_early(const wire::StreamNews& item);
   [[nodiscard]] bool reveals_orphans(const wire::StreamNews& item) const;
   [[nodiscard]] std::optional<StreamIndex> find_or_add(Time now, const StreamKey& key);
 
@@ -65,6 +69,8 @@ class SparseStreams {
   const Courier& courier_;
   Voucher& voucher_;
   std::vector<Voucher::Moved> moved_;
+  // The newest NEWS of streams whose publisher is not in the roster. A neighbour sends each only once.
+  std::vector<wire::StreamNews> early_news_;
   std::uint16_t filter_tag_ = 0;  // The interest_tag() of this member's filter, or 0 if it receives nothing.
   std::uint64_t lost_ = 0;
   Time orphans_revealed_at_ = Time::min();
