@@ -316,7 +316,12 @@ TEST_F(Market, EventsOfADeadPublisherThatFindNoRoomBecomeAGap) {
   ASSERT_EQ(numbers(2).size(), RangeSet::ranges_max + 10);
   EXPECT_GE(numbers(3).size(), RangeSet::ranges_max);
   ASSERT_GT(lost(3), 0U);
-  EXPECT_EQ(lab->at(3).gaps.back().last.raw(), numbers(2).back());
+  for (const std::uint64_t number : numbers(2)) {
+    const bool is_in_gap = std::ranges::any_of(lab->at(3).gaps, [&](const auto& gap) {
+      return gap.first.raw() <= number && number <= gap.last.raw();
+    });
+    EXPECT_EQ(std::ranges::count(numbers(3), number), is_in_gap ? 0 : 1) << number;
+  }
 }
 
 TEST_F(Market, UnreliableTopicsAreNotRouted) {
