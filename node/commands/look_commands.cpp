@@ -105,7 +105,8 @@ void print_drops(const Json& drops, bool with_names, Report& report) {
 // The node's own state is on the screen before the survey begins.
 void print_health(const Arguments& arguments, const Config& config, Report& report) {
   report.out.flush();
-  if (const auto health = arguments.join_given ? std::nullopt : ask_local_health(config))
+  const auto health = arguments.join_given ? std::nullopt : ask_local_health(config);
+  if (health && !health->value("problems", Json::array()).empty())
     report.out.write("\noverlay: " + health_line(*health) + '\n' + table(problem_rows(*health, false)));
 }
 

@@ -45,6 +45,7 @@ class Status(LabTest):
             with listener.accept()[0] as connection, connection.makefile() as requests:
                 for request in requests:
                     reply = {"id": json.loads(request)["id"], "done": True, "item": status}
+                    listener.close()  # the mock has no answer to the second connection, which asks for the health
                     connection.sendall(json.dumps(reply).encode() + b"\n")
 
         with socket.socket(socket.AF_UNIX) as listener:

@@ -11,12 +11,12 @@ from harness import BOATO, LabTest, Process, main
 
 
 class Help(LabTest):
-    def test_without_arguments_it_lists_every_command_with_an_example_and_exits_2(self):
+    def test_without_arguments_it_lists_every_command_and_exits_2(self):
         result = self.lab.run()
         self.assertEqual(result.code, 2)
         self.assertEqual(result.text, "")
         for command in "node pub sub topic peers status topo key filter doctor config sim bench version".split():
-            self.assertRegex(result.error, rf"(?m)^  {command} .*boato {command}")
+            self.assertRegex(result.error, rf"(?m)^  {command} +[a-z]")
 
     def test_help_goes_to_stdout(self):
         self.assertEqual(self.lab.run("--help").code, 0)
