@@ -3,7 +3,9 @@
 
 const RING_MAX = 16; // nodes; more of them fill a disc
 const GOLDEN_ANGLE = Math.PI * (3 - Math.sqrt(5));
-const BOX_GAP = 16, SIDE_MARGIN = 56, TOP_MARGIN = 52, BOTTOM_MARGIN = 40;
+const BOX_GAP = 16;
+// A disc has few labels, so it needs less room around it than a ring.
+const RING_MARGINS = { beside: 56, above: 52, below: 40 }, DISC_MARGINS = { beside: 24, above: 34, below: 20 };
 const SPRING_TICKS = 120;
 
 /** Points in the unit circle. The first ones are in the middle of a disc. @param {number} count @returns {Point[]} */
@@ -52,11 +54,12 @@ export function arrange({ nodes, links, springs }, width, height) {
   const boxes = sites.map(([name, members], index) => {
     const x = (index % columns) * (size.width + BOX_GAP) + BOX_GAP / 2;
     const y = Math.floor(index / columns) * (size.height + BOX_GAP) + BOX_GAP / 2;
-    const inner = size.height - TOP_MARGIN - BOTTOM_MARGIN, half = Math.max(size.width / 2 - SIDE_MARGIN, size.width / 4);
+    const { beside, above, below } = members.length > RING_MAX ? DISC_MARGINS : RING_MARGINS;
+    const inner = size.height - above - below, half = Math.max(size.width / 2 - beside, size.width / 4);
     const radiusY = Math.min(Math.max(inner / 2, size.height / 4), 1.5 * half), radiusX = Math.min(half, 1.8 * radiusY);
     const points = springs && window.d3 && members.length > RING_MAX ? springPoints(members, links) : evenPoints(members.length);
     members.forEach((node, at) => places.set(node.id,
-      { x: x + size.width / 2 + points[at].x * radiusX, y: y + TOP_MARGIN + inner / 2 + points[at].y * radiusY }));
+      { x: x + size.width / 2 + points[at].x * radiusX, y: y + above + inner / 2 + points[at].y * radiusY }));
     return { name, x, y, ...size, count: members.length };
   });
   return { places, boxes };
