@@ -139,6 +139,7 @@ set(host_sources
   loop/loop.cpp
   util/nearest.cpp
   util/unicode.cpp
+  util/start_text.cpp
   util/units.cpp
 )
 
@@ -180,6 +181,7 @@ set(program_sources
   cli/job_pool.cpp
   cli/messaging.cpp
   cli/messaging_options.cpp
+  cli/late_addresses.cpp
   cli/network_check.cpp
   cli/overlay_text.cpp
   cli/payload_source.cpp
@@ -224,7 +226,6 @@ set(program_sources
   format/progress.cpp
   format/queue_json.cpp
   format/report.cpp
-  format/start_text.cpp
   health/monitor.cpp
   health/node_rules.cpp
   health/overlay.cpp
@@ -308,7 +309,7 @@ endif()
 
 if(BOATO_BUILD_C)
   # Not named libboato: -lboato must keep finding the static C++ library.
-  add_library(boato_c SHARED c/api.cpp c/items.cpp c/options.cpp)
+  add_library(boato_c SHARED c/api.cpp c/items.cpp c/options.cpp c/port.cpp)
   add_library(boato::c ALIAS boato_c)
   set_target_properties(boato boato_host boato_store PROPERTIES POSITION_INDEPENDENT_CODE ON)
   set_target_properties(boato_c PROPERTIES EXPORT_NAME c SOVERSION 1 VERSION 1.0.0)

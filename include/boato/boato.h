@@ -43,6 +43,7 @@ typedef struct boato_topic boato_topic;
 typedef struct boato_queue boato_queue;
 typedef struct boato_subscription boato_subscription;
 typedef struct boato_publication boato_publication;
+typedef struct boato_port boato_port;
 
 /* A list of "name=value" strings that ends with NULL. NULL is an empty list. An unknown name is an error. */
 typedef const char* const* boato_options;
@@ -103,6 +104,9 @@ const char* boato_error_detail(void);
 /* Starts a peer, and waits until it has joined. The options are node.name, node.data_dir, node.memory_max,
  * guest (true or false), and the configuration keys of [network], [limits], [replicas] and [access]. */
 int boato_peer_start(boato_options options, int64_t timeout_ms, boato_peer** peer);
+/* The same in two steps, for a peer that may start before the peers that it joins. It keeps dialling them. */
+int boato_peer_launch(boato_options options, boato_peer** peer);
+int boato_peer_wait_joined(boato_peer* peer, int64_t timeout_ms);
 const char* boato_peer_id(const boato_peer* peer);
 /* The first address that it listens on, or "". */
 const char* boato_peer_address(const boato_peer* peer);
@@ -111,8 +115,8 @@ const char* boato_peer_address(const boato_peer* peer);
 int boato_peer_close(boato_peer* peer, int64_t timeout_ms);
 void boato_peer_free(boato_peer* peer);
 
-/* With options, it declares the topic: reliability, order, durability, replicas, retain_for, retain_bytes and
- * retain_count, with the values of the configuration file. */
+/* With options, it declares the topic: reliability, order, durability, replicas, min_replicas, place, retain_for,
+ * retain_bytes and retain_count, with the values and the defaults of the configuration file. */
 int boato_topic_open(boato_peer* peer, const char* name, boato_options options, int64_t timeout_ms,
                      boato_topic** topic);
 /* Waits until so many other peers subscribe. */
@@ -122,12 +126,18 @@ void boato_topic_free(boato_topic* topic);
 /* Waits only for room. `publication` may be NULL if the receipt is of no interest. */
 int boato_publish(boato_topic* topic, const boato_message* message, int64_t timeout_ms,
                   boato_publication** publication);
+/* The options are to (a peer id), members (a predicate on the members' attributes), any (random, nearest or
+ * least-loaded), expect (the number at which a totally ordered topic must be), and receipt (accepted, stored,
+ * ordered or all). */
+int boato_publish_with(boato_topic* topic, const boato_message* message, boato_options options,
+                       int64_t timeout_ms, boato_publication** publication);
 /* Waits for the receipt. `number` may be NULL; it gets the place in the total order, or 0. */
 int boato_publication_wait(boato_publication* publication, int64_t timeout_ms, uint64_t* number);
 void boato_publication_free(boato_publication* publication);
 
-/* The options are where, durable, group, commit (after or manual) and from (now, beginning, last or a
- * number). For a name without wildcards it waits until no later event is missed. A pattern gives a status
+/* The options are where, durable, group, commit (after or manual) and from (now, beginning, last, last:10,
+ * a number, 5m-ago or a UTC time). For a name without wildcards it waits until no later event is missed, and
+ * fails with BOATO_NOT_ALLOWED if the topic has no such history or cursor. A pattern gives a status
  * "ready" for each topic. */
 int boato_subscribe(boato_peer* peer, const char* pattern, boato_options options, int64_t timeout_ms,
                     boato_subscription** subscription);
@@ -137,23 +147,30 @@ int boato_next(boato_subscription* subscription, int64_t timeout_ms, boato_item*
 int boato_subscription_fd(const boato_subscription* subscription);
 /* For durable subscriptions and groups: all items so far are processed. */
 int boato_commit(boato_subscription* subscription, int64_t timeout_ms);
+/* Continues at a position, which is written as for the option from. */
+int boato_seek(boato_subscription* subscription, const char* to, int64_t timeout_ms);
 void boato_subscription_free(boato_subscription* subscription);
 /* It gives back a queue's message that was not settled, and declines a request that was not answered. */
 void boato_item_free(boato_item* item);
 
 /* With options, it creates the queue unless it exists: durability, replicas, lease, tries, dead_letter,
- * depth. */
+ * discard, depth, keyed, place, and for a binding: bind, where, from. */
 int boato_queue_open(boato_peer* peer, const char* name, boato_options options, int64_t timeout_ms,
                      boato_queue** queue);
 /* Like boato_publish. The receipt says that the message is in the queue. */
 int boato_queue_put(boato_queue* queue, const boato_message* message, int64_t timeout_ms,
                     boato_publication** publication);
+/* The options are delay (such as 5s) and once (for ten minutes, a put with the same text adds no message). */
+int boato_queue_put_with(boato_queue* queue, const boato_message* message, boato_options options,
+                         int64_t timeout_ms, boato_publication** publication);
 int boato_queue_get(boato_queue* queue, int64_t timeout_ms, boato_item** item);
 void boato_queue_free(boato_queue* queue);
 /* For an item of boato_queue_get. BOATO_FENCED: its lease had expired. */
 int boato_ack(boato_item* item, int64_t timeout_ms);
 int boato_nack(boato_item* item, int64_t delay_ms, int64_t timeout_ms);
 int boato_extend(boato_item* item, int64_t by_ms, int64_t timeout_ms);
+/* Gives back a message on which no work has begun. That is no try. It does not wait. */
+int boato_release(boato_item* item);
 
 int boato_request(boato_peer* peer, const char* name, const boato_message* message, int64_t timeout_ms,
                   boato_item** reply);
@@ -162,6 +179,34 @@ int boato_respond(boato_peer* peer, const char* pattern, const char* group, boat
 int boato_reply(boato_item* request, boato_bytes payload);
 /* The requester gets BOATO_NOT_ALLOWED with this reason. */
 int boato_fail(boato_item* request, const char* reason);
+
+/* Calls that do not wait. Each takes a port, and a tag other than 0. If it returns 0, exactly one outcome with
+ * that tag arrives at the port. A pending call takes no thread. */
+int boato_port_open(boato_port** port);
+/* It is readable while the port has an outcome. */
+int boato_port_fd(const boato_port* port);
+/* Takes the oldest outcome, and returns the code of its call. `*tag` is 0 if there is none. `*number` is that of
+ * a receipt. `*handle` is NULL, or the handle that the waiting form of the call makes; the caller frees it. */
+int boato_port_next(boato_port* port, uint64_t* tag, uint64_t* number, void** handle);
+void boato_port_free(boato_port* port);
+
+int boato_topic_open_async(boato_peer* peer, const char* name, boato_options options, int64_t timeout_ms,
+                           boato_port* port, uint64_t tag);
+int boato_topic_wait_subscribers_async(boato_topic* topic, size_t count, int64_t timeout_ms, boato_port* port,
+                                       uint64_t tag);
+int boato_publication_wait_async(boato_publication* publication, int64_t timeout_ms, boato_port* port,
+                                 uint64_t tag);
+/* The subscription's first item says whether it is ready. */
+int boato_subscribe_async(boato_peer* peer, const char* pattern, boato_options options, boato_port* port,
+                          uint64_t tag);
+int boato_queue_open_async(boato_peer* peer, const char* name, boato_options options, int64_t timeout_ms,
+                           boato_port* port, uint64_t tag);
+int boato_queue_get_async(boato_queue* queue, int64_t timeout_ms, boato_port* port, uint64_t tag);
+int boato_ack_async(boato_item* item, boato_port* port, uint64_t tag);
+int boato_nack_async(boato_item* item, int64_t delay_ms, boato_port* port, uint64_t tag);
+int boato_extend_async(boato_item* item, int64_t by_ms, boato_port* port, uint64_t tag);
+int boato_request_async(boato_peer* peer, const char* name, const boato_message* message, int64_t timeout_ms,
+                        boato_port* port, uint64_t tag);
 
 #ifdef __cplusplus
 }

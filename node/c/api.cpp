@@ -1,57 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-// The functions of boato.h.
-#include <boato/boato.h>
+// The functions of boato.h, except those that use a port.
 #include <boato/version.hpp>
 
-#include "node/c/items.hpp"
+#include "node/c/handles.hpp"
 #include "node/c/options.hpp"
-#include "node/c/request_inbox.hpp"
-
-#include <atomic>
+#include "node/util/start_text.hpp"
 
 using boato::Errc;
 using boato::Error;
 using boato::Result;
+using boato::c::code_of;
+using boato::c::fail;
 using boato::c::from_milliseconds;
+using boato::c::guarded;
+using boato::c::last_detail;
+using boato::c::on_lease;
+using boato::c::or_empty;
 using boato::c::OwnedItem;
-
-// NOLINTBEGIN(readability-identifier-naming): the C header names them
-struct boato_peer {
-  boato::Peer peer;
-  std::string id = boato::to_text(peer.id());
-  std::string address = peer.addresses().empty() ? "" : peer.addresses().front();
-  std::shared_ptr<std::atomic<bool>> closed = std::make_shared<std::atomic<bool>>(false);
-};
-struct boato_topic {
-  boato::Topic topic;
-};
-struct boato_queue {
-  boato::Queue queue;
-};
-struct boato_publication {
-  boato::Publication publication;
-};
-struct boato_subscription {
-  boato::Subscription subscription;
-  std::atomic<OwnedItem*> first{};                     // it came while boato_subscribe waited
-  std::shared_ptr<boato::c::RequestInbox> requests{};  // of a responder
-  std::shared_ptr<std::atomic<bool>> peer_closed{};    // the same
-};
-// NOLINTEND(readability-identifier-naming)
 
 namespace {
 
 static_assert(static_cast<int>(Errc::queue_full) == BOATO_QUEUE_FULL &&
               static_cast<int>(Errc::fenced) == BOATO_FENCED);
-
-thread_local std::string last_detail;
-
-int fail(const Error& error) {
-  last_detail = error.detail.empty() ? to_string(error.code) : error.detail;
-  return static_cast<int>(error.code);
-}
-
-int code_of(const Result<void>& result) { return result ? 0 : fail(result.error()); }
 
 // `out` may be null.
 template <class Handle, class Value, class Out>
@@ -61,18 +31,12 @@ int hand_out(Result<Value> result, Out** out) {
   return 0;
 }
 
-std::string_view or_empty(const char* text) { return text == nullptr ? "" : text; }
-
-template <class Act>
-int on_lease(boato_item* item, const Act& act) {
-  std::optional<boato::Lease>& lease = static_cast<OwnedItem*>(item)->lease;
-  return lease ? code_of(act(*lease)) : fail({Errc::not_allowed, "the item is not a message of a queue"});
-}
-
 template <class Act>
 int on_request(boato_item* item, const Act& act) {
-  std::optional<boato::Request>& request = static_cast<OwnedItem*>(item)->request;
-  return request ? code_of(act(*request)) : fail({Errc::not_allowed, "the item is not a request"});
+  return guarded([&] {
+    std::optional<boato::Request>& request = static_cast<OwnedItem*>(item)->request;
+    return request ? code_of(act(*request)) : fail({Errc::not_allowed, "the item is not a request"});
+  });
 }
 
 Result<boato::Item> next_item(boato::Subscription& subscription, std::int64_t timeout_ms) {
@@ -97,26 +61,41 @@ const char* boato_error_name(int error) {
 
 const char* boato_error_detail() { return last_detail.c_str(); }
 
+int boato_peer_launch(boato_options options, boato_peer** peer) {
+  return guarded([&] {
+    auto read = boato::c::peer_options(options);
+    if (!read) return fail(read.error());
+    return hand_out<boato_peer>(boato::Peer::start(std::move(*read)), peer);
+  });
+}
+
+int boato_peer_wait_joined(boato_peer* peer, int64_t timeout_ms) {
+  return guarded([&] { return code_of(peer->peer.ready(from_milliseconds(timeout_ms))); });
+}
+
 int boato_peer_start(boato_options options, int64_t timeout_ms, boato_peer** peer) {
-  auto read = boato::c::peer_options(options);
-  if (!read) return fail(read.error());
-  auto started = boato::Peer::start(std::move(*read));
-  if (started)
-    if (const auto joined = started->ready(from_milliseconds(timeout_ms)); !joined)
-      return fail(joined.error());
-  return hand_out<boato_peer>(std::move(started), peer);
+  boato_peer* launched = nullptr;
+  int code = boato_peer_launch(options, &launched);
+  if (code == 0) code = boato_peer_wait_joined(launched, timeout_ms);
+  if (code == 0 && peer != nullptr)
+    *peer = launched;
+  else
+    boato_peer_free(launched);
+  return code;
 }
 
 const char* boato_peer_id(const boato_peer* peer) { return peer->id.c_str(); }
 const char* boato_peer_address(const boato_peer* peer) { return peer->address.c_str(); }
 
 int boato_peer_close(boato_peer* peer, int64_t timeout_ms) {
-  *peer->closed = true;
-  const auto report = peer->peer.close(from_milliseconds(timeout_ms));
-  if (!report) return fail(report.error());
-  if (report->unsent == 0) return 0;
-  return fail({Errc::timeout,
-               std::to_string(report->unsent) + " accepted events were not acknowledged by any other peer"});
+  return guarded([&] {
+    *peer->closed = true;
+    const auto report = peer->peer.close(from_milliseconds(timeout_ms));
+    if (!report) return fail(report.error());
+    if (report->unsent == 0) return 0;
+    return fail({Errc::timeout, std::to_string(report->unsent) +
+                                    " accepted events were not acknowledged by any other peer"});
+  });
 }
 
 void boato_peer_free(boato_peer* peer) {
@@ -126,67 +105,89 @@ void boato_peer_free(boato_peer* peer) {
 
 int boato_topic_open(boato_peer* peer, const char* name, boato_options options, int64_t timeout_ms,
                      boato_topic** topic) {
-  const auto contract = boato::c::contract_options(options);
-  if (!contract) return fail(contract.error());
-  return hand_out<boato_topic>(peer->peer.topic(or_empty(name), *contract, from_milliseconds(timeout_ms)),
-                               topic);
+  return guarded([&] {
+    const auto declared = boato::c::contract_options(options);
+    if (!declared) return fail(declared.error());
+    auto opened = peer->peer.topic(or_empty(name), declared->contract, from_milliseconds(timeout_ms));
+    if (declared->may_exist_as_before(opened))
+      opened = peer->peer.topic(or_empty(name), declared->as_before, from_milliseconds(timeout_ms));
+    return hand_out<boato_topic>(std::move(opened), topic);
+  });
 }
 
 int boato_topic_wait_subscribers(boato_topic* topic, size_t count, int64_t timeout_ms) {
-  return code_of(topic->topic.wait_members(count, from_milliseconds(timeout_ms)));
+  return guarded([&] { return code_of(topic->topic.wait_members(count, from_milliseconds(timeout_ms))); });
 }
 
 void boato_topic_free(boato_topic* topic) { delete topic; }
 
 int boato_publish(boato_topic* topic, const boato_message* message, int64_t timeout_ms,
                   boato_publication** publication) {
-  auto options = boato::c::publish_options(message);
-  if (!options) return fail(options.error());
-  options->room_within = from_milliseconds(timeout_ms);
-  return hand_out<boato_publication>(topic->topic.publish(boato::c::view_of(message->payload), *options),
-                                     publication);
+  return boato_publish_with(topic, message, nullptr, timeout_ms, publication);
+}
+
+int boato_publish_with(boato_topic* topic, const boato_message* message, boato_options options,
+                       int64_t timeout_ms, boato_publication** publication) {
+  return guarded([&] {
+    auto read = boato::c::publish_options(message);
+    if (read) read = boato::c::delivery_options(std::move(*read), options);
+    if (!read) return fail(read.error());
+    read->room_within = from_milliseconds(timeout_ms);
+    return hand_out<boato_publication>(topic->topic.publish(boato::c::view_of(message->payload), *read),
+                                       publication);
+  });
 }
 
 int boato_publication_wait(boato_publication* publication, int64_t timeout_ms, uint64_t* number) {
-  const auto receipt = publication->publication.wait(from_milliseconds(timeout_ms));
-  if (!receipt) return fail(receipt.error());
-  if (number != nullptr) *number = receipt->number;
-  return 0;
+  return guarded([&] {
+    const auto receipt = publication->publication.wait(from_milliseconds(timeout_ms));
+    if (!receipt) return fail(receipt.error());
+    if (number != nullptr) *number = receipt->number;
+    return 0;
+  });
 }
 
 void boato_publication_free(boato_publication* publication) { delete publication; }
 
 int boato_subscribe(boato_peer* peer, const char* pattern, boato_options options, int64_t timeout_ms,
                     boato_subscription** subscription) {
-  auto read = boato::c::subscribe_options(options);
-  if (!read) return fail(read.error());
-  auto subscribed = peer->peer.subscribe(or_empty(pattern), std::move(*read));
-  if (!subscribed) return fail(subscribed.error());
-  OwnedItem* first = nullptr;
-  if (or_empty(pattern).find_first_of("+#") == std::string_view::npos) {
-    const auto item = next_item(*subscribed, timeout_ms);
-    if (!item)
-      return fail(item.error().code == Errc::timeout
-                      ? Error{Errc::timeout, "the subscription was not ready in time"}
-                      : item.error());
-    first = new OwnedItem{*item};
-  }
-  *subscription = new boato_subscription{std::move(*subscribed), first};
-  return 0;
+  return guarded([&] {
+    auto read = boato::c::subscribe_options(options);
+    if (!read) return fail(read.error());
+    const bool reads_the_past = !read->durable.empty() || read->from.kind() != boato::Start::Kind::now;
+    auto subscribed = peer->peer.subscribe(or_empty(pattern), std::move(*read));
+    if (!subscribed) return fail(subscribed.error());
+    OwnedItem* first = nullptr;
+    if (or_empty(pattern).find_first_of("+#") == std::string_view::npos) {
+      const auto item = next_item(*subscribed, timeout_ms);
+      if (!item)
+        return fail(item.error().code == Errc::timeout
+                        ? Error{Errc::timeout, "the subscription was not ready in time"}
+                        : item.error());
+      if (const auto* status = std::get_if<boato::Status>(&*item);
+          reads_the_past && status && status->kind == boato::Status::Kind::topic_refused)
+        return fail({Errc::not_allowed, status->detail});
+      first = new OwnedItem{*item};
+    }
+    *subscription = new boato_subscription{std::move(*subscribed), first};
+    return 0;
+  });
 }
 
 int boato_next(boato_subscription* subscription, int64_t timeout_ms, boato_item** item) {
-  if (OwnedItem* first = subscription->first.exchange(nullptr)) {
-    *item = first;
+  return guarded([&] {
+    if (OwnedItem* first = subscription->first.exchange(nullptr)) {
+      *item = first;
+      return 0;
+    }
+    if (!subscription->requests)
+      return hand_out<OwnedItem>(next_item(subscription->subscription, timeout_ms), item);
+    if (*subscription->peer_closed) return fail({Errc::closed, "the peer is closed"});
+    auto request = subscription->requests->take(from_milliseconds(timeout_ms));
+    if (!request) return fail({Errc::timeout, "no request came in time"});
+    *item = new OwnedItem{std::move(*request)};
     return 0;
-  }
-  if (!subscription->requests)
-    return hand_out<OwnedItem>(next_item(subscription->subscription, timeout_ms), item);
-  if (*subscription->peer_closed) return fail({Errc::closed, "the peer is closed"});
-  auto request = subscription->requests->take(from_milliseconds(timeout_ms));
-  if (!request) return fail({Errc::timeout, "no request came in time"});
-  *item = new OwnedItem{std::move(*request)};
-  return 0;
+  });
 }
 
 int boato_subscription_fd(const boato_subscription* subscription) {
@@ -194,8 +195,20 @@ int boato_subscription_fd(const boato_subscription* subscription) {
 }
 
 int boato_commit(boato_subscription* subscription, int64_t timeout_ms) {
-  if (subscription->first != nullptr) return 0;  // the application has taken nothing yet
-  return code_of(subscription->subscription.commit(from_milliseconds(timeout_ms)));
+  return guarded([&] {
+    if (subscription->first != nullptr) return 0;  // the application has taken nothing yet
+    return code_of(subscription->subscription.commit(from_milliseconds(timeout_ms)));
+  });
+}
+
+int boato_seek(boato_subscription* subscription, const char* to, int64_t timeout_ms) {
+  return guarded([&] {
+    const auto start = boato::parse_start(or_empty(to));
+    const auto moved =
+        start ? subscription->subscription.seek(*start, from_milliseconds(timeout_ms)) : start.error();
+    if (moved) delete subscription->first.exchange(nullptr);
+    return code_of(moved);
+  });
 }
 
 void boato_subscription_free(boato_subscription* subscription) {
@@ -207,22 +220,34 @@ void boato_item_free(boato_item* item) { delete static_cast<OwnedItem*>(item); }
 
 int boato_queue_open(boato_peer* peer, const char* name, boato_options options, int64_t timeout_ms,
                      boato_queue** queue) {
-  const auto read = boato::c::queue_options(options);
-  if (!read) return fail(read.error());
-  return hand_out<boato_queue>(peer->peer.queue(or_empty(name), *read, from_milliseconds(timeout_ms)), queue);
+  return guarded([&] {
+    const auto read = boato::c::queue_options(options);
+    if (!read) return fail(read.error());
+    return hand_out<boato_queue>(peer->peer.queue(or_empty(name), *read, from_milliseconds(timeout_ms)),
+                                 queue);
+  });
 }
 
 int boato_queue_put(boato_queue* queue, const boato_message* message, int64_t timeout_ms,
                     boato_publication** publication) {
-  auto options = boato::c::publish_options(message);
-  if (!options) return fail(options.error());
-  options->room_within = from_milliseconds(timeout_ms);
-  return hand_out<boato_publication>(
-      queue->queue.put(boato::c::view_of(message->payload), {.publish = std::move(*options)}), publication);
+  return boato_queue_put_with(queue, message, nullptr, timeout_ms, publication);
+}
+
+int boato_queue_put_with(boato_queue* queue, const boato_message* message, boato_options options,
+                         int64_t timeout_ms, boato_publication** publication) {
+  return guarded([&] {
+    auto publish = boato::c::publish_options(message);
+    if (!publish) return fail(publish.error());
+    publish->room_within = from_milliseconds(timeout_ms);
+    const auto read = boato::c::put_options(std::move(*publish), options);
+    if (!read) return fail(read.error());
+    return hand_out<boato_publication>(queue->queue.put(boato::c::view_of(message->payload), *read),
+                                       publication);
+  });
 }
 
 int boato_queue_get(boato_queue* queue, int64_t timeout_ms, boato_item** item) {
-  return hand_out<OwnedItem>(queue->queue.get(from_milliseconds(timeout_ms)), item);
+  return guarded([&] { return hand_out<OwnedItem>(queue->queue.get(from_milliseconds(timeout_ms)), item); });
 }
 
 void boato_queue_free(boato_queue* queue) { delete queue; }
@@ -237,6 +262,13 @@ int boato_nack(boato_item* item, int64_t delay_ms, int64_t timeout_ms) {
   });
 }
 
+int boato_release(boato_item* item) {
+  return on_lease(item, [](boato::Lease& lease) {
+    lease.release();
+    return Result<void>{};
+  });
+}
+
 int boato_extend(boato_item* item, int64_t by_ms, int64_t timeout_ms) {
   return on_lease(item, [&](boato::Lease& lease) {
     return lease.extend(from_milliseconds(by_ms), from_milliseconds(timeout_ms));
@@ -245,25 +277,29 @@ int boato_extend(boato_item* item, int64_t by_ms, int64_t timeout_ms) {
 
 int boato_request(boato_peer* peer, const char* name, const boato_message* message, int64_t timeout_ms,
                   boato_item** reply) {
-  auto options = boato::c::publish_options(message);
-  if (!options) return fail(options.error());
-  const auto replies =
-      peer->peer.request(or_empty(name), boato::c::view_of(message->payload),
-                         {.publish = std::move(*options), .within = from_milliseconds(timeout_ms)});
-  if (!replies) return fail(replies.error());
-  return hand_out<OwnedItem>(Result<boato::Item>{replies->front()}, reply);
+  return guarded([&] {
+    auto options = boato::c::publish_options(message);
+    if (!options) return fail(options.error());
+    const auto replies =
+        peer->peer.request(or_empty(name), boato::c::view_of(message->payload),
+                           {.publish = std::move(*options), .within = from_milliseconds(timeout_ms)});
+    if (!replies) return fail(replies.error());
+    return hand_out<OwnedItem>(Result<boato::Item>{replies->front()}, reply);
+  });
 }
 
 int boato_respond(boato_peer* peer, const char* pattern, const char* group, boato_subscription** requests) {
-  const auto inbox = std::make_shared<boato::c::RequestInbox>();
-  if (inbox->fd() < 0)
-    return fail({Errc::too_large, "the process has run out of file descriptors (ulimit -n)"});
-  auto responder = peer->peer.respond(
-      or_empty(pattern), [inbox](boato::Request request) { inbox->put(std::move(request)); },
-      std::string{or_empty(group)});
-  if (!responder) return fail(responder.error());
-  *requests = new boato_subscription{std::move(*responder), nullptr, inbox, peer->closed};
-  return 0;
+  return guarded([&] {
+    const auto inbox = std::make_shared<boato::c::RequestInbox>();
+    if (inbox->fd() < 0)
+      return fail({Errc::too_large, "the process has run out of file descriptors (ulimit -n)"});
+    auto responder = peer->peer.respond(
+        or_empty(pattern), [inbox](boato::Request request) { inbox->put(std::move(request)); },
+        std::string{or_empty(group)});
+    if (!responder) return fail(responder.error());
+    *requests = new boato_subscription{std::move(*responder), nullptr, inbox, peer->closed};
+    return 0;
+  });
 }
 
 int boato_reply(boato_item* request, boato_bytes payload) {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/c/options.hpp"
 
+#include "node/util/default_retention.hpp"
 #include "node/util/printable.hpp"
+#include "node/util/start_text.hpp"
 #include "node/util/units.hpp"
 
 #include <algorithm>
@@ -52,6 +54,7 @@ class OptionReader {
     });
   }
 
+  [[nodiscard]] bool has(const std::string& name) const { return left_.contains(name); }
   [[nodiscard]] bool empty() const { return left_.empty() && !error_; }
   [[nodiscard]] std::map<std::string, std::string> take_rest() { return std::exchange(left_, {}); }
   template <class T>
@@ -70,11 +73,9 @@ class OptionReader {
 };
 
 std::optional<Start> parse_start_option(std::string_view text) {
-  if (text == "now") return Start::now();
-  if (text == "beginning") return Start::beginning();
-  if (text == "last") return Start::last();
-  const auto number = parse_count(text);
-  return number ? std::optional{Start::number(*number)} : std::nullopt;
+  if (const auto number = parse_count(text)) return Start::number(*number);
+  const auto start = parse_start(text);
+  return start ? std::optional{*start} : std::nullopt;
 }
 
 }  // namespace
@@ -91,9 +92,11 @@ Result<Options> peer_options(boato_options given) {
   return reader.finish(std::move(options));
 }
 
-Result<std::optional<Contract>> contract_options(boato_options given) {
+Result<Declaration> contract_options(boato_options given) {
   OptionReader reader{given};
-  if (reader.empty()) return std::optional<Contract>{};
+  if (reader.empty()) return Declaration{};
+  const bool aged = reader.has("retain_for"),
+             limited = reader.has("retain_bytes") || reader.has("retain_count");
   Contract contract;
   reader.read_word("reliability", contract.reliability, {"unreliable", "reliable", "uniform"});
   reader.read_word("order", contract.order, {"none", "fifo", "causal", "total", "total-causal"});
@@ -102,7 +105,38 @@ Result<std::optional<Contract>> contract_options(boato_options given) {
   reader.read("retain_for", contract.retain_for, parse_duration);
   reader.read_number("retain_bytes", contract.retain_bytes);
   reader.read_number("retain_count", contract.retain_count);
-  return reader.finish(std::optional{contract});
+  reader.read_number("min_replicas", contract.min_replicas);
+  reader.read("place", contract.place);
+  return reader.finish(Declaration{aged ? contract : without_default_age(contract, limited), contract});
+}
+
+Result<PublishOptions> delivery_options(PublishOptions options, boato_options given) {
+  OptionReader reader{given};
+  if (reader.has("to") && (reader.has("any") || reader.has("members")))
+    return Error{Errc::bad_config, "the option to excludes any and members"};
+  std::string members;
+  reader.read("members", members);
+  if (!members.empty()) options.to = Target::members(members);
+  if (reader.has("any")) {
+    Pick pick{};
+    reader.read_word("any", pick, {"random", "nearest", "least-loaded"});
+    options.to = Target::any(pick, members);
+  }
+  reader.read("to", options.to, [](std::string_view text) {
+    PeerId id;
+    return from_text(text, id) ? std::optional{Target::peer(id)} : std::nullopt;
+  });
+  reader.read("expect", options.expect, parse_count);
+  reader.read_word("receipt", options.receipt, {"contract", "accepted", "stored", "ordered", "all"});
+  return reader.finish(std::move(options));
+}
+
+Result<PutOptions> put_options(PublishOptions publish, boato_options given) {
+  OptionReader reader{given};
+  PutOptions options{std::move(publish)};
+  reader.read("delay", options.delay, parse_duration);
+  reader.read("once", options.once);
+  return reader.finish(std::move(options));
 }
 
 Result<std::optional<QueueOptions>> queue_options(boato_options given) {
@@ -116,6 +150,11 @@ Result<std::optional<QueueOptions>> queue_options(boato_options given) {
   reader.read("dead_letter", options.dead_letter);
   reader.read_word("discard", options.discard, {"false", "true"});
   reader.read_number("depth", options.depth_max);
+  reader.read("bind", options.pattern);
+  reader.read("where", options.where);
+  reader.read("from", options.from, parse_start_option);
+  reader.read_word("keyed", options.keyed, {"false", "true"});
+  reader.read("place", options.place);
   return reader.finish(std::optional{options});
 }
 

@@ -9,9 +9,21 @@
 
 namespace boato::c {
 
+struct Declaration {
+  std::optional<Contract> contract{};   // with the default retention of `boato topic create`
+  std::optional<Contract> as_before{};  // what release 0.2.0 made of the same options
+
+  [[nodiscard]] bool may_exist_as_before(const Result<Topic>& opened) const {
+    return !opened && opened.error().code == Errc::conflict && contract != as_before;
+  }
+};
+
 [[nodiscard]] Result<Options> peer_options(boato_options given);
-// These two are empty if no option is given.
-[[nodiscard]] Result<std::optional<Contract>> contract_options(boato_options given);
+// It has no contract if no option is given.
+[[nodiscard]] Result<Declaration> contract_options(boato_options given);
+[[nodiscard]] Result<PublishOptions> delivery_options(PublishOptions options, boato_options given);
+[[nodiscard]] Result<PutOptions> put_options(PublishOptions publish, boato_options given);
+// Empty if no option is given.
 [[nodiscard]] Result<std::optional<QueueOptions>> queue_options(boato_options given);
 [[nodiscard]] Result<SubscribeOptions> subscribe_options(boato_options given);
 

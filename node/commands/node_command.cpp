@@ -6,6 +6,7 @@
 #include <boato/storage.hpp>
 #include <boato/version.hpp>
 
+#include "node/cli/late_addresses.hpp"
 #include "node/commands/commands.hpp"
 #include "node/commands/config_check.hpp"
 #include "node/format/item_json.hpp"
@@ -73,6 +74,7 @@ class NodeRun {
   Exit run(Signals& signals);
 
  private:
+  std::optional<Exit> await_addresses(Signals& signals);
   std::optional<Exit> start();
   std::optional<Exit> join(Signals& signals);
   std::optional<Exit> recover(Signals& signals);
@@ -113,8 +115,21 @@ Exit NodeRun::cannot_start(const Error& error) const {
   }
 }
 
+std::optional<Exit> NodeRun::await_addresses(Signals& signals) {
+  for (auto warn_at = Clock::now(); const auto absent = absent_listen_address(config_);) {
+    if (Clock::now() >= warn_at) {
+      warn_at = Clock::now() + std::chrono::seconds{10};
+      log_->line("warn", "listen.waiting",
+                 Json{{"reason", *absent + " is not an address of this machine; waiting for it"}});
+    }
+    pollfd polled{signals.fd(), POLLIN, 0};
+    ::poll(&polled, 1, 200);
+    if (const int signal = signals.take(); signal == SIGINT || signal == SIGTERM) return Exit::done;
+  }
+  return std::nullopt;
+}
+
 std::optional<Exit> NodeRun::start() {
-  if (const auto faults = find_config_faults(config_); !faults.empty()) return cannot_start(faults.front());
   const int ready_fd = arguments_.node.ready_fd;
   if (ready_fd >= 0 && ::fcntl(ready_fd, F_GETFD) < 0) {
     return report_.error(Exit::usage, Errc::bad_config,
@@ -379,6 +394,8 @@ Exit NodeRun::drain(Signals& signals) {
 }
 
 Exit NodeRun::run(Signals& signals) {
+  if (const auto faults = find_config_faults(config_); !faults.empty()) return cannot_start(faults.front());
+  if (const auto exit = await_addresses(signals)) return *exit;
   if (const auto exit = start()) return *exit;
   if (const auto exit = join(signals)) return *exit;
   if (const auto exit = recover(signals)) return *exit;

@@ -6,7 +6,7 @@
 #include "node/commands/commands.hpp"
 #include "node/format/item_json.hpp"
 #include "node/format/progress.hpp"
-#include "node/format/start_text.hpp"
+#include "node/util/start_text.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/format/contract_json.hpp"
 
+#include "node/util/default_retention.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
 
@@ -9,7 +10,6 @@
 namespace boato {
 namespace {
 
-constexpr std::uint64_t default_disk_retention_bytes = std::uint64_t{10} << 30;
 constexpr std::size_t note_size_max = 2048;
 constexpr std::array<std::string_view, 3> reliabilities{"unreliable", "reliable", "uniform"};
 constexpr std::array<std::string_view, 5> orders{"none", "fifo", "causal", "total", "total-causal"};
@@ -147,11 +147,8 @@ Result<Contract> contract_from(const Json& fields, Contract start) {
 Contract with_default_retention(Contract contract, const Json& fields) {
   if (!contract.domain.empty() || fields.contains("retain_for") || fields.contains("retain_us"))
     return contract;
-  const bool limited = fields.contains("retain_bytes") || fields.contains("retain_count");
-  const bool disk = contract.durability == Durability::disk, held = contract.hold == Hold::checkpoint;
-  if (limited || disk || held) contract.retain_for = Duration{0};
-  if (!limited && disk && !held) contract.retain_bytes = default_disk_retention_bytes;
-  return contract;
+  return without_default_age(std::move(contract),
+                             fields.contains("retain_bytes") || fields.contains("retain_count"));
 }
 
 std::string in_words(const Contract& contract) {

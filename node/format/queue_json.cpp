@@ -2,7 +2,7 @@
 #include "node/format/queue_json.hpp"
 
 #include "node/format/item_json.hpp"
-#include "node/format/start_text.hpp"
+#include "node/util/start_text.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/http/console_api.hpp"
 
-#include "node/format/start_text.hpp"
 #include "node/health/views.hpp"
 #include "node/server/node_status.hpp"
+#include "node/util/start_text.hpp"
 
 #include <algorithm>
 

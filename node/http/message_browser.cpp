@@ -3,9 +3,9 @@
 
 #include <boato/admin.hpp>
 
-#include "node/format/start_text.hpp"
 #include "node/host/api/lookup.hpp"
 #include "node/host/config/predicates.hpp"
+#include "node/util/start_text.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
 

@@ -2,7 +2,6 @@
 #include "node/server/session.hpp"
 
 #include "node/format/item_json.hpp"
-#include "node/format/start_text.hpp"
 #include "node/host/api/lookup.hpp"
 #include "node/host/api/system_topics.hpp"
 #include "node/server/access_requests.hpp"
@@ -14,6 +13,7 @@
 #include "node/server/request_schema.hpp"
 #include "node/server/topic_lookup.hpp"
 #include "node/util/json_parser.hpp"
+#include "node/util/start_text.hpp"
 #include "node/util/text.hpp"
 
 #include <sys/eventfd.h>

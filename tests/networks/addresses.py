@@ -27,6 +27,16 @@ class Addresses(NetworkTest):
         super().setUp()
         self.lan = self.net.segment()
 
+    def test_a_node_waits_for_a_listen_address_that_appears_late(self):
+        machine = self.net.machine("a", self.lan)
+        late, stopped = (self.lab.node(name, listen=endpoint("10.99.0.1", port), enter=machine.enter, wait=False)
+                         for name, port in (("a", PORT), ("b", PORT + 1)))
+        for node in (late, stopped):
+            node.need(lambda: "10.99.0.1 is not an address of this machine" in node.err(), "the warning")
+        self.assertEqual(stopped.stop(), 0)
+        machine.sh("ip addr add 10.99.0.1/24 dev eth0")
+        self.assertEqual(late.ready()["listen"], endpoint("10.99.0.1"))
+
     def need_advertised(self, node, *addresses):
         until(lambda: node.status()["advertised"][:len(addresses)] == list(addresses), f"{addresses} are advertised")
 

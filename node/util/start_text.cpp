@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/format/start_text.hpp"
+#include "node/util/start_text.hpp"
 
-#include "node/util/text.hpp"
+#include "node/util/printable.hpp"
 #include "node/util/units.hpp"
 
 #include <string>

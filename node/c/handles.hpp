@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+// The handles of the C API, and how its functions report errors.
+#pragma once
+
+#include <boato/boato.h>
+#include <boato/peer.hpp>
+
+#include "node/c/items.hpp"
+#include "node/c/request_inbox.hpp"
+
+#include <atomic>
+#include <exception>
+#include <memory>
+#include <string>
+
+// NOLINTBEGIN(readability-identifier-naming): the C header names them
+struct boato_peer {
+  boato::Peer peer;
+  std::string id = boato::to_text(peer.id());
+  std::string address = peer.addresses().empty() ? "" : peer.addresses().front();
+  std::shared_ptr<std::atomic<bool>> closed = std::make_shared<std::atomic<bool>>(false);
+};
+struct boato_topic {
+  boato::Topic topic;
+};
+struct boato_queue {
+  boato::Queue queue;
+};
+struct boato_publication {
+  boato::Publication publication;
+};
+struct boato_subscription {
+  boato::Subscription subscription;
+  std::atomic<boato::c::OwnedItem*> first{};           // it came while boato_subscribe waited
+  std::shared_ptr<boato::c::RequestInbox> requests{};  // of a responder
+  std::shared_ptr<std::atomic<bool>> peer_closed{};    // the same
+};
+// NOLINTEND(readability-identifier-naming)
+
+namespace boato::c {
+
+// What boato_error_detail() returns.
+inline thread_local std::string last_detail;
+
+inline int fail(const Error& error) {
+  last_detail = error.detail.empty() ? to_string(error.code) : error.detail;
+  return static_cast<int>(error.code);
+}
+
+inline int code_of(const Result<void>& result) { return result ? 0 : fail(result.error()); }
+
+inline std::string_view or_empty(const char* text) { return text == nullptr ? "" : text; }
+
+// Runs the body of a C function. An exception, such as that of a failed allocation, becomes an error code.
+template <class Body>
+int guarded(const Body& body) noexcept {
+  try {
+    try {
+      return body();
+    } catch (const std::exception& error) {
+      last_detail = error.what();
+    }
+  } catch (...) {
+    last_detail.clear();
+  }
+  return BOATO_INTERNAL;
+}
+
+template <class Act>
+int on_lease(boato_item* item, const Act& act) {
+  return guarded([&] {
+    std::optional<Lease>& lease = static_cast<OwnedItem*>(item)->lease;
+    return lease ? code_of(act(*lease)) : fail({Errc::not_allowed, "the item is not a message of a queue"});
+  });
+}
+
+}  // namespace boato::c
