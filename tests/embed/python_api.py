@@ -1,67 +1,234 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The tests of the Python package. BOATO_JOIN is the address of a node."""
+"""The tests of the Python package, embedded and with connect(). BOATO_JOIN is the address of a local node."""
 import asyncio
+import collections
+import datetime
 import os
+import queue
+import random
+import select
+import signal
+import socket
 import threading
 import unittest
+import warnings
 
 import boato
 import boato.aio
 
 JOIN = os.environ["BOATO_JOIN"]
+JOBS = int(os.environ.get("BOATO_JOBS", 300))
+LONG = 60  # seconds; for what must happen
 
 
-class Blocking(unittest.TestCase):
+class Shared:
+    """The tests that hold for both kinds of peer."""
+
     def setUp(self):
-        self.one, self.two = (self.enterContext(boato.Peer(JOIN, guest=True)) for _ in range(2))
+        self.one, self.two = (self.enterContext(self.peer()) for _ in range(2))
+        self.name = self.id().replace(".", "/")
 
     def test_an_event_keeps_its_metadata_and_predicates_see_it(self):
         attributes = {"none": None, "flag": True, "count": -2**63, "real": 0.5, "text": "ação", "raw": b"\0\xff"}
-        with self.two.subscribe("py/events", where="flag = true") as events:
-            topic = self.one.topic("py/events")
+        with self.two.subscribe(self.name, where="flag = true") as events:
+            topic = self.one.topic(self.name)
             topic.publish("filtered out")
             topic.publish(b"\0payload", key="k", content_type="a/b", attributes=attributes)
             event = next(iter(events))
             self.assertEqual((event.payload, event.key, event.content_type, event.attributes, event.publisher),
                              (b"\0payload", b"k", "a/b", attributes, self.one.id))
             self.assertRaises(boato.Timeout, events.get, 0)
+            large = random.randbytes(1_000_000)
+            topic.publish(large, attributes={"flag": True})
+            self.assertTrue(select.select([events], [], [], LONG)[0])
+            self.assertEqual(events.get(LONG).payload, large)
         self.assertEqual(list(events), [])
 
-    def test_a_total_order_has_numbers_and_history(self):
-        log = self.one.topic("py/log", order="total")
+    def test_a_total_order_has_history_seek_and_compare_and_set(self):
+        log = self.one.topic(self.name, order="total", durability="disk")
         self.assertEqual([log.publish(text) for text in "ab"], [1, 2])
-        with self.two.subscribe("py/log", start=2) as events:
-            self.assertEqual(events.get(30).text, "b")
+        with self.assertRaises(boato.Error) as raised:
+            log.publish("late", expect=1)
+        self.assertEqual((raised.exception.code, log.publish("c", expect=2)), ("expect_failed", 3))
+        hour = datetime.timedelta(hours=1)
+        with self.two.subscribe(self.name, start=2) as events:
+            self.assertEqual(events.get(LONG).text, "b")
+            for position in (1, hour, datetime.datetime.now() - hour):
+                events.seek(position)
+                self.assertEqual(events.get(LONG).text, "a")
+
+    def test_a_durable_subscription_continues_or_is_refused(self):
+        self.one.topic(self.name + "/memory", order="fifo")
+        self.assertRaisesRegex(boato.Error, "durability disk", self.two.subscribe, self.name + "/memory", durable="d")
+        log = self.one.topic(self.name, durability="disk")
+        for text in "abc":
+            log.publish(text)
+        with self.two.subscribe(self.name, durable="d", start="beginning", commit="manual") as events:
+            self.assertEqual(events.get(LONG).text, "a")
+            events.commit()
+            self.assertEqual(events.get(LONG).text, "b")
+        with self.one.subscribe(self.name, durable="d") as events:
+            self.assertEqual(events.get(LONG).text, "b")
+
+    def test_a_consumer_group_hands_on_what_was_not_committed(self):
+        topic = self.one.topic(self.name, durability="disk")
+        with self.two.subscribe(self.name, group="g") as events:
+            for text in "abc":
+                topic.publish(text, key="k")
+            self.assertEqual([events.get(LONG).text for _ in range(2)], ["a", "b"])
+            events.commit()
+            self.assertEqual(events.get(LONG).text, "c")
+        with self.one.subscribe(self.name, group="g") as events:
+            self.assertEqual(events.get(LONG).text, "c")
+
+    def test_callbacks_json_and_targets(self):
+        got = queue.SimpleQueue()
+        with self.two.subscribe(self.name).each(lambda event: got.put(event.json()["n"])), \
+                self.assertLogs("boato") as logs:
+            topic = self.one.topic(self.name)
+            topic.wait_subscribers()
+            topic.publish({"other": 0})
+            topic.publish({"n": 1}, to=self.two.id)
+            self.assertEqual(got.get(timeout=LONG), 1)
+            self.assertRaises(boato.Error, topic.publish, {"n": 2}, any="random", members="site = 'nowhere'")
+        self.assertIn("KeyError", logs.output[0])
 
     def test_a_failed_job_comes_again(self):
-        self.one.queue("py-jobs", create=True).put("job")
-        jobs = self.two.queue("py-jobs")
-        with self.assertRaises(KeyError), jobs.get(30):
+        self.one.queue(self.name, create=True).put("job")
+        jobs = self.two.queue(self.name)
+        with self.assertRaises(KeyError), jobs.get(0):
             raise KeyError
-        with jobs.get(30) as lease:
-            self.assertEqual((lease.event.text, lease.tries), ("job", 2))
+        self.assertEqual(jobs.get(LONG).tries, 2)
+        with jobs.get(LONG) as lease:
+            self.assertEqual((lease.event.text, lease.tries), ("job", 3))
+        self.assertRaises(boato.Timeout, jobs.get, 0.1)
+
+    def test_a_queue_delays_deduplicates_and_binds(self):
+        jobs = self.one.queue(self.name, bind=self.name + "/source")
+        jobs.put("later", delay=3600)
+        self.assertEqual(jobs.put("first", once="x"), jobs.put("repeated", once="x"))
+        self.two.topic(self.name + "/source").publish("bound")
+        for text in ("first", "bound"):
+            with jobs.get(LONG) as lease:
+                self.assertEqual(lease.event.text, text)
         self.assertRaises(boato.Timeout, jobs.get, 0.1)
 
     def test_a_responder_answers_until_its_peer_closes(self):
         def serve(requests):
             for request in requests:
                 request.reply(request.event.text.upper()) if request.event.payload else request.fail("empty")
-        server = threading.Thread(target=serve, args=(self.two.respond("py/upper"),))
+        server = threading.Thread(target=serve, args=(self.two.respond(self.name),))
         server.start()
-        self.assertEqual(self.one.request("py/upper", "abc", timeout=30).text, "ABC")
-        self.assertRaisesRegex(boato.Error, "empty", self.one.request, "py/upper", "", timeout=30)
+        self.assertEqual(self.one.request(self.name, "abc", timeout=30).text, "ABC")
+        self.assertRaisesRegex(boato.Error, "empty", self.one.request, self.name, "", timeout=30)
         self.two.close()
         server.join()
 
     def test_errors_name_their_cause(self):
-        self.assertRaisesRegex(boato.Error, "no option colour", self.one.topic, "py/x", colour="red")
-        self.assertRaisesRegex(boato.Error, "sorted", self.one.topic, "py/x", order="sorted")
+        self.assertRaisesRegex(boato.Error, "colour", self.one.topic, self.name, colour="red")
+        self.assertRaisesRegex(boato.Error, "order", self.one.topic, self.name, order="sorted")
         self.assertRaises(ValueError, self.one.topic, "py\0x")
-        with self.two.subscribe("py/x"):
-            self.assertRaises(TypeError, self.one.topic("py/x").publish, 5)
+        with self.two.subscribe(self.name):
+            self.assertRaises(TypeError, self.one.topic(self.name).publish, 5)
+            self.assertRaisesRegex(boato.Error, "payload", self.one.topic(self.name).send, bytes(2 << 20))
         with self.assertRaises(boato.Error) as raised:
-            self.one.subscribe("py/x", where="price >")
+            self.one.subscribe(self.name + "/#", where="price >")
         self.assertEqual(raised.exception.code, "bad_predicate")
+
+    def test_a_signal_ends_a_wait(self):
+        self.addCleanup(signal.signal, signal.SIGALRM, signal.signal(signal.SIGALRM, signal.default_int_handler))
+        topic = self.one.topic(self.name)
+        signal.setitimer(signal.ITIMER_REAL, 0.2)
+        self.assertRaises(KeyboardInterrupt, topic.wait_subscribers, 5, timeout=10**6)
+
+    @unittest.skipIf(os.environ.get("LD_PRELOAD"), "another thread may hold a lock of AddressSanitizer at the fork")
+    def test_a_forked_child_can_drop_the_peer_but_not_use_it(self):
+        events, topic = self.one.subscribe(self.name), self.one.topic(self.name)
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore")
+            child = os.fork()
+        if child == 0:
+            try:
+                self.assertRaisesRegex(boato.Error, "fork", topic.publish, "child")
+                events.close()
+                self.doCleanups()
+                del events, topic, self.one, self.two
+                os._exit(0)
+            finally:
+                os._exit(1)
+        self.assertEqual(os.waitpid(child, 0)[1], 0)
+        topic.publish("parent")
+        self.assertEqual(events.get(LONG).text, "parent")
+
+    def test_asyncio_workers_that_are_cancelled_do_each_job_once(self):
+        done, threads = collections.Counter(), set()
+
+        async def work(jobs):
+            async for lease in jobs:
+                async with lease:
+                    done[lease.event.text, lease.tries] += 1
+
+        async def run():
+            jobs = await boato.aio.Peer(self.two).queue(self.name, create=True)
+            source = await boato.aio.Peer(self.one).queue(self.name)
+            workers = [asyncio.create_task(work(jobs)) for _ in range(20)]
+            puts = asyncio.gather(*(source.put(str(number), timeout=LONG) for number in range(JOBS)))
+            while len(done) < JOBS:
+                await asyncio.sleep(random.random() / 500)
+                threads.update(threading.enumerate())
+                worker = workers.pop(random.randrange(len(workers)))
+                if not worker.cancel():
+                    await worker
+                workers.append(asyncio.create_task(work(jobs)))
+            await puts
+            for worker in workers:
+                worker.cancel()
+            with self.assertRaises(boato.Timeout):
+                await jobs.get(0.5)
+        before = set(threading.enumerate())
+        asyncio.run(asyncio.wait_for(run(), 5 * LONG))
+        self.assertEqual(done, {(str(number), 1): 1 for number in range(JOBS)})
+        self.assertLessEqual(threads, before)
+
+    def test_asyncio_callbacks_answer_requests(self):
+        async def run():
+            async def answer(request):
+                await asyncio.sleep(0)
+                request.reply({"sum": sum(request.event.json())})
+            async with (await boato.aio.Peer(self.two).respond(self.name)).each(answer):
+                client = boato.aio.Peer(self.one)
+                replies = await asyncio.gather(*(client.request(self.name, [n, 1], timeout=LONG) for n in range(50)))
+            return [reply.json()["sum"] for reply in replies]
+        self.assertEqual(asyncio.run(run()), list(range(1, 51)))
+
+
+class Embedded(Shared, unittest.TestCase):
+    def peer(self):
+        return boato.Peer(JOIN)
+
+    def test_a_disk_topic_has_the_defaults_of_the_node_and_an_older_one_still_opens(self):
+        with boato.connect() as node:
+            node.topic(self.name, durability="disk")
+            node.topic(self.name + "/older", durability="disk", retain_for="10m")
+        for name in (self.name, self.name + "/older"):
+            self.one.topic(name, durability="disk").publish("stored")
+        self.assertRaises(boato.Error, self.one.topic, self.name, durability="disk", retain_for="1h")
+
+    def test_a_peer_can_start_before_its_seed(self):
+        with socket.create_server(("127.0.0.1", 0)) as probe:
+            address = f"127.0.0.1:{probe.getsockname()[1]}"
+        with boato.Peer(address, wait=False) as early:
+            self.assertRaises(boato.Error, early.wait_joined, 0.1)
+            with boato.Peer(listen=address):
+                early.wait_joined(LONG)
+
+
+class Connected(Shared, unittest.TestCase):
+    def peer(self):
+        return boato.connect()
+
+    def test_a_missing_node_is_named(self):
+        self.assertRaisesRegex(boato.Error, "no node named nobody", boato.connect, "nobody")
 
 
 class Asyncio(unittest.IsolatedAsyncioTestCase):
@@ -70,10 +237,9 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
             answer = asyncio.ensure_future(anext(events))
             await (await peer.topic("out")).publish("from python")
             self.assertEqual((await asyncio.wait_for(answer, 60)).text, "to python")
-            jobs = await peer.queue("aio-jobs", create=True)
-            await jobs.put("job")
-            async with await jobs.get() as lease:
-                self.assertEqual(lease.event.text, "job")
+            await (await peer.queue("aio-jobs", create=True)).put("job")
+        async with await boato.aio.connect() as peer, await (await peer.queue("aio-jobs")).get() as lease:
+            self.assertEqual(lease.event.text, "job")
 
 
 if __name__ == "__main__":

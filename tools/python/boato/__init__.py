@@ -1,14 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
-"""An embedded peer of boato. The module boato.aio has the same classes for asyncio.
+"""boato for Python. The module boato.aio has the same classes for asyncio.
 
-    with boato.Peer(join="127.0.0.1:7470") as peer, peer.subscribe("news") as news:
+connect() uses the node on this host, and Peer() embeds a peer in this process.
+
+    with boato.connect() as peer, peer.subscribe("news") as news:
         peer.topic("news").publish("hello")
         for event in news:
             print(event.text)
 """
-from ._library import Error, Timeout
-from ._messages import Event, Gap, Lease, MissedEvents, Request, Status
-from ._peer import Peer, Publication, Queue, Responder, Subscription, Topic
+from ._errors import Error, MissedEvents, Timeout
+from ._messages import Event, Gap, Status
+from ._operations import Request
+from ._peer import Lease, Peer, Publication, Queue, Responder, Subscription, Topic, connect
 
 __all__ = ["Error", "Event", "Gap", "Lease", "MissedEvents", "Peer", "Publication", "Queue", "Request", "Responder",
-           "Status", "Subscription", "Timeout", "Topic"]
+           "Status", "Subscription", "Timeout", "Topic", "connect"]

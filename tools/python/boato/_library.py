@@ -1,29 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The C API through ctypes: its structs, its errors and the lifetime of its handles."""
+"""The C API through ctypes: its structs, its signatures and the lifetime of its handles."""
 from __future__ import annotations
 
 import ctypes
 import os
-import weakref
 from ctypes import POINTER, c_char_p, c_double, c_int, c_int64, c_size_t, c_uint32, c_uint64, c_void_p
 from typing import Any, Mapping
 
-TIMEOUT = 2
-
-
-class Error(Exception):
-    """A call has failed. `code` names the kind, such as "no_quorum"."""
-
-    def __init__(self, code: str, detail: str) -> None:
-        super().__init__(detail)
-        self.code = code
-
-    def __reduce__(self) -> tuple[Any, ...]:
-        return type(self), (self.code, str(self))
-
-
-class Timeout(Error):
-    """The time is over. A publish may still take effect."""
+from ._errors import Error, error_of
+from ._messages import VALUE_TYPES, Event, Gap, Item, Message, Status, Value, bytes_of, checked_text
+from ._steps import Process, require_own
 
 
 class CBytes(ctypes.Structure):
@@ -63,36 +49,103 @@ class CItem(ctypes.Structure):
     ]
 
 
-def _load() -> ctypes.CDLL:
+def _signatures() -> dict[str, tuple[Any, ...]]:
+    """The result type and the argument types of each function."""
+    handle, text, options, ms, message = c_void_p, c_char_p, POINTER(c_char_p), c_int64, POINTER(CMessage)
+    made, number, port = POINTER(c_void_p), POINTER(c_uint64), (c_void_p, c_uint64)
+    return {
+        "error_name": (text, c_int),
+        "error_detail": (text,),
+        "peer_launch": (c_int, options, made),
+        "peer_wait_joined": (c_int, handle, ms),
+        "peer_id": (text, handle),
+        "peer_address": (text, handle),
+        "peer_close": (c_int, handle, ms),
+        "port_open": (c_int, made),
+        "port_fd": (c_int, handle),
+        "port_next": (c_int, handle, number, number, made),
+        "topic_open_async": (c_int, handle, text, options, ms, *port),
+        "topic_wait_subscribers_async": (c_int, handle, c_size_t, ms, *port),
+        "publish_with": (c_int, handle, message, options, ms, made),
+        "publication_wait_async": (c_int, handle, ms, *port),
+        "subscribe_async": (c_int, handle, text, options, *port),
+        "next": (c_int, handle, ms, made),
+        "subscription_fd": (c_int, handle),
+        "commit": (c_int, handle, ms),
+        "seek": (c_int, handle, text, ms),
+        "queue_open_async": (c_int, handle, text, options, ms, *port),
+        "queue_put_with": (c_int, handle, message, options, ms, made),
+        "queue_get_async": (c_int, handle, ms, *port),
+        "ack_async": (c_int, handle, *port),
+        "nack_async": (c_int, handle, ms, *port),
+        "extend_async": (c_int, handle, ms, *port),
+        "release": (c_int, handle),
+        "request_async": (c_int, handle, text, message, ms, *port),
+        "respond": (c_int, handle, text, text, made),
+        "reply": (c_int, handle, CBytes),
+        "fail": (c_int, handle, text),
+        **{f"{kind}_free": (None, handle)
+           for kind in ("peer", "port", "topic", "publication", "subscription", "item", "queue")},
+    }
+
+
+def _load() -> dict[str, Any]:
     name = "libboato_c.so.1"
     bundled = os.path.join(os.path.dirname(__file__), name)
     try:
         loaded = ctypes.CDLL(os.environ.get("BOATO_LIBRARY") or (bundled if os.path.exists(bundled) else name))
-    except OSError as error:
-        raise ImportError(f"{error}: install the boato package, or set BOATO_LIBRARY to the path of {name}") from None
-    for function in ("error_name", "error_detail", "peer_id", "peer_address"):
-        getattr(loaded, f"boato_{function}").restype = c_char_p
-    return loaded
+        return {function: ctypes.CFUNCTYPE(*types)((f"boato_{function}", loaded))
+                for function, types in _signatures().items()}
+    except (OSError, AttributeError) as error:
+        raise ImportError(f"{error}: install the boato package of this release, or set BOATO_LIBRARY to the path of "
+                          f"its {name}") from None
 
 
-library = _load()
+functions = _load()
 
 
-def call(function: str, *arguments: Any) -> None:
-    code = getattr(library, f"boato_{function}")(*arguments)
-    if code != 0:
-        detail = library.boato_error_detail().decode(errors="replace")
-        raise (Timeout if code == TIMEOUT else Error)(library.boato_error_name(code).decode(), detail)
+def last_error(code: int) -> Error:
+    return error_of(functions["error_name"](code).decode(), functions["error_detail"]().decode(errors="replace"))
 
 
-def milliseconds(seconds: float) -> c_int64:
-    return c_int64(round(min(max(seconds, 0), 1e9) * 1000))
+class Handle:
+    """Owns what the library has made. A call holds a reference, so no other thread can free it meanwhile."""
+
+    def __init__(self, kind: str, pointer: int | None) -> None:
+        self._as_parameter_, self._pid, self._free = pointer, Process.current, functions[f"{kind}_free"]
+
+    def __del__(self, process: type[Process] = Process) -> None:
+        # The threads that serve a handle do not exist in a forked child.
+        if self._pid == process.current:
+            self._free(self._as_parameter_)
+
+    def call(self, function: str, *arguments: Any) -> None:
+        require_own(self._pid)
+        if code := functions[function](self, *arguments):
+            raise last_error(code)
+
+    def make(self, kind: str, function: str, *arguments: Any) -> Handle:
+        require_own(self._pid)
+        return make(kind, function, self, *arguments)
+
+    @property
+    def item(self) -> CItem:
+        return CItem.from_address(self._as_parameter_ or 0)
+
+
+def make(kind: str, function: str, *arguments: Any) -> Handle:
+    pointer = c_void_p()
+    if code := functions[function](*arguments, pointer):
+        raise last_error(code)
+    return Handle(kind, pointer.value)
+
+
+def milliseconds(seconds: float) -> int:
+    return round(min(max(seconds, 0), 1e9) * 1000)
 
 
 def c_text(text: str) -> bytes:
-    if "\0" in text:
-        raise ValueError(f"{text!r} contains NUL")
-    return text.encode()
+    return checked_text(text).encode()
 
 
 def c_options(options: Mapping[str, object]) -> Any:
@@ -102,23 +155,60 @@ def c_options(options: Mapping[str, object]) -> Any:
         for name, value in options.items()
         if value is not None
     ]
-    return (c_char_p * (len(texts) + 1))(*texts)
+    return (c_char_p * (len(texts) + 1))(*texts) if texts else None
 
 
-class Handle:
-    """Owns what the library has made. A call holds a reference, so no other thread can free it meanwhile."""
+class MessageStruct:
+    """A boato_message with the memory that it points to."""
 
-    def __init__(self, kind: str, function: str, *arguments: Any) -> None:
-        self._as_parameter_ = c_void_p()
-        call(function, *arguments, ctypes.byref(self._as_parameter_))
-        weakref.finalize(self, getattr(library, f"boato_{kind}_free"), self._as_parameter_).atexit = False
+    def __init__(self, message: Message) -> None:
+        self._kept: list[bytes] = []
+        made = [self._attribute(name, value) for name, value in message.attributes.items()]
+        self.struct = CMessage(ctypes.sizeof(CMessage), self._view(message.payload), self._view(message.key),
+                               message.content_type.encode(), (CAttribute * len(made))(*made) if made else None,
+                               len(made), milliseconds(message.ttl))
+        self._as_parameter_ = ctypes.byref(self.struct)
 
-    @property
-    def item(self) -> CItem:
-        return ctypes.cast(self._as_parameter_, POINTER(CItem)).contents
+    def _view(self, data: bytes) -> CBytes:
+        if not data:
+            return CBytes()
+        self._kept.append(data)
+        return CBytes(ctypes.cast(c_char_p(data), c_void_p), len(data))
+
+    def _attribute(self, name: str, value: Value) -> CAttribute:
+        self._kept.append(name.encode())
+        return CAttribute(
+            self._kept[-1],
+            next(index for index, each in enumerate(VALUE_TYPES) if isinstance(value, each)),
+            value if isinstance(value, int) else 0,
+            value if isinstance(value, float) else 0,
+            self._view(bytes_of(value) if isinstance(value, (str, bytes)) else b""),
+        )
 
 
-def require(handle: Handle | None, what: str) -> Handle:
-    if handle is None:
-        raise Error("closed", f"the {what} is closed")
-    return handle
+def _bytes_at(view: CBytes) -> bytes:
+    return ctypes.string_at(view.data, view.size) if view.size else b""
+
+
+def _value_of(attribute: CAttribute) -> Value:
+    data = _bytes_at(attribute.bytes)
+    values: tuple[Value, ...] = (None, bool(attribute.integer), attribute.integer, attribute.real,
+                                 data.decode(errors="replace"), data)
+    return values[int(attribute.type)]
+
+
+def read_event(handle: Handle) -> Event:
+    item = handle.item
+    message = item.message.contents
+    attributes = {each.name.decode(): _value_of(each) for each in message.attributes[: message.attribute_count]}
+    return Event(item.topic.decode(), _bytes_at(message.payload), _bytes_at(message.key), message.content_type.decode(),
+                 attributes, item.publisher.decode(), item.incarnation, item.seq, item.number, item.time_us / 1e6)
+
+
+def read_item(handle: Handle) -> Item:
+    item = handle.item
+    if item.kind == 0:
+        return read_event(handle)
+    if item.kind == 1:
+        return Gap(item.topic.decode(), item.state.decode(), item.missing)
+    return Status(item.topic.decode(), item.state.decode(), item.detail.decode(errors="replace"))

@@ -1,42 +1,41 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The blocking API. All times are in seconds."""
+"""The blocking API. _operations.py has the signatures and the descriptions of its methods."""
 from __future__ import annotations
 
-import ctypes
-import math
+import logging
 import os
-import time
-from typing import Any, Callable, Iterator, Literal, Mapping, Sequence, TypeVar
+import threading
+from typing import Any, Callable, Concatenate, Generic, Iterator, Mapping, ParamSpec, Sequence, TypeVar
 
-from ._library import Error, Handle, Timeout, c_options, c_text, call, library, milliseconds, require
-from ._messages import (
-    Attributes,
-    Event,
-    Gap,
-    Lease,
-    Message,
-    MissedEvents,
-    Payload,
-    Request,
-    Status,
-    event_of,
-    read_item,
-)
+from . import _embedded, _remote
+from . import _operations as ops
+from ._connection import find_node
+from ._errors import Error, MissedEvents
+from ._facade import Facade, described_by
+from ._messages import Event
+from ._steps import Steps, run
 
+P = ParamSpec("P")
 T = TypeVar("T")
-Source = TypeVar("Source", bound="ItemSource")
+R = TypeVar("R")
+Inner = TypeVar("Inner")
+Self = TypeVar("Self", bound="_Stream[Any]")
 Addresses = str | Sequence[str]
 
 
-def _wait(attempt: Callable[[float], Handle], timeout: float | None) -> Handle:
-    """Waits in steps, because Python handles Ctrl-C only between calls."""
-    deadline = time.monotonic() + (math.inf if timeout is None else timeout)
-    while True:
-        try:
-            return attempt(min(deadline - time.monotonic(), 0.5))
-        except Timeout:
-            if time.monotonic() >= deadline:
-                raise
+def _wrapping(operation: Callable[Concatenate[Inner, P], Steps[T]],
+              wrap: Callable[[T], R]) -> Callable[Concatenate[Facade[Inner], P], R]:
+    def method(self: Facade[Inner], /, *arguments: P.args, **options: P.kwargs) -> R:
+        return wrap(run(getattr(self._inner, operation.__name__)(*arguments, **options)))
+    return described_by(operation, method)
+
+
+def _blocking(
+    operation: Callable[Concatenate[Inner, P], Steps[T]]
+) -> Callable[Concatenate[Facade[Inner], P], T]:
+    def same(value: T) -> T:
+        return value
+    return _wrapping(operation, same)
 
 
 def _until_closed(take: Callable[[], T]) -> Iterator[T]:
@@ -49,147 +48,113 @@ def _until_closed(take: Callable[[], T]) -> Iterator[T]:
             return
 
 
-def event_in(item: Event | Gap | Status) -> Event | None:
-    """Raises an error for an item after which events are missing."""
-    if isinstance(item, Gap):
-        raise MissedEvents(item.reason, f"{item.missing} events of {item.topic} will not come: {item.reason}")
-    if isinstance(item, Status) and item.state == "fenced":
-        raise Error("fenced", f"another subscriber has taken over the cursor of {item.topic}")
-    return item if isinstance(item, Event) else None
-
-
-class Publication:
+class Publication(Facade[ops.Publication]):
     """A message on its way."""
 
-    def __init__(self, handle: Handle) -> None:
-        self._handle = handle
-
-    def wait(self, timeout: float = 10) -> int:
-        """Waits for the receipt. Returns the message's number in the total order, or 0."""
-        number = ctypes.c_uint64()
-        call("publication_wait", self._handle, milliseconds(timeout), ctypes.byref(number))
-        return number.value
+    wait = _blocking(ops.Publication.wait)
 
 
-class Topic:
-    def __init__(self, handle: Handle) -> None:
-        self._handle = handle
+class Topic(Facade[ops.Topic]):
+    """A topic to publish to."""
 
-    def send(
-        self,
-        payload: Payload,
-        *,
-        key: Payload = b"",
-        content_type: str = "",
-        attributes: Attributes | None = None,
-        ttl: float = 0,
-        timeout: float = 10,
-    ) -> Publication:
-        """Publishes without waiting for the receipt."""
-        message = Message(payload, key, content_type, attributes, ttl)
-        return Publication(Handle("publication", "publish", self._handle, message, milliseconds(timeout)))
-
-    def publish(
-        self,
-        payload: Payload,
-        *,
-        key: Payload = b"",
-        content_type: str = "",
-        attributes: Attributes | None = None,
-        ttl: float = 0,
-        timeout: float = 10,
-    ) -> int:
-        """Publishes, and waits for the receipt. Returns the event's number in the total order, or 0."""
-        return self.send(
-            payload, key=key, content_type=content_type, attributes=attributes, ttl=ttl, timeout=timeout
-        ).wait(timeout)
-
-    def wait_subscribers(self, count: int = 1, timeout: float = 10) -> None:
-        call("topic_wait_subscribers", self._handle, ctypes.c_size_t(count), milliseconds(timeout))
+    send = _wrapping(ops.Topic.send, Publication)
+    publish = _blocking(ops.Topic.publish)
+    wait_subscribers = _blocking(ops.Topic.wait_subscribers)
 
 
-class Queue:
-    """Iteration gives leases until the peer closes."""
+class Lease(Facade[ops.Lease]):
+    """A queue's message, with its `event` and its `tries`.
 
-    def __init__(self, handle: Handle) -> None:
-        self._handle = handle
+    As a context manager it is acknowledged at the end, or given back after an exception.
+    """
 
-    def put(
-        self,
-        payload: Payload,
-        *,
-        key: Payload = b"",
-        content_type: str = "",
-        attributes: Attributes | None = None,
-        ttl: float = 0,
-        timeout: float = 10,
-    ) -> int:
-        """Waits until the message is in the queue, and returns its number."""
-        message = Message(payload, key, content_type, attributes, ttl)
-        return Publication(Handle("publication", "queue_put", self._handle, message, milliseconds(timeout))).wait(
-            timeout
-        )
+    def __init__(self, inner: ops.Lease) -> None:
+        super().__init__(inner)
+        self.event, self.tries = inner.event, inner.tries
 
-    def get(self, timeout: float | None = None) -> Lease:
-        return Lease(_wait(lambda step: Handle("item", "queue_get", self._handle, milliseconds(step)), timeout))
+    ack = _blocking(ops.Lease.ack)
+    nack = _blocking(ops.Lease.nack)
+    extend = _blocking(ops.Lease.extend)
+
+    def __enter__(self) -> Lease:
+        return self
+
+    def __exit__(self, failure: type[BaseException] | None, *_: Any) -> None:
+        run(self._inner.leave(failure is not None))
+
+
+class Queue(Facade[ops.Queue]):
+    """A work queue. Iteration gives leases until the peer closes."""
+
+    put = _blocking(ops.Queue.put)
+    get = _wrapping(ops.Queue.get, Lease)
 
     def __iter__(self) -> Iterator[Lease]:
         return _until_closed(self.get)
 
 
-class ItemSource:
-    def __init__(self, handle: Handle) -> None:
-        self._handle: Handle | None = handle
-
-    def _next(self, timeout: float | None) -> Handle:
-        return _wait(
-            lambda step: Handle("item", "next", require(self._handle, "subscription"), milliseconds(step)), timeout
-        )
+class _Stream(Generic[R]):
+    _inner: Any
+    get: Callable[..., R]
 
     def fileno(self) -> int:
         """After get(0) has raised Timeout, this descriptor becomes readable when there is an item."""
-        return int(library.boato_subscription_fd(require(self._handle, "subscription")))
+        return int(self._inner.channel().fileno())
 
     def close(self) -> None:
-        self._handle = None
+        """Ends the iteration and the callback."""
+        self._inner.close()
 
-    def __enter__(self: Source) -> Source:
+    def each(self: Self, callback: Callable[[Any], object]) -> Self:
+        """Calls `callback` for each one, in a thread of its own. The logger "boato" gets gaps and exceptions."""
+        threading.Thread(target=self._serve, args=(callback,), daemon=True, name="boato callback").start()
+        return self
+
+    def _serve(self, callback: Callable[[R], object]) -> None:
+        while True:
+            try:
+                item = self.get()
+            except Error as error:
+                if error.code != "closed":
+                    logging.getLogger("boato").error("%s", error)
+                if isinstance(error, MissedEvents):
+                    continue
+                return
+            try:
+                callback(item)
+            except Exception:
+                logging.getLogger("boato").exception("a callback has failed")
+            del item  # an unanswered request goes to another responder
+
+    def __iter__(self) -> Iterator[R]:
+        return _until_closed(self.get)
+
+    def __enter__(self: Self) -> Self:
         return self
 
     def __exit__(self, *_: Any) -> None:
         self.close()
 
 
-class Subscription(ItemSource):
+class Subscription(Facade[ops.Subscription], _Stream[Event]):
     """Iteration gives the events until the subscription or the peer closes. It raises MissedEvents at a gap."""
 
-    def item(self, timeout: float | None = None) -> Event | Gap | Status:
-        return read_item(self._next(timeout))
-
-    def get(self, timeout: float | None = None) -> Event:
-        deadline = time.monotonic() + (math.inf if timeout is None else timeout)
-        while (event := event_in(self.item(deadline - time.monotonic()))) is None:
-            pass
-        return event
-
-    def commit(self, timeout: float = 10) -> None:
-        """For a durable subscription or a group: all events so far are processed."""
-        call("commit", require(self._handle, "subscription"), milliseconds(timeout))
-
-    def __iter__(self) -> Iterator[Event]:
-        return _until_closed(self.get)
+    item = _blocking(ops.Subscription.item)
+    get = _blocking(ops.Subscription.get)
+    commit = _blocking(ops.Subscription.commit)
+    seek = _blocking(ops.Subscription.seek)
 
 
-class Responder(ItemSource):
-    def get(self, timeout: float | None = None) -> Request:
-        return Request(self._next(timeout))
+class Responder(Facade[ops.Source[ops.Request]], _Stream[ops.Request]):
+    """Iteration gives the requests until the responder or the peer closes."""
 
-    def __iter__(self) -> Iterator[Request]:
-        return _until_closed(self.get)
+    def get(self, timeout: float | None = None) -> ops.Request:
+        """Waits for the next request."""
+        return run(self._inner.item(timeout))
 
 
-class Peer:
-    """A peer in this process. The constructor returns when it has joined the overlay."""
+class Peer(Facade[ops.Peer]):
+    """A peer in this process, with its `id` and its `address`. connect() gives one that uses the local node."""
 
     def __init__(
         self,
@@ -202,77 +167,49 @@ class Peer:
         data_dir: str | os.PathLike[str] | None = None,
         guest: bool = False,
         settings: Mapping[str, object] | None = None,
+        wait: bool = True,
         timeout: float = 10,
     ) -> None:
-        """`settings` has further configuration keys, such as "limits.payload_max". A guest is never a replica."""
+        """Returns when the peer has joined the overlay. With wait=False it returns at once, and keeps dialling.
+
+        `settings` has further configuration keys, such as "limits.payload_max". A guest is never a replica.
+        """
         lists = {
             f"network.{key}": value if value is None or isinstance(value, str) else ",".join(value)
             for key, value in (("join", join), ("listen", listen))
         }
-        options: dict[str, object] = {
-            **lists,
-            "node.name": name,
-            "network.name": network,
-            "network.key_file": key_file,
-            "node.data_dir": data_dir,
-            "guest": guest,
-            **(settings or {}),
-        }
-        self._handle = Handle("peer", "peer_start", c_options(options), milliseconds(timeout))
-        self.id: str = library.boato_peer_id(self._handle).decode()
-        self.address: str = library.boato_peer_address(self._handle).decode()
+        inner = _embedded.Peer({**lists, "node.name": name, "network.name": network, "network.key_file": key_file,
+                                "node.data_dir": data_dir, "guest": guest, **(settings or {})})
+        if wait:
+            try:
+                run(inner.wait_joined(timeout))
+            except BaseException:
+                inner.abandon()
+                raise
+        self._adopt(inner)
 
-    def topic(self, name: str, *, timeout: float = 10, **contract: str | int) -> Topic:
-        """With a contract, such as order="total", durability="disk" or retain_for="7d", it declares the topic."""
-        return Topic(
-            Handle("topic", "topic_open", self._handle, c_text(name), c_options(contract), milliseconds(timeout))
-        )
+    def _adopt(self, inner: ops.Peer) -> Peer:
+        self._inner, self.id, self.address = inner, inner.id, inner.address
+        return self
 
-    def subscribe(
-        self,
-        pattern: str,
-        *,
-        where: str | None = None,
-        start: Literal["now", "beginning", "last"] | int = "now",
-        durable: str | None = None,
-        group: str | None = None,
-        commit: Literal["after", "manual"] = "after",
-        timeout: float = 10,
-    ) -> Subscription:
-        """For a name without wildcards, no event that is published after the call is missed."""
-        options = c_options({"where": where, "from": start, "durable": durable, "group": group, "commit": commit})
-        return Subscription(
-            Handle("subscription", "subscribe", self._handle, c_text(pattern), options, milliseconds(timeout))
-        )
-
-    def queue(self, name: str, *, create: bool = False, timeout: float = 10, **options: str | int) -> Queue:
-        """With `create` or options, such as durability="disk", lease="30s" or tries=5, it creates a missing queue."""
-        defaults = {"replicas": 3} if create else {}
-        given = c_options({**defaults, **options})
-        return Queue(Handle("queue", "queue_open", self._handle, c_text(name), given, milliseconds(timeout)))
-
-    def request(
-        self, name: str, payload: Payload, *, attributes: Attributes | None = None, timeout: float = 2
-    ) -> Event:
-        reply = Handle(
-            "item",
-            "request",
-            self._handle,
-            c_text(name),
-            Message(payload, attributes=attributes),
-            milliseconds(timeout),
-        )
-        return event_of(reply.item)
-
-    def respond(self, pattern: str, group: str = "") -> Responder:
-        return Responder(Handle("subscription", "respond", self._handle, c_text(pattern), c_text(group)))
-
-    def close(self, timeout: float = 10) -> None:
-        """Raises Timeout if other peers have not acknowledged all events."""
-        call("peer_close", self._handle, milliseconds(timeout))
+    wait_joined = _blocking(ops.Peer.wait_joined)
+    topic = _wrapping(ops.Peer.topic, Topic)
+    subscribe = _wrapping(ops.Peer.subscribe, Subscription)
+    queue = _wrapping(ops.Peer.queue, Queue)
+    request = _blocking(ops.Peer.request)
+    respond = _wrapping(ops.Peer.respond, Responder)
+    close = _blocking(ops.Peer.close)
 
     def __enter__(self) -> Peer:
         return self
 
     def __exit__(self, *_: Any) -> None:
         self.close()
+
+
+def connect(name: str | None = None, *, timeout: float = 10) -> Peer:
+    """Uses the node on this host through its control socket. That needs no network key.
+
+    `name` selects one of several nodes, as $BOATO_NODE_NAME does. $BOATO_SOCKET names a socket.
+    """
+    return Peer.__new__(Peer)._adopt(run(_remote.Peer(find_node(name)).identify(timeout)))

@@ -1,48 +1,60 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The API for asyncio. Subscriptions wait in the event loop, and the other calls on its default executor.
+"""The API for asyncio. The arguments are those of the blocking classes.
 
-    async with await boato.aio.Peer.start(join="127.0.0.1:7470") as peer:
+    async with await boato.aio.connect() as peer:
         async for event in await peer.subscribe("news"):
             print(event.text)
 
-The arguments are those of the blocking classes. Cancelling a call does not undo it.
+Calls wait in the event loop. A cancelled get() takes nothing. A cancelled publish, put or ack may still take effect.
+An embedded peer uses the default executor for four calls: start, close, commit and seek.
 """
 from __future__ import annotations
 
 import asyncio
-import os
-from typing import Any, Callable, Coroutine, Generic, ParamSpec, TypeVar
+import inspect
+import logging
+from typing import Any, Callable, Concatenate, Coroutine, Generic, ParamSpec, TypeVar
 
-from . import _messages, _peer
-from ._library import Error, Timeout
-from ._messages import Event, Request
+from . import _operations as ops
+from . import _peer, _remote
+from ._connection import find_node
+from ._errors import Error, MissedEvents
+from ._facade import Facade, described_by
+from ._messages import Event
+from ._steps import Steps, run_async
 
 P = ParamSpec("P")
 T = TypeVar("T")
 R = TypeVar("R")
+Inner = TypeVar("Inner")
+Self = TypeVar("Self", bound="_Stream[Any]")
+
+_callbacks: set[asyncio.Task[None]] = set()  # the event loop holds its tasks only weakly
 
 
-def _wrapped(function: Callable[P, T], wrap: Callable[[T], R]) -> Callable[P, Coroutine[Any, Any, R]]:
-    async def run(*arguments: P.args, **options: P.kwargs) -> R:
-        return wrap(await asyncio.to_thread(function, *arguments, **options))
-    return run
+def _wrapping(operation: Callable[Concatenate[Inner, P], Steps[T]],
+              wrap: Callable[[T], R]) -> Callable[Concatenate[Facade[Inner], P], Coroutine[Any, Any, R]]:
+    async def method(self: Facade[Inner], /, *arguments: P.args, **options: P.kwargs) -> R:
+        await asyncio.sleep(0)  # a caller that never has to wait must not starve the other tasks
+        return wrap(await run_async(getattr(self._inner, operation.__name__)(*arguments, **options)))
+    return described_by(operation, method)
 
 
-def _in_thread(function: Callable[P, T]) -> Callable[P, Coroutine[Any, Any, T]]:
+def _coroutine(
+    operation: Callable[Concatenate[Inner, P], Steps[T]]
+) -> Callable[Concatenate[Facade[Inner], P], Coroutine[Any, Any, T]]:
     def same(value: T) -> T:
         return value
+    return _wrapping(operation, same)
 
-    return _wrapped(function, same)
 
+class _Iterable(Generic[R]):
+    get: Callable[..., Coroutine[Any, Any, R]]
 
-class _Stream(Generic[T]):
-    async def get(self) -> T:
-        raise NotImplementedError
-
-    def __aiter__(self) -> _Stream[T]:
+    def __aiter__(self) -> _Iterable[R]:
         return self
 
-    async def __anext__(self) -> T:
+    async def __anext__(self) -> R:
         try:
             return await self.get()
         except Error as error:
@@ -51,100 +63,117 @@ class _Stream(Generic[T]):
             raise StopAsyncIteration from None
 
 
-class _Polled(_Stream[T]):
-    def __init__(self, source: _peer.ItemSource, take: Callable[[float], T]) -> None:
-        self._source, self._take = source, take
-
-    async def get(self) -> T:
-        await asyncio.sleep(0)  # a busy subscription must not starve the other tasks
-        while True:
-            try:
-                return self._take(0)
-            except Timeout:
-                await self._readable()
-
-    async def _readable(self) -> None:
-        # The copy stays open if another task closes the subscription. The timer lets get() notice that.
-        loop, woken, descriptor = asyncio.get_running_loop(), asyncio.Event(), os.dup(self._source.fileno())
-        loop.add_reader(descriptor, woken.set)
-        timer = loop.call_later(0.5, woken.set)
-        try:
-            await woken.wait()
-        finally:
-            timer.cancel()
-            loop.remove_reader(descriptor)
-            os.close(descriptor)
+class _Stream(_Iterable[R]):
+    _inner: Any
 
     def close(self) -> None:
-        self._source.close()
+        self._inner.close()
 
-    async def __aenter__(self: R) -> R:
+    def each(self: Self, callback: Callable[[Any], object]) -> Self:
+        """Calls `callback` for each one, in a task of its own. It may be a coroutine function."""
+        _callbacks.add(task := asyncio.create_task(self._serve(callback)))
+        task.add_done_callback(_callbacks.discard)
+        return self
+
+    async def _serve(self, callback: Callable[[R], object]) -> None:
+        while True:
+            try:
+                item = await self.get()
+            except Error as error:
+                if error.code != "closed":
+                    logging.getLogger("boato").error("%s", error)
+                if isinstance(error, MissedEvents):
+                    continue
+                return
+            try:
+                if inspect.isawaitable(result := callback(item)):
+                    await result
+            except Exception:
+                logging.getLogger("boato").exception("a callback has failed")
+            del item  # an unanswered request goes to another responder
+
+    async def __aenter__(self: Self) -> Self:
         return self
 
     async def __aexit__(self, *_: Any) -> None:
         self.close()
 
 
-class Subscription(_Polled[Event]):
-    def __init__(self, blocking: _peer.Subscription) -> None:
-        super().__init__(blocking, blocking.get)
-        self.commit = _in_thread(blocking.commit)
+class Subscription(Facade[ops.Subscription], _Stream[Event]):
+    item = _coroutine(ops.Subscription.item)
+    get = _coroutine(ops.Subscription.get)
+    commit = _coroutine(ops.Subscription.commit)
+    seek = _coroutine(ops.Subscription.seek)
 
 
-class Responder(_Polled[Request]):
-    def __init__(self, blocking: _peer.Responder) -> None:
-        super().__init__(blocking, blocking.get)
+class Responder(Facade[ops.Source[ops.Request]], _Stream[ops.Request]):
+    async def get(self, timeout: float | None = None) -> ops.Request:
+        await asyncio.sleep(0)
+        return await run_async(self._inner.item(timeout))
 
 
-class Topic:
-    def __init__(self, blocking: _peer.Topic) -> None:
-        self.publish = _in_thread(blocking.publish)
-        self.wait_subscribers = _in_thread(blocking.wait_subscribers)
+class Publication(Facade[ops.Publication]):
+    wait = _coroutine(ops.Publication.wait)
 
 
-class Lease:
-    def __init__(self, blocking: _messages.Lease) -> None:
-        self._blocking, self.event, self.tries = blocking, blocking.event, blocking.tries
-        self.ack = _in_thread(blocking.ack)
-        self.nack = _in_thread(blocking.nack)
-        self.extend = _in_thread(blocking.extend)
+class Topic(Facade[ops.Topic]):
+    send = _wrapping(ops.Topic.send, Publication)
+    publish = _coroutine(ops.Topic.publish)
+    wait_subscribers = _coroutine(ops.Topic.wait_subscribers)
+
+
+class Lease(Facade[ops.Lease]):
+    def __init__(self, inner: ops.Lease) -> None:
+        super().__init__(inner)
+        self.event, self.tries = inner.event, inner.tries
+
+    # These three send their request before they first wait, so a cancellation cannot leave finished work unsettled.
+    async def ack(self, timeout: float = 10) -> None:
+        await run_async(self._inner.ack(timeout))
+
+    async def nack(self, delay: float = 0, timeout: float = 10) -> None:
+        await run_async(self._inner.nack(delay, timeout))
+
+    async def extend(self, by: float, timeout: float = 10) -> None:
+        await run_async(self._inner.extend(by, timeout))
 
     async def __aenter__(self) -> Lease:
         return self
 
     async def __aexit__(self, failure: type[BaseException] | None, *_: Any) -> None:
-        await asyncio.to_thread(self._blocking.__exit__, failure)
+        await run_async(self._inner.leave(failure is not None))
 
 
-class Queue(_Stream[Lease]):
-    def __init__(self, blocking: _peer.Queue) -> None:
-        self._blocking = blocking
-        self.put = _in_thread(blocking.put)
-
-    async def get(self) -> Lease:
-        while True:
-            try:
-                return Lease(await asyncio.to_thread(self._blocking.get, 0.5))
-            except Timeout:
-                continue
+class Queue(Facade[ops.Queue], _Iterable[Lease]):
+    put = _coroutine(ops.Queue.put)
+    get = _wrapping(ops.Queue.get, Lease)
 
 
-class Peer:
-    def __init__(self, blocking: _peer.Peer) -> None:
+class Peer(Facade[ops.Peer]):
+    def __init__(self, blocking: _peer.Peer | ops.Peer) -> None:
+        super().__init__(blocking._inner if isinstance(blocking, _peer.Peer) else blocking)
         self.id, self.address = blocking.id, blocking.address
-        self.topic = _wrapped(blocking.topic, Topic)
-        self.subscribe = _wrapped(blocking.subscribe, Subscription)
-        self.queue = _wrapped(blocking.queue, Queue)
-        self.request = _in_thread(blocking.request)
-        self.respond = _wrapped(blocking.respond, Responder)
-        self.close = _in_thread(blocking.close)
 
     @staticmethod
     async def start(*arguments: Any, **options: Any) -> Peer:
+        """Takes the arguments of boato.Peer."""
         return Peer(await asyncio.to_thread(_peer.Peer, *arguments, **options))
+
+    wait_joined = _coroutine(ops.Peer.wait_joined)
+    topic = _wrapping(ops.Peer.topic, Topic)
+    subscribe = _wrapping(ops.Peer.subscribe, Subscription)
+    queue = _wrapping(ops.Peer.queue, Queue)
+    request = _coroutine(ops.Peer.request)
+    respond = _wrapping(ops.Peer.respond, Responder)
+    close = _coroutine(ops.Peer.close)
 
     async def __aenter__(self) -> Peer:
         return self
 
     async def __aexit__(self, *_: Any) -> None:
         await self.close()
+
+
+async def connect(name: str | None = None, *, timeout: float = 10) -> Peer:
+    """Uses the node on this host, as boato.connect() does."""
+    return Peer(await run_async(_remote.Peer(find_node(name)).identify(timeout)))

@@ -1,0 +1,28 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The exceptions of the package."""
+from __future__ import annotations
+
+from typing import Any
+
+
+class Error(Exception):
+    """A call has failed. `code` names the kind, such as "no_quorum"."""
+
+    def __init__(self, code: str, detail: str) -> None:
+        super().__init__(detail)
+        self.code = code
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), (self.code, str(self))
+
+
+class Timeout(Error, TimeoutError):
+    """The time is over. A publish may still take effect."""
+
+
+class MissedEvents(Error):
+    """Iteration over a subscription has met a gap. The subscription goes on."""
+
+
+def error_of(code: str, detail: str) -> Error:
+    return (Timeout if code == "timeout" else Error)(code, detail)
