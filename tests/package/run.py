@@ -7,6 +7,8 @@ boato, publishes as the user nobody, and also builds a C++ program through Fetch
 """
 import glob
 import os
+import pathlib
+import re
 import tarfile
 
 from harness import BUILD, SOURCE, LabTest, Process, main
@@ -78,6 +80,9 @@ class Packages(LabTest):
             files,
         )
         self.check_unit(root)
+        for page in pathlib.Path(f"{root}/usr/share/doc/boato").rglob("*.md"):
+            for target in re.findall(r"\]\(([\w./-]+)[#)]", page.read_text()):
+                self.assertTrue((page.parent / target).exists(), f"{page} links to {target}")
         self.call(f"{root}/usr/bin/boato", "--config", f"{root}/etc/boato/boato.toml", "config", "check")
         address = self.start_node(root)
 

@@ -29,6 +29,27 @@ foreach(program IN ITEMS boato_node boato-sim boato-bench boato-topo boato-check
   endif()
 endforeach()
 
+if(TARGET boato_node)
+  set(extras ${PROJECT_SOURCE_DIR}/tools/package)
+  install(FILES ${extras}/boato.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME boato)
+  install(FILES ${extras}/boato.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions RENAME _boato)
+  install(FILES ${extras}/boato.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
+  # The prefix is known only when the install runs.
+  install(CODE "
+    file(READ \"${extras}/boato.service\" unit)
+    cmake_path(APPEND CMAKE_INSTALL_PREFIX \"${CMAKE_INSTALL_BINDIR}\" boato OUTPUT_VARIABLE program)
+    string(REPLACE /usr/bin/boato \"\${program}\" unit \"\${unit}\")
+    file(WRITE \"${PROJECT_BINARY_DIR}/boato.service\" \"\${unit}\")")
+  install(FILES ${PROJECT_BINARY_DIR}/boato.service DESTINATION lib/systemd/system)
+  # The manual pages are the program's help, so the program must run on this machine.
+  find_program(BOATO_PYTHON python3)
+  if(BOATO_PYTHON AND NOT CMAKE_CROSSCOMPILING)
+    install(CODE "execute_process(COMMAND_ERROR_IS_FATAL ANY COMMAND \"${BOATO_PYTHON}\" \"${extras}/man_pages.py\"
+      \"$<TARGET_FILE:boato_node>\" \"${PROJECT_BINARY_DIR}/man\")")
+    install(DIRECTORY ${PROJECT_BINARY_DIR}/man/ DESTINATION ${CMAKE_INSTALL_MANDIR})
+  endif()
+endif()
+
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/boato)
 install(EXPORT boato FILE boatoTargets.cmake NAMESPACE boato:: DESTINATION ${package_dir})
 configure_package_config_file(tools/cmake/boatoConfig.cmake.in boatoConfig.cmake INSTALL_DESTINATION ${package_dir})
