@@ -359,10 +359,11 @@ if(BOATO_BUILD_TESTS)
   endif()
 
   # These suites run only in tools/check --all.
-  foreach(suite IN ITEMS cli.admin cli.backup cli.health cli.lifecycle cli.ordered cli.ordered_disk cli.outsiders
-                         cli.queue_faults
-                         cli.no_loss cli.replacement crash.disks crash.kills networks.distance networks.relayed
-                         walk.seeds)
+  foreach(suite IN ITEMS cli.admin cli.amqp_operation cli.backup cli.causal cli.durable cli.fleet cli.health
+                         cli.kafka_failures cli.lifecycle cli.many_names cli.mqtt_failures cli.no_loss cli.nodes
+                         cli.ordered cli.ordered_disk cli.outsiders cli.queue_examples cli.queue_faults cli.read_rights
+                         cli.replacement cli.routing cli.swarm32 cli.uniform crash.disks crash.kills networks.direct
+                         networks.distance networks.relayed walk.seeds)
     if(TEST ${suite})
       set_property(TEST ${suite} APPEND PROPERTY LABELS slow)
     endif()
