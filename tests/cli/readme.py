@@ -12,7 +12,7 @@ import re
 
 from harness import BIN, SOURCE, LabTest, Process, main
 
-PORTS = "7470 1883 1884 5672 5673 5674 9092 9093 9094".split()
+PORTS = "7470 1883 1884 5672 5673 5674 9092 9093 9094 9470".split()
 
 
 def blocks_of(page):

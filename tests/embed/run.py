@@ -6,7 +6,7 @@ import pathlib
 import re
 import shlex
 
-from harness import BUILD, SOURCE, LabTest, Process, library_variables, main
+from harness import BOATO, BUILD, SOURCE, LabTest, Process, library_variables, main
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 
@@ -37,6 +37,19 @@ class Embedding(LabTest):
     def test_the_python_package(self):
         self.exchange("python", "/usr/bin/python3", f"{HERE}/python_api.py",
                       env={**library_variables(), "BOATO_JOIN": self.node.address})
+
+    def test_the_python_of_the_tutorial(self):
+        code = re.search(r"```python\n(.*?)```", pathlib.Path(SOURCE, "docs/tutorial.md").read_text(), re.S)[1]
+        result = self.lab.run("-c", code, program="/usr/bin/python3", env=library_variables())
+        self.assertEqual(result.ok().text, "lamp\nresize 18\n")
+
+    def test_the_reference_pages_are_current(self):
+        self.lab.run(f"{SOURCE}/tools/dev/references.py", BOATO, "pages", program="/usr/bin/python3",
+                     env=library_variables()).ok()
+        for name in ("commands", "configuration", "python"):
+            self.assertEqual(pathlib.Path(self.lab.path(f"pages/{name}.md")).read_text(),
+                             pathlib.Path(SOURCE, f"docs/reference/{name}.md").read_text(),
+                             "run tools/dev/references.py")
 
     def test_forked_workers_never_repeat_a_nonce(self):
         """Two Ed25519 signatures with the same first half disclose the key."""

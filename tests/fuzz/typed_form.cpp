@@ -2,9 +2,9 @@
 // Any text as each typed form: it is refused, or its value prints as a text that reads back as that value.
 #include "node/format/event_format.hpp"
 #include "node/format/item_json.hpp"
-#include "node/format/start_text.hpp"
 #include "node/http/http_server.hpp"
 #include "node/util/join_texts.hpp"
+#include "node/util/start_text.hpp"
 #include "node/util/text.hpp"
 #include "node/util/unicode.hpp"
 #include "node/util/units.hpp"
