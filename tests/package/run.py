@@ -15,6 +15,7 @@ from harness import BUILD, SOURCE, LabTest, Process, main
 
 EMBED = f"{SOURCE}/tests/embed"
 INSTALL = os.environ.get("BOATO_INSTALL") == "1"
+DATA = ["--data-dir", "data"]
 
 
 class Packages(LabTest):
@@ -39,7 +40,7 @@ class Packages(LabTest):
         if INSTALL:
             self.member = ["setpriv", "--reuid=nobody", "--regid=nogroup", "--groups=boato", "env", "-i", boato]
             service = ["setpriv", "--reuid=boato", "--regid=boato", "--init-groups", "env", "-i"]
-        options = ["--data-dir", "/var/lib/boato", "--set", "node.socket_group=boato"] if INSTALL else []
+        options = ["--data-dir", "/var/lib/boato", "--set", "node.socket_group=boato"] if INSTALL else DATA
         node = Process(self.lab, "node", [*service, boato, "node", "--listen", "127.0.0.1:0", *options])
         node.need(node.lines, "its ready line")
         self.addCleanup(node.stop)
