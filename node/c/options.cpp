@@ -126,7 +126,7 @@ Result<PublishOptions> delivery_options(PublishOptions options, boato_options gi
     PeerId id;
     return from_text(text, id) ? std::optional{Target::peer(id)} : std::nullopt;
   });
-  reader.read("expect", options.expect, parse_count);
+  if (reader.has("expect")) reader.read("expect", options.expect.emplace(), parse_count);
   reader.read_word("receipt", options.receipt, {"contract", "accepted", "stored", "ordered", "all"});
   return reader.finish(std::move(options));
 }

@@ -50,14 +50,18 @@ struct Reporter {
   std::shared_ptr<Outcomes> outcomes;
   std::uint64_t tag = 0;
 
+  void operator()(const Result<void>& result) const {
+    outcomes->put({tag, 0, result ? std::nullopt : std::optional{result.error()}});
+  }
+
   template <class Value>
-  void operator()(Result<Value> result) const {
+  void operator()(Result<Value> result) const requires(!std::is_void_v<Value>) {
     Outcome outcome{tag};
     if (!result) {
       outcome.error = result.error();
     } else if constexpr (std::is_same_v<Value, Receipt>) {
       outcome.number = result->number;
-    } else if constexpr (!std::is_void_v<Value>) {
+    } else {
       using Public = std::conditional_t<std::is_same_v<Handle, OwnedItem>, boato_item, Handle>;
       outcome.make_handle = [value = std::make_shared<Value>(std::move(*result))]() -> Public* {
         return new Handle{std::move(*value)};

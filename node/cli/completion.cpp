@@ -62,7 +62,8 @@ std::string_view names_for(const std::string& command, const std::string& option
       {"topic NAME", "topics"},    {"queue NAME", "queues"},  {"queue TO", "queues"},
       {"--dead-letter", "queues"}, {"--ack-queue", "queues"}, {"nodes NAME", "nodes"},
       {"PEER", "nodes"},           {"--to", "nodes"},         {"--publisher", "nodes"}};
-  for (const std::string& key : {command + ' ' + option, option})
+  const std::string qualified = command + ' ' + option;
+  for (const std::string& key : {qualified, option})
     if (const auto kind = kinds.find(key); kind != kinds.end()) return kind->second;
   return {};
 }

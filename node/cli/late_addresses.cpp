@@ -35,7 +35,7 @@ std::optional<std::string> absent_listen_address(const Config& config) {
   for (const ConfigKey& key : config_keys())
     if (key.key.ends_with("listen"))
       for (const std::string& address : config.value(key.key).texts)
-        if (const std::string host = host_part_of(address); is_absent_here(host)) return host;
+        if (std::string host = host_part_of(address); is_absent_here(host)) return host;
   return std::nullopt;
 }
 

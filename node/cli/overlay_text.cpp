@@ -48,7 +48,7 @@ using RankedRow = std::pair<double, std::vector<std::string>>;
 
 RankedRow node_row(const Json& node) {
   const bool is_up = node.value("state", "") == "up";
-  return {is_up ? 0 : 1,
+  return {is_up ? 0.0 : 1.0,
           {words_in(node, "name"), words_in(node, "state"), words_in(node, "kind"), words_in(node, "site"),
            figure_of(node, "replicas"), is_up ? figure_of(node, "published_per_s") : "-",
            node.contains("store") ? size_in(node["store"], "bytes") : "-"}};

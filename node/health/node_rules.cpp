@@ -155,7 +155,7 @@ void check_settings(const Overlay& overlay, std::vector<Problem>& out) {
         return peer.answered ? Vote{{peer.info.version, 1}} : Vote{};
       },
       [](const std::string& own, const std::string& common) {
-        return "It runs " + own + ", and most nodes run " + common + '.';
+        return "It runs " + own + ", while other nodes run " + common + '.';
       },
       out);
 }

@@ -45,6 +45,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   static_cast<void>(settings_of({.hold = Hold::checkpoint, .note = std::string{text(input)}}));
   static_cast<void>(decode_hello(input));
   if (const std::optional<Update> update = decode_update(input))
-    for (const Grant& grant : update->grants) static_cast<void>(grant.message.view());
+    for (const queue::Grant& grant : update->grants) static_cast<void>(grant.message.view());
   return 0;
 }
