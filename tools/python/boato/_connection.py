@@ -73,6 +73,7 @@ class Connection(Channel):
         weakref.finalize(self, self._socket.close)
         self._ids = itertools.count(1)
         self._unsent, self._unread = bytearray(), bytearray()
+        self._is_flushing = False
         self._listeners: dict[int, Callable[[Json], None]] = {}
         self.failure: Error | None = None
 
@@ -117,6 +118,10 @@ class Connection(Channel):
             self._fail(Error("closed", "the connection is closed"))
 
     def _flush(self) -> None:
+        # The garbage collector may drop a lease in the middle of this call, and the lease then sends a request.
+        if self._is_flushing:
+            return
+        self._is_flushing = True
         try:
             while self._unsent:
                 del self._unsent[:self._socket.send(self._unsent, socket.MSG_NOSIGNAL)]
@@ -124,6 +129,8 @@ class Connection(Channel):
             pass
         except OSError:
             self._unsent.clear()  # reading finds the end, behind the node's last answers
+        finally:
+            self._is_flushing = False
 
     def _receive(self) -> bool:
         self._flush()
