@@ -45,7 +45,7 @@ constexpr ConfigKey keys[] = {
     {"network.punch", Kind::flag, "true", false, "try to replace relayed links by direct ones through NATs"},
 
     {"http.listen", Kind::text, "", false,
-     "address for the live page, /metrics, /healthz and /readyz; a port alone means loopback; empty: "
+     "address for the console, /metrics, /healthz and /readyz; a port alone means loopback; empty: "
      "disabled"},
     {"http.metrics_listen", Kind::text, "", false,
      "address for /metrics, /healthz and /readyz without the page"},
