@@ -44,8 +44,10 @@ class Embedding(LabTest):
         self.assertEqual(result.ok().text, "lamp\nresize 18\n")
 
     def test_the_reference_pages_are_current(self):
-        self.lab.run(f"{SOURCE}/tools/dev/references.py", BOATO, "pages", program="/usr/bin/python3",
-                     env=library_variables()).ok()
+        # Python may need the sanitizer's runtime preloaded, but the program that it starts has its own.
+        script = ("import os, runpy; os.environ.pop('LD_PRELOAD', None); "
+                  f"runpy.run_path('{SOURCE}/tools/dev/references.py', run_name='__main__')")
+        self.lab.run("-c", script, BOATO, "pages", program="/usr/bin/python3", env=library_variables()).ok()
         for name in ("commands", "configuration", "python"):
             self.assertEqual(pathlib.Path(self.lab.path(f"pages/{name}.md")).read_text(),
                              pathlib.Path(SOURCE, f"docs/reference/{name}.md").read_text(),
