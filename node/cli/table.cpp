@@ -3,13 +3,11 @@
 
 #include "node/util/printable.hpp"
 #include "node/util/unicode.hpp"
-#include "node/util/units.hpp"
 
 #include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <iterator>
 #include <numeric>
 #include <sstream>
@@ -105,9 +103,7 @@ TableLayout table_layout(const TableRows& rows, std::size_t columns) {
 std::size_t output_columns() {
   if (winsize window{}; ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0)
     return window.ws_col > 0 ? window.ws_col : 80;
-  const char* variable = std::getenv("COLUMNS");
-  const std::uint64_t columns = parse_count(variable == nullptr ? "" : variable).value_or(0);
-  return columns > 0 ? columns : SIZE_MAX;
+  return SIZE_MAX;
 }
 
 std::string table(TableRows rows, std::size_t columns) {

@@ -11,7 +11,7 @@ namespace boato {
 
 using TableRows = std::vector<std::vector<std::string>>;
 
-// The width of stdout if it is a terminal, or else of $COLUMNS. SIZE_MAX if neither limits it.
+// The width of stdout if it is a terminal. Otherwise SIZE_MAX, because scripts read whole rows.
 [[nodiscard]] std::size_t output_columns();
 // Columns are as wide as their widest cell. If they do not fit, peer ids are shortened, and the cells of the
 // widest columns wrap.

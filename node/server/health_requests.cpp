@@ -33,6 +33,9 @@ Result<void> resolve_incidents(Hub& hub, const std::string& topic) {
 Result<Json> answer_health_request(Hub& hub, const Json& request) {
   if (text_in(request, "do") == "overlay")
     return health::view_json(*hub.health().recent(), text_in(request, "view"), text_in(request, "name"));
+  // Such a node knows only itself, and would find no problem.
+  if (!hub.peer().ready(Duration{0}))
+    return Error{Errc::unreachable, "this node has not joined an overlay yet: run 'boato doctor net'"};
   if (request.contains("resolve"))
     if (const auto resolved = resolve_incidents(hub, text_in(request, "resolve")); !resolved)
       return resolved.error();

@@ -71,6 +71,10 @@ class Commands(LabTest):
             if command == "topic ls":
                 self.assertIn(long_name, "".join(line.split(" ")[0] for line in output.splitlines()))
 
+    def test_a_pipe_gets_whole_rows_whatever_columns_says(self):
+        env = {**self.node.env, "COLUMNS": "20"}
+        self.assertEqual(self.lab.run("topic", "ls", env=env).ok().text, self.node.run("topic", "ls").ok().text)
+
     def test_the_help_lists_each_command_once(self):
         names = re.findall(r"^  ([a-z][a-z-]+) +[a-z]", self.lab.run("--help").ok().text, re.M)
         self.assertEqual(sorted(names), sorted(self.lab.run("__complete", "").text.split()))
@@ -99,6 +103,11 @@ class Refusals(LabTest):
         node = self.lab.node("a", "--set", f"access.authority={authority}", disk=True)
         for ending in (("-W", "1s"), ("-C", "0"), ("-C", "1", "-W", "1s")):
             self.assertEqual(node.run("sub", "news", *ending).code, REFUSED, ending)
+
+    def test_a_node_that_has_not_joined_is_not_healthy(self):
+        node = self.lab.node("a", join=self.lab.address(), wait=False)
+        until(lambda: node.run("status", "--json").code == 0, "the node answers")
+        self.need_exit(node.run("health"), 3, "not joined")
 
     def test_the_doctor_of_a_denied_node_names_the_denial(self):
         a, b = self.lab.cluster(names="ab")

@@ -11,7 +11,7 @@ USER boato
 ENV BOATO_NODE_DATA_DIR=/var/lib/boato BOATO_NODE_SOCKET_GROUP=boato
 VOLUME /var/lib/boato
 EXPOSE 7470
-HEALTHCHECK CMD ["boato", "status"]
+HEALTHCHECK CMD ["boato", "status", "--json"]
 ENTRYPOINT ["boato"]
 # Give it a key, such as: -v ./network.key:/network.key:ro -e BOATO_NETWORK_KEY_FILE=/network.key
 CMD ["node", "--listen", "0.0.0.0:7470"]
