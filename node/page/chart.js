@@ -65,5 +65,7 @@ export class HistoryChart {
 
   close() {
     this.#chart?.destroy();
+    // An answer may still arrive for a closed view.
+    this.#chart = undefined;
   }
 }

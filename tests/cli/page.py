@@ -12,6 +12,12 @@ from harness import LabTest, Process, library_variables, main, until
 
 HOSTILE = "<img src=x>"
 MQTT_CONNECT = b"\x10\x13\0\x04MQTT\x04\x02\0\0\0\x07meter-7"
+HOLD_OVERVIEW = """const original = fetch;
+window.fetch = async (url, options) => {
+  const answer = await original(url, options);
+  if (url.includes("overview")) await new Promise((resolve) => { window.release = resolve; });
+  return answer;
+};"""
 
 
 class Console(LabTest):
@@ -115,6 +121,17 @@ class Console(LabTest):
         page.press("Dark theme")
         page.open(node)
         page.find("html[data-theme=dark]")
+
+    def test_an_answer_for_a_closed_view_is_ignored(self):
+        page, node = self.page, self.lab.node("a", "--http", "0")
+        page.open(node)
+        page.shows(".tile", "Nodes up")
+        page.driver.execute_script(HOLD_OVERVIEW)
+        until(lambda: page.driver.execute_script("return 'release' in window"), "a request is held")
+        page.press("Nodes")
+        page.shows("h1", "Nodes")
+        page.driver.execute_script("release()")
+        page.shows("td", "storage")
 
     def test_it_opens_a_simulated_topology_also_without_its_libraries(self):
         page, node = self.page, self.lab.node("a", "--http", "0")
