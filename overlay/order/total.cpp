@@ -151,6 +151,7 @@ void TotalOrder::begin(std::uint64_t number, std::uint64_t generation) {
   }
   next_ = number;
   first_ = true;
+  subscribed_at_ = never;
   old_.reset();
   old_below_ = 0;
   while (!runs_.empty() && runs_.front().number < next_) {  // their payload is not waited for
@@ -391,7 +392,8 @@ void TotalOrder::plan(Time now) {
   if (planned_for_ == next_ && (hole ? hole_at_ : ask_at_) != never) return;
   planned_for_ = next_;
   // Who begins later than at 1 was told where, and is owed all from there on.
-  const bool beginning = (first_ && next_ == 1) || next_ < old_below_;
+  const bool awaits_first = subscribed_at_ < now - config_.hole_at_first;
+  const bool beginning = (first_ && next_ == 1 && !awaits_first) || next_ < old_below_;
   hole_at_ = hole ? now + (beginning ? config_.hole_at_first : config_.hole_wait) : never;
   ask_at_ = hole ? never : now + config_.ask_after;
   hole_since_ = now;

@@ -82,6 +82,8 @@ class TotalOrder {
   // The application takes events from this number on, of the log of this generation (0: of whichever comes
   // first): one that was founded later begins anew.
   void begin(std::uint64_t number, std::uint64_t generation = 0);
+  // The subscription is for new events only. If it sees no number for a while, number 1 is still to come.
+  void note_subscribed(Time now) { subscribed_at_ = now; }
   [[nodiscard]] bool begun() const { return next_ != 0; }
   void end();            // it takes none any more
   void follow_others();  // end(), and other voters number from here on: their log may be an older one
@@ -189,6 +191,7 @@ class TotalOrder {
   std::vector<NumberedRun> refused_;  // those whose place has not come, or whose stream is not known here
   std::uint64_t next_ = 0;            // the number that is due; 0: no events are taken
   std::uint64_t generation_ = 0;
+  Time subscribed_at_ = never;
   bool heard_ = false;  // of any generation
   bool first_ = true;   // nothing has gone out since begin()
   std::optional<OldLog> old_;

@@ -30,7 +30,10 @@ class HaveWriter {
 
   // False, and nothing is written: no room, or have_entries_max. `runs` as in HaveEntry (checked).
   bool add(StreamTag tag, Seq upto, std::span<const SeqRange> runs);
-  bool add(const Stream& stream) { return add(stream.tag(), stream.frontier(), stream.above().ranges()); }
+  bool add(const Stream& stream) {
+    const auto runs = stream.above().ranges();
+    return add(stream.tag(), stream.frontier(), runs.first(std::min(runs.size(), RangeSet::ranges_max)));
+  }
 
   [[nodiscard]] Bytes written() const { return Bytes{room_}.first(used_); }
   [[nodiscard]] std::size_t entries() const { return entries_; }

@@ -18,15 +18,16 @@ namespace boato {
 class RangeSet {
  public:
   static constexpr std::size_t ranges_max = 64;  // x 16 B = 1 KiB a stream
+  static constexpr std::size_t wide_ranges_max = 4096;
 
   // Adds a run and joins what it touches. False, and nothing changes: it would be one run too many.
-  bool add(SeqRange range) {
+  bool add(SeqRange range, std::size_t limit = ranges_max) {
     const auto first =
         std::ranges::lower_bound(ranges_, range.first, {}, [](const SeqRange& r) { return touch(r.last); });
     auto last = first;
     while (last != ranges_.end() && last->first <= touch(range.last)) ++last;
     if (first == last) {
-      if (ranges_.size() == ranges_max) return false;
+      if (ranges_.size() >= limit) return false;
       ranges_.insert(first, range);
       return true;
     }
@@ -54,7 +55,7 @@ class RangeSet {
   void clear() { ranges_.clear(); }
 
   void check_invariants() const {
-    BOATO_CHECK(ranges_.size() <= ranges_max);
+    BOATO_CHECK(ranges_.size() <= wide_ranges_max);
     for (std::size_t i = 0; i < ranges_.size(); ++i) {
       BOATO_CHECK(ranges_[i].first <= ranges_[i].last);
       BOATO_CHECK(i == 0 || touch(ranges_[i - 1].last) < ranges_[i].first);

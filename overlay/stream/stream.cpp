@@ -36,7 +36,7 @@ void Stream::account(SeqRange range, Fresh& fresh) {
       frontier_ = fresh.pieces[i].last;
       begun_ = true;
       settle();
-    } else if (!above_.add(fresh.pieces[i])) {
+    } else if (!above_.add(fresh.pieces[i], runs_max())) {
       fresh.count = i;
       fresh.refused = true;
       break;
@@ -66,7 +66,7 @@ void Stream::refit(std::span<const SeqRange> held) {
     if (run.first > run.last) continue;
     if (run.first == next(frontier_))
       frontier_ = run.last;
-    else if (!above_.add(run))
+    else if (!above_.add(run, runs_max()))
       break;
   }
   settle();

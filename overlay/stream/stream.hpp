@@ -75,6 +75,8 @@ class Stream {
   // and frontiers of two members say nothing of each other.
   [[nodiscard]] bool sparse() const { return sparse_; }
   void make_sparse() { sparse_ = true; }
+  // Allows many more runs. Without a publisher, no member may be able to close the holes of a sparse stream.
+  void widen() { wide_ = true; }
   // Forgets what was accounted for above the frontier, but for these runs.
   void refit(std::span<const SeqRange> held);
 
@@ -95,12 +97,16 @@ class Stream {
 
   void check_invariants() const {
     above_.check_invariants();
+    BOATO_CHECK(above_.size() <= runs_max());
     BOATO_CHECK(above_.empty() || above_.ranges().front().first.raw() - 1 > frontier_.raw());
     BOATO_CHECK(floor_.raw() == 0 || frontier_.raw() >= floor_.raw() - 1);
   }
 
  private:
   void settle();  // takes runs that touch the frontier into it
+  [[nodiscard]] std::size_t runs_max() const {
+    return wide_ ? RangeSet::wide_ranges_max : RangeSet::ranges_max;
+  }
   StreamTag tag_;
   StreamKey key_;
   Seq frontier_;
@@ -108,6 +114,7 @@ class Stream {
   RangeSet above_;
   bool named_ = false;
   bool sparse_ = false;
+  bool wide_ = false;
   bool begun_ = false;
 };
 

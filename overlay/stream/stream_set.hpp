@@ -85,6 +85,9 @@ class StreamSet {
   void account(Time now, StreamIndex index, SeqRange range, Fresh& fresh);
   void skip(Time now, StreamIndex index, Seq upto);
   bool raise_floor(Time now, StreamIndex index, Seq floor);
+  // Repair still looks for events of the stream. That counts as a change, so their effects go on waiting.
+  void note_search(Time now, StreamIndex index) { touch(now, index.raw()); }
+  void widen(StreamIndex index) { slots_[index.raw()].stream.widen(); }
   void make_sparse(StreamIndex index);  // from now on it is left out of digest(Among::common)
   void refit(Time now, StreamIndex index, std::span<const SeqRange> held);
 

@@ -252,6 +252,11 @@ TEST(SiteWorlds, RecoverFromFailedPublishersAndVoters) {
       {7345, {&SwarmOptions::causal}},
       {7420, {&SwarmOptions::uniform}},  // restarted voters wait for payload that their leader has skipped
       {8801, {&SwarmOptions::targets}},  // NEWS of a stream comes before its publisher's roster entry
+      {8223, {&SwarmOptions::total}},    // the first number is lost in a partition
+      {8301, {&SwarmOptions::causal}},   // a member's ring neighbours are too new to want the offered events
+      {8344, {&SwarmOptions::causal}},   // a dead publisher's events form more than 64 runs
+      {8905, {&SwarmOptions::causal, &SwarmOptions::domains}},  // start positions follow a delivery
+      {6410, {&SwarmOptions::uniform}},  // two members have only sparse changes to compare
       {7700,
        {&SwarmOptions::disks, &SwarmOptions::causal}}};  // start positions pass an event that is held back
   for (const auto& [seed, kinds] : worlds) {

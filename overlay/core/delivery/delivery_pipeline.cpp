@@ -306,6 +306,7 @@ void DeliveryPipeline::start_total_order(Time now, TopicState& topic) {
   } else {
     const std::uint64_t skipped = BOATO_MUTANT(mutant::joiner_starts_late) ? 20 : 0;
     total->begin(newest + 1 + skipped, channel.multicast.mark_generation());
+    total->note_subscribed(now);
   }
   release(now, topic);
 }

@@ -152,7 +152,7 @@ void FrontierSync::on(Time now, const LinkInfo& from, const wire::Frontiers& mes
               wire::Frontiers{context_.tag, 0, frontiers.written(), ranges.written()});
   } else if (unlisted_digest != message.rest) {
     // If only this member has recent changes, they are the likely difference and cheaper to send than ranges.
-    if (message.streams.empty() && now - streams.last_change() <= context_.config.frontiers_lately)
+    if (message.streams.empty() && has_recent_change(now, among))
       compare(now, from.id, fx);
     else
       begin_ranges(from.id, among, fx);
@@ -180,6 +180,18 @@ void FrontierSync::on_new_receiver(Time now, LinkId link, Effects& fx) {
 
 void FrontierSync::on_lag_ended(Time now, LinkId link, Effects& fx) {
   if (receivers_.has(link)) compare(now, link, fx);
+}
+
+// A change of a stream that is not compared must not count, or two members would exchange empty lists in a
+// loop.
+bool FrontierSync::has_recent_change(Time now, StreamSet::Among among) const {
+  bool found = false;
+  context_.streams.each_changed(0, [&](StreamIndex index, const Stream& stream) {
+    if (!is_compared(stream, among)) return true;
+    found = now - context_.streams.last_change(index) <= context_.config.frontiers_lately;
+    return false;
+  });
+  return found;
 }
 
 void FrontierSync::begin_ranges(LinkId with, StreamSet::Among among, Effects& fx) {

@@ -46,6 +46,7 @@ class FrontierSync {
 
  private:
   [[nodiscard]] bool repairs() const { return participation_.joined() && context_.reliable; }
+  [[nodiscard]] bool has_recent_change(Time now, StreamSet::Among among) const;
   void begin_ranges(LinkId with, StreamSet::Among among, Effects& fx);
   void send_have(LinkId to, std::span<StreamIndex> streams, Effects& fx) const;
 

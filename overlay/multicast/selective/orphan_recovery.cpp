@@ -7,7 +7,6 @@
 #include "overlay/wire/target.hpp"
 
 #include <algorithm>
-#include <array>
 #include <map>
 
 namespace boato {
@@ -38,15 +37,14 @@ void add_to_offer(std::vector<OfferPage>& pages, SeqRange run, Time arrived) {
   pages.back().newest = std::max(pages.back().newest, arrived);
 }
 
-// The members of an audience that get an offer. The two ring neighbours ensure that no member is left out.
-// The successor of a random place spreads the events quickly, and past members that have crashed.
-std::array<std::uint64_t, 3> offer_targets(std::span<const std::uint64_t> places, std::uint64_t own_place,
-                                           std::uint64_t random_place) {
-  const auto rank = [&](std::uint64_t place) {
-    return static_cast<std::size_t>(std::ranges::lower_bound(places, place) - places.begin());
-  };
+// The members of an audience that get an offer in a large topic. The two ring neighbours ensure that no
+// member is left out. A random member spreads the events quickly, and past members that have crashed or are
+// too new.
+std::vector<std::uint64_t> sample_of(std::span<const std::uint64_t> places, std::uint64_t own_place,
+                                     std::uint16_t draw) {
   const std::size_t n = places.size();
-  return {places[rank(own_place) % n], places[(rank(own_place) + n - 1) % n], places[rank(random_place) % n]};
+  const auto own = static_cast<std::size_t>(std::ranges::lower_bound(places, own_place) - places.begin());
+  return {places[own % n], places[(own + n - 1) % n], places[n * draw >> 16]};
 }
 
 }  // namespace
@@ -84,10 +82,12 @@ void OrphanRecovery::resend_recent(Time now, StreamIndex stream, Effects& fx) {
 void OrphanRecovery::send_offers(Time now, StreamIndex stream, Effects& fx) {
   const std::vector<Offerable> batches = newest_batches(now, stream);
   std::map<std::uint64_t, std::vector<OfferPage>> offers;
-  const std::uint64_t random_place = rng_.next();
+  const auto draw = static_cast<std::uint16_t>(rng_.next());
+  const bool is_small = context_.roster.receivers().size() <= offered_members_max;
   for (auto batch = batches.rbegin(); batch != batches.rend(); ++batch)
     for (const Audience& audience : batch->audiences)
-      for (const std::uint64_t place : offer_targets(audience.places, context_.own_place(), random_place))
+      for (const std::uint64_t place :
+           is_small ? audience.places : sample_of(audience.places, context_.own_place(), draw))
         add_to_offer(offers[place], audience.events, batch->arrived);
 
   for (const auto& [place, pages] : offers) {

@@ -164,20 +164,13 @@ void Voucher::on_interest(Time now) {
     if (is_sure(w)) continue;
     const Stream& s = context_.streams[w.stream];
     // What was accounted for above a hole was not asked by our present interest, unless we hold it.
-    std::array<SeqRange, RangeSet::ranges_max> held;
-    std::size_t count = 0;
-    const auto keep = [&](SeqRange run) {
-      if (count > 0 && next(held[count - 1].last) >= run.first)
-        held[count - 1].last = std::max(held[count - 1].last, run.last);
-      else if (count < held.size())
-        held[count++] = run;
-    };
+    std::vector<SeqRange> held;
     context_.cache.each(context_.slot, w.stream, {next(s.frontier()), Seq{~std::uint64_t{0}}},
                         [&](const CachedBatch& b) {
-                          each_accounted(s, {b.first, b.last}, keep);
-                          return count < held.size();
+                          each_accounted(s, {b.first, b.last}, [&](SeqRange run) { held.push_back(run); });
+                          return true;
                         });
-    context_.streams.refit(now, w.stream, std::span{held}.first(count));
+    context_.streams.refit(now, w.stream, held);
     w.vouched = w.whole_from = s.frontier();
     w.filtered.on_filter_changed(s);
     w.answered = w.hurried = {};
@@ -237,6 +230,7 @@ void Voucher::look_for_publisher(Time now, Watch& w) {
   }
   if (w.orphan_since != never) return;
   w.orphan_since = now;
+  context_.streams.widen(w.stream);
   const Time soon = now + context_.config.again_after +
                     Duration{static_cast<std::int64_t>(
                         rng_.below(static_cast<std::uint64_t>(context_.config.again_spread.count())))};
@@ -323,7 +317,7 @@ void Voucher::ask(Time now, Watch& w, Effects& fx, std::vector<Moved>& moved) {
   const MemberRecord* to = whom(now, w);
   w.unanswerable_since = to ? never : std::min(w.unanswerable_since, now);
   if (give_up(now, w, to, moved, fx)) return;
-  if (!to && !context_.decided) make_room(now, w, moved);
+  if (context_.causal && w.orphan_since != never) context_.streams.note_search(now, w.stream);
   const auto backed_off = [&](Duration d) {
     return rng_.jitter(std::min(d * (1 << std::min<int>(w.attempts, 5)), context_.config.vouch_rest));
   };
@@ -365,24 +359,6 @@ bool Voucher::give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Mo
   w.untold = false;
   moved.push_back({w.stream, {}});
   return true;
-}
-
-// The publisher failed before it had answered this newcomer. Events from before this process then fill the
-// stream's runs, and leave no room for the later ones. Their holes would become a gap in the end anyway.
-void Voucher::make_room(Time now, Watch& w, std::vector<Moved>& moved) {
-  const Stream& s = context_.streams[w.stream];
-  if (w.whole_at != Time{} || w.orphan_since == never || w.refused <= s.highest()) return;
-  Seq old{};
-  context_.cache.each(context_.slot, w.stream, {next(s.frontier()), s.highest()}, [&](const CachedBatch& b) {
-    wire::EventCursor events{wire::view_of(b.bytes.bytes()).events};
-    wire::EventView first;
-    if (!events.next(first) || first.time_us >= context_.self.incarnation.raw()) return false;
-    old = b.first;
-    return true;
-  });
-  lose(now, w, old, moved);
-  w.vouched = s.frontier();
-  moved.push_back({w.stream, {}});
 }
 
 void Voucher::begin_asking(Time now, Watch& w) const {

@@ -113,7 +113,8 @@ Seq StartPositions::adjust_to_received(StreamTag tag, Seq position) const {
   const Stream& stream = context_.streams[*index];
   // In a causal topic, an early batch may have causes that will not be delivered.
   // Once the stream has begun, a batch below the frontier may still wait for its causes.
-  if (context_.causal) return stream.begun() ? Seq{} : position;
+  // An unreliable topic does not wait for causes, so it may have delivered the batch already.
+  if (context_.causal && context_.reliable) return stream.begun() ? Seq{} : position;
   if (stream.frontier() > Seq{}) return std::min(position, stream.frontier());
   if (stream.complete()) return position;
   return std::min(position, seq_before(stream.above().ranges().front().first));
