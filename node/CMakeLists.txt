@@ -165,6 +165,44 @@ set(store_sources
   store/tables.cpp
 )
 
+# The requests of docs/control.md. The program and the C library both answer them.
+set(control_sources
+  format/contract_json.cpp
+  format/item_json.cpp
+  format/queue_json.cpp
+  health/monitor.cpp
+  health/node_rules.cpp
+  health/overlay.cpp
+  health/problem.cpp
+  health/topic_rules.cpp
+  health/views.cpp
+  server/access_requests.cpp
+  server/admin_requests.cpp
+  server/client_connection.cpp
+  server/client_scheduler.cpp
+  server/declaration.cpp
+  server/domain_contract.cpp
+  server/frame_publisher.cpp
+  server/group_memberships.cpp
+  server/group_requests.cpp
+  server/health_requests.cpp
+  server/hub.cpp
+  server/node_requests.cpp
+  server/node_status.cpp
+  server/partitions.cpp
+  server/payload_parts.cpp
+  server/peer_names.cpp
+  server/publish_request.cpp
+  server/queue_requests.cpp
+  server/reply_requests.cpp
+  server/request_schema.cpp
+  server/session.cpp
+  server/topic_lookup.cpp
+  server/transfer_requests.cpp
+  server/worker_pool.cpp
+  util/text.cpp
+)
+
 # boato: the program.
 set(program_sources
   cli/argument_checks.cpp
@@ -218,20 +256,11 @@ set(program_sources
   config/config_file.cpp
   config/config_table.cpp
   config/config_text.cpp
-  format/contract_json.cpp
   format/event_format.cpp
   format/event_reader.cpp
-  format/item_json.cpp
   format/predicate_report.cpp
   format/progress.cpp
-  format/queue_json.cpp
   format/report.cpp
-  health/monitor.cpp
-  health/node_rules.cpp
-  health/overlay.cpp
-  health/problem.cpp
-  health/topic_rules.cpp
-  health/views.cpp
   http/console_api.cpp
   http/http_routes.cpp
   http/http_server.cpp
@@ -240,38 +269,13 @@ set(program_sources
   http/metrics_text.cpp
   http/page_login.cpp
   main.cpp
-  server/access_requests.cpp
-  server/admin_requests.cpp
-  server/client_connection.cpp
-  server/client_scheduler.cpp
   server/control_path.cpp
   server/control_server.cpp
-  server/declaration.cpp
-  server/domain_contract.cpp
-  server/frame_publisher.cpp
   server/gateways.cpp
-  server/group_memberships.cpp
-  server/group_requests.cpp
-  server/health_requests.cpp
-  server/hub.cpp
   server/late_declarations.cpp
-  server/node_requests.cpp
-  server/node_status.cpp
-  server/partitions.cpp
-  server/payload_parts.cpp
-  server/peer_names.cpp
-  server/publish_request.cpp
-  server/queue_requests.cpp
-  server/reply_requests.cpp
-  server/request_schema.cpp
   server/service_notifier.cpp
-  server/session.cpp
-  server/topic_lookup.cpp
-  server/transfer_requests.cpp
-  server/worker_pool.cpp
   util/log.cpp
   util/signals.cpp
-  util/text.cpp
 )
 
 if(store_sources)
@@ -307,15 +311,27 @@ if(host_sources)
   boato_precompile(boato_host)
 endif()
 
+if(BOATO_BUILD_C OR BOATO_BUILD_NODE)
+  find_package(nlohmann_json REQUIRED)
+  add_library(boato_control STATIC ${control_sources})
+  target_include_directories(boato_control PUBLIC ${PROJECT_SOURCE_DIR})
+  target_link_libraries(boato_control
+    PUBLIC boato_host nlohmann_json::nlohmann_json PkgConfig::uv
+    PRIVATE boato_warnings PkgConfig::sodium)
+  boato_unity(boato_control)
+  # Every unit instantiates the JSON library again.
+  boato_unit(boato_control node_server format health util)
+endif()
+
 if(BOATO_BUILD_C)
   # Not named libboato: -lboato must keep finding the static C++ library.
-  add_library(boato_c SHARED c/api.cpp c/items.cpp c/options.cpp c/port.cpp)
+  add_library(boato_c SHARED c/api.cpp c/control.cpp c/groups.cpp c/items.cpp c/options.cpp c/port.cpp)
   add_library(boato::c ALIAS boato_c)
-  set_target_properties(boato boato_host boato_store PROPERTIES POSITION_INDEPENDENT_CODE ON)
+  set_target_properties(boato boato_control boato_host boato_store PROPERTIES POSITION_INDEPENDENT_CODE ON)
   set_target_properties(boato_c PROPERTIES EXPORT_NAME c SOVERSION 1 VERSION 1.0.0)
   target_include_directories(boato_c PRIVATE ${PROJECT_SOURCE_DIR}
     PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
-  target_link_libraries(boato_c PRIVATE boato_host $<BUILD_INTERFACE:boato_warnings>)
+  target_link_libraries(boato_c PRIVATE $<BUILD_INTERFACE:boato_control> boato_host $<BUILD_INTERFACE:boato_warnings>)
   target_link_options(boato_c PRIVATE LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/c/exports.map)
   boato_unity(boato_c)
 endif()
@@ -323,27 +339,31 @@ endif()
 if(BOATO_BUILD_NODE)
   find_package(CLI11 REQUIRED)
   find_package(spdlog REQUIRED)
-  find_package(nlohmann_json REQUIRED)
   find_package(tomlplusplus REQUIRED)
   pkg_check_modules(microhttpd REQUIRED IMPORTED_TARGET libmicrohttpd>=0.9.75)
   add_library(boato_program_needs INTERFACE)
   target_include_directories(boato_program_needs INTERFACE ${PROJECT_SOURCE_DIR})
-  target_link_libraries(boato_program_needs INTERFACE boato_host boato_store boato_warnings PkgConfig::uv CLI11::CLI11 spdlog::spdlog
-    nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus PkgConfig::microhttpd PkgConfig::sodium)
-  # The package has the parser as a shared library; its header compiles all of it unless told so.
-  target_compile_definitions(boato_program_needs INTERFACE TOML_HEADER_ONLY=0)
+  target_link_libraries(boato_program_needs INTERFACE boato_control boato_host boato_store boato_warnings PkgConfig::uv CLI11::CLI11
+    nlohmann_json::nlohmann_json PkgConfig::microhttpd PkgConfig::sodium)
+  if(BOATO_PORTABLE)
+    # The headers of spdlog, fmt and toml++ contain all their code.
+    target_compile_definitions(boato_program_needs INTERFACE SPDLOG_FMT_EXTERNAL FMT_HEADER_ONLY)
+  else()
+    target_link_libraries(boato_program_needs INTERFACE spdlog::spdlog tomlplusplus::tomlplusplus)
+    target_compile_definitions(boato_program_needs INTERFACE TOML_HEADER_ONLY=0)
+  endif()
   add_subdirectory(gateway)
   add_subdirectory(page)
 endif()
 
 if(BOATO_BUILD_FUZZ AND TARGET boato_program_needs)
   # The fuzz targets have their own main(), and need the program without its command line.
-  list(FILTER program_sources INCLUDE REGEX "^(config|format|health|http|server|util)/|config_check")
+  list(FILTER program_sources INCLUDE REGEX "^(config|format|http|server|util)/|config_check")
   add_library(boato_program STATIC ${program_sources})
   target_link_libraries(boato_program PUBLIC boato_program_needs)
   boato_unity(boato_program)
   boato_unit(boato_program node_server commands http)
-  boato_unit(boato_program node_format config health util)
+  boato_unit(boato_program node_format config util)
 elseif(TARGET boato_program_needs)
   add_executable(boato_node ${program_sources})
   set_target_properties(boato_node PROPERTIES OUTPUT_NAME boato)
@@ -357,10 +377,9 @@ elseif(TARGET boato_program_needs)
   target_compile_features(boato_commit PRIVATE cxx_std_20)
   target_link_libraries(boato_node PRIVATE boato_program_needs boato_commit)
   boato_unity(boato_node)
-  # Every unit instantiates the JSON library again, so the program has only three.
-  boato_unit(boato_node node_server commands cli/store_rescue.cpp)
-  boato_unit(boato_node node_cli config main.cpp commands/trace_command.cpp)
-  boato_unit(boato_node node_format util commands/sub_command.cpp commands/look_commands.cpp)
-  boato_unit(boato_node node_format health http commands/access_command.cpp commands/top_command.cpp)
+  # Every unit instantiates the JSON library again, so the program has only two.
+  boato_unit(boato_node node_commands server http cli/store_rescue.cpp)
+  boato_unit(boato_node node_cli config format util main.cpp commands/trace_command.cpp commands/sub_command.cpp
+    commands/look_commands.cpp commands/access_command.cpp commands/top_command.cpp)
   boato_precompile(boato_node <nlohmann/json.hpp>)
 endif()

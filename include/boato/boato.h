@@ -44,6 +44,7 @@ typedef struct boato_queue boato_queue;
 typedef struct boato_subscription boato_subscription;
 typedef struct boato_publication boato_publication;
 typedef struct boato_port boato_port;
+typedef struct boato_group boato_group;
 
 /* A list of "name=value" strings that ends with NULL. NULL is an empty list. An unknown name is an error. */
 typedef const char* const* boato_options;
@@ -102,7 +103,7 @@ const char* boato_error_name(int error);
 const char* boato_error_detail(void);
 
 /* Starts a peer, and waits until it has joined. The options are node.name, node.data_dir, node.memory_max,
- * guest (true or false), and the configuration keys of [network], [limits], [replicas] and [access]. */
+ * guest (true or false), log.level (info or debug), and the configuration keys of [network], [limits], [replicas] and [access]. */
 int boato_peer_start(boato_options options, int64_t timeout_ms, boato_peer** peer);
 /* The same in two steps, for a peer that may start before the peers that it joins. It keeps dialling them. */
 int boato_peer_launch(boato_options options, boato_peer** peer);
@@ -131,6 +132,8 @@ int boato_publish(boato_topic* topic, const boato_message* message, int64_t time
  * ordered or all). */
 int boato_publish_with(boato_topic* topic, const boato_message* message, boato_options options,
                        int64_t timeout_ms, boato_publication** publication);
+/* Publishes a payload without metadata. It does not wait for room, and fails with BOATO_WOULD_BLOCK instead. */
+int boato_try_publish(boato_topic* topic, const void* payload, size_t size, boato_publication** publication);
 /* Waits for the receipt. `number` may be NULL; it gets the place in the total order, or 0. */
 int boato_publication_wait(boato_publication* publication, int64_t timeout_ms, uint64_t* number);
 void boato_publication_free(boato_publication* publication);
@@ -179,6 +182,26 @@ int boato_respond(boato_peer* peer, const char* pattern, const char* group, boat
 int boato_reply(boato_item* request, boato_bytes payload);
 /* The requester gets BOATO_NOT_ALLOWED with this reason. */
 int boato_fail(boato_item* request, const char* reason);
+
+/* Opens a group for sending. boato_call creates and destroys groups, and lists their members. */
+int boato_group_open(boato_peer* peer, const char* name, boato_group** group);
+/* Also makes the peer a member, until the handle is freed. It misses no message that is sent afterwards. */
+int boato_group_join(boato_peer* peer, const char* name, int64_t timeout_ms, boato_group** group);
+/* Like boato_publish_with. */
+int boato_group_send(boato_group* group, const boato_message* message, boato_options options, int64_t timeout_ms,
+                     boato_publication** publication);
+/* Like boato_next. A change of the members is a status "member_joined" or "member_left". */
+int boato_group_receive(boato_group* group, int64_t timeout_ms, boato_item** item);
+void boato_group_free(boato_group* group);
+
+/* Administration, topology, logs and metrics. The peer answers the requests of a node's control socket, which the
+ * manual's page control.md lists. `request` is one JSON object without "id", such as {"do":"metrics"}. `*answer` is
+ * a JSON array of the items. If the last item is an error, the call fails with it. After BOATO_TIMEOUT the
+ * request may still take effect. */
+int boato_call(boato_peer* peer, const char* request, int64_t timeout_ms, char** answer);
+void boato_answer_free(char* answer);
+/* For event loops: a connected stream socket on which the peer speaks that protocol. The caller closes it. */
+int boato_peer_connect(boato_peer* peer, int* socket);
 
 /* Calls that do not wait. Each takes a port, and a tag other than 0. If it returns 0, exactly one outcome with
  * that tag arrives at the port. A pending call takes no thread. */

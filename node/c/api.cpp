@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The functions of boato.h, except those that use a port.
+// The functions of boato.h, except those for ports, groups and the control protocol.
+#include <boato/admin.hpp>
 #include <boato/version.hpp>
 
 #include "node/c/handles.hpp"
@@ -13,6 +14,7 @@ using boato::c::code_of;
 using boato::c::fail;
 using boato::c::from_milliseconds;
 using boato::c::guarded;
+using boato::c::hand_out;
 using boato::c::last_detail;
 using boato::c::on_lease;
 using boato::c::or_empty;
@@ -22,14 +24,6 @@ namespace {
 
 static_assert(static_cast<int>(Errc::queue_full) == BOATO_QUEUE_FULL &&
               static_cast<int>(Errc::fenced) == BOATO_FENCED);
-
-// `out` may be null.
-template <class Handle, class Value, class Out>
-int hand_out(Result<Value> result, Out** out) {
-  if (!result) return fail(result.error());
-  if (out != nullptr) *out = new Handle{std::move(*result)};
-  return 0;
-}
 
 template <class Act>
 int on_request(boato_item* item, const Act& act) {
@@ -65,7 +59,12 @@ int boato_peer_launch(boato_options options, boato_peer** peer) {
   return guarded([&] {
     auto read = boato::c::peer_options(options);
     if (!read) return fail(read.error());
-    return hand_out<boato_peer>(boato::Peer::start(std::move(*read)), peer);
+    boato::HubOwner owner = boato::c::Control::owner_for(read->options);
+    auto started = boato::Peer::start(std::move(read->options));
+    if (!started) return fail(started.error());
+    if (read->debug_log) boato::set_debug_log(*started, true);
+    if (peer != nullptr) *peer = new boato_peer{std::move(*started), std::move(owner)};
+    return 0;
   });
 }
 
@@ -91,6 +90,7 @@ int boato_peer_close(boato_peer* peer, int64_t timeout_ms) {
   return guarded([&] {
     *peer->closed = true;
     const auto report = peer->peer.close(from_milliseconds(timeout_ms));
+    peer->control.stop();
     if (!report) return fail(report.error());
     if (report->unsent == 0) return 0;
     return fail({Errc::timeout, std::to_string(report->unsent) +
@@ -99,7 +99,10 @@ int boato_peer_close(boato_peer* peer, int64_t timeout_ms) {
 }
 
 void boato_peer_free(boato_peer* peer) {
-  if (peer != nullptr) *peer->closed = true;
+  if (peer == nullptr) return;
+  *peer->closed = true;
+  // Closing ends the requests that the control threads are in.
+  static_cast<void>(peer->peer.close(std::chrono::seconds{2}));
   delete peer;
 }
 
@@ -134,6 +137,13 @@ int boato_publish_with(boato_topic* topic, const boato_message* message, boato_o
     if (!read) return fail(read.error());
     read->room_within = from_milliseconds(timeout_ms);
     return hand_out<boato_publication>(topic->topic.publish(boato::c::view_of(message->payload), *read),
+                                       publication);
+  });
+}
+
+int boato_try_publish(boato_topic* topic, const void* payload, size_t size, boato_publication** publication) {
+  return guarded([&] {
+    return hand_out<boato_publication>(topic->topic.try_publish(boato::c::view_of({payload, size})),
                                        publication);
   });
 }

@@ -5,6 +5,7 @@
 #include <boato/boato.h>
 #include <boato/peer.hpp>
 
+#include "node/c/control.hpp"
 #include "node/c/items.hpp"
 #include "node/c/request_inbox.hpp"
 
@@ -15,7 +16,11 @@
 
 // NOLINTBEGIN(readability-identifier-naming): the C header names them
 struct boato_peer {
+  boato_peer(boato::Peer started, boato::HubOwner owner)
+      : peer{std::move(started)}, control{peer, std::move(owner)} {}
+
   boato::Peer peer;
+  boato::c::Control control;
   std::string id = boato::to_text(peer.id());
   std::string address = peer.addresses().empty() ? "" : peer.addresses().front();
   std::shared_ptr<std::atomic<bool>> closed = std::make_shared<std::atomic<bool>>(false);
@@ -25,6 +30,9 @@ struct boato_topic {
 };
 struct boato_queue {
   boato::Queue queue;
+};
+struct boato_group {
+  boato::Group group;
 };
 struct boato_publication {
   boato::Publication publication;
@@ -50,6 +58,14 @@ inline int fail(const Error& error) {
 inline int code_of(const Result<void>& result) { return result ? 0 : fail(result.error()); }
 
 inline std::string_view or_empty(const char* text) { return text == nullptr ? "" : text; }
+
+// `out` may be null.
+template <class Handle, class Value, class Out>
+int hand_out(Result<Value> result, Out** out) {
+  if (!result) return fail(result.error());
+  if (out != nullptr) *out = new Handle{std::move(*result)};
+  return 0;
+}
 
 // Runs the body of a C function. An exception, such as that of a failed allocation, becomes an error code.
 template <class Body>

@@ -80,7 +80,7 @@ std::optional<Start> parse_start_option(std::string_view text) {
 
 }  // namespace
 
-Result<Options> peer_options(boato_options given) {
+Result<PeerOptions> peer_options(boato_options given) {
   OptionReader reader{given};
   Options options;
   reader.read("node.name", options.name);
@@ -88,8 +88,10 @@ Result<Options> peer_options(boato_options given) {
   reader.read_number("node.memory_max", options.memory_max);
   reader.read_word("guest", options.role, {"false", "true"});
   if (options.role == Role::guest) options.listen.clear();
+  bool debug_log = false;
+  reader.read_word("log.level", debug_log, {"info", "debug"});
   for (const auto& [name, value] : reader.take_rest()) options.set.emplace_back(name, value);
-  return reader.finish(std::move(options));
+  return reader.finish(PeerOptions{std::move(options), debug_log});
 }
 
 Result<Declaration> contract_options(boato_options given) {

@@ -9,6 +9,11 @@
 
 namespace boato::c {
 
+struct PeerOptions {
+  Options options;
+  bool debug_log = false;
+};
+
 struct Declaration {
   std::optional<Contract> contract{};   // with the default retention of `boato topic create`
   std::optional<Contract> as_before{};  // what release 0.2.0 made of the same options
@@ -18,7 +23,7 @@ struct Declaration {
   }
 };
 
-[[nodiscard]] Result<Options> peer_options(boato_options given);
+[[nodiscard]] Result<PeerOptions> peer_options(boato_options given);
 // It has no contract if no option is given.
 [[nodiscard]] Result<Declaration> contract_options(boato_options given);
 [[nodiscard]] Result<PublishOptions> delivery_options(PublishOptions options, boato_options given);

@@ -3,6 +3,7 @@
 
 #include "node/format/item_json.hpp"
 #include "node/server/client_connection.hpp"
+#include "node/server/configured_hub.hpp"
 #include "node/server/control_path.hpp"
 #include "node/util/join_texts.hpp"
 #include "node/util/text.hpp"
@@ -72,7 +73,7 @@ Result<void> Client::become_guest(const Config& config, const std::vector<std::s
     return Error{Errc::unreachable,
                  detail + ": check that 'boato node' runs there with the same network name and key"};
   }
-  hub_ = std::make_unique<Hub>(*peer_, config);
+  hub_ = std::make_unique<Hub>(*peer_, hub_owner_for(config));
   hub_->set_joined();
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)

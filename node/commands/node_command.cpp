@@ -11,10 +11,11 @@
 #include "node/commands/config_check.hpp"
 #include "node/format/item_json.hpp"
 #include "node/http/http_server.hpp"
+#include "node/server/configured_hub.hpp"
 #include "node/server/control_path.hpp"
 #include "node/server/control_server.hpp"
 #include "node/server/declaration.hpp"
-#include "node/server/hub.hpp"
+#include "node/server/gateways.hpp"
 #include "node/server/late_declarations.hpp"
 #include "node/server/node_status.hpp"
 #include "node/server/service_notifier.hpp"
@@ -94,6 +95,7 @@ class NodeRun {
   Report& report_;
   std::shared_ptr<Log> log_;  // shared with the library's log thread
   std::optional<Peer> peer_;
+  Gateways gateways_;
   std::unique_ptr<Hub> hub_;
   std::unique_ptr<ControlServer> server_;
   std::unique_ptr<HttpServer> page_, metrics_;
@@ -142,13 +144,16 @@ std::optional<Exit> NodeRun::start() {
   auto peer = Peer::start(std::move(options));
   if (!peer) return cannot_start(peer.error());
   peer_.emplace(std::move(*peer));
-  hub_ = std::make_unique<Hub>(*peer_, config_);
+  HubOwner owner = hub_owner_for(config_);
+  owner.log = log_->history();
+  owner.gateway_status = [this] { return gateways_.status(); };
+  owner.add_gateway_metrics = [this](std::vector<Metric>& metrics) { gateways_.add_metrics(metrics); };
+  hub_ = std::make_unique<Hub>(*peer_, std::move(owner));
   for (const auto& [name, declared] : config_.topics())
     if (has_replicas(declared.contract)) hub_->reserve_name(name);
   apply_log_level();
   notifier_.emplace([this] { static_cast<void>(store_status(*peer_)); });
-  if (const auto bound = hub_->gateways().bind(*peer_, config_, log_); !bound)
-    return cannot_start(bound.error());
+  if (const auto bound = gateways_.bind(*peer_, config_, log_); !bound) return cannot_start(bound.error());
   auto server = ControlServer::start(config_, *hub_);
   if (!server) return cannot_start(server.error());
   server_ = std::move(*server);
@@ -291,7 +296,7 @@ void NodeRun::say_ready() {
               {"id", id},
               {"listen", peer_->addresses()},
               {"pid", ::getpid()}};
-  for (const auto& [word, address] : hub_->gateways().addresses()) {
+  for (const auto& [word, address] : gateways_.addresses()) {
     line.append(" ").append(word).append("=").append(address);
     object[word] = address;
   }
@@ -350,7 +355,7 @@ void NodeRun::reload_secrets() {
                Json{{"reason", "the network keys are unchanged: " + keys.error().detail}});
   else if (*keys)
     log_->line("info", "key.reload", Json{{"reason", "the network keys have changed"}});
-  if (const auto users = hub_->gateways().reload(); !users)
+  if (const auto users = gateways_.reload(); !users)
     log_->line("error", "gateway.reload", Json{{"reason", users.error().detail}});
   if (const auto users = page_ ? page_->reload() : Result<void>{}; !users)
     log_->line("error", "http.reload", Json{{"reason", "the users are unchanged: " + users.error().detail}});
@@ -364,7 +369,7 @@ Exit NodeRun::drain(Signals& signals) {
   const FileHandle done{::eventfd(0, EFD_CLOEXEC)};
   std::optional<Result<CloseReport>> closed;
   std::thread closing{[&] {
-    hub_->gateways().stop();
+    gateways_.stop();
     closed.emplace(peer_->close(within));
     const std::uint64_t one = 1;
     static_cast<void>(!::write(done.get(), &one, sizeof one));
@@ -401,16 +406,16 @@ Exit NodeRun::run(Signals& signals) {
   if (const auto exit = recover(signals)) return *exit;
   if (const auto exit = declare_topics(signals)) return *exit;
   if (const auto exit = hear_all()) return *exit;
-  if (const auto served = hub_->gateways().serve(); !served) return report_.error(served.error());
+  if (const auto served = gateways_.serve(); !served) return report_.error(served.error());
   hub_->set_joined();
   notifier_->send("READY=1\nSTATUS=joined");
   log_->flush();
   // The ready line waits until stdout takes it, so that signals are handled meanwhile.
   pollfd polled[2] = {{signals.fd(), POLLIN, 0}, {STDOUT_FILENO, POLLOUT, 0}};
   constexpr auto tidy_every = std::chrono::seconds{10};
-  const bool has_gateways = !hub_->gateways().empty();
+  const bool has_gateways = !gateways_.empty();
   for (auto tidied = Clock::now();;) {
-    if (has_gateways) hub_->gateways().report_to(*peer_);
+    if (has_gateways) gateways_.report_to(*peer_);
     const int ready = ::poll(polled, 2, has_gateways ? 2'000 : 10'000);
     if (ready > 0 && polled[1].revents != 0) {
       polled[1].fd = -1;

@@ -10,7 +10,7 @@
 namespace boato {
 namespace {
 
-constexpr Duration survey_within = std::chrono::seconds{2}, answer_within = std::chrono::seconds{10};
+constexpr Duration survey_within = std::chrono::seconds{2}, trace_answer_within = std::chrono::seconds{10};
 
 // "delivered", "held back, for ...", "for others"
 std::string what_became(const Json& peer) {
@@ -49,7 +49,7 @@ Exit run_trace(const Arguments& arguments, const Config& config, Report& report)
   const Json request{
       {"do", "trace"}, {"topic", trace.topic}, {"event", trace.event}, {"within_us", survey_within.count()}};
   const Asked asked = ask_once(
-      arguments, config, report, request, survey_within + answer_within,
+      arguments, config, report, request, survey_within + trace_answer_within,
       [](const auto& items) { return items ? !items->empty() : items.error().code != Errc::no_such; });
   if (asked.failed) return *asked.failed;
   if (std::ranges::none_of(asked.items, knows))

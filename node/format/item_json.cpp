@@ -17,7 +17,8 @@ constexpr std::array<Errc, 19> all_codes{
     Errc::too_large,     Errc::bad_name,     Errc::bad_predicate, Errc::bad_config,  Errc::disk_full,
     Errc::fenced,        Errc::wrong_thread, Errc::internal,      Errc::queue_full};
 
-constexpr std::array<std::string_view, 5> levels{"by_contract", "accepted", "stored", "ordered", "all"};
+constexpr std::array<std::string_view, 5> receipt_levels{"by_contract", "accepted", "stored", "ordered",
+                                                         "all"};
 
 Result<Json> typed_value(std::string_view name, std::string_view type, const std::string& text) {
   const auto wrong = [&](std::string_view what) {
@@ -146,7 +147,7 @@ Json to_json(const Receipt& receipt, std::string_view topic, Duration took) {
   Json json{{"t", "receipt"},
             {"id", to_text(receipt.id)},
             {"topic", topic},
-            {"level", levels[static_cast<std::size_t>(receipt.reached)]},
+            {"level", receipt_levels[static_cast<std::size_t>(receipt.reached)]},
             {"stored_by", receipt.stored_by},
             {"number", receipt.number},
             {"generation", receipt.generation},

@@ -2,8 +2,8 @@
 // One client on a connected stream socket. It moves bytes between the socket and a Session.
 #pragma once
 
-#include "node/server/control_path.hpp"
 #include "node/server/session.hpp"
+#include "node/server/socket_user.hpp"
 #include "node/util/file_handle.hpp"
 
 #include <poll.h>

@@ -26,12 +26,21 @@ ClientScheduler::ClientScheduler(Hub& hub, std::unique_ptr<Loop> loop, int liste
   loop_->start();
 }
 
+ClientScheduler::ClientScheduler(Hub& hub, std::unique_ptr<Loop> loop) : hub_{hub}, loop_{std::move(loop)} {
+  loop_->start();
+}
+
 ClientScheduler::~ClientScheduler() {
   stopping_ = true;
   loop_->stop();
   workers_.stop();
   for (Client& client : clients_)
     if (client.connection) client.connection->finish();
+}
+
+void ClientScheduler::post(FileHandle socket) {
+  loop_->inbox()->post(
+      [this, shared = std::make_shared<FileHandle>(std::move(socket))] { add(std::move(*shared)); });
 }
 
 void ClientScheduler::add(FileHandle socket) {

@@ -22,9 +22,14 @@ class ClientScheduler {
   // Starts the loop. `on_listener` runs on it whenever `listener` is readable.
   ClientScheduler(Hub& hub, std::unique_ptr<Loop> loop, int listener,
                   std::function<void(ClientScheduler&)> on_listener);
+  // Starts the loop without a listener.
+  ClientScheduler(Hub& hub, std::unique_ptr<Loop> loop);
   ~ClientScheduler();  // ends all clients
   ClientScheduler(const ClientScheduler&) = delete;
   ClientScheduler& operator=(const ClientScheduler&) = delete;
+
+  // --- Any thread
+  void post(FileHandle socket);
 
   // --- Loop thread
   void add(FileHandle socket);

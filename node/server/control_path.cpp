@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/server/control_path.hpp"
 
+#include "node/server/socket_user.hpp"
 #include "node/util/text.hpp"
 
 #include <sys/socket.h>
@@ -28,12 +29,6 @@ bool address_of(const std::string& path, sockaddr_un& address) {
   if (path.size() >= sizeof address.sun_path) return false;
   std::memcpy(address.sun_path, path.data(), path.size());
   return true;
-}
-
-std::optional<uid_t> user_at(int fd) {
-  ucred who{};
-  socklen_t size = sizeof who;
-  return ::getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &size) == 0 ? std::optional{who.uid} : std::nullopt;
 }
 
 bool owns_alone(uid_t user, const std::string& folder) {
@@ -132,11 +127,6 @@ Result<FileHandle> connect_control(const Config& config) {
       Errc::closed,
       (name.empty() ? "no node of this user" : "no node named " + printable(name)) +
           " answers on this host: start one with 'boato node', or join an overlay with --join HOST:PORT"};
-}
-
-bool same_user_or_root(int fd) {
-  const std::optional<uid_t> user = user_at(fd);
-  return user == ::geteuid() || user == uid_t{0};
 }
 
 }  // namespace boato

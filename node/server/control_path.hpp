@@ -27,7 +27,4 @@ namespace boato {
 // user's nodes go before system nodes. Errors: closed (the detail says why no node answers).
 [[nodiscard]] Result<FileHandle> connect_control(const Config& config);
 
-// Whether the process at the other end of a Unix socket belongs to this user or to root; the kernel says so.
-[[nodiscard]] bool same_user_or_root(int fd);
-
 }  // namespace boato

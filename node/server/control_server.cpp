@@ -2,6 +2,7 @@
 #include "node/server/control_server.hpp"
 
 #include "node/server/control_path.hpp"
+#include "node/server/socket_user.hpp"
 #include "node/util/json.hpp"
 #include "node/util/printable.hpp"
 #include "node/util/units.hpp"

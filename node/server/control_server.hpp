@@ -4,6 +4,7 @@
 
 #include <boato/result.hpp>
 
+#include "node/config/config.hpp"
 #include "node/server/client_scheduler.hpp"
 #include "node/server/hub.hpp"
 #include "node/util/file_handle.hpp"

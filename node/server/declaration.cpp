@@ -23,16 +23,4 @@ Result<std::shared_ptr<Topic>> declare_topic(Hub& hub, const std::string& name, 
   return existing ? existing : topic;
 }
 
-std::vector<std::string> declaration_order(const Config& config) {
-  const auto rank = [&](const std::string& name) {
-    const std::string& domain = config.topics().at(name).contract.domain;
-    if (name.ends_with('#')) return std::pair{2, -static_cast<int>(name.size())};
-    return std::pair{domain.empty() ? 0 : domain.ends_with('#') ? 3 : 1, 0};
-  };
-  std::vector<std::string> names;
-  for (const auto& [name, declared] : config.topics()) names.push_back(name);
-  std::ranges::stable_sort(names, {}, rank);
-  return names;
-}
-
 }  // namespace boato

@@ -7,7 +7,6 @@
 
 #include <memory>
 #include <string>
-#include <vector>
 
 namespace boato {
 
@@ -15,9 +14,5 @@ namespace boato {
 // limit. A topic that already has the contract that release 0.1.0 made of these fields is accepted as well.
 [[nodiscard]] Result<std::shared_ptr<Topic>> declare_topic(Hub& hub, const std::string& name,
                                                            const Json& fields);
-
-// The names of the configuration's topics in the order in which they can be declared: a domain before its
-// topics, and an exception before the prefix topic above it.
-[[nodiscard]] std::vector<std::string> declaration_order(const Config& config);
 
 }  // namespace boato

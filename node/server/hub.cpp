@@ -6,9 +6,6 @@
 #include "node/util/text.hpp"
 #include "overlay/parse/topic_pattern.hpp"
 
-#include <signal.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -104,7 +101,5 @@ std::size_t Hub::subscriptions() const {
   const std::lock_guard lock{mutex_};
   return patterns_.size();
 }
-
-void Hub::ask_to_end() { ::kill(::getpid(), SIGTERM); }
 
 }  // namespace boato

@@ -4,15 +4,16 @@
 
 #include <boato/peer.hpp>
 
-#include "node/config/config.hpp"
 #include "node/health/monitor.hpp"
-#include "node/server/gateways.hpp"
 #include "node/server/group_memberships.hpp"
 #include "node/server/peer_names.hpp"
+#include "node/util/json.hpp"
+#include "node/util/log_history.hpp"
 
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -22,18 +23,27 @@
 
 namespace boato {
 
+// What the requests need from the program that runs the peer.
+struct HubOwner {
+  std::string network = "default";
+  bool closed_network = false;
+  std::uint64_t payload_max = std::uint64_t{1} << 20;
+  std::shared_ptr<const LogHistory> log = std::make_shared<LogHistory>();
+  std::function<void()> end = [] {};  // runs after the requests `close` and `leave`
+  std::function<Json()> gateway_status = [] { return Json::array(); };
+  std::function<void(std::vector<Metric>&)> add_gateway_metrics = [](std::vector<Metric>&) {};
+};
+
 // Any method from any thread.
 class Hub {
  public:
-  Hub(Peer& peer, const Config& config) : peer_{peer}, network_{config.text("network.name")} {
-    closed_network_ = !config.text("network.key_file").empty();
-    payload_max_ = config.number("limits.payload_max");
-  }
+  Hub(Peer& peer, HubOwner owner) : peer_{peer}, owner_{std::move(owner)} {}
 
   [[nodiscard]] Peer& peer() { return peer_; }
-  [[nodiscard]] const std::string& network() const { return network_; }
-  [[nodiscard]] bool closed_network() const { return closed_network_; }
-  [[nodiscard]] std::uint64_t payload_max() const { return payload_max_; }
+  [[nodiscard]] const HubOwner& owner() const { return owner_; }
+  [[nodiscard]] const std::string& network() const { return owner_.network; }
+  [[nodiscard]] bool closed_network() const { return owner_.closed_network; }
+  [[nodiscard]] std::uint64_t payload_max() const { return owner_.payload_max; }
   [[nodiscard]] std::chrono::seconds uptime() const;
   void set_joined() { joined_ = true; }
   [[nodiscard]] bool joined() const { return joined_; }
@@ -54,10 +64,7 @@ class Hub {
   [[nodiscard]] GroupMemberships& groups() { return groups_; }
   [[nodiscard]] PeerNames& names() { return names_; }
   [[nodiscard]] health::Monitor& health() { return health_; }
-  [[nodiscard]] Gateways& gateways() { return gateways_; }
 
-  // Asks the program to end, as TERM would.
-  void ask_to_end();
   // Clients cannot use the name until its topic has replicas, or until it is released. They would otherwise
   // get receipts from an implicit topic.
   void reserve_name(const std::string& name);
@@ -71,13 +78,10 @@ class Hub {
   [[nodiscard]] std::shared_ptr<Topic> cached(std::string_view name);
 
   Peer& peer_;
-  std::string network_;
-  bool closed_network_ = false;
-  std::uint64_t payload_max_ = 0;
+  const HubOwner owner_;
   std::atomic<bool> joined_{false};
   GroupMemberships groups_;
   PeerNames names_{peer_};
-  Gateways gateways_;
   health::Monitor health_{peer_};
   std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
   mutable std::mutex mutex_;

@@ -4,6 +4,7 @@
 #include "node/server/declaration.hpp"
 #include "node/server/request_fields.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -13,6 +14,18 @@ namespace {
 constexpr unsigned late_attempts_per_warning = 10;
 
 }  // namespace
+
+std::vector<std::string> declaration_order(const Config& config) {
+  const auto rank = [&](const std::string& name) {
+    const std::string& domain = config.topics().at(name).contract.domain;
+    if (name.ends_with('#')) return std::pair{2, -static_cast<int>(name.size())};
+    return std::pair{domain.empty() ? 0 : domain.ends_with('#') ? 3 : 1, 0};
+  };
+  std::vector<std::string> names;
+  for (const auto& [name, declared] : config.topics()) names.push_back(name);
+  std::ranges::stable_sort(names, {}, rank);
+  return names;
+}
 
 LateDeclarations::LateDeclarations(Hub& hub, std::shared_ptr<Log> log, std::vector<Declaration> declarations)
     : hub_{hub},

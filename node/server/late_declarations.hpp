@@ -16,6 +16,10 @@
 
 namespace boato {
 
+// The names of the configuration's topics in the order in which they can be declared: a domain before its
+// topics, and an exception before the prefix topic above it.
+[[nodiscard]] std::vector<std::string> declaration_order(const Config& config);
+
 class LateDeclarations {
  public:
   struct Declaration {

@@ -34,7 +34,7 @@ Json ids_json(const std::vector<PeerId>& peers) {
 
 std::vector<Metric> node_metrics(Hub& hub) {
   std::vector<Metric> metrics = hub.peer().metrics();
-  hub.gateways().add_metrics(metrics);
+  hub.owner().add_gateway_metrics(metrics);
   return metrics;
 }
 
@@ -64,6 +64,12 @@ Result<EventTree> event_tree_of(Hub& hub, const std::string& topic, const std::s
   if (tree || publisher.empty()) return tree;
   const auto named = hub.names().resolve(publisher);
   return named ? hub.peer().event_tree(topic, to_text(*named), within) : tree;
+}
+
+Json log_json(const LogHistory::Line& line) {
+  Json item{{"t", "log"}, {"number", line.number}};
+  if (const Json fields = Json::parse(line.json, nullptr, false); fields.is_object()) item.update(fields);
+  return item;
 }
 
 Json network_json(Hub& hub) {
@@ -137,7 +143,7 @@ Json status_json(Hub& hub) {
               {"passive", view.passive},
               {"topics", peer.topics().size()},
               {"queues", std::move(queues)},
-              {"gateways", hub.gateways().status()},
+              {"gateways", hub.owner().gateway_status()},
               {"subscriptions", hub.subscriptions()},
               {"store", to_string(store.state)},
               {"store_reason", store.reason},

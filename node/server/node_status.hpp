@@ -17,5 +17,6 @@ namespace boato {
 // Peer::event_tree, which also takes the publisher's name.
 [[nodiscard]] Result<EventTree> event_tree_of(Hub& hub, const std::string& topic,
                                               const std::string& publisher, Duration within);
+[[nodiscard]] Json log_json(const LogHistory::Line& line);
 
 }  // namespace boato

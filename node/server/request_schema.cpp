@@ -147,6 +147,7 @@ const std::vector<Verb>& verbs() {
       {"topology", {{"within_us", micros}, {"topic"}, {"publisher"}}, {}, {{"publisher", "topic"}}},
       {"trace", {{"within_us", micros}, {"topic"}, {"event"}}},
       {"metrics"},
+      {"logs", {{"after", count}}},
       {"set", {{"attrs", object}}},
       {"leave", {{"within_us", micros}}},
       {"close"}};

@@ -136,15 +136,20 @@ void Session::on_request(Id id, const Json& request) {
     for (const Metric& metric : node_metrics(hub_)) answer(id, to_json(metric), false);
     return answer_done(id);
   }
+  if (verb == "logs") {
+    for (const LogHistory::Line& line : hub_.owner().log->after(number_in(request, "after")))
+      answer(id, log_json(line), false);
+    return answer_done(id);
+  }
   if (verb == "close") {
     answer_done(id);
-    return hub_.ask_to_end();
+    return hub_.owner().end();
   }
   if (verb == "leave") {
     const auto left = leave_overlay(hub_, request);
     if (!left) return refuse(id, left.error());
     answer(id, *left, true);
-    return hub_.ask_to_end();
+    return hub_.owner().end();
   }
   if (verb == "set") return on_set(id, request);
   if (verb == "trace") return on_trace(id, request);

@@ -156,6 +156,7 @@ void Log::unfold_due(Clock::time_point now) {
 
 void Log::write(const Json& line) const {
   const std::string level = line.value("level", "info");
+  history_->add(to_line(line));
   if (json_) {
     logger_->log(level_from(level), to_line(line));
     return;

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "node/util/json.hpp"
+#include "node/util/log_history.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -37,6 +38,7 @@ class Log {
   void unfold();  // tells counts that are due; now and then
   // Waits until the lines so far are written. False: stderr has not taken them within a second.
   bool flush();
+  [[nodiscard]] std::shared_ptr<const LogHistory> history() const { return history_; }
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -53,6 +55,7 @@ class Log {
   void report_drops();
 
   std::mutex mutex_;
+  const std::shared_ptr<LogHistory> history_ = std::make_shared<LogHistory>();
   std::shared_ptr<StderrSink> sink_;
   std::shared_ptr<spdlog::details::thread_pool> writer_;
   std::shared_ptr<spdlog::logger> logger_;

@@ -46,6 +46,29 @@ static void use_a_queue(boato_peer* peer) {
   boato_queue_free(queue);
 }
 
+static void use_a_group(boato_peer* peer) {
+  const boato_message greeting = text("hello");
+  boato_group* group = NULL;
+  boato_item* item = NULL;
+  char* answer = NULL;
+  expect(boato_call(peer, "{\"do\":\"group\",\"group\":\"c\",\"destroy\":true}", patience, NULL) == BOATO_NO_SUCH,
+         "a missing group");
+  expect(boato_call(peer, "[]", patience, NULL) == BOATO_BAD_CONFIG, "a request that is no object");
+  TRY(boato_call(peer, "{\"do\":\"group\",\"group\":\"c\",\"create\":true}", patience, NULL));
+  TRY(boato_group_join(peer, "c", patience, &group));
+  TRY(boato_call(peer, "{\"do\":\"group\",\"group\":\"c\",\"members\":true}", patience, &answer));
+  expect(strstr(answer, boato_peer_id(peer)) != NULL, "the group's members");
+  TRY(boato_group_send(group, &greeting, NULL, patience, NULL));
+  do {
+    boato_item_free(item);
+    TRY(boato_group_receive(group, patience, &item));
+  } while (item->kind != BOATO_EVENT);
+  expect(has_text(item, "hello"), "the group's message");
+  boato_item_free(item);
+  boato_answer_free(answer);
+  boato_group_free(group);
+}
+
 int main(int argc, char** argv) {
   char join[300];
   const char* options[] = {join, "guest=true", NULL};
@@ -62,6 +85,7 @@ int main(int argc, char** argv) {
   expect(boato_request(peer, "nobody", &message, patience, &item) == BOATO_NO_RESPONDERS,
          "a request to nobody");
   use_a_queue(peer);
+  use_a_group(peer);
 
   TRY(boato_subscribe(peer, "in", NULL, patience, &subscription));
   TRY(boato_topic_open(peer, "out", NULL, patience, &topic));

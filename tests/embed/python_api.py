@@ -9,6 +9,7 @@ import random
 import select
 import signal
 import socket
+import tempfile
 import threading
 import unittest
 import warnings
@@ -43,6 +44,13 @@ class Shared:
             self.assertTrue(select.select([events], [], [], LONG)[0])
             self.assertEqual(events.get(LONG).payload, large)
         self.assertEqual(list(events), [])
+
+    def test_a_burst_of_sends_arrives_in_order_without_a_further_call(self):
+        with self.two.subscribe(self.name) as events:
+            topic, texts = self.one.topic(self.name), [str(number) for number in range(3000)]
+            sent = [topic.send(text) for text in texts]
+            self.assertEqual([events.get(LONG).text for _ in texts], texts)
+        self.assertEqual(sent[-1].wait(LONG), 0)
 
     def test_a_total_order_has_history_seek_and_compare_and_set(self):
         log = self.one.topic(self.name, order="total", durability="disk")
@@ -123,6 +131,53 @@ class Shared:
         self.assertRaisesRegex(boato.Error, "empty", self.one.request, self.name, "", timeout=30)
         self.two.close()
         server.join()
+
+    def test_a_group_has_members_until_it_is_removed(self):
+        name = self.name.replace("/", "-")
+        self.assertRaises(boato.Error, self.one.group, name)
+        group = self.one.group(name, create=True)
+        with self.two.group(name).join() as messages:
+            self.assertEqual(group.members(), [self.two.id])
+            group.publish("to all")
+            self.assertEqual(messages.get(LONG).text, "to all")
+            self.one.admin.remove_group(name)
+            self.assertEqual(list(messages), [])
+
+    def test_topics_and_queues_are_administered(self):
+        admin = self.one.admin
+        topic = self.one.topic(self.name, durability="disk")
+        with self.two.subscribe(self.name, durable="d", where="n > 1") as events:
+            topic.publish("x", attributes={"n": 2})
+            traced = admin.trace(self.name, events.get(LONG).id)
+            self.assertIn(self.two.id, [peer["id"] for peer in traced])
+            self.assertIn(self.two.id, [member["id"] for member in admin.members(self.name)])
+        admin.forget_cursor(self.name, "d")
+        admin.update_topic(self.name, retain_count=7)
+        self.assertEqual(admin.topic(self.name)["contract"]["retain_count"], 7)
+        self.assertRaisesRegex(boato.Error, "quorum", admin.recover_topic, self.name)
+        admin.remove_topic(self.name)
+        self.assertNotIn(self.name, [each["topic"] for each in admin.topics()])
+
+        source, target = self.name + "/source", self.name + "/target"
+        self.one.queue(source, create=True).put("job")
+        self.one.queue(target, create=True)
+        self.assertEqual(admin.move_messages(source, target)["messages"], 1)
+        self.assertEqual([message["payload"] for message in admin.peek_queue(target)], ["job"])
+        admin.remove_queue(source)
+        self.assertNotIn(source, [each["queue"] for each in admin.queues()])
+
+    def test_the_overlay_is_inspected(self):
+        admin = boato.aio.Peer(self.one).admin
+        self.assertEqual(asyncio.run(admin.status())["id"], self.one.id)
+        admin = self.one.admin
+        self.assertIn("boato_events_published_total", [metric["name"] for metric in admin.metrics()])
+        self.assertLessEqual({self.one.id, self.two.id}, {peer["id"] for peer in admin.topology()["peers"]})
+        self.assertIn("up", [node["state"] for node in admin.nodes()])
+        self.assertIn("problems", admin.health())
+        *_, line = admin.logs()
+        self.assertLessEqual({"ts", "level", "event"}, set(line))
+        self.assertNotIn(line, admin.logs(after=line["number"]))
+        self.assertRaisesRegex(boato.Error, "colour", admin.call, {"do": "status", "colour": "red"})
 
     def test_errors_name_their_cause(self):
         self.assertRaisesRegex(boato.Error, "colour", self.one.topic, self.name, colour="red")
@@ -214,6 +269,17 @@ class Embedded(Shared, unittest.TestCase):
             self.one.topic(name, durability="disk").publish("stored")
         self.assertRaises(boato.Error, self.one.topic, self.name, durability="disk", retain_for="1h")
 
+    def test_a_backup_is_restored_and_leaving_stops_only_the_peer(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        with boato.Peer(data_dir=f"{folder}/old") as old, boato.Peer(data_dir=f"{folder}/new") as new:
+            old.topic("kept", durability="disk").publish("x")
+            self.assertEqual(old.admin.back_up(f"{folder}/backup")["events"], 1)
+            new.admin.restore(f"{folder}/backup")
+            with new.subscribe("kept", start="beginning") as events:
+                self.assertEqual(events.get(LONG).text, "x")
+        self.one.admin.leave()
+        self.assertRaisesRegex(boato.Error, "closed", self.one.topic, self.name)
+
     def test_a_peer_can_start_before_its_seed(self):
         with socket.create_server(("127.0.0.1", 0)) as probe:
             address = f"127.0.0.1:{probe.getsockname()[1]}"
@@ -226,6 +292,14 @@ class Embedded(Shared, unittest.TestCase):
 class Connected(Shared, unittest.TestCase):
     def peer(self):
         return boato.connect()
+
+    def test_close_raises_a_refusal_that_nobody_has_waited_for(self):
+        with boato.Peer(JOIN, settings={"limits.payload_max": "1KiB"}) as peer:
+            group = peer.group("small", create=True)
+            with group.join():
+                group.publish(bytes(1000))
+                group.send(bytes(2000))
+            self.assertRaisesRegex(boato.Error, "payload", peer.close)
 
     def test_a_missing_node_is_named(self):
         self.assertRaisesRegex(boato.Error, "no node named nobody", boato.connect, "nobody")

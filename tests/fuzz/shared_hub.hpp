@@ -2,7 +2,7 @@
 // The peer that serves the fuzz targets of the control socket. It has no address.
 #pragma once
 
-#include "node/server/hub.hpp"
+#include "node/server/configured_hub.hpp"
 
 #include <cstdlib>
 #include <optional>
@@ -24,7 +24,7 @@ inline Hub& shared_hub() {
   auto started = Peer::start(options);
   if (!config || !started) std::abort();
   peer.emplace(std::move(*started));
-  return hub.emplace(*peer, *config);
+  return hub.emplace(*peer, hub_owner_for(*config));
 }
 
 }  // namespace boato

@@ -49,7 +49,7 @@ ROOMS = {
     "node/util": ["include", "overlay/parse"],
     "node/loop": ["include"],
     "node/gateway": ["node/loop", "node/util"],
-    "node/c": ["node/util"],
+    "node/c": ["node", "node/util"],
     "node": ["node/util", "node/loop", "node/gateway", "node/host", "node/store", "include", "overlay/parse"],
     "tools/topo": ["node/util"],
     "tools/order": CORE,

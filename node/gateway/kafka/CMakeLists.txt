@@ -1,5 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 pkg_check_modules(kafka_codecs REQUIRED IMPORTED_TARGET GLOBAL zlib liblz4 libzstd snappy libisal)
+if(BOATO_PORTABLE)
+  get_target_property(codecs PkgConfig::kafka_codecs INTERFACE_LINK_LIBRARIES)
+  list(TRANSFORM codecs REPLACE "libsnappy\\.so$" libsnappy-shared.a)
+  set_target_properties(PkgConfig::kafka_codecs PROPERTIES INTERFACE_LINK_LIBRARIES "${codecs}")
+endif()
 
 boato_gateway(kafka
   SOURCES

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import functools
 import glob
 import itertools
 import json
@@ -36,7 +37,7 @@ def _socket_paths(name: str | None) -> list[str]:
     return [path for folder in folders for path in sorted(glob.glob(f"{glob.escape(folder)}/{file}.sock"))]
 
 
-def _dial(path: str) -> socket.socket:
+def dial(path: str) -> socket.socket:
     """Another user's node is trusted only in a folder where no third user could have put a socket."""
     link = socket.socket(socket.AF_UNIX)
     try:
@@ -48,18 +49,17 @@ def _dial(path: str) -> socket.socket:
     except OSError as error:
         link.close()
         raise Error("closed", f"cannot use the node at {path}: {error.strerror or error}") from None
-    link.setblocking(False)
     return link
 
 
-def find_node(name: str | None) -> str:
-    """Returns the socket of the node that the commands would use without a configuration file."""
+def find_node(name: str | None) -> Callable[[], socket.socket]:
+    """Returns a function that connects to the node that the commands would use without a configuration file."""
     name = name or os.environ.get("BOATO_NODE_NAME")
     cause = ""
     for path in _socket_paths(name):
         try:
-            _dial(path).close()
-            return path
+            dial(path).close()
+            return functools.partial(dial, path)
         except Error as error:
             cause = f" ({error})"
     raise Error("closed", f"no node {f'named {name} ' if name else ''}answers on this host{cause}: "
@@ -67,9 +67,10 @@ def find_node(name: str | None) -> str:
 
 
 class Connection(Channel):
-    def __init__(self, path: str) -> None:
+    def __init__(self, link: socket.socket) -> None:
         super().__init__()
-        self._socket = _dial(path)
+        link.setblocking(False)
+        self._socket = link
         weakref.finalize(self, self._socket.close)
         self._ids = itertools.count(1)
         self._unsent, self._unread = bytearray(), bytearray()
@@ -104,6 +105,21 @@ class Connection(Channel):
             number = self.tell(request, payload)
             if on_item:
                 self._listeners[number] = on_item
+            return Call(self, number)
+
+    def try_ask(self, fields: bytes) -> Call | None:
+        """Sends a short request, given as the members of its JSON object. None: the socket has no room now."""
+        require_own(self.pid)
+        with self.lock:
+            if self._unsent or self.failure:
+                return None
+            number = next(self._ids)
+            line = b'{"id":%d,%s}\n' % (number, fields)
+            try:
+                # Linux takes a short write to a Unix socket whole or not at all.
+                self._unsent += line[self._socket.send(line, socket.MSG_NOSIGNAL):]
+            except OSError:
+                return None
             return Call(self, number)
 
     def drain(self, deadline: float) -> Steps[None]:
@@ -145,8 +161,8 @@ class Connection(Channel):
         self._unread += data
         if b"\n" in data:
             *lines, self._unread = self._unread.split(b"\n")
-            for line in lines:
-                self._on_answer(json.loads(line))
+            for answer in json.loads(b"[%s]" % b",".join(lines)):
+                self._on_answer(answer)
         return True
 
     def _on_answer(self, answer: Json) -> None:

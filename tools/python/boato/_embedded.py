@@ -7,10 +7,13 @@ import ctypes
 import functools
 import itertools
 import os
+import socket
 import weakref
 from typing import Any, Callable, TypeVar
 
 from . import _operations as ops
+from . import _remote
+from ._admin import Json
 from ._errors import Error, Timeout
 from ._library import (Handle, MessageStruct, c_options, c_text, functions, last_error, make, milliseconds, read_event,
                        read_item)
@@ -80,6 +83,10 @@ class Topic(ops.Topic):
 
     def _send(self, message: Message, options: ops.Options, deadline: float) -> Steps[ops.Publication]:
         return _send(self._port, self._handle, "publish_with", message, options, deadline)
+
+    def try_send(self, payload: bytes) -> ops.Publication | None:
+        handle = self._handle.try_publish(payload)
+        return Publication(self._port, handle) if handle else None
 
     def wait_subscribers(self, count: int = 1, timeout: float = 10) -> Steps[None]:
         yield from self._port.start(self._handle, "topic_wait_subscribers", count, milliseconds(timeout)).outcome()
@@ -173,10 +180,8 @@ class Source(ops.Source[T]):
         return self._parts()[1]
 
     def _take(self) -> T | None:
-        try:
-            return self._read(self._parts()[0].make("item", "next", 0))
-        except Timeout:
-            return None
+        handle = self._parts()[0].next_item()
+        return self._read(handle) if handle else None
 
     def close(self) -> None:
         parts, self._open = self._open, None
@@ -217,12 +222,31 @@ class Request(ops.Request):
         self._handle.call("fail", c_text(reason))
 
 
+def _control_socket(peer: Handle) -> socket.socket:
+    descriptor = ctypes.c_int()
+    peer.call("peer_connect", descriptor)
+    return socket.socket(fileno=descriptor.value)
+
+
 class Peer(ops.Peer):
     def __init__(self, options: ops.Options) -> None:
         self._handle, self._port = make("peer", "peer_launch", c_options(options)), Port()
         self.id = functions["peer_id"](self._handle).decode()
         self.address = functions["peer_address"](self._handle).decode()
         self._responders: weakref.WeakSet[Source[ops.Request]] = weakref.WeakSet()
+        self._client: _remote.Peer | None = None
+
+    def _control(self) -> _remote.Peer:
+        """Administration and groups use the control protocol, which the library serves in this process."""
+        with self._port.lock:
+            self._client = self._client or _remote.Peer(functools.partial(_control_socket, self._handle))
+            return self._client
+
+    def ask(self, request: Json, deadline: float) -> Steps[list[Json]]:
+        return self._control().ask(request, deadline)
+
+    def _group(self, name: str) -> ops.Group:
+        return _remote.Group(self._control(), name)
 
     def wait_joined(self, timeout: float | None = None) -> Steps[None]:
         deadline = deadline_in(timeout)
@@ -268,4 +292,12 @@ class Peer(ops.Peer):
             return
         for responder in list(self._responders):
             responder.close()
+        failure = None
+        if self._client:
+            try:
+                yield from self._client.close(timeout)
+            except Error as error:
+                failure = error
         yield functools.partial(self._handle.call, "peer_close", milliseconds(timeout))
+        if failure:
+            raise failure

@@ -5,6 +5,8 @@ from __future__ import annotations
 import inspect
 from typing import Any, Callable, Generic, TypeVar
 
+from ._operations import Publication
+
 T = TypeVar("T")
 Method = TypeVar("Method", bound=Callable[..., Any])
 
@@ -14,6 +16,15 @@ class Facade(Generic[T]):
 
     def __init__(self, inner: T) -> None:
         self._inner = inner
+
+
+def send_at_once(topic: Any, arguments: tuple[Any, ...], options: dict[str, Any]) -> Publication | None:
+    """Publishes a payload without options if that needs no wait, and avoids the cost of an operation."""
+    payload = arguments[0] if len(arguments) == 1 and not options else None
+    if isinstance(payload, str):
+        payload = payload.encode()
+    sent: Publication | None = topic.try_send(payload) if isinstance(payload, bytes) else None
+    return sent
 
 
 def described_by(operation: Callable[..., Any], method: Method) -> Method:

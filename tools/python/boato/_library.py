@@ -8,7 +8,7 @@ from ctypes import POINTER, c_char_p, c_double, c_int, c_int64, c_size_t, c_uint
 from typing import Any, Mapping
 
 from ._errors import Error, error_of
-from ._messages import VALUE_TYPES, Event, Gap, Item, Message, Status, Value, bytes_of, checked_text
+from ._messages import VALUE_TYPES, Event, Gap, Item, Message, Status, Value, bytes_of, checked_text, new_event
 from ._steps import Process, require_own
 
 
@@ -61,12 +61,14 @@ def _signatures() -> dict[str, tuple[Any, ...]]:
         "peer_id": (text, handle),
         "peer_address": (text, handle),
         "peer_close": (c_int, handle, ms),
+        "peer_connect": (c_int, handle, POINTER(c_int)),
         "port_open": (c_int, made),
         "port_fd": (c_int, handle),
         "port_next": (c_int, handle, number, number, made),
         "topic_open_async": (c_int, handle, text, options, ms, *port),
         "topic_wait_subscribers_async": (c_int, handle, c_size_t, ms, *port),
         "publish_with": (c_int, handle, message, options, ms, made),
+        "try_publish": (c_int, handle, text, c_size_t, made),
         "publication_wait_async": (c_int, handle, ms, *port),
         "subscribe_async": (c_int, handle, text, options, *port),
         "next": (c_int, handle, ms, made),
@@ -102,6 +104,8 @@ def _load() -> dict[str, Any]:
 
 
 functions = _load()
+_try_publish, _next = functions["try_publish"], functions["next"]
+TIMEOUT = 2  # BOATO_TIMEOUT
 
 
 def last_error(code: int) -> Error:
@@ -111,8 +115,10 @@ def last_error(code: int) -> Error:
 class Handle:
     """Owns what the library has made. A call holds a reference, so no other thread can free it meanwhile."""
 
+    __slots__ = "_as_parameter_", "_pid", "_free"
+
     def __init__(self, kind: str, pointer: int | None) -> None:
-        self._as_parameter_, self._pid, self._free = pointer, Process.current, functions[f"{kind}_free"]
+        self._as_parameter_, self._pid, self._free = pointer, Process.current, functions[kind + "_free"]
 
     def __del__(self, process: type[Process] = Process) -> None:
         # The threads that serve a handle do not exist in a forked child.
@@ -127,6 +133,20 @@ class Handle:
     def make(self, kind: str, function: str, *arguments: Any) -> Handle:
         require_own(self._pid)
         return make(kind, function, self, *arguments)
+
+    def try_publish(self, payload: bytes) -> Handle | None:
+        """Returns None after any failure, which a second attempt with make() then names."""
+        made = c_void_p()
+        if self._pid != Process.current or _try_publish(self._as_parameter_, payload, len(payload), made):
+            return None
+        return Handle("publication", made.value)
+
+    def next_item(self) -> Handle | None:
+        require_own(self._pid)
+        made = c_void_p()
+        if (code := _next(self._as_parameter_, 0, made)) not in (0, TIMEOUT):
+            raise last_error(code)
+        return None if code else Handle("item", made.value)
 
     @property
     def item(self) -> CItem:
@@ -197,18 +217,23 @@ def _value_of(attribute: CAttribute) -> Value:
     return values[int(attribute.type)]
 
 
+def _event_in(item: CItem) -> Event:
+    message = item.message[0]
+    count, key = message.attribute_count, message.key
+    attributes = {each.name.decode(): _value_of(each) for each in message.attributes[:count]} if count else {}
+    return new_event(item.topic.decode(), _bytes_at(message.payload), _bytes_at(key) if key.size else b"",
+                     message.content_type.decode(), attributes, item.publisher.decode(), item.incarnation, item.seq,
+                     item.number, item.time_us / 1e6)
+
+
 def read_event(handle: Handle) -> Event:
-    item = handle.item
-    message = item.message.contents
-    attributes = {each.name.decode(): _value_of(each) for each in message.attributes[: message.attribute_count]}
-    return Event(item.topic.decode(), _bytes_at(message.payload), _bytes_at(message.key), message.content_type.decode(),
-                 attributes, item.publisher.decode(), item.incarnation, item.seq, item.number, item.time_us / 1e6)
+    return _event_in(handle.item)
 
 
 def read_item(handle: Handle) -> Item:
     item = handle.item
     if item.kind == 0:
-        return read_event(handle)
+        return _event_in(item)
     if item.kind == 1:
         return Gap(item.topic.decode(), item.state.decode(), item.missing)
     return Status(item.topic.decode(), item.state.decode(), item.detail.decode(errors="replace"))

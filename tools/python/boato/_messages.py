@@ -29,6 +29,11 @@ class Event:
     time: float  # seconds since 1970, by the publisher's clock
 
     @property
+    def id(self) -> str:
+        """Identifies the event in its topic."""
+        return f"{self.publisher}:{self.incarnation}:{self.seq}"
+
+    @property
     def text(self) -> str:
         """The payload as UTF-8."""
         return self.payload.decode()
@@ -36,6 +41,16 @@ class Event:
     def json(self) -> Any:
         """Parses the payload as JSON."""
         return json.loads(self.payload)
+
+
+def new_event(topic: str, payload: bytes, key: bytes, content_type: str, attributes: dict[str, Value], publisher: str,
+              incarnation: int, seq: int, number: int, time: float) -> Event:
+    """Takes a third of the time of a frozen dataclass's own constructor."""
+    event = object.__new__(Event)
+    object.__setattr__(event, "__dict__", {
+        "topic": topic, "payload": payload, "key": key, "content_type": content_type, "attributes": attributes,
+        "publisher": publisher, "incarnation": incarnation, "seq": seq, "number": number, "time": time})
+    return event
 
 
 @dataclass(frozen=True)
@@ -69,6 +84,11 @@ def bytes_of(data: Data) -> bytes:
     if isinstance(data, bytes):
         return data
     return data.encode() if isinstance(data, str) else bytes(memoryview(data))
+
+
+def json_attributes(attributes: Attributes) -> dict[str, object]:
+    """The form in which the control socket takes them."""
+    return {name: {"hex": value.hex()} if isinstance(value, bytes) else value for name, value in attributes.items()}
 
 
 class Message:

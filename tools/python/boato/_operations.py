@@ -11,6 +11,7 @@ from abc import ABC, abstractmethod
 from collections import deque
 from typing import Generic, Literal, Mapping, TypeVar, Union
 
+from ._admin import Admin, Json
 from ._errors import Error, MissedEvents, Timeout
 from ._messages import Attributes, Data, Event, Gap, Item, Message, Payload, Status, checked_text
 from ._steps import Channel, Steps, deadline_in, seconds_until
@@ -40,6 +41,10 @@ class Topic(ABC):
     @abstractmethod
     def _send(self, message: Message, options: Options, deadline: float) -> Steps[Publication]:
         pass
+
+    @abstractmethod
+    def try_send(self, payload: bytes) -> Publication | None:
+        """The shortcut for a payload without options. None: nothing was sent, and send() must take over."""
 
     def send(self, /, payload: Payload, *, key: Data = b"", content_type: str = "",
              attributes: Attributes | None = None, ttl: float = 0, to: str | None = None, members: str | None = None,
@@ -181,6 +186,14 @@ class Subscription(Source[Item]):
         """Waits for the next event, gap or status."""
         return super().item(timeout)
 
+    def try_get(self) -> Event | None:
+        """The shortcut for an event that has arrived. None: get() must take over."""
+        item = None if self.ahead else self._take()
+        if item is None or isinstance(item, Event):
+            return item
+        self.ahead.append(item)
+        return None
+
     def get(self, /, timeout: float | None = None) -> Steps[Event]:
         """Waits for the next event. Raises MissedEvents at a gap."""
         deadline = deadline_in(timeout)
@@ -206,9 +219,40 @@ class Subscription(Source[Item]):
         self.ahead.clear()
 
 
+class Group(Topic):
+    @abstractmethod
+    def join(self, /, timeout: float = 10) -> Steps[Subscription]:
+        """Makes the peer a member until the subscription closes. Its statuses tell who joins and leaves."""
+
+    @abstractmethod
+    def members(self, /, timeout: float = 10) -> Steps[list[str]]:
+        """The ids of the members. The error "not_allowed" means that they are hidden."""
+
+
 class Peer(ABC):
     id: str
     address: str
+
+    @abstractmethod
+    def ask(self, request: Json, deadline: float) -> Steps[list[Json]]:
+        """Sends a request of the control socket, and returns the items of its answer."""
+
+    @property
+    def admin(self) -> Admin:
+        return Admin(self.ask)
+
+    @abstractmethod
+    def _group(self, name: str) -> Group:
+        pass
+
+    def group(self, /, name: str, *, create: bool = False, hidden: bool = False, timeout: float = 10,
+              **contract: str | int) -> Steps[Group]:
+        """Opens a named set of peers. With `create`, `hidden` or a contract, it creates a missing one."""
+        request: Json = {"do": "topic", "topic": f"boato/group/{name}"}
+        if create or hidden or contract:
+            request = {"do": "group", "group": name, "create": True, "hidden": hidden, "contract": contract}
+        yield from self.ask(request, deadline_in(timeout))
+        return self._group(name)
 
     @abstractmethod
     def wait_joined(self, /, timeout: float | None = None) -> Steps[None]:

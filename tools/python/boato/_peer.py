@@ -7,11 +7,11 @@ import os
 import threading
 from typing import Any, Callable, Concatenate, Generic, Iterator, Mapping, ParamSpec, Sequence, TypeVar
 
-from . import _embedded, _remote
+from . import _admin, _embedded, _remote
 from . import _operations as ops
 from ._connection import find_node
 from ._errors import Error, MissedEvents
-from ._facade import Facade, described_by
+from ._facade import Facade, described_by, send_at_once
 from ._messages import Event
 from ._steps import Steps, run
 
@@ -38,6 +38,14 @@ def _blocking(
     return _wrapping(operation, same)
 
 
+def _sending(operation: Callable[Concatenate[Inner, P], Steps[ops.Publication]]
+             ) -> Callable[Concatenate[Facade[Inner], P], Publication]:
+    def method(self: Facade[Inner], /, *arguments: P.args, **options: P.kwargs) -> Publication:
+        return Publication(send_at_once(self._inner, arguments, options) or run(
+            operation(self._inner, *arguments, **options)))
+    return described_by(operation, method)
+
+
 def _until_closed(take: Callable[[], T]) -> Iterator[T]:
     while True:
         try:
@@ -57,7 +65,7 @@ class Publication(Facade[ops.Publication]):
 class Topic(Facade[ops.Topic]):
     """A topic to publish to."""
 
-    send = _wrapping(ops.Topic.send, Publication)
+    send = _sending(ops.Topic.send)
     publish = _blocking(ops.Topic.publish)
     wait_subscribers = _blocking(ops.Topic.wait_subscribers)
 
@@ -140,9 +148,12 @@ class Subscription(Facade[ops.Subscription], _Stream[Event]):
     """Iteration gives the events until the subscription or the peer closes. It raises MissedEvents at a gap."""
 
     item = _blocking(ops.Subscription.item)
-    get = _blocking(ops.Subscription.get)
     commit = _blocking(ops.Subscription.commit)
     seek = _blocking(ops.Subscription.seek)
+
+    def get(self, timeout: float | None = None) -> Event:
+        """Waits for the next event. Raises MissedEvents at a gap."""
+        return self._inner.try_get() or run(self._inner.get(timeout))
 
 
 class Responder(Facade[ops.Source[ops.Request]], _Stream[ops.Request]):
@@ -151,6 +162,49 @@ class Responder(Facade[ops.Source[ops.Request]], _Stream[ops.Request]):
     def get(self, timeout: float | None = None) -> ops.Request:
         """Waits for the next request."""
         return run(self._inner.item(timeout))
+
+
+class Group(Facade[ops.Group]):
+    """A named set of peers. A sender need not be a member."""
+
+    send = _sending(ops.Group.send)
+    publish = _blocking(ops.Group.publish)
+    join = _wrapping(ops.Group.join, Subscription)
+    members = _blocking(ops.Group.members)
+
+
+class Admin(Facade[_admin.Admin]):
+    """`Peer.admin`: administration, topology, logs and metrics. The results are the items that `--json` prints."""
+
+    call = _blocking(_admin.Admin.call)
+    status = _blocking(_admin.Admin.status)
+    health = _blocking(_admin.Admin.health)
+    metrics = _blocking(_admin.Admin.metrics)
+    logs = _blocking(_admin.Admin.logs)
+    links = _blocking(_admin.Admin.links)
+    topology = _blocking(_admin.Admin.topology)
+    trace = _blocking(_admin.Admin.trace)
+    set_attributes = _blocking(_admin.Admin.set_attributes)
+    topics = _blocking(_admin.Admin.topics)
+    topic = _blocking(_admin.Admin.topic)
+    members = _blocking(_admin.Admin.members)
+    update_topic = _blocking(_admin.Admin.update_topic)
+    remove_topic = _blocking(_admin.Admin.remove_topic)
+    recover_topic = _blocking(_admin.Admin.recover_topic)
+    forget_cursor = _blocking(_admin.Admin.forget_cursor)
+    remove_group = _blocking(_admin.Admin.remove_group)
+    queues = _blocking(_admin.Admin.queues)
+    peek_queue = _blocking(_admin.Admin.peek_queue)
+    move_messages = _blocking(_admin.Admin.move_messages)
+    remove_queue = _blocking(_admin.Admin.remove_queue)
+    nodes = _blocking(_admin.Admin.nodes)
+    check_node = _blocking(_admin.Admin.check_node)
+    forget_node = _blocking(_admin.Admin.forget_node)
+    leave = _blocking(_admin.Admin.leave)
+    deny = _blocking(_admin.Admin.deny)
+    allow = _blocking(_admin.Admin.allow)
+    back_up = _blocking(_admin.Admin.back_up)
+    restore = _blocking(_admin.Admin.restore)
 
 
 class Peer(Facade[ops.Peer]):
@@ -172,7 +226,7 @@ class Peer(Facade[ops.Peer]):
     ) -> None:
         """Returns when the peer has joined the overlay. With wait=False it returns at once, and keeps dialling.
 
-        `settings` has further configuration keys, such as "limits.payload_max". A guest is never a replica.
+        `settings` has further configuration keys, such as "log.level". A guest is never a replica.
         """
         lists = {
             f"network.{key}": value if value is None or isinstance(value, str) else ",".join(value)
@@ -192,10 +246,15 @@ class Peer(Facade[ops.Peer]):
         self._inner, self.id, self.address = inner, inner.id, inner.address
         return self
 
+    @property
+    def admin(self) -> Admin:
+        return Admin(self._inner.admin)
+
     wait_joined = _blocking(ops.Peer.wait_joined)
     topic = _wrapping(ops.Peer.topic, Topic)
     subscribe = _wrapping(ops.Peer.subscribe, Subscription)
     queue = _wrapping(ops.Peer.queue, Queue)
+    group = _wrapping(ops.Peer.group, Group)
     request = _blocking(ops.Peer.request)
     respond = _wrapping(ops.Peer.respond, Responder)
     close = _blocking(ops.Peer.close)

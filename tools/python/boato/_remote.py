@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import json
+import socket
 import weakref
 from collections import deque
 from typing import Callable, TypeVar
@@ -15,16 +17,14 @@ from typing import Callable, TypeVar
 from . import _operations as ops
 from ._connection import Connection, Json
 from ._errors import Error, Timeout
-from ._messages import Event, Gap, Item, Message, Payload, Status, checked_text
-from ._steps import Call, Channel, Process, Steps, deadline_in, run, seconds_until
+from ._messages import Event, Gap, Item, Message, Payload, Status, checked_text, json_attributes, new_event
+from ._steps import Call, Channel, Process, Steps, deadline_in, microseconds, run, seconds_until
 
 T = TypeVar("T")
 BUFFERED_ITEMS_MAX = 1000
+UNCONFIRMED_MAX = 1000  # beyond that, each send waits for the node
+SHORT_BYTES_MAX = 8192
 GET_GRACE_SECONDS = 1  # how long a get with a short timeout waits for a message that is known to wait
-
-
-def _microseconds(seconds: float) -> int:
-    return round(min(max(seconds, 0), 1e9) * 1e6)
 
 
 def _bytes_in(item: Json, name: str) -> bytes:
@@ -34,19 +34,18 @@ def _bytes_in(item: Json, name: str) -> bytes:
 def _event_of(item: Json) -> Event:
     attributes = {name: bytes.fromhex(value["hex"]) if isinstance(value, dict) else value
                   for name, value in item["attrs"].items()}
-    return Event(item["topic"], _bytes_in(item, "payload"), _bytes_in(item, "key"), item["type"], attributes,
-                 item["publisher"], item["incarnation"], item["seq"], item["number"], item["time_us"] / 1e6)
+    return new_event(item["topic"], _bytes_in(item, "payload"), _bytes_in(item, "key"), item["type"], attributes,
+                     item["publisher"], item["incarnation"], item["seq"], item["number"], item["time_us"] / 1e6)
 
 
 def _fields_of(message: Message) -> Json:
-    attributes = {name: {"hex": value.hex()} if isinstance(value, bytes) else value
-                  for name, value in message.attributes.items()}
     return {"key_b64": base64.b64encode(message.key).decode() or None, "type": message.content_type or None,
-            "attrs": attributes or None, "ttl_us": _microseconds(message.ttl) or None}
+            "attrs": json_attributes(message.attributes) or None, "ttl_us": microseconds(message.ttl) or None}
 
 
-def _answer(connection: Connection, request: Json, deadline: float) -> Steps[Json]:
-    call = connection.ask(request)
+def _answer(connection: Connection, request: Json, deadline: float,
+            on_item: Callable[[Json], None] | None = None) -> Steps[Json]:
+    call = connection.ask(request, on_item=on_item)
     yield from connection.drain(deadline)
     item: Json = yield from call.outcome(deadline, "the node's answer")
     return item
@@ -68,9 +67,19 @@ class Publication(ops.Publication):
 class Topic(ops.Topic):
     def __init__(self, peer: Peer, name: str) -> None:
         self._peer, self._name = peer, name
+        self._plain_request = b'"do":"pub","topic":%s,"payload_b64":"' % json.dumps(name).encode()
+        self._accepted_bytes = -1
 
     def _send(self, message: Message, options: ops.Options, deadline: float) -> Steps[ops.Publication]:
-        return self._peer.send({"topic": self._name, **options}, message, deadline)
+        sent = yield from self._peer.send({"topic": self._name, **options}, message, deadline)
+        self._accepted_bytes = min(max(self._accepted_bytes, 2 * len(message.payload)), SHORT_BYTES_MAX)
+        return sent
+
+    def try_send(self, payload: bytes) -> ops.Publication | None:
+        """Once the node has accepted a similar event, the next ones do not wait for their acceptance."""
+        if len(payload) > self._accepted_bytes:
+            return None
+        return self._peer.try_send(self._plain_request + base64.b64encode(payload) + b'"')
 
     def wait_subscribers(self, count: int = 1, timeout: float = 10) -> Steps[None]:
         if count > 0:
@@ -88,7 +97,7 @@ class Lease(ops.Lease):
             self.give_back(counts_as_try=True)
 
     def _act(self, action: str, seconds: float, deadline: float) -> Steps[None]:
-        duration = None if action == "ack" else _microseconds(seconds)
+        duration = None if action == "ack" else microseconds(seconds)
         yield from _answer(self._connection, {**self._request, "action": action, "duration_us": duration}, deadline)
 
     def give_back(self, counts_as_try: bool) -> None:
@@ -132,7 +141,7 @@ class Queue(ops.Queue):
         self._peer, self._name = peer, name
 
     def _put(self, message: Message, delay: float, once: str | None, deadline: float) -> Steps[ops.Publication]:
-        fields = {"queue": self._name, "delay_us": _microseconds(delay) or None, "once": once}
+        fields = {"queue": self._name, "delay_us": microseconds(delay) or None, "once": once}
         return self._peer.send(fields, message, deadline)
 
     def get(self, timeout: float | None = None) -> Steps[ops.Lease]:
@@ -238,14 +247,13 @@ def _item_reader(cursor: Cursor | None) -> Callable[[Json], Item | None]:
 
 
 class Subscription(Source[Item], ops.Subscription):
-    def __init__(self, connection: Connection, pattern: str, options: ops.Options) -> None:
-        fields = dict(options)
-        mode = fields.pop("commit")
+    def __init__(self, connection: Connection, request: Json, mode: object = "after") -> None:
         if mode not in ("after", "manual"):
             raise Error("bad_config", f"'{mode}' is not a valid value for commit")
-        self._cursor = Cursor(bool(fields["group"])) if fields["group"] or fields["durable"] else None
+        commits = request["do"] == "sub" and (request["group"] or request["durable"])
+        self._cursor = Cursor(bool(request["group"])) if commits else None
         self._commits_itself, self._is_paused = mode == "after", False
-        super().__init__(connection, {"do": "sub", "pattern": pattern, **fields}, _item_reader(self._cursor))
+        super().__init__(connection, request, _item_reader(self._cursor))
 
     def _take(self) -> Item | None:
         with self.channel().lock:
@@ -308,9 +316,22 @@ class Request(ops.Request):
         self._answer({"fail": checked_text(reason)})
 
 
+class Group(Topic, ops.Group):
+    def __init__(self, peer: Peer, name: str) -> None:
+        super().__init__(peer, f"boato/group/{name}")
+        self._request = {"do": "group", "group": name}
+
+    def join(self, timeout: float = 10) -> Steps[ops.Subscription]:
+        return self._peer.stream({**self._request, "join": True}, deadline_in(timeout))
+
+    def members(self, timeout: float = 10) -> Steps[list[str]]:
+        items = yield from self._peer.ask({**self._request, "members": True}, deadline_in(timeout))
+        return [item["id"] for item in items]
+
+
 class Peer(ops.Peer):
-    def __init__(self, path: str) -> None:
-        self._path = path
+    def __init__(self, dial: Callable[[], socket.socket]) -> None:
+        self._dial = dial
         self._connections: weakref.WeakSet[Connection] = weakref.WeakSet()
         self._is_closed = False
         self._publishing, self.leases = self._connect(), self._connect()
@@ -320,12 +341,18 @@ class Peer(ops.Peer):
     def _connect(self) -> Connection:
         if self._is_closed:
             raise Error("closed", "the peer is closed")
-        self._connections.add(connection := Connection(self._path))
+        self._connections.add(connection := Connection(self._dial()))
         return connection
 
-    def ask_apart(self, request: Json, deadline: float) -> Steps[Json]:
+    def ask(self, request: Json, deadline: float) -> Steps[list[Json]]:
+        items: list[Json] = []
         with contextlib.closing(self._connect()) as connection:
-            return (yield from _answer(connection, request, deadline))
+            last = yield from _answer(connection, request, deadline, items.append)
+        return [*items, last] if last else items
+
+    def ask_apart(self, request: Json, deadline: float) -> Steps[Json]:
+        items = yield from self.ask(request, deadline)
+        return items[-1] if items else {}
 
     def identify(self, timeout: float) -> Steps[Peer]:
         status = yield from self.ask_apart({"do": "status"}, deadline_in(timeout))
@@ -350,6 +377,15 @@ class Peer(ops.Peer):
         yield from accepted.outcome(deadline, "the node's acceptance")
         return Publication(self, call)
 
+    def try_send(self, fields: bytes) -> ops.Publication | None:
+        with self._publishing.lock:
+            call = self._publishing.try_ask(fields) if len(self.unconfirmed) < UNCONFIRMED_MAX else None
+            if call is None:
+                return None
+            self.unconfirmed.add(call)
+            call.on_done.append(lambda: None if call is None or call.error else self.unconfirmed.discard(call))
+        return Publication(self, call)
+
     def wait_joined(self, timeout: float | None = None) -> Steps[None]:
         deadline = deadline_in(timeout)
         while not (yield from self.ask_apart({"do": "status"}, deadline))["joined"]:
@@ -364,7 +400,15 @@ class Peer(ops.Peer):
         return Topic(self, name)
 
     def _subscribe(self, pattern: str, options: ops.Options, deadline: float) -> Steps[ops.Subscription]:
-        subscription = Subscription(self._connect(), pattern, options)
+        fields = dict(options)
+        mode = fields.pop("commit")
+        return self.stream({"do": "sub", "pattern": pattern, **fields}, deadline, mode)
+
+    def _group(self, name: str) -> ops.Group:
+        return Group(self, name)
+
+    def stream(self, request: Json, deadline: float, mode: object = "after") -> Steps[ops.Subscription]:
+        subscription = Subscription(self._connect(), request, mode)
         yield from subscription.started(deadline)
         return subscription
 
@@ -375,7 +419,7 @@ class Peer(ops.Peer):
 
     def _request(self, name: str, message: Message, timeout: float) -> Steps[Event]:
         replies: list[Json] = []
-        request = {"do": "req", "topic": name, "within_us": _microseconds(timeout), **_fields_of(message)}
+        request = {"do": "req", "topic": name, "within_us": microseconds(timeout), **_fields_of(message)}
         call, deadline = self.leases.ask(request, message.payload, replies.append), deadline_in(timeout + 10)
         yield from self.leases.drain(deadline)
         yield from call.outcome(deadline, "the node's answer")

@@ -44,6 +44,10 @@ def deadline_in(seconds: float | None) -> float:
     return math.inf if seconds is None else time.monotonic() + seconds
 
 
+def microseconds(seconds: float) -> int:
+    return round(min(max(seconds, 0), 1e9) * 1e6)
+
+
 def seconds_until(deadline: float) -> float:
     return max(deadline - time.monotonic(), 0)
 

@@ -12,14 +12,15 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+import itertools
 import logging
 from typing import Any, Callable, Concatenate, Coroutine, Generic, ParamSpec, TypeVar
 
 from . import _operations as ops
-from . import _peer, _remote
+from . import _admin, _peer, _remote
 from ._connection import find_node
 from ._errors import Error, MissedEvents
-from ._facade import Facade, described_by
+from ._facade import Facade, described_by, send_at_once
 from ._messages import Event
 from ._steps import Steps, run_async
 
@@ -30,6 +31,8 @@ Inner = TypeVar("Inner")
 Self = TypeVar("Self", bound="_Stream[Any]")
 
 _callbacks: set[asyncio.Task[None]] = set()  # the event loop holds its tasks only weakly
+# Of the calls that need no wait, every 64th lets the other tasks run.
+_yields = itertools.cycle([True] + [False] * 63)
 
 
 def _wrapping(operation: Callable[Concatenate[Inner, P], Steps[T]],
@@ -46,6 +49,17 @@ def _coroutine(
     def same(value: T) -> T:
         return value
     return _wrapping(operation, same)
+
+
+def _sending(operation: Callable[Concatenate[Inner, P], Steps[ops.Publication]]
+             ) -> Callable[Concatenate[Facade[Inner], P], Coroutine[Any, Any, Publication]]:
+    async def method(self: Facade[Inner], /, *arguments: P.args, **options: P.kwargs) -> Publication:
+        if next(_yields):
+            await asyncio.sleep(0)
+        if sent := send_at_once(self._inner, arguments, options):
+            return Publication(sent)
+        return Publication(await run_async(operation(self._inner, *arguments, **options)))
+    return described_by(operation, method)
 
 
 class _Iterable(Generic[R]):
@@ -101,9 +115,15 @@ class _Stream(_Iterable[R]):
 
 class Subscription(Facade[ops.Subscription], _Stream[Event]):
     item = _coroutine(ops.Subscription.item)
-    get = _coroutine(ops.Subscription.get)
     commit = _coroutine(ops.Subscription.commit)
     seek = _coroutine(ops.Subscription.seek)
+
+    async def get(self, timeout: float | None = None) -> Event:
+        if next(_yields):
+            await asyncio.sleep(0)
+        if event := self._inner.try_get():
+            return event
+        return await run_async(self._inner.get(timeout))
 
 
 class Responder(Facade[ops.Source[ops.Request]], _Stream[ops.Request]):
@@ -117,7 +137,7 @@ class Publication(Facade[ops.Publication]):
 
 
 class Topic(Facade[ops.Topic]):
-    send = _wrapping(ops.Topic.send, Publication)
+    send = _sending(ops.Topic.send)
     publish = _coroutine(ops.Topic.publish)
     wait_subscribers = _coroutine(ops.Topic.wait_subscribers)
 
@@ -149,6 +169,45 @@ class Queue(Facade[ops.Queue], _Iterable[Lease]):
     get = _wrapping(ops.Queue.get, Lease)
 
 
+class Group(Facade[ops.Group]):
+    send = _sending(ops.Group.send)
+    publish = _coroutine(ops.Group.publish)
+    join = _wrapping(ops.Group.join, Subscription)
+    members = _coroutine(ops.Group.members)
+
+
+class Admin(Facade[_admin.Admin]):
+    call = _coroutine(_admin.Admin.call)
+    status = _coroutine(_admin.Admin.status)
+    health = _coroutine(_admin.Admin.health)
+    metrics = _coroutine(_admin.Admin.metrics)
+    logs = _coroutine(_admin.Admin.logs)
+    links = _coroutine(_admin.Admin.links)
+    topology = _coroutine(_admin.Admin.topology)
+    trace = _coroutine(_admin.Admin.trace)
+    set_attributes = _coroutine(_admin.Admin.set_attributes)
+    topics = _coroutine(_admin.Admin.topics)
+    topic = _coroutine(_admin.Admin.topic)
+    members = _coroutine(_admin.Admin.members)
+    update_topic = _coroutine(_admin.Admin.update_topic)
+    remove_topic = _coroutine(_admin.Admin.remove_topic)
+    recover_topic = _coroutine(_admin.Admin.recover_topic)
+    forget_cursor = _coroutine(_admin.Admin.forget_cursor)
+    remove_group = _coroutine(_admin.Admin.remove_group)
+    queues = _coroutine(_admin.Admin.queues)
+    peek_queue = _coroutine(_admin.Admin.peek_queue)
+    move_messages = _coroutine(_admin.Admin.move_messages)
+    remove_queue = _coroutine(_admin.Admin.remove_queue)
+    nodes = _coroutine(_admin.Admin.nodes)
+    check_node = _coroutine(_admin.Admin.check_node)
+    forget_node = _coroutine(_admin.Admin.forget_node)
+    leave = _coroutine(_admin.Admin.leave)
+    deny = _coroutine(_admin.Admin.deny)
+    allow = _coroutine(_admin.Admin.allow)
+    back_up = _coroutine(_admin.Admin.back_up)
+    restore = _coroutine(_admin.Admin.restore)
+
+
 class Peer(Facade[ops.Peer]):
     def __init__(self, blocking: _peer.Peer | ops.Peer) -> None:
         super().__init__(blocking._inner if isinstance(blocking, _peer.Peer) else blocking)
@@ -159,10 +218,15 @@ class Peer(Facade[ops.Peer]):
         """Takes the arguments of boato.Peer."""
         return Peer(await asyncio.to_thread(_peer.Peer, *arguments, **options))
 
+    @property
+    def admin(self) -> Admin:
+        return Admin(self._inner.admin)
+
     wait_joined = _coroutine(ops.Peer.wait_joined)
     topic = _wrapping(ops.Peer.topic, Topic)
     subscribe = _wrapping(ops.Peer.subscribe, Subscription)
     queue = _wrapping(ops.Peer.queue, Queue)
+    group = _wrapping(ops.Peer.group, Group)
     request = _coroutine(ops.Peer.request)
     respond = _wrapping(ops.Peer.respond, Responder)
     close = _coroutine(ops.Peer.close)
