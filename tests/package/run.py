@@ -49,7 +49,7 @@ class Packages(LabTest):
         return node.out().split("listen=")[1].split()[0]
 
     def check_unit(self, root):
-        with open(f"{root}/usr/lib/systemd/system/boato.service") as unit, open(
+        with open(f"{root}/lib/systemd/system/boato.service") as unit, open(
             self.lab.path("boato.service"), "w"
         ) as copy:
             copy.write(unit.read().replace("/usr/bin/boato", f"{root}/usr/bin/boato"))
@@ -59,6 +59,7 @@ class Packages(LabTest):
 
     def test_the_packages_work_outside_the_checkout(self):
         self.call(f"{SOURCE}/tools/package/build", "out")
+        self.call("lintian", "--fail-on", "error", self.packed("*.deb"))
         root = "" if INSTALL else self.lab.path("root")
         if INSTALL:
             self.call("dpkg", "--install", self.packed("*.deb"))

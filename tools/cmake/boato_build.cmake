@@ -83,3 +83,8 @@ if(BOATO_HARDEN)
   endif()
   add_link_options(-Wl,-z,relro,-z,now)
 endif()
+
+# Debian's libstdc++.so needs a newer glibc than its C libraries do.
+if(BOATO_PORTABLE)
+  add_link_options(-static-libstdc++ -shared-libgcc -Wl,--gc-sections)
+endif()

@@ -6,7 +6,9 @@ RUN rm -rf /source/build && /source/tools/package/build /packages
 
 FROM debian:12-slim
 COPY --from=build /packages/*.deb /tmp/
-RUN apt-get update && apt-get install -y --no-install-recommends /tmp/*.deb && rm -rf /tmp/*.deb /var/lib/apt/lists/*
+# The manifests name this user by its number.
+RUN groupadd --gid 7470 boato && useradd --uid 7470 --gid boato --home-dir /var/lib/boato --shell /usr/sbin/nologin boato
+RUN apt-get update && apt-get install -y --no-install-recommends /tmp/*.deb curl && rm -rf /tmp/*.deb /var/lib/apt/lists/*
 USER boato
 ENV BOATO_NODE_DATA_DIR=/var/lib/boato BOATO_NODE_SOCKET_GROUP=boato
 VOLUME /var/lib/boato

@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-EXAMPLES = ("alerts.yml", "boato.toml", "grafana.json")
+EXAMPLES = ("alerts.yml", "boato.toml", "compose.yaml", "grafana.json", "kubernetes.yaml")
 
 
 def installed_path(source: Path, prefix: Path) -> Path | None:
