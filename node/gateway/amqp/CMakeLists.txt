@@ -3,6 +3,7 @@ pkg_check_modules(rabbitmq REQUIRED IMPORTED_TARGET GLOBAL librabbitmq)
 
 boato_gateway(amqp
   SOURCES
+    addressing.cpp
     catalog.cpp
     census.cpp
     channel.cpp

@@ -200,6 +200,9 @@ void Channel::declare_queue(const amqp_queue_declare_t& declare) {
   const auto describe = [nowait = declare.nowait != 0](Channel& self, const StorePtr& store) {
     self.describe_queue(store, nowait);
   };
+  if (view(declare.queue) == direct_reply_queue)
+    return answer(AMQP_QUEUE_DECLARE_OK_METHOD, amqp_queue_declare_ok_t{raw(direct_reply_queue), 0, 1},
+                  declare.nowait != 0);
   if (declare.passive != 0) {
     if (const auto name = queue_name(declare.queue, Right::any)) with_store(*name, describe);
     return;
@@ -293,19 +296,37 @@ void Channel::set_qos(const amqp_basic_qos_t& qos) {
 
 // A client that subscribes in an endless loop is stopped by a missing answer. Its consumers go on working.
 void Channel::consume(const amqp_basic_consume_t& request) {
-  const auto name = queue_name(request.queue, Right::read);
+  const bool for_replies = view(request.queue) == direct_reply_queue;
+  const auto name =
+      for_replies ? link_.name_stem + std::to_string(random_id()) : queue_name(request.queue, Right::read);
   if (!name) return;
-  if (request.arguments.num_entries > 0)
-    return fail({AMQP_PRECONDITION_FAILED,
-                 named("the consumer argument", view(request.arguments.entries->key)) + " is not offered"});
+  if (find_field(request.arguments, "x-stream-offset") != nullptr)
+    return fail({AMQP_PRECONDITION_FAILED, "the consumer argument 'x-stream-offset' is not offered"});
+  if (const amqp_field_value_t* priority = find_field(request.arguments, "x-priority");
+      priority && integer_of(*priority) != 0)
+    return fail({AMQP_PRECONDITION_FAILED, "the consumer argument 'x-priority' can only be 0"});
   const Subscribe wanted{
       *name,
       request.consumer_tag.len > 0 ? copy(request.consumer_tag) : "amq.ctag-" + std::to_string(random_id()),
       request.no_ack != 0, request.exclusive != 0, request.nowait != 0};
+  if (for_replies) return subscribe_to_replies(wanted);
   if (consumers_->size() < consumers_max) return subscribe(wanted);
   if (wanted.nowait || held_back_)
     return fail({AMQP_RESOURCE_ERROR, "a channel has at most 65,536 consumers"});
   held_back_ = wanted;
+}
+
+// Replies go through a queue that lives as long as this consumer.
+void Channel::subscribe_to_replies(const Subscribe& request) {
+  if (!request.no_ack) return fail({AMQP_PRECONDITION_FAILED, "reply consumer cannot acknowledge"});
+  if (consumers_->has(reply_tag_)) return fail({AMQP_PRECONDITION_FAILED, "reply consumer already set"});
+  reply_tag_ = request.tag;
+  publisher_->set_reply_queue(request.queue);
+  const QueueRecord queue{
+      .name = request.queue, .auto_delete = true, .owner = broker_.catalog.self(), .exclusive_to = link_.id};
+  const auto declared =
+      step<StorePtr>([request](Channel& self, const StorePtr&) { self.subscribe(request); });
+  begin([=](Channel& self) { self.broker_.admin.declare(queue, self.link_.id, declared); });
 }
 
 void Channel::subscribe(const Subscribe& request) {
@@ -330,6 +351,7 @@ void Channel::subscribe(const Subscribe& request) {
 void Channel::cancel(const amqp_basic_cancel_t& request) {
   const std::string tag = copy(request.consumer_tag);
   consumers_->cancel(tag);
+  if (tag == reply_tag_) publisher_->set_reply_queue({});
   begin([tag, nowait = request.nowait != 0](Channel& self) {
     self.answer(AMQP_BASIC_CANCEL_OK_METHOD, amqp_basic_cancel_ok_t{raw(tag)}, nowait);
     if (self.held_back_ && self.consumers_->size() < consumers_max)

@@ -62,6 +62,7 @@ class Channel : public std::enable_shared_from_this<Channel> {
   void delete_queue(const amqp_queue_delete_t& request);
   void set_qos(const amqp_basic_qos_t& qos);
   void consume(const amqp_basic_consume_t& request);
+  void subscribe_to_replies(const Subscribe& request);
   void subscribe(const Subscribe& request);
   void cancel(const amqp_basic_cancel_t& request);
   void get(const amqp_basic_get_t& request);
@@ -78,6 +79,7 @@ class Channel : public std::enable_shared_from_this<Channel> {
   State state_ = State::open;
   amqp_method_number_t method_ = 0;  // the last one
   std::string last_queue_;
+  std::string reply_tag_;               // of the consumer of direct replies
   std::optional<Subscribe> held_back_;  // until the channel has room for another consumer
   StorePtr subscribing_;                // while the census counts a new consumer
   Link::Hold hold_;

@@ -126,6 +126,15 @@ Outcome<Method> decode_method(Pool& pool, std::string_view payload) {
   return Method{id, fields};
 }
 
+std::optional<amqp_table_t> decode_table(Pool& pool, std::string_view encoded) {
+  amqp_table_t table{};
+  std::size_t offset = 0;
+  if (!has_safe_table(FieldReader{encoded}, "F") ||
+      amqp_decode_table(raw(encoded), pool.get(), &table, &offset) != AMQP_STATUS_OK)
+    return std::nullopt;
+  return table;
+}
+
 Outcome<ContentHeader> decode_header(Pool& pool, std::string_view payload) {
   FieldReader reader{payload};
   const auto class_id = reader.be<std::uint16_t>();

@@ -76,6 +76,8 @@ void append_content(std::string& out, std::uint16_t channel, std::string_view pr
 [[nodiscard]] std::string reply_text(const Refusal& refusal);
 
 // --- Field tables
+// A table with its 32-bit length. Empty: it is malformed.
+[[nodiscard]] std::optional<amqp_table_t> decode_table(Pool& pool, std::string_view encoded);
 [[nodiscard]] std::span<const amqp_table_entry_t> entries_of(const amqp_table_t& table);
 [[nodiscard]] const amqp_field_value_t* find_field(const amqp_table_t& table, std::string_view name);
 [[nodiscard]] std::optional<std::int64_t> integer_of(const amqp_field_value_t& value);

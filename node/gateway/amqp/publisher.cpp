@@ -4,6 +4,15 @@
 #include <charconv>
 
 namespace boato::gateway::amqp {
+namespace {
+
+std::vector<std::string> without_repeats(std::vector<std::string> names) {
+  std::ranges::sort(names);
+  names.erase(std::unique(names.begin(), names.end()), names.end());
+  return names;
+}
+
+}  // namespace
 
 void Publisher::on_publish(const amqp_basic_publish_t& publish) {
   if (publish.immediate != 0) return port_.fail({AMQP_NOT_IMPLEMENTED, "immediate=true is not offered"});
@@ -56,7 +65,14 @@ Outcome<> Publisher::on_header(std::string_view payload) {
       return Refusal{AMQP_PRECONDITION_FAILED, named("invalid expiration", text)};
     message_.ttl = ttl_from_ms(milliseconds);
   }
-  message_.properties = header->encoded;
+  auto addressing = read_addressing(*header, reply_queue_);
+  if (!addressing) return addressing.error();
+  for (const std::string& key : addressing->further_keys)
+    if (auto allowed = message_.exchange.empty() ? link.check_queue(Link::Right::write, key) : Outcome<>{};
+        !allowed)
+      return allowed;
+  further_keys_ = std::move(addressing->further_keys);
+  message_.properties = std::move(addressing->properties);
   body_size_ = header->body_size;
   link.incomplete_bytes += body_size_ + message_.properties.size();
   stage_ = Stage::body;
@@ -78,7 +94,9 @@ Outcome<std::vector<std::string>> Publisher::match() {
   if (message_.exchange.empty()) {
     if (broker.catalog.queue(message_.routing_key) || broker.queues.is_ready(message_.routing_key))
       names.push_back(message_.routing_key);
-    return names;
+    for (const std::string& key : further_keys_)
+      if (broker.catalog.queue(key) || broker.queues.is_ready(key)) names.push_back(key);
+    return without_repeats(std::move(names));
   }
   const ExchangeRecord* exchange = broker.catalog.exchange(message_.exchange);
   if (exchange == nullptr) return Refusal{AMQP_NOT_FOUND, named("no exchange", message_.exchange)};
@@ -88,11 +106,13 @@ Outcome<std::vector<std::string>> Publisher::match() {
   const amqp_table_t headers = exchange->type == ExchangeType::headers
                                    ? decode_properties(pool, message_.properties)->headers
                                    : amqp_table_t{};
-  for (const Binding* binding : broker.catalog.routes().match(*exchange, message_.routing_key, headers))
-    if (broker.catalog.is_current(*binding)) names.push_back(binding->queue);
-  std::ranges::sort(names);
-  names.erase(std::unique(names.begin(), names.end()), names.end());
-  return names;
+  const auto add_matches = [&](std::string_view key) {
+    for (const Binding* binding : broker.catalog.routes().match(*exchange, key, headers))
+      if (broker.catalog.is_current(*binding)) names.push_back(binding->queue);
+  };
+  add_matches(message_.routing_key);
+  std::ranges::for_each(further_keys_, add_matches);
+  return without_repeats(std::move(names));
 }
 
 // A message counts as unroutable only if the catalog is known to be current.

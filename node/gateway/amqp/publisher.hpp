@@ -3,6 +3,7 @@
 // confirms them.
 #pragma once
 
+#include "node/gateway/amqp/addressing.hpp"
 #include "node/gateway/amqp/link.hpp"
 
 namespace boato::gateway::amqp {
@@ -16,6 +17,7 @@ class Publisher : public std::enable_shared_from_this<Publisher> {
   void on_content(const Frame& frame);
   [[nodiscard]] bool expects_content() const { return stage_ == Stage::header || stage_ == Stage::body; }
   void select_confirms() { confirming_ = true; }
+  void set_reply_queue(std::string name) { reply_queue_ = std::move(name); }
   // Sends the confirms that are due.
   void flush();
   // The channel closes. Puts that were accepted go on.
@@ -39,8 +41,10 @@ class Publisher : public std::enable_shared_from_this<Publisher> {
 
   const ChannelPort port_;
   Stage stage_ = Stage::idle;
+  std::string reply_queue_;
   // The current message. The connection is held while it waits.
   Message message_;
+  std::vector<std::string> further_keys_;
   std::size_t body_size_ = 0;
   bool mandatory_ = false;
   std::uint64_t tag_ = 0;             // 0: it is not confirmed

@@ -44,7 +44,11 @@ Outcome<> read_argument(std::string_view name, const amqp_field_value_t& value, 
   if (name == "x-dead-letter-exchange")
     return need(text && text->empty(), "can only be '', the default exchange");
   if (name == "x-max-priority") return Refusal{AMQP_NOT_IMPLEMENTED, "priority queues are not offered"};
-  if (name != "x-dead-letter-routing-key") return need(false, "is not offered");
+  if (name == "x-single-active-consumer")
+    return need(value.kind == 't' && value.value.boolean == 0, "is not offered");
+  if (name == "x-expires" || name == "x-max-length-bytes") return need(false, "is not offered");
+  // The others are hints for RabbitMQ's own storage, or mean nothing to it either.
+  if (name != "x-dead-letter-routing-key") return {};
   arguments.dead_letter = text.value_or("");
   return need(!arguments.dead_letter.empty() && arguments.dead_letter.size() <= short_string_max,
               "must name a queue");
@@ -143,9 +147,8 @@ Outcome<ExchangeRecord> read_exchange(const amqp_exchange_declare_t& declare) {
   const auto* type = std::ranges::find(types, view(declare.type));
   if (type == types.end())
     return Refusal{AMQP_COMMAND_INVALID, named("unknown exchange type", view(declare.type))};
-  if (declare.arguments.num_entries > 0)
-    return Refusal{AMQP_PRECONDITION_FAILED,
-                   named("the exchange argument", view(declare.arguments.entries->key)) + " is not offered"};
+  if (find_field(declare.arguments, "alternate-exchange") != nullptr)
+    return Refusal{AMQP_PRECONDITION_FAILED, "the exchange argument 'alternate-exchange' is not offered"};
   return ExchangeRecord{0, static_cast<ExchangeType>(type - types.begin()), declare.durable != 0,
                         declare.auto_delete != 0, declare.internal != 0};
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/amqp/session.hpp"
 
+#include "node/gateway/common/fields.hpp"
 #include "node/util/printable.hpp"
 
 #include <array>
@@ -22,6 +23,33 @@ std::string label_of(const amqp_table_t& client_properties) {
     if (const amqp_field_value_t* value = find_field(client_properties, name))
       return printable(string_of(*value).value_or("").substr(0, 64));
   return {};
+}
+
+struct NameAndPassword {
+  std::string name, password;
+};
+
+// The response is an identity to act as, which is ignored, then NUL, the name, NUL and the password.
+std::optional<NameAndPassword> read_plain(std::string_view response) {
+  const std::size_t first = response.find('\0'), second = response.find('\0', first + 1);
+  if (second == std::string_view::npos) return std::nullopt;
+  return NameAndPassword{std::string{response.substr(first + 1, second - first - 1)},
+                         std::string{response.substr(second + 1)}};
+}
+
+// The response is a field table without its length.
+std::optional<NameAndPassword> read_amqplain(std::string_view response) {
+  std::string encoded;
+  put_field(encoded, response);
+  Pool pool;
+  const auto table = decode_table(pool, encoded);
+  const auto text = [&](std::string_view name) {
+    const amqp_field_value_t* value = table ? find_field(*table, name) : nullptr;
+    return value != nullptr ? string_of(*value) : std::nullopt;
+  };
+  const auto name = text("LOGIN"), password = text("PASSWORD");
+  if (!name || !password) return std::nullopt;
+  return NameAndPassword{std::string{*name}, std::string{*password}};
 }
 
 }  // namespace
@@ -51,12 +79,13 @@ std::size_t AmqpSession::on_header(std::string_view input) {
   std::vector<amqp_table_entry_t> capabilities;
   for (const std::string_view name :
        {"publisher_confirms", "basic.nack", "consumer_cancel_notify", "connection.blocked",
-        "authentication_failure_close", "per_consumer_qos"})
+        "authentication_failure_close", "per_consumer_qos", "direct_reply_to"})
     capabilities.push_back({raw(name), flag_field(true)});
   std::array<amqp_table_entry_t, 2> properties{
       {{raw("product"), string_field("boato")}, {raw("capabilities"), table_field(capabilities)}}};
-  link_.send(0, AMQP_CONNECTION_START_METHOD,
-             amqp_connection_start_t{0, 9, table_of(properties), raw("PLAIN EXTERNAL"), raw("en_US")});
+  link_.send(
+      0, AMQP_CONNECTION_START_METHOD,
+      amqp_connection_start_t{0, 9, table_of(properties), raw("PLAIN AMQPLAIN EXTERNAL"), raw("en_US")});
   stage_ = Stage::start_ok;
   return protocol_header.size();
 }
@@ -124,16 +153,14 @@ void AmqpSession::log_in(const amqp_connection_start_ok_t& start) {
   });
   if (view(start.mechanism) == "EXTERNAL")
     return finish(link_.client().log_in_silently() ? Result<void>{} : Errc::not_allowed);
-  // The response of PLAIN is an identity to act as, which is ignored, then NUL, the name, NUL and the
-  // password.
-  const std::string_view response = view(start.response);
-  const std::size_t first = response.find('\0'), second = response.find('\0', first + 1);
-  if (view(start.mechanism) != "PLAIN" || second == std::string_view::npos)
-    return link_.fail({AMQP_ACCESS_REFUSED, "log in with the mechanism PLAIN or EXTERNAL"},
+  const auto login = view(start.mechanism) == "PLAIN"      ? read_plain(view(start.response))
+                     : view(start.mechanism) == "AMQPLAIN" ? read_amqplain(view(start.response))
+                                                           : std::nullopt;
+  if (!login)
+    return link_.fail({AMQP_ACCESS_REFUSED, "log in with the mechanism PLAIN, AMQPLAIN or EXTERNAL"},
                       AMQP_CONNECTION_START_OK_METHOD);
   hold_ = link_.hold();
-  link_.client().log_in(std::string{response.substr(first + 1, second - first - 1)},
-                        std::string{response.substr(second + 1)}, finish);
+  link_.client().log_in(login->name, login->password, finish);
 }
 
 void AmqpSession::tune(const amqp_connection_tune_ok_t& tuned) {

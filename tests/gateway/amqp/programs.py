@@ -55,6 +55,55 @@ class Clients(AmqpTest):
                          done.stderr)
 
 
+class Extensions(AmqpTest):
+    def test_amqplain_as_php_clients_send_it(self):
+        client = RawClient(self.ports[0])
+        self.addCleanup(client.close)
+        client.socket.sendall(b"AMQP\0\0\x09\x01")
+        self.assertIn(b"AMQPLAIN", pika.compat.as_bytes(client.read().mechanisms))
+        pieces = []
+        pika.data.encode_table(pieces, dict(zip(("LOGIN", "PASSWORD"), self.login)))
+        answer = client.call(spec.Connection.StartOk({}, "AMQPLAIN", b"".join(pieces)[4:]), 0)
+        self.assertIsInstance(answer, spec.Connection.Tune)
+
+    def test_hints_and_unknown_arguments_are_ignored(self):
+        channel = self.channel(0)
+        channel.exchange_declare(self.name, arguments={"owner": "billing"})
+        channel.queue_declare(self.name, arguments={"x-queue-mode": "lazy", "owner": "billing"})
+        got = []
+        channel.basic_consume(self.name, lambda *message: got.append(message[3]), arguments={"x-priority": 0, "a": 1})
+        channel.basic_publish("", self.name, b"x")
+        self.wait(lambda: got == [b"x"], channel)
+
+    def test_cc_and_bcc_add_routing_keys(self):
+        sender, reader = self.channel(0), self.channel(1)
+        names = [f"{self.name}-{role}" for role in ("to", "cc", "bcc")]
+        for name in names:
+            sender.queue_declare(name)
+            sender.queue_bind(name, "amq.direct", name)
+        sender.confirm_delivery()
+        headers = {"CC": names[:2], "BCC": names[2:]}
+        for exchange in ("", "amq.direct"):
+            sender.basic_publish(exchange, names[0], b"x", BasicProperties(headers=headers))
+            for name in names:
+                method, properties, _ = reader.basic_get(name, auto_ack=True)
+                self.assertEqual((method.message_count, properties.headers), (0, {"CC": names[:2]}))
+
+    def test_direct_reply_to(self):
+        pseudo = "amq.rabbitmq.reply-to"
+        client, server = self.channel(0), self.channel(1)
+        server.queue_declare(self.name)
+        requests, replies = self.listen(server, self.name), []
+        client.basic_consume(pseudo, lambda *message: replies.append(message[3]), auto_ack=True)
+        client.basic_publish("", self.name, b"?", BasicProperties(reply_to=pseudo))
+        self.wait(lambda: requests, server)
+        server.basic_publish("", requests[0][1].reply_to, b"!")
+        self.wait(lambda: replies == [b"!"], client)
+        with self.refused(406):
+            server.basic_publish("", self.name, b"?", BasicProperties(reply_to=pseudo))
+            server.queue_declare(self.name)
+
+
 class SixUses(AmqpTest):
     def subscriber(self, node, exchange, kind, *keys, arguments=None):
         channel = self.channel(node)
