@@ -112,7 +112,7 @@ constexpr ConfigKey keys[] = {
     {"mqtt.retained_max", Kind::size, "64MiB", false, "maximum size of all retained messages"},
     {"mqtt.inflight_max", Kind::count, "128", false,
      "maximum unacknowledged messages per client and direction"},
-    {"mqtt.filters_max", Kind::count, "1000", false, "maximum number of subscriptions per client"},
+    {"mqtt.filters_max", Kind::count, "100000", false, "maximum number of subscriptions per client"},
     {"mqtt.sessions_max", Kind::count, "100000", false,
      "maximum number of persistent sessions at all nodes together"},
     {"mqtt.session_expiry_max", Kind::duration, "0s", false,

@@ -25,6 +25,7 @@ boato_gateway(mqtt
     registry.cpp
     retained.cpp
     router.cpp
+    server_status.cpp
     service.cpp
     share_queues.cpp
     shares.cpp

@@ -8,6 +8,7 @@
 #include "node/gateway/mqtt/record_store.hpp"
 #include "node/gateway/mqtt/retained.hpp"
 #include "node/gateway/mqtt/router.hpp"
+#include "node/gateway/mqtt/server_status.hpp"
 #include "node/gateway/mqtt/shares.hpp"
 
 namespace boato::gateway::mqtt {
@@ -34,6 +35,7 @@ struct Broker {
   std::size_t unfinished_messages = 0;  // of all publishers
 
   Router router{context};
+  ServerStatus status{context, router};
   LiveFeed live{context, [this](const Item& item) { router.on_item(item); }};
   KeptLog kept{context, on_kept};
   Outlets outlets{context, live_handle, kept};

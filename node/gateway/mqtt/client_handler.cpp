@@ -2,6 +2,7 @@
 #include "node/gateway/mqtt/client_handler.hpp"
 
 #include "node/gateway/mqtt/decode.hpp"
+#include "node/gateway/mqtt/names.hpp"
 
 namespace boato::gateway::mqtt {
 namespace {
@@ -14,8 +15,8 @@ std::size_t ClientHandler::on_bytes(std::string_view input) {
   std::size_t used = 0;
   while (!paused_ && !wire_->client().closed()) {
     Frame frame;
-    Fault fault = decode_frame(input.substr(used),
-                               session_ ? broker_.packet_max : Client::bytes_before_login_max, frame);
+    Fault fault = decode_frame(
+        input.substr(used), session_ ? broker_.packet_max : Client::bytes_before_login_max, frame, is_v31_);
     if (!fault && !session_ && used < input.size() && frame.type != Type::connect)
       fault = {Reason::protocol_error, "the first packet is not CONNECT"};
     if (!fault && frame.size == 0) break;
@@ -59,6 +60,8 @@ Fault ClientHandler::on_connect(const Frame& frame) {
     return {Reason::bad_authentication_method, "enhanced authentication is not offered"};
   if (packet.client.size() > client_id_bytes_max)
     return {Reason::bad_client_id, "the client ID is longer than 1024 bytes"};
+  is_v31_ = packet.is_v31;
+  is_bridge_ = packet.is_bridge;
   if (assigned && !v5 && !packet.clean_start)
     return {Reason::bad_client_id, "a persistent session needs a client ID"};
   client_ = assigned ? "boato" + random_digits() : std::string{packet.client};
@@ -93,7 +96,8 @@ void ClientHandler::on_login(Registry::Request request, const Result<void>& logi
     return wire_->refuse({Reason::busy, "too many logins are waiting"});
   if (!login) return wire_->refuse({Reason::bad_login, "the user name or the password is wrong"});
   const User& user = wire_->client().user();
-  if (request.record.will && !user.may_write(request.record.will->name))
+  if (const MessagePtr& will = request.record.will;
+      will && (!user.may_write(will->name) || is_server_name(will->name)))
     return wire_->refuse({Reason::not_authorized, "the user may not publish to the will topic"});
   request.record.user = user.name;
   request.done = [weak = weak_from_this()](const std::shared_ptr<OpenSession>& session) {
@@ -104,7 +108,7 @@ void ClientHandler::on_login(Registry::Request request, const Result<void>& logi
 
 void ClientHandler::on_opened(const std::shared_ptr<OpenSession>& session) {
   session_ = session;
-  connack_.session_present = session->resumed;
+  connack_.session_present = session->resumed && !is_v31_;
   connack_.receive_max = static_cast<std::uint16_t>(broker_.inflight_max);
   connack_.alias_max = Wire::aliases_max;
   connack_.packet_max = static_cast<std::uint32_t>(broker_.packet_max);
@@ -128,7 +132,7 @@ Fault ClientHandler::on_publish(const Frame& frame) {
       !publisher.knows(packet.id))
     return publisher.idle() ? Fault{Reason::receive_maximum_exceeded, "too many messages await PUBREL"}
                             : postpone();
-  const bool allowed = wire_->client().user().may_write(packet.name);
+  const bool allowed = wire_->client().user().may_write(packet.name) && !is_server_name(packet.name);
   publisher.publish(
       make_message(packet, client_), packet.id, wire_,
       allowed ? Fault{} : Fault{Reason::not_authorized, "the user may not publish to this name"});
@@ -159,6 +163,9 @@ Fault ClientHandler::on_subscribe(const Frame& frame) {
   if (!session_->publisher->idle()) return postpone();
   Subscribe packet;
   if (const Fault fault = decode(frame, wire_->version(), packet)) return fault;
+  // A bridge must not get its own messages back, and passes the retain flag on.
+  for (auto& [text, options] : packet.filters)
+    if (is_bridge_ && !is_shared(text)) options.no_local = options.retain_as_published = true;
   pause();
   const auto change = std::make_shared<Subscribing>(broker_, registry_, session_, [this] {
     subscribing_.reset();

@@ -40,6 +40,7 @@ class ClientHandler final : public Session, public std::enable_shared_from_this<
   Registry& registry_;
   std::shared_ptr<Wire> wire_;
   std::string client_;
+  bool is_v31_ = false, is_bridge_ = false;
   Connack connack_;
   std::shared_ptr<OpenSession> session_;
   std::shared_ptr<Subscribing> subscribing_;

@@ -145,12 +145,13 @@ void read_properties(PacketReader& in, Version version, std::uint64_t allowed, P
     in.fail(read_property_list(encoded, allowed, out));
 }
 
-Fault check_flags(Type type, std::uint8_t flags) {
+Fault check_flags(Type type, std::uint8_t flags, bool is_v31) {
   if (type == Type::reserved) return {Reason::malformed, "packet type 0 is reserved"};
   if (type == Type::publish) {
     if ((flags & 6) == 6) return {Reason::malformed, "the QoS is 3"};
     return (flags & 14) == 8 ? Fault{Reason::malformed, "a message with QoS 0 has the DUP flag"} : Fault{};
   }
+  if (is_v31) return {};  // its clients set DUP on any packet that they repeat
   const bool second_bit = type == Type::pubrel || type == Type::subscribe || type == Type::unsubscribe;
   return flags == (second_bit ? 2 : 0)
              ? Fault{}
@@ -159,14 +160,14 @@ Fault check_flags(Type type, std::uint8_t flags) {
 
 }  // namespace
 
-Fault decode_frame(std::string_view input, std::size_t size_max, Frame& frame) {
+Fault decode_frame(std::string_view input, std::size_t size_max, Frame& frame, bool is_v31) {
   frame = {};
   if (input.empty()) return {};
   PacketReader in{input};
   const std::uint8_t first = in.byte();
   frame.type = static_cast<Type>(first >> 4);
   frame.flags = first & 15;
-  in.fail(check_flags(frame.type, frame.flags));
+  in.fail(check_flags(frame.type, frame.flags, is_v31));
   const std::size_t length = in.variable_int();
   if (!in.ok()) return in.truncated() ? Fault{} : in.finish();
   const std::size_t size = input.size() - in.left() + length;
@@ -180,13 +181,16 @@ Fault decode_frame(std::string_view input, std::size_t size_max, Frame& frame) {
 Fault decode(const Frame& frame, Connect& packet) {
   PacketReader in{frame.body};
   const std::string_view protocol = in.binary();
-  const std::uint8_t level = in.byte();
+  std::uint8_t level = in.byte();
   if (!in.ok() || (protocol != "MQTT" && protocol != "MQIsdp"))
     return {Reason::malformed, "the protocol name is not MQTT"};
+  packet.is_bridge = level == 0x83 || level == 0x84;
+  if (packet.is_bridge) level &= 0x7F;
+  packet.is_v31 = protocol == "MQIsdp";
   const Version version = level >= 5 ? Version::v5 : Version::v311;
-  if (protocol != "MQTT" || level != static_cast<std::uint8_t>(version)) {
+  if (level != (packet.is_v31 ? 3 : static_cast<std::uint8_t>(version))) {
     packet.version = version;
-    return {Reason::unsupported_version, "only MQTT 3.1.1 and 5 are offered"};
+    return {Reason::unsupported_version, "only MQTT 3.1, 3.1.1 and 5 are offered"};
   }
   const std::uint8_t flags = in.byte();
   const bool has_user = (flags & 0x80) != 0, has_password = (flags & 0x40) != 0, has_will = (flags & 4) != 0;

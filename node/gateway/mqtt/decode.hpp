@@ -7,7 +7,8 @@
 namespace boato::gateway::mqtt {
 
 // Reads the fixed header. It finds a fault without waiting for the rest of the packet.
-[[nodiscard]] Fault decode_frame(std::string_view input, std::size_t size_max, Frame& frame);
+[[nodiscard]] Fault decode_frame(std::string_view input, std::size_t size_max, Frame& frame,
+                                 bool is_v31 = false);
 
 [[nodiscard]] Fault decode(const Frame& frame, Connect& packet);
 [[nodiscard]] Fault decode(const Frame& frame, Version version, Publish& packet);

@@ -26,10 +26,10 @@ const std::string* Outlets::native_pattern(std::string_view name) const {
   return nullptr;
 }
 
-Result<void> Outlets::publish(const Message& message,
+Result<void> Outlets::publish(const Message& message, bool to_live,
                               std::function<void(const Result<Receipt>&)> on_receipt) {
   const std::string_view name = native_pattern(message.name) != nullptr ? message.name
-                                : message.qos == 0                      ? live_topic
+                                : to_live                               ? live_topic
                                                                         : kept_topic;
   const Result<Topic*> topic = name == kept_topic ? kept() : named(name);
   if (!topic) return topic.error();

@@ -12,7 +12,7 @@ class Outlets {
  public:
   Outlets(Context& context, Topic live, KeptLog& kept);
 
-  // It goes to mqtt/live.
+  // It can go to mqtt/live.
   [[nodiscard]] bool is_live(const Message& message) const {
     return message.qos == 0 && native_pattern(message.name) == nullptr;
   }
@@ -22,7 +22,7 @@ class Outlets {
 
   // `on_receipt` runs on another thread. Errors: those of publish_event(); would_block also while the topic
   // opens.
-  [[nodiscard]] Result<void> publish(const Message& message,
+  [[nodiscard]] Result<void> publish(const Message& message, bool to_live,
                                      std::function<void(const Result<Receipt>&)> on_receipt);
   // Runs the task a moment later, to try again after would_block.
   void retry(Loop::Task task);

@@ -93,6 +93,8 @@ struct Publish {
 struct Connect {
   Version version = Version::unknown;  // in which a refusal is sent; unknown: the client gets no answer
   bool clean_start = false;
+  bool is_v31 = false;     // MQTT 3.1, which is otherwise served as 3.1.1
+  bool is_bridge = false;  // an extension of mosquitto
   std::uint16_t keep_alive = 0;
   Properties properties;
   std::string_view client;

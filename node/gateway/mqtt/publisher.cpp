@@ -75,15 +75,21 @@ void Publisher::store(Pending& item, std::uint64_t serial) {
 
 bool Publisher::send(Pending& item, std::uint64_t serial) {
   std::function<void(const Result<Receipt>&)> on_receipt;
-  if (item.message->qos > 0)
+  const std::string& name = item.message->name;
+  // In mqtt/live, a message with QoS 0 would overtake the recent ones of its name.
+  item.is_live = broker_.outlets.is_live(*item.message) && !kept_names_.has(name);
+  const bool is_kept = !item.is_live && broker_.outlets.native_pattern(name) == nullptr;
+  const bool awaits_receipt = is_kept || item.message->qos > 0;
+  if (is_kept) kept_names_.add(name);
+  if (awaits_receipt)
     on_receipt =
         broker_.context.loop.here([self = shared_from_this(), serial](const Result<Receipt>& receipt) {
           self->on_receipt(serial, receipt);
         });
-  const Result<void> published = broker_.outlets.publish(*item.message, std::move(on_receipt));
+  const Result<void> published = broker_.outlets.publish(*item.message, item.is_live, std::move(on_receipt));
   if (!published && published.error().code == Errc::would_block) return false;
   if (!published) item.fault = fault_of(published.error());
-  item.stage = published && item.message->qos > 0 ? Stage::published : Stage::done;
+  item.stage = published && awaits_receipt ? Stage::published : Stage::done;
   return true;
 }
 
@@ -130,7 +136,7 @@ void Publisher::finish(Pending& item) {
     if (item.fault) received_.erase(item.id);
   }
   if (!item.fault && !item.repeat) ++counts.messages_in;
-  if (!item.fault && broker_.outlets.is_live(message)) broker_.router.route(item.message);
+  if (!item.fault && item.is_live) broker_.router.route(item.message);
   if (item.ticket != 0) broker_.retained.end_publication(item.ticket);
   if (item.fault && item.id == 0) ++counts.drops[item.wire ? "refused" : "will"];
   if (!item.wire) return;

@@ -6,6 +6,7 @@
 
 #include <boato/topic.hpp>
 
+#include "node/gateway/mqtt/recent_names.hpp"
 #include "node/gateway/mqtt/wire.hpp"
 #include "node/loop/loop.hpp"
 
@@ -46,6 +47,7 @@ class Publisher : public std::enable_shared_from_this<Publisher> {
     Fault fault;
     Stage stage = Stage::ready;
     bool repeat = false;
+    bool is_live = false;      // it was sent to mqtt/live
     std::uint64_t ticket = 0;  // of Retained::begin_publication()
   };
   void store(Pending& item, std::uint64_t serial);
@@ -62,6 +64,7 @@ class Publisher : public std::enable_shared_from_this<Publisher> {
   std::size_t bytes_ = 0;
   bool retrying_ = false;
   std::map<std::uint16_t, bool> received_;  // true: it has its receipt
+  RecentNames kept_names_;
   Loop::Task on_progress_;
 };
 

@@ -10,6 +10,8 @@ constexpr Fault session_taken{Reason::taken_over, "another connection has taken 
 constexpr Fault session_unavailable{Reason::unavailable,
                                     "the session cannot be read or saved; too few nodes are reachable"};
 constexpr auto handover_within = std::chrono::seconds{1};
+// Without a quorum for so long, a will is published unchecked.
+constexpr auto will_check_within = std::chrono::seconds{10};
 
 // The time in microseconds, or more than the former stamp. The last byte tells gateways apart.
 std::uint64_t next_stamp(std::uint64_t former, const PeerId& owner) {
@@ -50,22 +52,39 @@ bool Registry::may_publish_will(const Record& record) const {
 
 void Registry::open(Request request) {
   broker_.kept.open({});
-  if ((request.clean_start && !checks_user_) || has(request.client)) return claim(request);
-  if (request.clean_start) return broker_.retained.after_publications([this, request] { claim(request); });
+  if (has(request.client)) return replace_own(std::move(request));
+  if (request.clean_start && !request.record.will) {
+    if (!checks_user_) return claim(request);
+    return broker_.retained.after_publications([this, request] { claim(request); });
+  }
   broker_.table.refresh([this, request = std::move(request)](const Result<void>& refreshed) {
-    if (!refreshed) return request.wire->refuse(session_unavailable);
-    ask_owner(request);
+    if (refreshed) return has(request.client) ? replace_own(request) : ask_owner(request);
+    request.clean_start ? claim(request) : request.wire->refuse(session_unavailable);
   });
+}
+
+void Registry::replace_own(Request request) {
+  const Record& former = sessions_.at(request.client)->record;
+  if (former.will && request.record.will && (!checks_user_ || former.user == request.record.user)) {
+    evict(request.client);
+    if (has(request.client)) return await_handover(std::move(request));
+  }
+  claim(request);
 }
 
 void Registry::ask_owner(Request request) {
   const std::optional<Record> former = broker_.records.find(request.client);
   if (!former || former->offline_since || former->owner == broker_.context.peer.id() ||
-      !is_alive(former->owner) || (checks_user_ && former->user != request.record.user))
+      !is_alive(former->owner) || (checks_user_ && former->user != request.record.user) ||
+      (request.clean_start && !former->will))
     return claim(request);
+  broker_.table.write({{"h/" + request.client, std::to_string(former->stamp)}});
+  broker_.table.write({{"h/" + request.client}});
+  await_handover(std::move(request));
+}
+
+void Registry::await_handover(Request request) {
   const std::string client = request.client;
-  broker_.table.write({{"h/" + client, std::to_string(former->stamp)}});
-  broker_.table.write({{"h/" + client}});
   handovers_.emplace(
       client, Handover{std::move(request), broker_.context.loop.after(
                                                handover_within, [this, client] { end_handovers(client); })});
@@ -111,16 +130,21 @@ std::optional<Record> Registry::take_former(const Request& request, OpenSession&
   std::optional<Record> former =
       closing != sessions_.end() ? closing->second->record : broker_.records.find(request.client);
   if (!former) return former;
-  // A live gateway publishes the will itself when it sees the new record.
-  if (!former->offline_since && request.clean_start && former->owner != broker_.context.peer.id() &&
-      is_alive(former->owner))
+  // A live gateway publishes the will itself when it sees a new record without one.
+  if (!former->offline_since && request.clean_start && !request.record.will &&
+      former->owner != broker_.context.peer.id() && is_alive(former->owner))
     return former;
   if (!former->offline_since) former->abandon();
   session.resumed = !request.clean_start && wall_now() < former->expires_at() &&
                     (!checks_user_ || former->user == request.record.user);
   if (session.resumed && closing != sessions_.end()) session.publisher = closing->second->publisher;
-  if (may_publish_will(*former) && (!session.resumed || wall_now() >= former->will_at()))
-    std::make_shared<Publisher>(broker_, std::vector<std::uint16_t>{})->publish_will(*former->will);
+  if (!may_publish_will(*former) || (session.resumed && wall_now() < former->will_at())) return former;
+  // The new session's messages follow the will.
+  if (!session.publisher)
+    session.publisher = std::make_shared<Publisher>(
+        broker_, session.resumed ? former->received : std::vector<std::uint16_t>{});
+  session.publisher->on_progress({});
+  session.publisher->publish_will(*former->will);
   return former;
 }
 
@@ -176,24 +200,53 @@ void Registry::close(const std::string& client, const Wire& wire) {
   session->subscriber.reset();
   session->publisher->on_progress({});
   if (!wire.accepted() || wire.client().revoked() || !may_publish_will(record)) record.will.reset();
-  if (record.will_at() == record.offline_since)
-    session->publisher->publish_will(*std::exchange(record.will, nullptr));
   session->publisher->on_progress([this, weak = std::weak_ptr{session}] { finish_close(weak.lock()); });
-  finish_close(session);
+  if (record.will_at() != record.offline_since) return finish_close(session);
+  session->will_due_since = std::chrono::steady_clock::now();
+  check_will(session);
+}
+
+// This node may have been suspended, and its client may be connected elsewhere by now.
+void Registry::check_will(const std::shared_ptr<OpenSession>& session) {
+  broker_.table.refresh([this, weak = std::weak_ptr{session}](const Result<void>& refreshed) {
+    const auto closed = weak.lock();
+    const auto at = closed ? sessions_.find(closed->client) : sessions_.end();
+    if (at == sessions_.end() || at->second != closed || !closed->will_due_since) return;
+    if (!refreshed && std::chrono::steady_clock::now() - *closed->will_due_since < will_check_within) return;
+    closed->will_due_since.reset();
+    const MessagePtr will = std::exchange(closed->record.will, nullptr);
+    if (!is_will_taken_over(*closed)) closed->publisher->publish_will(*will);
+    finish_close(closed);
+  });
+}
+
+// A successor with a will of its own has published this one, or a gateway that took this one for dead has.
+bool Registry::is_will_taken_over(const OpenSession& session) const {
+  if (!session.was_stored) return false;
+  const TableEntry* entry = broker_.table.find(record_key(session.client));
+  const std::optional<Record> stored = entry != nullptr ? decode_record(entry->value) : std::nullopt;
+  if (!stored) return true;
+  if (stored->stamp == session.record.stamp) return stored->offline_since.has_value();
+  return stored->stamp > session.record.stamp && stored->will;
 }
 
 // Which QoS 2 messages were received is known only when all have their receipts.
 void Registry::finish_close(const std::shared_ptr<OpenSession>& session) {
   const auto at = session ? sessions_.find(session->client) : sessions_.end();
-  if (at == sessions_.end() || at->second != session || !session->publisher->idle()) return;
+  if (at == sessions_.end() || at->second != session || session->will_due_since ||
+      !session->publisher->idle())
+    return;
   sessions_.erase(at);
   session->record.received = session->publisher->received();
   broker_.records.save(session->client, session->record);
+  if (handovers_.contains(session->client))
+    broker_.context.loop.defer([this, client = session->client] { end_handovers(client); });
 }
 
 void Registry::on_record(const std::string& client, const Record* record) {
   if (const auto at = sessions_.find(client); at != sessions_.end() && at->second->subscriber) {
     OpenSession& session = *at->second;
+    session.was_stored = session.was_stored || (record != nullptr && record->stamp == session.record.stamp);
     if (record != nullptr && record->stamp > session.record.stamp) {
       session.record.expiry = 0;
       evict(client);
@@ -212,6 +265,7 @@ void Registry::each_subscriber(const std::function<void(Subscriber&)>& visit) {
 
 void Registry::on_second() {
   for (const auto& [client, session] : sessions_) {
+    if (session->will_due_since) check_will(session);
     if (!session->subscriber) continue;
     session->subscriber->advance();
     if (session->record.expiry > 0 && session->subscriber->take_changed()) save(*session);

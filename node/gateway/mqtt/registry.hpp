@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The sessions of the clients that are connected to this gateway: it opens, saves, hands over and closes
-// them.
+// them. A client that leaves a will is answered only after the will of its former connection is published.
 #pragma once
 
 #include "node/gateway/mqtt/broker.hpp"
@@ -18,6 +18,9 @@ struct OpenSession {
   std::shared_ptr<Publisher> publisher{};
   std::shared_ptr<Subscriber> subscriber{};  // null: it is closed, and waits for its publisher
   bool resumed = false;
+  bool was_stored = false;  // the table has had its record, so other gateways know its will
+  // Set while its will is due, but the table has not shown yet that no other gateway has taken care of it.
+  std::optional<std::chrono::steady_clock::time_point> will_due_since{};
 };
 
 class Registry {
@@ -41,6 +44,7 @@ class Registry {
 
   [[nodiscard]] bool has(const std::string& client) const { return sessions_.contains(client); }
   [[nodiscard]] bool idle() const { return sessions_.empty(); }
+  [[nodiscard]] std::size_t size() const { return sessions_.size(); }
   [[nodiscard]] bool is_alive(const PeerId& gateway) const;
   // The session's user was removed, so it no longer holds its client ID.
   [[nodiscard]] bool is_orphaned(const Record& record) const;
@@ -55,11 +59,15 @@ class Registry {
     Loop::Handle timeout{};
   };
   void ask_owner(Request request);
+  void replace_own(Request request);
+  void await_handover(Request request);
   void end_handovers(const std::string& client);
   void claim(const Request& request);
   [[nodiscard]] std::optional<Record> take_former(const Request& request, OpenSession& session);
   void finish_claim(const std::shared_ptr<OpenSession>& session, const Request& request);
   void evict(const std::string& client);
+  void check_will(const std::shared_ptr<OpenSession>& session);
+  [[nodiscard]] bool is_will_taken_over(const OpenSession& session) const;
   void finish_close(const std::shared_ptr<OpenSession>& session);
   void on_record(const std::string& client, const Record* record);
 

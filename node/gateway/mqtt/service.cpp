@@ -60,6 +60,7 @@ class MqttService final : public Service {
     broker_.shares.on_second();
     broker_.retained.delete_expired();
     registry_.on_second();
+    broker_.status.on_second(registry_.size());
     reaper_.sweep();
   }
 

@@ -62,6 +62,7 @@ void Subscribing::add_filters(const Result<void>& /*unused*/) {
     const Filter& filter = filters_[index];
     const bool added = session_->subscriber->subscribe(filter, selection_);
     results_[index] = added ? static_cast<Reason>(filter.options.qos) : Reason::quota_exceeded;
+    if (filter.text.starts_with("$SYS")) broker_.status.report_soon();
     changes_record_ = changes_record_ || (added && (is_shared(filter.text) || session_->record.expiry > 0));
   }
   save();

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 boato_gateway_test(mqtt conformance conformance.py)
 boato_gateway_test(mqtt clients clients.py)
+boato_gateway_test(mqtt devices devices.py)
 boato_gateway_test(mqtt failures failures.py)
 boato_gateway_test(mqtt users users.py)
 boato_gateway_test(mqtt lifecycle ../lifecycle.py Mqtt)
