@@ -31,7 +31,7 @@ void relax(std::vector<Point>& places, const std::vector<Spring>& springs, doubl
   for (std::size_t i = 0; i < places.size(); ++i) {
     // Gravity keeps the parts of a split overlay in the picture.
     const double x = forces[i].x - 2 * places[i].x, y = forces[i].y - 2 * places[i].y;
-    const double step = std::min(1.0, limit / std::max(std::hypot(x, y), 1e-9));
+    const double step = std::min(1.0, limit / std::max(std::sqrt(x * x + y * y), 1e-9));
     places[i] = {places[i].x + x * step, places[i].y + y * step};
   }
 }
