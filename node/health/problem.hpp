@@ -21,7 +21,7 @@ struct Subject {
 };
 
 struct Problem {
-  std::string_view kind, title;
+  std::string_view kind{}, title{};
   bool critical = false;
   std::vector<Subject> subjects{};
   std::string cause{}, remedy{};

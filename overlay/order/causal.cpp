@@ -271,13 +271,16 @@ void CausalOrder::on_deadline(Time now, Effects& fx) {
 bool CausalOrder::hopeless(Time now, WaitId id) const {
   WaitId at = id;
   for (std::size_t steps = 0; steps <= waits_.size(); ++steps) {
-    const auto stream = streams_->find(waits_[at].causes.back().stream);
+    const wire::Cause& cause = waits_[at].causes.back();
+    const auto stream = streams_->find(cause.stream);
     if (!stream) return steps == 0;
     const std::vector<WaitId>* batches =
         stream->raw() < ways_.size() ? &ways_[stream->raw()].batches : nullptr;
     // Giving up a sparse stream changes it once more, late in the wait.
     const Duration quiet = (*streams_)[*stream].sparse() ? config_.cause_wait / 5 : config_.cause_wait;
-    if (!batches || batches->empty()) return steps == 0 && streams_->last_change(*stream) + quiet <= now;
+    // A waiting batch behind the cause does not hold it up.
+    if (!batches || batches->empty() || waits_[batches->front()].first > cause.seq)
+      return steps == 0 && streams_->last_change(*stream) + quiet <= now;
     at = batches->front();
     if (at == id) return true;
   }

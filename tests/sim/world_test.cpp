@@ -257,6 +257,9 @@ TEST(SiteWorlds, RecoverFromFailedPublishersAndVoters) {
       {8344, {&SwarmOptions::causal}},   // a dead publisher's events form more than 64 runs
       {8905, {&SwarmOptions::causal, &SwarmOptions::domains}},  // start positions follow a delivery
       {6410, {&SwarmOptions::uniform}},  // two members have only sparse changes to compare
+      {10311, {&SwarmOptions::causal}},  // newcomers see causes in the streams of dead publishers
+      {10345, {&SwarmOptions::causal}},
+      {10533, {&SwarmOptions::disks}},  // a cause waits behind a hole; a replica gives up many holes
       {7700,
        {&SwarmOptions::disks, &SwarmOptions::causal}}};  // start positions pass an event that is held back
   for (const auto& [seed, kinds] : worlds) {

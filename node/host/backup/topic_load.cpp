@@ -54,8 +54,11 @@ Result<void> TopicLoad::fill_upto(std::uint64_t number) {
   if (!name.empty()) name.replace(name.size() - 1, 1, "expired");
   const auto topic = topic_named(name);
   if (!topic) return topic.error();
+  wire::EventView expired;
+  expired.time_us = 1;
+  expired.expiry_us = 2;
   while (count_ < number)
-    if (auto sent = publish(**topic, {.time_us = 1, .expiry_us = 2}, 0); !sent) return sent;
+    if (auto sent = publish(**topic, expired, 0); !sent) return sent;
   return {};
 }
 

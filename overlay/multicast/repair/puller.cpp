@@ -16,6 +16,24 @@ constexpr std::uint8_t asked_in_vain = 4;        // members, before a hole is pa
 constexpr std::uint8_t asked_for_forgotten = 8;  // some 5 s
 constexpr Duration deferred_max = std::chrono::minutes{10};
 
+// The holes behind the first one that each PULL since `asked_since` has also requested. Waiting for each of
+// them in turn would stall the stream for a minute per hole.
+void add_holes_asked_along(const MulticastContext& context, StreamIndex index, Seq asked_upto,
+                           Time asked_since, std::vector<Puller::Lost>& lost) {
+  const Stream& stream = context.streams[index];
+  std::uint64_t numbers = 0;
+  stream.each_hole({next(stream.frontier()), stream.highest()}, [&](SeqRange hole) {
+    const CachedBatch* above = context.cache.find(context.slot, index, next(hole.last));
+    numbers += hole.count();
+    if (hole.last > asked_upto || (above && above->at > asked_since) ||
+        numbers > context.config.pull_numbers_max)
+      return false;
+    if (hole.first > next(stream.frontier()))
+      lost.push_back({index, hole, Puller::Lost::Why::in_vain, stream.key()});
+    return true;
+  });
+}
+
 }  // namespace
 
 Puller::Puller(const MulticastContext& context, Rng rng)
@@ -303,7 +321,9 @@ void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effe
         fx.drop(DropReason::unconfirmed, context_.tag, s.key().publisher, hole.target.raw() - known.raw());
       hole.target = std::min(hole.target, known);
       hole.snapshot = std::min(hole.snapshot, known);
+      const Time asked_since = hole.since + patience / 4;
       give_up(hole.target, Lost::Why::in_vain);
+      if (context_.reliable) add_holes_asked_along(context_, hole.stream, hole.target, asked_since, lost);
       if (hole.target <= s.frontier()) holes_.erase(holes_.begin() + static_cast<std::ptrdiff_t>(i--));
     } else if (context_.reliable) {
       ask(now, hole, mesh, warm, fx);

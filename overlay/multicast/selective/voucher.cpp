@@ -317,7 +317,8 @@ void Voucher::ask(Time now, Watch& w, Effects& fx, std::vector<Moved>& moved) {
   const MemberRecord* to = whom(now, w);
   w.unanswerable_since = to ? never : std::min(w.unanswerable_since, now);
   if (give_up(now, w, to, moved, fx)) return;
-  if (context_.causal && w.orphan_since != never) context_.streams.note_search(now, w.stream);
+  // A stream for which nobody has ever answered has probably ended before this member began.
+  if (context_.causal && w.attempts > 0 && w.whole_at != Time{}) context_.streams.note_search(now, w.stream);
   const auto backed_off = [&](Duration d) {
     return rng_.jitter(std::min(d * (1 << std::min<int>(w.attempts, 5)), context_.config.vouch_rest));
   };
