@@ -364,7 +364,9 @@ void ArgumentParser::add_tools() {
   }
   key->add_subcommand("password", "read a password from stdin, and print its hash for gateway.users_file");
   add_access_actions(*command("access"), args_.access, [this](CLI::App* app) { join_option(app); });
-  add_setup_options(*command("init"), *command("invite"), *command("join"), args_);
+  CLI::App* init = command("init");
+  CLI::App* invite = command("invite");
+  add_setup_options(*init, *invite, *command("join"), args_);
   command("completion")
       ->add_option("SHELL", args_.completion.shell, "bash, zsh or fish")
       ->required()
