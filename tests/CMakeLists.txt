@@ -363,10 +363,10 @@ if(BOATO_BUILD_TESTS)
   endif()
 
   # These suites run only in tools/check --all.
-  foreach(suite IN ITEMS cli.admin cli.amqp_operation cli.backup cli.causal cli.durable cli.fleet cli.health
-                         cli.kafka_failures cli.lifecycle cli.many_names cli.mqtt_failures cli.no_loss cli.nodes
-                         cli.ordered cli.ordered_disk cli.outsiders cli.queue_examples cli.queue_faults cli.read_rights
-                         cli.replacement cli.routing cli.swarm32 cli.uniform crash.disks crash.kills networks.direct
+  foreach(suite IN ITEMS cli.admin cli.backup cli.causal cli.domains cli.durable cli.fleet cli.full_disk cli.health
+                         cli.inputs cli.lifecycle cli.many_names cli.no_loss cli.nodes cli.ordered cli.ordered_disk
+                         cli.outsiders cli.queue_examples cli.queue_faults cli.read_rights cli.replacement
+                         cli.request_reply cli.routing cli.swarm32 cli.uniform crash.disks crash.kills networks.direct
                          networks.distance networks.relayed walk.seeds)
     if(TEST ${suite})
       set_property(TEST ${suite} APPEND PROPERTY LABELS slow)
@@ -423,6 +423,9 @@ function(boato_gateway_test protocol name)
   if(BOATO_BUILD_TESTS AND TARGET boato_node)
     boato_script_test(${protocol}_${name} cli ${ARGN})
     set_property(TEST cli.${protocol}_${name} APPEND PROPERTY LABELS threads)
+    if(name MATCHES "^(failures|operation)$")
+      set_property(TEST cli.${protocol}_${name} APPEND PROPERTY LABELS slow)
+    endif()
   endif()
 endfunction()
 foreach(protocol IN ITEMS kafka amqp mqtt)
