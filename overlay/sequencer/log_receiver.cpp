@@ -43,8 +43,7 @@ void LogReceiver::append(Time now, const LinkInfo& from, const wire::Order& mess
       // Two logs of one epoch share their prefix, so a mismatch between them is a fork.
       if (message.log == log_.epoch() && !BOATO_MUTANT(mutant::entries_of_older_log_accepted)) break;
       // The log of the latest epoch contains every committed entry.
-      if (context_.config.disk && message.after <= log_.committed() && message.log >= epoch_.promised())
-        break;
+      if (message.after <= log_.committed() && message.log >= epoch_.promised()) break;
       fetcher_.on_mismatch();
       return request_more(now, from, fx);
     case OrderLog::Taken::decided:
