@@ -34,8 +34,27 @@ void CausalOrder::on_filtered(Time now, StreamIndex stream, Seq event, Bytes cau
   await(now, stream, event, causes, fx);
 }
 
+// The causes of skipped events are unknown. A batch that waits for an early one may be a cause of a later
+// one, so batches are released in the order of the skipped events that they wait for.
 void CausalOrder::start_at(StreamIndex stream, Seq frontier, Effects& fx) {
   meet(stream, fx);
+  const StreamTag tag = way_of(stream).tag;
+  const auto is_skipped = [&](const wire::Cause& cause) {
+    return cause.stream == tag && cause.seq <= frontier;
+  };
+  std::vector<std::pair<Seq, WaitId>> released;
+  for (WaitId id = 0; id < waits_.size(); ++id)
+    for (const wire::Cause& cause : waits_[id].causes)
+      if (is_skipped(cause)) released.emplace_back(cause.seq, id);
+  std::ranges::sort(released);
+  for (const auto& [seq, id] : released) {
+    settle(fx);
+    if (waits_[id].causes.empty()) continue;
+    unlist(id);
+    std::erase_if(waits_[id].causes, is_skipped);
+    again_.push_back(id);
+  }
+  if (!released.empty()) settle(fx);
   fifo_.start_at(stream, frontier, fx);
   retire(stream, fx);
   moved(stream, fx);

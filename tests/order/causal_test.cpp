@@ -201,6 +201,20 @@ TEST(Causal, WhatLiesBeforeTheStartHasHadItsTurn) {
   EXPECT_THAT(lab.take(), ElementsAre("b1"));
 }
 
+// c1 may be a cause of a7, which is skipped.
+TEST(Causal, AStartPositionReleasesBatchesInTheOrderOfTheirSkippedCauses) {
+  for (const bool early_first : {true, false}) {
+    CausalLab lab;
+    if (early_first) lab.arrive("c1", {"a3"});
+    lab.arrive("b1", {"a7"});
+    if (!early_first) lab.arrive("c1", {"a3"});
+
+    lab.outlets.start_at(lab.index('a'), Seq{9}, lab.fx);
+
+    EXPECT_THAT(lab.take(), ElementsAre("c1", "b1"));
+  }
+}
+
 TEST(Causal, ATombstoneSatisfiesCausesUpToItsFrontier) {
   CausalLab lab;
   const StreamKey retired{CausalLab::who('a').id, Incarnation{1}};
