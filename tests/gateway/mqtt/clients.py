@@ -104,16 +104,15 @@ class Clients(Case):
 
     def test_session_resumes_at_another_node(self):
         client = self.subscriber(A, options=1, session_expiry=60)
-        for step, node in enumerate((C, A, C, B)):
+        for step, node in enumerate((B, C, A, B)):
             self.connect(C).publish(self.name, f"taken {step}", 1)
             self.assertEqual(client.message().payload, b"taken %d" % step)
             client.disconnect() if step % 2 else client.ping()
             mosquitto_pub(B, "-q", "1", "-t", self.name, "-m", f"waits {step}")
             client = self.connect(node, client.client, clean=False, session_expiry=60)
             self.assertEqual((client.connack.present, client.message().payload), (1, b"waits %d" % step))
-        # The last node has never had a subscriber of this name.
-        self.connect(C).publish(self.name, "live")
-        self.assertEqual(client.message().payload, b"live")
+            self.connect(C).publish(self.name, "live")
+            self.assertEqual(client.message().payload, b"live")
 
     def test_client_id_moves_to_another_node(self):
         watcher = self.subscriber(C)
