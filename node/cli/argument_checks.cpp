@@ -285,6 +285,7 @@ std::optional<Exit> ArgumentParser::finish() {
   if (!data_dir_.empty()) flags.push_back({"node.data_dir", {{data_dir_}, "--data-dir"}});
   if (!node_attributes_.empty()) flags.push_back({"node.attributes", {node_attributes_, "--attr"}});
   if (!http_.empty()) flags.push_back({"http.listen", {{http_}, "--http"}});
+  if (!mqtt_topics_.empty()) flags.push_back({"mqtt.topics", {mqtt_topics_, "--mqtt-topics"}});
   for (const auto& [protocol, address] : gateways_)
     if (!address.empty()) flags.push_back({protocol + ".listen", {{address}, "--" + protocol}});
   args_.join_given = !join_.empty();

@@ -54,6 +54,7 @@ class ArgumentParser {
       topic_within_{}, rate_{};
   std::vector<std::string> listen_{}, join_{}, node_attributes_{}, pub_attributes_{}, set_attributes_{},
       retain_{};
+  std::vector<std::string> mqtt_topics_{};
   std::map<std::string, std::string> gateways_{};  // addresses by protocol
   std::string reliability_{}, order_{}, durability_{}, replicas_{}, min_replicas_{}, hold_{}, note_{},
       sequencer_{}, domain_{};

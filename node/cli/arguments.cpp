@@ -119,6 +119,9 @@ void ArgumentParser::add_node() {
   app->add_option("--kafka", gateways_["kafka"], "serve Kafka clients on this address")->type_name("ADDR");
   app->add_option("--amqp", gateways_["amqp"], "serve AMQP 0-9-1 clients on this address")->type_name("ADDR");
   app->add_option("--mqtt", gateways_["mqtt"], "serve MQTT clients on this address")->type_name("ADDR");
+  app->add_option("--mqtt-topics", mqtt_topics_, "MQTT names that are also boato topics, such as 'home/#'")
+      ->type_name("PATTERN")
+      ->allow_extra_args(false);
   add_number(app, "--ready-fd", args_.node.ready_fd,
              "also write the ready line to this file descriptor, then close it")
       ->type_name("N");

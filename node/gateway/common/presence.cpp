@@ -21,6 +21,11 @@ Result<std::unique_ptr<Presence>> Presence::join(Context& context, std::string_v
   return presence;
 }
 
+bool Presence::is_first() const {
+  return std::ranges::none_of(gateways_,
+                              [this](const Member& other) { return other.id < context_.peer.id(); });
+}
+
 void Presence::read_members() {
   topic_.members_async(context_.loop.here([this](const Result<std::vector<Member>>& members) {
     gateways_ = members ? *members : std::vector<Member>{};
@@ -38,12 +43,21 @@ void Presence::on_item(const Item& item) {
   if (event->id().publisher == context_.peer.id()) return;
   versions_[event->id().publisher] = parse_count(event->text()).value_or(0);
   release_waiters();
-  if (on_announcement_) on_announcement_();
+  const bool is_note = !event->attributes().empty();
+  if (is_note && on_note_) on_note_(*event);
+  if (!is_note && on_announcement_) on_announcement_();
 }
 
 // If it cannot be published, a writer waits for its full second.
 void Presence::announce(std::uint64_t version) {
-  static_cast<void>(topic_.try_publish(bytes(std::to_string(version)), {.receipt = ReceiptLevel::accepted}));
+  announced_ = version;
+  send_note({});
+}
+
+void Presence::send_note(std::vector<Attribute> attributes) {
+  static_cast<void>(
+      topic_.try_publish(bytes(std::to_string(announced_)),
+                         {.attributes = std::move(attributes), .receipt = ReceiptLevel::accepted}));
 }
 
 void Presence::await(std::uint64_t version, Loop::Task done) {

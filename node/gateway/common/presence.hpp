@@ -17,11 +17,17 @@ class Presence {
 
   // The gateways with their peers' attributes, this one included. It may be a second behind.
   [[nodiscard]] const std::vector<Member>& gateways() const { return gateways_; }
+  // This gateway has the lowest ID, so it does the work that one gateway does for all.
+  [[nodiscard]] bool is_first() const;
   // It is called when another gateway has announced a version.
   void on_announcement(Loop::Task task) { on_announcement_ = std::move(task); }
   void announce(std::uint64_t version);
   // `done` runs when all other gateways have announced the version, or after a second.
   void await(std::uint64_t version, Loop::Task done);
+
+  // A note is the last announcement again, with attributes. Gateways of older releases ignore those.
+  void send_note(std::vector<Attribute> attributes);
+  void on_note(std::function<void(const Event&)> handler) { on_note_ = std::move(handler); }
 
  private:
   struct Waiter {
@@ -41,7 +47,9 @@ class Presence {
   std::vector<Member> gateways_;
   std::map<PeerId, std::uint64_t> versions_;
   std::list<Waiter> waiters_;
+  std::uint64_t announced_ = 0;
   Loop::Task on_announcement_;
+  std::function<void(const Event&)> on_note_;
   Loop::Handle seconds_;
 };
 

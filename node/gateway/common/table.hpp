@@ -35,6 +35,7 @@ class Table {
   void watch(Watcher watcher) { watchers_.push_back(std::move(watcher)); }
 
   [[nodiscard]] const TableEntry* find(std::string_view key) const;
+  [[nodiscard]] const TableEntries& entries() const { return entries_; }
   // Calls f(key, entry) in the order of the keys.
   template <class F>
   void each(std::string_view prefix, const F& f) const {
@@ -42,6 +43,7 @@ class Table {
       f(at->first, *at->second);
   }
   [[nodiscard]] const std::vector<Member>& gateways() const { return presence_->gateways(); }
+  [[nodiscard]] Presence& presence() { return *presence_; }
   // No write or refresh is unanswered.
   [[nodiscard]] bool idle() const { return unanswered_ == 0 && unsent_.empty(); }
 

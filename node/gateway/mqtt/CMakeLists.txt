@@ -4,11 +4,13 @@ find_path(BOATO_BEAST boost/beast/http/parser.hpp REQUIRED)
 
 boato_gateway(mqtt
   SOURCES
+    backlogs.cpp
     client_handler.cpp
     decode.cpp
     encode.cpp
     events.cpp
     feed.cpp
+    fences.cpp
     filter_tree.cpp
     interest.cpp
     kept_log.cpp
@@ -20,10 +22,12 @@ boato_gateway(mqtt
     outlets.cpp
     publisher.cpp
     reaper.cpp
+    receipts.cpp
     record.cpp
     record_store.cpp
     registry.cpp
     retained.cpp
+    retained_writes.cpp
     router.cpp
     server_status.cpp
     service.cpp

@@ -2,6 +2,7 @@
 // The parts of the gateway that all sessions share.
 #pragma once
 
+#include "node/gateway/mqtt/events.hpp"
 #include "node/gateway/mqtt/kept_log.hpp"
 #include "node/gateway/mqtt/live_feed.hpp"
 #include "node/gateway/mqtt/outlets.hpp"
@@ -34,11 +35,19 @@ struct Broker {
   std::uint32_t keep_alive_max = seconds_limit(context.settings.duration("mqtt.keep_alive_max"), UINT16_MAX);
   std::size_t unfinished_messages = 0;  // of all publishers
 
-  Router router{context};
+  Fences fences{context, table.presence()};
+  // A message in one of the two topics waits for the earlier messages of its name in the other one.
+  KeptLog kept{context, table, on_kept, [this](const Event& event) {
+                 const std::uint64_t follows = count_in(event, "mqtt.follows");
+                 return follows != 0 && live.awaits({event.id().publisher, 0, follows}, event.key());
+               }};
+  Router router{context, kept};
   ServerStatus status{context, router};
-  LiveFeed live{context, [this](const Item& item) { router.on_item(item); }};
-  KeptLog kept{context, on_kept};
-  Outlets outlets{context, live_handle, kept};
+  LiveFeed live{context, fences, [this](const Item& item) {
+                  router.on_item(item);
+                  kept.resume();
+                }};
+  Outlets outlets{context, live_handle, kept, fences};
   Retained retained{context, table};
   RecordStore records{context, table};
   Shares shares{context, table, records};

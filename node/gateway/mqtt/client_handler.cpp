@@ -42,7 +42,7 @@ Fault ClientHandler::on_packet(const Frame& frame) {
     case Type::pingreq:
       if (!frame.body.empty()) return {Reason::malformed, "PINGREQ has a body"};
       if (!session_->publisher->idle()) return postpone();
-      wire_->client().write({"\xD0\0", 2});
+      wire_->pong();
       return {};
     case Type::disconnect: return on_disconnect(frame);
     case Type::auth: return {Reason::protocol_error, "enhanced authentication is not offered"};
@@ -128,10 +128,22 @@ Fault ClientHandler::on_publish(const Frame& frame) {
   if (const Fault fault = resolve_alias(packet)) return fault;
   // A client that exceeds the receive maximum with QoS 1 is only slowed down, since those messages end by
   // themselves.
-  if (wire_->version() == Version::v5 && packet.qos > 0 && publisher.unreleased() >= broker_.inflight_max &&
-      !publisher.knows(packet.id))
+  if (wire_->version() == Version::v5 && packet.qos > 0 &&
+      publisher.receipts().size() >= broker_.inflight_max && !publisher.receipts().knows(packet.id))
     return publisher.idle() ? Fault{Reason::receive_maximum_exceeded, "too many messages await PUBREL"}
                             : postpone();
+  // A successor searches mqtt/kept for such messages only if the record asks for that.
+  if (packet.qos == 2 && session_->record.expiry > 0 && !tracking_is_saved_) {
+    publisher.receipts().track(broker_.kept.latest());
+    postpone();
+    registry_.save(*session_, [weak = weak_from_this()](const Result<void>& saved) {
+      const auto self = weak.lock();
+      if (!self || !self->session_) return;
+      self->tracking_is_saved_ = saved.has_value();
+      saved ? self->resume() : self->wire_->refuse(not_saved);
+    });
+    return {};
+  }
   const bool allowed = wire_->client().user().may_write(packet.name) && !is_server_name(packet.name);
   publisher.publish(
       make_message(packet, client_), packet.id, wire_,
@@ -153,8 +165,9 @@ Fault ClientHandler::on_ack(const Frame& frame) {
   Ack ack;
   if (const Fault fault = decode(frame, wire_->version(), ack)) return fault;
   if (frame.type != Type::pubrel) return session_->subscriber->on_ack(frame.type, ack);
-  if (session_->publisher->awaits_receipt(ack.id)) return postpone();
-  const bool known = session_->publisher->release(ack.id);
+  if (session_->publisher->receipts().awaits_receipt(ack.id)) return postpone();
+  const bool known = session_->publisher->receipts().release(ack.id);
+  if (known) wire_->await_save();
   wire_->acknowledge(Type::pubcomp, {ack.id, known ? Reason::success : Reason::unknown_packet_id});
   return {};
 }

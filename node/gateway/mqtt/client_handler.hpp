@@ -45,7 +45,7 @@ class ClientHandler final : public Session, public std::enable_shared_from_this<
   std::shared_ptr<OpenSession> session_;
   std::shared_ptr<Subscribing> subscribing_;
   std::map<std::uint32_t, std::string> aliases_;
-  bool paused_ = false, postponed_ = false;
+  bool paused_ = false, postponed_ = false, tracking_is_saved_ = false;
   std::chrono::milliseconds silence_max_{0};
   Clock::time_point last_heard_;
   Loop::Handle keep_alive_timer_;

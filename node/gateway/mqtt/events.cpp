@@ -89,13 +89,22 @@ std::string properties_of(const Event& event) {
 
 }  // namespace
 
-Result<void> publish_event(Topic& topic, const Message& message,
-                           std::function<void(const Result<Receipt>&)> on_receipt) {
+Result<EventId> publish_event(Topic& topic, const Message& message,
+                              std::function<void(const Result<Receipt>&)> on_receipt) {
   AttributeList list;
   list.add("mqtt.client", std::string_view{message.client});
   if (message.qos != usual_qos(topic.name())) list.add("mqtt.qos", std::int64_t{message.qos});
   if (message.retain) list.add("mqtt.retain", true);
   if (message.expiry) list.add("mqtt.expiry", std::int64_t{*message.expiry});
+  const auto add_count = [&](std::string_view name, std::uint64_t count) {
+    if (count != 0) list.add(name, static_cast<std::int64_t>(count));
+  };
+  if (topic.name() == live_topic) add_count("mqtt.after", message.after);
+  if (topic.name() == kept_topic) {
+    add_count("mqtt.follows", message.follows);
+    add_count("mqtt.id", message.packet_id);
+    if (message.stores) list.add("mqtt.store", true);
+  }
   Properties properties;
   std::string order;
   const bool fits =
@@ -117,7 +126,12 @@ Result<void> publish_event(Topic& topic, const Message& message,
     options.content_type = type = envelope_type("mqtt");
   }
   const auto published = topic.try_publish(bytes(wrapped.empty() ? message.payload : wrapped), options);
-  return published ? Result<void>{} : published.error();
+  return published ? Result<EventId>{published->id()} : published.error();
+}
+
+std::uint64_t count_in(const Event& event, std::string_view name) {
+  return static_cast<std::uint64_t>(
+      std::max<std::int64_t>(attribute_as<std::int64_t>(event, name).value_or(0), 0));
 }
 
 MessagePtr message_of(const Event& event) {
@@ -141,6 +155,13 @@ MessagePtr message_of(const Event& event) {
   if (const auto expiry = attribute_as<std::int64_t>(event, "mqtt.expiry"))
     message->expiry = static_cast<std::uint32_t>(std::clamp<std::int64_t>(*expiry, 0, UINT32_MAX));
   message->time = event.time();
+  if (event.topic() == live_topic) {
+    message->event = event.id();
+    message->after = count_in(event, "mqtt.after");
+  } else if (event.topic() == kept_topic) {
+    message->packet_id = static_cast<std::uint16_t>(count_in(event, "mqtt.id"));
+    message->stores = attribute_as<bool>(event, "mqtt.store").value_or(false);
+  }
   return message;
 }
 

@@ -16,8 +16,11 @@ constexpr std::string_view live_topic = "mqtt/live", kept_topic = "mqtt/kept";
 
 // It does not wait. The receipt is the contract's if there is a callback. Errors: those of
 // Topic::try_publish.
-[[nodiscard]] Result<void> publish_event(Topic& topic, const Message& message,
-                                         std::function<void(const Result<Receipt>&)> on_receipt);
+[[nodiscard]] Result<EventId> publish_event(Topic& topic, const Message& message,
+                                            std::function<void(const Result<Receipt>&)> on_receipt);
+
+// 0 if the event has no such attribute with a positive integer.
+[[nodiscard]] std::uint64_t count_in(const Event& event, std::string_view name);
 
 // Null if the event has no valid MQTT name.
 [[nodiscard]] MessagePtr message_of(const Event& event);

@@ -36,7 +36,7 @@ void KeptLog::open(Done done) {
     opening_ = false;
     if (opened) {
       topic_ = std::move(opened->topic);
-      pages_ = std::make_shared<KeptPages>(context_.calls, topic_);
+      pages_ = std::make_shared<KeptPages>(context_.calls, table_, topic_);
       landmark_ = opened->last;
       handled_ = committed_ = landmark_.number;
       feed_ = std::make_unique<Feed>(context_.loop, std::move(opened->subscription),
@@ -46,11 +46,6 @@ void KeptLog::open(Done done) {
     }
     for (const Done& waiter : std::exchange(waiting_, {})) waiter(opened ? Result<void>{} : opened.error());
   });
-}
-
-void KeptLog::on_committed(std::uint64_t number) {
-  committed_ = std::max(committed_, number);
-  if (feed_ && number > handled_) feed_->poll();
 }
 
 void KeptLog::find_change(const Landmark& landmark, std::function<void(Result<std::uint64_t>)> done) {
@@ -70,12 +65,61 @@ void KeptLog::find_change(const Landmark& landmark, std::function<void(Result<st
   });
 }
 
+void KeptLog::when_handled(std::uint64_t number, Loop::Task task) {
+  if (!feed_ || number <= handled_) return task();
+  waiters_.emplace(number,
+                   Waiter{std::move(task), std::chrono::steady_clock::now() + std::chrono::seconds{2}});
+  check_soon();
+}
+
+void KeptLog::release_waiters() {
+  while (!waiters_.empty() && waiters_.begin()->first <= handled_)
+    waiters_.extract(waiters_.begin()).mapped().task();
+}
+
+// When one waiter's time is over, those for lower numbers go first, so that their order holds.
+void KeptLog::check_soon() {
+  if (check_ || (held_.empty() && waiters_.empty())) return;
+  check_ = context_.loop.after(std::chrono::milliseconds{100}, [this] {
+    check_.reset();
+    resume();
+    const auto now = std::chrono::steady_clock::now();
+    std::uint64_t overdue = 0;
+    for (const auto& [number, waiter] : waiters_)
+      if (waiter.until <= now) overdue = number;
+    while (!waiters_.empty() && waiters_.begin()->first <= overdue)
+      waiters_.extract(waiters_.begin()).mapped().task();
+    check_soon();
+  });
+}
+
+bool KeptLog::must_wait(const Item& item) const {
+  const auto* event = std::get_if<Event>(&item);
+  return event != nullptr && must_wait_(*event);
+}
+
 void KeptLog::on_item(const Item& item) {
+  if (held_.empty() && !must_wait(item)) return handle(item);
+  held_.push_back({item, std::chrono::steady_clock::now() + std::chrono::seconds{1}});
+  check_soon();
+}
+
+void KeptLog::resume() {
+  while (!held_.empty() &&
+         (!must_wait(held_.front().item) || held_.front().until <= std::chrono::steady_clock::now())) {
+    const Item item = std::move(held_.front().item);
+    held_.pop_front();
+    handle(item);
+  }
+}
+
+void KeptLog::handle(const Item& item) {
   if (const auto* status = std::get_if<Status>(&item)) {
     if (status->kind != Status::Kind::topic_refused) return;
     context_.log("warn", "mqtt.restarted", status->detail);
     return context_.loop.defer([this, item] {
       feed_.reset();
+      held_.clear();
       pages_->close();
       handled_ = committed_ = 0;
       landmark_ = {};
@@ -93,6 +137,7 @@ void KeptLog::on_item(const Item& item) {
     handler_(item);
   }
   handled_ = last;
+  release_waiters();
 }
 
 }  // namespace boato::gateway::mqtt

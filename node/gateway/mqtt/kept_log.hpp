@@ -16,17 +16,20 @@ class KeptLog {
   using Done = std::function<void(const Result<void>&)>;
 
   // The handler gets all events and gaps after the topic was opened. It gets a Status only if the topic was
-  // removed.
-  KeptLog(Context& context, std::function<void(const Item&)> handler)
-      : context_{context}, handler_{std::move(handler)} {}
+  // removed. An event waits for up to a second while `must_wait` is true of it.
+  KeptLog(Context& context, const Table& table, std::function<void(const Item&)> handler,
+          std::function<bool(const Event&)> must_wait)
+      : context_{context}, table_{table}, handler_{std::move(handler)}, must_wait_{std::move(must_wait)} {}
 
   // `done` may run at once, and may be empty.
   void open(Done done);
   // Null until it is open.
   [[nodiscard]] Topic* topic() { return feed_ ? &topic_ : nullptr; }
-  // Calls the handler for what has arrived, so that local subscribers get a message before its publisher's
-  // ack.
-  void on_committed(std::uint64_t number);
+  void on_committed(std::uint64_t number) { committed_ = std::max(committed_, number); }
+  // Calls the handler for the events that need not wait any longer.
+  void resume();
+  // The task runs, possibly at once, when this number is handled, or after two seconds.
+  void when_handled(std::uint64_t number, Loop::Task task);
   // For these two, it must be open.
   void read(std::uint64_t number, KeptPages::Done done) { pages_->read(number, std::move(done)); }
   // The result is 0 if the log is still that of the landmark. Otherwise it is the first number that may now
@@ -46,10 +49,27 @@ class KeptLog {
     Landmark last;
   };
   static Async<Result<Opened>> open_topic(AsyncPeer& peer, Contract contract);
+  struct Held {
+    Item item;
+    std::chrono::steady_clock::time_point until;
+  };
+  struct Waiter {
+    Loop::Task task;
+    std::chrono::steady_clock::time_point until;
+  };
+  [[nodiscard]] bool must_wait(const Item& item) const;
   void on_item(const Item& item);
+  void handle(const Item& item);
+  void release_waiters();
+  void check_soon();
 
   Context& context_;
+  const Table& table_;
   std::function<void(const Item&)> handler_;
+  std::function<bool(const Event&)> must_wait_;
+  std::deque<Held> held_;
+  std::multimap<std::uint64_t, Waiter> waiters_;
+  Loop::Handle check_;
   Topic topic_;
   std::unique_ptr<Feed> feed_;
   std::shared_ptr<KeptPages> pages_;

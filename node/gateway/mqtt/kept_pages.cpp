@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/mqtt/kept_pages.hpp"
 
+#include "node/gateway/common/fields.hpp"
 #include "node/gateway/mqtt/events.hpp"
 
 #include <algorithm>
@@ -11,7 +12,28 @@ namespace {
 constexpr std::size_t page_payload_bytes = std::size_t{256} << 10, cached_bytes_max = std::size_t{16} << 20;
 constexpr std::size_t cached_pages_max = 64, page_reads_max = 4;
 
-Async<Result<KeptPagePtr>> read_kept_page(AsyncPeer& peer, Topic topic, std::uint64_t first) {
+// Moves the copies from the gaps into the entries. If they fill the page, it ends behind the last one.
+void fill_gaps(KeptPage& page, const Table& table) {
+  for (Gap gap : std::exchange(page.gaps, {})) {
+    for (auto at = table.entries().lower_bound(copy_key(gap.first));
+         at != table.entries().end() && at->first < copy_key(std::min(gap.last + 1, page.next)); ++at) {
+      const std::uint64_t number = copy_number(at->first);
+      const MessagePtr message = decode_message(at->second->value);
+      if (!message) continue;
+      if (number > gap.first) page.gaps.emplace_back(gap).last = number - 1;
+      gap.first = number + 1;
+      page.entries.push_back({number, message->time, message});
+      page.bytes += sizeof(KeptPage::Entry) + message->size();
+      if (page.bytes > 2 * page_payload_bytes) page.next = number + 1;
+    }
+    if (gap.first <= gap.last && gap.first < page.next) page.gaps.push_back(gap);
+  }
+  std::erase_if(page.entries, [&](const KeptPage::Entry& entry) { return entry.number >= page.next; });
+  std::ranges::sort(page.entries, {}, &KeptPage::Entry::number);
+}
+
+Async<Result<KeptPagePtr>> read_kept_page(AsyncPeer& peer, const Table& table, Topic topic,
+                                          std::uint64_t first) {
   auto read = co_await peer.read(std::move(topic), first, page_payload_bytes);
   if (!read) co_return read.error();
   KeptPage page{.first = first, .next = read->next, .gaps = std::move(read->gaps)};
@@ -20,10 +42,21 @@ Async<Result<KeptPagePtr>> read_kept_page(AsyncPeer& peer, Topic topic, std::uin
     page.entries.push_back({event.number(), event.time(), message});
     page.bytes += sizeof(KeptPage::Entry) + (message ? message->size() : 0);
   }
+  if (!page.gaps.empty()) fill_gaps(page, table);
   co_return std::make_shared<const KeptPage>(std::move(page));
 }
 
 }  // namespace
+
+std::string copy_key(std::uint64_t number) {
+  std::string key{copy_prefix};
+  put_number(key, number);
+  return key;
+}
+
+std::uint64_t copy_number(std::string_view key) {
+  return FieldReader{key.substr(copy_prefix.size())}.be<std::uint64_t>();
+}
 
 void KeptPages::read(std::uint64_t number, Done done) {
   const auto cached =
@@ -31,7 +64,7 @@ void KeptPages::read(std::uint64_t number, Done done) {
   if (cached != cache_.end()) return answer(std::move(done), *cached);
   if (reading_ == page_reads_max) return waiting_.push_back({number, std::move(done)});
   ++reading_;
-  peer_.loop().spawn(read_kept_page(peer_, topic_, number),
+  peer_.loop().spawn(read_kept_page(peer_, table_, topic_, number),
                      [self = shared_from_this(), done = std::move(done)](const Result<KeptPagePtr>& page) {
                        --self->reading_;
                        if (page) self->keep(*page);

@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads the history of mqtt/kept. After a node has failed, many sessions need the same events at once, so
-// they share the pages.
+// they share the pages. The copies that Backlogs has made stand in for events that have expired.
 #pragma once
 
-#include "node/gateway/common/service.hpp"
+#include "node/gateway/common/table.hpp"
 #include "node/gateway/mqtt/message.hpp"
 
 #include <deque>
 
 namespace boato::gateway::mqtt {
+
+// The table's key for the copy of an event. The keys sort as the numbers do.
+constexpr std::string_view copy_prefix = "m/";
+[[nodiscard]] std::string copy_key(std::uint64_t number);
+[[nodiscard]] std::uint64_t copy_number(std::string_view key);
 
 struct KeptPage {
   struct Entry {
@@ -29,7 +34,8 @@ class KeptPages : public std::enable_shared_from_this<KeptPages> {
  public:
   using Done = std::function<void(Result<KeptPagePtr>)>;
 
-  KeptPages(AsyncPeer& peer, Topic topic) : peer_{peer}, topic_{std::move(topic)} {}
+  KeptPages(AsyncPeer& peer, const Table& table, Topic topic)
+      : peer_{peer}, table_{table}, topic_{std::move(topic)} {}
 
   // The page may begin before the number. `done` runs later.
   void read(std::uint64_t number, Done done);
@@ -46,6 +52,7 @@ class KeptPages : public std::enable_shared_from_this<KeptPages> {
   void answer(Done done, Result<KeptPagePtr> page);
 
   AsyncPeer& peer_;
+  const Table& table_;
   Topic topic_;
   std::deque<KeptPagePtr> cache_;
   std::vector<Request> waiting_;

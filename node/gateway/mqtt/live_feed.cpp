@@ -14,8 +14,8 @@ bool any_covers(const std::vector<KeyTerm>& summary, const KeyTerm& term) {
 
 }  // namespace
 
-LiveFeed::LiveFeed(Context& context, std::function<void(const Item&)> handler)
-    : context_{context}, handler_{std::move(handler)} {
+LiveFeed::LiveFeed(Context& context, Fences& fences, std::function<void(const Item&)> handler)
+    : context_{context}, fences_{fences}, handler_{std::move(handler)} {
   narrowing_ = context_.loop.every(std::chrono::seconds{10}, [this] {
     if (too_wide_ && !subscribing_) subscribe();
   });
@@ -54,18 +54,32 @@ void LiveFeed::subscribe() {
                       [this, summary, asked = waiting_.size()](Result<Subscription> subscription) {
                         const Result<void> outcome = subscription ? Result<void>{} : subscription.error();
                         on_subscribed(std::move(subscription), summary);
-                        std::vector<Done> waiting = std::exchange(waiting_, {});
-                        for (std::size_t index = 0; index < waiting.size(); ++index) {
-                          if (index < asked)
-                            waiting[index](outcome);
-                          else
-                            when_ready(std::move(waiting[index]));
-                        }
+                        fences_.renew([this, asked, outcome] { answer(asked, outcome); });
                       });
 }
 
-void LiveFeed::on_subscribed(Result<Subscription> subscription, std::vector<KeyTerm> summary) {
+// The first `asked` callers had waited for this subscription. The others may need another one.
+void LiveFeed::answer(std::size_t asked, const Result<void>& outcome) {
   subscribing_ = false;
+  std::vector<Done> waiting = std::exchange(waiting_, {});
+  for (std::size_t index = 0; index < waiting.size(); ++index) {
+    if (index < asked)
+      waiting[index](outcome);
+    else
+      when_ready(std::move(waiting[index]));
+  }
+}
+
+bool LiveFeed::awaits(const EventId& event, std::string_view key) const {
+  if (event.publisher == context_.peer.id() || !any_covers(summary_, {std::string{key}, true})) return false;
+  const auto has = [&](const std::map<PeerId, EventId>& last) {
+    const auto at = last.find(event.publisher);
+    return at != last.end() && at->second.seq >= event.seq;
+  };
+  return !has(newest_) && !has(fences_.newest()->last);
+}
+
+void LiveFeed::on_subscribed(Result<Subscription> subscription, std::vector<KeyTerm> summary) {
   if (subscription) {
     // The old subscription has the events that came before the new one was ready. Its queue is bounded.
     for (int batch = 0; batch < 256 && feed_ && feed_->poll();) ++batch;

@@ -5,6 +5,7 @@
 
 #include "node/gateway/common/service.hpp"
 #include "node/gateway/mqtt/feed.hpp"
+#include "node/gateway/mqtt/fences.hpp"
 #include "node/gateway/mqtt/interest.hpp"
 
 namespace boato::gateway::mqtt {
@@ -13,19 +14,23 @@ class LiveFeed {
  public:
   using Done = std::function<void(const Result<void>&)>;
 
-  LiveFeed(Context& context, std::function<void(const Item&)> handler);
+  LiveFeed(Context& context, Fences& fences, std::function<void(const Item&)> handler);
 
   // The filter counts until the handle is destroyed, which must happen before this object is destroyed.
   [[nodiscard]] std::shared_ptr<void> want(std::string_view filter);
   // `done` runs, possibly at once, when no event is missed for the filters that are wanted now.
   void when_ready(Done done);
+  // This event with this key is wanted here, and has not arrived yet.
+  [[nodiscard]] bool awaits(const EventId& event, std::string_view key) const;
 
  private:
   void subscribe();
   void on_subscribed(Result<Subscription> subscription, std::vector<KeyTerm> summary);
+  void answer(std::size_t asked, const Result<void>& outcome);
   void on_item(const Item& item);
 
   Context& context_;
+  Fences& fences_;
   std::function<void(const Item&)> handler_;
   std::map<KeyTerm, std::size_t> terms_;  // with the number of filters
   std::vector<KeyTerm> summary_;          // of the current subscription

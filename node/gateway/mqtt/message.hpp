@@ -24,6 +24,13 @@ struct Message {
   std::optional<std::uint32_t> expiry;  // seconds from `time`
   WallTime time;
 
+  // The fields below travel in the event. The table does not store them.
+  EventId event{};              // of a message that another node has published in mqtt/live
+  std::uint64_t after = 0;      // in mqtt/live: it is delivered after this number of mqtt/kept
+  std::uint64_t follows = 0;    // in mqtt/kept: it is delivered after this event of its node in mqtt/live
+  std::uint16_t packet_id = 0;  // with QoS 2, from a persistent session
+  bool stores = false;          // in mqtt/kept: it becomes the retained message of its name
+
   [[nodiscard]] std::size_t size() const {
     return sizeof(Message) + name.size() + payload.size() + properties.size();
   }

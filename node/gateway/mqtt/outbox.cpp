@@ -45,37 +45,38 @@ Outbox::~Outbox() {
 void Outbox::release() {
   held_ = false;
   pump();
-  for (Delivery& delivery : std::exchange(unreliable_, {})) {
-    waiting_bytes_ -= delivery.message->size();
-    send_unreliably(std::move(delivery));
-  }
 }
 
 bool Outbox::full() const { return waiting_bytes_ >= waiting_bytes_full; }
 
 bool Outbox::can_send(std::uint8_t qos) const {
-  return !held_ && (qos == 0 || in_flight_.size() < window_) && !wire_.client().congested();
+  return !held_ && (qos == 0 || in_flight_.size() < window_) && !wire_.congested();
 }
 
 void Outbox::add(Delivery delivery) {
   const bool unreliable = delivery.qos == 0 && delivery.number == 0;
-  if (unreliable && !held_) return send_unreliably(std::move(delivery));
-  if (delivery.number == 0 && waiting_bytes_ >= waiting_bytes_max) {
+  std::size_t& waiting = unreliable ? unreliable_bytes_ : waiting_bytes_;
+  if (delivery.number == 0 && waiting >= waiting_bytes_max) {
     ++counts_.drops["slow_client"];
     return;
   }
-  waiting_bytes_ += delivery.message->size();
-  if (unreliable) return unreliable_.push_back(std::move(delivery));
-  changed_ = true;
-  queue_.push_back(std::move(delivery));
+  waiting += delivery.message->size();
+  changed_ = changed_ || !unreliable;
+  (unreliable ? unreliable_ : queue_).push_back(std::move(delivery));
   pump();
 }
 
-void Outbox::send_unreliably(Delivery delivery) {
-  if (can_send(0))
-    send({std::move(delivery)});
-  else if (!wire_.client().closed())
-    ++counts_.drops["slow_client"];
+// Sends those that no unsent event of mqtt/kept precedes.
+void Outbox::send_unreliable() {
+  const std::uint64_t unsent = queue_.empty() || queue_.front().number == 0 ? unread_ : queue_.front().number;
+  for (; !held_ && !unreliable_.empty() && unreliable_.front().message->after < unsent;
+       unreliable_.pop_front()) {
+    unreliable_bytes_ -= unreliable_.front().message->size();
+    if (can_send(0))
+      send({std::move(unreliable_.front())});
+    else if (!wire_.client().closed())
+      ++counts_.drops["slow_client"];
+  }
 }
 
 void Outbox::add_scan(const Filter& filter) {
@@ -96,10 +97,11 @@ void Outbox::pump() {
     if (!can_send(scans_.front().filter.options.qos)) return;
     send_retained();
   }
-  for (; !queue_.empty() && can_send(queue_.front().qos); queue_.pop_front()) {
+  for (send_unreliable(); !queue_.empty() && can_send(queue_.front().qos); send_unreliable()) {
     waiting_bytes_ -= queue_.front().message->size();
     changed_ = true;
     send({std::move(queue_.front())});
+    queue_.pop_front();
   }
 }
 
@@ -132,6 +134,7 @@ void Outbox::send(Entry entry) {
     return settle_lease(entry.lease);
   }
   if (!repeated && delivery.qos > 0) delivery.id = unused_id();
+  if (!repeated && delivery.qos == 2) wire_.await_save();
   if (delivery.released) {
     wire_.acknowledge(Type::pubrel, {delivery.id});
   } else if (wire_.publish(delivery, repeated)) {
@@ -160,9 +163,11 @@ Fault Outbox::on_ack(Type type, const Ack& ack) {
       std::ranges::any_of(in_flight_, [&](const Entry& entry) { return entry.delivery.id == ack.id; }))
     return {Reason::protocol_error, "the message awaits another kind of acknowledgement"};
   const bool continues = type == Type::pubrec && !is_failure(ack.reason);
-  if (continues)
+  if (continues) {
+    wire_.await_save();
     wire_.acknowledge(Type::pubrel,
                       {ack.id, at == in_flight_.end() ? Reason::unknown_packet_id : Reason::success});
+  }
   if (at == in_flight_.end()) return {};
   changed_ = true;
   settle_lease(at->lease);

@@ -23,6 +23,9 @@ class Outbox {
   // Keeps messages behind a CONNACK or SUBACK that is not sent yet.
   void hold() { held_ = true; }
   void release();
+  // The events of mqtt/kept from this number on were not offered yet. Later messages with QoS 0 wait for
+  // them.
+  void set_unread(std::uint64_t first) { unread_ = first; }
   // A message without a number is dropped if too many wait. One with a number is always taken: see full().
   void add(Delivery delivery);
   // It must have room. The lease is acknowledged when the client has the message.
@@ -62,7 +65,7 @@ class Outbox {
   [[nodiscard]] bool can_send(std::uint8_t qos) const;
   [[nodiscard]] std::uint16_t unused_id();
   void send(Entry entry);
-  void send_unreliably(Delivery delivery);
+  void send_unreliable();
   void send_retained();
 
   Wire& wire_;
@@ -73,9 +76,10 @@ class Outbox {
   std::list<Delivery> repeats_;  // sent on an earlier connection
   std::vector<RetainedScan> scans_;
   std::deque<Delivery> queue_;
-  std::vector<Delivery> unreliable_;  // QoS 0 from mqtt/live, while it is held
+  std::deque<Delivery> unreliable_;  // QoS 0 from mqtt/live, behind earlier messages
   std::deque<Entry> in_flight_;
-  std::size_t waiting_bytes_ = 0;
+  std::size_t waiting_bytes_ = 0, unreliable_bytes_ = 0;
+  std::uint64_t unread_ = UINT64_MAX;
   std::uint16_t last_id_;
   bool held_ = true, changed_ = false;
 };

@@ -7,33 +7,70 @@
 namespace boato::gateway::mqtt {
 namespace {
 
-constexpr std::size_t open_topics_max = 1024;
+constexpr std::size_t open_topics_max = 1024, last_live_slots = 16384;
 
 }  // namespace
 
-Outlets::Outlets(Context& context, Topic live, KeptLog& kept)
+Outlets::Outlets(Context& context, Topic live, KeptLog& kept, Fences& fences)
     : context_{context},
-
       kept_{kept},
-      patterns_{context.settings.list("mqtt.native")} {
+      fences_{fences},
+      patterns_{context.settings.list("mqtt.native")},
+      native_patterns_{patterns_.size()},
+      last_live_(last_live_slots) {
+  for (const std::string& pattern : context.settings.list("mqtt.topics")) patterns_.push_back(pattern);
   topics_.emplace(live_topic, std::move(live));
 }
 
-const std::string* Outlets::native_pattern(std::string_view name) const {
+const std::string* Outlets::pattern_of(std::string_view name) const {
   for (const std::string& pattern : patterns_)
     if (matches(pattern, name))
       return is_gateway_topic(name) || name.starts_with("boato/") ? nullptr : &pattern;
   return nullptr;
 }
 
-Result<void> Outlets::publish(const Message& message, bool to_live,
+Outlets::Way Outlets::way_of(const Message& message) const {
+  if (is_native(pattern_of(message.name))) return Way::native;
+  return message.qos == 0 && !message.retain ? Way::live : Way::kept;
+}
+
+Result<void> Outlets::publish(Message& message, Way way,
                               std::function<void(const Result<Receipt>&)> on_receipt) {
-  const std::string_view name = native_pattern(message.name) != nullptr ? message.name
-                                : to_live                               ? live_topic
-                                                                        : kept_topic;
+  const std::size_t hash = std::hash<std::string>{}(message.name);
+  LastLive& last = last_live_[hash % last_live_slots];
+  if (way == Way::live) message.after = kept_.latest();
+  if (way == Way::kept && last.name_hash == hash) message.follows = last.seq;
+  const std::string_view name = way == Way::live ? live_topic : way == Way::kept ? kept_topic : message.name;
+  const Result<EventId> published = publish_in(name, message, std::move(on_receipt));
+  if (!published) return published.error();
+  if (way == Way::live) {
+    last = {hash, published->seq};
+    fences_.on_published(*published);
+  } else if (last.name_hash == hash) {
+    last = {};
+  }
+  return {};
+}
+
+bool Outlets::copy(const Message& message) {
+  if (const std::string* pattern = pattern_of(message.name); pattern == nullptr || is_native(pattern))
+    return true;
+  std::function<void(const Result<Receipt>&)> on_receipt;
+  if (message.qos > 0)
+    on_receipt = context_.loop.here([this](const Result<Receipt>& receipt) {
+      if (!receipt) ++context_.counts.drops["not_copied"];
+    });
+  const Result<EventId> published = publish_in(message.name, message, std::move(on_receipt));
+  if (!published && published.error().code == Errc::would_block) return false;
+  if (!published) ++context_.counts.drops["not_copied"];
+  return true;
+}
+
+Result<EventId> Outlets::publish_in(std::string_view name, const Message& message,
+                                    std::function<void(const Result<Receipt>&)> on_receipt) {
   const Result<Topic*> topic = name == kept_topic ? kept() : named(name);
   if (!topic) return topic.error();
-  Result<void> published = publish_event(**topic, message, std::move(on_receipt));
+  Result<EventId> published = publish_event(**topic, message, std::move(on_receipt));
   // The topic was removed. The next message opens it again.
   if (!published && (published.error().code == Errc::closed || published.error().code == Errc::no_such))
     topics_.erase(std::string{name});

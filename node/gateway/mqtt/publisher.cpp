@@ -20,29 +20,21 @@ Fault fault_of(const Error& error) {
 
 }  // namespace
 
-Publisher::Publisher(Broker& broker, const std::vector<std::uint16_t>& received) : broker_{broker} {
-  for (const std::uint16_t id : received) received_[id] = true;
-}
-
-std::vector<std::uint16_t> Publisher::received() const {
-  std::vector<std::uint16_t> ids;
-  for (const auto& [id, confirmed] : received_)
-    if (confirmed) ids.push_back(id);
-  return ids;
-}
-
 bool Publisher::full() const { return items_.size() >= pending_max || bytes_ >= pending_bytes_max; }
 
-void Publisher::publish(MessagePtr message, std::uint16_t id, std::shared_ptr<Wire> wire, Fault refusal) {
+void Publisher::publish(std::shared_ptr<Message> message, std::uint16_t id, std::shared_ptr<Wire> wire,
+                        Fault refusal) {
   bytes_ += message->size();
   ++broker_.unfinished_messages;
   Pending& item = items_.emplace_back(Pending{std::move(message), std::move(wire), id, refusal});
-  item.repeat = item.message->qos == 2 && id != 0 && !received_.try_emplace(id, false).second;
+  item.way = broker_.outlets.way_of(*item.message);
+  item.repeat = item.message->qos == 2 && id != 0 && !receipts_.begin(id);
+  if (item.message->qos == 2 && receipts_.is_tracked()) item.message->packet_id = id;
   if (item.repeat) item.fault = {};
   if (item.fault || item.repeat)
     item.stage = Stage::done;
   else if (item.message->retain)
-    store(item, first_ + items_.size() - 1);
+    begin_retaining(item, first_ + items_.size() - 1);
   advance();
 }
 
@@ -53,60 +45,95 @@ void Publisher::publish_will(const Message& will) {
 }
 
 // A message that nobody acknowledges is published even if it cannot be retained.
-void Publisher::store(Pending& item, std::uint64_t serial) {
-  const bool accepted = broker_.retained.store(
-      *item.message, [self = shared_from_this(), serial](const Result<std::uint64_t>& written) {
-        Pending& stored = self->items_[serial - self->first_];
-        if (!written && stored.id != 0) stored.fault = fault_of(written.error());
-        if (!written && stored.id == 0) ++self->broker_.context.counts.drops["not_retained"];
-        stored.stage = stored.fault ? Stage::done : Stage::ready;
-        self->advance();
-      });
-  if (accepted) {
-    item.stage = Stage::storing;
-    item.ticket = broker_.retained.begin_publication();
-  } else if (item.id == 0) {
+void Publisher::begin_retaining(Pending& item, std::uint64_t serial) {
+  item.ticket = broker_.retained.begin_publication(*item.message);
+  if (item.ticket == 0 && item.id == 0) {
     ++broker_.context.counts.drops["not_retained"];
-  } else {
+  } else if (item.ticket == 0) {
     item.stage = Stage::done;
     item.fault = {Reason::quota_exceeded, "the retained messages exceed mqtt.retained_max"};
+  } else if (item.way == Outlets::Way::kept) {
+    item.message->stores = true;
+  } else {
+    item.stage = Stage::storing;
+    broker_.retained.writes().put(item.message, true);
+    await_stored(serial, Stage::ready);
   }
 }
 
+void Publisher::await_stored(std::uint64_t serial, Stage then) {
+  broker_.retained.writes().await(at(serial).message->name,
+                                  [self = shared_from_this(), serial, then](const Result<void>& written) {
+                                    Pending& item = self->at(serial);
+                                    if (!written && item.id != 0) item.fault = fault_of(written.error());
+                                    if (!written && item.id == 0)
+                                      ++self->broker_.context.counts.drops["not_retained"];
+                                    item.stage = item.fault ? Stage::done : then;
+                                    self->advance();
+                                  });
+}
+
+bool Publisher::awaits_earlier(const Pending& item) {
+  for (std::uint64_t serial = first_; item.way == Outlets::Way::live && serial < unsent_; ++serial)
+    if (at(serial).stage == Stage::published && at(serial).number == 0 &&
+        at(serial).message->name == item.message->name)
+      return true;
+  return false;
+}
+
 bool Publisher::send(Pending& item, std::uint64_t serial) {
+  item.copied = item.copied || broker_.outlets.copy(*item.message);
+  if (!item.copied) return false;
   std::function<void(const Result<Receipt>&)> on_receipt;
-  const std::string& name = item.message->name;
-  // In mqtt/live, a message with QoS 0 would overtake the recent ones of its name.
-  item.is_live = broker_.outlets.is_live(*item.message) && !kept_names_.has(name);
-  const bool is_kept = !item.is_live && broker_.outlets.native_pattern(name) == nullptr;
-  const bool awaits_receipt = is_kept || item.message->qos > 0;
-  if (is_kept) kept_names_.add(name);
+  const bool awaits_receipt = item.way == Outlets::Way::kept || item.message->qos > 0;
   if (awaits_receipt)
     on_receipt =
         broker_.context.loop.here([self = shared_from_this(), serial](const Result<Receipt>& receipt) {
           self->on_receipt(serial, receipt);
         });
-  const Result<void> published = broker_.outlets.publish(*item.message, item.is_live, std::move(on_receipt));
+  const Result<void> published = broker_.outlets.publish(*item.message, item.way, std::move(on_receipt));
   if (!published && published.error().code == Errc::would_block) return false;
-  if (!published) item.fault = fault_of(published.error());
   item.stage = published && awaits_receipt ? Stage::published : Stage::done;
+  if (!published) on_failure(item, published.error());
+  if (published && item.way == Outlets::Way::live) broker_.router.route(item.message);
   return true;
 }
 
-void Publisher::on_receipt(std::uint64_t serial, const Result<Receipt>& receipt) {
-  Pending& item = items_[serial - first_];
+// Without a quorum, a retained message with QoS 0 still reaches the connected clients.
+void Publisher::on_failure(Pending& item, const Error& error) {
   item.stage = Stage::done;
-  if (!receipt)
-    item.fault = fault_of(receipt.error());
-  else if (broker_.outlets.native_pattern(item.message->name) == nullptr)
-    broker_.kept.on_committed(receipt->number);
+  if (item.way == Outlets::Way::kept && item.message->qos == 0 && error.code == Errc::no_quorum &&
+      broker_.outlets.publish(*item.message, Outlets::Way::live, nullptr)) {
+    ++broker_.context.counts.drops["not_retained"];
+    broker_.router.route(item.message);
+  } else {
+    item.fault = fault_of(error);
+  }
+}
+
+// Local subscribers get a message before its publisher gets the acknowledgement.
+void Publisher::on_receipt(std::uint64_t serial, const Result<Receipt>& receipt) {
+  Pending& item = at(serial);
+  if (!receipt) {
+    on_failure(item, receipt.error());
+  } else if (item.way == Outlets::Way::native) {
+    item.stage = Stage::done;
+  } else {
+    item.number = receipt->number;
+    broker_.kept.on_committed(item.number);
+    broker_.kept.when_handled(item.number, [self = shared_from_this(), serial] {
+      if (self->at(serial).message->stores) return self->await_stored(serial, Stage::done);
+      self->at(serial).stage = Stage::done;
+      self->advance();
+    });
+  }
   advance();
 }
 
 void Publisher::advance() {
   for (; !retrying_ && unsent_ < first_ + items_.size(); ++unsent_) {
-    Pending& item = items_[unsent_ - first_];
-    if (item.stage == Stage::storing) break;
+    Pending& item = at(unsent_);
+    if (item.stage == Stage::storing || (item.stage == Stage::ready && awaits_earlier(item))) break;
     if (item.stage == Stage::done || send(item, unsent_)) continue;
     retrying_ = true;
     broker_.outlets.retry([self = shared_from_this()] {
@@ -130,13 +157,13 @@ void Publisher::finish(Pending& item) {
   Counts& counts = broker_.context.counts;
   bytes_ -= message.size();
   --broker_.unfinished_messages;
-  if (item.repeat && !knows(item.id)) item.fault = fault_of(Errc::timeout);
+  if (item.repeat && !receipts_.knows(item.id)) item.fault = fault_of(Errc::timeout);
   if (!item.repeat && message.qos == 2 && item.id != 0) {
-    received_[item.id] = true;
-    if (item.fault) received_.erase(item.id);
+    receipts_.confirm(item.id, item.number);
+    if (item.fault && item.number == 0) receipts_.release(item.id);
+    if (item.fault.reason == Reason::busy) receipts_.on_unknown_outcome();
   }
   if (!item.fault && !item.repeat) ++counts.messages_in;
-  if (!item.fault && item.is_live) broker_.router.route(item.message);
   if (item.ticket != 0) broker_.retained.end_publication(item.ticket);
   if (item.fault && item.id == 0) ++counts.drops[item.wire ? "refused" : "will"];
   if (!item.wire) return;

@@ -30,8 +30,7 @@ bool Reaper::has_failed(const PeerId& gateway) {
 
 void Reaper::sweep() {
   const PeerId& self = broker_.context.peer.id();
-  const bool is_first =
-      std::ranges::none_of(broker_.table.gateways(), [&](const Member& other) { return other.id < self; });
+  const bool is_first = broker_.table.presence().is_first();
   std::erase_if(missing_since_, [this](const auto& entry) { return registry_.is_alive(entry.first); });
   const WallTime now = wall_now();
   Duration next = std::chrono::seconds{2};
@@ -62,8 +61,7 @@ void Reaper::reap(const std::string& client) {
   if (record->will || wall_now() < record->expires_at()) change.value = encode_record(*record);
   broker_.table.write({std::move(change)}, [this, client, will](const Result<std::uint64_t>& written) {
     if (const auto at = summaries_.find(client); at != summaries_.end()) at->second.writing = false;
-    if (written && will)
-      std::make_shared<Publisher>(broker_, std::vector<std::uint16_t>{})->publish_will(*will);
+    if (written && will) std::make_shared<Publisher>(broker_, Record{})->publish_will(*will);
   });
 }
 

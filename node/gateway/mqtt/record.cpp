@@ -98,6 +98,7 @@ std::string encode_record(const Record& record) {
   put_list(out, record.received, put_number<std::uint16_t>);
   put_number(out, record.landmark.number);
   put_number(out, record.landmark.time.time_since_epoch().count());
+  if (record.published_upto) put_number(out, *record.published_upto);
   return out;
 }
 
@@ -126,6 +127,7 @@ std::optional<Record> decode_record(std::string_view encoded) {
   else
     record.landmark = {in.be<std::uint64_t>(), WallTime{Duration{in.be<std::int64_t>()}}};
   if (!in.ok()) return std::nullopt;
+  if (const auto upto = in.be<std::uint64_t>(); in.ok()) record.published_upto = upto;
   return record;
 }
 

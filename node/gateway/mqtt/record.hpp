@@ -55,10 +55,12 @@ struct Record {
   std::uint16_t last_id = 0;
   std::vector<Delivery> deliveries;
   std::vector<RetainedScan> scans;
-  // The QoS 2 messages from the client that await PUBREL. Only the last save has them: after a crash, an
-  // outdated list would make a new message look like a repeat.
+  // The QoS 2 messages from the client that await PUBREL. Without `published_upto`, only the last save has
+  // them.
   std::vector<std::uint16_t> received;
   Landmark landmark;  // of the log that the numbers above belong to
+  // The client's messages with QoS 2 above this number of mqtt/kept await PUBREL too.
+  std::optional<std::uint64_t> published_upto;
 
   // Both are WallTime::max() while the client is connected.
   [[nodiscard]] WallTime expires_at() const;
@@ -69,6 +71,7 @@ struct Record {
 };
 
 // Format 2: a byte 2, and the fields in their order. A list has a 32-bit count. Format 1 has no landmark.
+// Format 2.1 appends `published_upto` if it is set. Readers of format 2 ignore it.
 [[nodiscard]] std::string encode_record(const Record& record);
 [[nodiscard]] std::optional<Record> decode_record(std::string_view encoded);
 

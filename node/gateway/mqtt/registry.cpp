@@ -115,9 +115,13 @@ void Registry::claim(const Request& request) {
   record.owner = broker_.context.peer.id();
   record.stamp = next_stamp(former ? former->stamp : 0, record.owner);
   Record state = session->resumed ? std::move(*former) : Record{};
-  if (!session->publisher) session->publisher = std::make_shared<Publisher>(broker_, state.received);
+  if (!session->publisher) session->publisher = std::make_shared<Publisher>(broker_, state);
   session->subscriber = std::make_shared<Subscriber>(broker_, request.wire, request.client, state);
   sessions_[request.client] = session;
+  if (record.expiry > 0)
+    request.wire->set_saver([this, weak = std::weak_ptr{session}] {
+      broker_.context.loop.defer([this, weak] { save_ahead(weak.lock()); });
+    });
   if (!request.clean_start || record.expiry > 0) return finish_claim(session, request);
   save(*session);
   request.done(session);
@@ -141,8 +145,7 @@ std::optional<Record> Registry::take_former(const Request& request, OpenSession&
   if (!may_publish_will(*former) || (session.resumed && wall_now() < former->will_at())) return former;
   // The new session's messages follow the will.
   if (!session.publisher)
-    session.publisher = std::make_shared<Publisher>(
-        broker_, session.resumed ? former->received : std::vector<std::uint16_t>{});
+    session.publisher = std::make_shared<Publisher>(broker_, session.resumed ? *former : Record{});
   session.publisher->on_progress({});
   session.publisher->publish_will(*former->will);
   return former;
@@ -160,18 +163,40 @@ void Registry::finish_claim(const std::shared_ptr<OpenSession>& session, const R
         };
       };
   const auto join = then([done = request.done](const std::shared_ptr<OpenSession>& claimed) {
+    claimed->subscriber->go_live();
     claimed->subscriber->join_shares([](const Result<void>&) {});  // a group that fails tries again by itself
     done(claimed);
   });
-  const auto await_live =
-      then([this, join](const std::shared_ptr<OpenSession>&) { broker_.live.when_ready(join); });
-  save(*session,
-       then([this, await_live](const std::shared_ptr<OpenSession>&) { broker_.kept.open(await_live); }));
+  const auto await_fence = then([this, join](const std::shared_ptr<OpenSession>& claimed) {
+    claimed->subscriber->has_filters() ? broker_.fences.renew([join] { join({}); }) : join({});
+  });
+  const auto await_live = then(
+      [this, await_fence](const std::shared_ptr<OpenSession>&) { broker_.live.when_ready(await_fence); });
+  const auto recover = then([this, await_live](const std::shared_ptr<OpenSession>& claimed) {
+    broker_.context.loop.spawn(
+        claimed->publisher->receipts().recover(broker_.context, broker_.kept, claimed->client),
+        [owner = claimed->publisher, await_live](const Result<void>& recovered) { await_live(recovered); });
+  });
+  save(*session, then([this, recover](const std::shared_ptr<OpenSession>&) { broker_.kept.open(recover); }));
+}
+
+void Registry::save_ahead(const std::shared_ptr<OpenSession>& session) {
+  if (!session || !session->subscriber) return;
+  session->wire->on_saving();
+  save(*session, [weak = std::weak_ptr{session}](const Result<void>& saved) {
+    const auto open = weak.lock();
+    if (!open || !open->subscriber || open->wire->client().closed()) return;
+    if (!saved) return open->wire->refuse(not_saved);
+    open->wire->on_saved();
+    open->subscriber->advance();
+  });
 }
 
 void Registry::save(const OpenSession& session, RecordStore::Done done) {
   Record record = session.record;
   session.subscriber->save(record);
+  if (session.publisher->receipts().is_tracked())
+    session.publisher->receipts().save(record, broker_.kept.latest());
   if (record.expiry == 0) {
     record.deliveries.clear();
     record.scans.clear();
@@ -237,7 +262,7 @@ void Registry::finish_close(const std::shared_ptr<OpenSession>& session) {
       !session->publisher->idle())
     return;
   sessions_.erase(at);
-  session->record.received = session->publisher->received();
+  session->publisher->receipts().save(session->record, broker_.kept.latest());
   broker_.records.save(session->client, session->record);
   if (handovers_.contains(session->client))
     broker_.context.loop.defer([this, client = session->client] { end_handovers(client); });

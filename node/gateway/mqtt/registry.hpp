@@ -11,6 +11,8 @@
 
 namespace boato::gateway::mqtt {
 
+constexpr Fault not_saved{Reason::busy, "the session cannot be saved; too few nodes are reachable"};
+
 struct OpenSession {
   std::string client;
   Record record;  // without what the subscriber holds, until the session is closed
@@ -65,6 +67,7 @@ class Registry {
   void claim(const Request& request);
   [[nodiscard]] std::optional<Record> take_former(const Request& request, OpenSession& session);
   void finish_claim(const std::shared_ptr<OpenSession>& session, const Request& request);
+  void save_ahead(const std::shared_ptr<OpenSession>& session);
   void evict(const std::string& client);
   void check_will(const std::shared_ptr<OpenSession>& session);
   [[nodiscard]] bool is_will_taken_over(const OpenSession& session) const;

@@ -4,19 +4,16 @@
 #include "node/gateway/mqtt/names.hpp"
 
 namespace boato::gateway::mqtt {
-namespace {
-
-std::string retained_key(const std::string& name) { return "r/" + name; }
-
-}  // namespace
 
 Retained::Retained(Context& context, Table& table)
     : table_{table}, bytes_max_{context.settings.number("mqtt.retained_max")} {
   table_.watch([this](const std::string& key, const TableEntry* entry) {
-    if (key.starts_with("r/")) on_change(key.substr(2), entry);
+    if (!key.starts_with("r/")) return;
+    on_change(key.substr(2), entry);
+    writes_.on_change(key.substr(2));
   });
   // Subscriptions also wait for the first copy of the table.
-  table_.refresh([this, ticket = begin_publication()](const Result<void>&) { end_publication(ticket); });
+  table_.refresh([this, ticket = begin_publication({})](const Result<void>&) { end_publication(ticket); });
 }
 
 void Retained::on_change(const std::string& name, const TableEntry* entry) {
@@ -32,49 +29,42 @@ void Retained::on_change(const std::string& name, const TableEntry* entry) {
   if (message->expiry) expiries_.emplace(message->expires_at(), name);
 }
 
-bool Retained::store(const Message& message, Table::Done done) {
-  TableChange change{retained_key(message.name)};
-  std::size_t growth = 0;
-  if (!message.payload.empty()) {
-    change.value = encode_message(message);
-    const auto old = names_.find(message.name);
-    growth =
-        change.value->size() - std::min(change.value->size(), old == names_.end() ? 0 : old->second.bytes);
-    if (growth > 0 && bytes_ + unwritten_bytes_ + growth > bytes_max_) return false;
-  }
-  unwritten_bytes_ += growth;
-  table_.write(
-      {std::move(change)},
-      [this, growth, done = std::move(done)](const Result<std::uint64_t>& written) {
-        unwritten_bytes_ -= growth;
-        done(written);
-      },
-      Table::Visible::everywhere);
-  return true;
+MessagePtr Retained::find(const std::string& name) const {
+  if (const auto at = writes_.names().find(name); at != writes_.names().end())
+    return at->second.message->payload.empty() ? nullptr : at->second.message;
+  const TableEntry* entry = table_.find(retained_key(name));
+  return entry != nullptr ? decode_message(entry->value) : nullptr;
 }
 
 MessagePtr Retained::next(RetainedScan& scan) const {
   const std::string_view filter = scan.filter.text, prefix = literal_prefix(filter);
   const bool exact = prefix.size() == filter.size();
-  for (auto at = scan.last_name.empty() ? names_.lower_bound(prefix) : names_.upper_bound(scan.last_name);
-       at != names_.end() && (exact ? at->first == prefix : at->first.starts_with(prefix)); ++at) {
-    const TableEntry* entry = matches(filter, at->first) ? table_.find(retained_key(at->first)) : nullptr;
-    MessagePtr message = entry != nullptr ? decode_message(entry->value) : nullptr;
-    if (!message || message->expired()) continue;
-    scan.last_name = at->first;
-    return message;
+  const auto next_in = [&](const auto& names) -> const std::string* {
+    const auto at = scan.last_name.empty() ? names.lower_bound(prefix) : names.upper_bound(scan.last_name);
+    return at != names.end() && (exact ? at->first == prefix : at->first.starts_with(prefix)) ? &at->first
+                                                                                              : nullptr;
+  };
+  for (;;) {
+    const std::string *stored = next_in(names_), *recent = next_in(writes_.names());
+    if (stored == nullptr && recent == nullptr) return nullptr;
+    scan.last_name = recent == nullptr || (stored != nullptr && *stored < *recent) ? *stored : *recent;
+    MessagePtr message = matches(filter, scan.last_name) ? find(scan.last_name) : nullptr;
+    if (message && !message->expired()) return message;
   }
-  return nullptr;
 }
 
-std::uint64_t Retained::begin_publication() {
-  tickets_.insert(++last_ticket_);
+std::uint64_t Retained::begin_publication(const Message& message) {
+  const std::size_t size = message.payload.empty() ? 0 : encode_message(message).size();
+  const auto old = names_.find(message.name);
+  const std::size_t growth = size - std::min(size, old == names_.end() ? 0 : old->second.bytes);
+  if (growth > 0 && bytes_ + unwritten_bytes_ + growth > bytes_max_) return 0;
+  unwritten_bytes_ += tickets_[++last_ticket_] = growth;
   return last_ticket_;
 }
 
 void Retained::end_publication(std::uint64_t ticket) {
-  tickets_.erase(ticket);
-  while (!waiting_.empty() && (tickets_.empty() || *tickets_.begin() > waiting_.front().first)) {
+  unwritten_bytes_ -= tickets_.extract(ticket).mapped();
+  while (!waiting_.empty() && (tickets_.empty() || tickets_.begin()->first > waiting_.front().first)) {
     const Loop::Task task = std::move(waiting_.front().second);
     waiting_.pop_front();
     task();

@@ -46,20 +46,22 @@ void Router::select(const std::string& where, std::function<void(const Selected&
 }
 
 void Router::on_item(const FilterTree& tree, const Item& item) {
-  if (const auto* event = std::get_if<Event>(&item)) route(tree, *event, 0);
+  if (const auto* event = std::get_if<Event>(&item); event != nullptr && !tree.empty()) {
+    const MessagePtr message = message_of(*event);
+    message&&& tree == tree_.get() ? route(message) : route(tree, message, 0);
+  }
   if (const auto* gap = std::get_if<Gap>(&item); gap != nullptr && !tree.empty())
     context_.counts.drops["gap"] += gap->last - gap->first + 1;
 }
 
-void Router::route(const FilterTree& tree, const Event& event, std::uint64_t number) {
-  if (tree.empty()) return;
-  if (const MessagePtr message = message_of(event))
-    route(tree, message, number);
-  else
-    ++context_.counts.drops["bad_name"];
+void Router::route(const MessagePtr& message) {
+  if (message->after <= kept_.handled()) return route(*tree_, message, 0);
+  kept_.when_handled(message->after, [this, message] { route(*tree_, message, 0); });
 }
 
 void Router::route(const FilterTree& tree, const MessagePtr& message, std::uint64_t number) {
+  if (tree.empty()) return;
+  if (!message) return void(++context_.counts.drops["bad_name"]);
   found_.clear();
   tree.match(message->name, found_);
   std::ranges::sort(found_, {}, &Route::subscriber);

@@ -4,7 +4,9 @@
 
 #include "node/gateway/common/service.hpp"
 #include "node/gateway/mqtt/feed.hpp"
+#include "node/gateway/mqtt/fences.hpp"
 #include "node/gateway/mqtt/filter_tree.hpp"
+#include "node/gateway/mqtt/kept_log.hpp"
 #include "node/gateway/mqtt/record.hpp"
 
 namespace boato::gateway::mqtt {
@@ -15,25 +17,28 @@ class Subscriber;
 struct Route {
   Filter filter;
   Subscriber* subscriber = nullptr;
-  std::shared_ptr<FilterTree> tree{};  // null if it is shared
-  std::shared_ptr<void> interest{};    // of LiveFeed::want()
+  std::shared_ptr<FilterTree> tree{};    // null if it is shared
+  std::shared_ptr<void> interest{};      // of LiveFeed::want()
+  std::shared_ptr<const Fence> fence{};  // null: it takes nothing from mqtt/live yet
 };
 
 class Router {
  public:
   using Selected = Result<std::shared_ptr<FilterTree>>;
 
-  explicit Router(Context& context) : context_{context} {}
+  Router(Context& context, KeptLog& kept) : context_{context}, kept_{kept} {}
 
   // For the subscriptions without a predicate.
   [[nodiscard]] const std::shared_ptr<FilterTree>& tree() const { return tree_; }
   // Gives a tree that gets the events which satisfy the predicate. Errors: bad_predicate, too_large.
   void select(const std::string& where, std::function<void(const Selected&)> done);
 
-  void route(const MessagePtr& message) { route(*tree_, message, 0); }
+  // The message is not in mqtt/kept. It waits for the events of that log that came before it.
+  void route(const MessagePtr& message);
   // An item of mqtt/live or of a native topic. It counts a gap as dropped messages.
   void on_item(const Item& item) { on_item(*tree_, item); }
-  void on_kept(const Event& event) { route(*tree_, event, event.number()); }
+  // The message is null if the event has no valid name.
+  void on_kept(std::uint64_t number, const MessagePtr& message) { route(*tree_, message, number); }
 
  private:
   struct Selection {
@@ -41,10 +46,10 @@ class Router {
     std::vector<std::unique_ptr<Feed>> feeds;
   };
   void on_item(const FilterTree& tree, const Item& item);
-  void route(const FilterTree& tree, const Event& event, std::uint64_t number);
   void route(const FilterTree& tree, const MessagePtr& message, std::uint64_t number);
 
   Context& context_;
+  KeptLog& kept_;
   std::shared_ptr<FilterTree> tree_ = std::make_shared<FilterTree>();
   std::map<std::string, std::weak_ptr<FilterTree>> selections_;
   std::vector<const Route*> found_;

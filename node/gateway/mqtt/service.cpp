@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The MQTT gateway: it owns the shared parts, and gives each connection a handler.
+#include "node/gateway/mqtt/backlogs.hpp"
 #include "node/gateway/mqtt/client_handler.hpp"
 #include "node/gateway/mqtt/events.hpp"
 #include "node/gateway/mqtt/reaper.hpp"
@@ -18,14 +19,19 @@ class MqttService final : public Service {
 
   // It waits for the peer.
   Result<void> subscribe_to_native_topics() {
-    for (const std::string& pattern : broker_.outlets.native_patterns()) {
-      auto subscription = broker_.context.peer.subscribe(pattern);
-      if (!subscription) return Error{Errc::bad_config, "mqtt.native: " + subscription.error().detail};
+    for (const std::string& pattern : broker_.outlets.patterns()) {
+      // With mqtt.topics, the messages of MQTT clients also travel in the gateway's own topics.
+      const bool is_native = broker_.outlets.is_native(&pattern);
+      auto subscription =
+          broker_.context.peer.subscribe(pattern, {.where = is_native ? "" : "mqtt.client IS NULL"});
+      if (!subscription)
+        return Error{Errc::bad_config,
+                     (is_native ? "mqtt.native: " : "mqtt.topics: ") + subscription.error().detail};
       natives_.push_back(std::make_unique<Feed>(
           broker_.context.loop, std::move(*subscription), [this, &pattern](const Item& item) {
             // Patterns may overlap. An event counts for the first one only.
             const auto* event = std::get_if<Event>(&item);
-            if (event == nullptr || broker_.outlets.native_pattern(event->topic()) == &pattern)
+            if (event == nullptr || broker_.outlets.pattern_of(event->topic()) == &pattern)
               broker_.router.on_item(item);
           }));
     }
@@ -47,18 +53,30 @@ class MqttService final : public Service {
 
  private:
   void on_kept(const Item& item) {
-    if (const auto* event = std::get_if<Event>(&item)) broker_.router.on_kept(*event);
+    if (const auto* event = std::get_if<Event>(&item)) on_kept(*event, message_of(*event));
     if (const auto* gap = std::get_if<Gap>(&item))
       registry_.each_subscriber([&](Subscriber& subscriber) { subscriber.on_gap(gap->first); });
-    if (std::holds_alternative<Status>(item))
-      registry_.each_subscriber([](Subscriber& subscriber) { subscriber.on_restart(1); });
+    if (!std::holds_alternative<Status>(item)) return;
+    registry_.each_subscriber([](Subscriber& subscriber) { subscriber.on_restart(1); });
+    backlogs_.on_restart();
+  }
+
+  void on_kept(const Event& event, const MessagePtr& message) {
+    if (message && message->stores)
+      broker_.retained.writes().put(message, event.id().publisher == broker_.context.peer.id());
+    else if (message && message->retain)
+      broker_.retained.writes().forget(message->name);
+    broker_.router.on_kept(event.number(), message);
+    backlogs_.on_kept(event.number(), message);
   }
 
   void on_second() {
     if (!registry_.idle()) broker_.kept.open({});
     broker_.outlets.on_second();
     broker_.shares.on_second();
+    broker_.retained.writes().on_second();
     broker_.retained.delete_expired();
+    backlogs_.on_second();
     registry_.on_second();
     broker_.status.on_second(registry_.size());
     reaper_.sweep();
@@ -72,6 +90,7 @@ class MqttService final : public Service {
                           broker_.context.settings.text("gateway.tls_client_ca_file").empty()};
   Registry registry_{broker_};
   Reaper reaper_{broker_, registry_};
+  Backlogs backlogs_{broker_};
   std::vector<std::unique_ptr<Feed>> natives_;
   Loop::Handle seconds_;
 };

@@ -37,8 +37,9 @@ Subscriber::Subscriber(Broker& broker, std::shared_ptr<Wire> wire, std::string c
     route = {std::move(filter), this};
     attach(route, nullptr);
   }
-  following_ = routes_.size() == shared_.size() && outbox_.first_missing() == 0;
+  following_ = !has_filters() && outbox_.first_missing() == 0;
   if (following_) next_ = 0;
+  if (has_filters()) offline_upto_ = UINT64_MAX;
   if (!following_ && record.landmark.number > 0 && record.landmark != broker_.kept.landmark())
     unchecked_ = record.landmark;
 }
@@ -69,7 +70,7 @@ bool Subscriber::subscribe(Filter filter, const std::shared_ptr<FilterTree>& sel
   if (is_new &&
       (routes_.size() >= broker_.filters_max || filter_bytes_ + filter.text.size() > filter_bytes_max))
     return false;
-  filter.after = is_new ? broker_.kept.latest() : old->second.filter.after;
+  filter.after = is_new ? broker_.kept.handled() : old->second.filter.after;
   const RetainHandling handling = filter.options.retain_handling;
   if (!selection && !is_shared(filter.text) &&
       (handling == RetainHandling::always || (handling == RetainHandling::if_new && is_new)))
@@ -79,8 +80,14 @@ bool Subscriber::subscribe(Filter filter, const std::shared_ptr<FilterTree>& sel
   route.subscriber = this;
   if (!is_new && !route.tree) return true;
   if (!is_new) detach(route);
+  if (is_new) route.fence = broker_.fences.newest();
   attach(route, selection);
   return true;
+}
+
+void Subscriber::go_live() {
+  offline_upto_ = broker_.kept.latest();
+  for (auto& [text, route] : routes_) route.fence = broker_.fences.newest();
 }
 
 bool Subscriber::unsubscribe(std::string_view filter) {
@@ -114,18 +121,22 @@ void Subscriber::offer(const MessagePtr& message, std::uint64_t number,
     following_ = !outbox_.full();
     next_ = following_ ? number + 1 : number;
     if (!following_) return;
+  } else {
+    outbox_.set_unread(following_ ? UINT64_MAX : next_);
   }
   enqueue(message, number, routes);
 }
 
 void Subscriber::enqueue(const MessagePtr& message, std::uint64_t number,
                          std::span<const Route* const> routes) {
+  if (message->qos == 0 && number != 0 && number <= offline_upto_) return;
   Delivery delivery{message, number};
   bool wanted = false;
   for (const Route* route : routes) {
     const Filter& filter = route->filter;
     if ((number != 0 && number <= filter.after) || (filter.options.no_local && message->client == client_))
       continue;
+    if (message->event.seq != 0 && (!route->fence || route->fence->excludes(message->event))) continue;
     wanted = true;
     add_match(delivery, filter);
   }
@@ -142,7 +153,7 @@ bool Subscriber::offer_leased(const MessagePtr& message, const Route& route,
 }
 
 void Subscriber::on_gap(std::uint64_t first) {
-  if (!following_ || routes_.size() == shared_.size()) return;
+  if (!following_ || !has_filters()) return;
   next_ = std::max(next_, first);
   following_ = false;
   broker_.context.loop.defer([weak = weak_from_this()] {
@@ -153,6 +164,7 @@ void Subscriber::on_gap(std::uint64_t first) {
 void Subscriber::on_restart(std::uint64_t first) {
   unchecked_.reset();
   for (auto& [text, route] : routes_) route.filter.after = std::min(route.filter.after, first - 1);
+  offline_upto_ = std::min(offline_upto_, first - 1);
   outbox_.forget_numbers();
   next_ = std::clamp<std::uint64_t>(next_, 1, first);
   on_gap(next_);
@@ -172,6 +184,8 @@ Fault Subscriber::on_ack(Type type, const Ack& ack) {
 void Subscriber::advance() {
   outbox_.pump();
   if (!following_ && !reading_) catch_up();
+  outbox_.set_unread(following_ ? UINT64_MAX : next_);
+  outbox_.pump();
   for (const Route* route : shared_)
     if (outbox_.has_room()) broker_.shares.distribute(route->filter.text);
 }

@@ -23,6 +23,9 @@ class Subscriber : public std::enable_shared_from_this<Subscriber> {
   // It replaces a subscription with the same filter. `selection` is null unless it has a predicate. False:
   // the client has too many subscriptions.
   [[nodiscard]] bool subscribe(Filter filter, const std::shared_ptr<FilterTree>& selection);
+  // The subscriptions of the record get messages with QoS 0 from now on.
+  void go_live();
+  [[nodiscard]] bool has_filters() const { return routes_.size() > shared_.size(); }
   // False: there was no such subscription.
   bool unsubscribe(std::string_view filter);
   // Joins the groups of its shared subscriptions. The table must have a record with those filters.
@@ -68,8 +71,9 @@ class Subscriber : public std::enable_shared_from_this<Subscriber> {
   std::vector<const Route*> shared_;
   std::size_t filter_bytes_ = 0;
   Outbox outbox_;
-  std::uint64_t next_;          // the first event of mqtt/kept that is not in the outbox; see position()
-  std::uint64_t reported_ = 0;  // the position when take_changed() was last true
+  std::uint64_t next_;              // the first event of mqtt/kept that is not in the outbox; see position()
+  std::uint64_t reported_ = 0;      // the position when take_changed() was last true
+  std::uint64_t offline_upto_ = 0;  // the session is not owed the messages with QoS 0 up to this number
   bool following_ = true, reading_ = false;
   std::optional<Landmark> unchecked_;  // of the record, until the log is known to be the same one
 };

@@ -43,10 +43,11 @@ void Subscribing::on_kept_open(const Result<void>& opened) {
     for (Filter& filter : filters_) filter.options.qos = 0;
   const auto next = then(&Subscribing::on_selected);
   if (!where_) return broker_.live.when_ready(next);
-  broker_.router.select(*where_, [weak = weak_from_this(), next](const Router::Selected& selected) {
-    if (const auto self = weak.lock(); self && selected) self->selection_ = *selected;
-    next(selected ? Result<void>{} : selected.error());
-  });
+  broker_.router.select(
+      *where_, [weak = weak_from_this(), &fences = broker_.fences, next](const Router::Selected& selected) {
+        if (const auto self = weak.lock(); self && selected) self->selection_ = *selected;
+        selected ? fences.renew([next] { next({}); }) : next(selected.error());
+      });
 }
 
 void Subscribing::on_selected(const Result<void>& selected) {

@@ -6,7 +6,7 @@
 namespace boato::gateway::mqtt {
 namespace {
 
-constexpr std::size_t aliased_name_bytes_max = 255;
+constexpr std::size_t aliased_name_bytes_max = 255, held_bytes_max = std::size_t{4} << 20;
 
 }  // namespace
 
@@ -78,15 +78,15 @@ bool Wire::publish(const Delivery& delivery, bool duplicate) {
     if (!fits()) return false;
   }
   if (head.alias > aliases_.size()) aliases_.emplace(message.name, head.alias);
-  client_->write(head_);
-  client_->write(message.payload);
+  write(head_);
+  write(message.payload);
   return true;
 }
 
 void Wire::acknowledge(Type type, const Ack& ack) {
   std::string packet;
   encode_ack(packet, version_, type, ack);
-  client_->write(packet);
+  write(packet);
 }
 
 void Wire::answer(Type type, std::uint16_t id, std::span<const Reason> results) {
@@ -94,7 +94,27 @@ void Wire::answer(Type type, std::uint16_t id, std::span<const Reason> results) 
   encode_results(packet, version_, type, id, results);
   if (packet.size() > packet_max_)
     return refuse({Reason::packet_too_large, "the answer exceeds the client's maximum packet size"});
-  client_->write(packet);
+  write(packet);
+}
+
+void Wire::write(std::string_view data) {
+  if (held_.empty()) return client_->write(data);
+  held_.back() += data;
+  held_bytes_ += data.size();
+}
+
+bool Wire::congested() const { return held_bytes_ >= held_bytes_max || client_->congested(); }
+
+void Wire::await_save() {
+  if (!saver_ || std::exchange(save_is_due_, true)) return;
+  held_.emplace_back();
+  saver_();
+}
+
+void Wire::on_saved() {
+  client_->write(held_.front());
+  held_bytes_ -= held_.front().size();
+  held_.pop_front();
 }
 
 }  // namespace boato::gateway::mqtt

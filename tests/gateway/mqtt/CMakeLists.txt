@@ -2,6 +2,7 @@
 boato_gateway_test(mqtt conformance conformance.py)
 boato_gateway_test(mqtt clients clients.py)
 boato_gateway_test(mqtt devices devices.py)
+boato_gateway_test(mqtt order order.py)
 boato_gateway_test(mqtt failures failures.py)
 boato_gateway_test(mqtt users users.py)
 boato_gateway_test(mqtt lifecycle ../lifecycle.py Mqtt)
