@@ -157,7 +157,8 @@ void boato_subscription_free(boato_subscription* subscription);
 void boato_item_free(boato_item* item);
 
 /* With options, it creates the queue unless it exists: durability, replicas, lease, tries, dead_letter,
- * discard, depth, keyed, place, and for a binding: bind, where, from. */
+ * discard, depth, keyed, place, priority, priority_max, single_consumer, bytes, drop_oldest, and for a
+ * binding: bind, where, from. */
 int boato_queue_open(boato_peer* peer, const char* name, boato_options options, int64_t timeout_ms,
                      boato_queue** queue);
 /* Like boato_publish. The receipt says that the message is in the queue. */

@@ -35,6 +35,15 @@ struct QueueOptions {
   bool keyed = false;         // only the oldest unsettled message of each key is leased
   std::string place{};        // as in Contract
   bool discard = false;       // a message whose tries are used up is counted and discarded
+  // The name of an integer attribute. Waiting messages with a higher value are leased first. A message
+  // without it has the priority 0, and higher values than priority_max count as that.
+  std::string priority{};
+  std::uint8_t priority_max = 255;
+  // Only the consumer that came first gets messages. The next one takes over when it ends.
+  bool single_consumer = false;
+  std::uint64_t bytes_max = 0;  // of the payloads of unsettled messages; 0: no limit
+  // The two limits count only waiting messages, and refuse no put. The first waiting message dies instead.
+  bool drop_oldest = false;
 };
 
 // The queue that receives the messages whose tries are used up. By default it is NAME/dead, and is created
@@ -67,6 +76,7 @@ struct PutOptions {
   // For ten minutes, another put with this text adds no message. It gets the ID and the number of the first,
   // with Receipt::duplicate.
   std::string once{};
+  bool oversize = false;  // the payload may have 16.25 MiB, whatever limits.payload_max is
 };
 
 struct NotifyOptions {
@@ -147,6 +157,10 @@ class Queue {
   // Calls the handler for each message, on the delivery thread.
   Result<Subscription> notify(std::function<void(Lease)> handler, std::uint32_t at_once = 1);
   Result<Subscription> notify(std::function<void(Lease)> handler, NotifyOptions options);
+  // Replaces NotifyOptions::at_once and NotifyOptions::count of a result of notify(). Here 0 means 0.
+  // Errors: bad_config.
+  static Result<void> set_limits(const Subscription& consumer, std::uint32_t at_once,
+                                 std::optional<std::uint64_t> count);
   // The lease with this Lease::id(), without its event. Destroying it has no effect. Errors: bad_name.
   [[nodiscard]] Result<Lease> lease(std::string_view id) const;
 

@@ -156,6 +156,11 @@ Result<std::optional<QueueOptions>> queue_options(boato_options given) {
   reader.read("where", options.where);
   reader.read("from", options.from, parse_start_option);
   reader.read_word("keyed", options.keyed, {"false", "true"});
+  reader.read("priority", options.priority);
+  reader.read_number("priority_max", options.priority_max);
+  reader.read_word("single_consumer", options.single_consumer, {"false", "true"});
+  reader.read_number("bytes", options.bytes_max);
+  reader.read_word("drop_oldest", options.drop_oldest, {"false", "true"});
   reader.read("place", options.place);
   return reader.finish(std::optional{options});
 }

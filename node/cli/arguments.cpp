@@ -117,7 +117,8 @@ void ArgumentParser::add_node() {
   app->add_option("--http", http_, "serve the console, /metrics, /healthz and /readyz on this address")
       ->type_name("ADDR");
   app->add_option("--kafka", gateways_["kafka"], "serve Kafka clients on this address")->type_name("ADDR");
-  app->add_option("--amqp", gateways_["amqp"], "serve AMQP 0-9-1 clients on this address")->type_name("ADDR");
+  app->add_option("--amqp", gateways_["amqp"], "serve AMQP 0-9-1 and 1.0 clients on this address")
+      ->type_name("ADDR");
   app->add_option("--mqtt", gateways_["mqtt"], "serve MQTT clients on this address")->type_name("ADDR");
   app->add_option("--mqtt-topics", mqtt_topics_, "MQTT names that are also boato topics, such as 'home/#'")
       ->type_name("PATTERN")

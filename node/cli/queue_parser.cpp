@@ -55,6 +55,11 @@ void QueueParser::add_create() {
   option(app, "-w,--where", "PREDICATE", "with --bind: only the events that match");
   option(app, "--from", "START", "with --bind: start position in disk topics, as for 'boato sub'");
   app->add_flag("--keyed", keyed_, "lease only one message of a key at a time, in order");
+  option(app, "--priority", "ATTRIBUTE", "lease the messages with a higher value, from 0 to 255, first");
+  app->add_flag("--single-consumer", single_consumer_,
+                "serve one consumer; the next takes over when it ends");
+  option(app, "--bytes", "N", "refuse puts while the unsettled payloads have so many bytes");
+  app->add_flag("--drop-oldest", drop_oldest_, "at a limit, the oldest waiting message dies instead");
 }
 
 void QueueParser::add_put() {
@@ -154,12 +159,14 @@ Result<void> QueueParser::finish_create() {
   if (durable_) options["durability"] = "disk";
   if (discard_) options["discard"] = true;
   if (keyed_) options["keyed"] = true;
-  for (const std::string key : {"replicas", "tries", "depth"}) {
+  if (single_consumer_) options["single_consumer"] = true;
+  if (drop_oldest_) options["drop_oldest"] = true;
+  for (const std::string key : {"replicas", "tries", "depth", "bytes"}) {
     std::uint64_t number = 0;
     if (auto valid = read("--" + key, number); !valid) return valid;
     if (given("--" + key)) options[key] = number;
   }
-  for (const std::string key : {"lease", "bind", "where", "from", "place"})
+  for (const std::string key : {"lease", "bind", "where", "from", "place", "priority"})
     if (given("--" + key)) options[key] = texts_.at("--" + key);
   if (given("--dead-letter")) options["dead_letter"] = texts_.at("--dead-letter");
   const auto checked = queue_options_from(options);

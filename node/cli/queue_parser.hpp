@@ -42,7 +42,7 @@ class QueueParser {
   std::function<void(CLI::App*)> add_common_;
   std::map<std::string, std::string> texts_;  // by the last name of the option
   std::vector<std::string> attributes_;
-  bool durable_ = false, discard_ = false, keyed_ = false;
+  bool durable_ = false, discard_ = false, keyed_ = false, single_consumer_ = false, drop_oldest_ = false;
 };
 
 }  // namespace boato

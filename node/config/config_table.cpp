@@ -94,6 +94,7 @@ constexpr ConfigKey keys[] = {
     {"amqp.connections_max", Kind::count, "10000", false, "maximum number of client connections"},
     {"amqp.heartbeat", Kind::duration, "60s", false, "heartbeat interval that is offered to clients"},
     {"amqp.channels_max", Kind::count, "2047", false, "maximum number of channels per connection"},
+    {"amqp.body_max", Kind::size, "16MiB", false, "maximum size of a message's body; at most 16MiB"},
     {"amqp.frame_max", Kind::size, "128KiB", false, "maximum frame size"},
 
     {"mqtt.listen", Kind::text, "", false,

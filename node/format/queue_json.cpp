@@ -35,14 +35,21 @@ Json options_json(const QueueOptions& options) {
           {"where", options.where},
           {"from", start_text(options.from)},
           {"keyed", options.keyed},
-          {"place", options.place}};
+          {"place", options.place},
+          {"priority", options.priority},
+          {"priority_max", options.priority_max},
+          {"single_consumer", options.single_consumer},
+          {"bytes", options.bytes_max},
+          {"drop_oldest", options.drop_oldest}};
 }
 
 // Each returns what the value must be, or nothing if it was read.
 template <class Number>
 std::string_view read_option(const Json& value, Number& into) {
   if (!value.is_number_unsigned() || value.get<std::uint64_t>() > std::numeric_limits<Number>::max())
-    return sizeof(Number) == 4 ? "a whole number from 0 to 4294967295" : "a whole number from 0";
+    return sizeof(Number) == 1   ? "a whole number from 0 to 255"
+           : sizeof(Number) == 4 ? "a whole number from 0 to 4294967295"
+                                 : "a whole number from 0";
   into = value.get<Number>();
   return {};
 }
@@ -64,6 +71,11 @@ std::string_view read_queue_option(const std::string& key, const Json& value, Qu
   if (key == "tries") return read_option(value, options.tries_max);
   if (key == "depth") return read_option(value, options.depth_max);
   if (key == "keyed") return read_option(value, options.keyed);
+  if (key == "priority") return read_option(value, options.priority);
+  if (key == "priority_max") return read_option(value, options.priority_max);
+  if (key == "single_consumer") return read_option(value, options.single_consumer);
+  if (key == "bytes") return read_option(value, options.bytes_max);
+  if (key == "drop_oldest") return read_option(value, options.drop_oldest);
   if (key == "discard") return read_option(value, options.discard);
   if (key == "dead_letter") return read_option(value, options.dead_letter);
   if (key == "bind") return read_option(value, options.pattern);
@@ -81,7 +93,7 @@ std::string_view read_queue_option(const std::string& key, const Json& value, Qu
   }
   if (key != "from")
     return "one of durability, replicas, lease, tries, dead_letter, discard, depth, bind, where, from, "
-           "keyed, place";
+           "keyed, place, priority, priority_max, single_consumer, bytes, drop_oldest";
   const auto from = parse_start(text);
   if (from) options.from = *from;
   return from ? "" : "now, beginning, last, last:N, N, 5m-ago or a UTC time";
@@ -170,6 +182,10 @@ std::vector<std::vector<std::string>> queue_facts(const Json& queue, bool figure
        figure(options, "tries") == "0" ? "no limit" : figure(options, "tries") + "; then a message " + dead}};
   if (figure(options, "depth") != "0") rows.push_back({"depth limit", figure(options, "depth")});
   if (options.value("keyed", false)) rows.push_back({"order", "one message of a key at a time"});
+  if (options.value("bytes", std::uint64_t{0}) > 0) rows.push_back({"byte limit", figure(options, "bytes")});
+  if (options.value("drop_oldest", false)) rows.push_back({"when full", "the oldest waiting message dies"});
+  if (!text("priority").empty()) rows.push_back({"priority", "the attribute " + text("priority")});
+  if (options.value("single_consumer", false)) rows.push_back({"active", "one consumer at a time"});
   if (!text("place").empty()) rows.push_back({"placement", text("place")});
   if (!text("bind").empty())
     rows.push_back({"binding", text("bind") + (text("where").empty() ? "" : " where " + text("where"))});

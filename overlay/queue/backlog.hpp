@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Decides which waiting message is next: returned ones first, then new ones in the order of the log.
+// Decides which waiting message is next: those with a priority, then returned ones, then new ones in the
+// order of the log.
 #pragma once
 
 #include "overlay/queue/message_table.hpp"
@@ -31,7 +32,9 @@ class Backlog {
   static constexpr std::size_t parked_max = 65536;
 
   [[nodiscard]] std::optional<std::uint64_t> take(const MessageTable& messages);
-  void give_back(std::uint64_t number) { returned_.insert(number); }
+  void give_back(std::uint64_t number);
+  // For a new message with a priority above 0, after delay().
+  void prefer(std::uint64_t number, std::uint8_t priority);
   // For a new message, or one that was taken.
   void delay(std::uint64_t number, const Countdown& countdown) { delayed_[number] = countdown; }
   // Has no effect unless the delay began at `position`.
@@ -41,11 +44,14 @@ class Backlog {
 
   [[nodiscard]] const std::map<std::uint64_t, Countdown>& delayed() const { return delayed_; }
   [[nodiscard]] std::size_t entries() const {
-    return returned_.size() + delayed_.size() + busy_.size() + parked_.size();
+    return returned_.size() + delayed_.size() + busy_.size() + parked_.size() + priorities_.size() +
+           urgent_.size();
   }
 
   void write(Writer& out) const;
   void read(Reader& in);
+  void write_priorities(Writer& out) const;
+  void read_priorities(Reader& in);
 
  private:
   // False: another message of the key is unsettled, and this one waits behind it.
@@ -56,6 +62,8 @@ class Backlog {
   std::map<std::uint64_t, Countdown> delayed_;
   std::map<std::uint64_t, std::uint64_t> busy_;               // by key: the message whose turn it is
   std::set<std::pair<std::uint64_t, std::uint64_t>> parked_;  // key and number
+  std::map<std::uint64_t, int> priorities_;         // by number; negated, so that the highest comes first
+  std::set<std::pair<int, std::uint64_t>> urgent_;  // those of them that wait
 };
 
 }  // namespace boato::queue

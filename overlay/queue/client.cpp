@@ -17,6 +17,11 @@ void Client::set_demand(std::uint64_t demand) {
   if (std::exchange(demand_, demand) != demand) due_ = {};
 }
 
+void Client::set_in_line(bool in_line) {
+  in_line = in_line && !finished_;
+  if (std::exchange(in_line_, in_line) != in_line) due_ = {};
+}
+
 void Client::settle(Action action, LeaseId lease, Duration duration, Ticket ticket) {
   if (next_.leases == leases_per_operation_max) publish_settle();
   std::vector<Settle::Entry>& entries = next_.settle.entries;
@@ -48,7 +53,10 @@ void Client::watch(Time now) {
 void Client::finish() {
   finished_ = true;
   demand_ = 0;
-  if (credit_ == 0 && last_settle_ <= decided_upto_ && next_.leases == 0 && next_.requests.empty()) return;
+  in_line_ = false;
+  if (credit_ == 0 && !published_in_line_ && last_settle_ <= decided_upto_ && next_.leases == 0 &&
+      next_.requests.empty())
+    return;
   next_.settle.want = Settle::Want{};
   publish_settle();
 }
@@ -57,13 +65,17 @@ void Client::finish() {
 std::optional<Settle::Want> Client::new_want() const {
   if (!current() || last_settle_ > decided_upto_) return std::nullopt;
   const std::uint64_t credit = demand_ - std::min(demand_, unsent_);
-  if (credit == credit_) return std::nullopt;
-  return Settle::Want{granted_, credit};
+  if (credit == credit_ && in_line_ == published_in_line_) return std::nullopt;
+  return Settle::Want{granted_, credit, in_line_};
 }
 
 void Client::publish_settle() {
   Gathering gathered = std::exchange(next_, {});
-  if (const auto seq = publish(std::move(gathered.settle), std::move(gathered.requests))) last_settle_ = *seq;
+  const bool in_line = gathered.settle.want ? gathered.settle.want->in_line : published_in_line_;
+  const auto seq = publish(std::move(gathered.settle), std::move(gathered.requests));
+  if (!seq) return;
+  last_settle_ = *seq;
+  published_in_line_ = in_line;
 }
 
 std::optional<Seq> Client::publish(const Operation& operation, std::vector<Request> requests) {
@@ -191,8 +203,9 @@ void Client::check_progress(Time now) {
 
 void Client::run(Time now) {
   if (now < due_) return;
-  const bool idle = demand_ == 0 && credit_ == 0 && unsent_ == 0 && in_flight_.empty() && ordered_.empty() &&
-                    next_.leases == 0 && next_.requests.empty() && !figures_.lacks_room;
+  const bool idle = !in_line_ && !published_in_line_ && demand_ == 0 && credit_ == 0 && unsent_ == 0 &&
+                    in_flight_.empty() && ordered_.empty() && next_.leases == 0 && next_.requests.empty() &&
+                    !figures_.lacks_room;
   if (idle && now >= watched_until_) {
     keeper_.rest();
     due_ = never;

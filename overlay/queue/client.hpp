@@ -36,6 +36,8 @@ class Client {
 
   // How many more messages the peer takes now. Lower it for each grant before the next run().
   void set_demand(std::uint64_t demand);
+  // In a queue with a single active consumer: the peer has a consumer, whatever its demand.
+  void set_in_line(bool in_line);
   void settle(Action action, LeaseId lease, Duration duration, Ticket ticket);
   void ack_and_put(const AckAndPut& step, Ticket ticket);
   // When it is answered, figures() include every event that was committed before this call.
@@ -92,6 +94,7 @@ class Client {
   Output output_;
   Time due_ = never, watched_until_{};
   bool finished_ = false;
+  bool in_line_ = false, published_in_line_ = false;
 
   std::uint64_t demand_ = 0;
   Gathering next_;

@@ -14,7 +14,7 @@ constexpr Duration missing_target_warning = std::chrono::seconds{5};
 
 std::uint64_t room_in(const Settings& settings, const Figures& figures) {
   if (figures.lacks_room) return 0;
-  if (settings.depth_max == 0) return UINT64_MAX;
+  if (settings.depth_max == 0 || settings.drop_oldest) return UINT64_MAX;
   return settings.depth_max - std::min(settings.depth_max, figures.depth());
 }
 

@@ -11,6 +11,7 @@ void LeaseTable::begin_epoch(std::uint64_t seed) {
   next_id_ = epoch << 40 | 1;
   consumers_.clear();
   with_credit_.clear();
+  line_.clear();
 }
 
 // The consumer did not know of the grants after `base`, so they count against the new credit.
@@ -19,16 +20,26 @@ void LeaseTable::want(const StreamKey& consumer, const Settle::Want& want) {
   Consumer& entry = at->second;
   const std::uint64_t unknown = entry.granted - std::min(entry.granted, want.base);
   entry.credit = want.credit - std::min(want.credit, unknown);
+  if (!want.in_line) std::erase(line_, consumer);
+  if (want.in_line && !is_in_line(consumer)) line_.push_back(consumer);
   if (entry.credit > 0) {
     with_credit_.insert(consumer);
     return;
   }
   with_credit_.erase(consumer);
-  if (entry.leases == 0) consumers_.erase(at);
+  if (entry.leases == 0 && !want.in_line) consumers_.erase(at);
+}
+
+// The next in line waits until its predecessor has settled everything, so that the order holds.
+bool LeaseTable::has_credit() const {
+  if (line_.empty()) return !with_credit_.empty();
+  return with_credit_.contains(line_.front()) && std::ranges::none_of(consumers_, [&](const auto& entry) {
+           return entry.first != line_.front() && entry.second.leases > 0;
+         });
 }
 
 LeaseId LeaseTable::grant(std::uint64_t number, std::uint64_t tries) {
-  auto turn = with_credit_.upper_bound(last_served_);
+  auto turn = line_.empty() ? with_credit_.upper_bound(last_served_) : with_credit_.find(line_.front());
   if (turn == with_credit_.end()) turn = with_credit_.begin();
   last_served_ = *turn;
   Consumer& consumer = consumers_.at(last_served_);
@@ -42,7 +53,7 @@ LeaseId LeaseTable::grant(std::uint64_t number, std::uint64_t tries) {
 void LeaseTable::let_go(LeaseEntry& lease) {
   if (!lease.holder) return;
   const auto at = consumers_.find(*lease.holder);
-  if (--at->second.leases == 0 && at->second.credit == 0) consumers_.erase(at);
+  if (--at->second.leases == 0 && at->second.credit == 0 && !is_in_line(at->first)) consumers_.erase(at);
   lease.holder.reset();
 }
 
@@ -88,6 +99,16 @@ void LeaseTable::write(Writer& out) const {
                 lease.holder ? index.at(*lease.holder) : 0);
     out.duration(lease.extended_by);
   }
+}
+
+void LeaseTable::write_line(Writer& out) const {
+  out.number(line_.size());
+  for (const StreamKey& consumer : line_) out.stream(consumer);
+}
+
+void LeaseTable::read_line(Reader& in) {
+  for (auto left = in.count(); left > 0 && in.ok(); --left)
+    in.require(consumers_.contains(line_.emplace_back(in.stream())));
 }
 
 void LeaseTable::read(Reader& in) {

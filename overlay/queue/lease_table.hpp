@@ -28,7 +28,7 @@ class LeaseTable {
   // Lease IDs of another epoch are void. There must be no leases.
   void begin_epoch(std::uint64_t seed);
   void want(const StreamKey& consumer, const Settle::Want& want);
-  [[nodiscard]] bool has_credit() const { return !with_credit_.empty(); }
+  [[nodiscard]] bool has_credit() const;
   // Leases a message to the next consumer with credit, in turn. There must be one.
   LeaseId grant(std::uint64_t number, std::uint64_t tries);
 
@@ -40,19 +40,26 @@ class LeaseTable {
   [[nodiscard]] const LeaseEntry* find(LeaseId id) const;
   [[nodiscard]] std::vector<LeaseId> held_by(const StreamKey& consumer) const;
   [[nodiscard]] const std::map<LeaseId, LeaseEntry>& all() const { return leases_; }
-  // A consumer without credit and leases has no entry.
+  // A consumer without credit and leases has no entry, unless it is in line.
   [[nodiscard]] const std::map<StreamKey, Consumer>& consumers() const { return consumers_; }
   [[nodiscard]] LeaseId next_id() const { return next_id_; }
 
   void write(Writer& out) const;
   void read(Reader& in);
+  void write_line(Writer& out) const;
+  void read_line(Reader& in);
 
  private:
   void let_go(LeaseEntry& lease);
+  [[nodiscard]] bool is_in_line(const StreamKey& consumer) const {
+    return std::ranges::count(line_, consumer) > 0;
+  }
 
   std::map<LeaseId, LeaseEntry> leases_;
   std::map<StreamKey, Consumer> consumers_;
   std::set<StreamKey> with_credit_;
+  // In the order of their arrival. If there are any, only the first gets leases.
+  std::vector<StreamKey> line_;
   StreamKey last_served_{};
   LeaseId next_id_ = 0;
 };

@@ -27,7 +27,7 @@ void read_fields(Reader& in, Put& put) {
 
 // Each lease is written as its distance from the one before, modulo 2^64.
 void write_fields(Writer& out, const Settle& settle) {
-  out.numbers(settle.want.has_value());
+  out.number(!settle.want ? 0 : settle.want->in_line ? 2 : 1);
   if (settle.want) out.numbers(settle.want->base, settle.want->credit);
   out.number(settle.entries.size());
   LeaseId before = 0;
@@ -38,7 +38,8 @@ void write_fields(Writer& out, const Settle& settle) {
   }
 }
 void read_fields(Reader& in, Settle& settle) {
-  if (in.flag()) settle.want = Settle::Want{in.number(), in.at_most(credit_max)};
+  if (const std::uint64_t wants = in.at_most(2); wants > 0)
+    settle.want = Settle::Want{in.number(), in.at_most(credit_max), wants == 2};
   std::uint64_t room = leases_per_operation_max;
   settle.entries.resize(in.at_most(room));
   LeaseId before = 0;

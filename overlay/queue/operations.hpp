@@ -53,6 +53,7 @@ struct Settle {
   // The consumer takes `credit` more messages, counted from its grant number `base`.
   struct Want {
     std::uint64_t base = 0, credit = 0;
+    bool in_line = false;  // with a single active consumer: it keeps its turn, even without credit
   };
   std::vector<Entry> entries{};
   std::optional<Want> want{};

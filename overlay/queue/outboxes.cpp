@@ -8,7 +8,7 @@
 namespace boato::queue {
 
 std::string_view to_string(Cause cause) {
-  static constexpr std::array<std::string_view, 5> names{"", "expired", "nacked", "gone", "ttl"};
+  static constexpr std::array<std::string_view, 6> names{"", "expired", "nacked", "gone", "ttl", "full"};
   return names.at(static_cast<std::size_t>(cause));
 }
 
@@ -92,7 +92,7 @@ void Outboxes::read(Reader& in) {
     const std::string target{in.text()};
     outboxes_[target].first = in.at_most(UINT64_MAX / 2);
     for (auto left = in.count(); left > 0 && in.ok(); --left)
-      add(target, {Location::read(in), in.number(), in.number(), in.choice(Cause::ttl)});
+      add(target, {Location::read(in), in.number(), in.number(), in.choice(Cause::full)});
   }
 }
 

@@ -11,7 +11,7 @@
 
 namespace boato::queue {
 
-enum class Cause : std::uint8_t { none, expired, nacked, gone, ttl };
+enum class Cause : std::uint8_t { none, expired, nacked, gone, ttl, full };
 
 // The value of the attribute $cause.
 [[nodiscard]] std::string_view to_string(Cause cause);

@@ -7,7 +7,7 @@
 namespace boato::queue {
 namespace {
 
-constexpr std::string_view settings_format = "queue-1";
+constexpr std::string_view settings_format = "queue-1", extended_format = "queue-2";
 
 }  // namespace
 
@@ -19,12 +19,16 @@ std::string default_dead_letter_queue(std::string_view queue) {
 Contract contract_of(const Settings& settings, Durability durability, std::uint32_t replicas) {
   Buffer note;
   Writer out{note};
-  out.text(settings_format);
+  out.text(settings.is_extended() ? extended_format : settings_format);
   out.duration(settings.lease);
   out.numbers(settings.tries_max, settings.depth_max, settings.keyed, settings.from, settings.from_value);
   out.text(settings.dead_letter);
   out.text(settings.pattern);
   out.text(settings.where);
+  if (settings.is_extended()) {
+    out.text(settings.priority);
+    out.numbers(settings.priority_max, settings.single_consumer, settings.bytes_max, settings.drop_oldest);
+  }
   return {.order = Order::total,
           .durability = durability,
           .replicas = replicas,
@@ -35,7 +39,8 @@ Contract contract_of(const Settings& settings, Durability durability, std::uint3
 
 std::optional<Settings> settings_of(const Contract& contract) {
   Reader in{bytes(contract.note)};
-  in.require(contract.hold == Hold::checkpoint && in.text() == settings_format);
+  const std::string_view format = in.text();
+  in.require(contract.hold == Hold::checkpoint && (format == settings_format || format == extended_format));
   Settings settings;
   settings.lease = in.duration();
   in.numbers(settings.tries_max, settings.depth_max);
@@ -45,6 +50,14 @@ std::optional<Settings> settings_of(const Contract& contract) {
   settings.dead_letter = in.text();
   settings.pattern = in.text();
   settings.where = in.text();
+  if (format == extended_format) {
+    settings.priority = in.text();
+    settings.priority_max = static_cast<std::uint8_t>(in.at_most(UINT8_MAX));
+    settings.single_consumer = in.flag();
+    settings.bytes_max = in.number();
+    settings.drop_oldest = in.flag();
+    in.require(settings.is_extended());
+  }
   if (!in.done()) return std::nullopt;
   return settings;
 }

@@ -37,6 +37,16 @@ struct Settings {
   std::string where{};
   PastKind from = PastKind::now;  // where the binding starts in the topics that exist at first
   std::uint64_t from_value = 0;
+  // The fields below need the format queue-2.
+  std::string priority{};  // an attribute
+  std::uint8_t priority_max = 0;
+  bool single_consumer = false;
+  std::uint64_t bytes_max = 0;  // 0: no limit
+  bool drop_oldest = false;
+
+  [[nodiscard]] bool is_extended() const {
+    return !priority.empty() || single_consumer || bytes_max > 0 || drop_oldest;
+  }
   bool operator==(const Settings&) const = default;
 };
 

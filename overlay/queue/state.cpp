@@ -5,6 +5,8 @@
 #include "overlay/queue/mutants.hpp"
 #include "overlay/wire/attributes.hpp"
 
+#include <charconv>
+
 namespace boato::queue {
 namespace {
 
@@ -15,6 +17,18 @@ std::uint64_t key_of(const Message& message) {
   wire::EventExt ext;
   if (!wire::decode_ext(message.view().ext, ext) || ext.key.empty()) return 0;
   return hash_of(ext.key) | 1;
+}
+
+std::uint8_t priority_of(const Message& message, const Settings& settings) {
+  std::vector<Attribute> attributes;
+  if (settings.priority.empty() || !wire::decode_attributes(message.view().attributes, attributes)) return 0;
+  const auto at = std::ranges::find(attributes, settings.priority, &Attribute::name);
+  if (at == attributes.end()) return 0;
+  std::int64_t value = 0;
+  if (const auto* number = std::get_if<std::int64_t>(&at->value)) value = *number;
+  if (const auto* digits = std::get_if<std::string_view>(&at->value))
+    std::from_chars(digits->begin(), digits->end(), value);
+  return static_cast<std::uint8_t>(std::clamp<std::int64_t>(value, 0, settings.priority_max));
 }
 
 }  // namespace
@@ -52,6 +66,7 @@ void State::apply(const LogEvent& event, const Operation& operation, Changes& ch
   log_bytes_ += event.bytes.size() + event_overhead;
   std::visit([&](const auto& fields) { this->on(step, fields); }, operation);
   grant(changes);
+  if (settings_.drop_oldest && std::holds_alternative<Put>(operation)) drop_excess(step);
 }
 
 // A new generation of the log may lack the last events of the one before. Lease IDs and outbox numbers that
@@ -70,7 +85,10 @@ bool State::admits(const Step& step, const Put& put) const {
     step.report({.kind = Outcome::Kind::duplicate, .subject = first->number, .first = first->id});
     return false;
   }
-  if (settings_.depth_max == 0 || messages_.size() < settings_.depth_max) return true;
+  const bool too_many = settings_.depth_max > 0 && messages_.size() >= settings_.depth_max;
+  const bool too_large =
+      settings_.bytes_max > 0 && sizes_.total() + put.message.view().payload.size() > settings_.bytes_max;
+  if (settings_.drop_oldest || (!too_many && !too_large)) return true;
   step.report({.kind = Outcome::Kind::full});
   return false;
 }
@@ -90,6 +108,9 @@ void State::on(const Step& step, const Put& put) {
     backlog_.delay(number, {number, step.time_us, put.delay});
     step.changes.delayed.push_back(number);
   }
+  if (const std::uint8_t priority = priority_of(put.message, settings_); priority > 0)
+    backlog_.prefer(number, priority);
+  if (settings_.bytes_max > 0) sizes_.add(number, put.message.view().payload.size());
   if (put.ttl > Duration{0}) {
     mortal_.emplace_hint(mortal_.end(), number, Countdown{number, step.time_us, put.ttl});
     step.changes.mortal.push_back(number);
@@ -256,6 +277,7 @@ void State::remove(std::uint64_t number) {
   if (!message) return;
   backlog_.remove(number, message->key);
   messages_.erase(number);
+  sizes_.erase(number);
   tries_.erase(number);
   mortal_.erase(number);
   leased_.erase(number);
@@ -268,6 +290,22 @@ void State::grant(Changes& changes) {
     const auto tried = tries_.extract(*number);
     leased_.emplace_hint(leased_.end(), *number, false);
     changes.grants.push_back(leases_.grant(*number, (tried ? tried.mapped() : 0) + 1));
+  }
+}
+
+void State::drop_excess(const Step& step) {
+  std::uint64_t held_bytes = 0;
+  if (sizes_.total() > settings_.bytes_max) {
+    for (const auto& [number, over] : leased_) held_bytes += sizes_.of(number);
+    for (const auto& [number, countdown] : backlog_.delayed()) held_bytes += sizes_.of(number);
+  }
+  const std::uint64_t held = leased_.size() + backlog_.delayed().size();
+  while ((settings_.depth_max > 0 && messages_.size() - held > settings_.depth_max) ||
+         sizes_.total() - held_bytes > settings_.bytes_max) {
+    const auto number = backlog_.take(messages_);
+    if (!number) return;
+    const auto tried = tries_.find(*number);
+    bury(step, *number, tried == tries_.end() ? 0 : tried->second, Cause::full);
   }
 }
 
@@ -298,7 +336,7 @@ Location State::keep_from() const {
 std::size_t State::entries() const {
   return messages_.entries() + backlog_.entries() + 2 * leases_.all().size() + 2 * outboxes_.size() +
          leases_.consumers().size() + origins_.entries() + 2 * once_keys_.size() + tries_.size() +
-         mortal_.size();
+         mortal_.size() + sizes_.entries();
 }
 
 Buffer State::snapshot() const {
@@ -319,6 +357,11 @@ Buffer State::snapshot() const {
   for (const auto& [number, countdown] : mortal_) countdown.write(out);
   out.number(leased_.size());
   for (const auto& [number, over] : leased_) out.numbers(number, over);
+  if (settings_.is_extended()) {
+    backlog_.write_priorities(out);
+    leases_.write_line(out);
+    sizes_.write(out);
+  }
   return buffer;
 }
 
@@ -342,6 +385,11 @@ std::optional<State> State::restore(Settings settings, Bytes snapshot) {
     s.mortal_.emplace(countdown.position, countdown);
   }
   for (auto left = in.count(); left > 0; --left) s.leased_.insert({in.number(), in.flag()});
+  if (s.settings_.is_extended()) {
+    s.backlog_.read_priorities(in);
+    s.leases_.read_line(in);
+    s.sizes_.read(in);
+  }
   if (!in.done() || s.place_.number > UINT64_MAX / 2 || s.messages_.next(s.place_.number + 1))
     return std::nullopt;
   return s;

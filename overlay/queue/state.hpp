@@ -7,6 +7,7 @@
 #include "overlay/queue/duplicates.hpp"
 #include "overlay/queue/lease_table.hpp"
 #include "overlay/queue/outboxes.hpp"
+#include "overlay/queue/payload_sizes.hpp"
 #include "overlay/queue/reports.hpp"
 #include "overlay/queue/settings.hpp"
 
@@ -116,6 +117,7 @@ class State {
   void bury(const Step& step, std::uint64_t number, std::uint64_t tries, Cause cause);
   void remove(std::uint64_t number);
   void grant(Changes& changes);
+  void drop_excess(const Step& step);
 
   Settings settings_;
   LogPlace place_;
@@ -125,6 +127,7 @@ class State {
   Outboxes outboxes_;
   Origins origins_;
   OnceKeys once_keys_;
+  PayloadSizes sizes_;
   std::map<std::uint64_t, std::uint64_t> tries_;  // of the messages that were tried and are not leased
   std::map<std::uint64_t, Countdown> mortal_;
   std::map<std::uint64_t, bool> leased_;  // by message: whether its time to live is over

@@ -37,8 +37,10 @@ inline constexpr std::size_t batch_events_max = 256;
 // with the rest of a record behind it.
 inline constexpr std::size_t batch_bytes_soft = 112 * 1024;
 inline constexpr std::size_t payload_bytes_max = std::size_t{1} << 20;
-inline constexpr std::size_t payload_bytes_limit = std::size_t{16}
-                                                   << 20;  // what configuration may raise it to
+// The highest value of limits.payload_max.
+inline constexpr std::size_t payload_setting_max = std::size_t{16} << 20;
+// It leaves room for the operations of a queue that carry such a payload.
+inline constexpr std::size_t payload_bytes_limit = payload_setting_max + (std::size_t{512} << 10);
 inline constexpr std::uint8_t batch_format = 1;
 
 enum class BatchKind : std::uint8_t { unsigned_ = 0, flat = 1, tree = 2, piece = 3 };

@@ -98,6 +98,24 @@ TEST(QueueFormats, ASnapshotAndANoteKeepTheirBytes) {
   EXPECT_FALSE(settings_of(contract));
 }
 
+TEST(QueueFormats, ASnapshotAndANoteOfFormat2KeepTheirBytes) {
+  const Settings settings{
+      .priority = "p", .priority_max = 5, .single_consumer = true, .bytes_max = 100, .drop_oldest = true};
+  TestLog log{settings};
+  log.put();
+  for (const std::int64_t priority : {1, 2}) log.put_with({"p", priority});
+  log.add(Settle{{}, Settle::Want{0, 1, true}});
+  const Contract contract = contract_of(settings, Durability::disk, 3);
+
+  const Buffer stored = fixture("snapshot_2", log.state.snapshot());
+
+  EXPECT_TRUE(stored == log.state.snapshot());
+  const std::optional<State> restored = State::restore(settings, stored);
+  EXPECT_TRUE(restored && restored->snapshot() == stored);
+  EXPECT_EQ(text(fixture("note_2", bytes(contract.note))), contract.note);
+  EXPECT_TRUE(settings_of(contract) == settings);
+}
+
 TEST(QueueFormats, AnUpdateMayGrowButNotBeCut) {
   const Buffer content = event_with(bytes("payload"));
   Update update;

@@ -23,7 +23,7 @@ inline Operation decode_payload(Bytes payload, Buffer& event) {
   return decode(event);
 }
 
-// One stream publishes everything. `state` has applied the whole log.
+// One stream publishes everything, unless `stream` changes. `state` has applied the whole log.
 struct TestLog {
   explicit TestLog(const Settings& settings = {}) : state{settings} {}
 
@@ -39,6 +39,13 @@ struct TestLog {
   std::uint64_t put(std::string_view key = {}, Duration delay = {}) {
     const Buffer event = event_with(bytes("payload"), {}, key);
     return delay == Duration{0} ? append(event) : add(Put{{event}, delay});
+  }
+  std::uint64_t put_with(const Attribute& attribute, Duration delay = {}) {
+    std::array<std::byte, 128> room{};
+    wire::EventView view;
+    view.attributes = Bytes{room}.first(*wire::encode_attributes(std::array{attribute}, room));
+    const Buffer event = encode_event(view);
+    return add(Put{{event}, delay});
   }
   // Returns the numbers of the messages that are granted.
   std::vector<std::uint64_t> want(std::uint64_t credit) {
@@ -62,7 +69,7 @@ struct TestLog {
   }
   [[nodiscard]] LogEvent at(std::uint64_t number) const {
     const auto& [of_generation, event] = events.at(number - 1);
-    return {{of_generation, number}, {}, Seq{number}, event};
+    return {{of_generation, number}, stream, Seq{number}, event};
   }
   // Acts as the follower's readers. The events from `hole_first` to `hole_last` are missing.
   void read(LogFollower& follower, std::uint64_t hole_first = 1, std::uint64_t hole_last = 0) const {
@@ -78,6 +85,7 @@ struct TestLog {
   }
 
   std::uint64_t generation = 1;
+  StreamKey stream{};
   std::vector<std::pair<std::uint64_t, Buffer>> events;
   State state;
   Changes changes;

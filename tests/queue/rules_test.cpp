@@ -65,6 +65,53 @@ TEST(QueueState, ANewGenerationVoidsLeasesAndTimeouts) {
   EXPECT_THAT(log.want(5), ElementsAre(message));
 }
 
+TEST(QueueState, PrioritiesOutlastADelayAndAReturn) {
+  TestLog log{{.priority = "p", .priority_max = 5}};
+  const std::uint64_t none = log.put(), low = log.put_with({"p", std::string_view{"1"}}),
+                      high = log.put_with({"p", std::int64_t{5}});
+  const std::uint64_t above = log.put_with({"p", std::int64_t{900}}, seconds{1});
+  EXPECT_THAT(log.want(1), ElementsAre(high));
+
+  log.settle(Action::nack, log.changes.grants.at(0));
+  log.add(Due{log.state.origin(), {{Timeout::Kind::delay, above, above}}});
+
+  EXPECT_THAT(log.want(5), ElementsAre(high, above, low, none));
+}
+
+TEST(QueueState, TheNextConsumerInLineWaitsUntilTheFirstHasLeftAndSettled) {
+  TestLog log{{.single_consumer = true}};
+  const StreamKey first{{}, Incarnation{2}}, second{{}, Incarnation{1}};
+  const auto want = [&](const StreamKey& consumer, std::uint64_t credit, bool in_line) {
+    log.stream = consumer;
+    log.add(Settle{{}, Settle::Want{UINT32_MAX, credit, in_line}});
+    return log.granted();
+  };
+  want(first, 0, true);
+  const std::uint64_t one = log.put(), two = log.put();
+  EXPECT_THAT(want(second, 5, true), IsEmpty());
+  EXPECT_THAT(want(first, 1, true), ElementsAre(one));
+  const LeaseId lease = log.changes.grants.at(0);
+
+  EXPECT_THAT(want(first, 0, false), IsEmpty());
+  log.settle(Action::nack, lease);
+
+  EXPECT_THAT(log.granted(), ElementsAre(one, two));
+}
+
+TEST(QueueState, AFullQueueDropsItsFirstWaitingMessage) {
+  for (const Settings& settings :
+       {Settings{.depth_max = 2, .drop_oldest = true}, Settings{.bytes_max = 20, .drop_oldest = true}}) {
+    TestLog log{settings};
+    log.put();
+    log.want(1);
+    const std::uint64_t oldest = log.put(), second = log.put(), third = log.put();
+
+    ASSERT_EQ(log.changes.dead.size(), 1U);
+    EXPECT_EQ(log.changes.dead[0].number, oldest);
+    EXPECT_THAT(log.want(5), ElementsAre(second, third));
+  }
+}
+
 TEST(QueueOutboxes, AnEntryThatIsGivenUpKeepsItsNumber) {
   Outboxes outboxes;
   for (const std::uint64_t position : {7U, 3U, 9U}) outboxes.add("t", {{{}, {}, position, 0}});

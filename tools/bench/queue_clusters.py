@@ -138,6 +138,7 @@ class JetStream(Cluster):
 
 class RabbitMq(Cluster):
     name = "rabbitmq"
+    plugins = ""
     storages = ("disk",)
 
     def missing(self) -> Optional[str]:
@@ -147,7 +148,7 @@ class RabbitMq(Cluster):
         epmd, *ports = free_ports(4)
         self.launch(["epmd", "-port", str(epmd), "-address", "127.0.0.1"])
         members = "".join(f"cluster_formation.classic_config.nodes.{i + 1} = n{i}@localhost\n" for i in range(3))
-        plugins = self.write("plugins", "[].\n")
+        plugins = self.write("plugins", f"[{self.plugins}].\n")
         for index, port in enumerate(ports):
             config = self.write(f"{index}.conf",
                                 f"listeners.tcp.1 = {self.address(index)}\ndistribution.listener.interface = "

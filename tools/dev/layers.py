@@ -48,7 +48,7 @@ ROOMS = {
     "node/host": ["include", "node/loop", "node/store", "node/util"] + CORE,
     "node/util": ["include", "overlay/parse"],
     "node/loop": ["include"],
-    "node/gateway": ["node/loop", "node/util"],
+    "node/gateway": ["node/loop", "node/util", "overlay/interest"],
     "node/c": ["node", "node/util"],
     "node": ["node/util", "node/loop", "node/gateway", "node/host", "node/store", "include", "overlay/parse"],
     "tools/topo": ["node/util"],

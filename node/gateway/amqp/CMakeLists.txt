@@ -1,20 +1,29 @@
 # SPDX-License-Identifier: Apache-2.0
 pkg_check_modules(rabbitmq REQUIRED IMPORTED_TARGET GLOBAL librabbitmq)
+# Debian's libqpid-proton.pc names a folder that does not exist.
+find_library(BOATO_PROTON qpid-proton REQUIRED)
 
 boato_gateway(amqp
   SOURCES
     addressing.cpp
+    caller.cpp
     catalog.cpp
     census.cpp
     channel.cpp
     codec.cpp
     consumers.cpp
     courier.cpp
+    dead_letters.cpp
     exchanges.cpp
+    expiry.cpp
     feed.cpp
+    layout.cpp
     link.cpp
     local_queue.cpp
     message.cpp
+    names.cpp
+    native_queue.cpp
+    poster.cpp
     publisher.cpp
     queue_admin.cpp
     queues.cpp
@@ -23,4 +32,13 @@ boato_gateway(amqp
     routes.cpp
     service.cpp
     session.cpp
-  LINK PkgConfig::rabbitmq)
+    v1/address.cpp
+    v1/connection.cpp
+    v1/conversion.cpp
+    v1/encoding.cpp
+    v1/inbound.cpp
+    v1/login.cpp
+    v1/outbound.cpp
+    v1/selection.cpp
+    v1/terminus.cpp
+  LINK PkgConfig::rabbitmq ${BOATO_PROTON} PkgConfig::sodium)

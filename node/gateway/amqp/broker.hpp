@@ -2,6 +2,7 @@
 // What all connections of the gateway share.
 #pragma once
 
+#include "node/gateway/amqp/dead_letters.hpp"
 #include "node/gateway/amqp/queue_admin.hpp"
 
 namespace boato::gateway::amqp {
@@ -14,25 +15,34 @@ struct Limits {
             std::clamp<std::uint64_t>(settings.number("amqp.channels_max"), 1, UINT16_MAX))},
         frame_max{static_cast<std::uint32_t>(std::clamp<std::uint64_t>(
             settings.number("amqp.frame_max"), AMQP_FRAME_MIN_SIZE, std::uint64_t{16} << 20))},
-        payload_max{settings.number("limits.payload_max")},
+        body_max{std::min<std::size_t>(settings.number("amqp.body_max"), std::size_t{16} << 20)},
+        older_body_max{settings.number("limits.payload_max")},
         buffered_max{settings.number("gateway.client_bytes_max")},
         held_max{settings.number("gateway.memory_max") / 4} {}
 
   std::uint16_t heartbeat_s, channels_max;
   std::uint32_t frame_max;
-  std::size_t payload_max;
-  std::size_t buffered_max;  // of the messages of one queue that wait for one channel
-  std::size_t held_max;      // of a connection's unacknowledged messages, and of its incomplete ones
+  std::size_t body_max, older_body_max;  // the second holds while a gateway of release 0.2.0 runs
+  std::size_t buffered_max;              // of the messages of one queue that wait for one channel
+  std::size_t held_max;  // of a connection's unacknowledged messages, and of its incomplete ones
 };
 
 struct Broker {
   Broker(Context& given, std::unique_ptr<Table> table) : context{given}, catalog{given, std::move(table)} {}
+
+  [[nodiscard]] std::size_t body_max() {
+    return catalog.releases().has_older() ? limits.older_body_max : limits.body_max;
+  }
+  [[nodiscard]] std::shared_ptr<Poster> make_poster(Poster::Owner owner) {
+    return std::make_shared<Poster>(context.loop, catalog, queues, std::move(owner));
+  }
 
   Context& context;
   const Limits limits{context.settings};
   Catalog catalog;
   Exchanges exchanges{catalog};
   Queues queues{context, catalog};
+  DeadLetters dead_letters{context, catalog, queues};
   Census census{catalog};
   QueueAdmin admin{context, catalog, queues, exchanges, census};
 };

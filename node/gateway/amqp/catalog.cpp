@@ -12,43 +12,11 @@ std::uint64_t random_id() {
 }
 
 Catalog::Catalog(Context& context, std::unique_ptr<Table> table)
-    : table_{std::move(table)},
-      self_{context.peer.id(), random_id()},
-      exchanges_{{"amq.direct", {1, ExchangeType::direct, true}},
-                 {"amq.fanout", {2, ExchangeType::fanout, true}},
-                 {"amq.topic", {3, ExchangeType::topic, true}},
-                 {"amq.headers", {4, ExchangeType::headers, true}},
-                 {"amq.match", {5, ExchangeType::headers, true}}} {
-  table_->each({}, [this](const std::string& key, const TableEntry& entry) { on_change(key, &entry); });
-  table_->watch([this](const std::string& key, const TableEntry* entry) { on_change(key, entry); });
-}
-
-void Catalog::on_change(const std::string& key, const TableEntry* entry) {
-  if (key.starts_with(binding_kind)) return entry ? routes_.add(key) : routes_.remove(key);
-  if (key.starts_with(exchange_kind)) {
-    exchanges_.erase(key.substr(1));
-    if (entry) exchanges_.emplace(key.substr(1), decode_exchange(entry->value));
-  } else if (key.starts_with(queue_kind)) {
-    const std::string name = key.substr(1);
-    queues_.erase(name);
-    if (entry) queues_.emplace(name, decode_queue(name, entry->value));
-  }
-}
-
-const ExchangeRecord* Catalog::exchange(std::string_view name) const {
-  const auto at = exchanges_.find(name);
-  return at == exchanges_.end() ? nullptr : &at->second;
-}
-
-const QueueRecord* Catalog::queue(std::string_view name) const {
-  const auto at = queues_.find(name);
-  return at == queues_.end() ? nullptr : &at->second;
-}
-
-bool Catalog::is_current(const Binding& binding) const {
-  const ExchangeRecord* source = exchange(binding.exchange);
-  const QueueRecord* target = queue(binding.queue);
-  return source && target && source->id == binding.exchange_id && target->id == binding.queue_id;
+    : table_{std::move(table)}, self_{context.peer.id(), random_id()} {
+  table_->each({}, [this](const std::string& key, const TableEntry& entry) { apply(key, &entry.value); });
+  table_->watch([this](const std::string& key, const TableEntry* entry) {
+    apply(key, entry ? &entry->value : nullptr);
+  });
 }
 
 void Catalog::refresh(const Reply<>& reply) {

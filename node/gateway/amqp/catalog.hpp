@@ -2,7 +2,8 @@
 // This gateway's view of the exchanges, queues and bindings in the table.
 #pragma once
 
-#include "node/gateway/amqp/routes.hpp"
+#include "node/gateway/amqp/layout.hpp"
+#include "node/gateway/amqp/releases.hpp"
 #include "node/gateway/common/table.hpp"
 
 namespace boato::gateway::amqp {
@@ -12,19 +13,13 @@ using Clock = std::chrono::steady_clock;
 // A random number that is neither 0 nor the ID of a predeclared exchange.
 [[nodiscard]] std::uint64_t random_id();
 
-class Catalog {
+class Catalog : public Layout {
  public:
   Catalog(Context& context, std::unique_ptr<Table> table);
 
   [[nodiscard]] Table& table() { return *table_; }
-  [[nodiscard]] const Routes& routes() const { return routes_; }
+  [[nodiscard]] Releases& releases() { return releases_; }
   [[nodiscard]] bool idle() const { return table_->idle(); }
-  // Null if there is none. The pointers are valid until the table changes.
-  [[nodiscard]] const ExchangeRecord* exchange(std::string_view name) const;
-  [[nodiscard]] const QueueRecord* queue(std::string_view name) const;
-  [[nodiscard]] const std::map<std::string, QueueRecord, std::less<>>& queues() const { return queues_; }
-  // False: its queue or its exchange was deleted.
-  [[nodiscard]] bool is_current(const Binding& binding) const;
 
   // Afterwards the view has every change that was answered anywhere before the call.
   void refresh(const Reply<>& reply);
@@ -46,13 +41,9 @@ class Catalog {
     Clock::time_point since, last_noticed;
   };
 
-  void on_change(const std::string& key, const TableEntry* entry);
-
   std::unique_ptr<Table> table_;
   const Owner self_;
-  std::map<std::string, ExchangeRecord, std::less<>> exchanges_;
-  std::map<std::string, QueueRecord, std::less<>> queues_;
-  Routes routes_;
+  Releases releases_{self_.peer, table_->presence()};
   std::optional<Clock::time_point> refreshed_;
   std::map<std::uint64_t, Absence> absences_;  // by run
 };

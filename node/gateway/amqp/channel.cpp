@@ -15,6 +15,13 @@ std::uint32_t as_count(std::uint64_t count) {
 Verdict refusal_verdict(amqp_boolean_t requeue) { return requeue != 0 ? Verdict::requeue : Verdict::reject; }
 Refusal not_offered(const std::string& what) { return {AMQP_NOT_IMPLEMENTED, what + " not offered"}; }
 
+std::map<std::string, std::string> comparable_arguments(const amqp_table_t& table) {
+  std::map<std::string, std::string> arguments;
+  for (const amqp_table_entry_t& argument : entries_of(table))
+    arguments[copy(argument.key)] = comparable(argument.value);
+  return arguments;
+}
+
 }  // namespace
 
 Channel::Channel(Link& link, std::uint16_t number)
@@ -82,7 +89,7 @@ Reply<> Channel::answer_when_done(amqp_method_number_t id, bool nowait) {
 }
 
 std::optional<std::string> Channel::queue_name(amqp_bytes_t given, Right right) {
-  std::string name = given.len == 0 ? last_queue_ : copy(given);
+  std::string name = given.len == 0 ? last_queue_ : scoped(given);
   if (!passes(name.empty() ? Refusal{AMQP_NOT_FOUND, "no previously declared queue"}
                            : link_.check_queue(right, name)))
     return std::nullopt;
@@ -155,8 +162,8 @@ void Channel::dispatch(const Method& method) {
       return answer(AMQP_CHANNEL_FLOW_OK_METHOD, amqp_channel_flow_ok_t{1});
     case AMQP_CHANNEL_CLOSE_METHOD: return close();
     case AMQP_CHANNEL_OPEN_METHOD: return fail({AMQP_CHANNEL_ERROR, "the channel is open already"});
-    case AMQP_EXCHANGE_BIND_METHOD:
-    case AMQP_EXCHANGE_UNBIND_METHOD: return fail(not_offered("bindings between exchanges are"));
+    case AMQP_EXCHANGE_BIND_METHOD: return bind(method.as<amqp_exchange_bind_t>());
+    case AMQP_EXCHANGE_UNBIND_METHOD: return unbind(method.as<amqp_exchange_unbind_t>());
     case AMQP_TX_SELECT_METHOD:
     case AMQP_TX_COMMIT_METHOD:
     case AMQP_TX_ROLLBACK_METHOD: return fail(not_offered("transactions are"));
@@ -173,25 +180,27 @@ void Channel::close() {
 }
 
 void Channel::declare_exchange(const amqp_exchange_declare_t& declare) {
-  if (!passes(link_.check_exchange(Right::any, view(declare.exchange)))) return;
+  if (!passes(link_.check_exchange(Right::any, scoped(declare.exchange)))) return;
   std::optional<ExchangeRecord> wanted;
   if (declare.passive == 0) {
     const auto read = read_exchange(declare);
     if (!passes(read)) return;
     wanted = *read;
+    if (read->alternate && !passes(link_.check_exchange(Right::write, link_.host().scoped(*read->alternate))))
+      return;
   }
   const Reply<> reply =
       answer_when_done<amqp_exchange_declare_ok_t>(AMQP_EXCHANGE_DECLARE_OK_METHOD, declare.nowait != 0);
-  begin([=, name = copy(declare.exchange)](Channel& self) {
+  begin([=, name = scoped(declare.exchange)](Channel& self) {
     self.broker_.exchanges.declare(name, wanted, reply);
   });
 }
 
 void Channel::delete_exchange(const amqp_exchange_delete_t& request) {
-  if (!passes(link_.check_exchange(Right::both, view(request.exchange)))) return;
+  if (!passes(link_.check_exchange(Right::both, scoped(request.exchange)))) return;
   const Reply<> reply =
       answer_when_done<amqp_exchange_delete_ok_t>(AMQP_EXCHANGE_DELETE_OK_METHOD, request.nowait != 0);
-  begin([reply, name = copy(request.exchange), if_unused = request.if_unused != 0](Channel& self) {
+  begin([reply, name = scoped(request.exchange), if_unused = request.if_unused != 0](Channel& self) {
     self.broker_.exchanges.remove(name, if_unused, reply);
   });
 }
@@ -209,18 +218,19 @@ void Channel::declare_queue(const amqp_queue_declare_t& declare) {
   }
   const auto arguments = read_queue_arguments(declare.arguments);
   if (!passes(arguments)) return;
-  QueueRecord wanted{copy(declare.queue), 0, declare.durable != 0, declare.auto_delete != 0, *arguments};
-  if (wanted.name.starts_with(reserved_prefix))
-    return fail({AMQP_ACCESS_REFUSED, named("the queue name", wanted.name) + " is reserved"});
-  if (declare.exclusive != 0 || (wanted.name.empty() && !wanted.durable))
-    wanted.owner = broker_.catalog.self();
+  if (view(declare.queue).starts_with(reserved_prefix))
+    return fail({AMQP_ACCESS_REFUSED, named("the queue name", view(declare.queue)) + " is reserved"});
+  const bool is_unnamed = declare.queue.len == 0;
+  QueueRecord wanted{is_unnamed ? link_.new_queue_name() : scoped(declare.queue), 0, declare.durable != 0,
+                     declare.auto_delete != 0, *arguments};
+  wanted.counts_deliveries = counts_deliveries(declare.arguments);
+  if (declare.exclusive != 0 || (is_unnamed && !wanted.durable)) wanted.owner = broker_.catalog.self();
   if (declare.exclusive != 0) wanted.exclusive_to = link_.id;
-  if (wanted.name.empty()) wanted.name = link_.name_stem + std::to_string(random_id());
   if (!passes(link_.check_queue(Right::any, wanted.name))) return;
-  if (!arguments->dead_letter.empty() && !passes(link_.check_queue(Right::write, arguments->dead_letter)))
+  // Without a key of its own, the default exchange gives a dead letter to the queue that its first key names.
+  if (arguments->dead_exchange &&
+      !passes(link_.check_publishing(*arguments->dead_exchange, arguments->dead_key.value_or("any queue"))))
     return;
-  if (arguments->dead_letter == wanted.name)
-    return fail({AMQP_PRECONDITION_FAILED, "a queue cannot be its own dead-letter queue"});
   begin([=](Channel& self) {
     self.broker_.admin.declare(wanted, self.link_.id, self.step<StorePtr>(describe));
   });
@@ -231,23 +241,49 @@ void Channel::describe_queue(const StorePtr& store, bool nowait) {
   if (nowait) return hold_.reset();
   store->count(step<std::uint64_t>([](Channel& self, std::uint64_t waiting) {
     const std::string& name = self.last_queue_;
-    self.answer(
-        AMQP_QUEUE_DECLARE_OK_METHOD,
-        amqp_queue_declare_ok_t{raw(name), as_count(waiting), as_count(self.broker_.census.count(name))});
+    self.answer(AMQP_QUEUE_DECLARE_OK_METHOD,
+                amqp_queue_declare_ok_t{raw(visible(name)), as_count(waiting),
+                                        as_count(self.broker_.census.count(name))});
   }));
 }
 
 template <class Fields>
 std::optional<Binding> Channel::read_binding(const Fields& fields) {
   const auto name = queue_name(fields.queue, Right::write);
-  if (!name || !passes(link_.check_exchange(Right::read, view(fields.exchange)))) return std::nullopt;
+  if (!name || !passes(link_.check_exchange(Right::read, scoped(fields.exchange)))) return std::nullopt;
   const bool implied_key = fields.queue.len == 0 && fields.routing_key.len == 0;
-  Binding binding{.exchange = copy(fields.exchange),
-                  .queue = *name,
-                  .key = implied_key ? *name : copy(fields.routing_key)};
-  for (const amqp_table_entry_t& argument : entries_of(fields.arguments))
-    binding.arguments[copy(argument.key)] = comparable(argument.value);
-  return binding;
+  return Binding{.exchange = scoped(fields.exchange),
+                 .queue = *name,
+                 .key = std::string{implied_key ? visible(*name) : view(fields.routing_key)},
+                 .arguments = comparable_arguments(fields.arguments)};
+}
+
+template <class Fields>
+std::optional<Binding> Channel::read_exchange_binding(const Fields& fields) {
+  const Binding binding{0,
+                        0,
+                        scoped(fields.source),
+                        scoped(fields.destination),
+                        copy(fields.routing_key),
+                        comparable_arguments(fields.arguments),
+                        true};
+  const bool allowed = passes(link_.check_exchange(Right::read, binding.exchange)) &&
+                       passes(link_.check_exchange(Right::write, binding.queue));
+  return allowed ? std::optional{binding} : std::nullopt;
+}
+
+void Channel::bind(const amqp_exchange_bind_t& request) {
+  const Reply<> reply =
+      answer_when_done<amqp_exchange_bind_ok_t>(AMQP_EXCHANGE_BIND_OK_METHOD, request.nowait != 0);
+  if (const std::optional<Binding> binding = read_exchange_binding(request))
+    begin([=](Channel& self) { self.broker_.exchanges.connect(*binding, reply); });
+}
+
+void Channel::unbind(const amqp_exchange_unbind_t& request) {
+  const Reply<> reply =
+      answer_when_done<amqp_exchange_unbind_ok_t>(AMQP_EXCHANGE_UNBIND_OK_METHOD, request.nowait != 0);
+  if (const std::optional<Binding> binding = read_exchange_binding(request))
+    begin([=](Channel& self) { self.broker_.exchanges.unbind(*binding, reply); });
 }
 
 void Channel::bind(const amqp_queue_bind_t& request) {
@@ -297,14 +333,10 @@ void Channel::set_qos(const amqp_basic_qos_t& qos) {
 // A client that subscribes in an endless loop is stopped by a missing answer. Its consumers go on working.
 void Channel::consume(const amqp_basic_consume_t& request) {
   const bool for_replies = view(request.queue) == direct_reply_queue;
-  const auto name =
-      for_replies ? link_.name_stem + std::to_string(random_id()) : queue_name(request.queue, Right::read);
+  const auto name = for_replies ? link_.new_queue_name() : queue_name(request.queue, Right::read);
   if (!name) return;
   if (find_field(request.arguments, "x-stream-offset") != nullptr)
     return fail({AMQP_PRECONDITION_FAILED, "the consumer argument 'x-stream-offset' is not offered"});
-  if (const amqp_field_value_t* priority = find_field(request.arguments, "x-priority");
-      priority && integer_of(*priority) != 0)
-    return fail({AMQP_PRECONDITION_FAILED, "the consumer argument 'x-priority' can only be 0"});
   const Subscribe wanted{
       *name,
       request.consumer_tag.len > 0 ? copy(request.consumer_tag) : "amq.ctag-" + std::to_string(random_id()),
@@ -321,7 +353,7 @@ void Channel::subscribe_to_replies(const Subscribe& request) {
   if (!request.no_ack) return fail({AMQP_PRECONDITION_FAILED, "reply consumer cannot acknowledge"});
   if (consumers_->has(reply_tag_)) return fail({AMQP_PRECONDITION_FAILED, "reply consumer already set"});
   reply_tag_ = request.tag;
-  publisher_->set_reply_queue(request.queue);
+  publisher_->set_reply_queue(std::string{visible(request.queue)});
   const QueueRecord queue{
       .name = request.queue, .auto_delete = true, .owner = broker_.catalog.self(), .exclusive_to = link_.id};
   const auto declared =

@@ -44,6 +44,7 @@ class Channel : public std::enable_shared_from_this<Channel> {
   void answer(amqp_method_number_t id, const Fields& fields, bool nowait = false);
   template <class Fields>
   [[nodiscard]] Reply<> answer_when_done(amqp_method_number_t id, bool nowait);
+  [[nodiscard]] std::string scoped(amqp_bytes_t name) const { return link_.host().scoped(view(name)); }
   // The empty name stands for the queue that was declared last.
   [[nodiscard]] std::optional<std::string> queue_name(amqp_bytes_t given, Link::Right right);
   void with_store(const std::string& name, const std::function<void(Channel&, const StorePtr&)>& then);
@@ -58,6 +59,10 @@ class Channel : public std::enable_shared_from_this<Channel> {
   [[nodiscard]] std::optional<Binding> read_binding(const Fields& fields);
   void bind(const amqp_queue_bind_t& request);
   void unbind(const amqp_queue_unbind_t& request);
+  template <class Fields>
+  [[nodiscard]] std::optional<Binding> read_exchange_binding(const Fields& fields);
+  void bind(const amqp_exchange_bind_t& request);
+  void unbind(const amqp_exchange_unbind_t& request);
   void purge(const amqp_queue_purge_t& request);
   void delete_queue(const amqp_queue_delete_t& request);
   void set_qos(const amqp_basic_qos_t& qos);

@@ -4,20 +4,21 @@
 namespace boato::gateway::amqp {
 
 void Consumers::set_prefetch(std::uint16_t count, bool whole_channel) {
-  (whole_channel ? channel_prefetch_ : consumer_prefetch_) = count;
+  (whole_channel || port_.link.prefetch_is_for_channel ? channel_prefetch_ : consumer_prefetch_) = count;
   wake();
 }
 
 void Consumers::add(const std::string& tag, const StorePtr& store, bool no_ack) {
   const Limits& limits = port_.link.broker.limits;
-  std::unique_ptr<Feed>& feed = feeds_[store.get()];
+  std::shared_ptr<Feed>& feed = feeds_[store.get()];
   if (!feed)
-    feed = std::make_unique<Feed>(
-        store, Feed::Budget{limits.buffered_max, limits.held_max}, [this] { wake(); },
-        [this, key = store.get()] { revoke(key); });
-  feed->add(consumers_[tag] =
-                std::make_shared<Consumer>(Consumer{tag, store, no_ack, no_ack ? 0U : consumer_prefetch_}));
-  feed->refill(channel_prefetch_);
+    feed = std::make_shared<Feed>(
+        [store](const TapOptions& options) { return store->tap(options); },
+        Feed::Options{limits.buffered_max, limits.held_max, store->record().arguments.single_consumer},
+        [this] { wake(); }, [this, key = store.get()] { revoke(key); });
+  feed->add(consumers_[tag] = std::make_shared<Consumer>(
+                Consumer{tag, store, no_ack, no_ack ? 0U : consumer_prefetch_, feed}));
+  feed->refill(room());
   wake();
 }
 
@@ -29,6 +30,7 @@ void Consumers::cancel(const std::string& tag) {
   feed->second->remove(consumer);
   if (feed->second->empty()) {
     feed->second->close(port_.link.pending_done());
+    std::erase(passed_over_, feed->first);
     feeds_.erase(feed);
   }
   port_.link.broker.admin.end_consumer(consumer->store->record(), port_.link.pending());
@@ -60,22 +62,65 @@ void Consumers::wake() {
   port_.link.broker.context.loop.defer(while_alive(this, [](Consumers& self) { self.pump(); }));
 }
 
+std::size_t Consumers::room() const {
+  if (!unacked_.empty() && port_.link.unacked_bytes >= port_.link.broker.limits.held_max) return 0;
+  if (channel_prefetch_ == 0) return Feed::unlimited;
+  return channel_prefetch_ - std::min<std::size_t>(channel_prefetch_, unacked_.size());
+}
+
 void Consumers::pump() {
   pump_due_ = false;
   const Link& link = port_.link;
-  for (std::size_t idle = 0; idle < feeds_.size() && settling_bytes_ < link.broker.limits.buffered_max &&
+  const bool may_serve = serve_passed_over();
+  for (std::size_t idle = 0; may_serve && idle < feeds_.size() &&
+                             settling_bytes_ < link.broker.limits.buffered_max &&
                              !link.client().congested();) {
     auto turn = feeds_.upper_bound(last_served_);
     if (turn == feeds_.end()) turn = feeds_.begin();
     last_served_ = turn->first;
     idle = serve(*turn->second) ? 0 : idle + 1;
   }
-  for (const auto& [store, feed] : feeds_) feed->refill(channel_prefetch_);
+  bool has_surplus = false;
+  for (const auto& [store, feed] : feeds_) {
+    feed->refill(room());
+    has_surplus = has_surplus || feed->has_surplus(room());
+  }
+  if (has_surplus && !surplus_timer_)
+    surplus_timer_ = link.broker.context.loop.after(Feed::surplus_kept_for, [this, tag = last_tag_] {
+      surplus_timer_.reset();
+      if (tag == last_tag_) give_back_surplus();
+      wake();
+    });
+}
+
+void Consumers::give_back_surplus() {
+  for (const auto& [store, feed] : feeds_) {
+    if (!feed->has_surplus(room())) continue;
+    feed->give_back_surplus(room(), port_.link.pending_done());
+    if (std::ranges::count(passed_over_, store) == 0) passed_over_.push_back(store);
+  }
+}
+
+// The queue of the last acknowledgement answers first, and would always get the room. A queue that had to
+// give a message back therefore gets a moment to send it again. False: the other queues must wait for that.
+bool Consumers::serve_passed_over() {
+  for (; !passed_over_.empty() && room() > 0; passed_over_.pop_front()) {
+    if (!serve(*feeds_.at(passed_over_.front()))) {
+      if (!turn_timer_)
+        turn_timer_ = port_.link.broker.context.loop.after(std::chrono::milliseconds{100}, [this] {
+          turn_timer_.reset();
+          if (!passed_over_.empty()) passed_over_.pop_front();
+          wake();
+        });
+      return false;
+    }
+    turn_timer_.reset();
+  }
+  return true;
 }
 
 bool Consumers::serve(Feed& feed) {
-  const bool has_room = unacked_.empty() || port_.link.unacked_bytes < port_.link.broker.limits.held_max;
-  auto turn = feed.next(has_room && (channel_prefetch_ == 0 || unacked_.size() < channel_prefetch_));
+  auto turn = feed.next(room());
   if (!turn.first) return false;
   const auto send = [this, name = turn.second->tag](std::uint64_t tag, bool redelivered,
                                                     const Message& message) {
@@ -112,16 +157,19 @@ void Consumers::deliver(Unacked unacked, bool no_ack, const Send& send,
                         const std::function<void()>& on_lost) {
   Counts& counts = port_.link.broker.context.counts;
   Delivery& delivery = *unacked.delivery;
+  const bool redelivered = delivery.earlier_tries() > 0;
+  Message content = delivery.message();
+  if (redelivered && delivery.queue().counts_deliveries)
+    set_delivery_count(content, delivery.earlier_tries());
   if (!no_ack) {
     ++counts.messages_out;
-    port_.link.unacked_bytes += delivery.size();
+    port_.link.unacked_bytes += weight_of(delivery);
     unacked_.emplace_hint(unacked_.end(), ++last_tag_, std::move(unacked));
-    return send(last_tag_, delivery.redelivered(), delivery.message());
+    return send(last_tag_, redelivered, content);
   }
-  const auto message = std::make_shared<const Message>(delivery.message());
+  const auto message = std::make_shared<const Message>(std::move(content));
   settling_bytes_ += message->size();
-  delivery.ack([weak = weak_from_this(), &counts, send, on_lost, message,
-                redelivered = delivery.redelivered(),
+  delivery.ack([weak = weak_from_this(), &counts, send, on_lost, message, redelivered,
                 work = port_.link.pending()](const Result<void>& acked) {
     const bool fenced = !acked && acked.error().code == Errc::fenced;
     const auto self = weak.lock();
@@ -152,12 +200,12 @@ Outcome<> Consumers::settle(std::uint64_t tag, bool multiple, Verdict verdict) {
 
 void Consumers::settle(const Unacked& unacked, Verdict verdict, const Done& done) {
   const DeliveryPtr& delivery = unacked.delivery;
-  port_.link.unacked_bytes -= delivery->size();
-  if (const ConsumerPtr& consumer = unacked.consumer; consumer && !consumer->cancelled)
-    feeds_[consumer->store.get()]->on_settled(consumer);
+  port_.link.unacked_bytes -= weight_of(*delivery);
+  if (const auto feed = unacked.consumer ? unacked.consumer->feed.lock() : nullptr)
+    feed->on_settled(unacked.consumer);
   if (verdict == Verdict::requeue) return delivery->requeue({}, done);
   if (verdict == Verdict::ack) return delivery->ack(done);
-  port_.link.broker.queues.reject(delivery, done);
+  port_.link.broker.dead_letters.reject(delivery, done);
 }
 
 void Consumers::cancel_all() {

@@ -43,7 +43,11 @@ class Consumers : public std::enable_shared_from_this<Consumers> {
   // Sends a message with its delivery tag.
   using Send = std::function<void(std::uint64_t tag, bool redelivered, const Message& message)>;
 
+  // For so many more unacknowledged messages.
+  [[nodiscard]] std::size_t room() const;
   void pump();
+  void give_back_surplus();
+  bool serve_passed_over();
   bool serve(Feed& feed);
   void deliver(Unacked unacked, bool no_ack, const Send& send, const std::function<void()>& on_lost);
   void settle(const Unacked& unacked, Verdict verdict, const Done& done);
@@ -51,7 +55,9 @@ class Consumers : public std::enable_shared_from_this<Consumers> {
 
   const ChannelPort port_;
   std::map<std::string, ConsumerPtr> consumers_;
-  std::map<const QueueStore*, std::unique_ptr<Feed>> feeds_;
+  std::map<const QueueStore*, std::shared_ptr<Feed>> feeds_;
+  std::deque<const QueueStore*> passed_over_;
+  Loop::Handle surplus_timer_, turn_timer_;
   const QueueStore* last_served_ = nullptr;
   std::map<std::uint64_t, Unacked> unacked_;
   std::uint64_t last_tag_ = 0;

@@ -16,6 +16,7 @@ Outcome<> check_equivalent(const std::string& name, const ExchangeRecord& existi
                           : existing.durable != wanted.durable         ? "durable"
                           : existing.auto_delete != wanted.auto_delete ? "auto_delete"
                           : existing.internal != wanted.internal       ? "internal"
+                          : existing.alternate != wanted.alternate     ? "alternate-exchange"
                                                                        : nullptr;
   if (differing == nullptr) return {};
   return Refusal{AMQP_PRECONDITION_FAILED,
@@ -27,6 +28,13 @@ bool has_valid_match(const Binding& binding) {
   if (given == binding.arguments.end()) return true;
   const std::string& mode = given->second;
   return mode == "sall" || mode == "sany" || mode == "sall-with-x" || mode == "sany-with-x";
+}
+
+Outcome<> check_source(const ExchangeRecord* exchange, const Binding& binding) {
+  if (exchange == nullptr) return Refusal{AMQP_NOT_FOUND, named("no exchange", binding.exchange)};
+  if (exchange->type == ExchangeType::headers && !has_valid_match(binding))
+    return Refusal{AMQP_PRECONDITION_FAILED, "x-match must be all, any, all-with-x or any-with-x"};
+  return {};
 }
 
 }  // namespace
@@ -46,12 +54,14 @@ void Exchanges::write(const std::vector<TableChange>& changes, const Reply<>& re
 
 void Exchanges::declare(const std::string& name, const std::optional<ExchangeRecord>& wanted,
                         const Reply<>& reply) {
-  if (name.empty()) return reply(reserved_exchange(name));
+  if (visible(name).empty()) return reply(reserved_exchange(name));
+  if (wanted && wanted->alternate && catalog_.releases().has_older())
+    return reply(needs_upgrade("an alternate exchange"));
   after_refresh(reply, [=, this] {
     if (const ExchangeRecord* existing = catalog_.exchange(name))
       return reply(wanted ? check_equivalent(name, *existing, *wanted) : Outcome<>{});
     if (!wanted) return reply(Refusal{AMQP_NOT_FOUND, named("no exchange", name)});
-    if (name.starts_with(reserved_prefix)) return reply(reserved_exchange(name));
+    if (visible(name).starts_with(reserved_prefix)) return reply(reserved_exchange(name));
     ExchangeRecord record = *wanted;
     record.id = random_id();
     write({{exchange_kind + name, encode(record), 0}}, reply, [=, this] { declare(name, wanted, reply); });
@@ -59,7 +69,8 @@ void Exchanges::declare(const std::string& name, const std::optional<ExchangeRec
 }
 
 void Exchanges::remove(const std::string& name, bool if_unused, const Reply<>& reply) {
-  if (name.empty() || name.starts_with(reserved_prefix)) return reply(reserved_exchange(name));
+  if (visible(name).empty() || visible(name).starts_with(reserved_prefix))
+    return reply(reserved_exchange(name));
   after_refresh(reply, [=, this] {
     const ExchangeRecord* existing = catalog_.exchange(name);
     if (existing == nullptr) return reply({});
@@ -71,15 +82,13 @@ void Exchanges::remove(const std::string& name, bool if_unused, const Reply<>& r
 }
 
 void Exchanges::bind(const Binding& binding, const QueueRecord& queue, const Reply<>& reply) {
-  if (binding.exchange.empty()) return reply(reserved_exchange({}));
+  if (visible(binding.exchange).empty()) return reply(reserved_exchange({}));
   after_refresh(reply, [=, this] {
     const ExchangeRecord* exchange = catalog_.exchange(binding.exchange);
     const QueueRecord* target = catalog_.queue(queue.name);
-    if (exchange == nullptr) return reply(Refusal{AMQP_NOT_FOUND, named("no exchange", binding.exchange)});
+    if (const auto valid = check_source(exchange, binding); !valid) return reply(valid);
     if (queue.id != 0 && (target == nullptr || target->id != queue.id))
       return reply(Refusal{AMQP_NOT_FOUND, named("no queue", queue.name)});
-    if (exchange->type == ExchangeType::headers && !has_valid_match(binding))
-      return reply(Refusal{AMQP_PRECONDITION_FAILED, "x-match must be all, any, all-with-x or any-with-x"});
     Binding complete = binding;
     complete.exchange_id = exchange->id;
     complete.queue_id = target ? target->id : random_id();
@@ -93,15 +102,31 @@ void Exchanges::bind(const Binding& binding, const QueueRecord& queue, const Rep
   });
 }
 
+void Exchanges::connect(const Binding& binding, const Reply<>& reply) {
+  if (visible(binding.exchange).empty() || visible(binding.queue).empty())
+    return reply(reserved_exchange({}));
+  if (catalog_.releases().has_older()) return reply(needs_upgrade("a binding between exchanges"));
+  after_refresh(reply, [=, this] {
+    const ExchangeRecord *source = catalog_.exchange(binding.exchange),
+                         *target = catalog_.exchange(binding.queue);
+    if (const auto valid = check_source(source, binding); !valid) return reply(valid);
+    if (target == nullptr) return reply(Refusal{AMQP_NOT_FOUND, named("no exchange", binding.queue)});
+    Binding complete = binding;
+    complete.exchange_id = source->id;
+    complete.queue_id = target->id;
+    write({{key_of(complete), std::string{}}}, reply, [=, this] { connect(binding, reply); });
+  });
+}
+
 void Exchanges::unbind(const Binding& binding, const Reply<>& reply) {
-  if (binding.exchange.empty()) return reply(reserved_exchange({}));
+  if (visible(binding.exchange).empty()) return reply(reserved_exchange({}));
   after_refresh(reply, [=, this] {
     const ExchangeRecord* exchange = catalog_.exchange(binding.exchange);
-    const QueueRecord* queue = catalog_.queue(binding.queue);
-    if (exchange == nullptr || queue == nullptr) return reply({});
+    const auto id_of = [](const auto* record) { return record != nullptr ? record->id : 0; };
     Binding complete = binding;
-    complete.exchange_id = exchange->id;
-    complete.queue_id = queue->id;
+    complete.exchange_id = id_of(exchange);
+    complete.queue_id =
+        binding.to_exchange ? id_of(catalog_.exchange(binding.queue)) : id_of(catalog_.queue(binding.queue));
     if (catalog_.table().find(key_of(complete)) == nullptr) return reply({});
     erase_bindings({&complete}, reply, [=, this] { unbind(binding, reply); });
   });

@@ -13,8 +13,9 @@ class Exchanges {
   // Without a record, it only checks that the exchange exists.
   void declare(const std::string& name, const std::optional<ExchangeRecord>& wanted, const Reply<>& reply);
   void remove(const std::string& name, bool if_unused, const Reply<>& reply);
-  // These two set the binding's IDs. A native queue gets an entry with its first binding.
+  // These three set the binding's IDs. A native queue gets an entry with its first binding.
   void bind(const Binding& binding, const QueueRecord& queue, const Reply<>& reply);
+  void connect(const Binding& binding, const Reply<>& reply);  // two exchanges
   void unbind(const Binding& binding, const Reply<>& reply);
   // Erases the bindings of deleted queues and exchanges.
   void sweep(const Reply<>& reply);

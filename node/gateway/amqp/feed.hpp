@@ -8,11 +8,14 @@
 
 namespace boato::gateway::amqp {
 
+class Feed;
+
 struct Consumer {
   std::string tag;
   StorePtr store;
   bool no_ack = false;
   std::uint32_t prefetch = 0;  // 0: no limit
+  std::weak_ptr<Feed> feed{};
   std::uint32_t unacked = 0;
   bool in_line = false, cancelled = false;
 
@@ -24,47 +27,59 @@ using ConsumerPtr = std::shared_ptr<Consumer>;
 // pausing a tap gives messages back, which changes their order.
 class Feed {
  public:
-  struct Budget {
+  using Opener = std::function<std::shared_ptr<Tap>(const TapOptions&)>;
+  struct Options {
     std::size_t buffered = 0;  // bytes that a batch aims at
     std::size_t pause_at = 0;  // bytes, if messages are far larger than those before
+    bool single_consumer = false;
   };
+  static constexpr std::size_t unlimited = UINT32_MAX;
+  // A surplus goes back to the queue when its channel has taken nothing for so long.
+  static constexpr auto surplus_kept_for = std::chrono::milliseconds{200};
 
   // `on_ready` says that next() may have a message. `on_deleted` may destroy the feed.
-  Feed(StorePtr store, Budget budget, std::function<void()> on_ready, std::function<void()> on_deleted)
-      : store_{std::move(store)},
-        budget_{budget},
+  Feed(Opener open, Options options, std::function<void()> on_ready, std::function<void()> on_deleted)
+      : open_{std::move(open)},
+        options_{options},
         on_ready_{std::move(on_ready)},
         on_deleted_{std::move(on_deleted)} {}
 
   void add(const ConsumerPtr& consumer);
   void remove(const ConsumerPtr& consumer);
-  // The consumer has settled a message.
+  // The consumer has settled a message. It may have been removed before.
   void on_settled(const ConsumerPtr& consumer);
-  // Asks the queue for as many messages as the consumers and their channel's prefetch limit (0: none) allow.
-  void refill(std::uint32_t channel_prefetch);
-  // The next message and its consumer, or two nulls. `may_await_ack` is false at the channel's limit.
-  [[nodiscard]] std::pair<DeliveryPtr, ConsumerPtr> next(bool may_await_ack);
+  // Asks the queue for as many messages as the consumers can take. Their channel has room for so many more
+  // unacknowledged ones.
+  void refill(std::size_t room);
+  // The next message and its consumer, or two nulls.
+  [[nodiscard]] std::pair<DeliveryPtr, ConsumerPtr> next(std::size_t room);
+  // More messages are buffered than the consumers can take.
+  [[nodiscard]] bool has_surplus(std::size_t room) const { return buffer_.size() > wanted(room); }
+  void give_back_surplus(std::size_t room, const Done& done);
   // Gives back the buffered messages.
   void close(const Done& done);
   [[nodiscard]] bool empty() const { return consumers_ == 0; }
+  [[nodiscard]] bool has_buffered() const { return !buffer_.empty(); }
 
  private:
+  [[nodiscard]] std::size_t wanted(std::size_t room) const;
+  [[nodiscard]] std::uint64_t batch_end() const;
   void line_up(const ConsumerPtr& consumer);
-  void request_batch(std::uint32_t window);
-  void open_tap(std::uint32_t window, std::uint32_t count);
   void on_delivery(DeliveryPtr delivery);
 
-  const StorePtr store_;
-  const Budget budget_;
+  const Opener open_;
+  const Options options_;
   const std::function<void()> on_ready_, on_deleted_;
-  std::deque<ConsumerPtr> line_;  // those with credit
+  std::deque<ConsumerPtr> line_;     // those with credit
+  std::deque<ConsumerPtr> standby_;  // behind a single active consumer
   std::deque<DeliveryPtr> buffer_;
-  std::size_t buffered_ = 0, unacked_ = 0, consumers_ = 0, without_ack_ = 0;
-  std::size_t largest_message_ = 0;  // of the last batch; 0: there was none
-  std::uint64_t credit_ = 0;         // of all consumers
-  std::uint32_t largest_prefetch_ = 0;
-  std::uint32_t standing_ = 0, awaited_ = 0;  // the tap's window, or the rest of its batch
+  std::size_t buffered_ = 0, consumers_ = 0, without_ack_ = 0;
+  std::size_t unsettled_ = 0;  // also of removed consumers
+  std::uint64_t credit_ = 0;   // that the consumers have left
+  std::uint64_t received_ = 0;
+  std::size_t largest_ = 0, largest_before_ = 0;  // of recent messages; 0: there was none
   bool paused_ = false;
+  TapLimits limits_;
   std::shared_ptr<Tap> tap_;
 };
 

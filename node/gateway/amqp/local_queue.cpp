@@ -15,20 +15,26 @@ class LocalQueue::Outlet final : public Tap {
  public:
   Outlet(std::shared_ptr<LocalQueue> store, TapOptions given)
       : options{std::move(given)}, store_{std::move(store)} {}
+  ~Outlet() override { store_->schedule(); }
 
+  void set_limits(const TapLimits& limits) override {
+    limits_ = limits;
+    store_->schedule();
+  }
   void set_paused(bool paused) override {
     paused_ = paused;
     store_->schedule();
   }
   [[nodiscard]] bool has_room() const {
-    return !paused_ && unsettled < options.window && (options.count == 0 || delivered < options.count);
+    return !paused_ && unsettled < limits_.window && delivered < limits_.count.value_or(UINT64_MAX);
   }
 
   const TapOptions options;
-  std::uint32_t unsettled = 0, delivered = 0;
+  std::uint64_t unsettled = 0, delivered = 0;
 
  private:
   const std::shared_ptr<LocalQueue> store_;
+  TapLimits limits_ = options.limits;
   bool paused_ = false;
 };
 
@@ -38,9 +44,9 @@ class LocalQueue::Held final : public Delivery {
   Held(std::shared_ptr<LocalQueue> store, std::weak_ptr<Outlet> outlet)
       : store_{std::move(store)},
         outlet_{std::move(outlet)},
-        entry_{store_->waiting_.extract(store_->waiting_.begin())},
+        entry_{store_->take_first()},
         size_{entry_.mapped().message.size()},
-        redelivered_{entry_.mapped().tries > 0} {}
+        earlier_tries_{entry_.mapped().tries} {}
   ~Held() override {
     if (entry_) store_->give_back(take());
   }
@@ -48,7 +54,7 @@ class LocalQueue::Held final : public Delivery {
   [[nodiscard]] const QueueRecord& queue() const override { return store_->record(); }
   [[nodiscard]] Message message() const override { return entry_.mapped().message; }
   [[nodiscard]] std::size_t size() const override { return size_; }
-  [[nodiscard]] bool redelivered() const override { return redelivered_; }
+  [[nodiscard]] std::uint64_t earlier_tries() const override { return earlier_tries_; }
   void ack(const Done& done) override {
     store_->forget(take().mapped());
     done({});
@@ -73,15 +79,22 @@ class LocalQueue::Held final : public Delivery {
   const std::weak_ptr<Outlet> outlet_;
   Entries::node_type entry_;
   const std::size_t size_;
-  const bool redelivered_;
+  const std::uint64_t earlier_tries_;
 };
 
 Result<void> LocalQueue::put(const Message& message, const Done& done) {
   const std::size_t size = footprint(message);
-  if (unsettled_ >= record().arguments.max_length.value_or(UINT64_MAX) || bytes_ >= host_.bytes_max / 4 ||
-      *host_.bytes >= host_.bytes_max)
+  const QueueArguments& arguments = record().arguments;
+  const bool at_limit = unsettled_ >= arguments.max_length.value_or(UINT64_MAX) ||
+                        waiting_bytes_ + message.body.size() > arguments.max_bytes.value_or(UINT64_MAX);
+  if ((at_limit && !arguments.drops_head) || bytes_ >= host_.bytes_max / 4 || *host_.bytes >= host_.bytes_max)
     return Error{Errc::queue_full, named("queue", record().name) + " is full"};
-  Entry& entry = waiting_.emplace_hint(waiting_.end(), ++arrivals_, Entry{message})->second;
+  const std::uint64_t priority =
+      arguments.max_priority ? std::min<std::uint64_t>(priority_of(message), *arguments.max_priority) : 0;
+  Entry& entry =
+      waiting_.emplace_hint(waiting_.end(), (UINT8_MAX - priority) << 56 | ++arrivals_, Entry{message})
+          ->second;
+  waiting_bytes_ += message.body.size();
   // A consumer that is ready still gets a message whose time to live is 0.
   if (const auto ttl = ttl_of(message))
     entry.expires = std::chrono::steady_clock::now() + std::max<Duration>(*ttl, std::chrono::milliseconds{5});
@@ -108,14 +121,27 @@ void LocalQueue::give_back(Entries::node_type entry) {
   if (closed_) return forget(entry.mapped());
   if (entry.mapped().tries > record().arguments.delivery_limit.value_or(UINT64_MAX))
     return bury(std::move(entry.mapped()), "delivery_limit");
+  waiting_bytes_ += entry.mapped().message.body.size();
   waiting_.insert(std::move(entry));
+}
+
+LocalQueue::Entries::node_type LocalQueue::take_first() {
+  waiting_bytes_ -= waiting_.begin()->second.message.body.size();
+  return waiting_.extract(waiting_.begin());
+}
+
+void LocalQueue::drop_excess() {
+  const QueueArguments& arguments = record().arguments;
+  while (arguments.drops_head && (waiting_.size() > arguments.max_length.value_or(UINT64_MAX) ||
+                                  waiting_bytes_ > arguments.max_bytes.value_or(UINT64_MAX)))
+    bury(std::move(take_first().mapped()), "maxlen");
 }
 
 // Only the first message expires, as in RabbitMQ.
 void LocalQueue::expire() {
   const TimePoint now = std::chrono::steady_clock::now();
   while (!waiting_.empty() && waiting_.begin()->second.expires <= now)
-    bury(std::move(waiting_.extract(waiting_.begin()).mapped()), "expired");
+    bury(std::move(take_first().mapped()), "expired");
 }
 
 void LocalQueue::schedule() {
@@ -134,8 +160,10 @@ void LocalQueue::dispatch() {
   expire();
   for (std::size_t refused = 0; !waiting_.empty() && refused < outlets_.size();) {
     const auto outlet = outlets_.front().lock();
-    outlets_.pop_front();
-    outlets_.emplace_back(outlet);
+    if (!record().arguments.single_consumer) {
+      outlets_.pop_front();
+      outlets_.emplace_back(outlet);
+    }
     const bool ready = outlet && outlet->has_room();
     refused = ready ? 0 : refused + 1;
     if (!ready) continue;
@@ -144,6 +172,7 @@ void LocalQueue::dispatch() {
     outlet->options.on_delivery(std::make_shared<Held>(shared_from_this(), outlet));
     expire();
   }
+  drop_excess();
   expiry_.reset();
   if (waiting_.empty() || waiting_.begin()->second.expires == TimePoint::max()) return;
   const auto left = std::chrono::ceil<std::chrono::milliseconds>(waiting_.begin()->second.expires -
@@ -160,6 +189,7 @@ std::shared_ptr<Tap> LocalQueue::tap(const TapOptions& options) {
 
 void LocalQueue::get(const Reply<Taken>& reply) {
   expire();
+  drop_excess();
   schedule();
   if (waiting_.empty()) return reply(Taken{});
   reply(Taken{std::make_shared<Held>(shared_from_this(), std::weak_ptr<Outlet>{}), waiting_.size()});
@@ -167,12 +197,13 @@ void LocalQueue::get(const Reply<Taken>& reply) {
 
 void LocalQueue::count(const Reply<std::uint64_t>& reply) {
   expire();
-  reply(std::uint64_t{waiting_.size()});
+  reply(std::min<std::uint64_t>(waiting_.size(), record().arguments.max_length.value_or(UINT64_MAX)));
 }
 
 void LocalQueue::purge(const Reply<std::uint64_t>& reply) {
   const Entries purged = std::exchange(waiting_, {});
-  for (const auto& [arrival, entry] : purged) forget(entry);
+  waiting_bytes_ = 0;
+  for (const auto& [place, entry] : purged) forget(entry);
   reply(std::uint64_t{purged.size()});
 }
 

@@ -39,13 +39,15 @@ class LocalQueue final : public QueueStore, public std::enable_shared_from_this<
     TimePoint expires = TimePoint::max();
     std::uint64_t tries = 0;
   };
-  using Entries = std::map<std::uint64_t, Entry>;  // by arrival
+  using Entries = std::map<std::uint64_t, Entry>;  // by falling priority, then by arrival
   class Outlet;
   class Held;
 
   void schedule();
   void dispatch();
   void expire();
+  void drop_excess();
+  Entries::node_type take_first();
   void give_back(Entries::node_type entry);
   void forget(const Entry& entry);
   void bury(Entry entry, std::string_view reason);
@@ -54,7 +56,7 @@ class LocalQueue final : public QueueStore, public std::enable_shared_from_this<
   Entries waiting_;
   std::deque<std::weak_ptr<Outlet>> outlets_;  // the next in turn is first
   std::uint64_t arrivals_ = 0, unsettled_ = 0;
-  std::size_t bytes_ = 0;
+  std::size_t bytes_ = 0, waiting_bytes_ = 0;  // in memory, and of the waiting bodies
   bool scheduled_ = false, closed_ = false;
   Loop::Handle expiry_;
 };

@@ -37,7 +37,7 @@ constexpr std::array<Property<amqp_bytes_t>, 9> text_properties{{
 }};
 constexpr std::array<Property<std::uint8_t>, 2> octet_properties{{
     {"amqp_delivery_mode", AMQP_BASIC_DELIVERY_MODE_FLAG, &Properties::delivery_mode},
-    {"amqp_priority", AMQP_BASIC_PRIORITY_FLAG, &Properties::priority},
+    {priority_attribute, AMQP_BASIC_PRIORITY_FLAG, &Properties::priority},
 }};
 
 bool has_flag(const Properties& properties, amqp_flags_t flag) { return (properties._flags & flag) != 0; }
@@ -155,22 +155,26 @@ bool read_envelope(std::string_view metadata, Message& message) {
   return true;
 }
 
+// The entries of x-death, the newest first.
+std::span<const amqp_field_value_t> deaths_in(const amqp_table_t& headers) {
+  const amqp_field_value_t* deaths = find_field(headers, "x-death");
+  if (deaths == nullptr || deaths->kind != 'A') return {};
+  return {deaths->value.array.entries, static_cast<std::size_t>(deaths->value.array.num_entries)};
+}
+
+amqp_field_value_t field_in(const amqp_field_value_t& death, std::string_view name) {
+  const amqp_field_value_t* found = death.kind == 'F' ? find_field(death.value.table, name) : nullptr;
+  return found ? *found : amqp_field_value_t{};
+}
+
 // Returns how often the message has died in this queue for this reason. `others` gets the rest of x-death.
 std::int64_t earlier_deaths(const amqp_table_t& headers, std::string_view queue, std::string_view reason,
                             std::vector<amqp_field_value_t>& others) {
-  const amqp_field_value_t* deaths = find_field(headers, "x-death");
-  if (deaths == nullptr || deaths->kind != 'A') return 0;
   std::int64_t count = 0;
-  for (const amqp_field_value_t& death :
-       std::span{deaths->value.array.entries, static_cast<std::size_t>(deaths->value.array.num_entries)}) {
-    if (death.kind != 'F') continue;
-    const auto field = [&](std::string_view name) {
-      const amqp_field_value_t* found = find_field(death.value.table, name);
-      return found ? *found : amqp_field_value_t{};
-    };
-    if (string_of(field("queue")) == queue && string_of(field("reason")) == reason)
-      count = std::min(integer_of(field("count")).value_or(0), INT64_MAX - 1);
-    else
+  for (const amqp_field_value_t& death : deaths_in(headers)) {
+    if (string_of(field_in(death, "queue")) == queue && string_of(field_in(death, "reason")) == reason)
+      count = std::min(integer_of(field_in(death, "count")).value_or(0), INT64_MAX - 1);
+    else if (death.kind == 'F')
       others.push_back(death);
   }
   return count;
@@ -180,12 +184,15 @@ std::int64_t earlier_deaths(const amqp_table_t& headers, std::string_view queue,
 
 EventForm::EventForm(const Message& message) : body_{message.body} {
   const Properties properties = decode_properties(pool_, message.properties).value_or(Properties{});
+  // Two placeholders keep room for the attributes that a keeper adds to a dead letter.
+  constexpr std::array<std::string_view, 2> placeholders{"amqp_tries", "amqp_cause"};
   AttributeList list;
+  for (const std::string_view name : placeholders) list.add(name, name);
   bool fits = message.exchange.empty() || list.add(exchange_attribute, std::string_view{message.exchange});
   fits &= add_properties(list, properties);
   if (has_flag(properties, AMQP_BASIC_HEADERS_FLAG))
     fits &= add_headers(list, properties.headers, header_types_);
-  options_.attributes = list.attributes();
+  options_.attributes.assign(list.attributes().begin() + placeholders.size(), list.attributes().end());
   options_.key = message.routing_key;
   if (has_flag(properties, AMQP_BASIC_CONTENT_TYPE_FLAG)) {
     const std::string_view type = options_.content_type = view(properties.content_type);
@@ -198,22 +205,59 @@ EventForm::EventForm(const Message& message) : body_{message.body} {
   options_.content_type = envelope_type_ = envelope_type(protocol_name);
 }
 
-Message message_of(const Event& event, std::string_view queue) {
+Message message_of(const Event& event) {
   const Envelope envelope = unwrap(event, protocol_name);
   Message message{.body = std::string{envelope.payload}};
   if (envelope.metadata.empty() || !read_envelope(envelope.metadata, message)) {
     message.exchange = text_attribute(event, exchange_attribute).value_or("").substr(0, short_string_max);
     message.properties = properties_of(event);
   }
-  message.routing_key = event.key().empty() && message.exchange.empty() ? event.topic() : event.key();
-  const std::optional<std::string_view> cause = text_attribute(event, "$cause");
-  if (!cause) return message;
-  return dead_letter_of(std::move(message), event.topic(), cause == "ttl" ? "expired" : "delivery_limit",
-                        queue, event.time());
+  message.routing_key =
+      event.key().empty() && message.exchange.empty() ? visible(event.topic()) : event.key();
+  return message;
 }
 
-Message dead_letter_of(Message message, std::string_view queue, std::string_view reason,
-                       std::string_view target, WallTime time) {
+std::optional<Death> death_of(const Event& event) {
+  const std::optional<std::string_view> cause = text_attribute(event, "$cause");
+  if (!cause) return std::nullopt;
+  return Death{event.topic(),
+               cause == "ttl"    ? "expired"
+               : cause == "full" ? "maxlen"
+                                 : "delivery_limit",
+               event.time()};
+}
+
+std::vector<std::string> queues_of_cycle(const Message& letter) {
+  Pool pool;
+  std::vector<std::string> queues;
+  for (const amqp_field_value_t& death :
+       deaths_in(decode_properties(pool, letter.properties).value_or(Properties{}).headers)) {
+    if (string_of(field_in(death, "reason")) == "rejected") break;
+    queues.emplace_back(string_of(field_in(death, "queue")).value_or(""));
+  }
+  return queues;
+}
+
+std::uint8_t priority_of(const Message& message) {
+  Pool pool;
+  return decode_properties(pool, message.properties).value_or(Properties{}).priority;
+}
+
+void set_delivery_count(Message& message, std::uint64_t count) {
+  constexpr std::string_view name = "x-delivery-count";
+  Pool pool;
+  Properties properties = decode_properties(pool, message.properties).value_or(Properties{});
+  std::vector<amqp_table_entry_t> headers{{raw(name), integer_field(static_cast<std::int64_t>(count))}};
+  for (const amqp_table_entry_t& header : entries_of(properties.headers))
+    if (view(header.key) != name) headers.push_back(header);
+  properties.headers = table_of(headers);
+  properties._flags |= AMQP_BASIC_HEADERS_FLAG;
+  message.properties = encode_properties(properties);
+}
+
+Message dead_letter_of(Message message, const Death& last, std::string_view exchange,
+                       std::string routing_key) {
+  const std::string_view queue = visible(last.queue), reason = last.reason;
   Pool pool;
   Properties properties = decode_properties(pool, message.properties).value_or(Properties{});
   std::vector<amqp_field_value_t> deaths(1);
@@ -223,7 +267,7 @@ Message dead_letter_of(Message message, std::string_view queue, std::string_view
       {raw("count"), integer_field(count)},
       {raw("reason"), string_field(reason)},
       {raw("queue"), string_field(queue)},
-      {raw("time"), integer_field(time.time_since_epoch() / std::chrono::seconds{1}, 'T')},
+      {raw("time"), integer_field(last.time.time_since_epoch() / std::chrono::seconds{1}, 'T')},
       {raw("exchange"), string_field(message.exchange)},
       {raw("routing-keys"), array_field(keys)}};
   if (has_flag(properties, AMQP_BASIC_EXPIRATION_FLAG))
@@ -241,7 +285,8 @@ Message dead_letter_of(Message message, std::string_view queue, std::string_view
   properties.headers = table_of(headers);
   properties._flags =
       (properties._flags | AMQP_BASIC_HEADERS_FLAG) & ~amqp_flags_t{AMQP_BASIC_EXPIRATION_FLAG};
-  return {.routing_key = std::string{target},
+  return {.exchange = std::string{exchange},
+          .routing_key = std::move(routing_key),
           .properties = encode_properties(properties),
           .body = std::move(message.body)};
 }

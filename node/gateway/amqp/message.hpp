@@ -8,6 +8,8 @@
 
 namespace boato::gateway::amqp {
 
+constexpr std::string_view priority_attribute = "amqp_priority";
+
 struct Message {
   std::string exchange{}, routing_key{};
   std::string properties{};  // encoded
@@ -36,12 +38,22 @@ class EventForm {
   PublishOptions options_;
 };
 
-// The message of any event in the queue of this name.
-[[nodiscard]] Message message_of(const Event& event, std::string_view queue);
+[[nodiscard]] Message message_of(const Event& event);
 
-// The message as it goes from `queue` to the dead-letter queue `target`: with x-death, and without
-// expiration.
-[[nodiscard]] Message dead_letter_of(Message message, std::string_view queue, std::string_view reason,
-                                     std::string_view target, WallTime time);
+struct Death {
+  std::string_view queue, reason;
+  WallTime time;
+};
+// Empty unless a keeper has forwarded the event as a dead letter. The queue has its name in boato.
+[[nodiscard]] std::optional<Death> death_of(const Event& event);
+// The message as it goes to this exchange: with x-death, and without expiration.
+[[nodiscard]] Message dead_letter_of(Message message, const Death& last, std::string_view exchange,
+                                     std::string routing_key);
+// The queues in which a dead letter has died since a consumer last rejected it. It would circle for ever
+// there.
+[[nodiscard]] std::vector<std::string> queues_of_cycle(const Message& letter);
+
+[[nodiscard]] std::uint8_t priority_of(const Message& message);
+void set_delivery_count(Message& message, std::uint64_t count);
 
 }  // namespace boato::gateway::amqp

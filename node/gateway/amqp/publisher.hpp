@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The publishing side of a channel: it assembles messages, routes them, puts them into their queues, and
-// confirms them.
+// The publishing side of a channel: it assembles messages, posts them, and confirms them.
 #pragma once
 
 #include "node/gateway/amqp/addressing.hpp"
@@ -10,7 +9,7 @@ namespace boato::gateway::amqp {
 
 class Publisher : public std::enable_shared_from_this<Publisher> {
  public:
-  explicit Publisher(ChannelPort port) : port_{std::move(port)} {}
+  explicit Publisher(ChannelPort port);
 
   void on_publish(const amqp_basic_publish_t& publish);
   // A header or a body frame.
@@ -24,22 +23,17 @@ class Publisher : public std::enable_shared_from_this<Publisher> {
   void stop();
 
  private:
-  enum class Stage : std::uint8_t { idle, header, body, routing, stopped };
-  struct Confirm {
-    std::size_t open = 1;  // puts, and one for the routing
-    bool failed = false;
-  };
+  enum class Stage : std::uint8_t { idle, header, body, stopped };
+  enum class Confirm : std::uint8_t { open, ack, nack };
 
   Outcome<> on_header(std::string_view payload);
   void complete();
-  [[nodiscard]] Outcome<std::vector<std::string>> match();
-  void route(bool refreshed);
-  void put_all();
-  void skip_target(const Refusal& why);
-  void finish();
+  void on_routed(const Outcome<std::size_t>& queues, const Message& message);
+  void on_waiting(bool full);
   void on_receipt(std::uint64_t tag, const Result<void>& receipt);
 
   const ChannelPort port_;
+  const std::shared_ptr<Poster> poster_;
   Stage stage_ = Stage::idle;
   std::string reply_queue_;
   // The current message. The connection is held while it waits.
@@ -47,10 +41,8 @@ class Publisher : public std::enable_shared_from_this<Publisher> {
   std::vector<std::string> further_keys_;
   std::size_t body_size_ = 0;
   bool mandatory_ = false;
-  std::uint64_t tag_ = 0;             // 0: it is not confirmed
-  std::vector<std::string> targets_;  // the queues that lack it
+  std::uint64_t tag_ = 0;  // 0: it is not confirmed
   Link::Hold hold_;
-  Loop::Handle retry_;
 
   bool confirming_ = false, flush_due_ = false;
   std::deque<Confirm> confirms_;

@@ -1,61 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/amqp/queue_admin.hpp"
 
+#include "node/gateway/amqp/native_queue.hpp"
+
 namespace boato::gateway::amqp {
 namespace {
-
-QueueOptions options_for(const QueueRecord& queue) {
-  const auto& limit = queue.arguments.delivery_limit;
-  return {
-      .durability = queue.durable ? Durability::disk : Durability::memory,
-      .tries_max = limit ? static_cast<std::uint32_t>(std::min<std::uint64_t>(*limit + 1, UINT32_MAX)) : 0,
-      .dead_letter = queue.arguments.dead_letter,
-      .depth_max = queue.arguments.max_length.value_or(0),
-      .discard = limit && queue.arguments.dead_letter.empty()};
-}
-
-// A native queue keeps its own lease, replicas and binding, and its limit of tries unless one is declared.
-bool satisfies(const QueueOptions& has, const QueueOptions& wanted) {
-  return (has.durability == Durability::disk || wanted.durability == Durability::memory) &&
-         has.dead_letter == wanted.dead_letter && has.depth_max == wanted.depth_max &&
-         (wanted.tries_max == 0 || has.tries_max == wanted.tries_max);
-}
-
-struct Created {
-  Queue queue;
-  bool with_target = false;  // boato has also created the dead-letter queue
-};
-
-// An `implied` queue with other options is replaced, if it has never had a message.
-Async<Result<Created>> create_native(AsyncPeer& peer, std::string name, QueueOptions options, bool implied) {
-  Created created;
-  if (!options.dead_letter.empty()) {
-    const auto known = co_await peer.queues();
-    created.with_target = std::ranges::count(known, options.dead_letter, &QueueInfo::name) == 0;
-  }
-  auto queue = co_await peer.queue(name, options);
-  if (!queue && queue.error().code == Errc::conflict) {
-    const auto existing = co_await peer.queue(name, std::nullopt);
-    if (!existing) co_return existing.error();
-    if (satisfies(existing->options(), options)) co_return Created{*existing};
-    if (!implied) co_return queue.error();
-    const auto info = co_await peer.info(*existing);
-    if (!info || info->put > 0) co_return queue.error();
-    const auto removed = co_await peer.remove_queue(name);
-    if (!removed) co_return removed.error();
-    queue = co_await peer.queue(name, options);
-  }
-  if (!queue) co_return queue.error();
-  created.queue = *queue;
-  co_return created;
-}
 
 Outcome<> check_redeclaration(const QueueRecord& existing, const QueueRecord& wanted) {
   if (existing.exclusive_to != wanted.exclusive_to)
     return Refusal{AMQP_RESOURCE_LOCKED, named("inequivalent arg 'exclusive' for queue", wanted.name)};
+  QueueArguments arguments = wanted.arguments;
+  if (existing.is_older || wanted.is_older) arguments.drops_head = existing.arguments.drops_head;
   const char* differing = existing.durable != wanted.durable           ? "arg 'durable'"
                           : existing.auto_delete != wanted.auto_delete ? "arg 'auto_delete'"
-                          : existing.arguments != wanted.arguments     ? "arguments"
+                          : existing.arguments != arguments            ? "arguments"
                                                                        : nullptr;
   if (differing == nullptr) return {};
   return Refusal{AMQP_PRECONDITION_FAILED,
@@ -97,13 +55,33 @@ void QueueAdmin::open(const std::string& name, std::uint64_t connection, const R
     if (queue->owner && !catalog_.is_live(*queue->owner))
       return reply(Refusal{AMQP_NOT_FOUND, named("the node of queue", name) + " has stopped"});
     if (const auto allowed = check_owner(*queue, connection); !allowed) return reply(allowed.error());
-    if (const StorePtr store = queues_.store(name)) return reply(store);
-    if (!queue->owner) return reply(Refusal{AMQP_NOT_FOUND, named("no queue", name)});
-    reply(Refusal{AMQP_RESOURCE_LOCKED, named("the server-named queue", name) + " is at another node"});
+    if (queue->owner && queue->owner != catalog_.self())
+      return reply(
+          Refusal{AMQP_RESOURCE_LOCKED, named("the server-named queue", name) + " is at another node"});
+    expiry_.use(*queue, [=, this](const Outcome<bool>& alive) {
+      if (!alive) return reply(alive.error());
+      const StorePtr store = *alive ? queues_.store(name) : nullptr;
+      store ? reply(store) : reply(Refusal{AMQP_NOT_FOUND, named("no queue", name)});
+    });
   });
 }
 
-void QueueAdmin::declare(const QueueRecord& wanted, std::uint64_t connection, const Reply<StorePtr>& reply) {
+void QueueAdmin::declare(QueueRecord wanted, std::uint64_t connection, const Reply<StorePtr>& reply) {
+  if (catalog_.releases().has_older()) {
+    if (wanted.arguments.are_newer() || native_name(wanted.name) != wanted.name)
+      return reply(needs_upgrade("this name or argument of a queue"));
+    wanted.is_older = true;
+    wanted.arguments.drops_head = false;
+  }
+  const QueueRecord* existing = catalog_.queue(wanted.name);
+  if (existing == nullptr) return reconcile(wanted, connection, reply);
+  expiry_.use(*existing, [=, this](const Outcome<bool>& alive) {
+    alive ? reconcile(wanted, connection, reply) : reply(alive.error());
+  });
+}
+
+void QueueAdmin::reconcile(const QueueRecord& wanted, std::uint64_t connection,
+                           const Reply<StorePtr>& reply) {
   if (const auto at = erasing_.find(wanted.name); at != erasing_.end())
     return at->second.push_back([=, this](const Outcome<>&) { declare(wanted, connection, reply); });
   catalog_.refresh([=, this](const Outcome<>& refreshed) {
@@ -124,26 +102,32 @@ void QueueAdmin::declare(const QueueRecord& wanted, std::uint64_t connection, co
   });
 }
 
-void QueueAdmin::create(const QueueRecord& wanted, std::uint64_t connection, const Reply<StorePtr>& reply) {
-  const std::string& target = wanted.arguments.dead_letter;
-  if (const QueueRecord* letters = catalog_.queue(target); letters && letters->owner)
-    return reply(
-        Refusal{AMQP_PRECONDITION_FAILED,
-                "an exclusive or server-named queue cannot take the dead letters of a replicated one"});
-  const bool implied = catalog_.table().find(implied_kind + wanted.name) != nullptr;
+// The keepers can forward dead letters themselves to a replicated queue that gives them no time to live.
+void QueueAdmin::create(QueueRecord wanted, std::uint64_t connection, const Reply<StorePtr>& reply) {
+  const std::string target = VirtualHost::of(wanted.name).scoped(wanted.arguments.dead_queue());
+  const QueueRecord* letters = catalog_.queue(target);
+  if (wanted.is_older && letters && letters->owner)
+    return reply(needs_upgrade("an exclusive queue for dead letters"));
+  const bool is_direct =
+      wanted.is_older || (letters && !letters->owner && !letters->arguments.ttl_ms &&
+                          !letters->arguments.dead_exchange && native_name(wanted.name) == wanted.name);
+  wanted.routes_dead = wanted.arguments.dead_exchange && !is_direct;
   const auto created = [=, this,
-                        had_entry = catalog_.queue(wanted.name) != nullptr](const Result<Created>& made) {
+                        had_entry = catalog_.queue(wanted.name) != nullptr](const Result<NativeQueue>& made) {
     if (!made) return reply(refusal_for(made.error()));
     const auto finish = [=, this, queue = made->queue] {
-      queues_.keep(queue);
+      queues_.keep(wanted.name, queue);
       open(wanted.name, connection, reply);
     };
     if (had_entry) return finish();
+    QueueRecord entry = wanted;
+    entry.routes_dead = made->queue.options().dead_letter == dead_letters_queue;
     std::vector<TableChange> changes{{implied_kind + wanted.name}};
-    if (made->with_target) changes.push_back({implied_kind + wanted.arguments.dead_letter, std::string{}});
-    record(wanted, changes, connection, finish, reply);
+    if (made->with_target) changes.push_back({implied_kind + target, std::string{}});
+    record(entry, changes, connection, finish, reply);
   };
-  context_.loop.spawn(create_native(context_.calls, wanted.name, options_for(wanted), implied), created);
+  const bool implied = catalog_.table().find(implied_kind + wanted.name) != nullptr;
+  context_.loop.spawn(create_native(context_, wanted, implied, letters != nullptr), created);
 }
 
 // If another declaration has come first, this one begins again.
@@ -198,14 +182,22 @@ void QueueAdmin::erase(const QueueRecord& queue, const Reply<>& reply) {
     result || result.error().code == Errc::no_such ? erase_entry(queue, finish)
                                                    : finish(refusal_for(result.error()));
   };
-  context_.loop.spawn(context_.calls.remove_queue(queue.name), removed);
+  context_.loop.spawn(context_.calls.remove_queue(native_name(queue.name)), removed);
 }
 
 void QueueAdmin::erase_entry(const QueueRecord& queue, const Reply<>& reply) {
   std::vector<TableChange> changes{{implied_kind + queue.name}};
-  if (const QueueRecord* current = catalog_.queue(queue.name); current && current->id == queue.id)
+  if (const QueueRecord* current = catalog_.queue(queue.name); current && current->id == queue.id) {
     changes.push_back(catalog_.erasure(queue_kind + queue.name));
+    changes.push_back({use_kind + queue.name});
+  }
+  if (queue.routes_dead) {
+    std::string value;
+    put_field(value, queue.name);
+    changes.push_back({deleted_kind + native_name(queue.name), value + encode(queue)});
+  }
   catalog_.write(changes, [=, this](const Outcome<bool>& written) {
+    if (written && !*written) return erase_entry(queue, reply);
     written ? exchanges_.sweep(reply) : reply(written.error());
   });
 }
@@ -218,6 +210,7 @@ void QueueAdmin::on_second() {
                               : catalog_.is_gone(*queue.owner);
     if (orphaned) erase(queue, [](const Outcome<>&) {});
   }
+  expiry_.sweep([this](const QueueRecord& queue) { erase(queue, [](const Outcome<>&) {}); });
   census_.sweep([this](const std::string& name) { erase_if_unused(name, nullptr); });
 }
 

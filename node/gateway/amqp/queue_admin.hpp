@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Declares and deletes queues, also those whose connection, node or last consumer has gone.
+// Declares and deletes queues, also those whose connection, node or last consumer has gone, and
+// those that have expired.
 #pragma once
 
-#include "node/gateway/amqp/census.hpp"
 #include "node/gateway/amqp/exchanges.hpp"
+#include "node/gateway/amqp/expiry.hpp"
 #include "node/gateway/amqp/queues.hpp"
 
 namespace boato::gateway::amqp {
@@ -27,7 +28,7 @@ class QueueAdmin {
   [[nodiscard]] Outcome<> check_owner(const QueueRecord& queue, std::uint64_t connection) const;
   // Finds a queue that the connection can consume from.
   void open(const std::string& name, std::uint64_t connection, const Reply<StorePtr>& reply);
-  void declare(const QueueRecord& wanted, std::uint64_t connection, const Reply<StorePtr>& reply);
+  void declare(QueueRecord wanted, std::uint64_t connection, const Reply<StorePtr>& reply);
   // The reply is the number of messages that waited.
   void remove(const std::string& name, std::uint64_t connection, Conditions conditions,
               const Reply<std::uint64_t>& reply);
@@ -36,7 +37,8 @@ class QueueAdmin {
   [[nodiscard]] bool idle() const { return erasing_.empty(); }
 
  private:
-  void create(const QueueRecord& wanted, std::uint64_t connection, const Reply<StorePtr>& reply);
+  void reconcile(const QueueRecord& wanted, std::uint64_t connection, const Reply<StorePtr>& reply);
+  void create(QueueRecord wanted, std::uint64_t connection, const Reply<StorePtr>& reply);
   void record(QueueRecord wanted, std::vector<TableChange> changes, std::uint64_t connection,
               const std::function<void()>& then, const Reply<StorePtr>& reply);
   void erase(const QueueRecord& queue, const Reply<>& reply);
@@ -48,6 +50,7 @@ class QueueAdmin {
   Queues& queues_;
   Exchanges& exchanges_;
   Census& census_;
+  Expiry expiry_{context_.loop, catalog_, census_};
   std::uint64_t last_connection_ = 0;
   std::set<std::uint64_t> connections_;
   std::map<std::string, std::vector<Reply<>>> erasing_;  // by name

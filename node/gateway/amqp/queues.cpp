@@ -6,7 +6,7 @@
 namespace boato::gateway::amqp {
 namespace {
 
-// A name without an entry is most often no queue at all, so the first attempt is short.
+// A name without an entry is most often no queue at all, so the first attempt does not wait for it to appear.
 Async<Result<Queue>> open_native(AsyncPeer& peer, std::string name, bool expected) {
   if (!expected) {
     const auto queue = co_await peer.queue(name, std::nullopt, std::chrono::milliseconds{200});
@@ -18,7 +18,12 @@ Async<Result<Queue>> open_native(AsyncPeer& peer, std::string name, bool expecte
 QueueRecord record_of(const Queue& queue) {
   QueueRecord record{.name = queue.name(), .durable = queue.options().durability == Durability::disk};
   if (queue.options().depth_max > 0) record.arguments.max_length = queue.options().depth_max;
-  record.arguments.dead_letter = queue.options().dead_letter;
+  record.arguments.single_consumer = queue.options().single_consumer;
+  record.is_older = !record.arguments.single_consumer;
+  if (!queue.options().dead_letter.empty()) {
+    record.arguments.dead_exchange.emplace();
+    record.arguments.dead_key = queue.options().dead_letter;
+  }
   return record;
 }
 
@@ -30,11 +35,6 @@ Queues::Queues(Context& context, Catalog& catalog)
       courier_{context, [this](std::string_view name, std::uint64_t id,
                                const Message& message) { return receive(name, id, message); }},
       host_{context.loop, context.settings.number("gateway.memory_max")} {
-  host_.on_dead = [this](const QueueRecord& queue, Message message, std::string_view reason) {
-    bury(queue, std::move(message), reason, [this](const Result<void>& buried) {
-      if (!buried) ++context_.counts.drops["dead_letter_refused"];
-    });
-  };
   catalog_.table().watch([this](const std::string& key, const TableEntry*) {
     if (key.starts_with(queue_kind)) on_change(key.substr(1));
   });
@@ -64,10 +64,10 @@ StorePtr Queues::store(std::string_view name) {
   return at == stores_.end() || at->second->is_deleted() ? nullptr : at->second;
 }
 
-StorePtr Queues::keep(const Queue& queue) {
-  const QueueRecord* record = catalog_.queue(queue.name());
-  if (StorePtr kept = store(queue.name()); kept || (record && record->owner)) return kept;
-  return stores_[queue.name()] =
+StorePtr Queues::keep(const std::string& name, const Queue& queue) {
+  const QueueRecord* record = catalog_.queue(name);
+  if (StorePtr kept = store(name); kept || (record && record->owner)) return kept;
+  return stores_[name] =
              std::make_shared<ReplicatedQueue>(context_.calls, record ? *record : record_of(queue), queue);
 }
 
@@ -84,7 +84,7 @@ void Queues::find(const std::string& name, const Reply<QueueRecord>& reply) {
     if (!refreshed) return reply(refreshed.error());
     const QueueRecord* record = catalog_.queue(name);
     if (record && record->owner) return reply(QueueRecord{*record});
-    if (record ? missing_.contains(name) : name.starts_with(reserved_prefix))
+    if (record ? missing_.contains(name) : is_foreign(name))
       return reply(Refusal{AMQP_NOT_FOUND, named("no queue", name)});
     open(name, reply);
   });
@@ -96,13 +96,14 @@ void Queues::open(const std::string& name, const Reply<QueueRecord>& answer) {
     const Reply<QueueRecord> reply = std::move(at->second);
     opening_.erase(at);
     if (!reply) return;
-    if (const StorePtr kept = queue ? keep(*queue) : nullptr) return reply(kept->record());
+    if (const StorePtr kept = queue ? keep(name, *queue) : nullptr) return reply(kept->record());
     if (!queue && queue.error().code != Errc::no_such && queue.error().code != Errc::bad_name)
       return reply(refusal_for(queue.error()));
     missing_.insert(name);
     reply(Refusal{AMQP_NOT_FOUND, named("no queue", name)});
   };
-  context_.loop.spawn(open_native(context_.calls, name, catalog_.queue(name) != nullptr), opened);
+  context_.loop.spawn(open_native(context_.calls, native_name(name), catalog_.queue(name) != nullptr),
+                      opened);
 }
 
 Result<void> Queues::put(std::string_view name, const Message& message, const Done& done) {
@@ -115,37 +116,6 @@ Result<void> Queues::receive(std::string_view name, std::uint64_t id, const Mess
   const StorePtr kept = store(name);
   if (!kept || !kept->record().owner || kept->record().id != id) return {};  // it was deleted
   return kept->put(message, [](const Result<void>&) {});
-}
-
-void Queues::bury(const QueueRecord& queue, Message message, std::string_view reason, const Done& done) {
-  const std::string& target = queue.arguments.dead_letter;
-  if (target.empty()) return done({});
-  const auto now = std::chrono::time_point_cast<Duration>(std::chrono::system_clock::now());
-  const Done stored = [this, done](const Result<void>& put) {
-    if (put || put.error().code == Errc::would_block || put.error().code == Errc::no_quorum ||
-        put.error().code == Errc::timeout)
-      return done(put);
-    ++context_.counts.drops["dead_letter_refused"];
-    done({});
-  };
-  const auto send = [this, stored,
-                     letter = dead_letter_of(std::move(message), queue.name, reason, target, now)](
-                        const Outcome<QueueRecord>& found) {
-    if (!found && found.error().code != AMQP_NOT_FOUND)
-      return stored(Error{Errc::no_quorum, found.error().text});
-    if (const auto accepted = put(letter.routing_key, letter, stored); !accepted) stored(accepted);
-  };
-  find(target, send);
-}
-
-void Queues::reject(const DeliveryPtr& delivery, const Done& done) {
-  if (delivery->queue().arguments.dead_letter.empty()) return delivery->ack(done);
-  const auto settle = [this, done,
-                       at = rejected_.insert(rejected_.end(), delivery)](const Result<void>& buried) {
-    buried ? (*at)->ack(done) : (*at)->requeue(std::chrono::seconds{1}, done);
-    rejected_.erase(at);
-  };
-  bury(delivery->queue(), delivery->message(), "rejected", settle);
 }
 
 void Queues::on_second() {

@@ -22,24 +22,25 @@ class Queues {
   // Null unless it is open. A local queue of another gateway has none.
   [[nodiscard]] StorePtr store(std::string_view name);
   // Keeps a boato queue open as the store of its name.
-  StorePtr keep(const Queue& queue);
+  StorePtr keep(const std::string& name, const Queue& queue);
   // put() can reach the queue without a find().
   [[nodiscard]] bool is_ready(std::string_view name);
   // A find() has recently shown that no native queue has this name.
   [[nodiscard]] bool is_missing(const std::string& name) const {
-    return name.starts_with(reserved_prefix) || missing_.contains(name);
+    return is_foreign(name) || missing_.contains(name);
   }
 
   // As QueueStore::put.
   Result<void> put(std::string_view name, const Message& message, const Done& done);
-  // Acknowledges the message once the dead-letter queue has it. If that fails, the message is requeued.
-  void reject(const DeliveryPtr& delivery, const Done& done);
+  // It gets the dead letters of local queues. It must be set before the first of them is declared.
+  void on_dead(decltype(LocalQueueHost::on_dead) handler) { host_.on_dead = std::move(handler); }
   void on_second();
-  [[nodiscard]] bool idle() const { return rejected_.empty(); }
 
  private:
-  // Puts the message into the dead-letter queue. It is discarded if there is none, or if that is full.
-  void bury(const QueueRecord& queue, Message message, std::string_view reason, const Done& done);
+  // No native queue can be used under this name.
+  [[nodiscard]] static bool is_foreign(const std::string& name) {
+    return name.starts_with(reserved_prefix) || native_name(name) != name;
+  }
   [[nodiscard]] const QueueRecord* remote(std::string_view name) const;
   void open(const std::string& name, const Reply<QueueRecord>& answer);
   void on_change(const std::string& name);
@@ -51,7 +52,6 @@ class Queues {
   LocalQueueHost host_;
   std::map<std::string, StorePtr, std::less<>> stores_;
   std::set<std::string> missing_;
-  std::list<DeliveryPtr> rejected_;
   std::list<std::pair<std::string, Reply<QueueRecord>>> opening_;  // a reply that was given is empty
 };
 

@@ -13,7 +13,9 @@ namespace boato::gateway::amqp {
 constexpr char exchange_kind = 'x', queue_kind = 'q', implied_kind = 'i';
 // "b" and the binding, without a value; "c", the queue's name and a peer ID.
 constexpr char binding_kind = 'b', consumers_kind = 'c';
-constexpr std::string_view reserved_prefix = "amq.";
+// "e" and a binding between exchanges. "u" NAME is written when a queue with x-expires is used. "d" and the
+// name of a boato queue has the record of a deleted queue whose dead letters may still be on their way.
+constexpr char exchange_binding_kind = 'e', use_kind = 'u', deleted_kind = 'd';
 
 // One run of one gateway.
 struct Owner {
@@ -28,11 +30,22 @@ struct ExchangeRecord {
   std::uint64_t id = 0;  // random; bindings refer to it, so they do not pass to a later exchange of this name
   ExchangeType type{};
   bool durable = false, auto_delete = false, internal = false;
+  std::optional<std::string> alternate{};  // not scoped
 };
 
 struct QueueArguments {
   std::optional<std::uint64_t> ttl_ms{}, max_length{}, delivery_limit{};
-  std::string dead_letter{};  // the name of a queue
+  std::optional<std::string> dead_exchange{}, dead_key{};  // not scoped
+  std::optional<std::uint64_t> expires_ms{}, max_bytes{}, max_priority{};
+  bool drops_head = false, single_consumer = false;
+
+  // The queue that the default exchange gives the dead letters to. Empty if they take another way.
+  [[nodiscard]] std::string dead_queue() const { return dead_exchange == "" ? dead_key.value_or("") : ""; }
+  // A gateway of release 0.2.0 refuses them.
+  [[nodiscard]] bool are_newer() const {
+    return expires_ms || max_bytes || max_priority || single_consumer ||
+           (dead_exchange && dead_queue().empty());
+  }
   bool operator==(const QueueArguments&) const = default;
 };
 
@@ -43,12 +56,18 @@ struct QueueRecord {
   QueueArguments arguments{};
   std::optional<Owner> owner{};    // of a local queue, which is in the memory of one gateway
   std::uint64_t exclusive_to = 0;  // a connection of the owner; 0: none
+  bool counts_deliveries = false;  // redeliveries have the header x-delivery-count
+  bool routes_dead = false;        // its dead letters pass through dead_letters_queue
+  bool is_older = false;           // a gateway of release 0.2.0 has declared it, or was running then
 };
+
+constexpr std::string_view dead_letters_queue = "amq.dead-letters";
 
 struct Binding {
   std::uint64_t exchange_id = 0, queue_id = 0;
   std::string exchange{}, queue{}, key{};
   std::map<std::string, std::string> arguments{};  // the values are comparable()
+  bool to_exchange = false;                        // `queue` and `queue_id` are those of an exchange
 };
 
 // The consumers of one queue at one gateway.
@@ -71,6 +90,7 @@ struct ConsumersRecord {
 
 [[nodiscard]] Outcome<ExchangeRecord> read_exchange(const amqp_exchange_declare_t& declare);
 [[nodiscard]] Outcome<QueueArguments> read_queue_arguments(const amqp_table_t& table);
+[[nodiscard]] bool counts_deliveries(const amqp_table_t& arguments);
 // Times to live are cut to ten years.
 [[nodiscard]] Duration ttl_from_ms(std::uint64_t milliseconds);
 

@@ -4,6 +4,8 @@
 
 #include <boato/result.hpp>
 
+#include "node/gateway/amqp/names.hpp"
+
 #include <amqp.h>
 
 #include <functional>
@@ -36,9 +38,13 @@ using Reply = std::function<void(const Outcome<T>&)>;
   }
 }
 
+[[nodiscard]] inline Refusal needs_upgrade(std::string_view what, int code = AMQP_PRECONDITION_FAILED) {
+  return {code, std::string{what} + " cannot be used while a gateway of release 0.2.0 runs"};
+}
+
 // "queue 'jobs'"
 [[nodiscard]] inline std::string named(std::string_view kind, std::string_view name) {
-  return std::string{kind}.append(" '").append(name).append("'");
+  return std::string{kind}.append(" '").append(visible(name)).append("'");
 }
 
 }  // namespace boato::gateway::amqp

@@ -8,6 +8,9 @@ namespace {
 
 class SubscriptionTap final : public Tap {
  public:
+  void set_limits(const TapLimits& limits) override {
+    static_cast<void>(Queue::set_limits(subscription, limits.window, limits.count));
+  }
   void set_paused(bool paused) override { paused ? subscription.pause() : subscription.resume(); }
 
   Subscription subscription;
@@ -70,7 +73,8 @@ Async<Result<FirstMessage>> take_first(AsyncPeer& peer, Queue queue) {
       break;
     }
     if (lease.error().code != Errc::timeout) co_return lease.error();
-    if (queue.options().keyed) break;  // its messages may wait for their keys
+    // The messages may wait for their keys, or for the active consumer.
+    if (queue.options().keyed || queue.options().single_consumer) break;
   }
   co_return std::move(first);
 }
@@ -82,16 +86,21 @@ class ReplicatedQueue::Leased final : public Delivery {
   Leased(std::shared_ptr<ReplicatedQueue> store, Lease lease)
       : store_{std::move(store)},
         event_{lease.event()},
-        redelivered_{lease.tries() > 1},
+        earlier_tries_{lease.tries() - 1},
         lease_{store_->leases_.insert(store_->leases_.end(), std::move(lease))} {}
   ~Leased() override {
     if (lease_) take().release();
   }
 
   [[nodiscard]] const QueueRecord& queue() const override { return store_->record(); }
-  [[nodiscard]] Message message() const override { return message_of(event_, queue().name); }
+  [[nodiscard]] Message message() const override {
+    const std::optional<Death> died = queue().name == dead_letters_queue ? std::nullopt : death();
+    return died ? dead_letter_of(message_of(event_), *died, {}, std::string{visible(queue().name)})
+                : message_of(event_);
+  }
+  [[nodiscard]] std::optional<Death> death() const override { return death_of(event_); }
   [[nodiscard]] std::size_t size() const override { return event_.payload().size(); }
-  [[nodiscard]] bool redelivered() const override { return redelivered_; }
+  [[nodiscard]] std::uint64_t earlier_tries() const override { return earlier_tries_; }
   void ack(const Done& done) override { take().ack(store_->loop_.here(done)); }
   void requeue(Duration delay, const Done& done) override { take().nack(delay, store_->loop_.here(done)); }
   void release(const Done& done) override { take().release(store_->loop_.here(done)); }
@@ -105,7 +114,7 @@ class ReplicatedQueue::Leased final : public Delivery {
 
   const std::shared_ptr<ReplicatedQueue> store_;
   const Event event_;
-  const bool redelivered_;
+  const std::uint32_t earlier_tries_;
   std::optional<std::list<Lease>::iterator> lease_;
 };
 
@@ -122,6 +131,7 @@ void ReplicatedQueue::extend_leases() {
 Result<void> ReplicatedQueue::put(const Message& message, const Done& done) {
   EventForm event{message};
   PutOptions options{std::move(event.options())};
+  options.oversize = true;
   // For boato, a time to live of 0 is none.
   if (const auto ttl = ttl_of(message)) options.publish.ttl = std::max(*ttl, Duration{1});
   options.publish.on_receipt = [inbox = loop_.inbox(), queue = queue_, done](const Result<Receipt>& receipt) {
@@ -153,12 +163,13 @@ std::shared_ptr<Tap> ReplicatedQueue::tap(const TapOptions& options) {
   const auto on_status = [on_closed](const Status& status) {
     if (status.kind == Status::Kind::closed) on_closed();
   };
-  auto subscription =
-      queue_.notify(on_lease, {.at_once = options.window, .count = options.count, .on_status = on_status});
-  if (subscription)
+  auto subscription = queue_.notify(on_lease, {.count = 1, .on_status = on_status});
+  if (subscription) {
     tap->subscription = std::move(*subscription);
-  else
+    tap->set_limits(options.limits);
+  } else {
     on_closed();
+  }
   return tap;
 }
 

@@ -2,6 +2,7 @@
 #include "node/gateway/amqp/session.hpp"
 
 #include "node/gateway/common/fields.hpp"
+#include "node/gateway/common/plain_login.hpp"
 #include "node/util/printable.hpp"
 
 #include <array>
@@ -23,18 +24,6 @@ std::string label_of(const amqp_table_t& client_properties) {
     if (const amqp_field_value_t* value = find_field(client_properties, name))
       return printable(string_of(*value).value_or("").substr(0, 64));
   return {};
-}
-
-struct NameAndPassword {
-  std::string name, password;
-};
-
-// The response is an identity to act as, which is ignored, then NUL, the name, NUL and the password.
-std::optional<NameAndPassword> read_plain(std::string_view response) {
-  const std::size_t first = response.find('\0'), second = response.find('\0', first + 1);
-  if (second == std::string_view::npos) return std::nullopt;
-  return NameAndPassword{std::string{response.substr(first + 1, second - first - 1)},
-                         std::string{response.substr(second + 1)}};
 }
 
 // The response is a field table without its length.
@@ -73,13 +62,13 @@ std::size_t AmqpSession::on_header(std::string_view input) {
   if (!input.starts_with(protocol_header)) {
     if (protocol_header.starts_with(input)) return 0;
     link_.client().write(protocol_header);
-    link_.client().close("the client does not speak AMQP 0-9-1");
+    link_.client().close("the client speaks neither AMQP 0-9-1 nor 1.0");
     return 0;
   }
   std::vector<amqp_table_entry_t> capabilities;
   for (const std::string_view name :
        {"publisher_confirms", "basic.nack", "consumer_cancel_notify", "connection.blocked",
-        "authentication_failure_close", "per_consumer_qos", "direct_reply_to"})
+        "authentication_failure_close", "per_consumer_qos", "direct_reply_to", "exchange_exchange_bindings"})
     capabilities.push_back({raw(name), flag_field(true)});
   std::array<amqp_table_entry_t, 2> properties{
       {{raw("product"), string_field("boato")}, {raw("capabilities"), table_field(capabilities)}}};
@@ -138,6 +127,8 @@ void AmqpSession::on_connection_method(const Method& method) {
 void AmqpSession::log_in(const amqp_connection_start_ok_t& start) {
   link_.hears_blocked = has_capability(start.client_properties, "connection.blocked");
   link_.hears_cancel = has_capability(start.client_properties, "consumer_cancel_notify");
+  const amqp_field_value_t* product = find_field(start.client_properties, "product");
+  link_.prefetch_is_for_channel = product != nullptr && string_of(*product) == "py-amqp";
   link_.client().set_label(label_of(start.client_properties));
   const auto finish = while_alive(this, [](AmqpSession& self, const Result<void>& accepted) {
     self.hold_.reset();
@@ -178,18 +169,14 @@ void AmqpSession::tune(const amqp_connection_tune_ok_t& tuned) {
 
 // A gateway that has just started must not route before it has read the table.
 void AmqpSession::open(std::string_view virtual_host) {
-  if (virtual_host != "/")
-    return link_.fail({AMQP_NOT_ALLOWED, named("vhost", virtual_host) + " not found: the only one is '/'"},
-                      AMQP_CONNECTION_OPEN_METHOD);
   const auto finish = while_alive(this, [](AmqpSession& self, const Outcome<>& refreshed) {
     self.hold_.reset();
     if (!refreshed) return self.link_.fail(refreshed.error(), AMQP_CONNECTION_OPEN_METHOD);
     self.link_.send(0, AMQP_CONNECTION_OPEN_OK_METHOD, amqp_connection_open_ok_t{raw("")});
     self.stage_ = Stage::running;
   });
-  if (link_.broker.catalog.was_refreshed()) return finish(Outcome<>{});
   hold_ = link_.hold();
-  link_.broker.catalog.refresh(finish);
+  link_.enter(virtual_host, finish);
 }
 
 // The answer says that everything before the close has taken effect.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One AMQP connection: the handshake, heartbeats, and the dispatch of frames to channels.
+// One connection of AMQP 0-9-1: the handshake, heartbeats, and the dispatch of frames to channels.
 #pragma once
 
 #include "node/gateway/amqp/channel.hpp"

@@ -22,7 +22,9 @@ class Delivery {
   [[nodiscard]] virtual const QueueRecord& queue() const = 0;
   [[nodiscard]] virtual Message message() const = 0;
   [[nodiscard]] virtual std::size_t size() const = 0;
-  [[nodiscard]] virtual bool redelivered() const = 0;
+  [[nodiscard]] virtual std::uint64_t earlier_tries() const = 0;
+  // Of a message in dead_letters_queue.
+  [[nodiscard]] virtual std::optional<Death> death() const { return std::nullopt; }
 
   virtual void ack(const Done& done) = 0;
   // Gives back a message that a client has seen.
@@ -32,16 +34,22 @@ class Delivery {
 };
 using DeliveryPtr = std::shared_ptr<Delivery>;
 
+struct TapLimits {
+  std::uint32_t window = 0;              // the most unsettled deliveries
+  std::optional<std::uint64_t> count{};  // the most deliveries since the tap was opened
+  bool operator==(const TapLimits&) const = default;
+};
+
 // A flow of deliveries. It ends when it is destroyed.
 class Tap {
  public:
   virtual ~Tap() = default;
+  virtual void set_limits(const TapLimits& limits) = 0;
   virtual void set_paused(bool paused) = 0;
 };
 
 struct TapOptions {
-  std::uint32_t window = 1;  // the most unsettled deliveries
-  std::uint32_t count = 0;   // the most deliveries in all; 0: no limit
+  TapLimits limits;
   // Neither runs inside a call of the store.
   std::function<void(DeliveryPtr)> on_delivery;
   std::function<void()> on_deleted;

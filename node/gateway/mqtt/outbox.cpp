@@ -19,11 +19,11 @@ bool is_missing(const Delivery& delivery) { return !delivery.message && !deliver
 
 }  // namespace
 
-Outbox::Outbox(Wire& wire, std::string_view client, const Retained& retained, Counts& counts,
+Outbox::Outbox(Wire& wire, std::string_view client, NextRetained next_retained, Counts& counts,
                std::size_t window, Record& record)
     : wire_{wire},
       client_{client},
-      retained_{retained},
+      next_retained_{std::move(next_retained)},
       counts_{counts},
       window_{window},
       scans_{std::exchange(record.scans, {})},
@@ -108,7 +108,7 @@ void Outbox::pump() {
 void Outbox::send_retained() {
   changed_ = true;
   const Filter& filter = scans_.front().filter;
-  const MessagePtr message = retained_.next(scans_.front());
+  const MessagePtr message = next_retained_(scans_.front());
   if (!message) {
     scans_.erase(scans_.begin());
   } else if (wire_.client().user().may_read(message->name) &&

@@ -4,17 +4,20 @@
 
 #include <boato/queue.hpp>
 
-#include "node/gateway/mqtt/retained.hpp"
+#include "node/gateway/common/service.hpp"
 #include "node/gateway/mqtt/wire.hpp"
 
+#include <deque>
 #include <list>
 
 namespace boato::gateway::mqtt {
 
 class Outbox {
  public:
+  using NextRetained = std::function<MessagePtr(RetainedScan&)>;  // null at the end
+
   // It takes over the record's deliveries and scans. It sends nothing until release().
-  Outbox(Wire& wire, std::string_view client, const Retained& retained, Counts& counts, std::size_t window,
+  Outbox(Wire& wire, std::string_view client, NextRetained next_retained, Counts& counts, std::size_t window,
          Record& record);
   ~Outbox();
   Outbox(const Outbox&) = delete;
@@ -70,7 +73,7 @@ class Outbox {
 
   Wire& wire_;
   std::string_view client_;
-  const Retained& retained_;
+  const NextRetained next_retained_;
   Counts& counts_;
   const std::size_t window_;
   std::list<Delivery> repeats_;  // sent on an earlier connection

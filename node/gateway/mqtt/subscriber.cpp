@@ -27,7 +27,7 @@ Subscriber::Subscriber(Broker& broker, std::shared_ptr<Wire> wire, std::string c
       client_{std::move(client)},
       outbox_{*wire_,
               client_,
-              broker.retained,
+              [&broker](RetainedScan& scan) { return broker.retained.next(scan); },
               broker.context.counts,
               std::min(wire_->receive_max(), broker.inflight_max),
               record},

@@ -59,8 +59,10 @@ ApiCall<Lease> get_call(std::shared_ptr<QueueHandle> queue, Duration within) {
       co_await host.calls().until([&] { return taker->answered(); }, begun + bounded(within));
   if (!answered && within < get_grace) {
     const auto measured = co_await measure(*queue, get_grace);
-    // In a keyed queue, a waiting message may have to wait for its key.
-    const Time last_chance = begun + (queue->options().keyed ? get_grace / 10 : get_grace);
+    // In a keyed queue, a waiting message may have to wait for its key. It may also be another
+    // consumer's turn.
+    const bool may_wait = queue->options().keyed || queue->options().single_consumer;
+    const Time last_chance = begun + (may_wait ? get_grace / 10 : get_grace);
     if (measured && measured->second + measured->first.waiting > 0)
       co_await host.calls().until([&] { return taker->answered(); }, last_chance);
   }
@@ -87,7 +89,8 @@ ApiCall<std::uint64_t> poll_call(std::shared_ptr<QueueHandle> queue, Duration wi
 Result<Publication> put_message(const std::shared_ptr<QueueHandle>& queue, Bytes payload,
                                 const PutOptions& options, bool wait) {
   if (!queue) return empty_queue();
-  if (const auto checked = check_message(*queue, payload, options.publish); !checked) return checked.error();
+  if (const auto checked = check_message(*queue, payload, options.publish, options.oversize); !checked)
+    return checked.error();
   if (options.delay < Duration{0}) return Error{Errc::bad_config, "the delay must not be negative"};
   if (queue->lacks_room())
     return Error{Errc::queue_full,
@@ -95,9 +98,11 @@ Result<Publication> put_message(const std::shared_ptr<QueueHandle>& queue, Bytes
                      " has no room for more messages: consume some, or add disk space or memory"};
   const bool wrapped = options.delay > Duration{0} || options.publish.ttl > Duration{0} ||
                        !options.once.empty() || options.publish.content_type == queue::operation_type;
-  const bool refusable = !options.once.empty() || queue->options().depth_max > 0;
+  const bool has_limit = queue->options().depth_max > 0 || queue->options().bytes_max > 0;
+  const bool refusable = !options.once.empty() || (has_limit && !queue->options().drop_oldest);
   const auto publish = [&](Bytes content, const PublishOptions& how) -> Result<Publication> {
-    auto sent = TopicAccess::put(queue->topic(), content, how, wait, content.size() - payload.size(),
+    auto sent = TopicAccess::put(queue->topic(), content, how, wait,
+                                 content.size() - (options.oversize ? 0 : payload.size()),
                                  refusable ? queue->verdicts() : nullptr);
     if (!sent && sent.error().code == Errc::closed) return queue->closed_error();
     return sent;
@@ -110,7 +115,7 @@ Result<Publication> put_message(const std::shared_ptr<QueueHandle>& queue, Bytes
       return ordered ? verdicts->when(*ordered, done) : done(ordered);
     };
   if (!wrapped) return publish(payload, how);
-  const auto event = encode_message(*queue, payload, options.publish);
+  const auto event = encode_message(*queue, payload, options.publish, options.oversize);
   if (!event) return event.error();
   how.attributes.clear();
   how.key = {};
@@ -173,6 +178,14 @@ Result<Subscription> Queue::notify(std::function<void(Lease)> handler, NotifyOpt
   const auto feed = std::make_shared<NotifyFeed>(handle_, std::move(handler), std::move(options));
   if (!handle_->submit(std::shared_ptr<Taker>{feed})) return handle_->closed_error();
   return SubscriptionAccess::make(feed);
+}
+
+Result<void> Queue::set_limits(const Subscription& consumer, std::uint32_t at_once,
+                               std::optional<std::uint64_t> count) {
+  auto* feed = dynamic_cast<NotifyFeed*>(SubscriptionAccess::source(consumer));
+  if (!feed) return Error{Errc::bad_config, "the subscription is no result of Queue::notify"};
+  feed->set_limits(at_once, count);
+  return {};
 }
 
 Result<Lease> Queue::lease(std::string_view id) const {

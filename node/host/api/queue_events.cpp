@@ -12,7 +12,10 @@ namespace boato {
 namespace {
 
 // A message travels inside other events and frames, which must stay within the limit of the wire format.
-constexpr std::size_t message_bytes_limit = wire::payload_bytes_limit - (std::size_t{256} << 10);
+// Only an oversize message goes beyond the limit of release 0.2.0.
+constexpr std::size_t carrier_bytes = std::size_t{256} << 10;
+constexpr std::size_t message_bytes_limit = wire::payload_setting_max - carrier_bytes;
+constexpr std::size_t oversize_bytes_limit = wire::payload_bytes_limit - carrier_bytes;
 constexpr std::size_t message_key_bytes_max = 255;
 constexpr std::size_t lease_digits = 16;
 
@@ -20,8 +23,10 @@ constexpr std::size_t lease_digits = 16;
 
 Error empty_queue() { return {Errc::closed, "this queue handle is empty"}; }
 
-Result<void> check_message(const QueueHandle& queue, Bytes payload, const PublishOptions& options) {
-  const std::size_t most = std::min(queue.peer().payload_max, message_bytes_limit);
+Result<void> check_message(const QueueHandle& queue, Bytes payload, const PublishOptions& options,
+                           bool oversize) {
+  const std::size_t most =
+      oversize ? oversize_bytes_limit : std::min(queue.peer().payload_max, message_bytes_limit);
   if (payload.size() > most)
     return Error{Errc::too_large, "the payload has " + std::to_string(payload.size()) + " bytes, at most " +
                                       std::to_string(most) + " are allowed (limits.payload_max)"};
@@ -38,8 +43,9 @@ Result<void> check_message(const QueueHandle& queue, Bytes payload, const Publis
   return {};
 }
 
-Result<queue::Buffer> encode_message(const QueueHandle& queue, Bytes payload, const PublishOptions& options) {
-  if (const auto checked = check_message(queue, payload, options); !checked) return checked.error();
+Result<queue::Buffer> encode_message(const QueueHandle& queue, Bytes payload, const PublishOptions& options,
+                                     bool oversize) {
+  if (const auto checked = check_message(queue, payload, options, oversize); !checked) return checked.error();
   queue::Buffer attributes(options.attributes.empty() ? 0 : wire::attribute_bytes_max);
   std::array<std::byte, wire::content_type_bytes_max + message_key_bytes_max + 16> ext{};
   const auto attributes_size = wire::encode_attributes(options.attributes, attributes);

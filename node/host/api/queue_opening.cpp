@@ -48,6 +48,12 @@ Result<void> check_queue_options(std::string_view name, QueueOptions& options) {
   if (options.discard && !options.dead_letter.empty())
     return Error{Errc::bad_config,
                  "a queue cannot both discard its dead messages and have a dead-letter queue"};
+  if (options.keyed && (!options.priority.empty() || options.drop_oldest))
+    return Error{Errc::bad_config,
+                 "a keyed queue keeps its order, so it can have no priorities and drop no messages"};
+  if (options.drop_oldest && options.depth_max == 0 && options.bytes_max == 0)
+    return Error{Errc::bad_config,
+                 "a queue that drops its oldest messages needs a limit on its depth or its bytes"};
   if (!options.dead_letter.empty())
     if (auto valid = check_queue_name(options.dead_letter); !valid) return valid;
   if (options.pattern.empty() && (!options.where.empty() || options.from.kind() != Start::Kind::now))
@@ -103,6 +109,14 @@ Error queue_conflict(const QueueInfo& existing, const QueueOptions& declared) {
   compare(&QueueOptions::pattern, "binding " + or_none(has.pattern));
   compare(&QueueOptions::where, "predicate " + or_none(has.where));
   compare(&QueueOptions::keyed, has.keyed ? "order by key" : "no order by key");
+  compare(&QueueOptions::priority, "priority attribute " + or_none(has.priority));
+  if (!has.priority.empty())
+    compare(&QueueOptions::priority_max, "highest priority " + std::to_string(has.priority_max));
+  compare(&QueueOptions::single_consumer,
+          has.single_consumer ? "a single active consumer" : "any number of consumers");
+  compare(&QueueOptions::bytes_max, "byte limit " + std::to_string(has.bytes_max));
+  compare(&QueueOptions::drop_oldest,
+          has.drop_oldest ? "the oldest message dropped when full" : "puts refused when full");
   if (!declared.place.empty()) compare(&QueueOptions::place, "placement " + or_none(has.place));
   return {Errc::conflict, "the queue " + existing.name + " exists with " +
                               (differences.empty() ? "another start position" : differences)};
@@ -194,7 +208,7 @@ ApiCall<Queue> queue_call(PeerCommon& peer, std::string name, std::optional<Queu
     if (const auto valid = check_queue_options(name, *options); !valid) co_return valid.error();
   if (const auto allowed = peer.rights.check(Right::publish, queue::topic_of(name)); !allowed)
     co_return allowed.error();
-  const Duration patience = options ? Duration{0} : unknown_after;
+  const Duration patience = options || within < unknown_after ? Duration{0} : unknown_after;
   const auto existing = co_await find_queue(peer, name, patience, within);
   if (!existing && !options) co_return existing.error();
   if (!existing) {

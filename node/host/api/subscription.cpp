@@ -12,6 +12,8 @@ Subscription SubscriptionAccess::make(std::shared_ptr<ItemSource> source) {
   return subscription;
 }
 
+ItemSource* SubscriptionAccess::source(const Subscription& subscription) { return subscription.state_.get(); }
+
 SubscriptionState& SubscriptionAccess::state(const Subscription& subscription) {
   return dynamic_cast<SubscriptionState&>(*subscription.state_);
 }

@@ -316,7 +316,7 @@ Result<Settings> read_settings(Options& options) {
 
   if (options.memory_max < std::size_t{16} << 20)
     return Error{Errc::bad_config, "memory_max must be at least 16 MiB"};
-  if (settings.core.payload_max > wire::payload_bytes_limit)
+  if (settings.core.payload_max > wire::payload_setting_max)
     return Error{Errc::bad_config, "limits.payload_max must be at most 16MiB"};
   if (auto checked = check_positive(settings); !checked) return checked.error();
   if (auto checked = check_paths(options); !checked) return checked.error();

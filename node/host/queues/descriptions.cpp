@@ -40,7 +40,9 @@ Contract contract_of(const QueueOptions& options) {
   Contract contract =
       queue::contract_of({options.lease, options.tries_max, options.depth_max, options.keyed,
                           options.discard ? std::string{queue::discarding_target} : options.dead_letter,
-                          options.pattern, options.where, kind->second, options.from.value()},
+                          options.pattern, options.where, kind->second, options.from.value(),
+                          options.priority, options.priority.empty() ? std::uint8_t{0} : options.priority_max,
+                          options.single_consumer, options.bytes_max, options.drop_oldest},
                          options.durability, options.replicas);
   contract.place = options.place;
   return contract;
@@ -70,6 +72,11 @@ std::optional<QueueInfo> describe_queue(const TopicRecord* record) {
                   std::string{placement_of(*record)}};
   info.options.discard = settings->dead_letter == queue::discarding_target;
   if (info.options.discard) info.options.dead_letter.clear();
+  info.options.priority = settings->priority;
+  if (!settings->priority.empty()) info.options.priority_max = settings->priority_max;
+  info.options.single_consumer = settings->single_consumer;
+  info.options.bytes_max = settings->bytes_max;
+  info.options.drop_oldest = settings->drop_oldest;
   info.replicas.assign(record->replicas.voters().begin(), record->replicas.voters().end());
   return info;
 }

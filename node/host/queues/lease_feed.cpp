@@ -123,10 +123,15 @@ void LeaseFeed::run_handler() {
   publish_change(lock);
 }
 
+void NotifyFeed::set_limits(std::uint32_t at_once, std::optional<std::uint64_t> count) {
+  const Lock lock{mutex_};
+  at_once_ = at_once;
+  count_ = count.value_or(UINT64_MAX);
+  queue_->poke();
+}
+
 std::uint64_t NotifyFeed::room() const {
-  const std::uint64_t room =
-      options_.at_once - std::min<std::uint64_t>(options_.at_once, open_leases_->load());
-  return options_.count == 0 ? room : std::min(room, options_.count - taken_);
+  return std::min(at_once_ - std::min(at_once_, open_leases_->load()), count_ - std::min(count_, taken_));
 }
 
 void NotifyFeed::hand_out(Entry entry) {
@@ -134,15 +139,15 @@ void NotifyFeed::hand_out(Entry entry) {
     QueueAccess::hand_out(*lease);
     return handler_(std::move(*lease));
   }
-  if (!options_.on_status) return;
+  if (!on_status_) return;
   const Item* item = std::get_if<Item>(&entry);
-  if (const auto* status = std::get_if<Status>(item)) options_.on_status(*status);
+  if (const auto* status = std::get_if<Status>(item)) on_status_(*status);
   if (const auto* gap = std::get_if<Gap>(item); gap && gap->between) {
     Status loss;
     loss.kind = Status::Kind::topic_refused;
     loss.topic = gap->topic;
     loss.detail = "a majority of the queue's replicas lost its state: messages may be missing, or come again";
-    options_.on_status(loss);
+    on_status_(loss);
   }
 }
 

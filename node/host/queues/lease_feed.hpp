@@ -68,14 +68,21 @@ class NotifyFeed final : public LeaseFeed {
  public:
   NotifyFeed(const std::shared_ptr<QueueHandle>& queue, std::function<void(Lease)> handler,
              NotifyOptions options)
-      : LeaseFeed{queue, *queue->name(), true}, handler_{std::move(handler)}, options_{std::move(options)} {}
+      : LeaseFeed{queue, *queue->name(), true},
+        handler_{std::move(handler)},
+        on_status_{std::move(options.on_status)},
+        at_once_{options.at_once},
+        count_{options.count == 0 ? UINT64_MAX : options.count} {}
+
+  void set_limits(std::uint32_t at_once, std::optional<std::uint64_t> count);
 
  private:
   [[nodiscard]] std::uint64_t room() const override;
   void hand_out(Entry entry) override;
 
   const std::function<void(Lease)> handler_;
-  const NotifyOptions options_;
+  const std::function<void(const Status&)> on_status_;
+  std::uint64_t at_once_, count_;  // guarded by mutex_
 };
 
 }  // namespace boato

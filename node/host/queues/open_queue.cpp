@@ -32,6 +32,9 @@ Result<void> result_of(queue::Verdict verdict) {
 }
 
 VerdictBook::Exception exception_for(const queue::Outcome& outcome, const QueueHandle& queue) {
+  if (outcome.kind == queue::Outcome::Kind::full && queue.options().bytes_max > 0)
+    return Error{Errc::queue_full,
+                 "the queue " + *queue.name() + " has reached its limit of bytes or messages"};
   if (outcome.kind == queue::Outcome::Kind::full)
     return Error{Errc::queue_full, "the queue " + *queue.name() + " has reached its depth limit of " +
                                        std::to_string(queue.options().depth_max) + " messages"};
@@ -54,6 +57,7 @@ void OpenQueue::run(Time now, queue::Client& client) {
   answer_infos(now, client);
   if (!takers_.empty()) tell_takers(now, client);
   client.set_demand(share_grants(client));
+  client.set_in_line(handle_->options().single_consumer && !takers_.empty());
 }
 
 queue::Ticket OpenQueue::remember(Lease::Done done) {
@@ -164,11 +168,16 @@ std::uint64_t OpenQueue::share_grants(queue::Client& client) {
   demands_.clear();
   std::uint64_t wanted = 0;
   std::erase_if(takers_, [&](const auto& taker) {
-    const std::optional<std::uint64_t> demand = taker->demand();
+    std::optional<std::uint64_t> demand = taker->demand();
+    if (handle_->options().single_consumer) {
+      if (demands_.empty()) handing_over_ = !demand || (handing_over_ && client.figures().leased > 0);
+      if (demand && (handing_over_ || !demands_.empty())) demand = 0;
+    }
     if (demand) demands_.push_back(*demand);
     wanted += demand.value_or(0);
     return !demand;
   });
+  if (takers_.empty()) handing_over_ = false;
   std::vector<queue::Client::Delivered>& grants = client.output().grants;
   if (grants.empty()) return wanted;
   std::vector<std::vector<Lease>> shares(takers_.size());

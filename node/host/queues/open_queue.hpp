@@ -43,6 +43,8 @@ class OpenQueue {
   QueueNews news_;
   std::uint64_t generation_ = 0;                   // of the log, when it was last looked at
   std::shared_ptr<const std::string> last_topic_;  // of a forwarded message
+  // The single active taker has ended, and the next one waits until its leases are settled.
+  bool handing_over_ = false;
 };
 
 }  // namespace boato

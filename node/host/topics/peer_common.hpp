@@ -112,6 +112,7 @@ struct TopicAccess {
 
 struct SubscriptionAccess {
   static Subscription make(std::shared_ptr<ItemSource> source);
+  static ItemSource* source(const Subscription& subscription);
   // Only for a subscription to topics, without a consumer group.
   static SubscriptionState& state(const Subscription& subscription);
 };

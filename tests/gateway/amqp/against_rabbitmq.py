@@ -1,23 +1,26 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the tests of programs.py against three RabbitMQ nodes, which it starts. tools/check does not run it."""
+"""Runs the portable tests against three RabbitMQ nodes, which it starts. tools/check does not run it."""
 import os
 import sys
 import tempfile
 import unittest
 
-import programs
 from amqp_lab import HERE, AmqpTest
 
 sys.path.insert(0, os.path.join(HERE, "..", "..", "..", "tools", "bench"))
 from queue_clusters import RabbitMq  # noqa: E402
 
+PORTABLE = [f"programs.{name}" for name in ("Clients", "Extensions", "Exchanges", "SixUses", "Messages", "Topology")] + [
+    "version_1.Portable", "celery_application.Celery", "frameworks"]
+
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory(prefix="boato-rabbitmq-") as folder:
         rabbitmq = RabbitMq("", folder)
+        rabbitmq.plugins = "rabbitmq_amqp1_0"
         try:
             rabbitmq.start()
             AmqpTest.ports = rabbitmq.ports
-            unittest.main(programs, ["Clients", "SixUses", "Messages", "Topology"], verbosity=2)
+            unittest.main(None, PORTABLE, verbosity=2)
         finally:
             rabbitmq.close()

@@ -36,7 +36,7 @@ class Secured(AmqpTest):
             with self.assertRaisesRegex(pika.exceptions.ProbableAuthenticationError, "403"):
                 self.connect(0, login)
         with self.assertRaisesRegex(pika.exceptions.ProbableAccessDeniedError, "530"):
-            self.connect(0, virtual_host="other")
+            self.connect(0, ("reader", "books"), virtual_host="public")
 
     def test_tls_with_a_password_or_a_certificate(self):
         def channel(certificate=None, **options):
@@ -102,7 +102,7 @@ class Secured(AmqpTest):
         self.raw().socket.sendall(header(0, b"\x20\0" + nested(8)))
         until(lambda: self.depth(bystander, self.name) == 1, "the message with eight levels")
         stranger = self.raw(login=None)
-        stranger.socket.sendall(b"AMQP\0\1\0\0")
+        stranger.socket.sendall(b"AMQP\1\1\0\x0a")
         self.assertEqual(stranger.input.read(), b"AMQP\0\0\x09\x01")
         early = self.raw(login=None)
         early.socket.sendall(b"AMQP\0\0\x09\x01")

@@ -104,6 +104,63 @@ class Extensions(AmqpTest):
             server.queue_declare(self.name)
 
 
+class Exchanges(AmqpTest):
+    def bound_queue(self, channel, exchange, kind="fanout", key="", **arguments):
+        channel.exchange_declare(exchange, kind, arguments=arguments)
+        channel.queue_declare(exchange)
+        channel.queue_bind(exchange, exchange, key)
+        return exchange
+
+    def test_bindings_between_exchanges_may_form_a_ring(self):
+        admin, sender = self.channel(0), self.channel(1)
+        first, second = (self.bound_queue(admin, f"{self.name}{number}") for number in (1, 2))
+        admin.exchange_bind(second, first)
+        admin.exchange_bind(first, second)
+        sender.basic_publish(first, "", "both")
+        admin.exchange_unbind(second, first)
+        sender.basic_publish(first, "", "one")
+        self.assertEqual((self.drain(admin, first), self.drain(admin, second)), ([b"both", b"one"], [b"both"]))
+
+    def test_alternate_exchange(self):
+        channel = self.channel(0)
+        spare = self.bound_queue(channel, f"{self.name}-spare")
+        self.bound_queue(channel, self.name, "direct", "known", **{"alternate-exchange": spare})
+        for key in ("known", "unknown"):
+            self.channel(1).basic_publish(self.name, key, key, mandatory=True)
+        self.assertEqual((self.drain(channel, self.name), self.drain(channel, spare)), ([b"known"], [b"unknown"]))
+
+    def test_named_dead_letter_exchange(self):
+        channel = self.channel(0)
+        letters = self.listen(channel, self.bound_queue(channel, self.name, "topic", "#"), auto_ack=True)
+        for exclusive in (False, True):
+            queue = channel.queue_declare(f"{self.name} #{exclusive}", exclusive=exclusive, arguments={
+                "x-dead-letter-exchange": self.name, "x-max-length": 1}).method.queue
+            for body, expiration in (("maxlen", None), ("rejected", None), ("expired", "20")):
+                channel.basic_publish("", queue, body, BasicProperties(expiration=expiration))
+                if body == "rejected":
+                    self.wait(lambda: letters, channel)
+                    channel.basic_reject(channel.basic_get(queue)[0].delivery_tag, requeue=False)
+            self.wait(lambda: len(letters) == 3, channel)
+            for method, properties, body in letters:
+                death, = properties.headers["x-death"]
+                self.assertEqual((method.exchange, method.routing_key, death["queue"], death["reason"]),
+                                 (self.name, queue, queue, body.decode()))
+            letters.clear()
+
+    def test_a_chain_of_delay_queues_keeps_the_order(self):
+        channel = self.channel(0)
+        first, second, last = (f"{self.name}{number}" for number in range(3))
+        channel.queue_declare(first, durable=True, arguments=dead_letters_to(second, message_ttl=50))
+        channel.queue_declare(second, durable=True, arguments=dead_letters_to(last, message_ttl=50))
+        channel.queue_declare(last, durable=True)
+        got, sent = self.listen(channel, last), [b"%d" % number for number in range(10)]
+        for body in sent:
+            channel.basic_publish("", first, body)
+        self.wait(lambda: len(got) == len(sent), channel)
+        self.assertEqual(bodies(got), sent)
+        self.assertEqual([death["queue"] for death in got[0][1].headers["x-death"]], [second, first])
+
+
 class SixUses(AmqpTest):
     def subscriber(self, node, exchange, kind, *keys, arguments=None):
         channel = self.channel(node)
@@ -286,6 +343,74 @@ class Messages(AmqpTest):
             self.assertRaises(pika.exceptions.NackError, sender.basic_publish, "", queue, "c")
             self.assertEqual(self.drain(reader, queue), [b"a", b"b"])
 
+    def test_length_limits_drop_the_oldest(self):
+        for name, limit in (("x-max-length", 2), ("x-max-length-bytes", 9)):
+            self.name += "+"
+            for sender, reader, queue in self.both_kinds({name: limit}):
+                sender.basic_publish("", queue, "held")
+                reader.basic_get(queue)
+                for body in ("aaaa", "bbbb", "cccc"):
+                    sender.basic_publish("", queue, body)
+                self.assertEqual(self.drain(reader, queue), [b"bbbb", b"cccc"])
+
+    def test_priorities(self):
+        for sender, reader, queue in self.both_kinds({"x-max-priority": 5}):
+            for body, priority in (("none", None), ("low", 1), ("high", 5), ("above", 9), ("low too", 1)):
+                sender.basic_publish("", queue, body, BasicProperties(priority=priority))
+            self.assertEqual(self.drain(reader, queue), [b"high", b"above", b"low", b"low too", b"none"])
+
+    def test_single_active_consumer(self):
+        sender, *readers = (self.channel(node) for node in (0, 1, 1, 2))
+        sender.queue_declare(self.name, arguments={"x-single-active-consumer": True})
+        got = []
+        for turn, reader in enumerate(readers):
+            reader.basic_qos(prefetch_count=2)
+            got.append(self.listen(reader, self.name))
+            sender.basic_publish("", self.name, b"%d" % turn)
+            self.wait(lambda: got[0], readers[0])
+        for turn, reader in enumerate(readers):
+            self.wait(lambda: len(got[turn]) == 2, *readers[turn:])
+            self.assertEqual([bodies(each) for each in got[turn:]], [[b"0", b"1"]] + [[]] * (2 - turn))
+            reader.close()
+
+    def test_delivery_count(self):
+        channel = self.channel(0)
+        channel.queue_declare(self.name, durable=True, arguments={"x-queue-type": "quorum"})
+        got = self.listen(channel, self.name)
+        channel.basic_publish("", self.name, "job")
+        for tries in (1, 2, 3):
+            self.wait(lambda: len(got) == tries, channel)
+            channel.basic_nack(tries) if tries < 3 else channel.basic_ack(tries)
+        self.assertEqual([properties.headers["x-delivery-count"] for _, properties, _ in got[1:]], [1, 2])
+
+    def test_a_body_of_16_mib(self):
+        body, morgue = os.urandom(16 << 20), self.channel(2)
+        morgue.queue_declare(self.name)
+        for sender, reader, queue in self.both_kinds(dead_letters_to(self.name)):
+            sender.basic_publish("", queue, body, BasicProperties(expiration="1", headers={"nested": {}}))
+            self.assertTrue(until(lambda: morgue.basic_get(self.name, auto_ack=True)[2], "the dead letter") == body)
+
+    def test_no_prefetch_means_no_limit(self):
+        sender, reader = self.connect(0).channel(), self.channel(1)
+        sender.queue_declare(self.name)
+        got = self.listen(reader, self.name)
+        for _ in range(2500):
+            sender.basic_publish("", self.name, b"")
+        self.wait(lambda: len(got) == 2500, reader)
+
+    def test_a_full_channel_leaves_messages_to_others(self):
+        full, other = self.channel(0), self.channel(1)
+        queues = [f"{self.name}{number}" for number in range(3)]
+        for queue in queues:
+            other.queue_declare(queue)
+        full.basic_qos(prefetch_count=1, global_qos=True)
+        held = [self.listen(full, queue) for queue in queues]
+        for queue in queues:
+            other.basic_publish("", queue, queue)
+        self.wait(lambda: any(held), full)
+        rest = [self.listen(other, queue) for queue in queues]
+        self.wait(lambda: sum(map(len, rest)) == 2, other)
+
     def test_dead_letters(self):
         morgue = self.channel(2)
         morgue.queue_declare("dead")
@@ -374,6 +499,28 @@ class Topology(AmqpTest):
         with self.refused(404):
             self.channel(2).exchange_declare(self.name, passive=True)
 
+    def test_an_unused_queue_expires(self):
+        channel, used = self.channel(0), f"{self.name}-used"
+        channel.queue_declare(used, arguments={"x-expires": 3000})
+        self.listen(channel, used)
+        channel.exchange_declare(self.name, "fanout")
+        channel.queue_declare(self.name, arguments={"x-expires": 4000})
+        channel.queue_bind(self.name, self.name)
+
+        def is_unroutable():
+            with contextlib.suppress(pika.exceptions.UnroutableError):
+                return channel.basic_publish(self.name, "", "a publish is no use", mandatory=True)
+            return True
+        until(is_unroutable, "the queue expires")
+        self.assertEqual((self.exists(self.name), self.exists(used)), (False, True))
+
+    def test_any_name(self):
+        names = ["Outer+Inner", "Outer%2BInner", "#1", "//x/", "+" * 254 + "a", "+" * 254 + "b"]
+        for name in names:
+            self.channel(0).queue_declare(name)
+            self.channel(1).basic_publish("", name, name)
+        self.assertEqual([self.drain(self.channel(2), name) for name in names], [[name.encode()] for name in names])
+
     def test_exclusive_consumer(self):
         owner = self.channel(0)
         owner.queue_declare(self.name)
@@ -455,10 +602,8 @@ class Differences(AmqpTest):
     def test_what_is_not_offered_is_refused(self):
         def declare(arguments, name=self.name):
             return lambda channel: channel.queue_declare(name, arguments=arguments)
-        for code, call in ((540, lambda c: c.tx_select()), (540, lambda c: c.exchange_bind("amq.topic", "amq.direct")),
-                           (540, declare({"x-max-priority": 3})), (406, declare({"x-expires": 1000})),
-                           (406, declare({"x-dead-letter-exchange": "amq.direct"})), (406, declare({}, "a#b")),
-                           (406, lambda c: c.exchange_declare(self.name, arguments={"alternate-exchange": "a"}))):
+        for code, call in ((540, lambda c: c.tx_select()), (406, declare({"x-queue-type": "stream"})),
+                           (406, declare({"x-overflow": "reject-publish-dlx"}))):
             with self.refused(code):
                 call(self.channel(0))
 
@@ -473,6 +618,20 @@ class Differences(AmqpTest):
             self.assertEqual(body, b"still served")
             self.assertIsInstance(client.call(spec.Basic.Cancel(delivery.consumer_tag)), spec.Basic.CancelOk)
             self.assertIsInstance(client.read(), spec.Basic.ConsumeOk)
+
+    def test_virtual_hosts_need_no_creation_and_do_not_meet(self):
+        hosts = ("/", "shop", "/shop")
+        for host in hosts:
+            channel = self.channel(0, virtual_host=host)
+            channel.queue_declare(self.name)
+            channel.queue_bind(self.name, "amq.direct", self.name)
+        for host in hosts:
+            for exchange in ("", "amq.direct"):
+                self.channel(1, virtual_host=host).basic_publish(exchange, self.name, host)
+        with self.refused(404):
+            self.channel(2).basic_get(f"amq.vhost/shop/{self.name}")
+        for host in hosts:
+            self.assertEqual(self.drain(self.channel(2, virtual_host=host), self.name), [host.encode()] * 2)
 
     def test_delivery_limit(self):
         channel = self.channel(0)
