@@ -139,10 +139,10 @@ void Settling::on_deadline(Time now, Effects& fx) {
     }
   }
   if (resent > Seq{}) fx.tell({TopicNotice::Kind::resent, tag_, {}, resent.raw(), {}});
-  for (std::size_t i = settled_; i < own_.size(); ++i) {
+  // All events share their rounds. With a deadline each, a round would end behind its first event.
+  for (std::size_t i = settled_; i < own_.size(); ++i)
     if (now - own_[i].pushed >= config_.push_after) own_[i].pushed = now;
-    due_ = std::min(due_, own_[i].pushed + config_.push_after);
-  }
+  if (settled_ < own_.size()) due_ = now + config_.push_after;
 }
 
 void Settling::check_invariants() const {

@@ -56,6 +56,22 @@ class Settles : public ::testing::Test, protected lab::ReplicaLab {
 
 using Told = std::vector<std::pair<std::uint64_t, std::uint32_t>>;
 
+TEST_F(Settles, EventsOfDifferentAgesAreSentAgainTogether) {
+  link(2);
+  for (std::uint64_t seq = 1; seq <= 5; ++seq) {
+    publish(seq);
+    now += config.push_after / 10;
+  }
+
+  for (int round = 0; round < 2; ++round) {
+    now = settling.next_deadline();
+    settling.on_deadline(now, fx);
+    receipts();
+  }
+
+  EXPECT_EQ(pushed.size(), 5U);
+}
+
 // It would number on from there, and the others never get a number.
 TEST_F(Settles, WhatIsNotDecidedYetIsNotPastForAReplicaThatIsLate) {
   settling.set_in_memory();
