@@ -89,7 +89,7 @@ constexpr ConfigKey keys[] = {
     {"kafka.retain_for", Kind::duration, "7d", false, "retention of the topics that the gateway creates"},
 
     {"amqp.listen", Kind::text, "", false,
-     "address for AMQP 0-9-1 clients; a port alone means loopback; empty: disabled"},
+     "address for AMQP clients; a port alone means loopback; empty: disabled"},
     {"amqp.tls_listen", Kind::text, "", false, "the same with TLS"},
     {"amqp.connections_max", Kind::count, "10000", false, "maximum number of client connections"},
     {"amqp.heartbeat", Kind::duration, "60s", false, "heartbeat interval that is offered to clients"},

@@ -21,6 +21,6 @@ if __name__ == "__main__":
         try:
             rabbitmq.start()
             AmqpTest.ports = rabbitmq.ports
-            unittest.main(None, PORTABLE, verbosity=2)
+            unittest.main(None, argv=[sys.argv[0], *(sys.argv[1:] or PORTABLE)], verbosity=2)
         finally:
             rabbitmq.close()
