@@ -15,10 +15,12 @@ set(host_sources
   host/api/administration.cpp
   host/api/nodes.cpp
   host/api/aiming.cpp
+  host/api/compactor.cpp
   host/api/control_frames.cpp
   host/api/event.cpp
   host/api/group.cpp
   host/api/history_scan.cpp
+  host/api/key_value.cpp
   host/api/lease.cpp
   host/api/log_reads.cpp
   host/api/lookup.cpp
@@ -61,6 +63,8 @@ set(host_sources
   host/config/secrets.cpp
   host/config/settings.cpp
   host/delivery/backlog.cpp
+  host/delivery/compacted_history.cpp
+  host/delivery/compacted_part.cpp
   host/delivery/delivery_thread.cpp
   host/delivery/event_causes.cpp
   host/delivery/event_filter.cpp
@@ -187,6 +191,7 @@ set(control_sources
   server/group_requests.cpp
   server/health_requests.cpp
   server/hub.cpp
+  server/key_value_requests.cpp
   server/node_requests.cpp
   server/node_status.cpp
   server/partitions.cpp
@@ -219,6 +224,7 @@ set(program_sources
   cli/job_pool.cpp
   cli/messaging.cpp
   cli/messaging_options.cpp
+  cli/key_value_options.cpp
   cli/late_addresses.cpp
   cli/network_check.cpp
   cli/overlay_text.cpp
@@ -236,6 +242,7 @@ set(program_sources
   commands/group_command.cpp
   commands/health_command.cpp
   commands/key_command.cpp
+  commands/key_value_command.cpp
   commands/leave_command.cpp
   commands/look_commands.cpp
   commands/node_command.cpp

@@ -155,6 +155,7 @@ target_sources(boato PRIVATE
   sequencer/log_receiver.cpp
   sequencer/log_sender.cpp
   sequencer/order_log.cpp
+  sequencer/producer_table.cpp
   sequencer/order_voter.cpp
   sequencer/progress_tracker.cpp
   sequencer/stall_handler.cpp

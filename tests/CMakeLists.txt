@@ -118,6 +118,7 @@ if(BOATO_BUILD_TESTS)
     sequencer/hostile_test.cpp
     sequencer/judge.cpp
     sequencer/loss_schedules.cpp
+    sequencer/group_test.cpp
     sequencer/order_voter_test.cpp
     sequencer/overtaken.cpp
     sequencer/pace_schedules.cpp
@@ -316,6 +317,7 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(ordered cli cli/ordered.py)
     boato_script_test(ordered_disk cli cli/ordered_disk.py)
     boato_script_test(logs cli cli/logs.py)
+    boato_script_test(compaction cli cli/compaction.py)
     boato_script_test(uniform cli cli/uniform.py)
     boato_script_test(filters cli cli/filters.py)
     boato_script_test(routing cli cli/routing.py)

@@ -128,8 +128,8 @@ void boato_topic_free(boato_topic* topic);
 int boato_publish(boato_topic* topic, const boato_message* message, int64_t timeout_ms,
                   boato_publication** publication);
 /* The options are to (a peer id), members (a predicate on the members' attributes), any (random, nearest or
- * least-loaded), expect (the number at which a totally ordered topic must be), and receipt (accepted, stored,
- * ordered or all). */
+ * least-loaded), expect (the number at which a totally ordered topic must be), receipt (accepted, stored,
+ * ordered or all), and producer with sequence (a duplicate is dropped, and its receipt has the number 0). */
 int boato_publish_with(boato_topic* topic, const boato_message* message, boato_options options,
                        int64_t timeout_ms, boato_publication** publication);
 /* Publishes a payload without metadata. It does not wait for room, and fails with BOATO_WOULD_BLOCK instead. */

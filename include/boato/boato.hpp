@@ -5,9 +5,11 @@
 #include <boato/access.hpp>
 #include <boato/admin.hpp>
 #include <boato/backup.hpp>
+#include <boato/compaction.hpp>
 #include <boato/completion.hpp>
 #include <boato/event.hpp>
 #include <boato/group.hpp>
+#include <boato/key_value.hpp>
 #include <boato/machine.hpp>
 #include <boato/network.hpp>
 #include <boato/nodes.hpp>

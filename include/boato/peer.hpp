@@ -284,6 +284,8 @@ class Peer {
   // Every topic this peer has heard of.
   [[nodiscard]] std::vector<TopicInfo> topics() const;
   void topics_async(Completion<std::vector<TopicInfo>> done) const;
+  // Only those of these names that this peer knows.
+  void describe_async(std::vector<std::string> names, Completion<std::vector<TopicInfo>> done) const;
 
   // pattern: a name, or with `+` (one level) and `#` (the rest). A peer's own events come too. Each topic
   // keeps its own order. Poll style: take items with Subscription::poll. Errors: bad_name, not_allowed,
@@ -333,7 +335,8 @@ class Peer {
   void forget_async(std::string_view topic, std::string_view durable, Duration within, Completion<void> done);
 
   // Opens a work queue. With options, it creates the queue unless it exists. Errors: no_such (no options, and
-  // the name stays unknown for a second), conflict, bad_name, bad_config, bad_predicate, no_quorum, timeout.
+  // the name stays unknown for a second, or for one round of questions if `within` is shorter), conflict,
+  // bad_name, bad_config, bad_predicate, no_quorum, timeout.
   Result<Queue> queue(std::string_view name, std::optional<QueueOptions> options = {},
                       Duration within = std::chrono::seconds{10});
   void queue_async(std::string_view name, std::optional<QueueOptions> options, Duration within,

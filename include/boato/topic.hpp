@@ -24,11 +24,11 @@ enum class ReceiptLevel : std::uint8_t { by_contract, accepted, stored, ordered,
 struct Receipt {
   EventId id;
   ReceiptLevel reached{};  // accepted: this peer holds it; stored: so many others hold it as were asked for
-  std::uint32_t stored_by = 0;       // other peers that have confirmed that they hold it
-  std::uint64_t number = 0;          // ordered: committed at this place for ever
-  std::uint64_t generation = 0;      // for diagnosis: which founding of the topic
-  std::uint64_t lsn = 0;             // for diagnosis: which place in the domain's log
-  bool duplicate = false;            // it got through only after this peer had sent it again
+  std::uint32_t stored_by = 0;   // other peers that have confirmed that they hold it
+  std::uint64_t number = 0;      // ordered: committed at this place for ever
+  std::uint64_t generation = 0;  // for diagnosis: which founding of the topic
+  std::uint64_t lsn = 0;         // for diagnosis: which place in the domain's log
+  bool duplicate = false;  // it got through only after this peer had sent it again; but see ProducerSequence
   std::optional<PeerId> taken_by{};  // Target::any: the member that the event went to in the end
 };
 
@@ -70,6 +70,17 @@ class Target {
 
 enum class OnMinority : std::uint8_t { refuse, wait };
 
+// Makes publishing idempotent in a totally ordered topic. The replicas remember the newest sequence of each
+// name, and commit an event only if its sequence is higher. Any other event is a duplicate: its receipt has
+// `duplicate` set and the number 0, and nobody gets the event. So after an unknown outcome, the same event
+// may be published again at any peer. A topic remembers the 4,096 names that it has seen last.
+struct ProducerSequence {
+  std::string name{};          // empty: no deduplication. One process at a time may use a name.
+  std::uint64_t sequence = 0;  // below 2^63; one for all events of a Topic::publish_all
+  std::uint32_t epoch =
+      0;  // A higher epoch starts the sequence anew, and makes all of lower ones duplicates.
+};
+
 // May be kept and reused: then publishing allocates nothing for the caller.
 struct PublishOptions {
   std::vector<Attribute> attributes{};
@@ -95,6 +106,7 @@ struct PublishOptions {
   // subscriber gets no gap. Later events of this peer in the topic wait behind it. A subscriber that is
   // declared dead holds nothing back. A guest must subscribe to the topic to know its subscribers.
   bool wait_for_slow = false;
+  ProducerSequence producer{};
 };
 
 // An event on its way. Dropping it forgets the receipt, not the event.
@@ -159,9 +171,9 @@ class Topic {
   // The same without waiting: would_block at once, and then nothing was accepted.
   Result<Publication> try_publish(Bytes payload, const PublishOptions& options = {});
 
-  // Publishes 1 to 256 events in a totally ordered topic. They get adjacent numbers, or none does. Together
-  // they may be as large as one payload. The publication, its receipt and `keep_from` are those of the last
-  // event. Errors: those of publish(); not_allowed also for `expect` and for a target.
+  // Publishes 1 to 65,536 events in a totally ordered topic. They get adjacent numbers, or none does.
+  // Together they must fit into limits.cache_bytes_max. The publication, its receipt and `keep_from` are
+  // those of the last event. Errors: those of publish(); not_allowed also for `expect` and for a target.
   Result<Publication> publish_all(std::span<const BatchEvent> events, const PublishOptions& options = {});
   // Unlike other completions, `done` runs inside the call unless the events have to wait for room.
   void publish_all_async(std::span<const BatchEvent> events, const PublishOptions& options,
@@ -179,6 +191,9 @@ class Topic {
                                          Duration within = std::chrono::seconds{5}) const;
   void bounds_async(std::optional<WallTime> time, Duration within, Completion<LogBounds> done) const;
 
+  // False while a storage node runs release 0.2.0 or an earlier one. PublishOptions::producer then fails with
+  // no_quorum, and publish_all() takes only 256 events, which together are as large as one payload.
+  [[nodiscard]] bool deduplicates() const;
   [[nodiscard]] const std::string& name() const;
   [[nodiscard]] const Contract& contract() const;
   // This peer's copy of the roster; O(members).

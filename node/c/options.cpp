@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/c/options.hpp"
 
+#include <boato/compaction.hpp>
+
 #include "node/util/default_retention.hpp"
 #include "node/util/printable.hpp"
 #include "node/util/start_text.hpp"
@@ -100,6 +102,9 @@ Result<Declaration> contract_options(boato_options given) {
   const bool aged = reader.has("retain_for"),
              limited = reader.has("retain_bytes") || reader.has("retain_count");
   Contract contract;
+  bool compact = false;
+  reader.read_word("compact", compact, {"false", "true"});
+  if (compact) contract.durability = Durability::disk;
   reader.read_word("reliability", contract.reliability, {"unreliable", "reliable", "uniform"});
   reader.read_word("order", contract.order, {"none", "fifo", "causal", "total", "total-causal"});
   reader.read_word("durability", contract.durability, {"memory", "disk"});
@@ -109,6 +114,7 @@ Result<Declaration> contract_options(boato_options given) {
   reader.read_number("retain_count", contract.retain_count);
   reader.read_number("min_replicas", contract.min_replicas);
   reader.read("place", contract.place);
+  if (compact) contract = compacted(contract);
   return reader.finish(Declaration{aged ? contract : without_default_age(contract, limited), contract});
 }
 
@@ -129,6 +135,10 @@ Result<PublishOptions> delivery_options(PublishOptions options, boato_options gi
     return from_text(text, id) ? std::optional{Target::peer(id)} : std::nullopt;
   });
   if (reader.has("expect")) reader.read("expect", options.expect.emplace(), parse_count);
+  if (reader.has("producer") != reader.has("sequence"))
+    return Error{Errc::bad_config, "the options producer and sequence need each other"};
+  reader.read("producer", options.producer.name);
+  reader.read("sequence", options.producer.sequence, parse_count);
   reader.read_word("receipt", options.receipt, {"contract", "accepted", "stored", "ordered", "all"});
   return reader.finish(std::move(options));
 }

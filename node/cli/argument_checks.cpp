@@ -28,7 +28,8 @@ Result<void> ArgumentParser::check_texts() const {
       {"the topic", args_.pub.topic},  {"the key", args_.pub.key},         {"the type", args_.pub.type},
       {"--to", args_.pub.to},          {"--durable", args_.sub.durable},   {"--group", args_.sub.group},
       {"the topic", args_.topic.name}, {"the cursor", args_.topic.cursor}, {"--from", args_.topic.survivor},
-      {"the domain", domain_},         {"the topic", args_.look.topic},    {"the topic", args_.trace.topic}};
+      {"the domain", domain_},         {"--producer", args_.pub.producer}, {"the topic", args_.look.topic},
+      {"the topic", args_.trace.topic}};
   for (const std::string& pattern : args_.sub.patterns) texts.emplace_back("the pattern", pattern);
   if (args_.topo.action == "tree")
     for (const std::string& topic : args_.topo.files) texts.emplace_back("the topic", topic);
@@ -96,6 +97,9 @@ Result<void> ArgumentParser::finish_pub() {
     return Error{Errc::bad_config,
                  "--receipt must be accepted, stored, ordered or all, not '" + printable(level) + "'"};
   }
+  if (given_empty("--producer", args_.pub.producer) ||
+      (!args_.pub.producer.empty() && args_.pub.sequence == 0))
+    return Error{Errc::bad_config, "--producer needs a name, and a --sequence of 1 or more"};
   if (args_.pub.expect && args_.pub.lines)
     return Error{Errc::bad_config, "--expect applies to one event and cannot be combined with --lines"};
   args_.pub.rate = rate_.empty() ? 0 : parse_number(rate_).value_or(-1);

@@ -5,6 +5,7 @@
 #include "node/cli/argument_parser.hpp"
 #include "node/cli/command_list.hpp"
 #include "node/cli/completion.hpp"
+#include "node/cli/key_value_options.hpp"
 #include "node/cli/literal_words.hpp"
 #include "node/format/item_json.hpp"
 #include "node/format/predicate_report.hpp"
@@ -85,6 +86,7 @@ ArgumentParser::ArgumentParser() {
   add_sub();
   add_topic();
   queue_.add_to(*command("queue"), [this](CLI::App* app) { join_option(app); });
+  add_key_value_actions(*command("kv"), args_, [this](CLI::App* app) { join_option(app); });
   add_messaging();
   add_looking();
   add_nodes();
@@ -168,6 +170,16 @@ void ArgumentParser::add_pub() {
   add_number(app, "--keep-from", args_.pub.keep_from,
              "delete the events below sequence number N; needs hold checkpoint")
       ->type_name("N");
+  CLI::Option* producer =
+      app->add_option("--producer", args_.pub.producer,
+                      "drop the events whose --sequence this name has reached before; needs total order")
+          ->type_name("NAME");
+  CLI::Option* sequence =
+      add_count<std::int64_t>(app, "--sequence", args_.pub.sequence,
+                              "the producer's number of the first event, from 1; --lines counts on")
+          ->type_name("N");
+  producer->needs(sequence);
+  sequence->needs(producer);
 }
 
 void ArgumentParser::add_sub() {
@@ -278,6 +290,9 @@ void ArgumentParser::add_topic() {
                    "none (default); cursors: retain events that a durable subscription has not read; "
                    "checkpoint: retain events until a checkpoint releases them (needs a total order)")
       ->type_name("H");
+  create->add_flag_callback(
+      "--compact", [this] { args_.topic.contract["compact"] = true; },
+      "retain only the newest event of each key; implies total order, and disk by default");
   add_count<std::uint32_t>(create, "--partitions", args_.topic.partitions,
                            "create NAME/0 to NAME/K-1; pub and sub then use NAME")
       ->type_name("K");
@@ -366,7 +381,8 @@ void ArgumentParser::add_tools() {
         ->required();
     sub->add_flag("--identity", args_.key.identity, "use the identity in the data folder FILE");
   }
-  key->add_subcommand("password", "read a password from stdin, and print its hash for gateway.users_file");
+  key->add_subcommand("password", "read a password from stdin, and print its hash for gateway.users_file")
+      ->add_flag("--scram", args_.key.scram, "also print the keys for Kafka's SCRAM-SHA-256 login");
   add_access_actions(*command("access"), args_.access, [this](CLI::App* app) { join_option(app); });
   CLI::App* init = command("init");
   CLI::App* invite = command("invite");

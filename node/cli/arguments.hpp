@@ -32,6 +32,8 @@ struct PubArguments {
   std::uint32_t copies = 0;
   std::optional<std::uint64_t> expect{};
   std::uint64_t keep_from = 0;
+  std::string producer{};
+  std::int64_t sequence = 0;  // of the first event
   std::uint32_t wait_subs = 0;
   Duration within = std::chrono::seconds{10};
   double rate = 0;  // events per second; 0 = as fast as it goes
@@ -72,6 +74,14 @@ struct QueueArguments {
   std::uint64_t count = 0, at_once = 1;
   std::string format = "%p\\n";
   bool ack = false, ready = false;
+};
+
+// `kv watch` also fills SubArguments.
+struct KeyValueArguments {
+  std::string action{}, topic{}, key{};
+  std::optional<std::string> value{};  // empty: it is on stdin
+  std::optional<std::uint64_t> expect{};
+  Duration within = std::chrono::seconds{10};
 };
 
 struct SetArguments {
@@ -115,7 +125,7 @@ struct TraceArguments {
 
 struct KeyArguments {
   std::string action{}, file{};
-  bool identity = false;
+  bool identity = false, scram = false;
 };
 
 struct AccessArguments {
@@ -174,6 +184,7 @@ struct Arguments {
   SubArguments sub{};
   TopicArguments topic{};
   QueueArguments queue{};
+  KeyValueArguments kv{};
   SetArguments set{};
   GroupArguments group{};
   RequestArguments request{};

@@ -49,6 +49,7 @@ constexpr CommandText texts[] = {
      "  boato topic ls\n"
      "  boato topic info orders\n"
      "  boato topic create readings --reliability unreliable --order none --retain 10m --retain 64MiB\n"
+     "  boato topic create prices --compact    retain the newest event of each key\n"
      "  boato topic update orders --retain 30d --replicas 5\n"
      "  boato topic recover orders --force     after the loss of a majority of the replicas\n"
      "  boato topic export orders orders.boato\n"
@@ -71,6 +72,14 @@ constexpr CommandText texts[] = {
      "settled,\n"
      "and gives it back when it ends. Exit codes: 4 the queue is full or the lease has ended, 5 no such "
      "queue."},
+    {"kv", "get, set and watch the keys of a compacted topic",
+     "  boato kv put settings colour blue            prints the new revision\n"
+     "  boato kv get settings colour\n"
+     "  boato kv put settings colour red --expect 1  only if its revision is 1\n"
+     "  boato kv rm settings colour\n"
+     "  boato kv watch settings\n\n"
+     "'put' and 'watch' create a missing topic. 'watch' prints revision, key, value, and 'true' for a\n"
+     "deletion, separated by tabs. Exit codes: 4 another revision, 5 no such key."},
     {"group", "create and join groups, and send to them",
      "  boato group create team\n"
      "  boato group join team &                print the messages, until 'leave' or 'destroy'\n"

@@ -14,6 +14,7 @@ Exit run_pub(const Arguments& arguments, const Config& config, Report& report);
 Exit run_sub(const Arguments& arguments, const Config& config, Report& report);
 Exit run_topic(const Arguments& arguments, const Config& config, Report& report);
 Exit run_queue(const Arguments& arguments, const Config& config, Report& report);
+Exit run_key_value(const Arguments& arguments, const Config& config, Report& report);
 Exit run_group(const Arguments& arguments, const Config& config, Report& report);
 Exit run_req(const Arguments& arguments, const Config& config, Report& report);
 Exit run_reply(const Arguments& arguments, const Config& config, Report& report);

@@ -29,7 +29,7 @@ class Publisher {
   Publisher(const PubArguments& pub, Client& client, Report& report)
       : pub_{pub}, client_{client}, report_{report}, progress_{report, "published"} {
     // Frames have no room for the details of a receipt.
-    if (pub.lines && pub.queue.is_null() && !report.json() && client.use_frames())
+    if (pub.lines && pub.queue.is_null() && pub.producer.empty() && !report.json() && client.use_frames())
       framed_ = to_line(fields());
   }
 
@@ -65,6 +65,7 @@ class Publisher {
   Progress progress_;
   PublishWindow window_{pub_.within};
   std::string framed_;  // the request of all frames; empty: the node gets lines
+  std::uint64_t sequence_ = static_cast<std::uint64_t>(pub_.sequence);
   Exit exit_ = Exit::done;
   bool stopped_ = false;
 };
@@ -107,6 +108,7 @@ void Publisher::send(std::int64_t id, std::string_view payload) {
   }
   Json request{{"id", id}, {"do", "pub"}};
   request.update(fields());
+  if (!pub_.producer.empty()) request.update(Json{{"producer", pub_.producer}, {"sequence", sequence_++}});
   // Control characters take six letters in JSON, so large texts go as base64 too.
   if (payload.size() <= part_bytes / 4) {
     put_payload(request, payload);
@@ -322,8 +324,11 @@ Exit run_pub(const Arguments& arguments, const Config& config, Report& report) {
   // Without a key, all events of this run go to one partition, so that they keep their order.
   const std::uint32_t partitions = pub.queue.is_null() ? count_partitions(**client, pub.topic) : 0;
   if (partitions > 0)
-    pub.topic = boato::partition(
-        pub.topic, pub.key.empty() ? std::to_string(std::random_device{}()) : pub.key, partitions);
+    pub.topic = boato::partition(pub.topic,
+                                 !pub.key.empty()        ? pub.key
+                                 : !pub.producer.empty() ? pub.producer
+                                                         : std::to_string(std::random_device{}()),
+                                 partitions);
   const bool needs_roster =
       pub.wait_subs > 0 || pub.wait_for_slow || !(pub.to.empty() && pub.any.empty() && pub.members.empty());
   if ((*client)->is_guest() && needs_roster) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/format/contract_json.hpp"
 
+#include <boato/compaction.hpp>
+
 #include "node/util/default_retention.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
@@ -74,6 +76,10 @@ Result<void> read_field(const std::string& field, const Json& json, Contract& co
   if (field == "sequencer") return read_word(json, field, sequencers, contract.sequencer);
   if (field == "hold") return read_word(json, field, hold_words, contract.hold);
   if (field == "note" || field == "note_b64") return read_note(json, field == "note_b64", contract.note);
+  if (field == "compact") {
+    if (json.is_boolean() || json == "true" || json == "false") return {};
+    return Error{Errc::bad_config, "compact must be true or false"};
+  }
   if (field == "place") {
     if (!json.is_string()) return Error{Errc::bad_config, "place needs a predicate, such as \"site = 'eu'\""};
     contract.place = json.get<std::string>();
@@ -127,6 +133,7 @@ Json to_json(const Contract& contract) {
             {"sequencer", word(sequencers, contract.sequencer)},
             {"domain", contract.domain},
             {"min_replicas", contract.min_replicas}};
+  if (is_compacted(contract)) json["compact"] = true;
   if (!contract.place.empty()) json["place"] = contract.place;
   if (!is_text(contract.note))
     json["note_b64"] = to_base64(contract.note);
@@ -141,7 +148,12 @@ Result<Contract> contract_from(const Json& fields, Contract start) {
     const auto read = read_field(field, json, start);
     if (!read) return read.error();
   }
-  return start;
+  if (const Json compact = fields.value("compact", Json{}); compact != true && compact != "true")
+    return start;
+  if (!start.domain.empty() && !fields.contains("hold"))
+    return Error{Errc::bad_config, "a topic in a domain cannot be compacted"};
+  if (!fields.contains("durability")) start.durability = Durability::disk;
+  return compacted(std::move(start));
 }
 
 Contract with_default_retention(Contract contract, const Json& fields) {
@@ -162,7 +174,10 @@ std::string in_words(const Contract& contract) {
     if (contract.retain_bytes > 0) text += ", retain " + size_text(contract.retain_bytes);
     if (contract.retain_count > 0) text += ", retain " + std::to_string(contract.retain_count) + " events";
   }
-  if (contract.hold != Hold::none) text.append(", hold ").append(word(hold_words, contract.hold));
+  if (is_compacted(contract))
+    text += ", compacted";
+  else if (contract.hold != Hold::none)
+    text.append(", hold ").append(word(hold_words, contract.hold));
   if (contract.sequencer == Sequencer::centralised) text += ", centralised";
   if (!contract.place.empty()) text += ", placed where " + printable(contract.place);
   if (!contract.domain.empty()) text += ", domain " + printable(contract.domain);

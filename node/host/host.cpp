@@ -8,6 +8,7 @@
 #include "node/host/inspect/health_metrics.hpp"
 #include "node/host/inspect/routing_metrics.hpp"
 #include "node/host/storage/nodes_file.hpp"
+#include "node/host/topics/older_replicas.hpp"
 #include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/fleet/node_register.hpp"
@@ -383,6 +384,8 @@ void Host::turn() {
   again_ = false;
   if (core_->next_deadline() <= now_) core_->on_deadline(now_);
   carry_out();
+  if (const std::size_t links = core_->links().size() + 1; std::exchange(links_seen_, links) != links)
+    common_->has_older_replicas = has_older_replicas(core_->nodes(), core_->links());
   route_direct();
   if (topics_->process_pending(now_)) carry_out();
   if (queues_->run(now_)) again_ = true;
@@ -479,6 +482,7 @@ void Host::tick() {
   state_log_->tick(now_);
   node_log_->tick(now_);
   reporter_->tick(now_);
+  links_seen_ = 0;
   common_->timings.stored.trim(now_);
   common_->timings.ordered.trim(now_);
   std::lock_guard lock{mutex_};

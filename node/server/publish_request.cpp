@@ -101,6 +101,7 @@ Result<std::unique_ptr<PublishRequest>> PublishRequest::parse(Hub& hub, const Js
       static_cast<std::uint32_t>(std::min<std::uint64_t>(number_in(request, "copies"), 1'000'000));
   if (request.contains("expect")) options.expect = number_in(request, "expect");
   options.keep_from = number_in(request, "keep_from");
+  options.producer = {text_in(request, "producer"), number_in(request, "sequence")};
   options.wait_for_slow = flag_in(request, "wait_for_slow");
   return parsed;
 }

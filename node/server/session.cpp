@@ -7,6 +7,7 @@
 #include "node/server/access_requests.hpp"
 #include "node/server/admin_requests.hpp"
 #include "node/server/health_requests.hpp"
+#include "node/server/key_value_requests.hpp"
 #include "node/server/node_requests.hpp"
 #include "node/server/node_status.hpp"
 #include "node/server/request_fields.hpp"
@@ -64,7 +65,8 @@ void Session::on_line(std::string_view line) {
                            "{\"id\":1,\"do\":\"status\"}"});
   }
   const auto checked = check_request(request);
-  if (const std::string verb = text_in(request, "do"); verb == "pub" || verb == "req" || verb == "reply")
+  if (const std::string verb = text_in(request, "do");
+      verb == "pub" || verb == "req" || verb == "reply" || verb == "kv")
     return on_pub(id, request, checked);
   if (!checked) return refuse(id, checked.error());
   on_request(id, request);
@@ -216,6 +218,10 @@ void Session::on_pub(Id id, const Json& request, const Result<void>& checked) {
   if (parts_.overrun())
     return refuse(0, Error{Errc::too_large, "a client can have 1024 unfinished payloads"});
   if (!payload) return;
+  if (text_in(request, "do") == "kv") {
+    const auto item = *payload ? answer_key_value_request(hub_.peer(), request, **payload) : payload->error();
+    return item ? answer(id, *item, true) : refuse(id, item.error());
+  }
   if (text_in(request, "do") != "pub") return replies_.on_payload(id, request, *payload);
   if (!*payload) audit_refusal(hub_.peer(), text_in(request, "topic"), payload->error());
   if (!*payload) return refuse(id, payload->error(), "refused");

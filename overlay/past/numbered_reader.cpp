@@ -114,7 +114,7 @@ void NumberedReader::on_floor(Time now, const LogFloor& floor) {
 void NumberedReader::skip_to_floor(Effects& fx) {
   const std::uint64_t floor = floor_.keep_from;
   if (next_ >= floor || generations_.upper_bound(floor_.generation) != generations_.end()) return;
-  if (begun_ || from_ > 1) tell_gap(floor - next_, GapReason::expired, fx);
+  if (tells_expired()) tell_gap(floor - next_, GapReason::expired, fx);
   while (!runs_.empty() && runs_.front().number < floor)
     pass(std::min<std::uint64_t>(runs_.front().count, floor - runs_.front().number));
   next_ = floor;
@@ -130,7 +130,7 @@ bool NumberedReader::find_next(Time now, Effects& fx) {
   // The beginning is not kept any more: the first that is known is the first there is, once enough have come
   // that none from below can follow.
   if (!begun_ && !whole_ && (read_ || runs_.size() >= context_.config.runs_max)) {
-    if (from_ > 1) tell_gap(missing, GapReason::expired, fx);
+    if (tells_expired()) tell_gap(missing, GapReason::expired, fx);
     next_ += missing;
     return true;
   }
@@ -258,7 +258,7 @@ bool NumberedReader::serve(Time now, TopicSlot slot, const StreamSet& streams, c
       skip_to_floor(fx);
       if (next_ != run.number) return true;
       const std::uint64_t count = std::min(run.last(), last).raw() - run.first.raw() + 1;
-      if (begun_ || from_ > 1) tell_gap(count, GapReason::expired, fx);
+      if (tells_expired()) tell_gap(count, GapReason::expired, fx);
       pass(count);
       return true;
     }

@@ -44,7 +44,8 @@ class NumberedReader {
     TopicTag tag;
     TopicId topic;
     Order order;
-    std::string where{};  // replicas may leave out what this predicate does not take; empty: nothing
+    std::string where{};     // replicas may leave out what this predicate does not take; empty: nothing
+    bool compacted = false;  // the owner needs a gap also for the numbers before the first retained one
   };
   // `from`: the first number that is wanted; 1: the first that is kept.
   NumberedReader(const Context& context, ReaderId id, std::uint64_t from)
@@ -106,6 +107,7 @@ class NumberedReader {
   using GivenAt = std::pair<StreamTag, Seq>;
 
   [[nodiscard]] bool knows_next() const { return !runs_.empty() && runs_.front().number <= next_; }
+  [[nodiscard]] bool tells_expired() const { return begun_ || from_ > 1 || context_.compacted; }
   void wake(Time at) { due_ = std::min(due_, at); }
   void name(const StreamKey& key, Seq floor);
   void take_run(NumberedRun run);

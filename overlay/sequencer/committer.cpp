@@ -56,7 +56,8 @@ void Committer::expose_run(std::uint64_t lsn) {
   if (entry.kind != EntryKind::run) return;
   const std::uint64_t number = log_.number_at(lsn);
   const auto count = static_cast<std::uint32_t>(log_.number_at(lsn + 1) - number);
-  runs_.push_back({generation_, lsn, number, entry.stream, entry.first, count});
+  const Seq first = count > 0 ? entry.first : Seq{entry.first.raw() + entry.count - 1};
+  runs_.push_back({generation_, lsn, number, entry.stream, first, count});
 }
 
 void Committer::consume(std::size_t count) {

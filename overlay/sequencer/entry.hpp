@@ -3,6 +3,7 @@
 #pragma once
 
 #include "overlay/stream/stream_key.hpp"
+#include "overlay/wire/event_group.hpp"
 #include "overlay/wire/order_messages.hpp"
 #include "overlay/wire/replica_set.hpp"
 
@@ -61,6 +62,7 @@ struct Entry {
   std::uint32_t count = 0;
   Seats seats{};              // of found and seats
   std::uint64_t only_as = 0;  // of a run of one event: it gets this number or none; 0: whichever is next
+  wire::EventGroup group{};   // of a run that is exactly this group
   bool operator==(const Entry&) const = default;
 };
 
@@ -72,6 +74,7 @@ struct OrderedRun {
   StreamKey stream;
   Seq first;
   std::uint32_t count = 0;  // 0: `first` wanted another number and has none; `number` goes to the next one
+  // A refused group is announced by its last event.
   bool operator==(const OrderedRun&) const = default;
 };
 

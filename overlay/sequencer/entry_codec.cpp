@@ -9,7 +9,7 @@
 namespace boato {
 namespace {
 
-constexpr std::uint8_t with_epoch = 4, with_stream = 8, with_condition = 16;
+constexpr std::uint8_t with_epoch = 4, with_stream = 8, with_condition = 16, with_group = 32;
 constexpr std::size_t seats_bytes_max = 10 + 10 + 1 + (1 + 32 + 10) * wire::voters_max;
 constexpr std::size_t entry_bytes_max = 1 + 21 + 42 + 30 + seats_bytes_max;
 
@@ -42,6 +42,14 @@ StreamKey read_stream(ByteReader& in) {
   in.array(key.publisher.raw);
   key.incarnation = Incarnation{in.varint()};
   return key;
+}
+void put(ByteWriter& out, const wire::ProducerMark& mark) {
+  out.be(mark.id);
+  out.varint(mark.epoch);
+  out.varint(mark.sequence);
+}
+wire::ProducerMark read_mark(ByteReader& in) {
+  return {in.be<std::uint64_t>(), static_cast<std::uint32_t>(in.varint()), in.varint()};
 }
 void put(ByteWriter& out, const Seats& seats) {
   out.varint(seats.generation);
@@ -87,7 +95,8 @@ void EntryWriter::add(const Entry& e) {
   const auto at = std::ranges::find(named_, e.stream);
   const bool stream = e.kind == EntryKind::run && at == named_.end();
   out.be(static_cast<std::uint8_t>(static_cast<std::uint8_t>(e.kind) | (epoch ? with_epoch : 0) |
-                                   (stream ? with_stream : 0) | (e.only_as != 0 ? with_condition : 0)));
+                                   (stream ? with_stream : 0) | (e.only_as != 0 ? with_condition : 0) |
+                                   (e.group.count != 0 ? with_group : 0)));
   if (epoch) put(out, epoch_ = e.epoch);
   if (e.kind == EntryKind::run) {
     if (stream) {
@@ -99,6 +108,7 @@ void EntryWriter::add(const Entry& e) {
     out.varint(e.first.raw());
     out.varint(e.count);
     if (e.only_as != 0) out.varint(e.only_as);
+    if (e.group.count != 0) put(out, e.group.producer);
   } else if (e.kind != EntryKind::start) {
     put(out, e.seats);
   }
@@ -112,11 +122,11 @@ bool EntryReader::read(Bytes packed) {
   Entry e;
   for (bool first = true; in.left() > 0; first = false) {
     const auto what = in.be<std::uint8_t>();
-    if (what >= 2 * with_condition || (first && (what & with_epoch) == 0)) return false;
+    if (what >= 2 * with_group || (first && (what & with_epoch) == 0)) return false;
     e.kind = static_cast<EntryKind>(what & 3);
     if ((what & with_epoch) != 0) e.epoch = read_epoch(in);
     if (e.epoch.voter >= places_max) return false;
-    e.stream = {}, e.first = {}, e.count = 0, e.seats = {}, e.only_as = 0;
+    e.stream = {}, e.first = {}, e.count = 0, e.seats = {}, e.only_as = 0, e.group = {};
     if (e.kind == EntryKind::run) {
       if ((what & with_stream) != 0) {
         named_.push_back(read_stream(in));
@@ -131,7 +141,8 @@ bool EntryReader::read(Bytes packed) {
       if (count > 0xffffffff) return false;
       e.count = static_cast<std::uint32_t>(count);
       if ((what & with_condition) != 0 && (e.only_as = in.varint()) == 0) return false;
-    } else if ((what & (with_stream | with_condition)) != 0) {
+      if ((what & with_group) != 0) e.group = {e.count, read_mark(in)};
+    } else if ((what & (with_stream | with_condition | with_group)) != 0) {
       return false;
     } else if (e.kind != EntryKind::start) {
       const auto seats = read_seats(in);
@@ -145,7 +156,8 @@ bool EntryReader::read(Bytes packed) {
 }
 
 std::vector<std::byte> pack_state(const LogState& state) {
-  std::vector<std::byte> room(96 + seats_bytes_max + (state.streams.size() + 1) * 52);
+  std::vector<std::byte> room(96 + seats_bytes_max + (state.streams.size() + 1) * 52 +
+                              state.producers.size() * 33);
   ByteWriter out{room};
   out.varint(state.lsn);
   out.be(state.chain);
@@ -161,6 +173,10 @@ std::vector<std::byte> pack_state(const LogState& state) {
   if (has_horizon) {
     put(out, StreamKey{horizon_publisher(), state.horizon});
     out.varint(1);
+  }
+  for (const ProducerRow& row : state.producers) {
+    put(out, row.mark);
+    out.varint(row.lsn);
   }
   BOATO_CHECK(out.ok());
   room.resize(out.used());
@@ -183,6 +199,8 @@ std::optional<LogState> read_state(Bytes packed) {
     const StreamKey key = read_stream(in);
     state.streams.emplace_back(key, Seq{in.varint()});
   }
+  while (in.ok() && in.left() > 0 && state.producers.size() < ProducerTable::rows_max)
+    state.producers.push_back({read_mark(in), in.varint()});
   const auto wild = [](const auto& stream) { return stream.second.raw() > std::uint64_t{1} << 62; };
   if (!in.done() || std::ranges::any_of(state.streams, wild) ||
       !std::ranges::is_sorted(state.streams, {}, &std::pair<StreamKey, Seq>::first))

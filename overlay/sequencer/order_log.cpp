@@ -23,6 +23,11 @@ std::uint64_t chained(std::uint64_t chain, const Entry& e) {
     add(e.stream.incarnation.raw());
     add(e.first.raw());
     if (e.only_as != 0) add(e.only_as);
+    if (e.group.count != 0) {
+      add(e.group.producer.id);
+      add(e.group.producer.epoch);
+      add(e.group.producer.sequence);
+    }
   } else if (e.kind != EntryKind::start) {
     add(e.seats.generation);
     add(e.seats.number);
@@ -90,7 +95,8 @@ void OrderLog::number_pending(const OrderEpoch& epoch, std::uint64_t entries, st
     if (!s.conditions.empty()) {  // such an event is an entry of its own
       const wire::Condition next = s.conditions.front();
       if (next.seq == e.first) {
-        e.count = 1;
+        e.count = std::max(next.group.count, 1U);
+        e.group = next.group;
         // 516: judged here and now, by what is decided
         e.only_as = BOATO_MUTANT(516) && next.only_as == number_at(commit_ + 1) ? 0 : next.only_as;
       } else if (next.seq.raw() - e.first.raw() < e.count) {
@@ -101,6 +107,13 @@ void OrderLog::number_pending(const OrderEpoch& epoch, std::uint64_t entries, st
     --entries;
     if (waits(s) && !std::exchange(s.queued, true)) queue_.push_back(&named);  // the others first
   }
+}
+
+bool OrderLog::Stream::awaits_group() const {
+  if (conditions.empty()) return false;
+  const wire::Condition& first = conditions.front();
+  return first.seq == (numbered == Seq{} ? begin : next(numbered)) &&
+         first.seq.raw() + first.group.count > held.raw() + 1;
 }
 
 void OrderLog::Stream::reach(Seq last) {
@@ -128,7 +141,7 @@ std::uint64_t OrderLog::chain_at(std::uint64_t lsn) const {
 
 Entry OrderLog::entry(std::uint64_t lsn) const {
   const Slot& s = slot(lsn);
-  Entry e{s.kind, s.epoch, {}, s.first, s.count, {}, s.only_as};
+  Entry e{s.kind, s.epoch, {}, s.first, s.count, {}, s.only_as, s.group};
   if (s.stream) e.stream = s.stream->first;
   for (const Seated& seated : seats_)
     if (seated.lsn == lsn) e.seats = seated.seats;
@@ -142,7 +155,7 @@ bool OrderLog::follows(const Entry& e) const {
   if (begins != (e.epoch != epoch())) return false;
   if (e.kind != EntryKind::run) return e.count == 0;
   if (e.count == 0 || e.first == Seq{} || e.first.raw() > (std::uint64_t{1} << 62)) return false;
-  if (e.only_as != 0 && e.count != 1) return false;
+  if (e.only_as != 0 && (e.count != 1 || e.group.count != 0)) return false;
   const auto at = streams_.find(e.stream);
   if (at != streams_.end() && at->second.known()) return e.first == next(at->second.numbered);
   return !is_over(e.stream) && streams_.size() < 4 * streams_max_;  // no honest holder makes more
@@ -150,8 +163,8 @@ bool OrderLog::follows(const Entry& e) const {
 
 void OrderLog::append(const Entry& e) {
   BOATO_CHECK(follows(e));
-  Slot s{e.epoch,  e.kind, e.count, nullptr, e.first, {}, next_number_, chained(chain_at(tail()), e),
-         e.only_as};
+  Slot s{e.epoch,   e.kind, e.count, nullptr, e.first, {}, next_number_, chained(chain_at(tail()), e),
+         e.only_as, e.group};
   if (e.kind == EntryKind::run) {
     // A run of a stream that is not known here yet: its payload comes, or the entry never counts as held.
     const auto at = streams_.emplace(e.stream, Stream{e.first, {}, {}}).first;
@@ -159,6 +172,8 @@ void OrderLog::append(const Entry& e) {
     at->second.named_at = tail() + 1;
     s.before = at->second.numbered;
     change(*at, [&](Stream& stream) { stream.reach(Seq{e.first.raw() + e.count - 1}); });
+    s.refused = (e.only_as != 0 && e.only_as != s.number) ||
+                (e.group.producer.id != 0 && !producers_.admit(tail() + 1, e.group.producer));
     next_number_ += s.numbers();
   }
   slots_.push_back(s);
@@ -181,12 +196,14 @@ void OrderLog::cut(std::uint64_t from) {
     if (s.stream)
       change(*s.stream, [&](Stream& stream) {
         stream.numbered = s.before;
-        if (s.only_as != 0) stream.conditions.insert(stream.conditions.begin(), {s.first, s.only_as});
+        if (s.only_as != 0 || s.group.count != 0)
+          stream.conditions.insert(stream.conditions.begin(), {s.first, s.only_as, s.group});
       });
     if (s.stream && s.before == Seq{}) opened.push_back(s.stream->first.publisher);
     next_number_ = s.number;
     slots_.erase(slots_.size() - 1);
   }
+  producers_.cut(from);
   for (const PeerId& publisher : opened) look_again(publisher);
   for (; !seats_.empty() && seats_.back().lsn >= from; ++seatings_) seats_.pop_back();
   changed_ = std::min(changed_, from);
@@ -261,6 +278,8 @@ bool OrderLog::install(const LogState& state) {
   slots_.clear();
   base_ = state;
   base_.streams.clear();
+  base_.producers.clear();
+  producers_.install(state.producers);
   forgotten_.clear();
   for (Named& named : streams_)
     change(named, [](Stream& stream) {
@@ -327,6 +346,7 @@ void OrderLog::trim(std::uint64_t entries) {
   base_.chain = last.chain;
   base_.epoch = last.epoch;
   slots_.drop_front(drop);
+  producers_.trim(base());
   while (!forgotten_.empty() && forgotten_.front()->second.forgotten <= base()) {
     Named* named = forgotten_.front();
     forgotten_.erase(forgotten_.begin());
@@ -373,7 +393,8 @@ void OrderLog::retire(const std::function<bool(const StreamKey&)>& finished) {
 
 LogState OrderLog::state(std::uint64_t lsn) const {
   BOATO_CHECK(lsn >= base() && lsn <= commit_);
-  LogState state{lsn, chain_at(lsn), epoch_at(lsn), number_at(lsn + 1), {}, {}, horizon_};
+  LogState state{lsn, chain_at(lsn), epoch_at(lsn),          number_at(lsn + 1), {},
+                 {},  horizon_,      producers_.rows_at(lsn)};
   for (const Seated& seated : seats_)
     if (seated.lsn <= lsn) state.seats = seated.seats;
   std::map<const Named*, Seq> later;  // what each stream had before its first entry behind `lsn`

@@ -10,6 +10,7 @@
 
 #include "overlay/base/ring.hpp"
 #include "overlay/sequencer/entry.hpp"
+#include "overlay/sequencer/producer_table.hpp"
 #include "overlay/wire/condition.hpp"
 
 #include <cstddef>
@@ -31,6 +32,7 @@ struct LogState {
   Seats seats;
   std::vector<std::pair<StreamKey, Seq>> streams;  // the last event that has a number; by key
   Incarnation horizon{};                           // the highest incarnation of a retired stream
+  std::vector<ProducerRow> producers{};
   bool operator==(const LogState&) const = default;
 };
 
@@ -141,6 +143,8 @@ class OrderLog {
     std::uint64_t forgotten = 0;
     std::vector<wire::Condition> conditions{};  // of events that are not in the log
     [[nodiscard]] bool known() const { return numbered != Seq{} && forgotten == 0; }
+    // The next events are a group, whose payload is not all here.
+    [[nodiscard]] bool awaits_group() const;
     void reach(Seq last);  // in the log
   };
   using Named = std::pair<const StreamKey, Stream>;  // a node of the map: it stays where it is
@@ -151,13 +155,15 @@ class OrderLog {
     Named* stream = nullptr;
     Seq first, before;  // before: the stream's last number when this came
     std::uint64_t number = 0, chain = 0, only_as = 0;
+    wire::EventGroup group{};
+    bool refused = false;
     [[nodiscard]] Seq last() const { return Seq{first.raw() + count - 1}; }
-    [[nodiscard]] std::uint32_t numbers() const { return only_as == 0 || only_as == number ? count : 0; }
+    [[nodiscard]] std::uint32_t numbers() const { return refused ? 0 : count; }
   };
   [[nodiscard]] const Slot& slot(std::uint64_t lsn) const;
   [[nodiscard]] bool follows(const Entry& entry) const;
   [[nodiscard]] static bool waits(const Stream& s) {
-    return !s.over && s.held >= s.begin && s.held > s.numbered;
+    return !s.over && s.held >= s.begin && s.held > s.numbered && !s.awaits_group();
   }
   template <class F>
   void change(Named& stream, F&& f);  // keeps pending_ and queue_ true
@@ -173,8 +179,9 @@ class OrderLog {
   std::size_t pending_ = 0;        // streams with events that have no number
   Ring<Named*> queue_;             // at least those, each once
   Ring<Slot> slots_;
+  ProducerTable producers_;
   Incarnation horizon_;
-  LogState base_;  // without its streams
+  LogState base_;  // without its streams and producers
   std::vector<Seated> seats_;
   std::uint64_t seatings_ = 0;
   std::uint64_t commit_ = 0, whole_ = 0;

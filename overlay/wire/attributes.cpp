@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/wire/attributes.hpp"
 
+#include "overlay/base/bytes.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/wire/causes.hpp"
 #include "overlay/wire/codec.hpp"
@@ -22,8 +23,15 @@ enum ExtId : std::uint8_t {
   ext_only_as = 5,
   ext_topic = 6,
   ext_topic_life = 7,
-  ext_keep_from = 8
+  ext_keep_from = 8,
+  ext_group = 9
 };
+
+bool read_group(Bytes packed, EventGroup& group) {
+  ByteReader in{packed};
+  group = {in.be<std::uint32_t>(), {in.be<std::uint64_t>(), in.be<std::uint32_t>(), in.be<std::uint64_t>()}};
+  return in.done() && group.count > 0 && group.count <= group_events_max;
+}
 
 struct Put {
   Packer& pk;
@@ -130,10 +138,10 @@ Result<std::size_t, Errc> encode_ext(const EventExt& ext, std::span<std::byte> r
   if (ext.content_type.size() > content_type_bytes_max || ext.key.size() > key_bytes_max)
     return Errc::too_large;
   if (!is_utf8(ext.content_type)) return Errc::bad_name;
-  const std::uint32_t count = (ext.content_type.empty() ? 0U : 2U) + (ext.key.empty() ? 0U : 2U) +
-                              (ext.causes.empty() ? 0U : 2U) + (ext.target.empty() ? 0U : 2U) +
-                              (ext.only_as == 0 ? 0U : 2U) + (ext.topic.empty() ? 0U : 2U) +
-                              (ext.topic_life == 0 ? 0U : 2U) + (ext.keep_from == 0 ? 0U : 2U);
+  const std::uint32_t count =
+      (ext.content_type.empty() ? 0U : 2U) + (ext.key.empty() ? 0U : 2U) + (ext.causes.empty() ? 0U : 2U) +
+      (ext.target.empty() ? 0U : 2U) + (ext.only_as == 0 ? 0U : 2U) + (ext.topic.empty() ? 0U : 2U) +
+      (ext.topic_life == 0 ? 0U : 2U) + (ext.keep_from == 0 ? 0U : 2U) + (ext.group.count == 0 ? 0U : 2U);
   if (count == 0) return std::size_t{0};
   Packer pk{room.first(std::min(room.size(), ext_bytes_max))};
   pk.array(count);
@@ -168,6 +176,16 @@ Result<std::size_t, Errc> encode_ext(const EventExt& ext, std::span<std::byte> r
   if (ext.keep_from != 0) {
     pk.uint(ext_keep_from);
     pk.uint(ext.keep_from);
+  }
+  if (ext.group.count != 0) {
+    std::array<std::byte, 24> packed{};
+    ByteWriter out{packed};
+    out.be(ext.group.count);
+    out.be(ext.group.producer.id);
+    out.be(ext.group.producer.epoch);
+    out.be(ext.group.producer.sequence);
+    pk.uint(ext_group);
+    pk.bin(out.written());
   }
   if (pk.overflow()) return Errc::too_large;
   return pk.used();
@@ -204,6 +222,8 @@ bool decode_ext(Bytes bytes, EventExt& ext) {
       sound = in.uint(ext.topic_life) && ext.topic_life > 0;
     else if (id == ext_keep_from)
       sound = in.uint(ext.keep_from) && ext.keep_from > 0;
+    else if (Bytes packed; id == ext_group)
+      sound = in.bin(packed) && read_group(packed, ext.group);
     else
       sound = in.skip(1);
     if (!sound) return false;

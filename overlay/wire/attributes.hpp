@@ -9,6 +9,7 @@
 #include <boato/types.hpp>
 
 #include "overlay/base/strong.hpp"
+#include "overlay/wire/event_group.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -48,6 +49,7 @@ struct EventExt {
   std::string_view topic{};       // id 6: which one of a domain it is of (wire/event_topic.hpp) ...
   std::uint64_t topic_life = 0;   // id 7: ... and how often that name had been deleted before
   std::uint64_t keep_from = 0;    // id 8: the lowest number to retain once this event is committed; 0 = all
+  EventGroup group{};             // id 9: the group that this event begins
 };
 
 // No extras are no bytes. Errors: too_large, bad_name (content type is not UTF-8).

@@ -6,10 +6,11 @@
 
 namespace boato::wire {
 
-std::uint64_t only_as(const EventView& event) {
+std::optional<Condition> condition_of(Seq seq, const EventView& event) {
+  if ((event.flags & event_with_condition) == 0) return std::nullopt;
   EventExt ext;
-  if ((event.flags & event_with_condition) == 0 || !decode_ext(event.ext, ext)) return 0;
-  return ext.only_as;
+  if (!decode_ext(event.ext, ext) || (ext.only_as == 0 && ext.group.count == 0)) return std::nullopt;
+  return Condition{seq, ext.only_as, ext.only_as == 0 ? ext.group : EventGroup{}};
 }
 
 }  // namespace boato::wire

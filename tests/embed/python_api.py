@@ -65,6 +65,18 @@ class Shared:
                 events.seek(position)
                 self.assertEqual(events.get(LONG).text, "a")
 
+    def test_keys_and_values_and_a_producer(self):
+        here, there = self.one.key_value(self.name), self.two.key_value(self.name)
+        self.assertEqual((here.get("k"), here.put("k", b"\0one", expect=0)), (None, 1))
+        self.assertEqual(there.get("k").payload, b"\0one")
+        self.assertRaisesRegex(boato.Error, "has revision 1", there.put, "k", "two", expect=0)
+        with here.watch() as changes:
+            self.assertEqual(changes.get(LONG).number, 1)
+            there.remove("k", expect=1)
+            self.assertTrue(changes.get(LONG).deleted)
+        log = self.one.topic(self.name, compact=True)
+        self.assertEqual([log.publish("x", key="k", producer="p", sequence=n) for n in (1, 1, 2)], [3, 0, 4])
+
     def test_a_durable_subscription_continues_or_is_refused(self):
         self.one.topic(self.name + "/memory", order="fifo")
         self.assertRaisesRegex(boato.Error, "durability disk", self.two.subscribe, self.name + "/memory", durable="d")

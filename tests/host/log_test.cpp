@@ -88,7 +88,7 @@ TEST(Log, RefusesWhatItsContractDoesNotOffer) {
   EXPECT_EQ(code(held.publish({}, {.ttl = std::chrono::seconds{1}})), Errc::not_allowed);
   EXPECT_EQ(code(plain.read(1)), Errc::not_allowed);
   EXPECT_EQ(code(plain.publish_all(std::vector<BatchEvent>(2))), Errc::not_allowed);
-  EXPECT_EQ(code(held.publish_all(std::vector<BatchEvent>(257))), Errc::too_large);
+  EXPECT_EQ(code(held.publish_all(std::vector<BatchEvent>(65537))), Errc::too_large);
   EXPECT_EQ(code(a.subscribe("plain")->seek(Start::beginning(), patience)), Errc::not_allowed);
 }
 
@@ -109,6 +109,24 @@ TEST(Log, FindTopicCreatesNothing) {
   EXPECT_EQ(code(b.find_topic("u/+")), Errc::bad_name);
   EXPECT_EQ(code(b.find_topic("boato/queue/q")), Errc::not_allowed);
   EXPECT_EQ(b.topics().size(), 1U);
+}
+
+TEST(Log, ALargeBatchOfAProducerIsCommittedWholeAndOnce) {
+  Peer a = started();
+  Topic here = opened(a, "t", checkpointed());
+  Peer b = joined(a);
+  Topic there = opened(b, "t");
+  const std::vector<BatchEvent> batch(5000, BatchEvent{bytes("b")});
+  const PublishOptions options{.producer = {"importer", 7}};
+
+  const auto first = here.publish_all(batch, options)->wait(patience);
+  const auto again = there.publish_all(batch, options)->wait(patience);
+  const auto later = there.publish_all(std::span{batch}.first(2))->wait(patience);
+
+  ASSERT_TRUE(first && again && later);
+  EXPECT_EQ(std::pair(first->number, first->duplicate), std::pair(std::uint64_t{5000}, false));
+  EXPECT_EQ(std::pair(again->number, again->duplicate), std::pair(std::uint64_t{0}, true));
+  EXPECT_EQ(later->number, 5002U);
 }
 
 // While the leader is held, more events wait than one run can have.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <boato/peer.hpp>
 
+#include "node/host/api/compactor.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/subscribing.hpp"
 #include "node/host/api/system_topics.hpp"
@@ -24,6 +25,13 @@ namespace {
 
 ApiCall<std::vector<TopicInfo>> list_topics_call(PeerCommon& peer) {
   co_return peer.host->inspector().topics();
+}
+
+ApiCall<std::vector<TopicInfo>> describe_call(PeerCommon& peer, std::vector<std::string> names) {
+  std::vector<TopicInfo> known;
+  for (const std::string& name : names)
+    if (auto info = peer.host->inspector().topic(name)) known.push_back(std::move(*info));
+  co_return std::move(known);
 }
 
 Result<void> read_options(Options& options, HostParts& parts) {
@@ -127,6 +135,7 @@ Result<Peer> Peer::start(Options options) {
   impl->host = std::make_unique<Host>(std::move(parts));
   const SignalBlock blocked;  // every thread of the peer descends from one that starts here
   if (auto started = impl->host->start(); !started) return started.error();
+  impl->common->inbox.post([&peer = *impl->common] { peer.host->calls().start(run_compactor(peer)); });
   common->delivery->start();
   return Peer{std::move(impl)};
 }
@@ -188,6 +197,10 @@ std::vector<TopicInfo> Peer::topics() const {
 
 void Peer::topics_async(Completion<std::vector<TopicInfo>> done) const {
   start_call(*impl_->common, list_topics_call(*impl_->common), std::move(done));
+}
+
+void Peer::describe_async(std::vector<std::string> names, Completion<std::vector<TopicInfo>> done) const {
+  start_call(*impl_->common, describe_call(*impl_->common, std::move(names)), std::move(done));
 }
 
 Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions options) {

@@ -5,8 +5,9 @@
 
 namespace boato {
 
-PendingBatch::PendingBatch(std::shared_ptr<TopicHandle> topic, Duration within, std::size_t events)
-    : topic_{std::move(topic)}, within_{bounded(within)} {
+PendingBatch::PendingBatch(std::shared_ptr<TopicHandle> topic, Duration within, std::size_t events,
+                           bool is_group)
+    : topic_{std::move(topic)}, within_{bounded(within)}, is_group_{is_group} {
   events_.reserve(events);
   kept_.reserve(2 * events);
 }
@@ -39,7 +40,14 @@ std::optional<Result<Seq>> PendingBatch::try_publish(Time now) {
     reserved_ = true;
     deadline_ = now + within_;
   }
+  if (is_group_) return hand_over(topic_->outbox->add_group(events_));
   return try_add_within_one_run(now);
+}
+
+Result<Seq> PendingBatch::hand_over(const Result<Seq, Errc>& added) {
+  if (!added) return Error{Errc::closed, topic_->name + " is closed for publishing"};
+  reserved_ = false;
+  return *added;
 }
 
 std::optional<Result<void>> PendingBatch::try_reserve(Time now) {
@@ -64,7 +72,8 @@ std::optional<Result<void>> PendingBatch::try_reserve(Time now) {
 // enough of this peer's events before it lack a number.
 std::optional<Result<Seq>> PendingBatch::try_add_within_one_run(Time now) {
   constexpr std::uint64_t run_events = SequencerConfig{}.run_events;
-  for (;; awaited_ = Seq{topic_->outbox->last().raw() - run_events / 2}) {
+  for (;;
+       awaited_ = std::max(Seq{topic_->outbox->last().raw() - run_events / 2}, topic_->outbox->group_end())) {
     const bool waited = awaited_ > Seq{};
     if (waited) {
       if (now < deadline_ && !topic_->receipts->answered(awaited_, ReceiptBook::ordered)) return std::nullopt;
@@ -73,11 +82,7 @@ std::optional<Result<Seq>> PendingBatch::try_add_within_one_run(Time now) {
       if (!receipt && receipt.error().code != Errc::expect_failed) return receipt.error();
     }
     const auto last = topic_->outbox->add_batch(events_, Seq{awaited_.raw() + run_events});
-    if (last) {
-      reserved_ = false;
-      return *last;
-    }
-    if (last.error() == Errc::closed) return Error{Errc::closed, topic_->name + " is closed for publishing"};
+    if (last || last.error() == Errc::closed) return hand_over(last);
     if (waited && now >= deadline_) return Error{Errc::would_block};
   }
 }

@@ -15,8 +15,8 @@ namespace boato {
 
 class PendingBatch {
  public:
-  // `within` limits the wait for room, and again the wait for earlier events.
-  PendingBatch(std::shared_ptr<TopicHandle> topic, Duration within, std::size_t events);
+  // `within` limits the wait for room, and again the wait for earlier events. A group needs no such wait.
+  PendingBatch(std::shared_ptr<TopicHandle> topic, Duration within, std::size_t events, bool is_group);
   ~PendingBatch();
   PendingBatch(const PendingBatch&) = delete;
   PendingBatch& operator=(const PendingBatch&) = delete;
@@ -37,10 +37,12 @@ class PendingBatch {
  private:
   [[nodiscard]] std::optional<Result<void>> try_reserve(Time now);
   [[nodiscard]] std::optional<Result<Seq>> try_add_within_one_run(Time now);
+  [[nodiscard]] Result<Seq> hand_over(const Result<Seq, Errc>& added);
   Bytes keep(Bytes data) { return kept_.emplace_back(data.begin(), data.end()); }
 
   const std::shared_ptr<TopicHandle> topic_;
   const Duration within_;
+  const bool is_group_;
   std::vector<wire::EventView> events_;
   std::vector<std::vector<std::byte>> kept_;
   std::size_t size_ = 0;

@@ -34,8 +34,9 @@ Result<void> check_message(const QueueHandle& queue, Bytes payload, const Publis
     return Error{Errc::too_large,
                  "the key has " + std::to_string(options.key.size()) + " bytes, at most 255 are allowed"};
   if (options.ttl < Duration{0}) return Error{Errc::bad_config, "the time to live must not be negative"};
-  if (options.expect || options.keep_from > 0 || options.to.kind() != Target::Kind::everyone)
-    return Error{Errc::not_allowed, "a message in a queue has no target, expect or keep_from"};
+  if (options.expect || options.keep_from > 0 || !options.producer.name.empty() ||
+      options.to.kind() != Target::Kind::everyone)
+    return Error{Errc::not_allowed, "a message in a queue has no target, expect, producer or keep_from"};
   if (options.receipt == ReceiptLevel::accepted || options.receipt == ReceiptLevel::stored ||
       options.copies > 0)
     return Error{Errc::not_allowed,

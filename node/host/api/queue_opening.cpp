@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/api/queue_opening.hpp"
 
+#include <boato/compaction.hpp>
+
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/queue_events.hpp"
 #include "node/host/api/subscribing.hpp"
@@ -293,6 +295,10 @@ ApiCall<Subscription> join_consumer_group(PeerCommon& peer, const std::string& p
                         "' is not a group name: it needs 1 to 12 non-empty levels and at most 220 bytes "
                         "of UTF-8 without control characters, '+' and '#'"};
   std::ignore = co_await look_up_topic(peer, pattern, within);
+  if (const TopicRecord* record = peer.host->core().directory().find(pattern);
+      record && is_compacted(record->contract))
+    co_return Error{Errc::not_allowed,
+                    pattern + " is compacted: use a durable subscription, not a consumer group"};
   const bool on_disk = !disk_sources(peer.host->core(), pattern).empty();
   const QueueOptions queue_options{.durability = on_disk ? Durability::disk : Durability::memory,
                                    .tries_max = 0,

@@ -33,8 +33,8 @@ Result<void> check_request_options(std::string_view name, const RequestOptions& 
   if (options.replies == 0) return Error{Errc::bad_config, "a request needs at least one reply"};
   const PublishOptions& publish = options.publish;
   const bool targets = publish.to.kind() != Target::Kind::everyone && publish.to.kind() != Target::Kind::peer;
-  if (targets || publish.expect || publish.on_receipt || publish.copies > 0 || publish.ttl != Duration{0} ||
-      publish.receipt != ReceiptLevel::by_contract)
+  if (targets || publish.expect || !publish.producer.name.empty() || publish.on_receipt ||
+      publish.copies > 0 || publish.ttl != Duration{0} || publish.receipt != ReceiptLevel::by_contract)
     return Error{
         Errc::not_allowed,
         "a request takes only attributes, a key, a content type and Target::peer from PublishOptions"};

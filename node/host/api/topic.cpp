@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <boato/compaction.hpp>
 #include <boato/topic.hpp>
 
 #include "node/host/api/aiming.hpp"
@@ -12,6 +13,7 @@
 #include "node/host/topics/peer_common.hpp"
 #include "node/util/units.hpp"
 #include "overlay/interest/summary_reference.hpp"
+#include "overlay/link/sodium.hpp"
 #include "overlay/roster/roster.hpp"
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/contract.hpp"
@@ -77,6 +79,34 @@ std::optional<Error> not_offered(const PublishOptions& options, const Contract& 
   return std::nullopt;
 }
 
+std::optional<Error> check_producer(const PublishOptions& options, const TopicHandle& topic) {
+  if (!wire::is_total(topic.contract().order) || options.expect ||
+      (options.receipt != ReceiptLevel::by_contract && options.receipt != ReceiptLevel::ordered))
+    return Error{
+        Errc::not_allowed,
+        "a producer's sequence needs a topic with total order, the receipt 'ordered', and no expect"};
+  if (topic.peer->has_older_replicas)
+    return Error{Errc::no_quorum, "a producer's sequence needs release 0.3.0 on every storage node"};
+  return std::nullopt;
+}
+
+std::optional<Error> check_compactable(const PublishOptions& options, const TopicHandle& topic) {
+  if (options.key.empty())
+    return Error{Errc::not_allowed, topic.name + " is compacted, so each event needs a key"};
+  if (options.keep_from > 0 || options.to.kind() != Target::Kind::everyone)
+    return Error{Errc::not_allowed,
+                 topic.name + " is compacted, so its events have no target and no keep_from"};
+  return std::nullopt;
+}
+
+wire::EventGroup group_of(const ProducerSequence& producer, std::size_t events) {
+  wire::EventGroup group{static_cast<std::uint32_t>(events)};
+  if (producer.name.empty()) return group;
+  const Digest digest = fast_crypto().hash(personal("boato/1 producer"), std::array{bytes(producer.name)});
+  group.producer = {get_be<std::uint64_t>(view(digest).data()) | 1, producer.epoch, producer.sequence};
+  return group;
+}
+
 struct Encoded {
   // Not initialised: written only where an event has attributes or extras.
   std::array<std::byte, wire::attribute_bytes_max> attributes;
@@ -85,7 +115,9 @@ struct Encoded {
 };
 
 std::optional<Error> encode(const TopicHandle& topic, const PublishOptions& options, Encoded& room,
-                            std::optional<Bytes> given, wire::EventView& event) {
+                            std::optional<Bytes> given, const wire::EventGroup& group,
+                            wire::EventView& event) {
+  if (!options.producer.name.empty() || group.count > 0) event.flags |= wire::event_with_condition;
   if (!options.attributes.empty()) {
     const auto size = wire::encode_attributes(options.attributes, room.attributes);
     if (!size)
@@ -111,7 +143,7 @@ std::optional<Error> encode(const TopicHandle& topic, const PublishOptions& opti
   const auto target = given ? Result<Bytes>{*given} : aim(topic, options.to, event, room.target);
   if (!target) return target.error();
   if (options.key.empty() && options.content_type.empty() && target->empty() && !options.expect &&
-      own_name.empty() && options.keep_from == 0)
+      own_name.empty() && options.keep_from == 0 && group.count == 0)
     return std::nullopt;
   const std::uint64_t only_as =
       options.expect ? std::min(*options.expect, ~std::uint64_t{1}) + 1 : std::uint64_t{0};
@@ -122,7 +154,8 @@ std::optional<Error> encode(const TopicHandle& topic, const PublishOptions& opti
                                       only_as,
                                       own_name,
                                       topic.life,
-                                      options.keep_from},
+                                      options.keep_from,
+                                      group},
                                      room.ext);
   if (!size) return Error{size.error(), "the content type is not UTF-8"};
   if (!target->empty()) event.flags |= wire::event_for_some;
@@ -143,6 +176,8 @@ std::optional<Error> check_publishing(const std::shared_ptr<TopicHandle>& handle
     return too_large("the payload", payload_bytes, peer.payload_max, " (limits.payload_max)");
   if (options.ttl < Duration{0}) return Error{Errc::bad_config, "the time to live must not be negative"};
   if (auto error = not_offered(options, handle->contract(), handle->replicas)) return error;
+  if (!options.producer.name.empty())
+    if (auto error = check_producer(options, *handle)) return error;
   const bool decided = wire::is_decided(handle->contract());
   // Known beforehand, so the event need not exist: nobody could say what became of it.
   if (decided && options.on_minority == OnMinority::refuse)
@@ -195,7 +230,8 @@ Publication publication_of(const std::shared_ptr<TopicHandle>& handle, Seq seq,
                                                                         : ReceiptLevel::stored;
   std::uint32_t copies = options.copies > 0 ? options.copies : ReceiptBook::stored;
   if (level == ReceiptLevel::all) copies = total ? ReceiptBook::all_ordered : ReceiptBook::all;
-  if (level == ReceiptLevel::ordered) copies = ReceiptBook::ordered;
+  if (level == ReceiptLevel::ordered)
+    copies = options.producer.name.empty() ? ReceiptBook::ordered : ReceiptBook::once;
   Publication publication = TopicAccess::publication(handle, seq, level, copies);
   if (options.on_receipt) {
     if (level == ReceiptLevel::accepted) {
@@ -226,10 +262,13 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
                             std::size_t envelope_bytes = 0, const wire::EventView* old = nullptr) {
   if (auto error = check_publishing(handle, payload.size(), options, envelope_bytes))
     return std::move(*error);
+  if (!target && is_compacted(handle->contract()))
+    if (auto error = check_compactable(options, *handle)) return std::move(*error);
   Encoded room;
   wire::EventView event = event_with(payload, options);
   if (old) event = {.time_us = old->time_us, .expiry_us = old->expiry_us, .payload = payload};
-  if (auto error = encode(*handle, options, room, target, event)) return std::move(*error);
+  const wire::EventGroup group = group_of(options.producer, options.producer.name.empty() ? 0 : 1);
+  if (auto error = encode(*handle, options, room, target, group, event)) return std::move(*error);
   const std::size_t size = wire::BatchBuilder::event_bytes(event);
   if (auto error = reserve_room(*handle->peer, size, options, wait)) return std::move(*error);
   // An event loop publishes a window of events after each commit, and the wait between looks like a low rate.
@@ -246,38 +285,59 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
   return publication_of(handle, *seq, options);
 }
 
-Result<std::unique_ptr<PendingBatch>> encode_batch(const std::shared_ptr<TopicHandle>& handle,
-                                                   std::span<const BatchEvent> events,
-                                                   const PublishOptions& options) {
-  constexpr std::size_t overhead_max = std::size_t{32} << 10;  // what a frame has beyond the payload limit
-  std::size_t payload_bytes = 0;
-  for (const BatchEvent& event : events) payload_bytes += event.payload.size();
-  if (auto error = check_publishing(handle, payload_bytes, options)) return std::move(*error);
-  if (!wire::is_total(handle->contract().order) || options.expect ||
-      options.to.kind() != Target::Kind::everyone)
-    return Error{Errc::not_allowed,
-                 "publish_all needs a topic with total order, and takes no expect and no target"};
-  if (events.empty() || events.size() > wire::batch_events_max)
-    return Error{events.empty() ? Errc::not_allowed : Errc::too_large, "publish_all takes 1 to 256 events"};
-
-  if (options.wait_for_slow) handle->outbox->pace();
-  auto batch = std::make_unique<PendingBatch>(handle, options.room_within, events.size());
-  PublishOptions own;
+Result<std::unique_ptr<PendingBatch>> encode_events(const std::shared_ptr<TopicHandle>& handle,
+                                                    std::span<const BatchEvent> events,
+                                                    const PublishOptions& options, bool is_group) {
+  auto batch = std::make_unique<PendingBatch>(handle, options.room_within, events.size(), is_group);
+  PublishOptions own{.to = options.to, .producer = options.producer};
+  wire::EventGroup group = group_of(options.producer, is_group ? events.size() : 0);
   Encoded room;
   for (const BatchEvent& event : events) {
     own.attributes = event.attributes.empty() ? options.attributes : event.attributes;
     own.key = event.key.empty() ? options.key : event.key;
     own.content_type = event.content_type.empty() ? options.content_type : event.content_type;
     if (&event == &events.back()) own.keep_from = options.keep_from;
+    if (is_compacted(handle->contract()))
+      if (auto error = check_compactable(own, *handle)) return std::move(*error);
     wire::EventView view = event_with(event.payload, options);
-    if (auto error = encode(*handle, own, room, Bytes{}, view)) return std::move(*error);
+    if (auto error = encode(*handle, own, room, Bytes{}, std::exchange(group, {}), view))
+      return std::move(*error);
     batch->add(view);
   }
-  const PeerCommon& peer = *handle->peer;
-  if (batch->size() > peer.payload_max + overhead_max)
-    return too_large("the batch", batch->size(), peer.payload_max + overhead_max, " (limits.payload_max)");
-  if (auto error = check_fits_cache(peer, batch->size())) return std::move(*error);
+  if (auto error = check_fits_cache(*handle->peer, batch->size())) return std::move(*error);
   return batch;
+}
+
+// What fits into one batch on the wire needs no group, so replicas of older releases can commit it.
+Result<std::unique_ptr<PendingBatch>> encode_batch(const std::shared_ptr<TopicHandle>& handle,
+                                                   std::span<const BatchEvent> events,
+                                                   const PublishOptions& options) {
+  constexpr std::size_t overhead_max = std::size_t{32} << 10;  // what a frame has beyond the payload limit
+  std::size_t largest = 0, total = 0;
+  for (const BatchEvent& event : events) {
+    largest = std::max(largest, event.payload.size());
+    total += event.payload.size();
+  }
+  if (auto error = check_publishing(handle, largest, options)) return std::move(*error);
+  if (!wire::is_total(handle->contract().order) || options.expect ||
+      options.to.kind() != Target::Kind::everyone)
+    return Error{Errc::not_allowed,
+                 "publish_all needs a topic with total order, and takes no expect and no target"};
+  if (events.empty() || events.size() > wire::group_events_max)
+    return Error{events.empty() ? Errc::not_allowed : Errc::too_large, "publish_all takes 1 to 65536 events"};
+
+  if (options.wait_for_slow) handle->outbox->pace();
+  const PeerCommon& peer = *handle->peer;
+  if (options.producer.name.empty() && events.size() <= wire::batch_events_max && total <= peer.payload_max) {
+    auto batch = encode_events(handle, events, options, false);
+    if (!batch || (*batch)->size() <= peer.payload_max + overhead_max) return batch;
+  }
+  if (peer.has_older_replicas)
+    return Error{
+        Errc::too_large,
+        "while a storage node runs a release before 0.3.0, publish_all takes at most 256 events, which "
+        "together are as large as one payload"};
+  return encode_events(handle, events, options, true);
 }
 
 Result<Publication> audited(const std::shared_ptr<TopicHandle>& handle, Result<Publication> result) {
@@ -399,6 +459,13 @@ Result<Publication> TopicAccess::publish(const Topic& topic, Bytes payload, cons
                                          Bytes target) {
   return boato::publish(current(topic.handle_), payload, options, true, target);
 }
+
+Result<Publication> TopicAccess::try_publish(const Topic& topic, Bytes payload, const PublishOptions& options,
+                                             Bytes target, std::size_t envelope_bytes) {
+  return boato::publish(current(topic.handle_), payload, options, false, target, envelope_bytes);
+}
+
+bool Topic::deduplicates() const { return handle_ && !handle_->peer->has_older_replicas; }
 
 Result<Publication> TopicAccess::republish(const Topic& topic, const wire::EventView& old,
                                            const PublishOptions& options, Bytes target) {

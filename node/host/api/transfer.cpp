@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <boato/compaction.hpp>
 #include <boato/transfer.hpp>
 
 #include "node/host/api/administration.hpp"
@@ -67,6 +68,10 @@ Result<Transfer> write_export(Peer& peer, std::string_view topic, const std::str
   if (const std::string& domain = head->contract.domain; !domain.empty())
     return Error{Errc::not_allowed, std::string{topic} + " belongs to the domain " + domain + ": export " +
                                         domain + ", which has the events of all its topics"};
+  if (is_compacted(head->contract))
+    return Error{
+        Errc::not_allowed,
+        std::string{topic} + " is compacted, so its events have lost their signatures: use 'boato backup'"};
   const auto target = export_target(file);
   if (!target) return target.error();
   Transfer done;

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/backup/topic_load.hpp"
 
+#include <boato/compaction.hpp>
+
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/system_topics.hpp"
 #include "node/host/base/clock.hpp"
+#include "node/host/delivery/compacted_part.hpp"
 #include "node/host/topics/peer_common.hpp"
 #include "overlay/membership/directory.hpp"
 #include "overlay/wire/attributes.hpp"
@@ -54,11 +57,16 @@ Result<void> TopicLoad::fill_upto(std::uint64_t number) {
   if (!name.empty()) name.replace(name.size() - 1, 1, "expired");
   const auto topic = topic_named(name);
   if (!topic) return topic.error();
-  wire::EventView expired;
-  expired.time_us = 1;
-  expired.expiry_us = 2;
+  wire::EventView filler{.time_us = 1, .expiry_us = 2, .ext = {}, .attributes = {}, .payload = {}};
+  // The readers of a compacted topic get no gap for a missing number, so there the filler is for nobody.
+  std::array<std::byte, 32> ext{};
+  if (is_compacted(topic_.contract())) {
+    filler.expiry_us = 0;
+    filler.flags = wire::event_for_some;
+    filler.ext = Bytes{ext}.first(*wire::encode_ext({{}, {}, {}, target_nobody()}, ext));
+  }
   while (count_ < number)
-    if (auto sent = publish(**topic, expired, 0); !sent) return sent;
+    if (auto sent = publish(**topic, filler, 0); !sent) return sent;
   return {};
 }
 
@@ -67,7 +75,8 @@ Result<void> TopicLoad::add(const Stored& stored) {
     if (auto filled = fill_upto(stored.number - 1); !filled) return filled;
   const auto topic = topic_named(stored.topic);
   if (!topic) return topic.error();
-  const bool trims = !std::exchange(has_events_, true) && topic_.contract().hold == Hold::checkpoint;
+  const bool trims = !std::exchange(has_events_, true) && topic_.contract().hold == Hold::checkpoint &&
+                     !is_compacted(topic_.contract());
   ++job_.totals.events;
   return publish(**topic, queue::Message{stored.event}.view(),
                  trims && stored.number > 1 ? stored.number : 0);

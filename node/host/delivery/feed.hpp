@@ -8,6 +8,7 @@
 #pragma once
 
 #include "node/host/base/drop_table.hpp"
+#include "node/host/delivery/compacted_history.hpp"
 #include "node/host/delivery/event_filter.hpp"
 #include "node/host/delivery/foresight.hpp"
 #include "node/host/delivery/last_value_gate.hpp"
@@ -100,6 +101,8 @@ class Feed {
   ReaderId reader{};
   bool held_up = false;  // its reader waits for room
   LastValueGate last_value_gate;
+  std::unique_ptr<CompactedHistory>
+      compacted;  // if the reader's topic is compacted, its output goes here first
 
   // Reads a total order from its beginning: only numbers tell what that is, and they give weaker orders too.
   bool by_number = false;

@@ -164,6 +164,7 @@ struct EventAccess {
   // The same batch, another event: handing out a run of events costs one reference.
   static void move_to(Event& event, std::uint32_t index) { event.index_ = index; }
   [[nodiscard]] static const SharedBatch* batch(const Event& event) { return event.shared_; }
+  [[nodiscard]] static SharedBatch* shared(const Event& event) { return event.shared_; }  // loop thread
   [[nodiscard]] static std::uint32_t index(const Event& event) { return event.index_; }
 };
 

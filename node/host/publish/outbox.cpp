@@ -131,6 +131,25 @@ Result<Seq, Errc> Outbox::add_batch(std::span<const wire::EventView> events, Seq
   std::unique_lock lock{mutex_};
   if (closed_) return Errc::closed;
   if (last_ + events.size() > last_max.raw()) return Errc::would_block;
+  push_batch(events);
+  return mark_and_unlock(lock);
+}
+
+Result<Seq, Errc> Outbox::add_group(std::span<const wire::EventView> events) {
+  std::unique_lock lock{mutex_};
+  if (closed_) return Errc::closed;
+  for (std::size_t count = 0; !events.empty(); events = events.subspan(std::exchange(count, 0))) {
+    for (std::size_t size = 0; count < std::min(events.size(), wire::batch_events_max); ++count) {
+      size += wire::BatchBuilder::event_bytes(events[count]);
+      if (count > 0 && size > wire::batch_bytes_soft) break;
+    }
+    push_batch(events.first(count));
+  }
+  group_end_.store(last_, std::memory_order_relaxed);
+  return mark_and_unlock(lock);
+}
+
+void Outbox::push_batch(std::span<const wire::EventView> events) {
   Entry entry;
   Batch& batch = entry.batch;
   for (const wire::EventView& event : events) batch.reserved += wire::BatchBuilder::event_bytes(event);
@@ -145,7 +164,11 @@ Result<Seq, Errc> Outbox::add_batch(std::span<const wire::EventView> events, Seq
   if (open_.batch.count > 0) full_.push_back(std::exchange(open_, Entry{}));
   full_.push_back(std::move(entry));
   waiting_ += events.size();
-  const Seq last{last_ += events.size()};
+  last_ += events.size();
+}
+
+Seq Outbox::mark_and_unlock(std::unique_lock<std::mutex>& lock) {
+  const Seq last{last_};
   const bool mark = !std::exchange(marked_, true);
   lock.unlock();
   if (mark) hub_->mark(shared_from_this());

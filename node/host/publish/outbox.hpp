@@ -97,7 +97,11 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   // Adds the events as a batch of their own, and returns the last number. Errors: closed; would_block if that
   // number would be above `last_max`.
   Result<Seq, Errc> add_batch(std::span<const wire::EventView> events, Seq last_max);
+  // Adds the events of a group, in as many batches as they need. Errors: closed.
+  Result<Seq, Errc> add_group(std::span<const wire::EventView> events);
   [[nodiscard]] Seq last();
+  // The last event of the newest group. The other events of a refused group get no receipt.
+  [[nodiscard]] Seq group_end() const { return Seq{group_end_.load(std::memory_order_relaxed)}; }
   // While it is on, each batch has events of one name only, because a grant may cover just that one.
   void separate_names(bool on) {
     const std::lock_guard lock{mutex_};
@@ -144,6 +148,8 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   static constexpr std::size_t signed_at_once = 8;  // as many as are hashed at once
   static void adopt(Entry& entry, SlabPool& slabs);
   Seq put(std::unique_lock<std::mutex>& lock, const wire::EventView& event, Bytes target, bool wake = true);
+  void push_batch(std::span<const wire::EventView> events);
+  Seq mark_and_unlock(std::unique_lock<std::mutex>& lock);
   void begin(std::size_t bytes, bool aimed);
   void sign_some(std::unique_lock<std::mutex>& lock);
   void use_rest(const wire::BatchBuilder& taken);
@@ -152,7 +158,7 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   const TopicTag topic_;
   const Signer signer_;
   std::atomic<bool> divisible_{false};
-  std::atomic<std::uint64_t> paced_upto_{0};
+  std::atomic<std::uint64_t> paced_upto_{0}, group_end_{0};
   std::mutex mutex_;
   std::condition_variable signed_some_;
   Ring<Entry> signed_;             // guarded by mutex_, as all below; come before

@@ -80,6 +80,12 @@ std::optional<Result<Receipt>> ReceiptBook::answer(Seq seq, std::uint32_t copies
     if (stopped_ && seq <= stopped_->first) return Result<Receipt>{stopped_->second};
     return std::nullopt;
   };
+  if (copies == once) {
+    receipt.reached = ReceiptLevel::ordered;
+    receipt.duplicate = place && place->refused;
+    if (receipt.duplicate) return receipt;
+    copies = ordered;
+  }
   if ((copies == ordered || copies == all_ordered) && !place) return pending();
   if (copies == all_ordered) copies = all;
   if (place && place->refused) {

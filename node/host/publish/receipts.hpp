@@ -55,6 +55,7 @@ class ReceiptBook {
   // Also instead of copies: a majority, or all, of the replicas that the topic has when they acknowledge.
   static constexpr std::uint32_t stored = copies_max + 1, all = copies_max + 2;
   static constexpr std::uint32_t all_ordered = copies_max + 3;  // both `all` and `ordered`
+  static constexpr std::uint32_t once = copies_max + 4;         // `ordered`, or refused as a duplicate
   using Callback = std::function<void(const Result<Receipt>&)>;
   using Run = std::function<void(std::function<void()>)>;  // on the delivery thread
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/topics/combined_filter.hpp"
 
+#include <boato/compaction.hpp>
+
 #include "overlay/interest/covers.hpp"
 #include "overlay/interest/summariser.hpp"
 #include "overlay/membership/directory.hpp"
@@ -22,6 +24,7 @@ constexpr Duration summary_rebuilt_after = std::chrono::seconds{10};
 bool reads_every_event(const Feed& feed, const Contract& contract) {
   const SubscriptionState& subscription = feed.subscription();
   if (!subscription.reads_past()) return false;
+  if (is_compacted(contract)) return true;
   return wire::is_decided(contract) ? subscription.options().from.kind() == Start::Kind::last
                                     : contract.order == Order::causal;
 }
@@ -58,7 +61,9 @@ void CombinedFilter::rebuild(Time now, PeerCore& core, TopicTag topic,
   for (const TopicSubscriber& subscriber : subscribers) {
     filters.push_back(subscriber.filter());
     if (filters.back() && record && reads_every_event(*subscriber.feed, record->contract))
-      obstacle_ = "a subscription reads the history of a causal topic, or the last values of a total order";
+      obstacle_ =
+          "a subscription reads the history of a causal or compacted topic, or the last values of a total "
+          "order";
   }
   if (std::ranges::any_of(filters, [](const Predicate* filter) { return !filter || filter->takes_all(); })) {
     obstacle_.clear();

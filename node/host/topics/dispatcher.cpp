@@ -67,7 +67,9 @@ void Dispatcher::on_delivery(const Delivery& delivery) {
   }
   route->bytes_delivered += wanted_bytes(*batch, delivery);
   for (const auto& [subscriber, first, count] : matches_) {
-    if (subscriber->feed->reader == delivery.reader)
+    if (subscriber->feed->compacted && subscriber->feed->reader == delivery.reader)
+      subscriber->feed->compacted->on_events(batch, first, count);
+    else if (subscriber->feed->reader == delivery.reader)
       subscriber->feed->deliver(subscriber->reads(route->tag), batch, first, count);
     else
       subscriber->feed->deliver_replayed(route->tag, batch, first, count);
@@ -134,7 +136,12 @@ void Dispatcher::on_gap(const GapNotice& notice) {
       mark_for_wake(feed);
     }
     if (!subscriber_reads(subscriber, notice.reader, notice.order)) continue;
-    if (is_live && !subscriber.provisional && feed.recover(subscriber.reads(route->tag), route->name, gap)) {
+    if (feed.compacted && !is_live) {
+      const auto topic = core_.topic(route->tag);
+      feed.compacted->on_gap(gap, topic && topic->order ? topic->order->floor.keep_from : 0);
+      mark_for_wake(feed);
+    } else if (is_live && !subscriber.provisional &&
+               feed.recover(subscriber.reads(route->tag), route->name, gap)) {
       mark_for_wake(feed);
     } else if (notice.reason == GapReason::not_for_you) {
       if (feed.predicate()) common_.home->count_filtered(gap.last - gap.first + 1);

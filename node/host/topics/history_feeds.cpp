@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/topics/history_feeds.hpp"
 
+#include <boato/compaction.hpp>
+
 #include "node/util/units.hpp"
 #include "overlay/membership/directory.hpp"
 #include "overlay/peer_core.hpp"
@@ -39,6 +41,24 @@ Error history_reader_error(Errc code, const std::string& name, const TopicRecord
                     "cannot start at the last value of each key; a uniform topic has no sequence numbers"};
 }
 
+// A durable subscription ignores a start time, because its cursor may be older.
+std::unique_ptr<CompactedHistory> compacted_history(Feed& feed, const FeedTopic& topic) {
+  const SubscribeOptions& options = feed.subscription().options();
+  const bool timed = options.from.kind() == Start::Kind::time && options.durable.empty();
+  const auto events = [&feed, topic](SharedBatch* batch, std::uint32_t index, std::uint32_t count) {
+    feed.deliver(topic, batch, index, count);
+  };
+  const auto notice = [&feed, topic](Item item) {
+    const auto* gap = std::get_if<Gap>(&item);
+    if (gap && gap->reason == Gap::Reason::not_for_you) return static_cast<void>(feed.pass_over(*gap));
+    if (!gap) feed.end_past(topic);
+    feed.tell(std::move(item));
+  };
+  const WallTime start{Duration{timed ? static_cast<Duration::rep>(options.from.value()) : 0}};
+  return std::make_unique<CompactedHistory>(feed.subscription().pattern(), start,
+                                            CompactedHistory::Output{events, notice});
+}
+
 }  // namespace
 
 PastStart HistoryFeeds::start_of(const Feed& feed, Start from) const {
@@ -46,6 +66,9 @@ PastStart HistoryFeeds::start_of(const Feed& feed, Start from) const {
   PastStart start = history_start_of(from);
   start.minority = options.from_minority;
   const TopicRecord* record = core_.directory().find(feed.topic);
+  // The replicas know no times of the events in a checkpoint.
+  if (record && is_compacted(record->contract) && start.kind == PastKind::time)
+    start = {PastKind::beginning, 0, {}, start.minority};
   if (!options.durable.empty() || !record || !wire::is_decided(record->contract)) return start;
   // If replicas commit the events, only a reader of all committed events can find the newest one per key.
   if (start.kind == PastKind::last) start.kind = PastKind::beginning;
@@ -112,6 +135,10 @@ Result<void> HistoryFeeds::open_reader(Time now, const Route& route, Feed& feed)
   const auto reader = core_.open_reader(now, route.tag, start, cursor, std::move(where));
   if (!reader) return history_reader_error(reader.error(), name, record);
   feed.reader = *reader;
+  feed.compacted = record && is_compacted(record->contract)
+                       ? compacted_history(feed, {route.tag, record->contract.order,
+                                                  record->contract.durability == Durability::disk})
+                       : nullptr;
   if (std::ranges::find(readers_, &feed) == readers_.end()) readers_.push_back(&feed);
   feed.subscription().keep_all();
   return {};
@@ -155,8 +182,12 @@ void HistoryFeeds::on_reader_change(const Route& route, const TopicNotice& notic
   Status status;
   status.topic = *route.name;
   if (notice.kind == TopicNotice::Kind::live) {
-    subscriber->feed->end_past(subscriber->reads(route.tag));
     status.kind = Status::Kind::live;
+    if (subscriber->feed->compacted) {
+      subscriber->feed->compacted->on_status(std::move(status));
+      return dispatcher_.mark_for_wake(*subscriber->feed);
+    }
+    subscriber->feed->end_past(subscriber->reads(route.tag));
   } else if (notice.kind == TopicNotice::Kind::reader_limit) {
     status.kind = Status::Kind::topic_refused;
     status.detail = notice.text;

@@ -44,9 +44,10 @@ struct PeerCommon : std::enable_shared_from_this<PeerCommon> {
   std::shared_ptr<OutboxHub> outboxes;
   std::shared_ptr<DeliveryThread> delivery;
   std::shared_ptr<BatchHome> home = std::make_shared<BatchHome>();
-  std::atomic<std::uint64_t> refused_full{0};  // would_block answers
-  std::atomic<std::uint64_t> last_request{0};  // numbers requests and responders
-  Host* host = nullptr;                        // for tasks on the loop thread only
+  std::atomic<std::uint64_t> refused_full{0};   // would_block answers
+  std::atomic<std::uint64_t> last_request{0};   // numbers requests and responders
+  std::atomic<bool> has_older_replicas{false};  // see older_replicas.hpp
+  Host* host = nullptr;                         // for tasks on the loop thread only
 };
 
 // One topic that is open for publishing; what Topic and Publication point to. Topics of one domain share tag,
@@ -87,6 +88,9 @@ struct TopicAccess {
   // With a target as another event had it; empty: everybody.
   static Result<Publication> publish(const Topic& topic, Bytes payload, const PublishOptions& options,
                                      Bytes target);
+  // The same without a wait. The payload may exceed its limit by the envelope.
+  static Result<Publication> try_publish(const Topic& topic, Bytes payload, const PublishOptions& options,
+                                         Bytes target, std::size_t envelope_bytes);
   // The same with the payload, the time and the expiry of `old`.
   static Result<Publication> republish(const Topic& topic, const wire::EventView& old,
                                        const PublishOptions& options, Bytes target);

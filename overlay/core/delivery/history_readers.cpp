@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/delivery/history_readers.hpp"
 
+#include <boato/compaction.hpp>
+
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/past/numbered_position.hpp"
 
@@ -211,10 +213,10 @@ void HistoryReaders::start_numbered(Time now, TopicState& topic, Reading& readin
 
 void HistoryReaders::add_numbered(Time now, TopicState& topic, ReaderId id, std::uint64_t from,
                                   const PastStart& start, std::string where, std::uint64_t generation) {
-  NumberedReader& reader =
-      topic.readers.add_numbered({peer_.config.past, peer_.self, peer_.links, topic.replication->set,
-                                  topic.tag, topic.id, topic.contract().order, std::move(where)},
-                                 id, from);
+  NumberedReader& reader = topic.readers.add_numbered(
+      {peer_.config.past, peer_.self, peer_.links, topic.replication->set, topic.tag, topic.id,
+       topic.contract().order, std::move(where), is_compacted(topic.contract())},
+      id, from);
   if (generation > 0)
     reader.continue_generation(generation, generation != topic.channel().multicast.mark_generation());
   // A start time is resolved by the time at which the replicas stored the sequence numbers.

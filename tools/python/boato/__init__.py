@@ -11,7 +11,7 @@ connect() uses the node on this host, and Peer() embeds a peer in this process.
 from ._errors import Error, MissedEvents, Timeout
 from ._messages import Event, Gap, Status
 from ._operations import Request
-from ._peer import Admin, Group, Lease, Peer, Publication, Queue, Responder, Subscription, Topic, connect
+from ._peer import Admin, Group, KeyValue, Lease, Peer, Publication, Queue, Responder, Subscription, Topic, connect
 
-__all__ = ["Admin", "Error", "Event", "Gap", "Group", "Lease", "MissedEvents", "Peer", "Publication", "Queue",
-           "Request", "Responder", "Status", "Subscription", "Timeout", "Topic", "connect"]
+__all__ = ["Admin", "Error", "Event", "Gap", "Group", "KeyValue", "Lease", "MissedEvents", "Peer", "Publication",
+           "Queue", "Request", "Responder", "Status", "Subscription", "Timeout", "Topic", "connect"]

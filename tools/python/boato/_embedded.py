@@ -248,6 +248,9 @@ class Peer(ops.Peer):
     def _group(self, name: str) -> ops.Group:
         return _remote.Group(self._control(), name)
 
+    def _key_value(self, name: str) -> ops.KeyValue:
+        return _remote.KeyValue(self._control(), name)
+
     def wait_joined(self, timeout: float | None = None) -> Steps[None]:
         deadline = deadline_in(timeout)
         while True:

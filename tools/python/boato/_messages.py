@@ -38,6 +38,11 @@ class Event:
         """The payload as UTF-8."""
         return self.payload.decode()
 
+    @property
+    def deleted(self) -> bool:
+        """Whether it is a tombstone, which deletes its key in a compacted topic."""
+        return self.attributes.get("boato_deleted") is True
+
     def json(self) -> Any:
         """Parses the payload as JSON."""
         return json.loads(self.payload)

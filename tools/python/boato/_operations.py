@@ -49,22 +49,25 @@ class Topic(ABC):
     def send(self, /, payload: Payload, *, key: Data = b"", content_type: str = "",
              attributes: Attributes | None = None, ttl: float = 0, to: str | None = None, members: str | None = None,
              any: Pick | None = None, expect: int | None = None, receipt: Receipt | None = None,
-             timeout: float = 10) -> Steps[Publication]:
+             producer: str | None = None, sequence: int | None = None, timeout: float = 10) -> Steps[Publication]:
         """Publishes without waiting for the receipt.
 
         The event goes to all subscribers, unless `to` is a peer's id, `members` is a predicate on their attributes, or
         `any` picks one of them. With `expect`, a totally ordered topic takes it only if its newest number is that one.
+        Such a topic drops it as a duplicate if `producer` has reached this `sequence` before. Its number is then 0.
         """
-        options = {"to": to, "members": members, "any": any, "expect": expect, "receipt": receipt}
+        options = {"to": to, "members": members, "any": any, "expect": expect, "receipt": receipt,
+                   "producer": producer, "sequence": sequence}
         return self._send(Message(payload, key, content_type, attributes, ttl), options, deadline_in(timeout))
 
     def publish(self, /, payload: Payload, *, key: Data = b"", content_type: str = "",
                 attributes: Attributes | None = None, ttl: float = 0, to: str | None = None, members: str | None = None,
                 any: Pick | None = None, expect: int | None = None, receipt: Receipt | None = None,
-                timeout: float = 10) -> Steps[int]:
+                producer: str | None = None, sequence: int | None = None, timeout: float = 10) -> Steps[int]:
         """Like send(), but waits for the receipt. Returns the event's number in the total order, or 0."""
         sent = yield from self.send(payload, key=key, content_type=content_type, attributes=attributes, ttl=ttl, to=to,
-                                    members=members, any=any, expect=expect, receipt=receipt, timeout=timeout)
+                                    members=members, any=any, expect=expect, receipt=receipt, producer=producer,
+                                    sequence=sequence, timeout=timeout)
         return (yield from sent.wait(timeout))
 
     @abstractmethod
@@ -229,6 +232,27 @@ class Group(Topic):
         """The ids of the members. The error "not_allowed" means that they are hidden."""
 
 
+class KeyValue(ABC):
+    @abstractmethod
+    def get(self, /, key: Data, timeout: float = 10) -> Steps[Event | None]:
+        """The key's newest event, whose `payload` is the value and whose `number` is the revision."""
+
+    @abstractmethod
+    def put(self, /, key: Data, value: Data, *, expect: int | None = None, timeout: float = 10) -> Steps[int]:
+        """Returns the new revision. The error "expect_failed" means that the key's revision is not `expect`.
+
+        An absent key has the revision 0.
+        """
+
+    @abstractmethod
+    def remove(self, /, key: Data, *, expect: int | None = None, timeout: float = 10) -> Steps[int]:
+        """Deletes the key. It is otherwise like put()."""
+
+    @abstractmethod
+    def watch(self, /, timeout: float = 10) -> Steps[Subscription]:
+        """The newest event of each key, and then every change. See Event.deleted."""
+
+
 class Peer(ABC):
     id: str
     address: str
@@ -253,6 +277,15 @@ class Peer(ABC):
             request = {"do": "group", "group": name, "create": True, "hidden": hidden, "contract": contract}
         yield from self.ask(request, deadline_in(timeout))
         return self._group(name)
+
+    @abstractmethod
+    def _key_value(self, name: str) -> KeyValue:
+        pass
+
+    def key_value(self, /, name: str, timeout: float = 10) -> Steps[KeyValue]:
+        """Opens a compacted topic as a map. It creates a missing one on disk."""
+        yield from self.ask({"do": "kv", "action": "open", "topic": checked_text(name)}, deadline_in(timeout))
+        return self._key_value(name)
 
     @abstractmethod
     def wait_joined(self, /, timeout: float | None = None) -> Steps[None]:

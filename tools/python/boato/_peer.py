@@ -173,6 +173,15 @@ class Group(Facade[ops.Group]):
     members = _blocking(ops.Group.members)
 
 
+class KeyValue(Facade[ops.KeyValue]):
+    """A compacted topic as a map. A key's revision is the number of its newest event."""
+
+    get = _blocking(ops.KeyValue.get)
+    put = _blocking(ops.KeyValue.put)
+    remove = _blocking(ops.KeyValue.remove)
+    watch = _wrapping(ops.KeyValue.watch, Subscription)
+
+
 class Admin(Facade[_admin.Admin]):
     """`Peer.admin`: administration, topology, logs and metrics. The results are the items that `--json` prints."""
 
@@ -255,6 +264,7 @@ class Peer(Facade[ops.Peer]):
     subscribe = _wrapping(ops.Peer.subscribe, Subscription)
     queue = _wrapping(ops.Peer.queue, Queue)
     group = _wrapping(ops.Peer.group, Group)
+    key_value = _wrapping(ops.Peer.key_value, KeyValue)
     request = _blocking(ops.Peer.request)
     respond = _wrapping(ops.Peer.respond, Responder)
     close = _blocking(ops.Peer.close)

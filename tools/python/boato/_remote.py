@@ -17,7 +17,8 @@ from typing import Callable, TypeVar
 from . import _operations as ops
 from ._connection import Connection, Json
 from ._errors import Error, Timeout
-from ._messages import Event, Gap, Item, Message, Payload, Status, checked_text, json_attributes, new_event
+from ._messages import (Data, Event, Gap, Item, Message, Payload, Status, bytes_of, checked_text, json_attributes,
+                        new_event)
 from ._steps import Call, Channel, Process, Steps, deadline_in, microseconds, run, seconds_until
 
 T = TypeVar("T")
@@ -329,6 +330,33 @@ class Group(Topic, ops.Group):
         return [item["id"] for item in items]
 
 
+class KeyValue(ops.KeyValue):
+    def __init__(self, peer: Peer, name: str) -> None:
+        self._peer, self._name = peer, name
+
+    def _ask(self, action: str, key: Data, value: Data, expect: int | None, timeout: float) -> Steps[Json]:
+        request = {"do": "kv", "action": action, "topic": self._name, "expect": expect,
+                   "key_b64": base64.b64encode(bytes_of(key)).decode(), "within_us": microseconds(timeout)}
+        return self._peer.ask_with_payload(request, bytes_of(value), deadline_in(timeout))
+
+    def get(self, key: Data, timeout: float = 10) -> Steps[Event | None]:
+        try:
+            return _event_of((yield from self._ask("get", key, b"", None, timeout)))
+        except Error as error:
+            if error.code != "no_such":
+                raise
+            return None
+
+    def put(self, key: Data, value: Data, *, expect: int | None = None, timeout: float = 10) -> Steps[int]:
+        return int((yield from self._ask("put", key, value, expect, timeout))["number"])
+
+    def remove(self, key: Data, *, expect: int | None = None, timeout: float = 10) -> Steps[int]:
+        return int((yield from self._ask("rm", key, b"", expect, timeout))["number"])
+
+    def watch(self, timeout: float = 10) -> Steps[ops.Subscription]:
+        return self._peer.subscribe(self._name, start="last", timeout=timeout)
+
+
 class Peer(ops.Peer):
     def __init__(self, dial: Callable[[], socket.socket]) -> None:
         self._dial = dial
@@ -353,6 +381,16 @@ class Peer(ops.Peer):
     def ask_apart(self, request: Json, deadline: float) -> Steps[Json]:
         items = yield from self.ask(request, deadline)
         return items[-1] if items else {}
+
+    def ask_with_payload(self, request: Json, payload: bytes, deadline: float) -> Steps[Json]:
+        with contextlib.closing(self._connect()) as connection:
+            call = connection.ask(request, payload)
+            yield from connection.drain(deadline)
+            item: Json = yield from call.outcome(deadline, "the node's answer")
+        return item
+
+    def _key_value(self, name: str) -> ops.KeyValue:
+        return KeyValue(self, name)
 
     def identify(self, timeout: float) -> Steps[Peer]:
         status = yield from self.ask_apart({"do": "status"}, deadline_in(timeout))

@@ -176,6 +176,13 @@ class Group(Facade[ops.Group]):
     members = _coroutine(ops.Group.members)
 
 
+class KeyValue(Facade[ops.KeyValue]):
+    get = _coroutine(ops.KeyValue.get)
+    put = _coroutine(ops.KeyValue.put)
+    remove = _coroutine(ops.KeyValue.remove)
+    watch = _wrapping(ops.KeyValue.watch, Subscription)
+
+
 class Admin(Facade[_admin.Admin]):
     call = _coroutine(_admin.Admin.call)
     status = _coroutine(_admin.Admin.status)
@@ -227,6 +234,7 @@ class Peer(Facade[ops.Peer]):
     subscribe = _wrapping(ops.Peer.subscribe, Subscription)
     queue = _wrapping(ops.Peer.queue, Queue)
     group = _wrapping(ops.Peer.group, Group)
+    key_value = _wrapping(ops.Peer.key_value, KeyValue)
     request = _coroutine(ops.Peer.request)
     respond = _wrapping(ops.Peer.respond, Responder)
     close = _coroutine(ops.Peer.close)

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/delivery/compacted_history.hpp"
+
+#include "overlay/wire/attributes.hpp"
+
+#include <algorithm>
+
+namespace boato {
+
+void CompactedHistory::on_events(SharedBatch* batch, std::uint32_t index, std::uint32_t count) {
+  for (const std::uint32_t end = index + count; index < end;) {
+    std::uint32_t run = 0;
+    while (index + run < end && !(batch->aimed && batch->elsewhere[index + run])) ++run;
+    if (run == 0) {
+      on_hidden(*batch, index++);
+      continue;
+    }
+    BatchHome::add(*batch);
+    emit(Run{EventAccess::make(batch, index), run});
+    index += run;
+  }
+}
+
+void CompactedHistory::on_gap(const Gap& gap, std::uint64_t floor) {
+  if (gap.reason != Gap::Reason::expired || gap.last >= floor) return emit(gap);
+  // The checkpoint of this floor also covers the events that wait.
+  std::erase_if(waiting_, [](const Step& step) { return !std::holds_alternative<Status>(step); });
+  if (!is_restoring()) next_ = gap.first;
+  end_ = gap.last + 1;
+}
+
+void CompactedHistory::on_hidden(SharedBatch& batch, std::uint32_t index) {
+  wire::EventExt ext;
+  if (is_restoring() && wire::decode_ext(batch.ext(index), ext)) {
+    if (ext.content_type == compacted_part_type)
+      if (const auto part = CompactedPart::decode(batch.payload(index))) restore(batch, *part);
+    // This event has raised the floor, so no further part will come.
+    if (ext.keep_from >= end_) skip_to(end_, Gap::Reason::expired);
+    for (; !is_restoring() && !waiting_.empty(); waiting_.pop_front()) send(std::move(waiting_.front()));
+  }
+  const std::uint64_t number = batch.number_of(index);
+  emit(Gap{topic_, std::nullopt, number, number, Gap::Reason::not_for_you});
+}
+
+// A part of any checkpoint will do, even of an unfinished one: what it omits has a successor in the log.
+void CompactedHistory::restore(SharedBatch& batch, const CompactedPart& part) {
+  if (part.after >= next_) return;
+  for (const CompactedPart::Survivor& survivor : part.survivors) {
+    if (survivor.number < next_ || survivor.number >= end_) continue;
+    skip_to(survivor.number, Gap::Reason::not_for_you);
+    Event event =
+        batch.home->lend_event(batch.bytes, survivor.event, batch.topic, survivor.id, survivor.number);
+    EventAccess::shared(event)->generation = batch.generation;
+    send(Run{std::move(event), 1});
+    ++next_;
+  }
+  skip_to(std::min(part.upto, end_ - 1) + 1, Gap::Reason::not_for_you);
+}
+
+void CompactedHistory::skip_to(std::uint64_t number, Gap::Reason reason) {
+  if (number <= next_) return;
+  send(Gap{topic_, std::nullopt, next_, number - 1, reason});
+  next_ = number;
+}
+
+void CompactedHistory::emit(Step step) {
+  if (is_restoring())
+    waiting_.push_back(std::move(step));
+  else
+    send(std::move(step));
+}
+
+void CompactedHistory::send(Step step) {
+  if (auto* gap = std::get_if<Gap>(&step)) return output_.notice(std::move(*gap));
+  if (auto* status = std::get_if<Status>(&step)) return output_.notice(std::move(*status));
+  const Run& run = *std::get_if<Run>(&step);
+  SharedBatch* batch = EventAccess::shared(run.first);
+  std::uint32_t index = EventAccess::index(run.first);
+  const std::uint32_t end = index + run.count;
+  const auto start_us = static_cast<std::uint64_t>(start_.time_since_epoch().count());
+  while (start_us > 0 && index < end && batch->view(index).time_us < start_us) ++index;
+  if (index == end) return;
+  start_ = {};
+  batch->home->payloads().begin();  // it has the parsed payloads of another batch
+  output_.events(batch, index, end - index);
+}
+
+}  // namespace boato

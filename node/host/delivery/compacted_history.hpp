@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+// Turns the output of a compacted topic's reader into the topic's history. The reader reports the numbers
+// below the floor as expired. Their survivors are in a checkpoint, which lies further on in the log. The
+// events in between therefore wait here until the survivors have gone out. Loop thread only.
+#pragma once
+
+#include "node/host/delivery/compacted_part.hpp"
+#include "node/host/delivery/shared_batch.hpp"
+
+#include <deque>
+#include <variant>
+
+namespace boato {
+
+class CompactedHistory {
+ public:
+  struct Output {
+    std::function<void(SharedBatch* batch, std::uint32_t index, std::uint32_t count)> events;
+    std::function<void(Item)> notice;  // a gap or a status; the removed numbers are `not_for_you`
+  };
+
+  // The history begins with the first event that was published at `start` or later.
+  CompactedHistory(std::string topic, WallTime start, Output output)
+      : topic_{std::move(topic)}, start_{start}, output_{std::move(output)} {}
+
+  void on_events(SharedBatch* batch, std::uint32_t index, std::uint32_t count);
+  // `floor` is the lowest number that the replicas retain.
+  void on_gap(const Gap& gap, std::uint64_t floor);
+  void on_status(Status status) { emit(std::move(status)); }
+
+ private:
+  struct Run {
+    Event first;
+    std::uint32_t count = 0;
+  };
+  using Step = std::variant<Run, Gap, Status>;
+
+  [[nodiscard]] bool is_restoring() const { return next_ < end_; }
+  void on_hidden(SharedBatch& batch, std::uint32_t index);
+  void restore(SharedBatch& batch, const CompactedPart& part);
+  void skip_to(std::uint64_t number, Gap::Reason reason);
+  void emit(Step step);
+  void send(Step step);
+
+  const std::string topic_;
+  WallTime start_;  // the epoch once it is reached
+  const Output output_;
+  std::uint64_t next_ = 0, end_ = 0;  // the survivors among these numbers are awaited
+  std::deque<Step> waiting_;
+};
+
+}  // namespace boato
