@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/commands/commands.hpp"
-#include "node/gateway/common/users.hpp"
+#include "node/gateway/common/scram.hpp"
 #include "node/host/config/identity_file.hpp"
 #include "node/host/config/key_print.hpp"
 #include "node/util/file_text.hpp"
@@ -49,7 +49,7 @@ Exit new_network_key(const std::string& file, Report& report) {
   return written ? print_network_key(key, report) : report.error(written.error());
 }
 
-Exit print_password_hash(Report& report) {
+Exit print_password_hash(bool scram, Report& report) {
   const char* typed = ::isatty(STDIN_FILENO) == 1 ? ::getpass("Password: ") : nullptr;
   std::string password = typed != nullptr ? typed : text_from(STDIN_FILENO, 4096).value_or("");
   if (password.starts_with("\xef\xbb\xbf")) password.erase(0, 3);
@@ -60,7 +60,11 @@ Exit print_password_hash(Report& report) {
         Error{Errc::bad_config, "stdin must have one line with the password, of at most 4 KiB"});
   const auto hash = gateway::hash_password(password);
   if (!hash) return report.error(hash.error());
-  report.out.line(report.json() ? to_line(Json{{"t", "password"}, {"hash", *hash}}) : *hash);
+  const auto keys = scram ? gateway::derive_scram_keys(password) : std::string{};
+  if (!keys) return report.error(keys.error());
+  Json item{{"t", "password"}, {"hash", *hash}};
+  if (scram) item["scram"] = *keys;
+  report.out.line(report.json() ? to_line(item) : *hash + (scram ? " scram=" + *keys : ""));
   return Exit::done;
 }
 
@@ -68,7 +72,7 @@ Exit print_password_hash(Report& report) {
 
 Exit run_key(const Arguments& arguments, Report& report) {
   const KeyArguments& what = arguments.key;
-  if (what.action == "password") return print_password_hash(report);
+  if (what.action == "password") return print_password_hash(what.scram, report);
   if (what.action == "new")
     return what.identity ? new_identity(what.file, report) : new_network_key(what.file, report);
   const auto key = what.identity ? read_key_file(what.file + "/identity", "the identity file")

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The gateways for clients of other protocols. Each is a library of its own, which an option can leave out.
 find_package(OpenSSL 3 REQUIRED COMPONENTS SSL)
+pkg_check_modules(gsasl REQUIRED IMPORTED_TARGET GLOBAL libgsasl>=2)
 
 add_library(boato_gateway STATIC
   common/async_peer.cpp
@@ -9,6 +10,7 @@ add_library(boato_gateway STATIC
   common/gateway.cpp
   common/metadata.cpp
   common/presence.cpp
+  common/scram.cpp
   common/stream.cpp
   common/table.cpp
   common/table_state.cpp
@@ -17,7 +19,7 @@ add_library(boato_gateway STATIC
 target_include_directories(boato_gateway PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(boato_gateway
   PUBLIC boato_host PkgConfig::uv
-  PRIVATE boato_warnings OpenSSL::SSL PkgConfig::sodium PkgConfig::utf8proc)
+  PRIVATE boato_warnings OpenSSL::SSL PkgConfig::gsasl PkgConfig::sodium PkgConfig::utf8proc)
 boato_unity(boato_gateway)
 
 add_library(boato_protocols STATIC protocols.cpp)

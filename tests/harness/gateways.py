@@ -47,8 +47,8 @@ class Gateways(Lab):
     def _secure(self, users):
         with open(self.path("users"), "w") as file:
             for name, (password, read, write) in users.items():
-                digest = self.run("key", "password", stdin=password.encode()).text.strip() if password else "-"
-                file.write(f"{name} {digest} read={read} write={write}\n")
+                hashed = password and self.run("key", "password", "--scram", stdin=password.encode()).text.strip()
+                file.write(f"{name} {hashed or '-'} read={read} write={write}\n")
         self.ca = self.certificate("ca")[0]
         certificate, key = self.certificate("localhost")
         for setting in ("gateway.users_file=users", f"gateway.tls_cert_file={certificate}",

@@ -34,6 +34,18 @@ Async<std::vector<TopicInfo>> AsyncPeer::topics() {
   co_return std::move(*list);
 }
 
+Async<std::vector<TopicInfo>> AsyncPeer::describe(std::vector<std::string> names) {
+  auto list = co_await loop_.call<Result<std::vector<TopicInfo>>>(
+      [&](const auto& done) { peer_.describe_async(std::move(names), done); });
+  if (!list) co_return {};
+  co_return std::move(*list);
+}
+
+Async<Result<Contract>> AsyncPeer::update_topic(std::string name, ContractChange change) {
+  const Semaphore::Permit permit = co_await updates_.acquire();
+  co_return co_await loop_.work([&] { return boato::update_topic(peer_, name, change); });
+}
+
 Async<Result<Subscription>> AsyncPeer::subscribe(std::string pattern, SubscribeOptions options,
                                                  std::function<void(const Item&)> handler) {
   co_return co_await loop_.call<Result<Subscription>>([&](const auto& done) {

@@ -3,6 +3,7 @@
 // name, and by default its timeout. Loop thread only.
 #pragma once
 
+#include <boato/admin.hpp>
 #include <boato/peer.hpp>
 
 #include "node/gateway/common/semaphore.hpp"
@@ -21,6 +22,8 @@ class AsyncPeer {
   Async<Result<Topic>> find_or_declare(std::string name, Contract contract);
   Async<Result<void>> remove_topic(std::string name);
   Async<std::vector<TopicInfo>> topics();
+  Async<std::vector<TopicInfo>> describe(std::vector<std::string> names);
+  Async<Result<Contract>> update_topic(std::string name, ContractChange change);
   // Without a handler, the subscription is polled.
   Async<Result<Subscription>> subscribe(std::string pattern, SubscribeOptions options,
                                         std::function<void(const Item&)> handler);
@@ -51,6 +54,7 @@ class AsyncPeer {
   Loop& loop_;
   Semaphore openings_{loop_, at_once_max};  // also removals
   Semaphore reads_{loop_, at_once_max};
+  Semaphore updates_{loop_, 1};  // an update occupies a thread of the pool until the catalog is on disk
 };
 
 }  // namespace boato::gateway

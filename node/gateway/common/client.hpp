@@ -42,6 +42,8 @@ class Client {
                       std::function<void(const Result<void>&)> done) = 0;
   // Logs in without a password, if there is no users file or the certificate names a user.
   [[nodiscard]] virtual bool log_in_silently() = 0;
+  // Takes over the outcome of a login that the protocol has checked itself. False: it is refused.
+  virtual bool conclude_login(const std::string& name, const Result<void>& proof) = 0;
   // It has no rights before the login. A reload of the users file changes it.
   [[nodiscard]] virtual const User& user() const = 0;
   // The connection was closed because its user was removed, or its certificate is no longer trusted. What the
@@ -50,6 +52,7 @@ class Client {
   // What the client calls itself, for `boato status`.
   virtual void set_label(std::string label) = 0;
   [[nodiscard]] virtual std::string local_address() const = 0;  // "host:port"
+  [[nodiscard]] virtual std::string remote_address() const = 0;
 };
 
 // One client's protocol state. The connection owns it until on_closed() has returned, so callbacks should

@@ -219,11 +219,7 @@ void Connection::log_in(std::string name, std::optional<std::string> password,
       self->user_ = *user;
       return done({});
     }
-    Context& context = self->shared_.context;
-    ++context.counts.logins_refused;
-    context.log("warn", "client.refused",
-                self->shared_.protocol + " client " + self->address_ + " as '" +
-                    printable(name.substr(0, 64)) + "': " + user.error().detail);
+    self->note_refused_login(name, user.error());
     done(user.error());
   };
   Loop& loop = shared_.context.loop;
@@ -238,11 +234,29 @@ void Connection::log_in(std::string name, std::optional<std::string> password,
                             finish);
 }
 
+bool Connection::conclude_login(const std::string& name, const Result<void>& proof) {
+  const auto user = proof ? shared_.credentials.find(name) : nullptr;
+  if (user)
+    user_ = user;
+  else
+    note_refused_login(name, proof ? Error{Errc::not_allowed, "the user was removed"} : proof.error());
+  return user != nullptr;
+}
+
+void Connection::note_refused_login(const std::string& name, const Error& error) {
+  ++shared_.context.counts.logins_refused;
+  shared_.context.log("warn", "client.refused",
+                      shared_.protocol + " client " + address_ + " as '" + printable(name.substr(0, 64)) +
+                          "': " + error.detail);
+}
+
 void Connection::on_users_changed() {
   if (!user_ || closed_) return;
   const auto current = shared_.credentials.find(user_->name);
   if (!current) return revoke("the user was removed");
-  const bool has_new_password = shared_.credentials.needs_login() && current->hash != user_->hash;
+  const bool has_new_password =
+      shared_.credentials.needs_login() &&
+      (current->hash != user_->hash || (!user_->scram.empty() && current->scram != user_->scram));
   user_ = current;
   if (has_new_password) close("the user has a new password");
 }

@@ -56,6 +56,8 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
   void log_in(std::string name, std::optional<std::string> password,
               std::function<void(const Result<void>&)> done) override;
   [[nodiscard]] bool log_in_silently() override;
+  bool conclude_login(const std::string& name, const Result<void>& proof) override;
+  [[nodiscard]] std::string remote_address() const override { return address_; }
   [[nodiscard]] const User& user() const override;
   [[nodiscard]] bool revoked() const override { return revoked_; }
   void set_label(std::string label) override { label_ = std::move(label); }
@@ -66,6 +68,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
 
   [[nodiscard]] std::size_t unsent() const { return output_.size() - sent_; }
   [[nodiscard]] bool wants_input() const;
+  void note_refused_login(const std::string& name, const Error& error);
   void revoke(std::string_view reason);
   void receive();
   void offer(std::string_view fresh);

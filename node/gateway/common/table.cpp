@@ -164,6 +164,15 @@ void Table::refresh(std::function<void(const Result<void>&)> done) {
   if (!refreshing_) send_refresh();
 }
 
+Async<Result<std::uint64_t>> Table::await_write(std::vector<TableChange> changes, Visible visible) {
+  co_return co_await context_.loop.call<Result<std::uint64_t>>(
+      [&](const auto& done) { write(changes, done, visible); });
+}
+
+Async<Result<void>> Table::await_refresh() {
+  co_return co_await context_.loop.call<Result<void>>([&](const auto& done) { refresh(done); });
+}
+
 void Table::send_refresh() {
   refreshing_ = true;
   const auto answer = [this, waiting = std::exchange(refreshes_, {})](const Result<std::uint64_t>& written) {

@@ -31,6 +31,9 @@ class Table {
   // Afterwards find() sees every write that had completed anywhere before the call. It creates no table.
   // Calls share one round trip. Errors: those of write().
   void refresh(std::function<void(const Result<void>&)> done);
+  // The same two calls for a coroutine.
+  Async<Result<std::uint64_t>> await_write(std::vector<TableChange> changes, Visible visible = Visible::here);
+  Async<Result<void>> await_refresh();
   // The watcher sees every change, of any gateway, before its writer's `done` runs.
   void watch(Watcher watcher) { watchers_.push_back(std::move(watcher)); }
 

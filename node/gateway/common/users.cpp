@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/common/users.hpp"
 
+#include "node/gateway/common/scram.hpp"
 #include "node/util/file_text.hpp"
 #include "node/util/printable.hpp"
 #include "node/util/units.hpp"
@@ -68,6 +69,11 @@ Result<User> parse_user(std::istringstream& words, std::string name) {
     return Error{Errc::bad_config, "the second word must be the output of 'boato key password', or -"};
   for (std::string word; words >> word;) {
     const std::string right = word.substr(0, word.find('=') + 1);
+    if (right == "scram=") {
+      user.scram = word.substr(right.size());
+      if (are_scram_keys(user.scram)) continue;
+      return Error{Errc::bad_config, "scram= must be as 'boato key password --scram' prints it"};
+    }
     if (right != "read=" && right != "write=")
       return Error{Errc::bad_config, "'" + printable(word) + "' must begin with read= or write="};
     for (std::string& pattern : parse_list(word.substr(right.size()))) {

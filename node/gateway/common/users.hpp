@@ -2,7 +2,7 @@
 // The users of the gateways, and the names that each one may read and write.
 // Each line of the users file is "NAME HASH read=PATTERN,... write=PATTERN,...". The hash is the output of
 // `boato key password`, or "-" for a user who logs in by certificate only. A pattern has the wildcards
-// of a grant, or else '*' for any text.
+// of a grant, or else '*' for any text. A line may also have the word "scram=KEYS".
 #pragma once
 
 #include <boato/result.hpp>
@@ -20,6 +20,7 @@ namespace boato::gateway {
 struct User {
   std::string name, hash;
   std::vector<std::string> read, write;
+  std::string scram{};  // see scram.hpp; empty: the user cannot log in with SCRAM
 
   // `resource` is a Kafka topic, an AMQP queue or exchange, or an MQTT name.
   [[nodiscard]] bool may_read(std::string_view resource) const;

@@ -13,6 +13,7 @@ boato_gateway(kafka
     catalog.cpp
     compression.cpp
     consumer_group.cpp
+    coordinator.cpp
     fetch.cpp
     group_api.cpp
     group_store.cpp
@@ -20,12 +21,18 @@ boato_gateway(kafka
     log_reads.cpp
     log_tail.cpp
     mapping.cpp
+    metadata_api.cpp
+    offsets_log.cpp
     partition.cpp
     read_ahead.cpp
     records.cpp
+    replica_watch.cpp
     requests.cpp
     sequences.cpp
     service.cpp
     session.cpp
+    time_index.cpp
+    topic_admin.cpp
     topic_api.cpp
-  LINK PkgConfig::kafka_codecs)
+    topic_settings.cpp
+  LINK PkgConfig::kafka_codecs PkgConfig::sodium)

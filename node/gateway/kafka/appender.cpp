@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/kafka/appender.hpp"
 
+#include <boato/compaction.hpp>
+
 #include "node/gateway/kafka/log_reads.hpp"
 
 namespace boato::gateway::kafka {
@@ -24,6 +26,19 @@ Code write_error_code(Errc error, bool published) {
   }
 }
 
+// Kafka's sequence has 31 bits. As the highest bits of a boato sequence, it wraps around in the same way.
+ProducerSequence sequence_of(const ProducerStamp& stamp) {
+  return {"kafka/" + std::to_string(stamp.id), static_cast<std::uint64_t>(stamp.sequence) << 33,
+          static_cast<std::uint16_t>(stamp.epoch)};
+}
+
+void note_stored(Appended& result, std::int64_t offset, std::int32_t count) {
+  // A client counts on from the first offset, so it gets none if another publisher came between.
+  if (result.stored == 0) result.offset = offset;
+  if (result.offset + result.stored != offset) result.offset = -1;
+  result.stored += count;
+}
+
 }  // namespace
 
 Async<std::vector<Appended>> Appender::append(std::vector<Append> batches) {
@@ -40,7 +55,7 @@ Async<std::vector<Appended>> Appender::append(std::vector<Append> batches) {
       producers_.try_emplace(batch_.stamp().id, Producer{Sequences{batch_.stamp()}});
     if (failure_.code == Code::none) co_await append_one(*topic, batches[i], result);
   }
-  co_await await_receipts();
+  if (topic) co_await await_receipts(*topic);
   for (Appended& result : results)
     if (result.refusal.code == Code::none && result.stored < result.count) result.refusal = failure_;
   if (producers_.size() > producers_max) producers_.clear();
@@ -55,11 +70,19 @@ Async<Refusal> Appender::open_batch(std::string_view batch) {
   co_return co_await log_.peer().loop().work([&] { return batch_.open(batch, limits_.request_max); });
 }
 
+Refusal Appender::check_batch(const Topic& topic) const {
+  if (batch_.largest() + envelope_bytes_max > limits_.payload_max)
+    return {Code::message_too_large, "a record is larger than limits.payload_max"};
+  if (batch_.stamp().count > batch_records_max)
+    return {Code::message_too_large, "a batch has more than 65536 records"};
+  if (batch_.has_null_key() && is_compacted(topic.contract()))
+    return {Code::invalid_record, "a compacted topic takes no record without a key"};
+  return {};
+}
+
 Async<> Appender::append_one(Topic& topic, const Append& append, Appended& result) {
-  if (batch_.largest() + envelope_bytes_max > limits_.payload_max) {
-    result.refusal = {Code::message_too_large, "a record is larger than limits.payload_max"};
-    co_return;
-  }
+  result.refusal = check_batch(topic);
+  if (result.refusal.code != Code::none) co_return;
   if (batch_.stamp().id >= 0) co_await check_sequence(topic, append.origin, result);
   if (result.refusal.code == Code::none && failure_.code == Code::none)
     co_await publish_records(topic, result);
@@ -69,7 +92,7 @@ Async<> Appender::check_sequence(const Topic& topic, const Origin& origin, Appen
   const ProducerStamp& stamp = batch_.stamp();
   Producer& producer = producers_.at(stamp.id);
   if (producer.checked == origin && producer.sequences.expects(stamp)) co_return;
-  co_await await_receipts();
+  co_await await_receipts(topic);
   if (failure_.code != Code::none) co_return;
   if (in_doubt_) {
     const auto receipt = co_await log_.peer().wait(*in_doubt_, receipt_within);
@@ -83,12 +106,15 @@ Async<> Appender::check_sequence(const Topic& topic, const Origin& origin, Appen
     producer.sequences = std::move(**found);
   producer.checked = origin;
   const Sequences::Verdict verdict = producer.sequences.judge(stamp);
+  // Compaction may have removed the records that this batch follows.
+  if (verdict.code == Code::out_of_order_sequence_number && is_compacted(topic.contract())) co_return;
   result.refusal.code = verdict.code;
   result.offset = verdict.offset;
   result.stored = verdict.written;
 }
 
 Async<> Appender::publish_records(Topic& topic, Appended& result) {
+  chunk_.set_mode(topic.deduplicates(), is_compacted(topic.contract()));
   ProducerStamp stamp = batch_.stamp();
   if (stamp.id >= 0) stamp.sequence = sequence_after(stamp.sequence, result.stored);
   for (std::int32_t i = 0; i < result.count; ++i) {
@@ -104,7 +130,8 @@ Async<> Appender::publish_records(Topic& topic, Appended& result) {
 Async<bool> Appender::publish_chunk(Topic& topic, ProducerStamp& stamp, Appended& result) {
   stamp.count = static_cast<std::int32_t>(chunk_.events().size());
   if (stamp.id >= 0) chunk_.stamp(stamp);
-  const PublishOptions options{.receipt = ReceiptLevel::ordered};
+  PublishOptions options{.receipt = ReceiptLevel::ordered};
+  if (stamp.id >= 0 && topic.deduplicates()) options.producer = sequence_of(stamp);
   auto publication = co_await log_.peer().publish_all(topic, chunk_.events(), options);
   chunk_.clear();
   if (!publication) {
@@ -117,7 +144,7 @@ Async<bool> Appender::publish_chunk(Topic& topic, ProducerStamp& stamp, Appended
   co_return true;
 }
 
-Async<> Appender::await_receipts() {
+Async<> Appender::await_receipts(const Topic& topic) {
   bool failed = false;
   for (const Unconfirmed& chunk : unconfirmed_) {
     const ProducerStamp& stamp = chunk.stamp;
@@ -125,13 +152,15 @@ Async<> Appender::await_receipts() {
     Producer* producer = stamp.id >= 0 ? &producers_.at(stamp.id) : nullptr;
     if (!failed) {
       const auto receipt = co_await log_.peer().wait(chunk.publication, receipt_within);
+      if (receipt && receipt->duplicate && producer && receipt->number == 0) {
+        producer->checked.reset();
+        co_await find_original(topic, stamp, *result);
+        continue;
+      }
       if (receipt) {
         const std::int64_t offset = static_cast<std::int64_t>(receipt->number) - stamp.count;
         if (producer) producer->sequences.note(stamp, offset);
-        // A client counts on from the first offset, so it gets none if another publisher came between.
-        if (result->stored == 0) result->offset = offset;
-        if (result->offset + result->stored != offset) result->offset = -1;
-        result->stored += stamp.count;
+        note_stored(*result, offset, stamp.count);
         continue;
       }
       fail(receipt.error(), true);
@@ -143,6 +172,17 @@ Async<> Appender::await_receipts() {
     producer->checked.reset();
   }
   unconfirmed_.clear();
+}
+
+Async<> Appender::find_original(const Topic& topic, const ProducerStamp& stamp, Appended& result) {
+  auto found = co_await find_sequences(log_.peer(), topic, stamp);
+  if (!found) co_return fail(found.error(), true);
+  const Sequences::Verdict verdict = *found ? (*found)->judge(stamp) : Sequences::Verdict{};
+  if (*found) producers_.at(stamp.id).sequences = std::move(**found);
+  if (verdict.written == stamp.count) co_return note_stored(result, verdict.offset, stamp.count);
+  // Clients take a duplicate for a success without an offset.
+  const bool fenced = verdict.code == Code::invalid_producer_epoch;
+  result.refusal.code = fenced ? verdict.code : Code::duplicate_sequence_number;
 }
 
 void Appender::fail(const Error& error, bool published) {

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Publishes the batches of one partition in order, and waits for their receipts. Loop thread only.
+// Publishes the batches of one partition in order, and waits for their receipts. The replicas refuse a batch
+// that they have committed before. The appender searches the log for such a batch's offset, and refuses a
+// batch that skips sequence numbers. Loop thread only.
 #pragma once
 
 #include "node/gateway/kafka/catalog.hpp"
@@ -26,7 +28,7 @@ struct Append {
 
 struct Appended {
   Refusal refusal{};
-  std::int64_t offset = -1;  // of the first record; -1 if the records are not adjacent
+  std::int64_t offset = -1;  // of the first record; -1 if older replicas have split the batch
   std::int32_t stored = 0;   // records that are in the log
   std::int32_t count = 0;    // records in the batch, if it is well-formed
 };
@@ -51,11 +53,13 @@ class Appender {
   };
 
   Async<Refusal> open_batch(std::string_view batch);
+  [[nodiscard]] Refusal check_batch(const Topic& topic) const;
   Async<> append_one(Topic& topic, const Append& append, Appended& result);
   Async<> check_sequence(const Topic& topic, const Origin& origin, Appended& result);
   Async<> publish_records(Topic& topic, Appended& result);
   Async<bool> publish_chunk(Topic& topic, ProducerStamp& stamp, Appended& result);
-  Async<> await_receipts();
+  Async<> await_receipts(const Topic& topic);
+  Async<> find_original(const Topic& topic, const ProducerStamp& stamp, Appended& result);
   void fail(const Error& error, bool published);
 
   PartitionLog& log_;

@@ -4,12 +4,13 @@
 #include "node/gateway/common/fields.hpp"
 #include "node/util/units.hpp"
 
+#include <algorithm>
+
 namespace boato::gateway::kafka {
 namespace {
 
 Broker broker_at(const PeerId& peer, std::string_view address) {
-  FieldReader key{{reinterpret_cast<const char*>(peer.raw.data()), peer.raw.size()}};
-  Broker broker{key.be<std::int32_t>() & INT32_MAX};
+  Broker broker{broker_id(peer)};
   const std::size_t colon = address.rfind(':');
   if (colon == std::string_view::npos) return broker;
   std::string_view host = address.substr(0, colon);
@@ -30,6 +31,11 @@ std::uint64_t rendezvous_weight(std::string_view name, std::int32_t broker) {
 }
 
 }  // namespace
+
+std::int32_t broker_id(const PeerId& peer) {
+  FieldReader key{{reinterpret_cast<const char*>(peer.raw.data()), peer.raw.size()}};
+  return key.be<std::int32_t>() & INT32_MAX;
+}
 
 Brokers::Brokers(const std::vector<Member>& gateways, const PeerId& self, bool tls,
                  std::string_view own_address)
@@ -53,19 +59,21 @@ std::vector<Broker> Brokers::listed() const {
   return listed;
 }
 
-std::int32_t Brokers::leader(std::string_view topic, std::int32_t index) const {
-  return choose(std::string{topic} + '/' + std::to_string(index), true).id;
+std::int32_t Brokers::leader(std::string_view topic, std::int32_t index,
+                             std::span<const std::int32_t> preferred) const {
+  const std::string name = std::string{topic} + '/' + std::to_string(index);
+  return std::ranges::max_element(brokers_, {},
+                                  [&](const Broker& broker) {
+                                    return std::tuple{!broker.host.empty(),
+                                                      std::ranges::count(preferred, broker.id),
+                                                      rendezvous_weight(name, broker.id)};
+                                  })
+      ->id;
 }
 
-const Broker& Brokers::coordinator(std::string_view group) const { return choose(group, false); }
-
-const Broker& Brokers::choose(std::string_view name, bool listed_only) const {
-  const Broker* best = &brokers_.front();
-  for (const Broker& broker : brokers_)
-    if ((!listed_only || !broker.host.empty()) &&
-        rendezvous_weight(name, broker.id) > rendezvous_weight(name, best->id))
-      best = &broker;
-  return *best;
+const Broker& Brokers::coordinator(std::string_view group) const {
+  return *std::ranges::max_element(brokers_, {},
+                                   [&](const Broker& broker) { return rendezvous_weight(group, broker.id); });
 }
 
 }  // namespace boato::gateway::kafka

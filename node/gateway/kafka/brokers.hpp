@@ -12,6 +12,8 @@ struct Broker {
   std::int32_t port = -1;
 };
 
+[[nodiscard]] std::int32_t broker_id(const PeerId& peer);
+
 class Brokers {
  public:
   // `tls` selects the listeners. `own_address` stands in until the roster has this peer's attributes.
@@ -20,14 +22,13 @@ class Brokers {
   // Those that the client can connect to.
   [[nodiscard]] std::vector<Broker> listed() const;
   [[nodiscard]] std::int32_t own_id() const { return brokers_.front().id; }
-  // One of listed().
-  [[nodiscard]] std::int32_t leader(std::string_view topic, std::int32_t index) const;
+  // One of listed(), and if possible one of the preferred brokers.
+  [[nodiscard]] std::int32_t leader(std::string_view topic, std::int32_t index,
+                                    std::span<const std::int32_t> preferred) const;
   // It does not depend on the kind of listener.
   [[nodiscard]] const Broker& coordinator(std::string_view group) const;
 
  private:
-  [[nodiscard]] const Broker& choose(std::string_view name, bool listed_only) const;
-
   std::vector<Broker> brokers_;  // this one comes first
 };
 

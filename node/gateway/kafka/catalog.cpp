@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/kafka/catalog.hpp"
 
+#include <boato/compaction.hpp>
+
 #include "node/util/units.hpp"
 
 #include <algorithm>
@@ -28,6 +30,38 @@ Async<Result<Topic>> find_declared(AsyncPeer& peer, std::string name) {
   co_return found;
 }
 
+// It looks only at what this peer knows, and opens nothing.
+Async<std::optional<Contract>> known_contract(AsyncPeer& peer, std::string name) {
+  std::vector<std::string> names{std::move(name)};
+  const auto known = co_await peer.describe(std::move(names));
+  if (known.empty() || known.front().contract == Contract{}) co_return std::nullopt;
+  co_return known.front().contract;
+}
+
+Async<Result<Contract>> find_contract(AsyncPeer& peer, std::string name) {
+  const auto found = co_await find_declared(peer, std::move(name));
+  if (!found) co_return found.error();
+  co_return found->contract();
+}
+
+// The neighbours are asked only if this peer knows neither of the two names.
+Async<Result<TopicLayout>> find_first_partition(AsyncPeer& peer, const std::string& topic) {
+  auto whole = co_await known_contract(peer, topic);
+  auto first = co_await known_contract(peer, topic + "/0");
+  for (auto* contract : {&whole, &first}) {
+    if (whole || first) break;
+    const std::string name = contract == &whole ? topic : topic + "/0";
+    const auto found = co_await find_contract(peer, name);
+    if (!found && found.error().code != Errc::no_such) co_return found.error();
+    if (found) *contract = *found;
+  }
+  if (whole && is_log(*whole)) co_return TopicLayout{1, false, *whole};
+  if (whole) co_return Error{Errc::bad_name, topic + " is a boato topic without a total order of its own"};
+  if (!first) co_return Errc::no_such;
+  if (const std::int32_t count = partitions_in(*first); count > 0) co_return TopicLayout{count, true, *first};
+  co_return Error{Errc::bad_name, topic + "/0 is a boato topic, but no totally ordered partition"};
+}
+
 }  // namespace
 
 bool is_legal_topic(std::string_view name) {
@@ -39,44 +73,49 @@ bool is_legal_topic(std::string_view name) {
 }
 
 std::string TopicLayout::log_name(std::string_view topic, std::int32_t index) const {
-  return split ? std::string{topic} + '/' + std::to_string(index) : std::string{topic};
+  return split || index > 0 ? std::string{topic} + '/' + std::to_string(index) : std::string{topic};
 }
 
 Async<Result<TopicLayout>> find_layout(AsyncPeer& peer, std::string topic) {
-  const auto whole = co_await find_declared(peer, topic);
-  if (whole && is_log(whole->contract())) co_return TopicLayout{};
-  if (whole) co_return Error{Errc::bad_name, topic + " is a boato topic without a total order of its own"};
-  if (whole.error().code != Errc::no_such) co_return whole.error();
-  const auto first = co_await find_declared(peer, topic + "/0");
-  if (!first) co_return first.error();
-  if (const std::int32_t count = partitions_in(first->contract()); count > 0)
-    co_return TopicLayout{count, true};
-  co_return Error{Errc::bad_name, first->name() + " is a boato topic, but no totally ordered partition"};
+  auto layout = co_await find_first_partition(peer, topic);
+  while (layout) {
+    const auto added = co_await known_contract(peer, layout->log_name(topic, layout->partitions));
+    if (!added || partitions_in(*added) <= layout->partitions) break;
+    layout->partitions = partitions_in(*added);
+  }
+  co_return layout;
 }
 
-std::map<std::string, std::int32_t> list_topics(const std::vector<TopicInfo>& known) {
-  std::map<std::string, std::int32_t> topics;
+std::set<std::string> list_topics(const std::vector<TopicInfo>& known) {
+  std::set<std::string> topics;
   for (const TopicInfo& info : known) {
-    if (!is_log(info.contract)) continue;
-    if (is_legal_topic(info.name)) topics[info.name] = 1;
-    if (!info.name.ends_with("/0")) continue;
-    const std::string stem = info.name.substr(0, info.name.size() - 2);
-    if (const std::int32_t count = partitions_in(info.contract); count > 0 && is_legal_topic(stem))
-      topics.emplace(stem, count);
+    const bool is_first = info.name.ends_with("/0") && partitions_in(info.contract) > 0;
+    const std::string name = info.name.substr(0, info.name.size() - (is_first ? 2 : 0));
+    if (is_log(info.contract) && is_legal_topic(name)) topics.insert(name);
   }
   return topics;
 }
 
-// Partition 0 comes last here and in delete_topic(), because it makes the others count as partitions.
-Async<Result<void>> create_topic(AsyncPeer& peer, std::string topic, std::int32_t partitions,
-                                 Contract contract) {
-  const TopicLayout layout{partitions, partitions > 1};
-  if (layout.split) contract.note = std::string{partitions_note} + std::to_string(partitions);
-  for (std::int32_t index = partitions; index-- > 0;) {
+// The lowest partition comes last here and in delete_topic(), because it makes the others count.
+Async<Result<void>> create_partitions(AsyncPeer& peer, std::string topic, TopicLayout layout,
+                                      std::int32_t first) {
+  Contract contract = layout.contract;
+  if (layout.partitions > 1) contract.note = std::string{partitions_note} + std::to_string(layout.partitions);
+  if (is_compacted(layout.contract)) contract = compacted(std::move(contract));
+  for (std::int32_t index = layout.partitions; index-- > first;) {
     const auto made = co_await peer.topic(layout.log_name(topic, index), contract);
     if (!made) co_return made.error();
   }
   co_return {};
+}
+
+Refusal topic_refusal(const Error& error, Code otherwise) {
+  switch (error.code) {
+    case Errc::no_such: return {Code::unknown_topic_or_partition, error.detail};
+    case Errc::bad_name: return {Code::invalid_topic, error.detail};
+    case Errc::not_allowed: return {Code::topic_authorization_failed, error.detail};
+    default: return {otherwise, error.detail};
+  }
 }
 
 Async<Result<void>> delete_topic(AsyncPeer& peer, std::string topic) {
@@ -96,9 +135,11 @@ Async<Result<Topic>> PartitionLog::open() {
   if (!found && found.error().code == Errc::no_such) {
     const auto layout = co_await find_layout(peer_, topic_);
     if (!layout) co_return layout.error();
-    if (index_ >= layout->partitions) co_return Errc::no_such;
     name = layout->log_name(topic_, index_);
     found = co_await find_declared(peer_, name);
+    // This peer may not have heard of added partitions before.
+    if (found && index_ >= std::max(layout->partitions, partitions_in(found->contract())))
+      co_return Errc::no_such;
   }
   if (!found) co_return found;
   if (!is_log(found->contract())) co_return Error{Errc::bad_name, name + " has no total order of its own"};

@@ -3,29 +3,39 @@
 #pragma once
 
 #include "node/gateway/common/async_peer.hpp"
+#include "node/gateway/kafka/wire.hpp"
 
 #include <map>
+#include <set>
 
 namespace boato::gateway::kafka {
 
 inline constexpr std::int32_t partitions_max = 1024;
+// Kafka's own topic of committed offsets. The gateway derives it from its table.
+inline constexpr std::string_view offsets_topic = "__consumer_offsets";
 
 [[nodiscard]] bool is_legal_topic(std::string_view name);
 
+// The note of a partition has the number of partitions at the time when it was created. Added partitions
+// continue the names, also those of a topic that began with one.
 struct TopicLayout {
   std::int32_t partitions = 1;
-  bool split = false;  // false: the one partition has the topic's own name
+  bool split = false;   // false: partition 0 has the topic's own name
+  Contract contract{};  // of partition 0
 
   [[nodiscard]] std::string log_name(std::string_view topic, std::int32_t index) const;
 };
 
 // Errors: no_such, bad_name (the name belongs to a native topic of another kind), timeout, not_allowed.
 Async<Result<TopicLayout>> find_layout(AsyncPeer& peer, std::string topic);
-// The number of partitions of each Kafka topic among these boato topics.
-[[nodiscard]] std::map<std::string, std::int32_t> list_topics(const std::vector<TopicInfo>& known);
-Async<Result<void>> create_topic(AsyncPeer& peer, std::string topic, std::int32_t partitions,
-                                 Contract contract);
+// The Kafka topics among these boato topics.
+[[nodiscard]] std::set<std::string> list_topics(const std::vector<TopicInfo>& known);
+// Creates the partitions of the layout from `first` on.
+Async<Result<void>> create_partitions(AsyncPeer& peer, std::string topic, TopicLayout layout,
+                                      std::int32_t first);
 Async<Result<void>> delete_topic(AsyncPeer& peer, std::string topic);
+// What an administrator is told about an error of these functions.
+[[nodiscard]] Refusal topic_refusal(const Error& error, Code otherwise = Code::request_timed_out);
 
 // The boato topic behind one partition.
 class PartitionLog {

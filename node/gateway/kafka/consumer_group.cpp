@@ -1,13 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/kafka/consumer_group.hpp"
 
-#include <utility>
+#include <set>
 
 namespace boato::gateway::kafka {
 namespace {
 
 constexpr std::size_t group_members_max = 4096, member_protocols_max = 32;
 constexpr std::int32_t session_ms_min = 1000, session_ms_max = 30 * 60 * 1000;
+constexpr std::int8_t members_format = 1;
+
+// The metadata of a consumer begin with a version and its topics. The rest differs after a restart.
+std::set<std::string_view> subscribed_topics(std::string_view metadata) {
+  std::set<std::string_view> topics;
+  Reader in{metadata};
+  in.int16();
+  in.array([&] { topics.insert(in.string()); });
+  return topics;
+}
 
 }  // namespace
 
@@ -17,28 +27,60 @@ const std::string* ConsumerGroup::GroupMember::metadata(std::string_view protoco
   return nullptr;
 }
 
-void ConsumerGroup::join(const JoinGroupRequest& request, std::string new_id, Time now, OnJoined done) {
+void ConsumerGroup::join(const JoinGroupRequest& request, Joiner joiner, Time now, OnJoined done) {
   const Sender& sender = request.sender;
   const bool known = !sender.member.empty();
   if (request.session_ms < session_ms_min || request.session_ms > session_ms_max)
     return done({Code::invalid_session_timeout});
   if (const Code code = known ? identify(sender) : Code::none; code != Code::none) return done({code});
   if (!is_compatible(request)) return done({Code::inconsistent_group_protocol});
-  if (const auto former = find_instance(sender.instance); !known && former != members_.end())
+  if (const auto former = find_instance(sender.instance); !known && former != members_.end()) {
+    if (state_ == State::stable && wants_the_same(former->second, request))
+      return replace(former, request, std::move(joiner), now, done);
     remove(former, Code::fenced_instance_id);
+  }
   if (!known && members_.size() >= group_members_max) return done({Code::group_max_size_reached});
 
-  GroupMember& member = members_[known ? std::string{sender.member} : std::move(new_id)];
+  GroupMember& member = members_[known ? std::string{sender.member} : joiner.id];
   if (member.on_joined) member.on_joined({Code::rebalance_in_progress});
   member.on_joined = std::move(done);
-  member.instance = sender.instance;
+  update(member, request, joiner);
+  protocol_type_ = request.protocol_type;
+  rebalance(now);
+}
+
+bool ConsumerGroup::wants_the_same(const GroupMember& member, const JoinGroupRequest& request) const {
+  const auto offered = std::ranges::find(request.protocols, protocol_, &NamedBlob::name);
+  const std::string* before = member.metadata(protocol_);
+  if (offered == request.protocols.end() || before == nullptr) return false;
+  return protocol_type_ == "consumer" ? subscribed_topics(*before) == subscribed_topics(offered->data)
+                                      : *before == offered->data;
+}
+
+// A restarted static member takes over its predecessor's assignment. The answer names the former leader, so
+// that the member computes no new assignment.
+void ConsumerGroup::replace(Members::iterator former, const JoinGroupRequest& request, Joiner joiner,
+                            Time now, const OnJoined& done) {
+  const std::string leader = leader_;
+  if (former->first == leader) leader_ = joiner.id;
+  auto member = members_.extract(former);
+  member.key() = joiner.id;
+  update(member.mapped(), request, joiner);
+  member.mapped().heard = now;
+  members_.insert(std::move(member));
+  changed_ = true;
+  done({Code::none, generation_, protocol_, leader, joiner.id});
+}
+
+void ConsumerGroup::update(GroupMember& member, const JoinGroupRequest& request, const Joiner& joiner) {
+  member.instance = request.sender.instance;
+  member.client = joiner.client;
+  member.host = joiner.host;
   member.session = std::chrono::milliseconds{request.session_ms};
   member.rebalance = std::chrono::milliseconds{std::max(request.rebalance_ms, 0)};
   member.protocols.clear();
   for (const NamedBlob& protocol : request.protocols)
     member.protocols.emplace_back(protocol.name, protocol.data);
-  protocol_type_ = request.protocol_type;
-  rebalance(now);
 }
 
 // All members must share a protocol.
@@ -100,12 +142,13 @@ void ConsumerGroup::begin_generation(std::int32_t generation, Time now) {
   phase_began_ = now;
   if (members_.empty()) return;
   if (!members_.contains(leader_)) leader_ = members_.begin()->first;
-  const std::string protocol = choose_protocol();
+  protocol_ = choose_protocol();
+  changed_ = true;
   for (auto& [id, member] : members_) {
-    Joined joined{Code::none, generation_, protocol, leader_, id};
+    Joined joined{Code::none, generation_, protocol_, leader_, id};
     if (id == leader_)
       for (const auto& [other_id, other] : members_)
-        joined.members.push_back({other_id, other.instance, *other.metadata(protocol)});
+        joined.members.push_back({other_id, other.instance, *other.metadata(protocol_)});
     member.heard = now;
     member.assignment.clear();
     std::exchange(member.on_joined, nullptr)(joined);
@@ -123,6 +166,7 @@ void ConsumerGroup::sync(const SyncGroupRequest& request, Time now, OnSynced don
     if (const auto at = members_.find(assignment.name); at != members_.end())
       at->second.assignment = assignment.data;
   state_ = State::stable;
+  changed_ = true;
   for (auto& [id, member] : members_) {
     if (!member.on_synced) continue;
     member.heard = now;
@@ -174,6 +218,7 @@ Code ConsumerGroup::leave(const Sender& sender, Time now) {
 ConsumerGroup::Members::iterator ConsumerGroup::remove(Members::iterator member, Code code) {
   if (member->second.on_joined) member->second.on_joined({code});
   if (member->second.on_synced) member->second.on_synced(code, {});
+  changed_ = true;
   return members_.erase(member);
 }
 
@@ -191,6 +236,58 @@ void ConsumerGroup::expire(Time now) {
 
 void ConsumerGroup::dissolve(Code code) {
   while (!members_.empty()) remove(members_.begin(), code);
+}
+
+std::string ConsumerGroup::encode() const {
+  Writer out;
+  out.int8(members_format).int32(generation_).int8(state_ == State::stable ? 1 : 0);
+  out.string(protocol_type_).string(protocol_).string(leader_).count(members_.size());
+  for (const auto& [id, member] : members_) {
+    out.string(id).string(member.instance).string(member.client).string(member.host).blob(member.assignment);
+    out.int64(member.session.count()).int64(member.rebalance.count()).count(member.protocols.size());
+    for (const auto& [name, data] : member.protocols) out.string(name).blob(data);
+  }
+  return out.take();
+}
+
+void ConsumerGroup::restore(std::string_view encoded, std::int32_t generation, Time now) {
+  generation_ = generation;
+  Reader in{encoded};
+  if (in.int8() != members_format) return;
+  const bool current = in.int32() == generation, stable = in.int8() != 0;
+  protocol_type_ = in.string();
+  protocol_ = in.string();
+  leader_ = in.string();
+  in.array([&] {
+    GroupMember& member = members_[std::string{in.string()}];
+    for (std::string* text : {&member.instance, &member.client, &member.host}) *text = in.string();
+    member.assignment = in.blob();
+    for (auto* timeout : {&member.session, &member.rebalance})
+      *timeout = std::chrono::milliseconds{std::clamp<std::int64_t>(in.int64(), 0, INT32_MAX)};
+    member.heard = now;
+    in.array([&] {
+      const std::string_view name = in.string();
+      member.protocols.emplace_back(name, in.blob());
+    });
+  });
+  if (!in.ok()) members_.clear();
+  if (!current || !stable) rebalance(now);
+}
+
+void ConsumerGroup::describe(bool with_instances, Writer& out) const {
+  const bool stable = state_ == State::stable && !members_.empty();
+  const char* unstable = state_ == State::syncing ? "CompletingRebalance" : "PreparingRebalance";
+  out.string(stable ? "Stable" : members_.empty() ? "Empty" : unstable);
+  out.string(protocol_type_).string(stable ? protocol_ : "").count(members_.size());
+  for (const auto& [id, member] : members_) {
+    const std::string* metadata = stable ? member.metadata(protocol_) : nullptr;
+    out.string(id);
+    if (with_instances) out.string_or_null(member.instance);
+    out.string(member.client)
+        .string(member.host)
+        .blob(metadata ? *metadata : "")
+        .blob(stable ? member.assignment : "");
+  }
 }
 
 std::size_t ConsumerGroup::memory() const {

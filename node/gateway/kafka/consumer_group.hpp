@@ -7,6 +7,7 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <utility>
 
 namespace boato::gateway::kafka {
 
@@ -20,6 +21,11 @@ struct Joined {
   std::vector<Entry> members{};  // only the leader gets them
 };
 
+// Who joins. A new member gets the ID.
+struct Joiner {
+  std::string id, client, host;
+};
+
 // Its callbacks must not call the group.
 class ConsumerGroup {
  public:
@@ -27,8 +33,14 @@ class ConsumerGroup {
   using OnJoined = std::function<void(const Joined&)>;
   using OnSynced = std::function<void(Code, std::string_view assignment)>;
 
-  // A new member gets `new_id`.
-  void join(const JoinGroupRequest& request, std::string new_id, Time now, OnJoined done);
+  // Continues from what encode() has returned at another coordinator. The sessions begin anew. If the group
+  // has had another generation since, it rebalances.
+  void restore(std::string_view encoded, std::int32_t generation, Time now);
+  [[nodiscard]] std::string encode() const;
+  // True once after each change that the next coordinator must know.
+  [[nodiscard]] bool take_change() { return std::exchange(changed_, false); }
+
+  void join(const JoinGroupRequest& request, Joiner joiner, Time now, OnJoined done);
   void sync(const SyncGroupRequest& request, Time now, OnSynced done);
   [[nodiscard]] Code heartbeat(const Sender& sender, Time now);
   [[nodiscard]] Code leave(const Sender& sender, Time now);
@@ -43,13 +55,17 @@ class ConsumerGroup {
   [[nodiscard]] bool take_generation_request();
   void begin_generation(std::int32_t generation, Time now);
 
+  // Writes the fields of DescribeGroups from the state on.
+  void describe(bool with_instances, Writer& out) const;
+  [[nodiscard]] std::int32_t generation() const { return generation_; }
+  [[nodiscard]] const std::string& protocol_type() const { return protocol_type_; }
   [[nodiscard]] bool unused() const { return members_.empty() && state_ != State::storing; }
   [[nodiscard]] std::size_t memory() const;
 
  private:
   enum class State : std::uint8_t { stable, joining, storing, syncing };
   struct GroupMember {
-    std::string instance, assignment;
+    std::string instance, assignment, client, host;
     std::vector<std::pair<std::string, std::string>> protocols;  // names and metadata, by preference
     std::chrono::milliseconds session{}, rebalance{};
     Time heard;
@@ -64,13 +80,18 @@ class ConsumerGroup {
   [[nodiscard]] Code identify(const Sender& sender);
   [[nodiscard]] Code check_generation(const Sender& sender, Time now);
   [[nodiscard]] bool is_compatible(const JoinGroupRequest& request) const;
+  [[nodiscard]] bool wants_the_same(const GroupMember& member, const JoinGroupRequest& request) const;
+  void replace(Members::iterator former, const JoinGroupRequest& request, Joiner joiner, Time now,
+               const OnJoined& done);
+  static void update(GroupMember& member, const JoinGroupRequest& request, const Joiner& joiner);
   [[nodiscard]] std::string choose_protocol() const;
   Members::iterator remove(Members::iterator member, Code code);
   void rebalance(Time now);
 
   State state_ = State::stable;
   std::int32_t generation_ = 0;
-  std::string protocol_type_, leader_;
+  bool changed_ = false;
+  std::string protocol_type_, protocol_, leader_;
   Members members_;
   Time phase_began_;
 };

@@ -21,12 +21,19 @@ void Fetch::add(const Result<std::shared_ptr<Partition>, Code>& partition) {
                       part.offset, not_negative(part.bytes_max)});
 }
 
+void Fetch::add(FetchedBatch batch, std::int64_t end) {
+  add(Code::none);
+  sources_.back().end = end;
+  take(sources_.back(), std::move(batch));
+}
+
 void Fetch::start(Loop& loop) {
+  loop_ = &loop;
   const auto weak = weak_from_this();
   watcher_ = std::make_shared<Loop::Task>([weak] {
     if (const auto self = weak.lock()) self->wake();
   });
-  urgent_ = request_.wait_ms <= 0;
+  urgent_ = urgent_ || request_.wait_ms <= 0;
   if (!urgent_)
     timer_ = loop.after(std::chrono::milliseconds{request_.wait_ms}, [weak] {
       const auto self = weak.lock();
@@ -35,56 +42,72 @@ void Fetch::start(Loop& loop) {
     });
   for (Source& source : sources_) {
     if (!source.partition) continue;
-    ++unfollowed_;
+    source.waiting = true;
     source.partition->watch(watcher_);
     source.partition->follow([weak, &source](Code code) {
       const auto self = weak.lock();
       if (!self) return;
       source.code = code;
-      self->on_followed();
+      self->on_ready(source);
     });
   }
-  on_followed();
+  advancing_ = false;
+  advance();
 }
 
-void Fetch::on_followed() {
-  if (--unfollowed_ == 0) read_from(0);
+void Fetch::on_ready(Source& source) {
+  source.waiting = false;
+  wake();
 }
 
 void Fetch::wake() {
   woken_ = true;
-  if (!reading_) read_from(0);
+  if (!advancing_) advance();
 }
 
-void Fetch::read_from(std::size_t index) {
-  reading_ = true;
-  if (index == 0) woken_ = false;
-  for (; index < sources_.size(); ++index) {
-    Source& source = sources_[index];
-    if (source.code == Code::none && !source.partition->tail()) source.code = Code::not_leader_or_follower;
-    const bool skipped = source.code != Code::none || source.full || (bytes_ > 0 && room(source) == 0);
-    urgent_ = urgent_ || skipped;
-    if (skipped) continue;
-    // The tail may lag behind an acknowledgement. A response is never empty for that reason.
-    const auto recent = source.partition->tail()->read(source.offset, room(source));
-    const bool lags = recent && recent->events.empty() && source.offset < source.partition->end();
-    if (recent && !(lags && urgent_ && bytes_ == 0)) {
-      take(source, encode_fetched(*recent, room(source)));
-      continue;
+// Each round gives every source a turn. A source that waits for its partition has another one afterwards.
+void Fetch::advance() {
+  constexpr auto look_again = std::chrono::milliseconds{100};
+  advancing_ = true;
+  for (bool again = true; again; again = woken_) {
+    if (next_ == 0) woken_ = false;
+    for (; next_ < sources_.size(); ++next_) {
+      const Source& source = sources_[next_];
+      if (!source.waiting) read(next_);
+      if (!source.waiting || source.partition->is_stalled()) continue;
+      advancing_ = false;
+      patience_ = loop_->after(look_again, [weak = weak_from_this()] { weak.lock()->advance(); });
+      return;
     }
-    return source.partition->read(source.offset, room(source),
-                                  [weak = weak_from_this(), index](FetchedBatch batch) {
-                                    const auto self = weak.lock();
-                                    if (!self) return;
-                                    self->take(self->sources_[index], std::move(batch));
-                                    self->read_from(index + 1);
-                                  });
+    next_ = 0;
+    const bool awaits_first = bytes_ == 0 && std::ranges::any_of(sources_, &Source::waiting);
+    if (!awaits_first && (urgent_ || bytes_ >= not_negative(request_.bytes_min))) return answer();
   }
-  reading_ = false;
-  if (urgent_ || bytes_ >= not_negative(request_.bytes_min))
-    answer();
-  else if (woken_)
-    read_from(0);
+  advancing_ = false;
+}
+
+void Fetch::read(std::size_t index) {
+  Source& source = sources_[index];
+  if (source.code == Code::none && !source.partition) return;
+  if (source.code == Code::none && !source.partition->tail()) source.code = Code::not_leader_or_follower;
+  if (source.code != Code::none || source.full || (bytes_ > 0 && room(source) == 0)) {
+    urgent_ = true;
+    return;
+  }
+  // The tail may lag behind an acknowledgement. A response is never empty for that reason.
+  const auto recent = source.partition->tail()->read(source.offset, room(source));
+  const bool lags = recent && recent->events.empty() && source.offset < source.partition->end();
+  if (recent && !(lags && urgent_ && bytes_ == 0)) return take(source, encode_fetched(*recent, room(source)));
+  source.waiting = true;
+  source.partition->read(source.offset, room(source),
+                         [weak = weak_from_this(), &source](FetchedBatch& batch) {
+                           const auto self = weak.lock();
+                           if (!self) return false;
+                           batch.more = true;  // one read of the history is enough for a response
+                           self->take(source, std::move(batch));
+                           self->on_ready(source);
+                           return true;
+                         });
 }
 
 std::size_t Fetch::room(const Source& source) const {
@@ -95,7 +118,7 @@ std::size_t Fetch::room(const Source& source) const {
 // The first record of a response may exceed the limits, so that a consumer always advances.
 void Fetch::take(Source& source, FetchedBatch batch) {
   const bool fits = bytes_ == 0 || batch.bytes.size() <= room(source);
-  if (fits && batch.count > 0) {
+  if (fits && !batch.bytes.empty()) {
     source.offset = batch.next;
     bytes_ += batch.bytes.size();
     records_ += batch.count;
@@ -112,15 +135,15 @@ void Fetch::take(Source& source, FetchedBatch batch) {
 }
 
 void Fetch::answer() {
-  reading_ = true;
   timer_.reset();
+  patience_.reset();
   Writer out;
   out.throttle(call_->since(1));
   if (call_->since(7)) out.code(Code::none).int32(0);  // no fetch session
   out.by_topic(request_.parts, [&](std::size_t i) {
     const Source& source = sources_[i];
-    std::int64_t end = source.partition && source.partition->tail() ? source.partition->end() : -1;
-    if (source.code == Code::none) end = std::max(end, source.offset);
+    std::int64_t end = source.partition && source.partition->tail() ? source.partition->end() : source.end;
+    if (source.code == Code::none && end >= 0) end = std::max(end, source.offset);
     out.code(source.code).int64(end);
     if (call_->since(4)) out.int64(end);  // last stable offset
     if (call_->since(5)) out.int64(-1);   // log start offset

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // One Fetch request. It reads its partitions in turn, and waits for more until it has enough or its time is
-// over.
+// over. It passes over a stalled partition.
 #pragma once
 
 #include "node/gateway/kafka/call.hpp"
@@ -16,6 +16,8 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
 
   // Call it for each partition of the request, in order, and then start().
   void add(const Result<std::shared_ptr<Partition>, Code>& partition);
+  // The same for a partition whose records are at hand.
+  void add(FetchedBatch batch, std::int64_t end);
   void start(Loop& loop);
 
  private:
@@ -26,11 +28,14 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     std::size_t bytes_max = 0;
     std::string batches{};
     bool full = false;
+    bool waiting = false;   // for its partition
+    std::int64_t end = -1;  // if it has no partition
   };
 
-  void on_followed();
   void wake();
-  void read_from(std::size_t index);
+  void advance();
+  void read(std::size_t index);
+  void on_ready(Source& source);
   [[nodiscard]] std::size_t room(const Source& source) const;
   void take(Source& source, FetchedBatch batch);
   void answer();
@@ -40,10 +45,12 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   const std::size_t bytes_max_;
   const std::function<void(std::size_t)> on_answered_;
   std::vector<Source> sources_;
-  std::size_t unfollowed_ = 1, bytes_ = 0, records_ = 0;
-  bool reading_ = true, woken_ = false;
+  Loop* loop_ = nullptr;
+  std::size_t next_ = 0;  // the source whose turn it is
+  std::size_t bytes_ = 0, records_ = 0;
+  bool advancing_ = true, woken_ = false;
   bool urgent_ = false;  // waiting would not improve the answer
-  Loop::Handle timer_;
+  Loop::Handle timer_, patience_;
   std::shared_ptr<Loop::Task> watcher_;
 };
 

@@ -18,11 +18,14 @@ Code check_group(const Call& call, std::string_view name) {
   return name.empty() || name.size() > group_name_bytes_max ? Code::invalid_group_id : Code::none;
 }
 
-std::string new_member_id(std::string_view client_id) {
+using FoundGroup = Result<ConsumerGroup*, Code>;
+
+Joiner joiner_of(const Call& call) {
+  const std::string client{call.header.client_id.substr(0, 128)}, address = call.client->remote_address();
   std::random_device random;
-  std::string id = std::string{client_id.substr(0, 128)} + '-';
+  std::string id = client + '-';
   for (int i = 0; i < 3; ++i) id += std::to_string(random());
-  return id;
+  return {id, client, '/' + address.substr(0, address.rfind(':'))};
 }
 
 std::string join_response(const Call& call, const Joined& joined) {
@@ -70,13 +73,6 @@ std::string offsets_response(const Call& call, const OffsetFetchRequest& request
 
 }  // namespace
 
-GroupApi::GroupApi(Context& context, Table& table, GroupStore& store)
-    : context_{context},
-      table_{table},
-      store_{store},
-      memory_max_{context.settings.number("gateway.memory_max") / 4},
-      ticks_{context.loop.every(std::chrono::milliseconds{250}, [this] { tick(); })} {}
-
 void GroupApi::find_coordinator(const CallPtr& call, const FindCoordinatorRequest& request,
                                 const Brokers& brokers) {
   Broker broker = brokers.coordinator(request.key);
@@ -92,64 +88,53 @@ void GroupApi::find_coordinator(const CallPtr& call, const FindCoordinatorReques
   call->answer(out.int32(broker.id).string(broker.host).int32(broker.port).take());
 }
 
-bool GroupApi::coordinates(std::string_view group) const {
-  const Brokers brokers{table_.gateways(), context_.peer.id(), false, {}};
-  return brokers.coordinator(group).id == brokers.own_id();
+void GroupApi::with_group(const Call& call, std::string_view name, Coordinator::Use use) {
+  if (const Code code = check_group(call, name); code != Code::none) return use(code);
+  coordinator_.with_group(name, std::move(use));
 }
 
-Result<ConsumerGroup*, Code> GroupApi::group_for(const Call& call, std::string_view name) {
-  if (const Code code = check_group(call, name); code != Code::none) return code;
-  if (!coordinates(name)) return Code::not_coordinator;
-  return &groups_[std::string{name}];
-}
-
+// In this class, `call` keeps the request alive for the callbacks.
 void GroupApi::join(const CallPtr& call, const JoinGroupRequest& request) {
-  const auto answer = [call](const Joined& joined) { call->answer(join_response(*call, joined)); };
-  const auto group = group_for(*call, request.sender.group);
-  if (!group) return answer({group.error()});
-  if (memory_ + call->frame.size() > memory_max_) return answer({Code::coordinator_not_available});
-  memory_ += call->frame.size();
-  (*group)->join(request, new_member_id(call->header.client_id), group_time(), answer);
-  advance(request.sender.group, **group);
-}
-
-// The group stays in the map while its generation is being stored.
-void GroupApi::advance(std::string_view name, ConsumerGroup& group) {
-  if (!group.take_generation_request()) return;
-  store_.next_generation(name, [&group](Code code, std::int32_t generation) {
-    if (code != Code::none) group.dissolve(code);
-    group.begin_generation(generation, group_time());
+  with_group(*call, request.sender.group, [this, call, &request](const FoundGroup& group) {
+    if (!group || !coordinator_.reserve(call->frame.size()))
+      return call->answer(join_response(*call, {group ? Code::coordinator_not_available : group.error()}));
+    (*group)->join(request, joiner_of(*call), group_time(), [this, call](const Joined& joined) {
+      coordinator_.answer_later(call, join_response(*call, joined));
+    });
   });
 }
 
 void GroupApi::sync(const CallPtr& call, const SyncGroupRequest& request) {
-  const auto answer = [call](Code code, std::string_view assignment) {
-    call->answer(Writer{}.throttle(call->since(1)).code(code).blob(assignment).take());
-  };
-  const auto group = group_for(*call, request.sender.group);
-  if (!group) return answer(group.error(), {});
-  if (memory_ + call->frame.size() > memory_max_) return answer(Code::coordinator_not_available, {});
-  memory_ += call->frame.size();
-  (*group)->sync(request, group_time(), answer);
+  with_group(*call, request.sender.group, [this, call, &request](const FoundGroup& group) {
+    const auto response = [call](Code code, std::string_view assignment) {
+      return Writer{}.throttle(call->since(1)).code(code).blob(assignment).take();
+    };
+    if (!group || !coordinator_.reserve(call->frame.size()))
+      return call->answer(response(group ? Code::coordinator_not_available : group.error(), {}));
+    (*group)->sync(request, group_time(), [this, call, response](Code code, std::string_view assignment) {
+      coordinator_.answer_later(call, response(code, assignment));
+    });
+  });
 }
 
 void GroupApi::heartbeat(const CallPtr& call, const HeartbeatRequest& request) {
-  const auto group = group_for(*call, request.sender.group);
-  const Code code = group ? (*group)->heartbeat(request.sender, group_time()) : group.error();
-  call->answer(Writer{}.throttle(call->since(1)).code(code).take());
+  with_group(*call, request.sender.group, [call, &request](const FoundGroup& group) {
+    const Code code = group ? (*group)->heartbeat(request.sender, group_time()) : group.error();
+    call->answer(Writer{}.throttle(call->since(1)).code(code).take());
+  });
 }
 
 void GroupApi::leave(const CallPtr& call, const LeaveGroupRequest& request) {
-  const auto group = group_for(*call, request.group);
-  Writer out;
-  out.throttle(call->since(1));
-  if (call->since(3)) out.code(group ? Code::none : group.error()).count(request.members.size());
-  for (const Sender& member : request.members) {
-    if (call->since(3)) out.string(member.member).string_or_null(member.instance);
-    out.code(group ? (*group)->leave(member, group_time()) : group.error());
-  }
-  call->answer(out.take());
-  if (group) advance(request.group, **group);
+  with_group(*call, request.group, [this, call, &request](const FoundGroup& group) {
+    Writer out;
+    out.throttle(call->since(1));
+    if (call->since(3)) out.code(group ? Code::none : group.error()).count(request.members.size());
+    for (const Sender& member : request.members) {
+      if (call->since(3)) out.string(member.member).string_or_null(member.instance);
+      out.code(group ? (*group)->leave(member, group_time()) : group.error());
+    }
+    return group ? coordinator_.answer_later(call, out.take()) : call->answer(out.take());
+  });
 }
 
 void GroupApi::commit(const CallPtr& call, const OffsetCommitRequest& request) {
@@ -165,10 +150,11 @@ void GroupApi::commit(const CallPtr& call, const OffsetCommitRequest& request) {
     });
     call->answer(out.take());
   };
-  const auto group = group_for(*call, request.sender.group);
-  const Code code = group ? (*group)->may_commit(request.sender, group_time()) : group.error();
-  if (code != Code::none || offsets.empty()) return answer(code, -1);
-  store_.commit(request.sender.group, request.sender.generation, offsets, answer);
+  with_group(*call, request.sender.group, [this, &request, offsets, answer](const FoundGroup& group) {
+    const Code code = group ? (*group)->may_commit(request.sender, group_time()) : group.error();
+    if (code != Code::none || offsets.empty()) return answer(code, -1);
+    store_.commit(request.sender.group, request.sender.generation, offsets, answer);
+  });
 }
 
 // Any node answers, because the read is linearizable. Old clients retry NOT_COORDINATOR here, and no other
@@ -181,17 +167,74 @@ void GroupApi::fetch_offsets(const CallPtr& call, const OffsetFetchRequest& requ
   });
 }
 
-void GroupApi::tick() {
-  memory_ = 0;
-  if (groups_.empty()) return;
-  const Brokers brokers{table_.gateways(), context_.peer.id(), false, {}};
-  for (auto& [name, group] : groups_) {
-    if (brokers.coordinator(name).id != brokers.own_id()) group.dissolve(Code::not_coordinator);
-    group.expire(group_time());
-    advance(name, group);
-    memory_ += name.size() + group.memory();
+// Clients ask every broker, so each lists only its own groups.
+Async<std::string> GroupApi::list(const Call& call) {
+  const auto refreshed = co_await table_.await_refresh();
+  std::vector<std::string> names = store_.names();
+  std::erase_if(names, [&](const std::string& name) {
+    return !refreshed || check_group(call, name) != Code::none || !coordinator_.coordinates(name);
+  });
+  Writer out;
+  out.throttle(call.since(1))
+      .code(refreshed ? Code::none : Code::coordinator_not_available)
+      .count(names.size());
+  for (const std::string& name : names) {
+    ConsumerGroup stored;
+    stored.restore(store_.members(name), 0, {});
+    out.string(name).string(stored.protocol_type());
   }
-  std::erase_if(groups_, [](const auto& entry) { return entry.second.unused(); });
+  co_return out.take();
+}
+
+Async<Code> GroupApi::look_at(const Call& call, std::string_view name,
+                              std::function<void(const ConsumerGroup&)> look) {
+  co_return co_await loop_.call<Code>([&](const auto& done) {
+    with_group(call, name, [&look, done](const FoundGroup& group) {
+      if (group) look(**group);
+      done(group ? Code::none : group.error());
+    });
+  });
+}
+
+Async<std::string> GroupApi::describe(const Call& call, const NamesRequest& request) {
+  Writer out;
+  out.throttle(call.since(1)).count(request.names.size());
+  for (const std::string_view name : request.names) {
+    Writer fields;
+    const auto look = [&](const ConsumerGroup& group) {
+      if (!group.unused() || store_.exists(name)) group.describe(call.since(4), fields);
+    };
+    const Code code = co_await look_at(call, name, look);
+    const std::string described = fields.take();
+    out.code(code).string(name).raw(described);
+    if (described.empty()) out.string(code == Code::none ? "Dead" : "").string({}).string({}).count(0);
+    if (call.since(3)) out.int32(operations_omitted);
+  }
+  co_return out.take();
+}
+
+Async<std::string> GroupApi::remove(const Call& call, const NamesRequest& request) {
+  Writer out;
+  out.throttle(true).count(request.names.size());
+  for (const std::string_view name : request.names) {
+    bool is_empty = false;
+    const auto look = [&](const ConsumerGroup& group) { is_empty = group.unused(); };
+    Code code = co_await look_at(call, name, look);
+    const auto is_forbidden = [&](const CommittedOffset& offset) {
+      return !call.client->user().may_read(offset.topic);
+    };
+    if (code == Code::none && !is_empty) code = Code::non_empty_group;
+    if (code == Code::none && !store_.exists(name)) code = Code::group_id_not_found;
+    if (code == Code::none && std::ranges::any_of(store_.all(name), is_forbidden))
+      code = Code::group_authorization_failed;
+    if (code == Code::none) {
+      const auto erased = co_await store_.forget_group(std::string{name});
+      if (!erased) code = Code::coordinator_not_available;
+      coordinator_.forget(std::string{name});
+    }
+    out.string(name).code(code);
+  }
+  co_return out.take();
 }
 
 }  // namespace boato::gateway::kafka

@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// The requests of consumer groups. This node coordinates the groups that the brokers' hash gives to it.
+// The requests of consumer groups, and of their administrators.
 #pragma once
 
 #include "node/gateway/kafka/brokers.hpp"
-#include "node/gateway/kafka/call.hpp"
-#include "node/gateway/kafka/consumer_group.hpp"
-#include "node/gateway/kafka/group_store.hpp"
+#include "node/gateway/kafka/coordinator.hpp"
 
 namespace boato::gateway::kafka {
 
 class GroupApi {
  public:
-  GroupApi(Context& context, Table& table, GroupStore& store);
+  GroupApi(Context& context, Table& table, GroupStore& store)
+      : loop_{context.loop}, table_{table}, store_{store}, coordinator_{context, table, store} {}
 
   static void find_coordinator(const CallPtr& call, const FindCoordinatorRequest& request,
                                const Brokers& brokers);
@@ -21,20 +20,21 @@ class GroupApi {
   void leave(const CallPtr& call, const LeaveGroupRequest& request);
   void commit(const CallPtr& call, const OffsetCommitRequest& request);
   void fetch_offsets(const CallPtr& call, const OffsetFetchRequest& request);
+  // These return the body of the response.
+  Async<std::string> list(const Call& call);
+  Async<std::string> describe(const Call& call, const NamesRequest& request);
+  Async<std::string> remove(const Call& call, const NamesRequest& request);
 
  private:
-  [[nodiscard]] bool coordinates(std::string_view group) const;
-  [[nodiscard]] Result<ConsumerGroup*, Code> group_for(const Call& call, std::string_view name);
-  void advance(std::string_view name, ConsumerGroup& group);
-  void tick();
+  void with_group(const Call& call, std::string_view name, Coordinator::Use use);
+  // Calls `look` unless there is an error.
+  Async<Code> look_at(const Call& call, std::string_view name,
+                      std::function<void(const ConsumerGroup&)> look);
 
-  Context& context_;
+  Loop& loop_;
   Table& table_;
   GroupStore& store_;
-  std::map<std::string, ConsumerGroup, std::less<>> groups_;
-  const std::size_t memory_max_;
-  std::size_t memory_ = 0;  // at the last tick, and what has arrived since
-  Loop::Handle ticks_;
+  Coordinator coordinator_;
 };
 
 }  // namespace boato::gateway::kafka

@@ -16,6 +16,16 @@ void read_offset(const TableEntry& entry, CommittedOffset& offset) {
   offset.metadata = in.rest();
 }
 
+// The key begins with "o/". It has no group if it is malformed.
+std::string_view read_offset_key(std::string_view key, CommittedOffset& offset) {
+  const std::size_t topic_end = key.find('/', 2), index_end = key.find('/', topic_end + 1);
+  if (index_end == std::string_view::npos) return {};
+  offset.topic = key.substr(2, topic_end - 2);
+  offset.index = static_cast<std::int32_t>(
+      parse_count(key.substr(topic_end + 1, index_end - topic_end - 1)).value_or(0));
+  return key.substr(index_end + 1);
+}
+
 }  // namespace
 
 void GroupStore::next_generation(std::string_view group, Done done) {
@@ -29,6 +39,11 @@ void GroupStore::commit(std::string_view group, std::int32_t generation,
     update.changes.push_back({offset_key(offset.topic, offset.index, group),
                               Writer{}.int64(offset.offset).raw(offset.metadata).take()});
   enqueue(group, std::move(update));
+}
+
+void GroupStore::save_members(std::string_view group, std::int32_t generation, std::string members,
+                              Done done) {
+  enqueue(group, {false, generation, {{"m/" + std::string{group}, std::move(members)}}, std::move(done)});
 }
 
 void GroupStore::enqueue(std::string_view group, Update update) {
@@ -63,7 +78,9 @@ void GroupStore::write_next(const std::string& group) {
     ++updates;
     if (update.advances) break;
   }
-  changes.push_back({key, Writer{}.int32(generation).take(), entry ? entry->version : 0});
+  const auto now = std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now());
+  changes.push_back({key, Writer{}.int32(generation).int64(now.time_since_epoch().count()).take(),
+                     entry ? entry->version : 0});
   table_.write(changes, [this, group, updates, generation](const Result<std::uint64_t>& written) {
     on_written(group, updates, generation, written);
   });
@@ -82,17 +99,64 @@ void GroupStore::on_written(const std::string& group, std::size_t updates, std::
   write_next(group);
 }
 
-void GroupStore::forget_topic(const std::string& topic, const std::function<void(bool)>& done) {
-  table_.refresh([this, topic, done](const Result<void>& refreshed) {
+Async<Result<void>> GroupStore::erase_keys(std::string prefix, std::function<bool(std::string_view)> wanted) {
+  const auto refreshed = co_await table_.await_refresh();
+  if (!refreshed) co_return refreshed;
+  for (;;) {
     std::vector<TableChange> changes;
-    table_.each("o/" + topic + '/', [&](const std::string& key, const TableEntry&) {
-      if (changes.size() < erased_keys_max) changes.push_back({key});
+    table_.each(prefix, [&](const std::string& key, const TableEntry&) {
+      if (changes.size() < erased_keys_max && wanted(key)) changes.push_back({key});
     });
-    if (!refreshed || changes.empty()) return done(refreshed.has_value());
-    table_.write(changes, [this, topic, done](const Result<std::uint64_t>& written) {
-      return written ? forget_topic(topic, done) : done(false);
-    });
-  });
+    if (changes.empty()) co_return {};
+    const auto written = co_await table_.await_write(std::move(changes));
+    if (!written) co_return written.error();
+  }
+}
+
+Async<Result<void>> GroupStore::forget_topic(std::string topic) {
+  const auto any = [](std::string_view) { return true; };
+  co_return co_await erase_keys("o/" + topic + '/', any);
+}
+
+// The generation goes last, so that an interrupted deletion can be repeated.
+Async<Result<void>> GroupStore::forget_group(std::string group) {
+  const auto is_offset = [&](std::string_view key) {
+    CommittedOffset offset;
+    return read_offset_key(key, offset) == group;
+  };
+  const auto erased = co_await erase_keys("o/", is_offset);
+  if (!erased) co_return erased;
+  std::vector<TableChange> changes{{"m/" + group}, {"g/" + group}};
+  const auto written = co_await table_.await_write(std::move(changes));
+  if (!written) co_return written.error();
+  co_return {};
+}
+
+std::int32_t GroupStore::generation(std::string_view group) const {
+  const TableEntry* entry = table_.find("g/" + std::string{group});
+  return entry ? Reader{entry->value}.int32() : 0;
+}
+
+std::string_view GroupStore::members(std::string_view group) const {
+  const TableEntry* entry = table_.find("m/" + std::string{group});
+  return entry ? entry->value : std::string_view{};
+}
+
+bool GroupStore::exists(std::string_view group) const {
+  return table_.find("g/" + std::string{group}) != nullptr;
+}
+
+std::vector<std::string> GroupStore::names() const {
+  std::vector<std::string> groups;
+  table_.each("g/", [&](const std::string& key, const TableEntry&) { groups.push_back(key.substr(2)); });
+  return groups;
+}
+
+std::int64_t GroupStore::written_at(std::string_view group) const {
+  const TableEntry* entry = table_.find("g/" + std::string{group});
+  Reader in{entry ? entry->value : std::string_view{}};
+  in.int32();
+  return in.int64();
 }
 
 CommittedOffset GroupStore::find(std::string_view group, const PartitionName& partition) const {
@@ -104,14 +168,22 @@ CommittedOffset GroupStore::find(std::string_view group, const PartitionName& pa
 
 std::vector<CommittedOffset> GroupStore::all(std::string_view group) const {
   std::vector<CommittedOffset> offsets;
-  table_.each("o/", [&](std::string_view key, const TableEntry& entry) {
-    const std::size_t topic_end = key.find('/', 2), index_end = key.find('/', topic_end + 1);
-    if (index_end == std::string_view::npos || key.substr(index_end + 1) != group) return;
-    const auto index = parse_count(key.substr(topic_end + 1, index_end - topic_end - 1)).value_or(0);
-    offsets.push_back({std::string{key.substr(2, topic_end - 2)}, static_cast<std::int32_t>(index)});
-    read_offset(entry, offsets.back());
+  each_offset(0, [&](std::string_view owner, const CommittedOffset& offset, std::uint64_t) {
+    if (owner == group) offsets.push_back(offset);
   });
   return offsets;
+}
+
+void GroupStore::each_offset(
+    std::uint64_t since,
+    const std::function<void(std::string_view, const CommittedOffset&, std::uint64_t)>& visit) const {
+  CommittedOffset offset;
+  table_.each("o/", [&](std::string_view key, const TableEntry& entry) {
+    const std::string_view group = entry.version >= since ? read_offset_key(key, offset) : "";
+    if (group.empty()) return;
+    read_offset(entry, offset);
+    visit(group, offset, entry.version);
+  });
 }
 
 }  // namespace boato::gateway::kafka

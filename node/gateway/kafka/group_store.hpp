@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The generations and the committed offsets of consumer groups, in the gateways' table. Loop thread only.
-//   "g/GROUP"                  the generation, as a 32-bit number
+// The generations, members and committed offsets of consumer groups, in the gateways' table. Loop thread
+// only.
+//   "g/GROUP"                  the generation as a 32-bit number, and the time of the group's last write
+//   "m/GROUP"                  the members, as ConsumerGroup::encode() returns them
 //   "o/TOPIC/PARTITION/GROUP"  the offset as a 64-bit number, followed by the client's metadata
 #pragma once
 
@@ -28,12 +30,24 @@ class GroupStore {
   // It is refused if the group has another generation by then. A negative generation fits any.
   void commit(std::string_view group, std::int32_t generation, const std::vector<CommittedOffset>& offsets,
               Done done);
+  // The same for the members.
+  void save_members(std::string_view group, std::int32_t generation, std::string members, Done done);
   // Erases the offsets of all groups in a topic.
-  void forget_topic(const std::string& topic, const std::function<void(bool done)>& done);
+  Async<Result<void>> forget_topic(std::string topic);
+  Async<Result<void>> forget_group(std::string group);
 
-  // These two read the local copy: see Table::refresh.
+  // These read the local copy: see Table::refresh.
+  [[nodiscard]] std::int32_t generation(std::string_view group) const;
+  [[nodiscard]] std::string_view members(std::string_view group) const;
+  [[nodiscard]] bool exists(std::string_view group) const;
+  [[nodiscard]] std::vector<std::string> names() const;
+  [[nodiscard]] std::int64_t written_at(std::string_view group) const;  // milliseconds since 1970
   [[nodiscard]] CommittedOffset find(std::string_view group, const PartitionName& partition) const;
   [[nodiscard]] std::vector<CommittedOffset> all(std::string_view group) const;
+  // The offsets that were written with this version of the table or a later one.
+  void each_offset(std::uint64_t since,
+                   const std::function<void(std::string_view group, const CommittedOffset&,
+                                            std::uint64_t version)>& visit) const;
 
  private:
   struct Update {
@@ -43,6 +57,8 @@ class GroupStore {
     Done done;
   };
 
+  // Erases the keys with this prefix that `wanted` accepts.
+  Async<Result<void>> erase_keys(std::string prefix, std::function<bool(std::string_view key)> wanted);
   void enqueue(std::string_view group, Update update);
   void write_next(const std::string& group);
   void on_written(const std::string& group, std::size_t updates, std::int32_t generation,

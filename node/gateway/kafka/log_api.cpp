@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/kafka/log_api.hpp"
 
+#include "node/gateway/kafka/offsets_log.hpp"
+
 namespace boato::gateway::kafka {
 
 // Collects one result for each partition of a request.
@@ -24,6 +26,10 @@ class Gathering {
 
 namespace {
 
+bool is_offsets_log(const PartitionName& name, const User& user) {
+  return name.topic == offsets_topic && name.index == 0 && user.may_read(name.topic);
+}
+
 std::string list_offsets_response(const Call& call, const ListOffsetsRequest& request,
                                   const std::vector<TimedOffset>& results) {
   Writer out;
@@ -43,8 +49,11 @@ std::string list_offsets_response(const Call& call, const ListOffsetsRequest& re
 
 }  // namespace
 
-LogApi::LogApi(Context& context, const BatchLimits& limits)
+LogApi::LogApi(Context& context, const BatchLimits& limits, const TopicSettings& settings,
+               const GroupStore& groups)
     : context_{context},
+      settings_{settings},
+      groups_{groups},
       limits_{limits},
       fetch_bytes_max_{context.settings.number("gateway.client_bytes_max")},
       sweeps_{context.loop.every(std::chrono::seconds{2}, [this] { sweep(); })} {
@@ -76,6 +85,8 @@ void LogApi::produce(const CallPtr& call, const ProduceRequest& request, std::ui
       results->set(i, {{Code::transactional_id_authorization_failed, "transactions are not offered"}});
     else if (!target)
       results->set(i, {{target.error()}});
+    else if (part.records.size() > settings_.batch_bytes_max(part.topic))
+      results->set(i, {{Code::message_too_large, "the batch is larger than max.message.bytes"}});
     else
       (*target)->append({part.records, {call->connection, roster}},
                         [results, i](const Appended& result) { results->set(i, result); });
@@ -126,9 +137,17 @@ void LogApi::fetch(const CallPtr& call, const FetchRequest& request) {
       });
   fetches_[call.get()] = fetch;
   for (const FetchRequest::Part& part : request.parts) {
-    // Older versions cannot carry record format 2.
-    fetch->add(call->since(4) ? partition(part, call->client->user().may_read(part.topic))
-                              : Code::unsupported_version);
+    const User& user = call->client->user();
+    if (!call->since(4))  // older versions cannot carry record format 2
+      fetch->add(Code::unsupported_version);
+    else if (is_offsets_log(part, user))
+      fetch->add(
+          read_offsets_log(groups_, user, part.offset, static_cast<std::size_t>(std::max(part.bytes_max, 0))),
+          offsets_log_end(groups_));
+    else if (user.may_read(part.topic) && part.offset < settings_.start(part))
+      fetch->add(Code::offset_out_of_range);
+    else
+      fetch->add(partition(part, user.may_read(part.topic)));
   }
   fetch->start(context_.loop);
 }
@@ -156,9 +175,13 @@ void LogApi::search_next(const std::shared_ptr<OffsetSearch>& search) {
   while (search->started < search->request.parts.size() && !client.closed()) {
     const std::size_t i = search->started++;
     const ListOffsetsRequest::Part& part = search->request.parts[i];
+    if (is_offsets_log(part, client.user())) {
+      search->results.set(i, {Code::none, part.time == TimeIndex::latest ? offsets_log_end(groups_) : 0});
+      continue;
+    }
     const auto source = partition(part, client.user().may_read(part.topic));
     if (source)
-      return (*source)->find(part.time, [this, search, i](const TimedOffset& found) {
+      return (*source)->find(part.time, settings_.start(part), [this, search, i](const TimedOffset& found) {
         search->results.set(i, found);
         search_next(search);
       });

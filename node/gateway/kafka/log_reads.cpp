@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/kafka/log_reads.hpp"
 
+#include <boato/compaction.hpp>
+
 #include "node/gateway/kafka/mapping.hpp"
 
 #include <random>
@@ -8,31 +10,25 @@
 namespace boato::gateway::kafka {
 namespace {
 
-constexpr std::uint64_t look_back_records = 65536;
 constexpr std::size_t scan_page_bytes = std::size_t{4} << 20;
 constexpr auto scan_within = std::chrono::seconds{20}, clock_skew_max = std::chrono::seconds{60};
 constexpr int producer_random_bits = 31;
 
-// Calls `visit` for the events with the numbers `first` to `last`, until it returns false.
+}  // namespace
+
 Async<Result<void>> scan_log(AsyncPeer& peer, const Topic& topic, std::uint64_t first, std::uint64_t last,
-                             std::function<bool(const Event&)> visit) {
+                             std::function<bool(const LogPage&)> visit) {
   const auto deadline = std::chrono::steady_clock::now() + scan_within;
   while (first <= last) {
     if (std::chrono::steady_clock::now() > deadline)
       co_return Error{Errc::timeout, "the log is too long to search"};
     const auto page = co_await peer.read(topic, first, scan_page_bytes);
     if (!page) co_return page.error();
-    if (!std::ranges::all_of(page->events, visit) || page->end) break;
+    if (!visit(*page) || page->end) break;
     first = page->next;
   }
   co_return {};
 }
-
-std::uint64_t number_before(std::uint64_t number, std::uint64_t distance, std::uint64_t lowest) {
-  return std::max(number - std::min(number, distance), lowest);
-}
-
-}  // namespace
 
 Code read_error_code(const Error& error) {
   switch (error.code) {
@@ -50,45 +46,26 @@ Async<Fetched> read_history(PartitionLog& log, std::int64_t offset, std::size_t 
   const std::uint64_t number = static_cast<std::uint64_t>(offset) + 1;
   auto page = co_await log.peer().read(*topic, number, bytes_max);
   if (!page) co_return Fetched{Code::not_leader_or_follower};
-  if (page->events.empty() || page->events.front().number() != number) {
+  const bool has_holes = is_compacted(topic->contract());
+  if (page->events.empty() || (page->events.front().number() != number && !has_holes)) {
     const auto bounds = co_await log.peer().bounds(*topic, std::nullopt);
     if (!bounds) co_return Fetched{Code::not_leader_or_follower};
-    if (number < bounds->first || number > bounds->last + 1) co_return Fetched{Code::offset_out_of_range};
+    if ((number < bounds->first && !has_holes) || number > bounds->last + 1)
+      co_return Fetched{Code::offset_out_of_range};
   }
   Fetched fetched{Code::none, std::move(page->events), !page->end};
+  if (page->next > number) fetched.end = static_cast<std::int64_t>(page->next) - 1;
   co_return std::move(fetched);
 }
 
 FetchedBatch encode_fetched(const Fetched& fetched, std::size_t bytes_max) {
   FetchedBatch batch{fetched.code};
   if (fetched.more) batch.bytes.reserve(bytes_max);
-  batch.count = append_batch(fetched.events, bytes_max, batch.bytes);
+  batch.count = append_batch(fetched.events, fetched.end, bytes_max, batch.bytes);
   if (batch.count > 0) batch.next = offset_of(fetched.events[batch.count - 1]) + 1;
+  if (batch.count == fetched.events.size()) batch.next = std::max(batch.next, fetched.end);
   batch.more = fetched.more || batch.count < fetched.events.size();
   return batch;
-}
-
-// The replicas index the time of the commit, which is usually a little later than a record's timestamp. The
-// search therefore starts shortly before the first commit at that time.
-Async<TimedOffset> find_offset(PartitionLog& log, std::int64_t time) {
-  constexpr std::int64_t latest = -1, earliest = -2, time_max = INT64_MAX / 2000;
-  if (time < earliest) co_return TimedOffset{Code::unsupported_version};
-  const auto topic = co_await log.open();
-  if (!topic) co_return TimedOffset{read_error_code(topic.error())};
-  std::optional<WallTime> committed;
-  if (time >= 0) committed = WallTime{std::chrono::milliseconds{std::min(time, time_max)}};
-  const auto bounds = co_await log.peer().bounds(*topic, committed);
-  if (!bounds) co_return TimedOffset{Code::not_leader_or_follower};
-  if (time < 0)
-    co_return TimedOffset{Code::none,
-                          static_cast<std::int64_t>(time == latest ? bounds->last : bounds->first - 1)};
-  TimedOffset found;
-  const std::uint64_t first = number_before(bounds->at_time, look_back_records, bounds->first);
-  const auto scanned = co_await scan_log(log.peer(), *topic, first, bounds->last, [&](const Event& event) {
-    if (time_of(event) >= time) found = {Code::none, offset_of(event), time_of(event)};
-    return found.offset < 0;
-  });
-  co_return scanned ? found : TimedOffset{Code::not_leader_or_follower};
 }
 
 std::int64_t new_producer_id() {
@@ -107,9 +84,10 @@ Async<Result<std::optional<Sequences>>> find_sequences(AsyncPeer& peer, const To
   for (std::uint64_t records = look_back_records / 64; records <= look_back_records; records *= 8) {
     found.reset();
     const std::uint64_t first = number_before(bounds->last + 1, records, bounds->at_time);
-    const auto scanned = co_await scan_log(peer, topic, first, bounds->last, [&](const Event& event) {
-      if (const auto stamp = stamp_of(event); stamp && stamp->id == batch.id)
-        (found ? *found : found.emplace(*stamp)).note(*stamp, offset_of(event));
+    const auto scanned = co_await scan_log(peer, topic, first, bounds->last, [&](const LogPage& page) {
+      for (const Event& event : page.events)
+        if (const auto stamp = stamp_of(event); stamp && stamp->id == batch.id)
+          (found ? *found : found.emplace(*stamp)).note(*stamp, offset_of(event));
       return true;
     });
     if (!scanned) co_return scanned.error();

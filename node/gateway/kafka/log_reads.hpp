@@ -13,7 +13,8 @@ namespace boato::gateway::kafka {
 struct Fetched {
   Code code = Code::none;
   std::vector<Event> events{};
-  bool more = false;  // the log has further events
+  bool more = false;     // the log has further events
+  std::int64_t end = 0;  // if not 0: the log has no further event before this offset
 };
 // The events from an offset on, until their payloads reach about `bytes_max`.
 Async<Fetched> read_history(PartitionLog& log, std::int64_t offset, std::size_t bytes_max);
@@ -22,18 +23,21 @@ struct FetchedBatch {
   Code code = Code::none;
   std::string bytes{};
   std::size_t count = 0;
-  std::int64_t next = 0;  // the offset behind its last record, if it has any
+  std::int64_t next = 0;  // the offset behind it, unless it has no bytes
   bool more = false;
 };
 // As many of the events as fit into `bytes_max`, but at least one.
 [[nodiscard]] FetchedBatch encode_fetched(const Fetched& fetched, std::size_t bytes_max);
 
-struct TimedOffset {
-  Code code = Code::none;
-  std::int64_t offset = -1, time = -1;
-};
-// The first record with this timestamp or a later one. -1 asks for the end of the log, and -2 for its start.
-Async<TimedOffset> find_offset(PartitionLog& log, std::int64_t time);
+// Calls `visit` for the pages with the numbers `first` to `last`, until it returns false.
+Async<Result<void>> scan_log(AsyncPeer& peer, const Topic& topic, std::uint64_t first, std::uint64_t last,
+                             std::function<bool(const LogPage&)> visit);
+
+inline constexpr std::uint64_t look_back_records = 65536;
+[[nodiscard]] inline std::uint64_t number_before(std::uint64_t number, std::uint64_t distance,
+                                                 std::uint64_t lowest) {
+  return std::max(number - std::min(number, distance), lowest);
+}
 
 // A producer id contains the time of its creation, which bounds the search for the producer's records.
 [[nodiscard]] std::int64_t new_producer_id();

@@ -27,7 +27,9 @@ bool LogTail::add(const Item& item) {
       budget_->bytes += size;
     }
     while (!events_.empty() && (bytes_ > tail_bytes_max || budget_->bytes > budget_->bytes_max)) evict();
-  } else if (const auto* gap = std::get_if<Gap>(&item)) {
+  } else if (const auto* gap = std::get_if<Gap>(&item); gap && gap->reason == Gap::Reason::not_for_you) {
+    end_ = std::max(end_, static_cast<std::int64_t>(gap->last));
+  } else if (gap) {
     // The replicas decide what a reader of these offsets gets.
     while (!events_.empty()) evict();
     begin_ = end_ = std::max(end_, static_cast<std::int64_t>(gap->last));
@@ -69,6 +71,7 @@ std::optional<Fetched> LogTail::read(std::int64_t offset, std::size_t bytes_max)
     size += at->payload().size() + record_bytes_min;
   }
   fetched.more = at != events_.end();
+  if (!fetched.more && offset < end_) fetched.end = end_;
   return fetched;
 }
 

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/kafka/mapping.hpp"
 
+#include <boato/compaction.hpp>
+
 #include "node/gateway/common/metadata.hpp"
+
+#include <sodium.h>
 
 #include <array>
 
@@ -61,7 +65,7 @@ std::string headers_of(const Event& event) {
   std::vector<std::string> texts;
   for (const Attribute& attribute : event.attributes()) {
     if (attribute.name == time_attribute || attribute.name == producer_attribute ||
-        attribute.name == order_attribute)
+        attribute.name == order_attribute || (attribute.name == tombstone_attribute && is_tombstone(event)))
       continue;
     texts.reserve(event.attributes().size());  // the headers are views into it
     headers.push_back({attribute.name, {}});
@@ -75,6 +79,14 @@ std::string headers_of(const Event& event) {
   return encode_headers(headers);
 }
 
+// It stands for a key that an event cannot have.
+std::string key_digest(std::string_view key) {
+  std::string digest(crypto_generichash_BYTES, 0);
+  crypto_generichash(reinterpret_cast<unsigned char*>(digest.data()), digest.size(),
+                     reinterpret_cast<const unsigned char*>(key.data()), key.size(), nullptr, 0);
+  return digest;
+}
+
 }  // namespace
 
 bool EventChunk::add(const Record& record) {
@@ -83,7 +95,9 @@ bool EventChunk::add(const Record& record) {
   // With an envelope, the key and the headers may be stored twice.
   const std::size_t size = value.size() + 2 * (key.size() + record.headers.size()) + event_overhead_bytes +
                            (record.headers.empty() ? 0 : attribute_overhead_bytes);
-  if (events_.size() == chunk_events_max || (!events_.empty() && bytes_ + size > payload_max_)) return false;
+  if (!unlimited_ &&
+      (events_.size() == chunk_events_max || (!events_.empty() && bytes_ + size > payload_max_)))
+    return false;
   bytes_ += size;
   BatchEvent& event = events_.emplace_back(BatchEvent{bytes(value)});
   event.attributes.push_back({time_attribute, record.time});
@@ -93,12 +107,15 @@ bool EventChunk::add(const Record& record) {
     event.payload = keep(wrap_record(record));
     event.content_type = wrapped_type;
   }
+  if (compacted_ && event.key.empty()) event.key = kept_.emplace_back(key_digest(key));
+  if (compacted_ && !record.value) event.attributes.push_back({tombstone_attribute, true});
   return true;
 }
 
 bool EventChunk::add_headers(std::string_view headers, std::vector<Attribute>& attributes) {
   static constexpr std::array<std::byte, 32> room{};
-  constexpr std::array reserved{time_attribute, producer_attribute, order_attribute};
+  constexpr std::array names{time_attribute, producer_attribute, order_attribute, tombstone_attribute};
+  const auto reserved = std::span{names}.first(names.size() - (compacted_ ? 0 : 1));
   AttributeList list;
   for (const std::string_view name : reserved) list.add(name, Bytes{room});
   bool all = true;
@@ -141,12 +158,13 @@ std::int64_t time_of(const Event& event) {
 std::optional<ProducerStamp> stamp_of(const Event& event) {
   Reader in{bytes_attribute(event, producer_attribute)};
   const ProducerStamp stamp{in.int64(), in.int16(), in.int32(), in.int32()};
-  if (!in.ok() || stamp.sequence < 0 || stamp.count <= 0 || std::cmp_greater(stamp.count, chunk_events_max))
+  if (!in.ok() || stamp.sequence < 0 || stamp.count <= 0 || stamp.count > batch_records_max)
     return std::nullopt;
   return stamp;
 }
 
-std::size_t append_batch(std::span<const Event> events, std::size_t size_max, std::string& out) {
+std::size_t append_batch(std::span<const Event> events, std::int64_t end, std::size_t size_max,
+                         std::string& out) {
   BatchWriter batch{out};
   std::size_t count = 0;
   for (const Event& event : events) {
@@ -155,12 +173,13 @@ std::size_t append_batch(std::span<const Event> events, std::size_t size_max, st
     std::string headers;
     if (envelope.metadata.empty() || !unwrap_record(envelope, record)) {
       if (!event.key().empty()) record.key = event.key();
+      if (is_tombstone(event)) record.value.reset();
       record.headers = headers = headers_of(event);
     }
     if (!batch.add(offset_of(event), record, count == 0 ? SIZE_MAX : size_max)) break;
     ++count;
   }
-  batch.finish();
+  batch.finish(count == events.size() ? end : 0);
   return count;
 }
 

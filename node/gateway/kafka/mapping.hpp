@@ -13,11 +13,18 @@ namespace boato::gateway::kafka {
 // An envelope adds at most this to the key, the value and the headers of a record.
 inline constexpr std::size_t envelope_bytes_max = 16;
 
+inline constexpr std::int32_t batch_records_max = 65536;
+
 // The events of one Topic::publish_all. They are views into the records.
 class EventChunk {
  public:
   explicit EventChunk(std::size_t payload_max) : payload_max_{payload_max} {}
 
+  // An unlimited chunk takes a whole batch. In a compacted topic, each event needs a key.
+  void set_mode(bool unlimited, bool compacted) {
+    unlimited_ = unlimited;
+    compacted_ = compacted;
+  }
   // False: the chunk is full. An empty chunk takes any record.
   bool add(const Record& record);
   // Marks the chunk as these records of an idempotent producer.
@@ -31,6 +38,7 @@ class EventChunk {
   Bytes keep(std::string data) { return bytes(kept_.emplace_back(std::move(data))); }
 
   std::size_t payload_max_, bytes_ = 0;
+  bool unlimited_ = false, compacted_ = false;
   std::vector<BatchEvent> events_;
   std::deque<std::string> kept_;
 };
@@ -43,7 +51,9 @@ class EventChunk {
 [[nodiscard]] std::optional<ProducerStamp> stamp_of(const Event& event);
 
 // Appends the events as one batch, as far as `out` stays within `size_max`. The first
-// event is appended whatever its size. Returns how many were appended.
-std::size_t append_batch(std::span<const Event> events, std::size_t size_max, std::string& out);
+// event is appended whatever its size. Returns how many were appended. If that is all of them, the batch
+// reaches to `end`.
+std::size_t append_batch(std::span<const Event> events, std::int64_t end, std::size_t size_max,
+                         std::string& out);
 
 }  // namespace boato::gateway::kafka

@@ -4,7 +4,9 @@
 namespace boato::gateway::kafka {
 namespace {
 
-constexpr int appender_sweeps = 150, tail_sweeps = 10;
+constexpr int appender_sweeps = 150, tail_sweeps = 10, index_sweeps = 1800;
+constexpr auto partition_patience = std::chrono::seconds{1};
+constexpr std::size_t stalled_reads_max = 4;
 
 }  // namespace
 
@@ -37,6 +39,7 @@ void Partition::follow(std::function<void(Code)> done) {
   if (tail_) return done(Code::none);
   followers_.push_back(std::move(done));
   if (followers_.size() > 1) return;
+  begin_wait();
   acknowledged_end_ = 0;  // it may be that of a removed topic
   loop_.spawn(subscribe_to_tail(), [self = shared_from_this()](Result<Following> following) {
     self->on_followed(std::move(following));
@@ -56,7 +59,7 @@ Async<Result<Partition::Following>> Partition::subscribe_to_tail() {
   std::function<void(const Item&)> handler = [filled = following.tail, wake](const Item& item) {
     if (filled->add(item)) wake();
   };
-  SubscribeOptions options{.from = Start::number(bounds->last + 1)};
+  SubscribeOptions options{.from = Start::number(bounds->last + 1), .show_filtered = true};
   auto subscription = co_await log_->peer().subscribe(topic->name(), std::move(options), std::move(handler));
   if (!subscription) co_return subscription.error();
   following.subscription = std::move(*subscription);
@@ -64,6 +67,7 @@ Async<Result<Partition::Following>> Partition::subscribe_to_tail() {
 }
 
 void Partition::on_followed(Result<Following> following) {
+  end_wait(!following);
   if (following) {
     tail_ = following->tail;
     subscription_ = std::move(following->subscription);
@@ -92,38 +96,64 @@ void Partition::wake_watchers() {
 // Cancelling waits for the subscription's handler, which only adds one item to the tail.
 void Partition::unfollow() {
   tail_.reset();
+  unclaimed_.reset();
   readers_.clear();
   older_readers_.clear();
   subscription_ = {};
 }
 
-void Partition::read(std::int64_t offset, std::size_t bytes_max, std::function<void(FetchedBatch)> done) {
+void Partition::read(std::int64_t offset, std::size_t bytes_max, std::function<bool(FetchedBatch&)> done) {
+  if (unclaimed_ && unclaimed_->first == offset && unclaimed_->second.bytes.size() <= bytes_max) {
+    FetchedBatch batch = std::exchange(unclaimed_, {})->second;
+    return static_cast<void>(done(batch));
+  }
+  if (FetchedBatch nothing; failed_ && waits_ >= stalled_reads_max) return static_cast<void>(done(nothing));
+  begin_wait();
   const auto idle = (readers_.contains(offset) ? readers_ : older_readers_).extract(offset);
   const auto reader = idle ? idle.mapped() : std::make_shared<ReadAhead>(log_, budget_);
-  loop_.spawn(reader->read(offset, bytes_max), [self = shared_from_this(), tail = tail_, reader, bytes_max,
-                                                done = std::move(done)](FetchedBatch batch) {
+  loop_.spawn(reader->read(offset, bytes_max), [self = shared_from_this(), tail = tail_, reader, offset,
+                                                bytes_max, done = std::move(done)](FetchedBatch batch) {
+    self->end_wait(batch.code == Code::not_leader_or_follower);
     // With another tail, the reader may belong to a removed topic.
     if (batch.more && tail == self->tail_) {
       self->readers_.emplace(batch.next, reader);
       self->loop_.spawn(ReadAhead::prepare(reader, bytes_max));
     }
-    done(std::move(batch));
+    if (!done(batch) && batch.count > 0 && tail == self->tail_)
+      self->unclaimed_.emplace(offset, std::move(batch));
   });
 }
 
-void Partition::find(std::int64_t time, std::function<void(const TimedOffset&)> done) {
-  loop_.spawn(find_offset(*log_, time),
-              [self = shared_from_this(), done = std::move(done)](const TimedOffset& found) { done(found); });
+void Partition::begin_wait() {
+  if (waits_++ == 0) stalled_at_ = std::chrono::steady_clock::now() + partition_patience;
+}
+
+void Partition::end_wait(bool failed) {
+  --waits_;
+  failed_ = failed;
+  stalled_at_ = std::chrono::steady_clock::now() + partition_patience;
+}
+
+bool Partition::is_stalled() const { return failed_ || std::chrono::steady_clock::now() > stalled_at_; }
+
+void Partition::find(std::int64_t time, std::int64_t start, std::function<void(const TimedOffset&)> done) {
+  loop_.spawn(times_.find(time, start),
+              [self = shared_from_this(), time, done = std::move(done)](const TimedOffset& found) {
+                if (time >= 0 && found.code != Code::unknown_topic_or_partition)
+                  self->index_wanted_ = index_sweeps;
+                done(found);
+              });
 }
 
 bool Partition::sweep() {
   std::erase_if(watchers_, [](const auto& watcher) { return watcher.expired(); });
   if (appends_wanted_ > 0) --appends_wanted_;
+  if (index_wanted_ > 0) --index_wanted_;
   if (tail_wanted_ > 0 && watchers_.empty()) --tail_wanted_;
   if (tail_) tail_->age();
   older_readers_ = std::exchange(readers_, {});
   if (tail_ && tail_wanted_ == 0) unfollow();
-  return !tail_ && followers_.empty() && !publishing_ && appends_wanted_ == 0;
+  return !tail_ && followers_.empty() && !publishing_ && appends_wanted_ == 0 && index_wanted_ == 0;
 }
 
 }  // namespace boato::gateway::kafka

@@ -4,6 +4,7 @@
 
 #include "node/gateway/kafka/appender.hpp"
 #include "node/gateway/kafka/read_ahead.hpp"
+#include "node/gateway/kafka/time_index.hpp"
 #include "node/loop/loop.hpp"
 
 namespace boato::gateway::kafka {
@@ -25,8 +26,11 @@ class Partition : public std::enable_shared_from_this<Partition> {
   [[nodiscard]] std::int64_t end() const { return std::max(tail_->end(), acknowledged_end_); }
   // The task runs whenever the tail changes, for as long as it exists.
   void watch(const std::shared_ptr<Loop::Task>& task);
-  void read(std::int64_t offset, std::size_t bytes_max, std::function<void(FetchedBatch)> done);
-  void find(std::int64_t time, std::function<void(const TimedOffset&)> done);
+  // If `done` returns false, the next read at this offset gets the batch. It may run at once.
+  void read(std::int64_t offset, std::size_t bytes_max, std::function<bool(FetchedBatch&)> done);
+  void find(std::int64_t time, std::int64_t start, std::function<void(const TimedOffset&)> done);
+  // The replicas are slow or have failed, so a request should not wait for follow() or read().
+  [[nodiscard]] bool is_stalled() const;
 
   // Call it every few seconds. It frees what has not been used for a while. True: nothing is left.
   [[nodiscard]] bool sweep();
@@ -40,6 +44,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   using ReadAheads =
       std::multimap<std::int64_t, std::shared_ptr<ReadAhead>>;  // by the offset that each expects
 
+  void begin_wait();
+  void end_wait(bool failed);
   void publish_queued();
   Async<Result<Following>> subscribe_to_tail();
   void on_followed(Result<Following> following);
@@ -50,6 +56,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   const std::shared_ptr<PartitionLog> log_;
   const std::shared_ptr<CacheBudget> budget_;
   Appender appender_;
+  TimeIndex times_{*log_};
   std::vector<Append> queued_;
   std::vector<std::function<void(const Appended&)>> queued_answers_;
   bool publishing_ = false;
@@ -59,7 +66,11 @@ class Partition : public std::enable_shared_from_this<Partition> {
   ReadAheads readers_, older_readers_;  // between two fetches; the older ones since before the last sweep
   std::vector<std::function<void(Code)>> followers_;
   std::vector<std::weak_ptr<Loop::Task>> watchers_;
-  int appends_wanted_ = 0, tail_wanted_ = 0;  // for so many more sweeps
+  std::optional<std::pair<std::int64_t, FetchedBatch>> unclaimed_;  // with its offset
+  std::size_t waits_ = 0;                                           // for the replicas
+  std::chrono::steady_clock::time_point stalled_at_;
+  bool failed_ = false;                                          // the last wait
+  int appends_wanted_ = 0, tail_wanted_ = 0, index_wanted_ = 0;  // for so many more sweeps
 };
 
 }  // namespace boato::gateway::kafka

@@ -104,9 +104,11 @@ Refusal BatchReader::open(std::string_view input, std::size_t bytes_max) {
   }
   records_ = Reader{records};
   largest_ = 0;
+  has_null_key_ = false;
   for (std::int32_t i = 0; i < stamp_.count && records_.ok(); ++i) {
     const Record record = next();
     if (!are_headers(record.headers)) records_.fail();
+    has_null_key_ = has_null_key_ || !record.key;
     largest_ = std::max(
         largest_, record.key.value_or("").size() + record.value.value_or("").size() + record.headers.size());
   }
@@ -155,8 +157,14 @@ bool BatchWriter::add(std::int64_t offset, const Record& record, std::size_t siz
   return true;
 }
 
-void BatchWriter::finish() {
-  if (count_ == 0) return;
+void BatchWriter::finish(std::int64_t end) {
+  if (count_ == 0 && end == 0) return;
+  if (count_ == 0) {
+    base_offset_ = end - 1;
+    out_.resize(begin_ + batch_header_bytes);
+  }
+  last_delta_ =
+      static_cast<std::int32_t>(std::clamp<std::int64_t>(end - 1 - base_offset_, last_delta_, INT32_MAX));
   Writer header;
   header.int64(base_offset_).count(out_.size() - begin_ - batch_prefix_bytes);
   header.int32(-1).int8(batch_format).int32(0);  // no leader epoch; the checksum follows below

@@ -52,6 +52,7 @@ class BatchReader {
   [[nodiscard]] const ProducerStamp& stamp() const { return stamp_; }
   // The size of the largest record, with its key and headers.
   [[nodiscard]] std::size_t largest() const { return largest_; }
+  [[nodiscard]] bool has_null_key() const { return has_null_key_; }
   // It may be called stamp().count times.
   Record next();
   // Frees the decompressed records.
@@ -63,16 +64,19 @@ class BatchReader {
   ProducerStamp stamp_;
   std::int64_t base_time_ = 0;
   std::size_t largest_ = 0;
+  bool has_null_key_ = false;
 };
 
-// Appends one uncompressed batch to a string, or nothing if no record is added.
+// Appends one uncompressed batch to a string.
 class BatchWriter {
  public:
   explicit BatchWriter(std::string& out) : out_{out}, begin_{out.size()} {}
 
   // Offsets must rise. False: the string would grow beyond `size_max`, and is unchanged.
   bool add(std::int64_t offset, const Record& record, std::size_t size_max);
-  void finish();
+  // The batch reaches at least to the offset before `end`, even without a record. Consumers continue behind
+  // it.
+  void finish(std::int64_t end = 0);
 
  private:
   std::string& out_;

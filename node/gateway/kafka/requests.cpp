@@ -32,6 +32,18 @@ Sender read_sender(Reader& in, bool with_instance) {
   return sender;
 }
 
+// A null value stands for the default.
+void read_config_changes(Reader& in, std::vector<ConfigChange>& changes, bool with_operation) {
+  using Operation = ConfigChange::Operation;
+  in.array([&] {
+    const std::string_view name = in.string();
+    const auto operation = static_cast<Operation>(with_operation ? in.int8() : 0);
+    if (operation > Operation::subtract) in.fail();
+    const Nullable value = in.sized(in.int16());
+    changes.push_back({name, value.value_or(""), value ? operation : Operation::remove});
+  });
+}
+
 // The body only names the client's software.
 RequestBody read_api_versions(Reader& in, int /*version*/) {
   in.bytes(in.rest().size());
@@ -60,10 +72,7 @@ RequestBody read_create_topics(Reader& in, int version) {
       in.int32();
       in.array([&] { in.int32(); });
     });
-    in.array([&] {
-      const std::string_view name = in.string();
-      topic.configs.emplace_back(name, in.string());
-    });
+    read_config_changes(in, topic.configs, false);
     request.topics.push_back(std::move(topic));
   });
   in.int32();  // timeout
@@ -71,9 +80,73 @@ RequestBody read_create_topics(Reader& in, int version) {
   return request;
 }
 
-RequestBody read_delete_topics(Reader& in, int /*version*/) {
-  DeleteTopicsRequest request;
-  in.array([&] { request.topics.push_back(in.string()); });
+RequestBody read_create_partitions(Reader& in, int /*version*/) {
+  CreateTopicsRequest request;
+  in.array([&] {
+    NewTopic topic{in.string(), in.int32()};
+    in.array([&] {
+      topic.assigned = true;
+      in.array([&] { in.int32(); });
+    });
+    request.topics.push_back(std::move(topic));
+  });
+  in.int32();  // timeout
+  request.validate_only = in.int8() != 0;
+  return request;
+}
+
+RequestBody read_names(Reader& in, int /*version*/) {
+  NamesRequest request;
+  in.array([&] { request.names.push_back(in.string()); });
+  return request;
+}
+
+RequestBody read_delete_topics(Reader& in, int version) {
+  RequestBody request = read_names(in, version);
+  in.int32();  // timeout
+  return request;
+}
+
+RequestBody read_list_groups(Reader& /*in*/, int /*version*/) { return NamesRequest{}; }
+
+RequestBody read_describe_groups(Reader& in, int version) {
+  RequestBody request = read_names(in, version);
+  if (version >= 3) in.int8();  // whether to include authorized operations
+  return request;
+}
+
+// It has only tagged fields, and whether to include authorized operations.
+RequestBody read_describe_cluster(Reader& in, int /*version*/) {
+  in.bytes(in.rest().size());
+  return DescribeClusterRequest{};
+}
+
+RequestBody read_describe_configs(Reader& in, int version) {
+  ConfigsRequest request;
+  in.array([&] {
+    ConfigResource resource{in.int8(), in.string()};
+    in.array([&] { resource.configs.push_back({in.string(), {}}); });
+    request.resources.push_back(std::move(resource));
+  });
+  if (version >= 1) in.int8();  // whether to include synonyms
+  return request;
+}
+
+template <bool incremental>
+RequestBody read_alter_configs(Reader& in, int /*version*/) {
+  ConfigsRequest request;
+  in.array([&] {
+    ConfigResource resource{in.int8(), in.string()};
+    read_config_changes(in, resource.configs, incremental);
+    request.resources.push_back(std::move(resource));
+  });
+  request.validate_only = in.int8() != 0;
+  return request;
+}
+
+RequestBody read_delete_records(Reader& in, int /*version*/) {
+  DeleteRecordsRequest request;
+  read_parts(in, request.parts, [&](DeleteRecordsRequest::Part& part) { part.offset = in.int64(); });
   in.int32();  // timeout
   return request;
 }
@@ -192,7 +265,7 @@ struct OfferedApi {
 constexpr std::int16_t api_versions_max = 3;
 
 // Each is offered from version 0 on. Otherwise librdkafka turns features off, such as compression.
-constexpr std::array<OfferedApi, 17> offered_apis{{
+constexpr std::array<OfferedApi, 26> offered_apis{{
     {Api::produce, 8, read_produce},
     {Api::fetch, 11, read_fetch},
     {Api::list_offsets, 5, read_list_offsets},
@@ -210,6 +283,15 @@ constexpr std::array<OfferedApi, 17> offered_apis{{
     {Api::delete_topics, 3, read_delete_topics},
     {Api::init_producer_id, 1, read_init_producer_id},
     {Api::sasl_authenticate, 1, read_sasl_authenticate},
+    {Api::describe_groups, 4, read_describe_groups},
+    {Api::list_groups, 2, read_list_groups},
+    {Api::delete_groups, 1, read_names},
+    {Api::delete_records, 1, read_delete_records},
+    {Api::create_partitions, 1, read_create_partitions},
+    {Api::describe_configs, 2, read_describe_configs},
+    {Api::alter_configs, 1, read_alter_configs<false>},
+    {Api::incremental_alter_configs, 0, read_alter_configs<true>},
+    {Api::describe_cluster, 0, read_describe_cluster},
 }};
 
 }  // namespace

@@ -22,12 +22,21 @@ enum class Api : std::int16_t {
   heartbeat = 12,
   leave_group = 13,
   sync_group = 14,
+  describe_groups = 15,
+  list_groups = 16,
   sasl_handshake = 17,
   api_versions = 18,
   create_topics = 19,
   delete_topics = 20,
+  delete_records = 21,
   init_producer_id = 22,
+  describe_configs = 32,
+  alter_configs = 33,
   sasl_authenticate = 36,
+  create_partitions = 37,
+  delete_groups = 42,
+  incremental_alter_configs = 44,
+  describe_cluster = 60,
 };
 
 struct RequestHeader {
@@ -49,19 +58,35 @@ struct MetadataRequest {
   std::vector<std::string_view> topics;
   bool all = false, may_create = true;
 };
+struct DescribeClusterRequest {};
+struct ConfigChange {
+  enum class Operation : std::uint8_t { set, remove, append, subtract };
+  std::string_view name, value;
+  Operation operation = Operation::set;
+};
+struct ConfigResource {
+  static constexpr std::int8_t topic = 2, broker = 4;
+  std::int8_t type = 0;
+  std::string_view name;
+  std::vector<ConfigChange> configs{};  // DescribeConfigs has only their names; none means all
+};
+struct ConfigsRequest {
+  std::vector<ConfigResource> resources;
+  bool validate_only = false;
+};
 struct NewTopic {
   std::string_view name;
   std::int32_t partitions = -1;
   std::int16_t replicas = -1;
   bool assigned = false;
-  std::vector<std::pair<std::string_view, std::string_view>> configs{};
+  std::vector<ConfigChange> configs{};
 };
-struct CreateTopicsRequest {
+struct CreateTopicsRequest {  // also CreatePartitions
   std::vector<NewTopic> topics;
   bool validate_only = false;
 };
-struct DeleteTopicsRequest {
-  std::vector<std::string_view> topics;
+struct NamesRequest {  // DeleteTopics, ListGroups, DescribeGroups and DeleteGroups
+  std::vector<std::string_view> names;
 };
 
 struct PartitionName {
@@ -90,6 +115,13 @@ struct FetchRequest {
 struct ListOffsetsRequest {
   struct Part : PartitionName {
     std::int64_t time = 0;
+  };
+  std::vector<Part> parts;
+};
+
+struct DeleteRecordsRequest {
+  struct Part : PartitionName {
+    std::int64_t offset = 0;  // -1: the end
   };
   std::vector<Part> parts;
 };
@@ -139,8 +171,9 @@ struct OffsetFetchRequest {
 
 using RequestBody =
     std::variant<ApiVersionsRequest, SaslHandshakeRequest, SaslAuthenticateRequest, MetadataRequest,
-                 CreateTopicsRequest, DeleteTopicsRequest, ProduceRequest, InitProducerIdRequest,
-                 FetchRequest, ListOffsetsRequest, FindCoordinatorRequest, JoinGroupRequest, SyncGroupRequest,
+                 CreateTopicsRequest, NamesRequest, ConfigsRequest, DescribeClusterRequest,
+                 DeleteRecordsRequest, ProduceRequest, InitProducerIdRequest, FetchRequest,
+                 ListOffsetsRequest, FindCoordinatorRequest, JoinGroupRequest, SyncGroupRequest,
                  HeartbeatRequest, LeaveGroupRequest, OffsetCommitRequest, OffsetFetchRequest>;
 
 // `frame` has no length prefix. The result is empty, or says why the request cannot be answered.

@@ -2,6 +2,7 @@
 // The Kafka gateway: it passes each request to the class that answers it.
 #include "node/gateway/kafka/group_api.hpp"
 #include "node/gateway/kafka/log_api.hpp"
+#include "node/gateway/kafka/metadata_api.hpp"
 #include "node/gateway/kafka/session.hpp"
 #include "node/gateway/kafka/topic_api.hpp"
 #include "node/gateway/protocols.hpp"
@@ -18,12 +19,16 @@ BatchLimits batch_limits(const Settings& settings) {
 class KafkaService : public Service {
  public:
   KafkaService(Context& context, std::unique_ptr<Table> table)
-      : limits_{batch_limits(context.settings)},
+      : context_{context},
+        limits_{batch_limits(context.settings)},
         pipelined_bytes_max_{context.settings.number("gateway.client_bytes_max")},
         table_{std::move(table)},
         store_{*table_},
-        topics_{context, *table_, store_},
-        logs_{context, limits_},
+        settings_{context.settings, *table_},
+        admin_{context, *table_, settings_, store_},
+        metadata_{context, *table_, admin_},
+        topics_{context, *table_, settings_, admin_},
+        logs_{context, limits_, settings_, store_},
         groups_{context, *table_, store_},
         roster_checks_{context.loop.every(std::chrono::milliseconds{250}, [this] { check_roster(); })} {}
 
@@ -32,11 +37,17 @@ class KafkaService : public Service {
     return std::make_shared<KafkaSession>(
         std::move(client),
         KafkaSession::Setup{++connections_, listener == "tls_listen", limits_.request_max,
-                            pipelined_bytes_max_, [this](const CallPtr& call) { serve(call); }});
+                            pipelined_bytes_max_, [this](const CallPtr& call) { serve(call); },
+                            context_.find_user});
   }
   [[nodiscard]] bool idle() const override { return logs_.idle() && table_->idle(); }
 
  private:
+  // The callback keeps the request alive for the coroutine.
+  void answer(const CallPtr& call, Async<std::string> response) {
+    context_.loop.spawn(std::move(response), [call](std::string body) { call->answer(std::move(body)); });
+  }
+
   void serve(const CallPtr& call) {
     const RequestBody& body = call->body;
     switch (call->header.api) {
@@ -45,12 +56,26 @@ class KafkaService : public Service {
         return LogApi::init_producer_id(call, std::get<InitProducerIdRequest>(body));
       case Api::fetch: return logs_.fetch(call, std::get<FetchRequest>(body));
       case Api::list_offsets: return logs_.list_offsets(call, std::get<ListOffsetsRequest>(body));
-      case Api::metadata: return topics_.metadata(call, std::get<MetadataRequest>(body));
-      case Api::create_topics: return topics_.create_topics(call, std::get<CreateTopicsRequest>(body));
-      case Api::delete_topics: return topics_.delete_topics(call, std::get<DeleteTopicsRequest>(body));
+      case Api::metadata: return answer(call, metadata_.metadata(*call, std::get<MetadataRequest>(body)));
+      case Api::describe_cluster: return answer(call, metadata_.describe_cluster(*call));
+      case Api::create_topics:
+      case Api::create_partitions:
+        return answer(call, topics_.create_topics(*call, std::get<CreateTopicsRequest>(body)));
+      case Api::delete_topics:
+        return answer(call, topics_.delete_topics(*call, std::get<NamesRequest>(body)));
+      case Api::delete_records:
+        return answer(call, topics_.delete_records(*call, std::get<DeleteRecordsRequest>(body)));
+      case Api::describe_configs:
+        return answer(call, topics_.describe_configs(*call, std::get<ConfigsRequest>(body)));
+      case Api::alter_configs:
+      case Api::incremental_alter_configs:
+        return answer(call, topics_.alter_configs(*call, std::get<ConfigsRequest>(body)));
+      case Api::list_groups: return answer(call, groups_.list(*call));
+      case Api::describe_groups: return answer(call, groups_.describe(*call, std::get<NamesRequest>(body)));
+      case Api::delete_groups: return answer(call, groups_.remove(*call, std::get<NamesRequest>(body)));
       case Api::find_coordinator:
         return GroupApi::find_coordinator(call, std::get<FindCoordinatorRequest>(body),
-                                          topics_.brokers(*call));
+                                          metadata_.brokers(*call));
       case Api::join_group: return groups_.join(call, std::get<JoinGroupRequest>(body));
       case Api::sync_group: return groups_.sync(call, std::get<SyncGroupRequest>(body));
       case Api::heartbeat: return groups_.heartbeat(call, std::get<HeartbeatRequest>(body));
@@ -70,10 +95,14 @@ class KafkaService : public Service {
     ++roster_changes_;
   }
 
+  Context& context_;
   const BatchLimits limits_;
   const std::size_t pipelined_bytes_max_;
   const std::unique_ptr<Table> table_;
   GroupStore store_;
+  TopicSettings settings_;
+  TopicAdmin admin_;
+  MetadataApi metadata_;
   TopicApi topics_;
   LogApi logs_;
   GroupApi groups_;

@@ -32,8 +32,8 @@ std::size_t KafkaSession::on_bytes(std::string_view input) {
   if (login_ != Login::awaits_token)
     start(frame);
   else
-    check_token(frame, [this](bool accepted) {
-      if (accepted) client_->write(Writer{}.count(0).take());
+    check_token(frame, [this](Nullable answer) {
+      if (answer) client_->write(Writer{}.blob(*answer).take());
     });
   return length_bytes + size;
 }
@@ -66,7 +66,7 @@ void KafkaSession::start(std::string_view frame) {
   if (const auto* request = std::get_if<SaslHandshakeRequest>(&call->body)) return handshake(*call, *request);
   if (const auto* request = std::get_if<SaslAuthenticateRequest>(&call->body))
     return authenticate(call, *request);
-  if (!logged_in_) return client_->close("a request came before the login: use SASL PLAIN");
+  if (!logged_in_) return client_->close("a request came before the login: use SASL");
   setup_.serve(call);
 }
 
@@ -85,18 +85,20 @@ void KafkaSession::on_answer(std::uint64_t number, std::string response) {
 
 // After version 0 of the handshake, the token follows without a request header.
 void KafkaSession::handshake(const Call& call, const SaslHandshakeRequest& request) {
-  const Code code = login_ != Login::none          ? Code::illegal_sasl_state
-                    : request.mechanism != "PLAIN" ? Code::unsupported_sasl_mechanism
-                                                   : Code::none;
-  call.answer(Writer{}.code(code).count(1).string("PLAIN").take());
-  if (code != Code::none) return client_->close("only one SASL handshake, for PLAIN, is allowed");
+  const bool scram = request.mechanism == scram_mechanism;
+  Code code = scram || request.mechanism == "PLAIN" ? Code::none : Code::unsupported_sasl_mechanism;
+  if (login_ != Login::none) code = Code::illegal_sasl_state;
+  call.answer(Writer{}.code(code).count(2).string("PLAIN").string(scram_mechanism).take());
+  if (code != Code::none)
+    return client_->close("only one SASL handshake, for PLAIN or SCRAM-SHA-256, is allowed");
+  if (scram) scram_ = std::make_unique<ScramLogin>(setup_.find_user);
   login_ = call.since(1) ? Login::awaits_request : Login::awaits_token;
 }
 
 void KafkaSession::authenticate(const CallPtr& call, const SaslAuthenticateRequest& request) {
-  const auto answer = [call](Code code, std::string_view detail) {
+  const auto answer = [call](Code code, std::string_view detail, std::string_view token = {}) {
     Writer out;
-    out.code(code).string_or_null(detail).blob({});
+    out.code(code).string_or_null(detail).blob(token);
     if (call->since(1)) out.int64(0);  // the session does not expire
     call->answer(out.take());
   };
@@ -104,17 +106,30 @@ void KafkaSession::authenticate(const CallPtr& call, const SaslAuthenticateReque
     answer(Code::illegal_sasl_state, "a SASL handshake must come first");
     return client_->close("SaslAuthenticate came without a handshake");
   }
-  check_token(request.token, [answer](bool accepted) {
-    answer(accepted ? Code::none : Code::sasl_authentication_failed, accepted ? "" : login_refused);
+  check_token(request.token, [answer](Nullable token) {
+    return token ? answer(Code::none, {}, *token) : answer(Code::sasl_authentication_failed, login_refused);
   });
 }
 
+void KafkaSession::check_token(std::string_view token, const std::function<void(Nullable)>& done) {
+  if (!scram_) return check_plain(token, done);
+  const auto answer = scram_->step(token);
+  if (answer && !scram_->is_complete()) return done(*answer);
+  if (!client_->conclude_login(scram_->name(), answer ? Result<void>{} : answer.error())) {
+    done(std::nullopt);
+    return client_->close();
+  }
+  logged_in_ = true;
+  login_ = Login::done;
+  done(*answer);
+}
+
 // The token is "IDENTITY NUL NAME NUL PASSWORD". An identity must be the name.
-void KafkaSession::check_token(std::string_view token, const std::function<void(bool)>& done) {
+void KafkaSession::check_plain(std::string_view token, const std::function<void(Nullable)>& done) {
   const std::size_t first = token.find('\0'), second = token.find('\0', first + 1);
   const std::string_view name = token.substr(first + 1, second - first - 1);
   if (second == std::string_view::npos || (first > 0 && token.substr(0, first) != name)) {
-    done(false);
+    done(std::nullopt);
     return client_->close("the SASL PLAIN token is malformed");
   }
   checking_ = true;
@@ -123,7 +138,8 @@ void KafkaSession::check_token(std::string_view token, const std::function<void(
                     const auto self = weak.lock();
                     if (!self) return;
                     // Clients give up after a refusal, but connect again after a closed connection.
-                    if (result || result.error().code != Errc::would_block) done(result.has_value());
+                    if (result || result.error().code != Errc::would_block)
+                      done(result ? Nullable{""} : std::nullopt);
                     if (!result) return self->client_->close();
                     self->checking_ = false;
                     self->logged_in_ = true;

@@ -2,6 +2,7 @@
 // One connection: framing, login, and responses in the order of the requests.
 #pragma once
 
+#include "node/gateway/common/scram.hpp"
 #include "node/gateway/kafka/call.hpp"
 
 #include <deque>
@@ -16,6 +17,7 @@ class KafkaSession : public Session, public std::enable_shared_from_this<KafkaSe
     std::size_t request_max = 0;
     std::size_t pipelined_bytes_max = 0;
     std::function<void(const CallPtr&)> serve;  // gets the requests of a client that has logged in
+    ScramLogin::FindUser find_user;
   };
 
   KafkaSession(std::shared_ptr<Client> client, Setup setup)
@@ -37,11 +39,14 @@ class KafkaSession : public Session, public std::enable_shared_from_this<KafkaSe
   void on_answer(std::uint64_t number, std::string response);
   void handshake(const Call& call, const SaslHandshakeRequest& request);
   void authenticate(const CallPtr& call, const SaslAuthenticateRequest& request);
-  void check_token(std::string_view token, const std::function<void(bool)>& done);
+  // `done` gets the answer to the token, or nothing if the login is refused.
+  void check_token(std::string_view token, const std::function<void(Nullable)>& done);
+  void check_plain(std::string_view token, const std::function<void(Nullable)>& done);
 
   const std::shared_ptr<Client> client_;
   const Setup setup_;
   Login login_ = Login::none;
+  std::unique_ptr<ScramLogin> scram_;
   bool logged_in_ = false, checking_ = false, labelled_ = false;
   std::deque<Pending> pending_;
   std::uint64_t answered_ = 0;

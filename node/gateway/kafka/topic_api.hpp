@@ -1,34 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
-// The requests that describe, create and delete topics.
+// The requests that create, configure and delete topics.
 #pragma once
 
-#include "node/gateway/kafka/brokers.hpp"
 #include "node/gateway/kafka/call.hpp"
-#include "node/gateway/kafka/group_store.hpp"
+#include "node/gateway/kafka/topic_admin.hpp"
 
 namespace boato::gateway::kafka {
 
-struct TopicPlan {
-  std::int32_t partitions = 1;
-  Contract contract;
-};
-
+// Its coroutines return the body of the response.
 class TopicApi {
  public:
-  TopicApi(Context& context, const Table& table, GroupStore& store);
+  TopicApi(Context& context, Table& table, TopicSettings& settings, TopicAdmin& admin)
+      : context_{context}, table_{table}, settings_{settings}, admin_{admin} {}
 
-  [[nodiscard]] Brokers brokers(const Call& call) const;
-  void metadata(const CallPtr& call, const MetadataRequest& request);
-  void create_topics(const CallPtr& call, const CreateTopicsRequest& request);
-  // It deletes the topics one after the other. `codes` has the results so far.
-  void delete_topics(const CallPtr& call, const DeleteTopicsRequest& request, std::vector<Code> codes = {});
+  // It also answers CreatePartitions.
+  Async<std::string> create_topics(const Call& call, const CreateTopicsRequest& request);
+  Async<std::string> delete_topics(const Call& call, const NamesRequest& request);
+  Async<std::string> describe_configs(const Call& call, const ConfigsRequest& request);
+  // It also answers IncrementalAlterConfigs.
+  Async<std::string> alter_configs(const Call& call, const ConfigsRequest& request);
+  Async<std::string> delete_records(const Call& call, const DeleteRecordsRequest& request);
 
  private:
+  Async<Result<TopicLayout, Refusal>> find_resource(const ConfigResource& resource, bool allowed);
+  [[nodiscard]] Configs broker_configs() const;
+  Async<Refusal> alter(const ConfigResource& resource, TopicLayout layout, bool incremental,
+                       bool validate_only);
+  Async<Code> delete_before(const DeleteRecordsRequest::Part& part);
+
   Context& context_;
-  const Table& table_;
-  GroupStore& store_;
-  TopicPlan defaults_;
-  bool auto_create_;
+  Table& table_;
+  TopicSettings& settings_;
+  TopicAdmin& admin_;
 };
 
 }  // namespace boato::gateway::kafka

@@ -48,11 +48,15 @@ enum class Code : std::int16_t {
   invalid_config = 40,
   invalid_request = 42,
   unsupported_for_message_format = 43,
+  policy_violation = 44,
   out_of_order_sequence_number = 45,
+  duplicate_sequence_number = 46,
   invalid_producer_epoch = 47,
   transactional_id_authorization_failed = 53,
   storage_error = 56,
   sasl_authentication_failed = 58,
+  non_empty_group = 68,
+  group_id_not_found = 69,
   fetch_session_id_not_found = 70,
   unsupported_compression_type = 76,
   group_max_size_reached = 81,
@@ -64,6 +68,8 @@ struct Refusal {
   Code code = Code::none;
   std::string detail{};
 };
+
+inline constexpr std::int32_t operations_omitted = INT32_MIN;  // in place of a client's rights
 
 using Nullable = std::optional<std::string_view>;
 
@@ -128,6 +134,12 @@ class Writer {
   }
   Writer& string_or_null(std::string_view value) { return value.empty() ? int16(-1) : string(value); }
   Writer& blob(std::string_view value) { return count(value.size()).raw(value); }
+  // These two are for the versions with tagged fields.
+  Writer& compact_count(std::size_t value) {
+    for (++value; value >= 0x80; value >>= 7) put(static_cast<std::uint8_t>(value | 0x80));
+    return put(static_cast<std::uint8_t>(value));
+  }
+  Writer& compact_string(std::string_view value) { return compact_count(value.size()).raw(value); }
   // The field throttle_time_ms, if this version has it.
   Writer& throttle(bool present) { return present ? int32(0) : *this; }
 

@@ -35,6 +35,10 @@ class WebSocket final : public Session, public Client, public std::enable_shared
               std::function<void(const Result<void>&)> done) override {
     connection_->log_in(std::move(name), std::move(password), std::move(done));
   }
+  bool conclude_login(const std::string& name, const Result<void>& proof) override {
+    return connection_->conclude_login(name, proof);
+  }
+  [[nodiscard]] std::string remote_address() const override { return connection_->remote_address(); }
   [[nodiscard]] bool log_in_silently() override { return connection_->log_in_silently(); }
   [[nodiscard]] const User& user() const override { return connection_->user(); }
   [[nodiscard]] bool revoked() const override { return connection_->revoked(); }

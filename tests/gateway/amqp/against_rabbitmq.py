@@ -11,7 +11,8 @@ from amqp_lab import HERE, AmqpTest
 sys.path.insert(0, os.path.join(HERE, "..", "..", "..", "tools", "bench"))
 from queue_clusters import RabbitMq  # noqa: E402
 
-PORTABLE = [f"programs.{name}" for name in ("Clients", "Extensions", "Exchanges", "SixUses", "Messages", "Topology")] + [
+PORTABLE = [f"programs.{name}"
+            for name in ("Clients", "Extensions", "Exchanges", "SixUses", "Messages", "Topology")] + [
     "version_1.Portable", "celery_application.Celery", "frameworks"]
 
 if __name__ == "__main__":

@@ -133,7 +133,8 @@ class Version1(Case):
     def test_native_peers(self):
         connection, node = self.open(0), CLUSTER.nodes[1]
         connection.create_sender(self.name).send(Message("from 1.0", properties={"size": 3}))
-        self.assertEqual(node.run("queue", "get", self.name, "--ack", "--format", "%p %a{size}").ok().text, "from 1.0 3")
+        self.assertEqual(node.run("queue", "get", self.name, "--ack", "--format", "%p %a{size}").ok().text,
+                         "from 1.0 3")
         node.run("queue", "put", self.name, "native", "-a", "size:i64=4").ok()
         got = connection.create_receiver(self.name, options=AtMostOnce()).receive()
         self.assertEqual((got.body, got.properties), (b"native", {"size": 4}))
@@ -142,7 +143,8 @@ class Version1(Case):
         sender = self.open(0).create_sender(self.name)
         for number in range(12):
             sender.send(Message(str(number), properties={"colour": ("red", "green", "blue")[number % 3], "n": number}))
-        for node, selector, wanted in ((1, "colour = 'blue' AND n > 2", {5, 8, 11}), (2, "colour = 'red'", {0, 3, 6, 9})):
+        for node, selector, wanted in ((1, "colour = 'blue' AND n > 2", {5, 8, 11}),
+                                       (2, "colour = 'red'", {0, 3, 6, 9})):
             connection = self.open(node)
             receiver = connection.create_receiver(self.name, options=Selector(selector))
             self.assertEqual({int(got.body) for got in self.take(receiver, len(wanted))}, wanted)

@@ -170,7 +170,7 @@ class Topics(KafkaTest):
                 (errors.InvalidReplicationFactorError, NewTopic("wide", 1, 10)),
                 (errors.InvalidReplicationAssignmentError, NewTopic("placed", -1, -1, {0: [1]})),
                 (errors.InvalidConfigurationError,
-                 NewTopic("compact", 1, 1, topic_configs={"cleanup.policy": "compact"}))):
+                 NewTopic("misspelt", 1, 1, topic_configs={"retension.ms": "1"}))):
             self.assertRaises(error, admin.create_topics, [topic])
         admin.create_topics([NewTopic("only-checked", 1, 1)], validate_only=True)
         self.assertEqual(self.wire(a).produce("only-checked", batch([b"x"])), (3, -1))
@@ -229,7 +229,8 @@ class Requests(KafkaTest):
         self.assertEqual(sorted(log, key=int), numbered(len(sent) * size))
         for (_, values), (_, code, offset, _) in zip(sent, answers):
             first = log.index(values[0])
-            self.assertEqual((code, offset), (0, first if log[first:first + size] == values else -1))
+            self.assertEqual((code, offset), (0, first))
+            self.assertEqual(log[first:first + size], values)
 
     def test_history_is_read_in_small_pages(self):
         self.create(a, "history")
@@ -316,7 +317,7 @@ class BadInput(KafkaTest):
         for reason, send in (
                 ("at most", lambda wire: wire.socket.sendall(struct.pack(">i", 1 << 30))),
                 ("header is malformed", lambda wire: wire.socket.sendall(b"\0\0\0\1x")),
-                ("key 32 and version 0 is not offered", lambda wire: wire.send_raw(32, 0, b"")),
+                ("key 29 and version 0 is not offered", lambda wire: wire.send_raw(29, 0, b"")),
                 ("key 3 and version 9 is not offered", lambda wire: wire.send_raw(3, 9, b"")),
                 ("key 3 and version 1 is malformed", lambda wire: wire.send_raw(3, 1, b"\x7f\xff\xff\xff")),
                 ("acks=0 for nowhere", lambda wire: wire.send(unanswered))):
@@ -329,7 +330,7 @@ class BadInput(KafkaTest):
     def test_newer_versions_and_transactions_are_refused(self):
         wire = self.wire(a)
         wire.send_raw(18, 99, b"\0")
-        self.assertEqual(struct.unpack(">hi", wire.receive_raw()[:6]), (35, 17))
+        self.assertEqual(struct.unpack(">hi", wire.receive_raw()[:6]), (35, 26))
         self.assertIn("ransaction", self.kcat(a, "-P", "-t", "strict", "-X", "transactional.id=t", stdin="x", code=1))
 
     def test_a_slow_client_holds_up_only_itself(self):

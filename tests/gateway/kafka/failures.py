@@ -6,9 +6,10 @@ import subprocess
 import threading
 
 from kafka import errors
-from kafka.protocol.admin import SaslHandShakeRequest
+from kafka.protocol.admin import SaslAuthenticateRequest, SaslHandShakeRequest
 from kafka.protocol.commit import OffsetFetchRequest
 from kafka.protocol.metadata import MetadataRequest
+from kafka.scram import ScramClient
 from harness import PATIENCE, Gateways, Process, main, until
 from kafka_lab import KafkaTest, address, batch
 
@@ -59,12 +60,11 @@ class Kill(KafkaTest):
         feeder.join()
         self.assertEqual(producer.wait(), 0, producer.err())
 
-        # Only a batch that the dead leader had in flight may be stored twice.
         sent = [str(n) for n in range(fed[0])]
         log = self.kcat(survivor, "-C", "-t", "ledger", "-e").split()
-        self.assertEqual(list(dict.fromkeys(log)), sent)
+        self.assertEqual(log, sent)
         until(lambda: set(early + consumer.lines()) == set(sent), "the group has read everything")
-        until(lambda: consumer.err().count("assigned:") > 1, "the member has joined at the new coordinator")
+        self.assertEqual(consumer.err().count("assigned:"), 1)
         self.assertGreaterEqual(committed(), 1000)
         self.assertNotIn("0", consumer.lines())
         consumer.kill()
@@ -124,6 +124,18 @@ class Login(KafkaTest):
         until(lambda: "password is wrong" in self.as_user(self.c, "ann", "hidden", "-C", "-t", "shop.orders",
                                                           "-m", next(seconds), code=1), "the refusal")
 
+    def test_scram(self):
+        def log_in(name, password):
+            wire, scram = self.wire(self.a), ScramClient(name, password, "SCRAM-SHA-256")
+            wire.ask(SaslHandShakeRequest[1]("SCRAM-SHA-256"))
+            challenge = wire.ask(SaslAuthenticateRequest[0](scram.first_message().encode()))
+            scram.process_server_first_message(challenge.sasl_auth_bytes.decode())
+            return wire.ask(SaslAuthenticateRequest[0](scram.final_message().encode())).error_code
+        attempts = (("ann", "secret"), ("ann", "hidden"), ("nobody", "secret"), ("meter", "secret"))
+        self.assertEqual([log_in(*attempt) for attempt in attempts], [0, 58, 58, 58])
+        login = {**self.plain("ann", "secret"), "sasl_mechanism": "SCRAM-SHA-256"}
+        self.assertEqual(self.producer(self.b, **login).send("shop.scram", b"x").get(PATIENCE).offset, 0)
+
     def test_a_certificate_names_the_user(self):
         certificate, key = self.cluster.certificate("meter")
         tls = {"bootstrap_servers": address(self.a, listener="kafka_tls"), "security_protocol": "SSL",
@@ -153,8 +165,8 @@ class Login(KafkaTest):
         wire = self.wire(self.a)
         wire.socket.sendall(b"\0\1\0\0")
         self.assertTrue(wire.is_closed())
-        answer = self.wire(self.a).ask(SaslHandShakeRequest[1]("SCRAM-SHA-256"))
-        self.assertEqual((answer.error_code, answer.enabled_mechanisms), (33, ["PLAIN"]))
+        answer = self.wire(self.a).ask(SaslHandShakeRequest[1]("GSSAPI"))
+        self.assertEqual((answer.error_code, answer.enabled_mechanisms), (33, ["PLAIN", "SCRAM-SHA-256"]))
 
 
 if __name__ == "__main__":

@@ -26,6 +26,10 @@ def batch(values, producer=-1, epoch=-1, sequence=-1, compression=0, transaction
     return bytes(builder.build())
 
 
+def text(value):
+    return struct.pack(">h", len(value)) + value.encode()
+
+
 class Wire:
     """One connection to one node, without retries."""
 

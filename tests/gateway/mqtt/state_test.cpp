@@ -25,6 +25,8 @@ struct RecordingClient final : Client {
   [[nodiscard]] bool closed() const override { return false; }
   void log_in(std::string, std::optional<std::string>, std::function<void(const Result<void>&)>) override {}
   [[nodiscard]] bool log_in_silently() override { return true; }
+  bool conclude_login(const std::string&, const Result<void>&) override { return false; }
+  [[nodiscard]] std::string remote_address() const override { return {}; }
   [[nodiscard]] const User& user() const override { return anyone; }
   [[nodiscard]] bool revoked() const override { return false; }
   void set_label(std::string) override {}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/gateway/kafka/time_index.hpp"
+
+#include <boato/compaction.hpp>
+
+#include "node/gateway/kafka/mapping.hpp"
+
+namespace boato::gateway::kafka {
+namespace {
+
+constexpr std::size_t block_records_max = 4096, time_blocks_max = 16384;
+
+}  // namespace
+
+Async<TimedOffset> TimeIndex::find(std::int64_t time, std::int64_t start) {
+  constexpr std::int64_t time_max = INT64_MAX / 2000;
+  if (time < earliest) co_return TimedOffset{Code::unsupported_version};
+  const auto topic = co_await log_.open();
+  if (!topic) co_return TimedOffset{read_error_code(topic.error())};
+  std::optional<WallTime> committed;
+  if (time >= 0) committed = WallTime{std::chrono::milliseconds{std::min(time, time_max)}};
+  const auto bounds = co_await log_.peer().bounds(*topic, committed);
+  if (!bounds) co_return TimedOffset{Code::not_leader_or_follower};
+  const std::uint64_t lowest =
+      std::clamp<std::uint64_t>(static_cast<std::uint64_t>(start) + 1,
+                                is_compacted(topic->contract()) ? 1 : bounds->first, bounds->last + 1);
+  if (time < 0)
+    co_return TimedOffset{Code::none, static_cast<std::int64_t>(time == latest ? bounds->last : lowest - 1)};
+
+  auto scanned = co_await forget_if_outdated(*topic);
+  TimedOffset found;
+  std::uint64_t next = skip_earlier(number_before(bounds->at_time, look_back_records, lowest), time);
+  const auto visit = [&](const LogPage& page) {
+    add(std::exchange(next, page.next), page.events);
+    const auto first =
+        std::ranges::find_if(page.events, [&](const Event& event) { return time_of(event) >= time; });
+    if (first != page.events.end()) found = {Code::none, offset_of(*first), time_of(*first)};
+    return found.offset < 0;
+  };
+  if (scanned) scanned = co_await scan_log(log_.peer(), *topic, next, bounds->last, visit);
+  co_return scanned ? found : TimedOffset{Code::not_leader_or_follower};
+}
+
+// The topic may have been created anew, or recovered with other events under the same numbers.
+Async<Result<void>> TimeIndex::forget_if_outdated(const Topic& topic) {
+  if (blocks_.empty()) co_return {};
+  const Block newest = blocks_.rbegin()->second;
+  const auto page = co_await log_.peer().read(topic, newest.last, 0);
+  if (!page) co_return page.error();
+  if (page->events.empty() || page->events.front().id() != newest.last_id) blocks_.clear();
+  co_return {};
+}
+
+std::uint64_t TimeIndex::skip_earlier(std::uint64_t number, std::int64_t time) const {
+  for (auto behind = blocks_.upper_bound(number); behind != blocks_.begin();
+       behind = blocks_.upper_bound(number)) {
+    const Block& block = std::prev(behind)->second;
+    if (block.last < number || block.time_max >= time) break;
+    number = block.last + 1;
+  }
+  return number;
+}
+
+void TimeIndex::add(std::uint64_t first, std::span<const Event> events) {
+  while (!events.empty()) {
+    const auto some = events.first(std::min(events.size(), block_records_max));
+    blocks_[first] = {some.back().number(), some.back().id(),
+                      time_of(*std::ranges::max_element(some, {}, time_of))};
+    if (blocks_.size() > time_blocks_max) blocks_.erase(blocks_.begin());
+    first = some.back().number() + 1;
+    events = events.subspan(some.size());
+  }
+}
+
+}  // namespace boato::gateway::kafka

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+// Finds offsets by time. The replicas index the time of each commit, which is usually a little later than the
+// record's timestamp, so a search starts shortly before the first commit at that time. This index then has
+// the highest timestamp of each block of records that a search has passed. Loop thread only.
+#pragma once
+
+#include "node/gateway/kafka/log_reads.hpp"
+
+namespace boato::gateway::kafka {
+
+struct TimedOffset {
+  Code code = Code::none;
+  std::int64_t offset = -1, time = -1;
+};
+
+class TimeIndex {
+ public:
+  static constexpr std::int64_t latest = -1, earliest = -2;
+
+  explicit TimeIndex(PartitionLog& log) : log_{log} {}
+
+  // The first record from the offset `start` on that has this timestamp or a later one.
+  Async<TimedOffset> find(std::int64_t time, std::int64_t start);
+
+ private:
+  struct Block {
+    std::uint64_t last = 0;  // a number
+    EventId last_id;
+    std::int64_t time_max = 0;
+  };
+
+  Async<Result<void>> forget_if_outdated(const Topic& topic);
+  [[nodiscard]] std::uint64_t skip_earlier(std::uint64_t number, std::int64_t time) const;
+  void add(std::uint64_t first, std::span<const Event> events);
+
+  PartitionLog& log_;
+  std::map<std::uint64_t, Block> blocks_;  // by their first number; they may overlap
+};
+
+}  // namespace boato::gateway::kafka

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+// Creates, extends and deletes topics. A topic consists of several boato topics, so one gateway at a time
+// does that. It holds the key "c/TOPIC" in the gateways' table meanwhile. Loop thread only.
+#pragma once
+
+#include "node/gateway/kafka/catalog.hpp"
+#include "node/gateway/kafka/group_store.hpp"
+#include "node/gateway/kafka/topic_settings.hpp"
+
+namespace boato::gateway::kafka {
+
+class TopicAdmin {
+ public:
+  TopicAdmin(Context& context, Table& table, TopicSettings& settings, GroupStore& groups)
+      : context_{context}, table_{table}, settings_{settings}, groups_{groups} {}
+
+  Async<Refusal> create(NewTopic topic, bool validate_only);
+  // `topic.partitions` is the new total.
+  Async<Refusal> extend(NewTopic topic, bool validate_only);
+  Async<Refusal> remove(std::string_view topic);
+
+ private:
+  // Runs the work when no other work on this topic runs at any gateway.
+  Async<Refusal> exclusively(std::string topic, Async<Refusal> work);
+  // Erases this gateway's claims that a crash or a failed write has left.
+  void release_leftovers();
+  Async<Result<std::uint64_t>> claim(const std::string& key);
+  [[nodiscard]] bool is_held(const std::string& key) const;
+  Async<Refusal> check_absent(const std::string& topic);
+  Async<Refusal> create_claimed(std::string topic, TopicLayout layout, Configs configs);
+  Async<Refusal> extend_claimed(std::string topic, std::int32_t partitions, bool validate_only);
+  Async<Refusal> remove_claimed(std::string topic);
+
+  Context& context_;
+  Table& table_;
+  TopicSettings& settings_;
+  GroupStore& groups_;
+  std::set<std::string> claimed_;  // by this process
+  Loop::Handle releases_ = context_.loop.every(std::chrono::seconds{2}, [this] { release_leftovers(); });
+};
+
+}  // namespace boato::gateway::kafka
