@@ -144,33 +144,62 @@ LogReader::Answer<std::vector<KeptTopic>> LogReader::topics() {
   return topics;
 }
 
+std::map<RowId, std::vector<HeldStream>> LogReader::held_streams(std::optional<RowId> only_topic) {
+  Tables tables{db_};
+  std::map<RowId, std::vector<HeldStream>> by_topic;
+  std::map<RowId, std::pair<RowId, std::size_t>> places;  // by stream
+  tables.each_stream([&](const StreamRow& row, bool good) {
+    if (!good || row.topic != only_topic.value_or(row.topic)) return;
+    places[row.id] = {row.topic, by_topic[row.topic].size()};
+    by_topic[row.topic].push_back({row.publisher, row.incarnation, row.floor, row.held, {}, {}});
+  });
+  for (const auto& [id, place] : places) {
+    HeldStream& stream = by_topic[place.first][place.second];
+    RangeSet above;
+    tables.each_entry(id, stream.held, number_max, [&](const IndexEntry& entry) {
+      if (entry.count > 0) static_cast<void>(above.add(entry.range()));
+    });
+    stream.above.assign(above.ranges().begin(), above.ranges().end());
+  }
+  tables.each_fault([&](RowId stream, const Fault& fault) {
+    if (const auto at = places.find(stream); at != places.end())
+      by_topic[at->second.first][at->second.second].faulty.push_back(fault.range);
+  });
+  return by_topic;
+}
+
 LogReader::Answer<std::vector<HeldStream>> LogReader::held(const TopicPath& path) {
   std::vector<HeldStream> streams;
   {
     const Snapshot snapshot{*this};
     const auto topic = topic_id(path);
     if (!topic) return trouble(Errc::no_such);
-    Tables tables{db_};
-    std::vector<RowId> ids;
-    tables.each_stream([&](const StreamRow& row, bool good) {
-      if (!good || row.topic != *topic) return;
-      ids.push_back(row.id);
-      streams.push_back({row.publisher, row.incarnation, row.floor, row.held, {}, {}});
-    });
-    for (std::size_t i = 0; i < ids.size(); ++i) {
-      RangeSet above;
-      tables.each_entry(ids[i], streams[i].held, number_max, [&](const IndexEntry& entry) {
-        if (entry.count > 0) static_cast<void>(above.add(entry.range()));
-      });
-      streams[i].above.assign(above.ranges().begin(), above.ranges().end());
-    }
-    tables.each_fault([&](RowId stream, const Fault& fault) {
-      const auto at = std::ranges::find(ids, stream);
-      if (at != ids.end()) streams[static_cast<std::size_t>(at - ids.begin())].faulty.push_back(fault.range);
-    });
+    streams = std::move(held_streams(topic)[*topic]);
   }
   if (db_.trouble() != Trouble::none) return trouble();
   return streams;
+}
+
+LogReader::Answer<std::vector<TopicContents>> LogReader::contents() {
+  std::vector<TopicContents> topics;
+  {
+    const Snapshot snapshot{*this};
+    Tables tables{db_};
+    std::map<RowId, LogName> names;
+    tables.each_log([&](const LogRow& log, bool good) {
+      if (good) names.emplace(log.id, log.name);
+    });
+    auto streams = held_streams(std::nullopt);
+    const bool has_journals = has_orders(db_);
+    tables.each_topic([&](const TopicRow& topic, bool good) {
+      if (!good || !names.contains(topic.log)) return;
+      topics.push_back({{names[topic.log], topic.topic},
+                        std::move(streams[topic.id]),
+                        has_journals ? read_orders(db_, topic.log) : std::vector<std::vector<std::byte>>{}});
+    });
+  }
+  if (db_.trouble() != Trouble::none) return trouble();
+  return topics;
 }
 
 }  // namespace boato

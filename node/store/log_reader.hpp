@@ -93,6 +93,12 @@ struct HeldStream {
   std::vector<SeqRange> faulty;  // of what is held
 };
 
+struct TopicContents {
+  TopicPath path;
+  std::vector<HeldStream> streams;
+  std::optional<std::vector<std::vector<std::byte>>> order;  // the voter's journal; empty: it is damaged
+};
+
 struct KeptTopic {
   TopicPath path;
   Retention retain;
@@ -116,6 +122,8 @@ class LogReader {
   [[nodiscard]] Answer<std::vector<KeptLog>> logs();
   [[nodiscard]] Answer<std::vector<KeptTopic>> topics();
   [[nodiscard]] Answer<std::vector<HeldStream>> held(const TopicPath& topic);
+  // All topics at once. It scans each table once, where held() and orders() scan them for each topic.
+  [[nodiscard]] Answer<std::vector<TopicContents>> contents();
   // Records of the voters' log; conflict if one of them does not check or is missing.
   [[nodiscard]] Answer<std::vector<std::vector<std::byte>>> orders(const LogName& log);
 
@@ -179,6 +187,7 @@ class LogReader {
   [[nodiscard]] Errc trouble(Errc none = Errc::internal);
   [[nodiscard]] Errc lost();  // the answer conflict
   [[nodiscard]] std::optional<RowId> topic_id(const TopicPath& path);
+  [[nodiscard]] std::map<RowId, std::vector<HeldStream>> held_streams(std::optional<RowId> only_topic);
   [[nodiscard]] const Place* place_of(RowId stream);
   // The row at a place with its bytes. `expected`: what the index says of it, if that was asked.
   Got fetch(RowId at, EventRow& row, StoredBatch& out);

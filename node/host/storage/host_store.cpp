@@ -75,27 +75,25 @@ Result<void> HostStore::recover() {
   };
   const auto logs = reader.logs();
   if (!logs) return fail(logs.error());
-  const auto topics = reader.topics();
+  std::map<LogName, const KeptLog*> logs_by_name;
+  for (const KeptLog& log : *logs) logs_by_name[log.name] = &log;
+  auto topics = reader.contents();
   if (!topics) return fail(topics.error());
-  for (const KeptTopic& topic : *topics) {
+  for (TopicContents& topic : *topics) {
     if (is_dropped(topic.path.log)) continue;
     StoredTopic& stored = state_.emplace_back();
     stored.topic = topic.path.topic;
-    for (const KeptLog& log : *logs)
-      if (log.name == topic.path.log) {
-        stored.genesis = log.meta.config;
-        stored.promised = log.meta.promised;
-        stored.whole = log.meta.applied;
-        stored.floor = log.meta.floor();
-        stored.cursors = log.cursors;
-      }
+    if (const KeptLog* log = logs_by_name[topic.path.log]) {
+      stored.genesis = log->meta.config;
+      stored.promised = log->meta.promised;
+      stored.whole = log->meta.applied;
+      stored.floor = log->meta.floor();
+      stored.cursors = log->cursors;
+    }
     // Records that do not check are none: the voter is then one that has lost what it remembered.
-    auto order = reader.orders(topic.path.log);
-    stored.order_is_damaged = !order;
-    if (order) stored.order = std::move(*order);
-    const auto held = reader.held(topic.path);
-    if (!held) return fail(held.error());
-    for (const HeldStream& stream : *held) stored.streams.push_back(sound(stream));
+    stored.order_is_damaged = !topic.order;
+    if (topic.order) stored.order = std::move(*topic.order);
+    for (const HeldStream& stream : topic.streams) stored.streams.push_back(sound(stream));
   }
   return {};
 }
