@@ -48,8 +48,7 @@ class Compaction(LabTest):
         update(b, "t", pairs)
         record_bytes = 250
         for node in (a, b, c):
-            until(lambda: stored_bytes(node) < 2.5 * KEYS * record_bytes, f"the store of {node.name} has shrunk")
-        print(f"{UPDATES} updates:", [int(stored_bytes(node)) for node in (a, b, c)], "bytes")
+            until(lambda: stored_bytes(node) < 1.5 * KEYS * record_bytes, f"the store of {node.name} has shrunk")
         expected = history(a, "t")
         self.assertEqual(expected[0], (1, "cold", "old"))
         self.assertEqual({key: value for _, key, value in expected}, dict(pairs))
@@ -62,6 +61,7 @@ class Compaction(LabTest):
         for node in (a, b, c):
             node.ready()
         self.assertEqual(history(c, "t", "--from", "last"), history(a, "t", "--from", "last"))
+        print(f"{UPDATES} updates:", [int(stored_bytes(node)) for node in (a, b, c)], "bytes")
         d = self.lab.node("d", join=[a], disk=True)
         b.run("leave").ok()
         c.kill()

@@ -43,6 +43,7 @@ void note_stored(Appended& result, std::int64_t offset, std::int32_t count) {
 
 Async<std::vector<Appended>> Appender::append(std::vector<Append> batches) {
   std::vector<Appended> results(batches.size());
+  std::vector<std::int64_t> senders(batches.size(), -1);
   failure_ = {};
   auto topic = co_await log_.open();
   if (!topic) fail(topic.error(), false);
@@ -51,13 +52,18 @@ Async<std::vector<Appended>> Appender::append(std::vector<Append> batches) {
     result.refusal = co_await open_batch(batches[i].batch);
     if (result.refusal.code != Code::none) continue;
     result.count = batch_.stamp().count;
+    senders[i] = batch_.stamp().id;
     if (batch_.stamp().id >= 0)
       producers_.try_emplace(batch_.stamp().id, Producer{Sequences{batch_.stamp()}});
     if (failure_.code == Code::none) co_await append_one(*topic, batches[i], result);
   }
   if (topic) co_await await_receipts(*topic);
-  for (Appended& result : results)
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    Appended& result = results[i];
     if (result.refusal.code == Code::none && result.stored < result.count) result.refusal = failure_;
+    if (senders[i] >= 0 && result.refusal.code != Code::none)
+      producers_.at(senders[i]).retries_until = std::chrono::steady_clock::now() + 3 * receipt_within;
+  }
   if (producers_.size() > producers_max) producers_.clear();
   batch_.release();
   co_return std::move(results);
@@ -104,10 +110,13 @@ Async<> Appender::check_sequence(const Topic& topic, const Origin& origin, Appen
   if (!found) co_return fail(found.error(), false);
   if (*found && ((*found)->reaches(stamp) || !producer.sequences.reaches(stamp)))
     producer.sequences = std::move(**found);
+  // The producer may have written elsewhere, in records that are too old for the search. But a batch must not
+  // overtake one that has failed.
+  if (!*found && producer.sequences.judge(stamp).code == Code::out_of_order_sequence_number &&
+      std::chrono::steady_clock::now() > producer.retries_until)
+    producer.sequences = Sequences{stamp};
   producer.checked = origin;
   const Sequences::Verdict verdict = producer.sequences.judge(stamp);
-  // Compaction may have removed the records that this batch follows.
-  if (verdict.code == Code::out_of_order_sequence_number && is_compacted(topic.contract())) co_return;
   result.refusal.code = verdict.code;
   result.offset = verdict.offset;
   result.stored = verdict.written;
@@ -135,7 +144,10 @@ Async<bool> Appender::publish_chunk(Topic& topic, ProducerStamp& stamp, Appended
   auto publication = co_await log_.peer().publish_all(topic, chunk_.events(), options);
   chunk_.clear();
   if (!publication) {
-    fail(publication.error(), false);
+    if (publication.error().code == Errc::too_large)  // it concerns no other batch
+      result.refusal = {Code::message_too_large, publication.error().detail};
+    else
+      fail(publication.error(), false);
     co_return false;
   }
   unconfirmed_.push_back({std::move(*publication), stamp, &result});

@@ -45,6 +45,8 @@ class Appender {
   struct Producer {
     Sequences sequences;
     std::optional<Origin> checked{};  // empty: the log must be searched before the next batch
+    std::chrono::steady_clock::time_point
+        retries_until{};  // the expected batch has failed here, and will come again
   };
   struct Unconfirmed {
     Publication publication;

@@ -84,10 +84,19 @@ Async<Result<std::optional<Sequences>>> find_sequences(AsyncPeer& peer, const To
   for (std::uint64_t records = look_back_records / 64; records <= look_back_records; records *= 8) {
     found.reset();
     const std::uint64_t first = number_before(bounds->last + 1, records, bounds->at_time);
+    // Compaction may have removed newer records of the producer than those before a hole.
+    std::uint64_t next = first;
+    const auto go_to = [&](std::uint64_t number) {
+      if (std::exchange(next, number) != number && is_compacted(topic.contract())) found.reset();
+    };
     const auto scanned = co_await scan_log(peer, topic, first, bounds->last, [&](const LogPage& page) {
-      for (const Event& event : page.events)
+      for (const Event& event : page.events) {
+        go_to(event.number());
+        ++next;
         if (const auto stamp = stamp_of(event); stamp && stamp->id == batch.id)
           (found ? *found : found.emplace(*stamp)).note(*stamp, offset_of(event));
+      }
+      go_to(page.next);
       return true;
     });
     if (!scanned) co_return scanned.error();

@@ -92,7 +92,7 @@ class Compaction {
       position_ = event->number();
       (this->*visit)(*event);
     } else if (const auto* gap = std::get_if<Gap>(&item)) {
-      if (gap->reason == Gap::Reason::lost || gap->reason == Gap::Reason::refused)
+      if (is_loss(*gap))
         return Error{Errc::no_quorum, "event " + std::to_string(gap->first) + " cannot be read"};
       position_ = gap->last;
     } else if (const auto* status = std::get_if<Status>(&item)) {

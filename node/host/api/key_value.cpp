@@ -42,8 +42,7 @@ class KeyReader {
       position_ = event->number();
       if (event->key() == key_) newest_ = is_tombstone(*event) ? std::nullopt : std::optional{*event};
     } else if (const auto* gap = std::get_if<Gap>(&item)) {
-      if (gap->reason == Gap::Reason::lost || gap->reason == Gap::Reason::refused)
-        return Error{Errc::no_quorum, "some events of " + gap->topic + " cannot be read"};
+      if (is_loss(*gap)) return Error{Errc::no_quorum, "some events of " + gap->topic + " cannot be read"};
       position_ = gap->last;
     } else if (const auto* status = std::get_if<Status>(&item)) {
       live_ = live_ || status->kind == Status::Kind::live;

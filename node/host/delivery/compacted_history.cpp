@@ -22,7 +22,9 @@ void CompactedHistory::on_events(SharedBatch* batch, std::uint32_t index, std::u
 }
 
 void CompactedHistory::on_gap(const Gap& gap, std::uint64_t floor) {
-  if (gap.reason != Gap::Reason::expired || gap.last >= floor) return emit(gap);
+  // The floor of an earlier generation may be unknown. Only a checkpoint removes the beginning of the log.
+  const bool is_trimmed = gap.last < floor || !begun_;
+  if (gap.reason != Gap::Reason::expired || !is_trimmed) return emit(gap);
   // The checkpoint of this floor also covers the events that wait.
   std::erase_if(waiting_, [](const Step& step) { return !std::holds_alternative<Status>(step); });
   if (!is_restoring()) next_ = gap.first;
@@ -64,6 +66,7 @@ void CompactedHistory::skip_to(std::uint64_t number, Gap::Reason reason) {
 }
 
 void CompactedHistory::emit(Step step) {
+  begun_ = true;
   if (is_restoring())
     waiting_.push_back(std::move(step));
   else

@@ -47,6 +47,7 @@ class CompactedHistory {
   const Output output_;
   std::uint64_t next_ = 0, end_ = 0;  // the survivors among these numbers are awaited
   std::deque<Step> waiting_;
+  bool begun_ = false;  // the reader has given more than expired numbers
 };
 
 }  // namespace boato

@@ -108,6 +108,20 @@ class Topics(KafkaTest):
         self.assertEqual([group.state for group in admin.list_groups("listed", PATIENCE)], ["Empty"])
         result(admin.delete_topics(["confluent"]))
 
+    def test_a_producer_continues_after_a_compaction_and_keeps_its_order(self):
+        self.create(a, "hot", **{"cleanup.policy": "compact"})
+        first, second = self.wire(a), self.wire(b)
+        producer = first.producer_id()
+
+        def records(sequence, count, key=b"hot"):
+            return batch([b"x"] * count, producer, 0, sequence, key=key)
+        self.assertEqual(first.produce("hot", records(0, 1, b"cold")), (0, 0))
+        self.assertEqual(second.produce("hot", records(1, 40)), (0, 1))
+        until(lambda: len(first.fetch("hot", 0)[1]) == 2, "the compaction")
+        self.assertEqual(self.wire(c).produce("hot", records(1, 40)), (46, -1))
+        self.assertEqual(self.wire(a).produce("hot", records(41, 1)), (0, 42))
+        self.assertEqual([first.produce("hot", each)[0] for each in (records(42, 1, None), records(43, 1))], [87, 45])
+
     def test_a_compacted_topic_keeps_offsets_and_tombstones(self):
         self.create(a, "table", **{"cleanup.policy": "compact"})
         producer, long_key = self.producer(b), b"k" * 300

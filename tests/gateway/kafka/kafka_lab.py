@@ -19,10 +19,10 @@ def address(*nodes, listener="kafka"):
     return ",".join(f"127.0.0.1:{node.ports[listener]}" for node in nodes)
 
 
-def batch(values, producer=-1, epoch=-1, sequence=-1, compression=0, transactional=False):
+def batch(values, producer=-1, epoch=-1, sequence=-1, compression=0, transactional=False, key=None):
     builder = DefaultRecordBatchBuilder(2, compression, transactional, producer, epoch, sequence, 1 << 30)
     for offset, value in enumerate(values):
-        builder.append(offset, None, None, value, [])
+        builder.append(offset, None, key, value, [])
     return bytes(builder.build())
 
 
