@@ -67,5 +67,29 @@ TEST(Condition, TenWritersIncrementOneRegisterWhileItsHoldersDie) {
   EXPECT_EQ(world.unsettled(), "");
 }
 
+TEST(Condition, AProducersGroupsAreCommittedOnceWhileItsHoldersDie) {
+  for (const bool disk : {false, true}) {
+    VoterWorldOptions options;
+    options.config.disk = disk;
+    options.config.journal_bytes = 256;  // a restarted voter begins with a snapshot
+    options.config.log_entries = 16;
+    VoterWorld world{options};
+    const std::size_t first = world.new_stream(), retry = world.new_stream();
+
+    for (std::uint64_t sequence = 1; sequence <= 200; ++sequence) {
+      world.publish_group({3, {9, 0, sequence}}, first);
+      if (sequence > 5) world.publish_group({3, {9, 0, sequence - 5}}, retry);
+      if (sequence % 50 == 25) world.crash(world.holder().value_or(0));
+      if (sequence % 50 == 35)
+        for (const std::size_t i : world.all()) world.restart(i);
+      world.run(milliseconds{20});
+    }
+
+    world.run(seconds{5});
+    EXPECT_EQ(world.judge().numbers(), 600U);
+    EXPECT_EQ(world.unsettled(), "");
+  }
+}
+
 }  // namespace
 }  // namespace boato::lab

@@ -110,14 +110,15 @@ void Judge::decided(const OrderVoter& v, const OrderVoterView& view, std::size_t
     fail(voter, "I4", "has decided another entry " + std::to_string(commit));
 }
 
-bool Judge::exposed(const OrderedRun& run, std::uint64_t only_as) {
+bool Judge::exposed(const OrderedRun& run, std::uint64_t only_as, const wire::EventGroup& group) {
   Generation& g = generations_[run.generation];
   const auto broken = [&](const char* rule, const std::string& what) {
     fail(std::string{rule} + " lsn " + std::to_string(run.lsn) + ": " + what);
   };
   if (run.lsn > decided_upto_) broken("I7", "is shown and not decided");
   const bool numbered = run.count > 0;
-  if (only_as == 0 ? !numbered : numbered != (run.number == only_as))
+  if (numbered && group.count > 0 && run.count != group.count) broken("group", "is numbered in parts");
+  if (group.producer.id == 0 && (only_as == 0 ? !numbered : numbered != (run.number == only_as)))
     broken("expect", "an event that wants " + (only_as == 0 ? "any number" : std::to_string(only_as)) +
                          (numbered ? " has " : " is refused at ") + std::to_string(run.number));
   const auto [at, fresh] = g.runs.try_emplace(run.lsn, run);
@@ -128,7 +129,14 @@ bool Judge::exposed(const OrderedRun& run, std::uint64_t only_as) {
   if (run.lsn < g.upto) return true;  // a voter that is behind shows it first: compared when it comes again
   if (g.upto != 0 && run.number != g.number) broken("I11", "numbers are not dense");
   Seq& last = g.numbered[run.stream];
-  if (last != Seq{} && run.first != next(last)) broken("I12", "a stream's events are out of order");
+  if (std::uint64_t& highest = g.sequences[group.producer.id]; group.producer.id != 0) {
+    if (numbered != (group.producer.sequence > highest))
+      broken("group", numbered ? "is a duplicate" : "is refused");
+    highest = std::max(highest, group.producer.sequence);
+  }
+  const std::uint64_t refused_before = numbered ? 0 : std::max(group.count, 1U) - 1;
+  if (last != Seq{} && run.first.raw() != last.raw() + 1 + refused_before)
+    broken("I12", "a stream's events are out of order");
   last = Seq{run.first.raw() + std::max(run.count, 1U) - 1};
   g.upto = run.lsn;
   g.number = run.number + run.count;

@@ -22,7 +22,7 @@ class Judge {
   void look(std::size_t voter, Incarnation start, const OrderVoter& v);
   // It shows these to its owner. `only_as`: the number that the event wants, if it wants a certain one.
   // Whether nobody had before.
-  bool exposed(const OrderedRun& run, std::uint64_t only_as = 0);
+  bool exposed(const OrderedRun& run, std::uint64_t only_as = 0, const wire::EventGroup& group = {});
 
   [[nodiscard]] const std::string& violation() const { return violation_; }
   // Of the log. More than one is right only if a majority had lost it.
@@ -46,6 +46,7 @@ class Judge {
     bool operator==(const Marks&) const = default;
   };
   struct Generation {
+    std::map<std::uint64_t, std::uint64_t> sequences;    // the highest of each producer
     std::unordered_map<std::uint64_t, OrderedRun> runs;  // by lsn
     std::uint64_t number = 1;                            // of the next run, in the order of the log
     std::uint64_t upto = 0;                              // lsn of the last run

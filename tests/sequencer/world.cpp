@@ -158,11 +158,13 @@ void VoterWorld::end_turn(std::size_t i) {
 void VoterWorld::judge_run(const OrderedRun& run, std::size_t quorum) {
   const std::uint64_t last = run.first.raw() + std::max(run.count, 1U) - 1;
   const auto stream = std::ranges::find(streams_.rbegin(), streams_.rend(), run.stream, &Stream::key);
-  const auto condition = std::ranges::lower_bound(stream->conditions, run.first, {}, &wire::Condition::seq);
+  const auto end_of = [](const wire::Condition& c) { return c.seq.raw() + std::max(c.group.count, 1U) - 1; };
+  const auto condition = std::ranges::lower_bound(stream->conditions, run.first.raw(), {}, end_of);
   const bool has = condition != stream->conditions.end() && condition->seq.raw() <= last;
-  if (has && last > run.first.raw()) judge_.fail("expect: an event with a condition is numbered with others");
+  if (has && (last != end_of(*condition) || run.first < condition->seq))
+    judge_.fail("expect: an event with a condition is numbered with others");
   const auto which = static_cast<std::size_t>(streams_.rend() - stream) - 1;
-  if (judge_.exposed(run, has ? condition->only_as : 0)) {
+  if (judge_.exposed(run, has ? condition->only_as : 0, has ? condition->group : wire::EventGroup{})) {
     const auto held = [&](const auto& p) {
       return which < p->ever_held.size() && p->ever_held[which] >= last;
     };
@@ -312,6 +314,12 @@ void VoterWorld::publish_only_as(std::uint64_t number, std::size_t stream, std::
   Stream& s = streams_[stream];
   if (s.alive) s.conditions.push_back({Seq{s.published + 1}, number});
   publish(stream, 1, std::move(to));
+}
+
+void VoterWorld::publish_group(const wire::EventGroup& group, std::size_t stream) {
+  Stream& s = streams_[stream];
+  s.conditions.push_back({Seq{s.published + 1}, 0, group});
+  for (std::uint32_t i = 0; i < group.count; ++i) publish(stream);
 }
 
 void VoterWorld::let_go(std::size_t which) {

@@ -52,6 +52,8 @@ class VoterWorld {
   // One event that gets this number or none.
   void publish_only_as(std::uint64_t number, std::size_t stream, std::vector<std::size_t> at);
   void publish_only_as(std::uint64_t number, std::size_t stream) { publish_only_as(number, stream, all()); }
+  // Its events arrive one by one.
+  void publish_group(const wire::EventGroup& group, std::size_t stream);
   // A stream whose publisher is this voter.
   [[nodiscard]] std::size_t stream_of(std::size_t voter);
   [[nodiscard]] std::size_t new_stream();

@@ -139,6 +139,18 @@ class Rolling(LabTest):
             host.kill()
         self.need_exit(new.run("topic", "create", "t", "--durability", "disk"), 3, "b, c")
 
+    def test_deduplication_begins_when_the_last_storage_node_is_upgraded(self):
+        new, *others = self.replicas
+        new.call("topic", "create", "t", "--order", "total", "--durability", "disk")
+        self.upgrade(new)
+        new.await_peers(2)
+        once = ("pub", "t", "x", "--producer", "p", "--sequence", "1")
+        self.need_exit(new.run(*once), 3, "every storage node")
+        for host in others:
+            self.upgrade(host)
+        until(lambda: new.run(*once).code == 0, "the first event")
+        self.assertTrue(others[0].call(*once)[0]["duplicate"])
+
     def test_old_nodes_replicate_a_prefix_topic(self):
         if not self.from_first_release:
             self.skipTest("release 0.2.0 knows prefix topics")
