@@ -95,6 +95,13 @@ int ScramLogin::provide(int property) {
 
 Result<std::string> ScramLogin::step(std::string_view message) {
   if (!session_) return Error{Errc::not_allowed, "GNU SASL offers no SCRAM-SHA-256"};
+  if (const std::size_t at = message.find(",r="); client_nonce_.empty() && at != std::string_view::npos)
+    client_nonce_ = message.substr(at + 3, message.find(',', at + 3) - at - 3);
+  else if (message.find(",r=" + client_nonce_ + client_nonce_) != std::string_view::npos &&
+           !client_nonce_.empty())
+    return Error{Errc::bad_config,
+                 "the client repeats its SCRAM nonce, as librdkafka before 2.6.1 does: upgrade it, or use "
+                 "PLAIN over TLS"};
   char* output = nullptr;
   std::size_t size = 0;
   const int result = gsasl_step(session_, message.data(), message.size(), &output, &size);

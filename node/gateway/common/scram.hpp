@@ -26,7 +26,8 @@ class ScramLogin {
   ScramLogin(const ScramLogin&) = delete;
   ScramLogin& operator=(const ScramLogin&) = delete;
 
-  // Returns the answer to a message of the client. Errors: not_allowed.
+  // Returns the answer to a message of the client. Errors: not_allowed; bad_config (the client may see the
+  // detail).
   [[nodiscard]] Result<std::string> step(std::string_view message);
   // The user has proven its password.
   [[nodiscard]] bool is_complete() const { return complete_; }
@@ -38,7 +39,7 @@ class ScramLogin {
   const FindUser find_user_;
   Gsasl* library_ = nullptr;
   Gsasl_session* session_ = nullptr;
-  std::string name_;
+  std::string name_, client_nonce_;
   std::vector<std::string> keys_;
   bool known_ = false, complete_ = false;
 };

@@ -7,7 +7,6 @@ namespace boato::gateway::kafka {
 namespace {
 
 constexpr std::size_t length_bytes = 4, pipelined_requests_max = 1024;
-constexpr std::string_view login_refused = "the user name or the password is wrong";
 
 }  // namespace
 
@@ -106,8 +105,9 @@ void KafkaSession::authenticate(const CallPtr& call, const SaslAuthenticateReque
     answer(Code::illegal_sasl_state, "a SASL handshake must come first");
     return client_->close("SaslAuthenticate came without a handshake");
   }
-  check_token(request.token, [answer](Nullable token) {
-    return token ? answer(Code::none, {}, *token) : answer(Code::sasl_authentication_failed, login_refused);
+  check_token(request.token, [weak = weak_from_this(), answer](Nullable token) {
+    if (token) return answer(Code::none, {}, *token);
+    answer(Code::sasl_authentication_failed, weak.lock()->refusal_);
   });
 }
 
@@ -116,6 +116,7 @@ void KafkaSession::check_token(std::string_view token, const std::function<void(
   const auto answer = scram_->step(token);
   if (answer && !scram_->is_complete()) return done(*answer);
   if (!client_->conclude_login(scram_->name(), answer ? Result<void>{} : answer.error())) {
+    if (!answer && answer.error().code == Errc::bad_config) refusal_ = answer.error().detail;
     done(std::nullopt);
     return client_->close();
   }

@@ -47,6 +47,7 @@ class KafkaSession : public Session, public std::enable_shared_from_this<KafkaSe
   const Setup setup_;
   Login login_ = Login::none;
   std::unique_ptr<ScramLogin> scram_;
+  std::string refusal_ = "the user name or the password is wrong";
   bool logged_in_ = false, checking_ = false, labelled_ = false;
   std::deque<Pending> pending_;
   std::uint64_t answered_ = 0;

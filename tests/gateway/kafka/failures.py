@@ -136,6 +136,13 @@ class Login(KafkaTest):
         login = {**self.plain("ann", "secret"), "sasl_mechanism": "SCRAM-SHA-256"}
         self.assertEqual(self.producer(self.b, **login).send("shop.scram", b"x").get(PATIENCE).offset, 0)
 
+    def test_a_client_that_repeats_its_nonce_is_told_so(self):
+        wire = self.wire(self.a)
+        wire.ask(SaslHandShakeRequest[1]("SCRAM-SHA-256"))
+        nonce = wire.ask(SaslAuthenticateRequest[0](b"n,,n=ann,r=abc")).sasl_auth_bytes.split(b",")[0][2:]
+        answer = wire.ask(SaslAuthenticateRequest[0](b"c=biws,r=abc" + nonce + b",p=AAAA"))
+        self.assertIn("repeats its SCRAM nonce", answer.error_message)
+
     def test_a_certificate_names_the_user(self):
         certificate, key = self.cluster.certificate("meter")
         tls = {"bootstrap_servers": address(self.a, listener="kafka_tls"), "security_protocol": "SSL",
