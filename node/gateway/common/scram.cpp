@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/common/scram.hpp"
 
-#include "node/util/text.hpp"
 #include "node/util/units.hpp"
 
 #include <gsasl.h>
@@ -12,6 +11,18 @@ namespace {
 
 constexpr unsigned scram_iterations = 16384;  // the most that Kafka's tools accept
 constexpr std::size_t scram_salt_bytes = 16;
+
+// Empty if the input is malformed.
+std::string recoded(decltype(gsasl_base64_to)& code, std::string_view input) {
+  char* output = nullptr;
+  std::size_t size = 0;
+  if (code(input.data(), input.size(), &output, &size) != GSASL_OK) return {};
+  std::string result{output, size};
+  gsasl_free(output);
+  return result;
+}
+
+std::string scram_text(std::string_view data) { return recoded(gsasl_base64_to, data); }
 
 std::vector<std::string> scram_fields(std::string_view text) {
   std::vector<std::string> fields(1);
@@ -34,8 +45,8 @@ std::vector<std::string> decoy_keys(const std::string& name) {
   crypto_generichash(reinterpret_cast<unsigned char*>(salt.data()), salt.size(),
                      reinterpret_cast<const unsigned char*>(name.data()), name.size(), secret.data(),
                      secret.size());
-  const std::string key = to_base64(std::string(GSASL_HASH_SHA256_SIZE, 0));
-  return {std::to_string(scram_iterations), to_base64(salt), key, key};
+  const std::string key = scram_text(std::string(GSASL_HASH_SHA256_SIZE, 0));
+  return {std::to_string(scram_iterations), scram_text(salt), key, key};
 }
 
 }  // namespace
@@ -48,13 +59,13 @@ Result<std::string> derive_scram_keys(const std::string& password) {
                                         salt.size(), salted.data(), client.data(), server.data(),
                                         stored.data()) != GSASL_OK)
     return Error{Errc::bad_config, "SCRAM needs a password of printable UTF-8"};
-  return std::to_string(scram_iterations) + ':' + to_base64(salt) + ':' + to_base64(stored) + ':' +
-         to_base64(server);
+  return std::to_string(scram_iterations) + ':' + scram_text(salt) + ':' + scram_text(stored) + ':' +
+         scram_text(server);
 }
 
 bool are_scram_keys(std::string_view text) {
   const std::vector<std::string> fields = scram_fields(text);
-  const auto size_of = [&](std::size_t i) { return from_base64(fields[i]).value_or("").size(); };
+  const auto size_of = [&](std::size_t i) { return recoded(gsasl_base64_from, fields[i]).size(); };
   return fields.size() == 4 && parse_count(fields[0]).value_or(0) > 0 && size_of(1) > 0 &&
          size_of(2) == GSASL_HASH_SHA256_SIZE && size_of(3) == GSASL_HASH_SHA256_SIZE;
 }
