@@ -14,7 +14,10 @@ CLI::Option* add_parsed(CLI::App* app, const std::string& names, Into& into, Par
   const auto read = [&into, names, parse, needed](const std::string& text) {
     const auto value = parse(text);
     if (!value) throw CLI::ValidationError{names, "needs " + std::string{needed} + ", not '" + text + "'"};
-    into = *value;
+    if constexpr (std::is_assignable_v<Into&, decltype(value)>)
+      into = value;
+    else
+      into = *value;
   };
   return app->add_option_function<std::string>(names, read, what);
 }

@@ -60,6 +60,7 @@ std::vector<std::string> Layout::reach(const std::string& first, std::span<const
   };
   Pool pool;
   for (std::size_t index = 0; index < visited.size(); ++index) {
+    // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the vector grows below
     const std::string name = visited[index];
     const ExchangeRecord* source = exchange(name);
     if (source == nullptr) continue;

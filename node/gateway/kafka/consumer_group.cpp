@@ -27,7 +27,7 @@ const std::string* ConsumerGroup::GroupMember::metadata(std::string_view protoco
   return nullptr;
 }
 
-void ConsumerGroup::join(const JoinGroupRequest& request, Joiner joiner, Time now, OnJoined done) {
+void ConsumerGroup::join(const JoinGroupRequest& request, const Joiner& joiner, Time now, OnJoined done) {
   const Sender& sender = request.sender;
   const bool known = !sender.member.empty();
   if (request.session_ms < session_ms_min || request.session_ms > session_ms_max)
@@ -36,7 +36,7 @@ void ConsumerGroup::join(const JoinGroupRequest& request, Joiner joiner, Time no
   if (!is_compatible(request)) return done({Code::inconsistent_group_protocol});
   if (const auto former = find_instance(sender.instance); !known && former != members_.end()) {
     if (state_ == State::stable && wants_the_same(former->second, request))
-      return replace(former, request, std::move(joiner), now, done);
+      return replace(former, request, joiner, now, done);
     remove(former, Code::fenced_instance_id);
   }
   if (!known && members_.size() >= group_members_max) return done({Code::group_max_size_reached});
@@ -59,7 +59,7 @@ bool ConsumerGroup::wants_the_same(const GroupMember& member, const JoinGroupReq
 
 // A restarted static member takes over its predecessor's assignment. The answer names the former leader, so
 // that the member computes no new assignment.
-void ConsumerGroup::replace(Members::iterator former, const JoinGroupRequest& request, Joiner joiner,
+void ConsumerGroup::replace(Members::iterator former, const JoinGroupRequest& request, const Joiner& joiner,
                             Time now, const OnJoined& done) {
   const std::string leader = leader_;
   if (former->first == leader) leader_ = joiner.id;

@@ -40,7 +40,7 @@ class ConsumerGroup {
   // True once after each change that the next coordinator must know.
   [[nodiscard]] bool take_change() { return std::exchange(changed_, false); }
 
-  void join(const JoinGroupRequest& request, Joiner joiner, Time now, OnJoined done);
+  void join(const JoinGroupRequest& request, const Joiner& joiner, Time now, OnJoined done);
   void sync(const SyncGroupRequest& request, Time now, OnSynced done);
   [[nodiscard]] Code heartbeat(const Sender& sender, Time now);
   [[nodiscard]] Code leave(const Sender& sender, Time now);
@@ -81,7 +81,7 @@ class ConsumerGroup {
   [[nodiscard]] Code check_generation(const Sender& sender, Time now);
   [[nodiscard]] bool is_compatible(const JoinGroupRequest& request) const;
   [[nodiscard]] bool wants_the_same(const GroupMember& member, const JoinGroupRequest& request) const;
-  void replace(Members::iterator former, const JoinGroupRequest& request, Joiner joiner, Time now,
+  void replace(Members::iterator former, const JoinGroupRequest& request, const Joiner& joiner, Time now,
                const OnJoined& done);
   static void update(GroupMember& member, const JoinGroupRequest& request, const Joiner& joiner);
   [[nodiscard]] std::string choose_protocol() const;

@@ -132,12 +132,12 @@ RequestBody read_describe_configs(Reader& in, int version) {
   return request;
 }
 
-template <bool incremental>
+template <bool Incremental>
 RequestBody read_alter_configs(Reader& in, int /*version*/) {
   ConfigsRequest request;
   in.array([&] {
     ConfigResource resource{in.int8(), in.string()};
-    read_config_changes(in, resource.configs, incremental);
+    read_config_changes(in, resource.configs, Incremental);
     request.resources.push_back(std::move(resource));
   });
   request.validate_only = in.int8() != 0;

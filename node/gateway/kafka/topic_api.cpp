@@ -9,8 +9,8 @@ namespace boato::gateway::kafka {
 namespace {
 
 // `own` are the values that differ from the defaults, or were set.
-void write_configs(const Call& call, const ConfigResource& resource, Configs own, const Configs& defaults,
-                   Writer& out) {
+void write_configs(const Call& call, const ConfigResource& resource, const Configs& own,
+                   const Configs& defaults, Writer& out) {
   constexpr std::int8_t source_topic = 1, source_default = 5;
   Configs shown = own;
   shown.insert(defaults.begin(), defaults.end());

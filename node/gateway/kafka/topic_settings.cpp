@@ -168,7 +168,7 @@ std::int64_t TopicSettings::start(const PartitionName& partition) const {
   return entry ? Reader{entry->value}.int64() : 0;
 }
 
-Async<Result<void>> TopicSettings::raise_start(PartitionName partition, std::int64_t offset) {
+Async<Result<void>> TopicSettings::raise_start(const PartitionName& partition, std::int64_t offset) {
   const std::string key = start_key(partition);
   while (start(partition) < offset) {
     const TableEntry* entry = table_.find(key);

@@ -32,7 +32,7 @@ class TopicSettings {
   [[nodiscard]] std::size_t batch_bytes_max(std::string_view topic) const;
   [[nodiscard]] std::int64_t start(const PartitionName& partition) const;
   // It never lowers the start. Errors: those of Table::write.
-  Async<Result<void>> raise_start(PartitionName partition, std::int64_t offset);
+  Async<Result<void>> raise_start(const PartitionName& partition, std::int64_t offset);
 
  private:
   Async<Result<void>> write(std::vector<TableChange> changes);
