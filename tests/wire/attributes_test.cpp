@@ -219,7 +219,7 @@ TEST(Ext, NoneAreNoBytes) {
 TEST(Ext, SkipsWhatLaterVersionsAdd) {
   EventExt got;
 
-  EXPECT_TRUE(decode_ext(bytes("\x94\x02\xc4\x01k\x09\x92\x01\x02"), got));
+  EXPECT_TRUE(decode_ext(bytes("\x94\x02\xc4\x01k\x20\x92\x01\x02"), got));
 
   EXPECT_EQ(text(got.key), "k");
 }
