@@ -31,7 +31,10 @@ class Timers {
   struct Timer {
     Time at;
     Timeout timeout;
-    bool operator<(const Timer& other) const { return at > other.at; }  // the earliest is on top
+    // The earliest is on top. Messages that expire together keep their order.
+    bool operator<(const Timer& other) const {
+      return at != other.at ? at > other.at : timeout.subject > other.timeout.subject;
+    }
   };
 
   static void add_wave(std::deque<Wave>& waves, Time at, Duration precision, std::uint64_t last);

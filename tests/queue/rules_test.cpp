@@ -198,6 +198,21 @@ TEST(QueueTimers, ARestartGivesALeaseItsLongestExtensionAgain) {
   EXPECT_EQ(log.state.leases().find(lease), nullptr);
 }
 
+TEST(QueueTimers, MessagesThatExpireTogetherKeepTheirOrder) {
+  TestLog log;
+  const Buffer event = event_with(bytes("payload"));
+  std::vector<std::uint64_t> put(9);
+  for (std::uint64_t& number : put) number = log.add(Put{{event}, {}, seconds{1}});
+  Timers timers{seconds{600}};
+  timers.restart({}, 0, log.state);
+
+  std::vector<std::uint64_t> expired;
+  for (const Timeout& timeout : timers.take_due(Time{seconds{1}}, log.state).timeouts)
+    expired.push_back(timeout.subject);
+
+  EXPECT_EQ(expired, put);
+}
+
 TEST(QueueTimers, ADelayGoesOnByTheWallClockAndNeverGrows) {
   TestLog log;
   log.put({}, seconds{10});
