@@ -61,8 +61,7 @@ class Wills(Case):
             self.assertEqual(self.retained(C, self.name), "Online")
 
     def test_a_node_that_was_suspended_publishes_no_will_of_a_device_that_has_moved(self):
-        stays = f"{self.name}-stays"
-        moved, staying = self.device(C, self.name), self.device(C, stays)
+        moved = self.device(C, self.name)
         os.kill(C.pid, signal.SIGSTOP)
         try:
             moved.close()
@@ -72,10 +71,9 @@ class Wills(Case):
             os.kill(C.pid, signal.SIGCONT)
         until(lambda: "down" not in A.run("nodes").text, "the node is back")
         # This later will shows that the node has dealt with its closed connections.
-        staying.publish(stays, "Online", 1, retain=True)
-        watcher = self.subscriber(B.port, stays)
-        until(lambda: self.payloads(watcher, 1) == ["Online"], "the other device is online")
-        staying.close()
+        later = unique("name")
+        watcher = self.subscriber(B.port, later)
+        self.connect(C.port, later, will=dict(name=later, payload="Offline", qos=1)).close()
         self.assertEqual(self.payloads(watcher, 1), ["Offline"])
         self.assertEqual(self.retained(B, self.name), "Online")
 
