@@ -36,6 +36,13 @@ class AmqpTest(unittest.TestCase):
         channel.confirm_delivery()
         return channel
 
+    def both_kinds(self, arguments=None):
+        """A shared queue and an exclusive one, each with a channel that sends and one that reads."""
+        for exclusive in (False, True):
+            reader, queue = self.channel(1), f"{self.name}-{exclusive}"
+            reader.queue_declare(queue, exclusive=exclusive, arguments=arguments)
+            yield self.channel(0), reader, queue
+
     def listen(self, channel, queue, **options):
         """Starts a consumer. The list gets (method, properties, body) while wait() runs."""
         got = []

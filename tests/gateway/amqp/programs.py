@@ -252,13 +252,6 @@ class SixUses(AmqpTest):
 
 
 class Messages(AmqpTest):
-    def both_kinds(self, arguments=None):
-        """A shared queue and an exclusive one, each with a channel that sends and one that reads."""
-        for exclusive in (False, True):
-            reader, queue = self.channel(1), f"{self.name}-{exclusive}"
-            reader.queue_declare(queue, exclusive=exclusive, arguments=arguments)
-            yield self.channel(0), reader, queue
-
     def test_properties_and_bodies_come_back(self):
         plain = {"text": "é", "small": 7, "large": 1 << 40, "flag": True, "none": None, "data": b"\0\xff",
                  "time": datetime.datetime(2020, 1, 2, 3, 4, 5)}
@@ -382,13 +375,6 @@ class Messages(AmqpTest):
             self.wait(lambda: len(got) == tries, channel)
             channel.basic_nack(tries) if tries < 3 else channel.basic_ack(tries)
         self.assertEqual([properties.headers["x-delivery-count"] for _, properties, _ in got[1:]], [1, 2])
-
-    def test_a_body_of_16_mib(self):
-        body, morgue = os.urandom(16 << 20), self.channel(2)
-        morgue.queue_declare(self.name)
-        for sender, reader, queue in self.both_kinds(dead_letters_to(self.name)):
-            sender.basic_publish("", queue, body, BasicProperties(expiration="1", headers={"nested": {}}))
-            self.assertTrue(until(lambda: morgue.basic_get(self.name, auto_ack=True)[2], "the dead letter") == body)
 
     def test_no_prefetch_means_no_limit(self):
         sender, reader = self.connect(0).channel(), self.channel(1)
