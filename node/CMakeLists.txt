@@ -151,22 +151,30 @@ set(host_sources
 set(store_sources
   store/append.cpp
   store/book.cpp
+  store/change_list.cpp
   store/check.cpp
+  store/checksum.cpp
   store/file_shrinker.cpp
   store/log_positions.cpp
   store/log_reader.cpp
   store/log_store.cpp
+  store/logged_database.cpp
   store/mark.cpp
   store/orders.cpp
+  store/payload_reader.cpp
   store/raw_file.cpp
   store/rescue.cpp
   store/retention.cpp
   store/rows.cpp
   store/schema.cpp
+  store/segments.cpp
   store/space.cpp
   store/sqlite.cpp
   store/store.cpp
   store/tables.cpp
+  store/wal_scanner.cpp
+  store/wal_tail.cpp
+  store/wal_writer.cpp
 )
 
 # The requests of docs/control.md. The program and the C library both answer them.
@@ -289,6 +297,7 @@ if(store_sources)
   add_library(boato_store STATIC ${store_sources})
   set_target_properties(boato_store PROPERTIES EXPORT_NAME store)
   target_include_directories(boato_store PRIVATE ${PROJECT_SOURCE_DIR})
+  target_include_directories(boato_store SYSTEM PRIVATE ${xxhash_INCLUDE_DIRS})
   target_link_libraries(boato_store
     PUBLIC boato Threads::Threads
     PRIVATE $<BUILD_INTERFACE:boato_warnings> PkgConfig::sqlite)

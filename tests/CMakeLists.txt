@@ -256,6 +256,7 @@ if(BOATO_BUILD_TESTS)
     store/power_test.cpp
     store/retention_test.cpp
     store/store_test.cpp
+    store/wal_test.cpp
     LINK boato_store PkgConfig::sqlite
   )
 

@@ -16,6 +16,11 @@ bool fits(const AppendBatch& op) {
          op.incarnation.raw() <= number_max.raw() && op.time_us <= number_max.raw() && op.ttl.count() >= 0;
 }
 
+bool is_same(const AppendBatch& op, const IndexEntry& entry) {
+  return has_digest({op.topic, op.publisher, op.incarnation}, op.first, op.count, op.bytes.bytes(),
+                    entry.digest);
+}
+
 }  // namespace
 
 std::optional<Refusal> LogStore::apply(const AppendBatch& op) {
@@ -23,16 +28,14 @@ std::optional<Refusal> LogStore::apply(const AppendBatch& op) {
   if (topic == nullptr) return Refusal::no_such;
   if (!fits(op)) return Refusal::too_large;
   const SeqRange range{op.first, Seq{op.first.raw() + op.count - 1}};
-  const Digest digest =
-      event_digest({op.topic, op.publisher, op.incarnation}, op.first, op.count, op.bytes.bytes());
   StreamRow* stream = book_.find_stream(topic->id, op.publisher, op.incarnation);
   if (stream != nullptr) {
     if (range.last <= stream->floor) {  // retention has passed it: it does not rise from the dead
       ++counts_.duplicates;
       return std::nullopt;
     }
-    if (stream->fault_at(range) != nullptr) return repair(*stream, op, digest);
-    if (stream->touches(range)) return held_already(*stream, op, digest);
+    if (stream->fault_at(range) != nullptr) return repair(*stream, op);
+    if (stream->touches(range)) return held_already(*stream, op);
   }
   if (full_) {
     ++counts_.full;
@@ -45,16 +48,15 @@ std::optional<Refusal> LogStore::apply(const AppendBatch& op) {
           book_.topic(stream->topic).rows == 0 ? tables_.find_last_value(stream->topic, "") : std::nullopt)
     drop(book_.topic(stream->topic), last->at);
   const RowId at = ++book_.store.arrivals;
-  insert(*stream, op, digest, at);
+  insert(*stream, op, at);
   note_keys(*stream, op, at);
   ++counts_.appended;
   return std::nullopt;
 }
 
-std::optional<Refusal> LogStore::held_already(StreamRow& stream, const AppendBatch& op,
-                                              const Digest& digest) {
+std::optional<Refusal> LogStore::held_already(StreamRow& stream, const AppendBatch& op) {
   const auto entry = tables_.find_entry(stream.id, {op.first, Seq{op.first.raw() + op.count - 1}});
-  if (entry && entry->digest == digest) {
+  if (entry && is_same(op, *entry)) {
     ++counts_.duplicates;
     return std::nullopt;
   }
@@ -62,11 +64,11 @@ std::optional<Refusal> LogStore::held_already(StreamRow& stream, const AppendBat
   return Refusal::conflict;
 }
 
-std::optional<Refusal> LogStore::repair(StreamRow& stream, const AppendBatch& op, const Digest& digest) {
+std::optional<Refusal> LogStore::repair(StreamRow& stream, const AppendBatch& op) {
   const SeqRange range{op.first, Seq{op.first.raw() + op.count - 1}};
   const auto entry = tables_.find_entry(stream.id, range);
   // The index repeats the digest on another page: it tells what the bad row was.
-  if (!entry || entry->digest != digest) {
+  if (!entry || !is_same(op, *entry)) {
     ++counts_.conflicts;
     return Refusal::conflict;
   }
@@ -91,10 +93,11 @@ std::optional<Refusal> LogStore::repair(StreamRow& stream, const AppendBatch& op
     row.peak = std::max(op.time_us, older && older->good ? older->row.peak : 0);
     row.stored = book_.store.clock;
     row.expires = op.ttl.count() > 0 ? row.stored + static_cast<std::uint64_t>(op.ttl.count()) : 0;
-    row.digest = digest;
+    row.digest = entry->digest;
   }
   row.size = op.bytes.size();
   row.state = RowState::held;
+  if (row.expires > 0) next_expiry_ = std::min(next_expiry_, row.expires);
   tables_.drop_event(row.at);
   tables_.insert(row, op.bytes.bytes());
   tables_.drop_fault(stream.id, range);
@@ -104,7 +107,7 @@ std::optional<Refusal> LogStore::repair(StreamRow& stream, const AppendBatch& op
   return std::nullopt;
 }
 
-void LogStore::insert(StreamRow& stream, const AppendBatch& op, const Digest& digest, RowId at) {
+void LogStore::insert(StreamRow& stream, const AppendBatch& op, RowId at) {
   TopicRow& topic = book_.topic(stream.topic);
   topic.peak = std::max(topic.peak, op.time_us);
   EventRow row;
@@ -118,8 +121,13 @@ void LogStore::insert(StreamRow& stream, const AppendBatch& op, const Digest& di
   row.stored = book_.store.clock;
   row.expires = op.ttl.count() > 0 ? row.stored + static_cast<std::uint64_t>(op.ttl.count()) : 0;
   row.size = op.bytes.size();
-  row.digest = digest;
-  tables_.insert(row, op.bytes.bytes());
+  row.digest = event_digest(book_.name_of(stream), op.first, op.count, op.bytes.bytes());
+  if (row.size < Segments::payload_bytes_least)
+    tables_.insert(row, op.bytes.bytes());
+  else
+    tables_.insert(row, WalPosition::at(segments_.store(at, op.bytes.bytes())));
+  if (row.expires > 0) next_expiry_ = std::min(next_expiry_, row.expires);
+  schedule_.set(topic.id, 0);
   stream.add(row);
   topic.add(row);
   book_.touch(stream);

@@ -32,16 +32,22 @@ void Book::rename_log(LogRow& log, const LogName& name) {
   log_ids_.emplace(name, log.id);
 }
 
+std::vector<RowId> Book::topics_of(RowId log) const {
+  std::vector<RowId> topics;
+  for (auto at = topic_ids_.lower_bound({log, {}}); at != topic_ids_.end() && at->first.first == log; ++at)
+    topics.push_back(at->second);
+  return topics;
+}
+
 void Book::remove_log(RowId id) {
-  std::erase_if(topic_ids_, [&](const auto& topic) {
-    if (topic.first.first != id) return false;
-    auto stream = stream_ids_.lower_bound({topic.second, {}, {}});
-    for (; stream != stream_ids_.end() && std::get<0>(stream->first) == topic.second;
+  for (const RowId topic : topics_of(id)) {
+    auto stream = stream_ids_.lower_bound({topic, {}, {}});
+    for (; stream != stream_ids_.end() && std::get<0>(stream->first) == topic;
          stream = stream_ids_.erase(stream))
       store.streams -= streams_.erase(stream->second);
-    store.topics -= topics_.erase(topic.second);
-    return true;
-  });
+    topic_ids_.erase({id, topics_.at(topic).topic});
+    store.topics -= topics_.erase(topic);
+  }
   std::erase_if(touched_topics_, [&](RowId topic) { return !topics_.contains(topic); });
   std::erase_if(touched_streams_, [&](RowId stream) { return !streams_.contains(stream); });
   log_ids_.erase(logs_.at(id).name);
@@ -173,6 +179,22 @@ std::optional<std::string> Book::walk(Tables& tables, const TopicRow& topic) {
   if (seen.rows != topic.rows || seen.sum != topic.sum)
     return "the index of a topic does not match its checksum";
   return std::nullopt;
+}
+
+bool Book::matches_name_indexes(Database& db) const {
+  Statement log{db, "SELECT id FROM logs INDEXED BY log_names WHERE domain = ? AND generation = ?"};
+  Statement topic{db, "SELECT id FROM topics INDEXED BY topic_names WHERE log = ? AND topic = ?"};
+  Statement stream{
+      db,
+      "SELECT id FROM streams INDEXED BY stream_names WHERE topic = ? AND publisher = ? AND incarnation = ?"};
+  for (const auto& [id, row] : logs_)
+    if (!log.first(view(row.name.domain), row.name.generation) || log.u64(0) != id) return false;
+  for (const auto& [id, row] : topics_)
+    if (!topic.first(row.log, view(row.topic)) || topic.u64(0) != id) return false;
+  for (const auto& [id, row] : streams_)
+    if (!stream.first(row.topic, view(row.publisher), row.incarnation.raw()) || stream.u64(0) != id)
+      return false;
+  return true;
 }
 
 void Book::touch(TopicRow& topic) {

@@ -25,6 +25,7 @@ class Book {
   [[nodiscard]] bool has_log(RowId id) const { return logs_.contains(id); }
   LogRow& add_log(const LogName& name);
   void rename_log(LogRow& log, const LogName& name);
+  [[nodiscard]] std::vector<RowId> topics_of(RowId log) const;
   // Removes the log with its topics and streams.
   void remove_log(RowId id);
 
@@ -49,6 +50,8 @@ class Book {
   // Reads all of it. Every row must check, every row the store counted must be there, and the indexes must
   // hold what their sums say. What is not so is said in words: the database has lost something.
   [[nodiscard]] std::optional<std::string> load(Tables& tables);
+  // Whether the indexes of names lead to these rows. Readers find a topic or a stream through them.
+  [[nodiscard]] bool matches_name_indexes(Database& db) const;
 
   // Its row is to be saved with the next commit.
   void touch(TopicRow& topic);

@@ -4,6 +4,8 @@
 #include "node/store/book.hpp"
 #include "node/store/mark.hpp"
 #include "node/store/schema.hpp"
+#include "node/store/segments.hpp"
+#include "node/store/wal_tail.hpp"
 
 #include <optional>
 
@@ -53,7 +55,8 @@ class Check {
   bool format() {
     const auto format = db_.number("SELECT format FROM store");
     if (!fine("format")) return false;
-    if (format == store_format) return say(State::ok, "format", std::to_string(format)), true;
+    has_wal_ = format > 1;
+    if (format >= 1 && format <= store_format) return say(State::ok, "format", std::to_string(format)), true;
     say(State::wrong, "format",
         std::to_string(format) + "; this version reads " + std::to_string(store_format),
         "use the version of boato that created the store");
@@ -61,6 +64,7 @@ class Check {
   }
   bool load(const std::optional<MarkSlot>& mark);
   void small_rows(Tables& tables);
+  [[nodiscard]] std::uint64_t log();
   void rows();
   void count(const Statement& row);
 
@@ -69,6 +73,8 @@ class Check {
   StoreFacts& facts_;
   const std::function<void(std::uint64_t)>& progress_;
   Database db_;
+  PayloadReader payloads_{{folder_, vfs_}};
+  bool has_wal_ = false;
   Book book_;
   std::vector<Finding> findings_;
   std::uint64_t unknown_ = 0;  // bad rows that are not quarantined
@@ -82,13 +88,34 @@ void Check::small_rows(Tables& tables) {
     say(State::wrong, "rows", std::to_string(bad) + " rows of cursors or last values are corrupt", refill);
 }
 
+// Returns the number of commits, with those that only the write-ahead log has.
+std::uint64_t Check::log() {
+  if (!has_wal_ || book_.store.commits == 0) return book_.store.commits;
+  if (!load_wal_position(db_))
+    say(State::wrong, "log", "the position in the write-ahead log is corrupt", refill);
+  WalTail tail = read_wal_tail({folder_, vfs_}, db_, book_.store.commits);
+  if (tail.unreadable)
+    say(State::wrong, "log", "the write-ahead log cannot be read", "check the permissions of its files");
+  if (tail.lost > 0)
+    say(State::wrong, "log", std::to_string(tail.lost) + " commits are damaged in the write-ahead log",
+        refill);
+  facts_.batches += static_cast<std::uint64_t>(tail.rows.number("SELECT count(*) FROM events"));
+  facts_.events += static_cast<std::uint64_t>(tail.rows.number("SELECT sum(count) FROM events"));
+  facts_.bytes += static_cast<std::uint64_t>(tail.rows.number("SELECT sum(size) FROM events"));
+  return tail.commits;
+}
+
 bool Check::load(const std::optional<MarkSlot>& mark) {
   std::optional<std::string> wrong;
   {
     Tables tables{db_};
     db_.run("BEGIN");
     wrong = book_.load(tables);
+    if (has_wal_ && !wrong && !book_.matches_name_indexes(db_))
+      wrong = "an index of names does not match its table";
+    if (has_wal_ && !wrong) wrong = Segments::verify(db_, {folder_, vfs_});
     small_rows(tables);
+    book_.store.commits = log();
     db_.run("COMMIT");
   }
   if (!fine("database")) return false;
@@ -125,7 +152,7 @@ bool Check::load(const std::optional<MarkSlot>& mark) {
 void Check::count(const Statement& from) {
   EventRow row;
   const bool checks = take(from, row);
-  const Bytes bytes = from.blob(13);
+  const auto bytes = payloads_.read(from, 13, checks ? row.size : 0).value_or(std::vector<std::byte>{});
   const StreamRow* stream = book_.find_stream(row.stream);
   // Of a damaged book: a stream may be there without its topic.
   if (stream != nullptr && book_.find_topic(stream->topic) == nullptr) stream = nullptr;
@@ -133,7 +160,7 @@ void Check::count(const Statement& from) {
   ++facts_.batches;
   facts_.bytes += bytes.size();
   if (checks && stream != nullptr &&
-      event_digest(book_.name_of(*stream), row.first, row.count, bytes) == row.digest) {
+      has_digest(book_.name_of(*stream), row.first, row.count, bytes, row.digest)) {
     facts_.events += row.count;
     return;
   }

@@ -114,7 +114,6 @@ LogReader::Answer<std::vector<KeptLog>> LogReader::logs() {
 
 LogReader::Answer<std::vector<std::vector<std::byte>>> LogReader::orders(const LogName& name) {
   const Snapshot snapshot{*this};
-  if (!has_orders(db_)) return std::vector<std::vector<std::byte>>{};
   std::optional<RowId> id;
   Tables{db_}.each_log([&](const LogRow& log, bool good) {
     if (good && log.name == name) id = log.id;
@@ -190,12 +189,10 @@ LogReader::Answer<std::vector<TopicContents>> LogReader::contents() {
       if (good) names.emplace(log.id, log.name);
     });
     auto streams = held_streams(std::nullopt);
-    const bool has_journals = has_orders(db_);
     tables.each_topic([&](const TopicRow& topic, bool good) {
       if (!good || !names.contains(topic.log)) return;
-      topics.push_back({{names[topic.log], topic.topic},
-                        std::move(streams[topic.id]),
-                        has_journals ? read_orders(db_, topic.log) : std::vector<std::vector<std::byte>>{}});
+      topics.push_back(
+          {{names[topic.log], topic.topic}, std::move(streams[topic.id]), read_orders(db_, topic.log)});
     });
   }
   if (db_.trouble() != Trouble::none) return trouble();

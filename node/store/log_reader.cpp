@@ -60,6 +60,7 @@ void LogReader::open() {
 
 LogReader::Snapshot::Snapshot(LogReader& reader) : reader_{reader} {
   if (reader_.db_.trouble() != Trouble::none) reader_.open();
+  if (!reader_.available_) reader_.db_.fail(Trouble::failed, "the database is behind its write-ahead log");
   reader_.places_.clear();  // a new stream can have the row ID of a deleted one
   reader_.db_.run("BEGIN");
 }
@@ -69,6 +70,7 @@ LogReader::Snapshot::~Snapshot() {
        {&reader_.find_topic_, &reader_.find_stream_, &reader_.stream_by_id_, &reader_.arrived_,
         &reader_.backwards_, &reader_.before_, &reader_.entries_, &reader_.event_, &reader_.last_values_})
     s->end();
+  reader_.payloads_.close();
   reader_.db_.run("COMMIT");
 }
 
@@ -105,15 +107,18 @@ const LogReader::Place* LogReader::place_of(RowId stream) {
 LogReader::Got LogReader::fetch(RowId at, EventRow& row, StoredBatch& out) {
   if (!event_.first(at)) return db_.trouble() == Trouble::none ? Got::other : Got::trouble;
   const bool good = boato::take(event_, row) && row.at == at;
-  const Bytes bytes = event_.blob(13);
   Got got = Got::bad;
   if (good && row.state == RowState::expired) {
     got = Got::gone;
   } else if (const Place* place = good ? place_of(row.stream) : nullptr; place != nullptr) {
-    if (bytes.size() == row.size && event_digest(place->name, row.first, row.count, bytes) == row.digest) {
+    auto bytes = payloads_.read(event_, 13, row.size);
+    if (!bytes) {
+      got = Got::trouble;
+    } else if (bytes->size() == row.size &&
+               has_digest(place->name, row.first, row.count, *bytes, row.digest)) {
       got = Got::good;
-      out = {at,       place->name.publisher,       place->name.incarnation, row.first, row.count,
-             row.time, {bytes.begin(), bytes.end()}};
+      out = {at,       place->name.publisher, place->name.incarnation, row.first, row.count,
+             row.time, std::move(*bytes)};
     }
   }
   event_.end();

@@ -151,6 +151,9 @@ class LogReader {
   [[nodiscard]] Answer<std::vector<Beginning>> beginnings(const TopicPath& topic, RowId from);
   [[nodiscard]] Answer<TailStart> place_of_last(const TopicPath& topic, std::uint64_t events);
 
+  // While the database lacks answered commits, every call answers `internal`.
+  void set_available(bool available) { available_ = available; }
+
   // What the calls so far came upon, for the writer: rows that do not check, by their stream, and whether any
   // call has answered conflict.
   [[nodiscard]] std::vector<std::pair<RowId, Fault>> take_faults() { return std::exchange(faults_, {}); }
@@ -198,11 +201,12 @@ class LogReader {
   const std::string folder_;
   const char* vfs_;
   Database db_;
+  PayloadReader payloads_{{folder_, vfs_}};
   Statement find_topic_, find_stream_, stream_by_id_, arrived_, backwards_, before_, entries_, event_,
       last_values_;
   std::map<RowId, Place> places_;
   std::vector<std::pair<RowId, Fault>> faults_;
-  bool lost_ = false;
+  bool lost_ = false, available_ = true;
 };
 
 }  // namespace boato

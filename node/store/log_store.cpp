@@ -26,17 +26,20 @@ int on_wal(void* pages, sqlite3*, const char*, int size) {
 LogStore::LogStore(LogStoreOptions options)
     : options_{std::move(options)},
       db_{open_to_write(options_.folder, options_.vfs)},
-      orders_{db_},
       mark_{mark_path(options_.folder), options_.vfs},
       reserve_{reserve_path(options_.folder), options_.vfs, options_.limits.reserve} {}
 
 LogStore::~LogStore() {
   if (settle() && mark_.unsynced() > 0) mark_.sync();
+  if (!is_flushed()) flush();
 }
 
 Result<std::unique_ptr<LogStore>> LogStore::open(LogStoreOptions options) {
   std::unique_ptr<LogStore> store{new LogStore{std::move(options)}};
-  if (auto error = store->prepare()) return std::move(*error);
+  if (auto error = store->prepare()) {
+    store->fence(error->detail);
+    return std::move(*error);
+  }
   return store;
 }
 
@@ -65,13 +68,10 @@ std::optional<Error> LogStore::prepare() {
   sqlite3_wal_hook(db_.raw(), on_wal, &log_pages_);
   if (const auto newer = newer_format(db_)) return unreadable(*newer);
   if (auto error = trouble()) return error;
-  tables_ = Tables{db_};
-  // One transaction, so that all of it is of one commit.
-  db_.run("BEGIN");
-  const auto wrong = book_.load(tables_);
-  db_.run("COMMIT");
+  if (db_.number("SELECT format FROM store") == 1) migrate();
+  tables_ = Tables{db_, &changes_};
+  begin();
   if (auto error = trouble()) return error;
-  if (wrong) return lost(*wrong);
   if (!mark && book_.store.commits > 1) return lost("its mark file is missing or damaged");
   if (mark && mark->commit > book_.store.commits)
     return lost("its mark file records " + std::to_string(mark->commit) + " commits, but the database has " +
@@ -80,6 +80,7 @@ std::optional<Error> LogStore::prepare() {
   if ((mark && !mark_.sync()) ||
       !mark_.write({book_.store.incarnation, book_.store.commits, book_.store.arrivals}) || !mark_.sync())
     return unreadable("the mark file cannot be written");
+  if (!flush()) return fenced_ ? trouble() : unreadable(why_);
   if (fits_reserve(device_space())) reserve_.take();
   look_at_space();
   retaining_ = std::ranges::any_of(book_.logs(), [](const auto& log) { return is_dropped(log.second.name); });
@@ -93,13 +94,25 @@ std::optional<Error> LogStore::make() {
   row.incarnation = options_.fresh_incarnation;
   row.commits = 1;
   db_.run("BEGIN IMMEDIATE");
-  if (make_tables(db_)) {
-    Tables{db_}.save(row);
-    db_.run("COMMIT");
+  if (make_tables(db_) && add_wal_tables(db_)) {
+    Tables{db_, &changes_}.save(row);
+    changes_.apply();
+    changes_.clear();
+    db_.commit_with_sync();
   }
   if (db_.trouble() == Trouble::none) return std::nullopt;
   return Error{db_.trouble() == Trouble::full ? Errc::disk_full : Errc::internal,
                "cannot create a store in " + options_.folder + ": " + db_.why()};
+}
+
+// The new format is durable before the log gets a record, which an older release would ignore.
+void LogStore::migrate() {
+  const auto attempt = [this] {
+    return db_.run("BEGIN IMMEDIATE") && add_wal_tables(db_) && db_.commit_with_sync();
+  };
+  if (attempt() || db_.trouble() != Trouble::full || !db_.roll_back()) return;
+  reserve_.let_go();
+  attempt();
 }
 
 void LogStore::fence(const std::string& why) {
@@ -125,6 +138,7 @@ void LogStore::look_at_space() {
   scarce_ = full_ || options_.limits.scarce(space);
   if (!scarce_) return;
   // The database file shrinks only later, so the device does not show what retention has freed.
+  changes_.apply();
   const std::uint64_t reusable = db_.free_bytes();
   space.free += reusable;
   if (reusable >= options_.limits.reserve) no_room_ = false;
@@ -153,26 +167,44 @@ void LogStore::release_reserve() {
   no_room_ = full_ = true;
 }
 
-// Undoes a transaction that found a full device or a lock. Any other error fences the store.
+// Undoes a commit that found a full device or a lock. Any other error fences the store.
 bool LogStore::roll_back() {
   const Trouble trouble = db_.trouble();
-  if (!db_.roll_back()) return fence(db_.why()), false;
-  why_ = trouble == Trouble::full ? std::string{no_space_at_all}
-                                  : "another process holds a lock on " + database_path(options_.folder);
+  const std::string why = db_.why();
+  if (!logged_.roll_back()) return fence(db_.why()), false;
+  why_ = trouble == Trouble::full   ? std::string{no_space_at_all}
+         : trouble == Trouble::busy ? "another process holds a lock on " + database_path(options_.folder)
+                                    : why;
   if (trouble == Trouble::full) release_reserve();
-  if (!std::exchange(in_transaction_, false)) return true;
-  risen_.clear();
-  orders_.forget();
-  has_dropped_logs_ = true;
-  if (const auto wrong = book_.load(tables_)) return fence(*wrong), false;
-  // Logs that were made in it are not there.
-  std::erase_if(slots_, [this](const auto& slot) { return !book_.has_log(slot.second); });
   return true;
 }
 
 bool LogStore::begin() {
-  in_transaction_ = db_.run("BEGIN IMMEDIATE");
-  return in_transaction_;
+  if (logged_.begin()) load();
+  return db_.trouble() == Trouble::none;
+}
+
+// At the start, and after a rollback has left the rows in memory ahead of the log.
+void LogStore::load() {
+  const auto before = std::move(book_.topics());
+  auto wrong = book_.load(tables_);
+  if (!wrong && !book_.matches_name_indexes(db_)) wrong = "an index of names does not match its table";
+  if (!wrong) wrong = segments_.load();
+  if (wrong) return db_.fail(Trouble::damaged, *wrong);
+  schedule_ = {};
+  for (auto& [id, topic] : book_.topics()) {
+    schedule_.set(id, 0);
+    const auto old = before.find(id);
+    if (old == before.end()) continue;
+    topic.retain.held = old->second.retain.held;  // these two are not stored
+    topic.retain.evicts_newest = old->second.retain.evicts_newest;
+  }
+  next_expiry_ = 0;
+  risen_.clear();
+  orders_.forget();
+  has_dropped_logs_ = true;
+  // Logs that were made in it are not there.
+  std::erase_if(slots_, [this](const auto& slot) { return !book_.has_log(slot.second); });
 }
 
 bool LogStore::attempt(std::span<const Persist> batches, std::vector<Persisted>& answers) {
@@ -207,9 +239,9 @@ bool LogStore::attempt(std::span<const Persist> batches, std::vector<Persisted>&
 
 bool LogStore::end_commit() {
   book_.save_touched(tables_);
-  db_.run("COMMIT");
-  if (db_.trouble() != Trouble::none) return false;
-  in_transaction_ = false;
+  segments_.save();
+  if (!logged_.commit(book_.store.commits)) return false;
+  for (const auto& [stream, floor] : std::exchange(risen_, {})) committed_floors_[stream] = floor;
   ++counts_.commits;
   mark_due_ = true;
   return true;
@@ -219,9 +251,10 @@ bool LogStore::settle() {
   if (fenced_ || !mark_due_) return !fenced_;
   const MarkSlot mark{book_.store.incarnation, book_.store.commits, book_.store.arrivals};
   mark_due_ = !mark_.write(mark);
-  if (!mark_due_ && mark_.unsynced() >= 2 && !mark_.sync())
-    return fence("the mark file cannot be written"), false;
-  if (!mark_due_) return true;
+  if (!mark_due_) {
+    logged_.catch_up();
+    return db_.trouble() == Trouble::none || roll_back();
+  }
   if (!mark_.out_of_space()) return fence("the mark file cannot be written"), false;
   // A copy-on-write file system needs space even to overwrite a block.
   release_reserve();
@@ -229,18 +262,54 @@ bool LogStore::settle() {
   return false;
 }
 
+bool LogStore::flush() {
+  if (fenced_ || is_flushed()) return !fenced_;
+  const auto attempt = [this] { return begin() && logged_.flush(); };
+  if (attempt()) return true;
+  const bool has_more_space = db_.trouble() == Trouble::full && reserve_.held();
+  if (!roll_back() || !has_more_space) return false;
+  if (attempt()) return true;
+  roll_back();
+  return false;
+}
+
+bool LogStore::has_chores() const {
+  return retaining_ || shrinker_.shrinking() || logged_.wants_flush() || segments_.wants_rotation() ||
+         (!no_room_ && segments_.wants_evacuation(Segments::Clock::now()));
+}
+
 bool LogStore::idle() {
   if (settle() && retaining_) {
-    if (begin()) retain();
-    if (!in_transaction_ || !end_commit()) {
+    const bool begun = begin();
+    if (begun) retain();
+    if (!begun || !end_commit()) {
       roll_back();
       retaining_ = false;  // the next commit continues
     }
   }
-  if (settle()) shrink();
+  // A checkpoint after each segment limits the replay after a power cut.
+  bool has_rotated = false;
+  if (settle() && segments_.wants_rotation()) {
+    if (begin())
+      has_rotated = segments_.rotate();
+    else
+      roll_back();
+  }
+  if (settle()) evacuate();
+  if (settle() && flush()) shrink();
+  if (has_rotated || !is_flushed() || log_pages_ >= checkpoint_pages || segments_.wants_checkpoint())
+    checkpoint();
   if (scarce() && !fenced_) look_at_space();
   if (settle() && mark_.unsynced() > 0 && !mark_.sync()) fence("the mark file cannot be synced");
   return !fenced_;
+}
+
+void LogStore::evacuate() {
+  const auto now = Segments::Clock::now();
+  if (!segments_.wants_evacuation(now)) return;
+  const bool begun = begin();
+  if (begun) segments_.evacuate(now);
+  if (!begun || !end_commit()) roll_back();
 }
 
 // A step needs room for its pages in the WAL.
@@ -252,32 +321,35 @@ void LogStore::shrink() {
     fence("the database cannot be shrunk: " + db_.why());
 }
 
-bool LogStore::wants_checkpoint() const { return log_pages_ >= checkpoint_pages; }
-
+// It runs even if the flush finds no space, because SQLite then reuses its log.
 bool LogStore::checkpoint() {
+  const bool flushed = flush();
   if (fenced_) return false;
   // Passive: waits for no reader; what a reader still needs stays for the next one.
-  const int code =
-      sqlite3_wal_checkpoint_v2(db_.raw(), nullptr, SQLITE_CHECKPOINT_PASSIVE, &log_pages_, nullptr);
+  int pages = 0, moved = 0;
+  const int code = sqlite3_wal_checkpoint_v2(db_.raw(), nullptr, SQLITE_CHECKPOINT_PASSIVE, &pages, &moved);
   // Without room the database does not grow, and the log keeps what it holds.
-  if (db_.note(code))
+  if (db_.note(code)) {
     log_pages_ = 0;
-  else if (!db_.roll_back())
+    if (flushed && moved == pages) segments_.on_complete_checkpoint();
+  } else if (!db_.roll_back()) {
     fence("a checkpoint failed: " + db_.why());
+  }
   return !fenced_;
 }
 
 void LogStore::quarantine(RowId id, const Fault& fault) {
+  if (!settle()) return;
+  if (!begin()) return static_cast<void>(roll_back());  // it is found again by the next reader
   StreamRow* stream = book_.find_stream(id);
-  if (fenced_ || stream == nullptr || stream->fault_at(fault.range) != nullptr) return;
+  if (stream == nullptr || stream->fault_at(fault.range) != nullptr) return;
   // The reader may have looked at an older commit: mended or let go since, it is none.
   const auto entry = tables_.find_entry(id, fault.range);
   if (!entry || entry->at != fault.at || fault.range.last <= stream->floor || holds(*stream, *entry)) return;
   stream->faults.push_back(fault);
   ++counts_.quarantined;
-  if (!settle()) return;
-  if (begin()) tables_.save(id, fault);
-  if (!in_transaction_ || !end_commit()) roll_back();  // without room it is found again by the next reader
+  tables_.save(id, fault);
+  if (!end_commit()) roll_back();
 }
 
 bool LogStore::holds(const StreamRow& stream, const IndexEntry& entry) {
@@ -285,8 +357,9 @@ bool LogStore::holds(const StreamRow& stream, const IndexEntry& entry) {
   if (!found || !found->good || found->row.stream != stream.id || found->row.range() != entry.range())
     return false;
   if (found->row.state == RowState::expired) return true;
-  const auto bytes = tables_.bytes(entry.at);
-  return bytes && event_digest(book_.name_of(stream), entry.first, entry.count, *bytes) == found->row.digest;
+  PayloadReader payloads{folder_};
+  const auto bytes = tables_.bytes(found->row, payloads);
+  return !bytes || has_digest(book_.name_of(stream), entry.first, entry.count, *bytes, found->row.digest);
 }
 
 LogRow* LogStore::log_of(LogSlot slot) {
@@ -314,9 +387,12 @@ std::optional<Refusal> LogStore::apply(const KeepTopic& op) {
   if (log == nullptr) return Refusal::no_such;
   TopicRow* topic = book_.find_topic(log->id, op.topic);
   if (topic == nullptr) topic = &book_.add_topic(log->id, op.topic);
-  topic->retain = op.retain;
+  // Each start declares all topics again, which must not rewrite their rows.
+  const Retention old = std::exchange(topic->retain, op.retain);
+  if (old.age != op.retain.age || old.bytes != op.retain.bytes || old.events != op.retain.events)
+    book_.touch(*topic);
   topic->due = 0;
-  book_.touch(*topic);
+  schedule_.set(topic->id, 0);
   return std::nullopt;
 }
 
@@ -324,8 +400,7 @@ std::optional<Refusal> LogStore::apply(const SaveMeta& op) {
   LogRow* log = log_of(op.log);
   if (log == nullptr) return Refusal::no_such;
   if (op.meta.promised < log->meta.promised) return Refusal::promised_more;  // A7: it never goes down
-  log->meta = op.meta;
-  tables_.save(*log);
+  if (std::exchange(log->meta, op.meta) != op.meta) tables_.save(*log);
   return std::nullopt;
 }
 
@@ -357,6 +432,7 @@ std::optional<Refusal> LogStore::apply(const HoldFrom& op) {
   auto& hold = holds_[topic->id];
   hold.reset();
   topic->due = 0;  // cursors may have moved on
+  schedule_.set(topic->id, 0);
   if (!op.needed) return std::nullopt;
   hold.emplace();
   for (const StreamSpan& span : op.passed)
@@ -376,13 +452,14 @@ std::optional<Refusal> LogStore::apply(const DropLog& op) {
   LogRow* log = log_of(op.log);
   if (log == nullptr) return Refusal::no_such;
   const RowId id = log->id;
-  for (auto& [topic_id, topic] : book_.topics()) {
-    if (topic.log != id) continue;
+  for (const RowId topic_id : book_.topics_of(id)) {
+    TopicRow& topic = book_.topic(topic_id);
     topic.retain = {.bytes = 1};
+    schedule_.set(topic_id, 0);
     book_.touch(topic);
     holds_.erase(topic_id);
   }
-  Statement{db_, "DELETE FROM cursors WHERE log = ?1"}.run(id);
+  changes_.add(Change::drop_cursors_of_log, id);
   orders_.drop(id);
   log->meta = {};
   book_.rename_log(*log, dropped_name(*log));
@@ -401,14 +478,15 @@ void LogStore::erase_dropped_logs() {
 }
 
 void LogStore::erase_log(RowId id) {
-  for (const auto& [topic_id, topic] : book_.topics()) {
-    if (topic.log != id) continue;
-    for (const char* sql : {"DELETE FROM events WHERE topic = ?1", "DELETE FROM last_values WHERE topic = ?1",
-                            "DELETE FROM faults WHERE stream IN (SELECT id FROM streams WHERE topic = ?1)",
-                            "DELETE FROM streams WHERE topic = ?1", "DELETE FROM topics WHERE id = ?1"})
-      Statement{db_, sql}.run(topic_id);
+  for (const RowId topic : book_.topics_of(id)) {
+    for (const auto& [at, size] : tables_.sizes(topic)) on_freed(at, size);
+    for (const Change change :
+         {Change::drop_events_of_topic, Change::drop_last_values_of_topic, Change::drop_faults_of_topic,
+          Change::drop_streams_of_topic, Change::drop_topic})
+      changes_.add(change, topic);
+    schedule_.remove(topic);
   }
-  Statement{db_, "DELETE FROM logs WHERE id = ?1"}.run(id);
+  changes_.add(Change::drop_log, id);
   book_.remove_log(id);
   std::erase_if(risen_, [&](const auto& floor) { return book_.find_stream(floor.first) == nullptr; });
   shrinker_.on_log_deleted();
@@ -420,8 +498,8 @@ std::optional<Refusal> LogStore::apply(const ForgetStream& op) {
   const StreamRow* stream = topic ? book_.find_stream(topic->id, op.publisher, op.incarnation) : nullptr;
   if (stream == nullptr || !stream->faults.empty()) return std::nullopt;
   const RowId id = stream->id;
-  if (Statement{db_, "SELECT 1 FROM events WHERE stream = ?1 LIMIT 1"}.first(id)) return std::nullopt;
-  Statement{db_, "DELETE FROM streams WHERE id = ?1"}.run(id);
+  if (tables_.has_events(id)) return std::nullopt;
+  changes_.add(Change::drop_stream, id);
   if (const auto hold = holds_.find(topic->id); hold != holds_.end() && hold->second) hold->second->erase(id);
   risen_.erase(id);
   book_.remove_stream(id);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The writing half of the durable store, on one thread: takes what the core wants kept, one transaction at a
-// time. The store is one SQLite file for all logs of a peer, with its mark beside it.
+// time. The store is one SQLite file for all logs of a peer, behind a write-ahead log and with a mark.
 // Rules: (1) what is answered is on disk, synced; (2) what was refused leaves no trace; (3) after an error of
 // reading, writing or syncing nothing is tried again: the store is fenced until it has been opened anew;
 // (4) a database behind its mark, or one whose sums do not hold, is never taken for a shorter one.
@@ -11,11 +11,14 @@
 
 #include "node/store/book.hpp"
 #include "node/store/file_shrinker.hpp"
+#include "node/store/logged_database.hpp"
 #include "node/store/mark.hpp"
 #include "node/store/orders.hpp"
 #include "node/store/reserve.hpp"
 #include "node/store/schema.hpp"
+#include "node/store/segments.hpp"
 #include "node/store/space.hpp"
+#include "overlay/base/agenda.hpp"
 
 #include <cstdint>
 #include <map>
@@ -33,6 +36,7 @@ struct LogStoreOptions {
   std::uint64_t fresh_incarnation = 0;  // of a store that is made; above every one before
   SpaceLimits limits{};
   SpaceProbe space{};  // empty: the file system's own answer
+  SegmentLimits segments{};
 };
 
 struct StoreCounts {
@@ -58,18 +62,17 @@ class LogStore {
   // After the answers of a commit have gone out: its mark. The next commit does it if nobody has. False:
   // fenced, or no space for the mark.
   bool settle();
-  // The writer falls idle: syncs the mark, and lets go what retention no longer keeps. False: fenced.
+  // Lets readers see all commits. False: fenced, locked or without space.
+  bool flush();
+  [[nodiscard]] bool is_flushed() const { return logged_.is_flushed(); }
+  // Takes a step of retention and of freeing space, flushes, and syncs the mark. False: fenced.
   bool idle();
-  // Moves the log of SQLite into the database where it has grown. False: fenced.
+  // Flushes, and moves the log of SQLite into the database. False: fenced.
   bool checkpoint();
-  [[nodiscard]] bool wants_checkpoint() const;
-  [[nodiscard]] int log_pages() const { return log_pages_; }  // since the last one
-  [[nodiscard]] bool retaining() const {
-    return retaining_ || shrinker_.shrinking();
-  }  // idle() has more to let go
-  // Takes a step of giving free pages back, if one is due. Call it after settle().
-  void shrink();
-  [[nodiscard]] bool may_shrink() const { return shrinker_.watching(); }  // later, without another commit
+  [[nodiscard]] bool has_chores() const;  // idle() is due at once
+  // idle() may free space later, without another commit.
+  [[nodiscard]] bool may_shrink() const { return shrinker_.watching() || segments_.has_garbage(); }
+  [[nodiscard]] bool wants_mark_sync() const { return mark_.unsynced() > 0; }
 
   // Floors that have risen since they were taken last, and when retention has work again (0: no age runs).
   [[nodiscard]] std::vector<FloorRaised> take_floors();
@@ -93,6 +96,10 @@ class LogStore {
   explicit LogStore(LogStoreOptions options);
   std::optional<Error> prepare();
   std::optional<Error> make();
+  void migrate();
+  void load();
+  void shrink();
+  void evacuate();
 
   bool attempt(std::span<const Persist> batches, std::vector<Persisted>& answers);
   bool begin();
@@ -122,9 +129,9 @@ class LogStore {
   [[nodiscard]] bool holds(const StreamRow& stream, const IndexEntry& entry);
   [[nodiscard]] LogRow* log_of(LogSlot slot);
   [[nodiscard]] TopicRow* topic_of(LogSlot slot, const TopicId& topic);
-  std::optional<Refusal> held_already(StreamRow& stream, const AppendBatch& op, const Digest& digest);
-  std::optional<Refusal> repair(StreamRow& stream, const AppendBatch& op, const Digest& digest);
-  void insert(StreamRow& stream, const AppendBatch& op, const Digest& digest, RowId at);
+  std::optional<Refusal> held_already(StreamRow& stream, const AppendBatch& op);
+  std::optional<Refusal> repair(StreamRow& stream, const AppendBatch& op);
+  void insert(StreamRow& stream, const AppendBatch& op, RowId at);
   void note_keys(const StreamRow& stream, const AppendBatch& op, RowId at);
   [[nodiscard]] bool newer(const StreamRow& stream, const AppendBatch& op, const EventKey& key,
                            const LastValueRow& than);
@@ -137,17 +144,24 @@ class LogStore {
   void expire(std::size_t& budget);
   void unpin(RowId at);
   void drop(TopicRow& topic, RowId at);
+  void on_freed(RowId at, std::uint64_t size);
 
   const LogStoreOptions options_;
   Database db_;
+  const WalFolder folder_{options_.folder, options_.vfs};
+  LoggedDatabase logged_{db_, folder_};
+  ChangeList& changes_ = logged_.changes();
+  Segments segments_{db_, logged_, folder_, options_.segments};
   Tables tables_;
-  OrderWriter orders_;
+  OrderWriter orders_{db_, changes_};
   FileShrinker shrinker_{db_};
   MarkFile mark_;
   Reserve reserve_;
   Book book_;
+  Agenda<RowId, std::uint64_t> schedule_;  // when retention looks at each topic, by its clock
+  std::uint64_t next_expiry_ = 0;          // no row expires before this time of the retention clock
   std::map<LogSlot, RowId> slots_;
-  std::map<RowId, Seq> risen_;  // floors, by stream
+  std::map<RowId, Seq> risen_, committed_floors_;  // by stream
   // By topic that is held for cursors: what they have passed, by stream. A topic that is not here is held
   // whole.
   std::map<RowId, std::optional<std::map<RowId, Seq>>> holds_;
@@ -157,7 +171,6 @@ class LogStore {
   bool no_room_ = false;  // a write found none: no events until the probe and the reserve say otherwise
   bool has_dropped_logs_ = true;  // retention is still emptying them
   bool mark_due_ = false;         // of the last commit
-  bool in_transaction_ = false;   // the book may be ahead of the database
   bool fenced_ = false;
   bool retaining_ = false;  // more to let go than one transaction took
   int log_pages_ = 0;       // in the log of SQLite since the last checkpoint

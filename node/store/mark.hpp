@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// The mark: a small file beside the database that says how many commits the database has had. Why: SQLite
-// ends its log at the first frame that does not check, and silently drops every later, synced commit; that
-// reads like an older database. A database behind its mark has lost something, whatever it says itself.
+// The mark: a small file beside the database that says how many commits the store has had. A log that
+// has lost its end reads like an older one. A store behind its mark has lost something.
 //
 //   slot (64 bytes, at 0 and at 4096; writes go to one slot until it is synced, so the other always stands):
 //   | "boatomrk" | incarnation u64 | commit u64 | arrivals u64 | BLAKE2b-256 of the 32 bytes before |
 //
-// Written after each commit and synced after every second, or when the writer falls idle; so after a power
-// cut it is at most two commits behind the database, and never ahead of what the device has acknowledged. The
-// other voters remember what we answered for since.
+// It is written after each commit and synced within a second, so it is never ahead of what the device has
+// acknowledged. The other voters remember what this one answered for since the last sync.
 #pragma once
 
 #include "node/store/raw_file.hpp"

@@ -11,35 +11,24 @@ std::uint64_t check_of(RowId log, std::uint64_t at, Bytes record) {
 }  // namespace
 
 void OrderWriter::keep(RowId log, bool anew, Bytes record) {
-  if (!made_) {
-    db_->run(
-        "CREATE TABLE IF NOT EXISTS orders(log INTEGER, at INTEGER, \"check\" INTEGER, record BLOB, "
-        "PRIMARY KEY(log, at)) WITHOUT ROWID");
-    insert_ = {*db_, "INSERT INTO orders VALUES(?1, ?2, ?3, ?4)"};
-    drop_ = {*db_, "DELETE FROM orders WHERE log = ?1"};
-    last_ = {*db_, "SELECT at FROM orders WHERE log = ?1 ORDER BY at DESC LIMIT 1"};
-    made_ = true;
-  }
   auto at = next_.find(log);
   if (at == next_.end()) {
+    if (!last_.is_prepared()) last_ = {db_, "SELECT at FROM orders WHERE log = ?1 ORDER BY at DESC LIMIT 1"};
+    changes_.apply();
     at = next_.emplace(log, last_.first(log) ? last_.u64(0) + 1 : 1).first;
     last_.end();
   }
   if (anew) {  // the first record of a log has place 1, so that a beginning that is gone shows
-    drop_.run(log);
+    changes_.add(Change::drop_orders_of_log, log);
     at->second = 1;
   }
-  insert_.run(log, at->second, check_of(log, at->second, record), record);
+  changes_.add(Change::insert_order, log, at->second, check_of(log, at->second, record), record);
   ++at->second;
 }
 
 void OrderWriter::drop(RowId log) {
-  if (has_orders(*db_)) Statement{*db_, "DELETE FROM orders WHERE log = ?1"}.run(log);
+  changes_.add(Change::drop_orders_of_log, log);
   next_.erase(log);
-}
-
-bool has_orders(Database& db) {
-  return db.number("SELECT count(*) FROM sqlite_master WHERE name = 'orders'") > 0;
 }
 
 std::optional<std::vector<std::vector<std::byte>>> read_orders(Database& db, RowId log) {

@@ -8,6 +8,7 @@
 #include <fcntl.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <vector>
 
 namespace boato {
@@ -49,6 +50,19 @@ RawFile::RawFile(const std::string& path, const char* vfs, Mode mode) {
   file_.reset(open.release());
 }
 
+// SQLite takes an empty file for none.
+bool RawFile::exists(const std::string& path, const char* vfs) {
+  sqlite3_vfs* system = sqlite3_vfs_find(vfs);
+  int found = 0;
+  return system->xAccess(system, path.c_str(), SQLITE_ACCESS_EXISTS, &found) != SQLITE_OK || found != 0;
+}
+
+bool RawFile::remove(const std::string& path, const char* vfs) {
+  sqlite3_vfs* system = sqlite3_vfs_find(vfs);
+  const int code = system->xDelete(system, path.c_str(), 1);
+  return code == SQLITE_OK || code == SQLITE_IOERR_DELETE_NOENT;
+}
+
 bool RawFile::read(std::uint64_t offset, std::span<std::byte> out) {
   return file_ && file_->io().xRead(file_->file(), out.data(), static_cast<int>(out.size()),
                                     static_cast<sqlite3_int64>(offset)) == SQLITE_OK;
@@ -61,7 +75,7 @@ bool RawFile::write(std::uint64_t offset, Bytes bytes) {
     code = file_->io().xWrite(file_->file(), bytes.data() + done, static_cast<int>(size),
                               static_cast<sqlite3_int64>(offset) + static_cast<sqlite3_int64>(done));
   }
-  out_of_space_ = code == SQLITE_FULL;
+  out_of_space_ = code == SQLITE_FULL || (code == SQLITE_IOERR_WRITE && errno == EDQUOT);
   return code == SQLITE_OK;
 }
 

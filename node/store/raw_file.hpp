@@ -17,6 +17,9 @@ class RawFile {
  public:
   enum class Mode : std::uint8_t { read_write, read_only };
   RawFile(const std::string& path, const char* vfs, Mode mode);
+  [[nodiscard]] static bool exists(const std::string& path, const char* vfs);
+  // True: the file does not exist any more, even after a power cut.
+  static bool remove(const std::string& path, const char* vfs);
 
   [[nodiscard]] bool is_open() const { return file_ != nullptr; }
   // False: less is there, or it cannot be read.

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/rescue.hpp"
 
+#include "node/store/wal_tail.hpp"
+
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <map>
 #include <optional>
 
@@ -22,12 +25,14 @@ class Rescue {
 
   bool names();
   bool events(const std::function<void(RowId, RowId)>& progress);
+  // From here on, the source is what only the write-ahead log has.
+  void continue_in_wal();
 
  private:
   void open() {
     next_ = Statement{};
     keys_ = Statement{};
-    db_ = open_to_read(folder_, vfs_);
+    if (!in_wal_) db_ = open_to_read(folder_, vfs_);
     next_ = {db_, ("SELECT " + std::string{event_columns} +
                    ", bytes FROM events WHERE at >= ?1 ORDER BY at LIMIT 1")
                       .c_str()};
@@ -44,6 +49,9 @@ class Rescue {
   RescueReport& report_;
   Database db_;
   Statement next_, keys_;
+  PayloadReader payloads_{{folder_, vfs_}};
+  bool in_wal_ = false;
+  std::uint32_t slots_ = 0;
   SlabPool pool_;
   std::map<RowId, LogSlot> logs_;
   std::map<RowId, std::pair<LogSlot, TopicId>> topics_;
@@ -57,26 +65,38 @@ bool Rescue::names() {
   open();
   Tables{db_}.each_log([&](const LogRow& log, bool good) {
     if (!good) return;
-    const LogSlot slot{static_cast<std::uint32_t>(logs_.size())};
-    logs_.emplace(log.id, slot);
+    const LogSlot slot{slots_++};
+    logs_.insert_or_assign(log.id, slot);
     batch_.ops.push_back(OpenLog{slot, log.name});
   });
   open();
   Tables{db_}.each_topic([&](const TopicRow& topic, bool good) {
     if (!good || !logs_.contains(topic.log)) return;
-    topics_.emplace(topic.id, std::pair{logs_[topic.log], topic.topic});
+    topics_.insert_or_assign(topic.id, std::pair{logs_[topic.log], topic.topic});
     batch_.ops.push_back(KeepTopic{logs_[topic.log], topic.topic, topic.retain});
   });
   open();
   Tables{db_}.each_stream([&](const StreamRow& stream, bool good) {
     const auto topic = topics_.find(stream.topic);
     if (!good || topic == topics_.end()) return;
-    streams_.emplace(stream.id, stream);
+    streams_.insert_or_assign(stream.id, stream);
     batch_.ops.push_back(RaiseFloor{topic->second.first, topic->second.second, stream.publisher,
                                     stream.incarnation, stream.floor});
   });
   open();
   return flush();
+}
+
+void Rescue::continue_in_wal() {
+  open();
+  const std::uint64_t commits = Tables{db_}.load_store().value_or(StoreRow{}).commits;
+  open();
+  WalTail tail = read_wal_tail({folder_, vfs_}, db_, commits);
+  report_.unreadable += tail.lost + (tail.unreadable ? 1 : 0);
+  next_ = Statement{};
+  keys_ = Statement{};
+  db_ = std::move(tail.rows);
+  in_wal_ = true;
 }
 
 RowId Rescue::last_place() {
@@ -95,12 +115,12 @@ void Rescue::take_row() {
   EventRow row;
   const bool good = boato::take(next_, row);
   const auto stream = streams_.find(row.stream);
-  const Bytes bytes = next_.blob(13);
   if (good && row.state != RowState::held) return;
   if (good && stream != streams_.end()) {
     const auto& [slot, topic] = topics_.at(stream->second.topic);
     const StreamName name{topic, stream->second.publisher, stream->second.incarnation};
-    if (event_digest(name, row.first, row.count, bytes) == row.digest) {
+    const auto bytes = payloads_.read(next_, 13, row.size).value_or(std::vector<std::byte>{});
+    if (has_digest(name, row.first, row.count, bytes, row.digest)) {
       AppendBatch op{slot, topic, name.publisher,   name.incarnation, row.first, row.count, row.time,
                      {},   {},    pool_.copy(bytes)};
       for (bool key = keys_.first(row.at); key; key = keys_.next()) {
@@ -162,6 +182,7 @@ bool Rescue::flush() {
   std::vector<Persisted> answers;
   const bool kept = into_.commit(std::span{&batch_, 1}, answers);
   if (kept) report(answers.front());
+  if (kept && into_.has_chores()) into_.idle();
   batch_.ops.clear();
   bytes_ = 0;
   return kept;
@@ -173,6 +194,11 @@ std::optional<std::string> rescue_obstacle(const std::string& folder) {
   const std::string path = database_path(folder);
   for (const std::string& file : {path, path + "-wal", path + "-shm"})
     if (::access(file.c_str(), R_OK) != 0 && errno != ENOENT) return file + ": " + std::strerror(errno);
+  std::error_code ignored;
+  for (const auto& file : std::filesystem::directory_iterator{folder, ignored})
+    if (file.path().filename().string().starts_with("events.log-") &&
+        ::access(file.path().c_str(), R_OK) != 0)
+      return file.path().string() + ": " + std::strerror(errno);
   Database db = open_to_read(folder, nullptr);
   if (auto newer = newer_format(db)) return newer;
   if (db.trouble() == Trouble::busy || db.trouble() == Trouble::full) return db.why();
@@ -182,7 +208,9 @@ std::optional<std::string> rescue_obstacle(const std::string& folder) {
 bool rescue(const std::string& from, const char* vfs, LogStore& into, RescueReport& report,
             const std::function<void(RowId, RowId)>& progress) {
   Rescue work{from, vfs, into, report};
-  return work.names() && work.events(progress);
+  if (!work.names() || !work.events(progress)) return false;
+  work.continue_in_wal();
+  return work.names() && work.events({}) && into.checkpoint();
 }
 
 }  // namespace boato

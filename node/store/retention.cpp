@@ -25,17 +25,28 @@ bool over(const EventRow& row, std::uint64_t clock) {
 
 void LogStore::retain() {
   std::size_t budget = rows_max;
-  expire(budget);
-  bool more = budget == 0;
-  for (auto& [id, topic] : book_.topics()) {
-    for (std::uint64_t size = topic.size; budget > 0 && retain(topic); size = topic.size) {
-      const std::uint64_t freed = size - std::min(size, topic.size);
-      budget -= std::min<std::uint64_t>(budget, 1 + freed / bytes_per_row);
-    }
-    more = more || budget == 0;
+  const std::uint64_t clock = book_.store.clock;
+  if (next_expiry_ <= clock) {
+    expire(budget);
+    next_expiry_ = tables_.next_expiry().value_or(number_max.raw());
   }
-  retaining_ = more;
-  if (!more) erase_dropped_logs();
+  while (const auto id = budget > 0 ? schedule_.first_due(clock) : std::nullopt) {
+    TopicRow& topic = book_.topic(*id);
+    const std::uint64_t size = topic.size;
+    if (retain(topic))
+      budget -= std::min<std::uint64_t>(budget, 1 + (size - std::min(size, topic.size)) / bytes_per_row);
+    else if (topic.retain.age.count() > 0 && topic.rows > rows_always_kept(topic))
+      schedule_.set(*id, std::max(topic.due, clock + 1));
+    else
+      schedule_.remove(*id);
+  }
+  retaining_ = budget == 0;
+  if (!retaining_) erase_dropped_logs();
+}
+
+void LogStore::on_freed(RowId at, std::uint64_t size) {
+  shrinker_.on_freed(size);
+  segments_.on_freed(at, size);
 }
 
 // Some cursor has not passed it.
@@ -91,7 +102,7 @@ bool LogStore::retain(TopicRow& topic) {
 
 std::vector<FloorRaised> LogStore::take_floors() {
   std::vector<FloorRaised> floors;
-  for (const auto& [id, floor] : std::exchange(risen_, {}))
+  for (const auto& [id, floor] : std::exchange(committed_floors_, {}))
     if (const StreamRow* stream = book_.find_stream(id);
         stream && !is_dropped(book_.log(book_.topic(stream->topic).log).name))
       floors.push_back({book_.topic(stream->topic).topic, stream->publisher, stream->incarnation, floor});
@@ -99,10 +110,7 @@ std::vector<FloorRaised> LogStore::take_floors() {
 }
 
 Duration LogStore::due() {
-  std::uint64_t soonest = tables_.next_expiry().value_or(number_max.raw());
-  for (const auto& [id, topic] : book_.topics())
-    if (topic.retain.age.count() > 0 && topic.rows > rows_always_kept(topic))
-      soonest = std::min(soonest, topic.due);
+  const std::uint64_t soonest = std::min(next_expiry_, schedule_.next_time().value_or(number_max.raw()));
   if (soonest == number_max.raw()) return Duration{0};
   return Duration{static_cast<Duration::rep>(std::max(soonest, book_.store.clock + 1) - book_.store.clock)};
 }
@@ -152,13 +160,13 @@ void LogStore::pass(StreamRow& stream, const IndexEntry& entry) {
   topic.remove(row);
   book_.touch(topic);
   counts_.expired += entry.count;
-  shrinker_.on_freed(row.size);
   if (found && found->good && tables_.is_last_value(entry.at)) {
     EventRow kept = found->row;
     kept.state = RowState::last_value;
     tables_.save_state(kept);
     topic.size += kept.size;
   } else {
+    on_freed(entry.at, row.size);
     tables_.drop_last_values(entry.at);
     tables_.drop_event(entry.at);
   }
@@ -175,7 +183,7 @@ void LogStore::unpin(RowId at) {
 void LogStore::drop(TopicRow& topic, RowId at) {
   const auto found = tables_.find(at);
   if (found) topic.size -= std::min(found->row.size, topic.size);
-  if (found) shrinker_.on_freed(found->row.size);
+  if (found) on_freed(at, found->row.size);
   book_.touch(topic);
   tables_.drop_last_values(at);
   tables_.drop_event(at);
@@ -202,7 +210,7 @@ void LogStore::expire(std::size_t& budget) {
     topic.remove(row);
     book_.touch(topic);
     counts_.expired += row.count;
-    shrinker_.on_freed(row.size);
+    on_freed(*at, row.size);
     tables_.drop_last_values(*at);
     row.state = RowState::expired;
     row.size = 0;

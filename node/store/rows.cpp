@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/rows.hpp"
 
+#include "node/store/checksum.hpp"
 #include "overlay/base/mix.hpp"
 #include "overlay/link/blake2b.hpp"
+#include "overlay/wire/batch.hpp"
 
 #include <algorithm>
 #include <array>
@@ -12,6 +14,16 @@ namespace {
 
 std::uint64_t half(const Digest& digest, std::size_t which) {
   return get_be<std::uint64_t>(view(digest).data() + 8 * which);
+}
+
+Digest named_digest(const Personal& label, const StreamName& stream, Seq first, std::uint16_t count,
+                    Bytes bytes, Bytes checksum) {
+  std::array<std::byte, 18> numbers;
+  put_be(numbers.data(), stream.incarnation.raw());
+  put_be(numbers.data() + 8, first.raw());
+  put_be(numbers.data() + 16, count);
+  const std::array<Bytes, 5> parts{view(stream.topic), view(stream.publisher), numbers, bytes, checksum};
+  return blake2b(label, parts);
 }
 
 }  // namespace
@@ -53,12 +65,13 @@ std::uint64_t EventRow::check() const {
 }
 
 Digest event_digest(const StreamName& stream, Seq first, std::uint16_t count, Bytes bytes) {
-  std::array<std::byte, 18> numbers;
-  put_be(numbers.data(), stream.incarnation.raw());
-  put_be(numbers.data() + 8, first.raw());
-  put_be(numbers.data() + 16, count);
-  const std::array<Bytes, 4> parts{view(stream.topic), view(stream.publisher), numbers, bytes};
-  return blake2b(personal("boato/1 stored"), parts);
+  const Bytes header = bytes.first(std::min(bytes.size(), wire::batch_header_bytes));
+  return named_digest(personal("boato/2 stored"), stream, first, count, header, view(checksum128(bytes)));
+}
+
+bool has_digest(const StreamName& stream, Seq first, std::uint16_t count, Bytes bytes, const Digest& digest) {
+  return event_digest(stream, first, count, bytes) == digest ||
+         named_digest(personal("boato/1 stored"), stream, first, count, bytes, {}) == digest;
 }
 
 std::uint64_t StreamRow::check() const {

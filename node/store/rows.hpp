@@ -25,7 +25,10 @@ inline constexpr Seq number_max{std::numeric_limits<std::int64_t>::max()};  // S
 // 8 bytes of BLAKE2b over the columns of a row, each with its length: finds flipped bits, is no signature.
 class RowCheck {
  public:
-  explicit RowCheck(std::string_view table) { add(table); }
+  explicit RowCheck(std::string_view table) {
+    columns_.reserve(256);
+    add(table);
+  }
   RowCheck& add(std::uint64_t number);
   RowCheck& add(Bytes column);
   RowCheck& add(std::string_view column) { return add(bytes(column)); }
@@ -76,8 +79,12 @@ struct StreamName {
   auto operator<=>(const StreamName&) const = default;
 };
 
-// Over the bytes of a batch and all that names it.
+// Covers the name of a batch, its header and a checksum of its bytes. The header has the publisher's
+// signature, which the core has verified. Two batches with one digest therefore have the same events.
 [[nodiscard]] Digest event_digest(const StreamName& stream, Seq first, std::uint16_t count, Bytes bytes);
+// It also accepts the digest of store format 1, which is a hash of all bytes.
+[[nodiscard]] bool has_digest(const StreamName& stream, Seq first, std::uint16_t count, Bytes bytes,
+                              const Digest& digest);
 
 // Numbers of a stream that this store has answered for and cannot show: a row that does not check. Kept in
 // the database, named to the other replicas, gone when the same bytes are appended again.

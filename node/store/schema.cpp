@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/schema.hpp"
 
+#include "node/store/rows.hpp"
+
 #include <sqlite3.h>
 
 namespace boato {
@@ -36,6 +38,19 @@ CREATE TABLE faults(stream INTEGER, first INTEGER, last INTEGER, at INTEGER,
   PRIMARY KEY(stream, first)) WITHOUT ROWID;
 )sql";
 
+// In format 1, the table `orders` is created on first use.
+constexpr const char* wal_tables = R"sql(
+CREATE TABLE IF NOT EXISTS orders(log INTEGER, at INTEGER, "check" INTEGER, record BLOB,
+  PRIMARY KEY(log, at)) WITHOUT ROWID;
+CREATE TABLE segments(id INTEGER PRIMARY KEY, first INTEGER, last INTEGER, size INTEGER, used INTEGER,
+  "check" INTEGER);
+CREATE TABLE wal(id INTEGER PRIMARY KEY, location INTEGER, "check" INTEGER);
+CREATE INDEX log_names ON logs(domain, generation);
+CREATE INDEX topic_names ON topics(log, topic);
+CREATE INDEX stream_names ON streams(topic, publisher, incarnation);
+UPDATE store SET format = 2;
+)sql";
+
 Database prepared(const std::string& folder, Database::Mode mode, const char* vfs) {
   Database db{database_path(folder), mode, vfs};
   if (db.trouble() != Trouble::none) return db;
@@ -56,9 +71,9 @@ Database open_to_write(const std::string& folder, const char* vfs) {
   Database db = prepared(folder, Database::Mode::read_write, vfs);
   // Only a new database can get the page map with which it gives space back.
   if (db.number("PRAGMA page_count") == 0) db.run("PRAGMA auto_vacuum=INCREMENTAL");
-  // FULL: NORMAL loses the last commits when the power goes. The writer makes checkpoints when it has time.
+  // A power cut can undo the transactions since the last checkpoint. The write-ahead log restores them.
   // journal_mode answers a row, which run() leaves.
-  db.run("PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=0");
+  db.run("PRAGMA journal_mode=WAL; PRAGMA synchronous=NORMAL; PRAGMA wal_autocheckpoint=0");
   // Some builds of SQLite zero deleted pages through the WAL, so retention would need space to free space.
   // A WAL that has grown behind a slow reader returns its space when it restarts.
   db.run("PRAGMA secure_delete=FAST; PRAGMA journal_size_limit=16777216");
@@ -78,5 +93,22 @@ std::optional<std::string> newer_format(Database& db) {
 }
 
 bool make_tables(Database& db) { return db.run(tables); }
+
+bool add_wal_tables(Database& db) {
+  const WalPosition start;
+  return db.run(wal_tables) &&
+         Statement{db, "INSERT INTO wal VALUES(1, ?1, ?2)"}.run(start.location(), wal_position_check(start));
+}
+
+std::optional<WalPosition> load_wal_position(Database& db) {
+  Statement row{db, "SELECT location, \"check\" FROM wal WHERE id = 1"};
+  if (!row.first()) return std::nullopt;
+  const WalPosition position = WalPosition::at(row.u64(0));
+  return wal_position_check(position) == row.u64(1) ? std::optional{position} : std::nullopt;
+}
+
+std::uint64_t wal_position_check(WalPosition position) {
+  return RowCheck{"wal"}.add(position.location()).value();
+}
 
 }  // namespace boato

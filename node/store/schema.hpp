@@ -4,13 +4,14 @@
 #pragma once
 
 #include "node/store/sqlite.hpp"
+#include "node/store/wal_format.hpp"
 
 #include <optional>
 #include <string>
 
 namespace boato {
 
-inline constexpr std::int64_t store_format = 1;  // a database of another format is left alone
+inline constexpr std::int64_t store_format = 2;  // a database of a newer format is left alone
 
 [[nodiscard]] std::string database_path(const std::string& folder);
 [[nodiscard]] std::string mark_path(const std::string& folder);
@@ -24,7 +25,13 @@ inline constexpr std::int64_t store_format = 1;  // a database of another format
 // The reason why this version must leave the database alone, if its format is newer.
 [[nodiscard]] std::optional<std::string> newer_format(Database& db);
 
-// Makes the tables of a new database, inside a transaction of the caller.
+// Makes the tables of format 1, inside a transaction of the caller.
 bool make_tables(Database& db);
+// Turns format 1 into format 2, inside a transaction of the caller. No row of events changes.
+bool add_wal_tables(Database& db);
+
+// The position of the first record that the database lacks. Nothing: its row is missing or corrupt.
+[[nodiscard]] std::optional<WalPosition> load_wal_position(Database& db);
+[[nodiscard]] std::uint64_t wal_position_check(WalPosition position);
 
 }  // namespace boato

@@ -67,8 +67,21 @@ bool Database::note(int code) {
   return false;
 }
 
+void Database::fail(Trouble trouble, std::string why) {
+  if (trouble_ != Trouble::none) return;
+  trouble_ = trouble;
+  why_ = std::move(why);
+}
+
 bool Database::run(const char* sql) {
   return trouble_ == Trouble::none && note(sqlite3_exec(db_, sql, nullptr, nullptr, nullptr));
+}
+
+bool Database::commit_with_sync() {
+  if (!run("COMMIT")) return false;
+  sqlite3_file* wal = nullptr;
+  sqlite3_file_control(db_, "main", SQLITE_FCNTL_JOURNAL_POINTER, static_cast<void*>(&wal));
+  return wal == nullptr || wal->pMethods == nullptr || note(wal->pMethods->xSync(wal, SQLITE_SYNC_FULL));
 }
 
 std::int64_t Database::number(const char* sql) {
@@ -81,7 +94,7 @@ std::uint64_t Database::free_bytes() {
 }
 
 bool Database::roll_back() {
-  if (trouble_ != Trouble::full && trouble_ != Trouble::busy) return false;
+  if (trouble_ != Trouble::full && trouble_ != Trouble::busy && trouble_ != Trouble::scarce) return false;
   if (sqlite3_get_autocommit(db_) == 0 &&
       sqlite3_exec(db_, "ROLLBACK", nullptr, nullptr, nullptr) != SQLITE_OK)
     return false;
@@ -140,6 +153,12 @@ std::string Statement::text(int column) const {
 }
 
 bool Statement::null(int column) const { return sqlite3_column_type(statement_, column) == SQLITE_NULL; }
+
+bool Statement::is_integer(int column) const {
+  return sqlite3_column_type(statement_, column) == SQLITE_INTEGER;
+}
+
+int Statement::parameters() const { return sqlite3_bind_parameter_count(statement_); }
 
 bool Statement::copy(int column, std::uint8_t* out, std::size_t size) const {
   const Bytes b = blob(column);

@@ -22,6 +22,7 @@ enum class Trouble : std::uint8_t {
   none,
   full,     // no room on the device: the transaction can be rolled back, nothing is lost
   busy,     // another process holds a lock: the transaction can be rolled back, nothing is lost
+  scarce,   // a file cannot be opened now: the transaction can be rolled back, nothing is lost
   damaged,  // what was read is not a database of ours
   failed,   // reading, writing or syncing failed: what the device holds is not known
 };
@@ -42,6 +43,8 @@ class Database {
 
   // Runs statements that answer nothing. False: trouble.
   bool run(const char* sql);
+  // Commits, and makes the transaction durable although the connection does not sync. False: trouble.
+  bool commit_with_sync();
   // The first column of the first row; 0 if there is none.
   std::int64_t number(const char* sql);
 
@@ -51,14 +54,16 @@ class Database {
   void read_on() {
     if (trouble_ == Trouble::damaged) trouble_ = Trouble::none;
   }
-  // After trouble `full` or `busy`: rolls the transaction back, and the connection may be used again.
-  // False: the trouble is of another kind, or the rollback failed.
+  // After trouble `full`, `busy` or `scarce`: rolls the transaction back, and the connection may be used
+  // again. False: the trouble is of another kind, or the rollback failed.
   bool roll_back();
   // The size of the free pages. SQLite reuses them before it grows the file.
   [[nodiscard]] std::uint64_t free_bytes();
   [[nodiscard]] sqlite3* raw() { return db_; }
   // Records the result of a call on raw(). True: it is no error.
   bool note(int code);
+  // Records trouble of another file of the store, unless there is earlier trouble.
+  void fail(Trouble trouble, std::string why);
 
  private:
   friend class Statement;
@@ -110,8 +115,11 @@ class Statement {
   bool array(int column, std::array<std::uint8_t, N>& out) const {
     return copy(column, out.data(), N);
   }
+  [[nodiscard]] bool is_integer(int column) const;
 
- private:
+  // For values that are known only at run time. Call next() after the last one.
+  [[nodiscard]] bool is_prepared() const { return statement_ != nullptr; }
+  [[nodiscard]] int parameters() const;
   void bind(int place, std::int64_t value);
   void bind(int place, Bytes value);
   void bind(int place, std::nullptr_t);
@@ -119,6 +127,8 @@ class Statement {
   template <class Integer>
   requires std::is_integral_v<Integer> || std::is_enum_v<Integer>
   void bind(int place, Integer value) { bind(place, static_cast<std::int64_t>(value)); }
+
+ private:
   bool copy(int column, std::uint8_t* out, std::size_t size) const;
   [[nodiscard]] bool fine() const;
 

@@ -60,6 +60,7 @@ Store::Store(std::unique_ptr<LogStore> log, std::string folder, const char* vfs,
   view_.incarnation = log_->incarnation();
   view_.full = log_->full();
   scarce_ = log_->scarce();
+  chores_at_ = Clock::now() + config_.flush_after;
   writer_ = std::thread{[this] { write_loop(); }};
   reader_ = std::thread{[this] { read_loop(); }};
 }
@@ -103,7 +104,7 @@ Result<void, Errc> Store::read(Read task) {
     const std::lock_guard lock{mutex_};
     if (view_.failed || stopping_) return Errc::closed;
     if (reads_.size() >= config_.reads_max) return Errc::would_block;
-    reads_.push_back(std::move(task));
+    reads_.push_back({std::move(task), answered_});
   }
   read_work_.notify_one();
   return {};
@@ -129,45 +130,68 @@ std::vector<Persist> Store::gather() {
   return group;
 }
 
+void Store::wait_for_work(std::unique_lock<std::mutex>& lock) {
+  const auto has_work = [this] {
+    return !waiting_.empty() || !faults_.empty() || lost_ || reader_waits_ || ending_;
+  };
+  if (chores_at_ && !view_.failed)
+    write_work_.wait_until(lock, *chores_at_, has_work);
+  else
+    write_work_.wait(lock, has_work);
+}
+
+void Store::do_chores(bool stops) {
+  const auto now = Clock::now();
+  // After a failure, the chores wait for their timer.
+  if (stops || (chores_at_ && *chores_at_ <= now) || (!failed_chores_ && log_->has_chores())) {
+    chores_at_.reset();
+    log_->idle();
+    failed_chores_ = !log_->is_flushed();
+    if (auto floors = log_->take_floors(); !floors.empty())
+      on_answer_(Persisted{PersistNumber{}, {}, std::move(floors), log_->due()});
+  }
+  if (stops) log_->checkpoint();
+  const auto due_in = [&](Clock::duration time) {
+    chores_at_ = std::min(chores_at_.value_or(now + time), now + time);
+  };
+  if (!log_->is_flushed() || log_->wants_mark_sync()) due_in(config_.flush_after);
+  // The operator may free space.
+  if (failed_chores_ || log_->scarce() || log_->may_shrink()) due_in(config_.retry_after);
+  if (!failed_chores_ && log_->has_chores()) due_in(std::chrono::milliseconds{1});
+}
+
 void Store::write_loop() {
   std::vector<Persisted> answers;
-  bool idle = false;  // nothing to be put in order since the last work
   std::unique_lock lock{mutex_};
   for (;;) {
-    const auto work = [this] { return !waiting_.empty() || !faults_.empty() || lost_ || ending_; };
-    if (idle && (scarce_ || log_->may_shrink()) && !view_.failed) {
-      write_work_.wait_for(lock, config_.retry_after, work);  // the operator may free space
-    } else if (idle) {
-      write_work_.wait(lock, work);
-    } else {
-      idle = !write_work_.wait_for(lock, config_.idle_after, work);
+    wait_for_work(lock);
+    if (std::exchange(reader_waits_, false)) {
+      lock.unlock();
+      const bool flushed = log_->flush();
+      lock.lock();
+      if (flushed) visible_ = answered_;
+      read_work_.notify_one();
     }
     const std::vector<Persist> group = gather();
     const auto faults = std::exchange(faults_, {});
-    const bool lost = std::exchange(lost_, false), stop = ending_ && group.empty();
+    const bool lost = std::exchange(lost_, false), stop = ending_ && waiting_.empty();
     lock.unlock();
 
     if (lost) log_->fence("data read from the store is corrupt");
     for (const auto& [stream, fault] : faults) log_->quarantine(stream, fault);
     for (const Persist& batch : group) note_slots(batch);
-    if (!group.empty()) {
-      idle = false;
-      if (commit(group, answers))
-        for (Persisted& answer : answers) on_answer_(std::move(answer));
-      if (log_->settle()) log_->shrink();
-    }
-    if (idle || stop) {
-      if (log_->idle()) idle = !log_->retaining();
-      if (auto floors = log_->take_floors(); !floors.empty())
-        on_answer_(Persisted{PersistNumber{}, {}, std::move(floors), log_->due()});
-    }
-    if (log_->wants_checkpoint() || (idle && log_->log_pages() > 0)) log_->checkpoint();
+    if (!group.empty() && commit(group, answers))
+      for (Persisted& answer : answers) on_answer_(std::move(answer));
+    log_->settle();
+    do_chores(stop);
 
     lock.lock();
     view_.counts = log_->counts();
     view_.full = log_->full();
     scarce_ = log_->scarce();
     view_.blocked = false;
+    if (log_->is_flushed() && std::exchange(visible_, answered_) != answered_ && !reads_.empty())
+      read_work_.notify_one();
     if (log_->fenced() && !view_.failed) {
       view_.failed = true;
       view_.why = log_->why();
@@ -179,9 +203,9 @@ void Store::write_loop() {
     if (view_.failed) {  // what waits is not answered
       waiting_.clear();
       waiting_bytes_ = 0;
-      idle = true;
+      read_work_.notify_one();
     }
-    if (ending_ && waiting_.empty() && faults_.empty()) return;
+    if (stop) return;
   }
 }
 
@@ -193,12 +217,15 @@ bool Store::commit(const std::vector<Persist>& group, std::vector<Persisted>& an
     std::unique_lock lock{mutex_};
     view_.blocked = true;
     view_.why = log_->why();
+    if (log_->is_flushed()) visible_ = answered_;
+    read_work_.notify_one();
     if (write_work_.wait_for(lock, config_.retry_after, [this] { return ending_; })) {
       log_->fence(view_.why);
       return false;
     }
   }
   const std::lock_guard lock{mutex_};
+  ++answered_;
   view_.commit_time.add(std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - start));
   return true;
 }
@@ -218,7 +245,17 @@ void Store::read_loop() {
   for (;;) {
     read_work_.wait(lock, [this] { return !reads_.empty() || stopping_; });
     if (reads_.empty()) return;
-    const Read task = std::move(reads_.front());
+    // A read sees all that was answered before it. If the flush finds no space, the writer retries.
+    const std::uint64_t needed = reads_.front().after;
+    if (visible_ < needed) {
+      reader_waits_ = true;
+      write_work_.notify_one();
+      read_work_.wait(lock, [&] {
+        return visible_ >= needed || view_.failed || (stopping_ && (!reader_waits_ || view_.blocked));
+      });
+    }
+    reader.set_available(visible_ >= needed);
+    const Read task = std::move(reads_.front().task);
     reads_.pop_front();
     lock.unlock();
     task(reader);

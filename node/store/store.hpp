@@ -28,10 +28,10 @@ namespace boato {
 using StoreAnswer = std::variant<Persisted, StoreFailed>;
 
 struct StoreConfig {
-  std::size_t commit_bytes_max = std::size_t{256} << 10;
+  std::size_t commit_bytes_max = std::size_t{1} << 20;
   std::size_t waiting_bytes_max = std::size_t{64} << 20;  // not yet committed; beyond it submit() refuses
   std::size_t reads_max = 256;                            // that wait
-  std::chrono::milliseconds idle_after{10};               // the mark is synced, and the log of SQLite emptied
+  std::chrono::milliseconds flush_after{1000};            // then SQLite has a commit, and the mark is synced
   std::chrono::milliseconds retry_after{500};  // a blocked commit, and the free space of a full store
 };
 
@@ -69,7 +69,11 @@ class Store {
  private:
   Store(std::unique_ptr<LogStore> log, std::string folder, const char* vfs, const StoreConfig& config,
         OnAnswer on_answer);
+  using Clock = std::chrono::steady_clock;
+
   void write_loop();
+  void wait_for_work(std::unique_lock<std::mutex>& lock);
+  void do_chores(bool stops);
   void read_loop();
   std::vector<Persist> gather();
   bool commit(const std::vector<Persist>& group, std::vector<Persisted>& answers);
@@ -81,22 +85,31 @@ class Store {
     std::size_t bytes = 0;
   };
 
+  struct WaitingRead {
+    Read task;
+    std::uint64_t after = 0;  // so many groups were answered before it
+  };
+
   const StoreConfig config_;
   const std::string folder_;
   const char* const vfs_;
   const OnAnswer on_answer_;
-  std::unique_ptr<LogStore> log_;  // the writer's
-  std::set<LogSlot> slots_;        // the writer's: who is told when it fails
+  std::unique_ptr<LogStore> log_;               // the writer's
+  std::set<LogSlot> slots_;                     // the writer's: who is told when it fails
+  std::optional<Clock::time_point> chores_at_;  // the writer's
+  bool failed_chores_ = false;                  // the writer's
 
   mutable std::mutex mutex_;
   std::condition_variable write_work_, read_work_;
   std::deque<Waiting> waiting_;  // guarded by mutex_, as all below
   std::size_t waiting_bytes_ = 0;
-  std::deque<Read> reads_;
+  std::deque<WaitingRead> reads_;
   std::vector<std::pair<RowId, Fault>> faults_;
-  bool lost_ = false;      // a reader says so
-  bool stopping_ = false;  // nothing new is taken
-  bool ending_ = false;    // the reader has ended, and the writer is to
+  std::uint64_t answered_ = 0, visible_ = 0;  // groups; the reader sees the visible ones
+  bool reader_waits_ = false;                 // for a flush
+  bool lost_ = false;                         // a reader says so
+  bool stopping_ = false;                     // nothing new is taken
+  bool ending_ = false;                       // the reader has ended, and the writer is to
   View view_;
   std::atomic<bool> scarce_{false};
   std::thread writer_, reader_;

@@ -42,8 +42,9 @@ IndexEntry take_entry(const Statement& from) {
   return entry;
 }
 
-Tables::Tables(Database& db)
-    : store_{db,
+Tables::Tables(Database& db, ChangeList* changes)
+    : changes_{changes},
+      store_{db,
              "SELECT incarnation, commits, arrivals, clock, logs, topics, streams, \"check\" FROM store "
              "WHERE id = 1"},
       logs_{db, "SELECT * FROM logs ORDER BY id"},
@@ -56,23 +57,6 @@ Tables::Tables(Database& db)
                "SELECT at, first, count, digest FROM events INDEXED BY by_stream WHERE stream = ?1 AND "
                "first > ?2 AND first <= ?3 ORDER BY first"},
       places_{db, "SELECT at FROM events INDEXED BY by_topic WHERE topic = ?1 AND state = 0"},
-      save_store_{db, "INSERT OR REPLACE INTO store VALUES(1, ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)"},
-      save_log_{db,
-                "INSERT OR REPLACE INTO logs VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, "
-                "?13, ?14, ?15)"},
-      save_topic_{db,
-                  "INSERT OR REPLACE INTO topics VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, "
-                  "?12, ?13)"},
-      save_stream_{db, "INSERT OR REPLACE INTO streams VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)"},
-      save_cursor_{db, "INSERT OR REPLACE INTO cursors VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)"},
-      save_last_{db, "INSERT OR REPLACE INTO last_values VALUES(?1, ?2, ?3, ?4, ?5)"},
-      save_fault_{db, "INSERT OR REPLACE INTO faults VALUES(?1, ?2, ?3, ?4)"},
-      drop_cursor_{db, "DELETE FROM cursors WHERE log = ?1 AND name = ?2"},
-      drop_fault_{db, "DELETE FROM faults WHERE stream = ?1 AND first = ?2"},
-      insert_{db, "INSERT INTO events VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14)"},
-      drop_event_{db, "DELETE FROM events WHERE at = ?1"},
-      save_state_{db, "UPDATE events SET state = ?2, \"check\" = ?3 WHERE at = ?1"},
-      expire_{db, "UPDATE events SET state = ?2, \"check\" = ?3, bytes = NULL, size = 0 WHERE at = ?1"},
       find_entry_{db,
                   "SELECT at, first, count, digest FROM events INDEXED BY by_stream WHERE stream = ?1 AND "
                   "first = ?2 AND count = ?3"},
@@ -94,7 +78,8 @@ Tables::Tables(Database& db)
       find_last_{db,
                  "SELECT topic, key, at, place, \"check\" FROM last_values WHERE topic = ?1 AND key = ?2"},
       is_last_{db, "SELECT 1 FROM last_values INDEXED BY by_place WHERE at = ?1 LIMIT 1"},
-      drop_last_{db, "DELETE FROM last_values WHERE at = ?1"} {}
+      has_events_{db, "SELECT 1 FROM events INDEXED BY by_stream WHERE stream = ?1 LIMIT 1"},
+      sizes_{db, "SELECT at, size FROM events INDEXED BY by_topic WHERE topic = ?1"} {}
 
 std::optional<StoreRow> Tables::load_store() {
   if (!store_.first()) return std::nullopt;
@@ -159,57 +144,69 @@ bool Tables::take_stream(StreamRow& row) const {
 }
 
 void Tables::save(const StoreRow& row) {
-  save_store_.run(store_format, row.incarnation, row.commits, row.arrivals, row.clock, row.logs, row.topics,
-                  row.streams, row.check());
+  changes_->add(Change::save_store, store_format, row.incarnation, row.commits, row.arrivals, row.clock,
+                row.logs, row.topics, row.streams, row.check());
 }
 
 void Tables::save(const LogRow& row) {
   const LogMeta& meta = row.meta;
-  save_log_.run(row.id, view(row.name.domain), row.name.generation, meta.cid, std::string_view{meta.config},
-                meta.promised.round, view(meta.promised.peer), meta.promised.incarnation.raw(),
-                meta.no_hold_le.round, view(meta.no_hold_le.peer), meta.no_hold_le.incarnation.raw(),
-                meta.snap_lsn, std::string_view{meta.snap_chain}, meta.applied, row.check());
+  changes_->add(Change::save_log, row.id, view(row.name.domain), row.name.generation, meta.cid,
+                std::string_view{meta.config}, meta.promised.round, view(meta.promised.peer),
+                meta.promised.incarnation.raw(), meta.no_hold_le.round, view(meta.no_hold_le.peer),
+                meta.no_hold_le.incarnation.raw(), meta.snap_lsn, std::string_view{meta.snap_chain},
+                meta.applied, row.check());
 }
 
 void Tables::save(const TopicRow& row) {
-  save_topic_.run(row.id, row.log, view(row.topic), row.retain.age.count(), row.retain.bytes,
-                  row.retain.events, row.rows, row.events, row.size, row.sum.a, row.sum.b, row.peak,
-                  row.check());
+  changes_->add(Change::save_topic, row.id, row.log, view(row.topic), row.retain.age.count(),
+                row.retain.bytes, row.retain.events, row.rows, row.events, row.size, row.sum.a, row.sum.b,
+                row.peak, row.check());
 }
 
 void Tables::save(const StreamRow& row) {
-  save_stream_.run(row.id, row.topic, view(row.publisher), row.incarnation.raw(), row.held.raw(),
-                   row.floor.raw(), row.rows, row.sum.a, row.sum.b, row.check());
+  changes_->add(Change::save_stream, row.id, row.topic, view(row.publisher), row.incarnation.raw(),
+                row.held.raw(), row.floor.raw(), row.rows, row.sum.a, row.sum.b, row.check());
 }
 
 void Tables::save(RowId log, const DurableCursor& cursor) {
-  save_cursor_.run(log, std::string_view{cursor.name}, view(cursor.topic), cursor.attach, view(cursor.owner),
-                   std::string_view{cursor.position}, cursor.expires_us, cursor_check(log, cursor));
+  changes_->add(Change::save_cursor, log, std::string_view{cursor.name}, view(cursor.topic), cursor.attach,
+                view(cursor.owner), std::string_view{cursor.position}, cursor.expires_us,
+                cursor_check(log, cursor));
 }
 
 void Tables::save(const LastValueRow& row) {
-  save_last_.run(row.topic, std::string_view{row.key}, row.at, row.index, row.check());
+  changes_->add(Change::save_last_value, row.topic, std::string_view{row.key}, row.at, row.index,
+                row.check());
 }
 
 void Tables::save(RowId stream, const Fault& fault) {
-  save_fault_.run(stream, fault.range.first.raw(), fault.range.last.raw(), fault.at);
+  changes_->add(Change::save_fault, stream, fault.range.first.raw(), fault.range.last.raw(), fault.at);
 }
 
-void Tables::drop_cursor(RowId log, std::string_view name) { drop_cursor_.run(log, name); }
-void Tables::drop_fault(RowId stream, SeqRange range) { drop_fault_.run(stream, range.first.raw()); }
-
-void Tables::insert(const EventRow& row, Bytes bytes) {
-  insert_.run(row.at, row.topic, row.stream, row.first.raw(), row.count, row.time, row.peak, row.stored,
-              row.expires, row.size, row.state, view(row.digest), row.check(), bytes);
+void Tables::drop_cursor(RowId log, std::string_view name) { changes_->add(Change::drop_cursor, log, name); }
+void Tables::drop_fault(RowId stream, SeqRange range) {
+  changes_->add(Change::drop_fault, stream, range.first.raw());
 }
 
-void Tables::drop_event(RowId at) { drop_event_.run(at); }
+template <class Payload>
+void Tables::insert_with(const EventRow& row, const Payload& payload) {
+  changes_->add(Change::insert_event, row.at, row.topic, row.stream, row.first.raw(), row.count, row.time,
+                row.peak, row.stored, row.expires, row.size, row.state, view(row.digest), row.check(),
+                payload);
+}
+
+void Tables::insert(const EventRow& row, Bytes bytes) { insert_with(row, bytes); }
+void Tables::insert(const EventRow& row, WalPosition bytes) { insert_with(row, bytes.location()); }
+
+void Tables::drop_event(RowId at) { changes_->add(Change::drop_event, at); }
 
 void Tables::save_state(const EventRow& row) {
-  (row.state == RowState::expired ? expire_ : save_state_).run(row.at, row.state, row.check());
+  changes_->add(row.state == RowState::expired ? Change::expire_event : Change::set_event_state, row.at,
+                row.state, row.check());
 }
 
 std::optional<IndexEntry> Tables::find_entry(RowId stream, SeqRange range) {
+  apply();
   if (!find_entry_.first(stream, range.first.raw(), range.count())) return std::nullopt;
   const IndexEntry entry = take_entry(find_entry_);
   find_entry_.end();
@@ -217,6 +214,7 @@ std::optional<IndexEntry> Tables::find_entry(RowId stream, SeqRange range) {
 }
 
 std::optional<Tables::Found> Tables::find(RowId at) {
+  apply();
   if (!find_.first(at)) return std::nullopt;
   Found found;
   found.good = take(find_, found.row) && found.row.at == at;
@@ -224,15 +222,16 @@ std::optional<Tables::Found> Tables::find(RowId at) {
   return found;
 }
 
-std::optional<std::vector<std::byte>> Tables::bytes(RowId at) {
-  if (!bytes_.first(at)) return std::nullopt;
-  const Bytes found = bytes_.blob(0);
-  std::vector<std::byte> copy(found.begin(), found.end());
+std::optional<std::vector<std::byte>> Tables::bytes(const EventRow& row, PayloadReader& payloads) {
+  apply();
+  if (!bytes_.first(row.at)) return std::nullopt;
+  auto found = payloads.read(bytes_, 0, row.size);
   bytes_.end();
-  return copy;
+  return found;
 }
 
 std::optional<RowId> Tables::oldest(RowId topic, RowState state, RowId from) {
+  apply();
   if (!oldest_.first(topic, state, from)) return std::nullopt;
   const RowId at = oldest_.u64(0);
   oldest_.end();
@@ -240,6 +239,7 @@ std::optional<RowId> Tables::oldest(RowId topic, RowState state, RowId from) {
 }
 
 std::optional<RowId> Tables::newest(RowId topic, RowId under) {
+  apply();
   if (!newest_.first(topic, under)) return std::nullopt;
   const RowId at = newest_.u64(0);
   newest_.end();
@@ -247,6 +247,7 @@ std::optional<RowId> Tables::newest(RowId topic, RowId under) {
 }
 
 std::optional<RowId> Tables::next_expired(std::uint64_t clock, std::size_t skip) {
+  apply();
   if (!next_expired_.first(clock, skip)) return std::nullopt;
   const RowId at = next_expired_.u64(0);
   next_expired_.end();
@@ -254,6 +255,7 @@ std::optional<RowId> Tables::next_expired(std::uint64_t clock, std::size_t skip)
 }
 
 std::optional<std::uint64_t> Tables::next_expiry() {
+  apply();
   if (!next_expiry_.first()) return std::nullopt;
   const std::uint64_t expires = next_expiry_.u64(0);
   next_expiry_.end();
@@ -261,6 +263,7 @@ std::optional<std::uint64_t> Tables::next_expiry() {
 }
 
 std::optional<LastValueRow> Tables::find_last_value(RowId topic, std::string_view key) {
+  apply();
   if (!find_last_.first(topic, key)) return std::nullopt;
   LastValueRow row;
   const bool good = take(find_last_, row);
@@ -269,11 +272,28 @@ std::optional<LastValueRow> Tables::find_last_value(RowId topic, std::string_vie
 }
 
 bool Tables::is_last_value(RowId at) {
+  apply();
   const bool found = is_last_.first(at);
   is_last_.end();
   return found;
 }
 
-void Tables::drop_last_values(RowId at) { drop_last_.run(at); }
+void Tables::drop_last_values(RowId at) { changes_->add(Change::drop_last_values, at); }
+
+bool Tables::has_events(RowId stream) {
+  apply();
+  const bool found = has_events_.first(stream);
+  has_events_.end();
+  return found;
+}
+
+std::vector<std::pair<RowId, std::uint64_t>> Tables::sizes(RowId topic) {
+  apply();
+  std::vector<std::pair<RowId, std::uint64_t>> all;
+  for (bool row = sizes_.first(topic); row; row = sizes_.next())
+    all.emplace_back(sizes_.u64(0), sizes_.u64(1));
+  sizes_.end();
+  return all;
+}
 
 }  // namespace boato

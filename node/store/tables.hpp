@@ -2,6 +2,8 @@
 // Rows to and from the database, each with its check. Knows columns, and no rule of what may be in them.
 #pragma once
 
+#include "node/store/change_list.hpp"
+#include "node/store/payload_reader.hpp"
 #include "node/store/rows.hpp"
 #include "node/store/sqlite.hpp"
 
@@ -37,7 +39,8 @@ struct IndexEntry {
 class Tables {
  public:
   Tables() = default;
-  explicit Tables(Database& db);
+  // Only the writer has `changes`. Its queries apply them first.
+  explicit Tables(Database& db, ChangeList* changes = nullptr);
 
   // Loading; `each` is called once per row, with whether it checks.
   [[nodiscard]] std::optional<StoreRow> load_store();  // none: there is no such row, or it does not check
@@ -95,6 +98,7 @@ class Tables {
   // Entries of one stream with after < first <= upto, by rising number.
   template <class Each>
   void each_entry(RowId stream, Seq after, Seq upto, Each&& each) {
+    apply();
     for (bool row = entries_.first(stream, after.raw(), upto.raw()); row; row = entries_.next())
       each(take_entry(entries_));
     entries_.end();
@@ -117,6 +121,7 @@ class Tables {
   void drop_fault(RowId stream, SeqRange range);
 
   void insert(const EventRow& row, Bytes bytes);
+  void insert(const EventRow& row, WalPosition bytes);
   void drop_event(RowId at);
   void save_state(const EventRow& row);  // of a row whose state has changed; an expired one loses its bytes
   // The entry of exactly these numbers.
@@ -127,7 +132,7 @@ class Tables {
     bool good = false;
   };
   [[nodiscard]] std::optional<Found> find(RowId at);
-  [[nodiscard]] std::optional<std::vector<std::byte>> bytes(RowId at);
+  [[nodiscard]] std::optional<std::vector<std::byte>> bytes(const EventRow& row, PayloadReader& payloads);
   // Place of the oldest row of a topic in this state, from `at` on.
   [[nodiscard]] std::optional<RowId> oldest(RowId topic, RowState state, RowId from);
   // The newest held row of a topic under a place.
@@ -141,16 +146,25 @@ class Tables {
   [[nodiscard]] bool is_last_value(RowId at);
   void drop_last_values(RowId at);
 
+  [[nodiscard]] bool has_events(RowId stream);
+  // The place and size of each row of a topic.
+  [[nodiscard]] std::vector<std::pair<RowId, std::uint64_t>> sizes(RowId topic);
+
  private:
+  void apply() {
+    if (changes_ != nullptr) changes_->apply();
+  }
+  template <class Payload>
+  void insert_with(const EventRow& row, const Payload& payload);
   bool take_log(LogRow& row) const;
   bool take_cursor(DurableCursor& cursor) const;
   bool take_topic(TopicRow& row) const;
   bool take_stream(StreamRow& row) const;
 
-  Statement store_, logs_, topics_, streams_, faults_, cursors_, last_values_, entries_, places_;
-  Statement save_store_, save_log_, save_topic_, save_stream_, save_cursor_, save_last_, save_fault_;
-  Statement drop_cursor_, drop_fault_, insert_, drop_event_, save_state_, expire_, find_entry_, find_;
-  Statement bytes_, oldest_, newest_, next_expired_, next_expiry_, find_last_, is_last_, drop_last_;
+  ChangeList* changes_ = nullptr;
+  Statement store_, logs_, topics_, streams_, faults_, cursors_, last_values_, entries_, places_, find_entry_,
+      find_;
+  Statement bytes_, oldest_, newest_, next_expired_, next_expiry_, find_last_, is_last_, has_events_, sizes_;
 };
 
 }  // namespace boato

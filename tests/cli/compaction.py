@@ -34,7 +34,7 @@ def history(node, topic, *args):
 
 def stored_bytes(node):
     with sqlite3.connect(f"file:{node.lab.path(node.name)}/store/events.db?mode=ro", uri=True) as store:
-        return store.execute("SELECT total(length(bytes)) FROM events").fetchone()[0]
+        return store.execute("SELECT total(size) FROM events WHERE length(bytes) > 0").fetchone()[0]
 
 
 class Compaction(LabTest):

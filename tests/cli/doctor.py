@@ -56,9 +56,7 @@ class Doctor(LabTest):
 
     def test_a_flipped_bit_is_named_with_what_to_do(self):
         folder = self.data(1)
-        path = os.path.join(folder, "store", "events.db")
-        open(path + "-wal", "wb").close()  # all of it is in the database
-        self.flip(path, 400_000)  # most of the file is payload
+        self.flip(os.path.join(folder, "store", "events.log-1"), 400_000)  # most of the file is payload
         self.checks(folder, 7)
         result = self.lab.run("doctor", folder, "-q")
         self.assertRegex(result.text, r"(?m)^wrong store ")
@@ -72,7 +70,7 @@ class Doctor(LabTest):
         self.checks(folder, 0)
         before = self.end["store"]
         os.remove(os.path.join(folder, "store", "events.mark"))
-        self.flip(path, 400_000)
+        self.flip(os.path.join(folder, "store", "events.log-1"), 400_000)
         self.checks(folder, 7)
         (said,) = self.lab.run("doctor", folder, "--rescue", "--json").objects()
         self.assertGreaterEqual(said["bad"] + said["unreadable"], 1)

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Slow, dead and absent readers get their events or a gap, queues keep what they were given, and disks are freed."""
+import contextlib
+import glob
 import os
 import pathlib
 import shutil
@@ -14,6 +16,14 @@ from harness.environment import clock_variables
 DISK = ("--durability", "disk")
 SMALL_CACHE = ("--set", "limits.cache_bytes_max=8MiB")
 COUNT = 400
+
+
+def event_file_bytes(store):
+    total = 0
+    for path in (os.path.join(store, "events.db"), *glob.glob(os.path.join(store, "events.log-*"))):
+        with contextlib.suppress(FileNotFoundError):
+            total += os.path.getsize(path)
+    return total
 
 
 def large_events():
@@ -254,8 +264,7 @@ class DiskSpace(LabTest):
         await_links(nodes)
 
         def sizes():
-            return [os.path.getsize(path) for node in nodes
-                    for path in pathlib.Path(self.lab.path(node.name)).glob("store/*.db")]
+            return [event_file_bytes(self.lab.path(f"{node.name}/store")) for node in nodes]
         steps = ((("topic", "create", "t", *DISK, "--order", "total"), ("pub", "t"), ("topic", "rm", "t")),
                  (("queue", "create", "q", "--durable"), ("queue", "put", "q"), ("queue", "rm", "q")),
                  (("topic", "create", "r", *DISK), ("pub", "r"), ("topic", "update", "r", "--retain", "1")))

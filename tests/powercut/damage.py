@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What befalls the disk of one replica, and how its operator gets it back: by what the program says."""
+import glob
 import os
 import shutil
 import subprocess
@@ -12,6 +13,7 @@ FOLDER = os.path.dirname(os.path.abspath(__file__))
 
 def files(folder):
     found = [os.path.join(folder, "store", name) for name in ("events.db", "events.db-wal", "events.mark")]
+    found += sorted(glob.glob(os.path.join(folder, "store", "events.log-*")))
     return [path for path in found if os.path.exists(path) and os.path.getsize(path) > 0]
 
 

@@ -53,6 +53,7 @@ TEST(Check, AStoreBehindItsMarkIsWrong) {
   ASSERT_TRUE(lab.keep(lab.append({1, 4, 3})));
   lab.crash();
   lab.disk.truncate(lab.file("events.db-wal"), 0);
+  lab.disk.truncate(lab.segments().back(), 0);
 
   StoreFacts facts;
   EXPECT_THAT(check(lab, facts),

@@ -14,6 +14,9 @@ using ::testing::IsEmpty;
 void fill(Lab& lab, Model& model, std::uint64_t commits) {
   for (std::uint64_t i = 0; i < commits; ++i) {
     ASSERT_TRUE(model.work(lab));
+    if (model.rng.chance(0.2)) {
+      ASSERT_TRUE(lab.store->idle());
+    }
     if (model.rng.chance(0.1)) {
       ASSERT_TRUE(lab.store->checkpoint());
     }
@@ -78,9 +81,11 @@ void look_again(Lab& lab, Model& model) {
   if (!::testing::Test::HasFatalFailure()) repair_and_judge(lab, model, read);
 }
 
-const char* some_file(Rng& rng) {
-  const std::uint64_t n = rng.below(8);
-  return n < 4 ? "events.db" : n < 7 ? "events.db-wal" : "events.mark";
+std::string some_file(Lab& lab, Rng& rng) {
+  const std::uint64_t n = rng.below(12);
+  if (const auto segments = lab.segments(); n >= 8 && !segments.empty())
+    return segments[rng.below(segments.size())];
+  return lab.file(n < 4 ? "events.db" : n < 7 ? "events.db-wal" : "events.mark");
 }
 
 TEST(Damage, FlippedBitsAreFoundNamedAndMended) {
@@ -90,7 +95,7 @@ TEST(Damage, FlippedBitsAreFoundNamedAndMended) {
     Model model{seed};
     fill(lab, model, 5 + model.rng.below(40));
     if (model.rng.chance(0.5)) lab.crash();
-    const std::string file = lab.file(some_file(model.rng));
+    const std::string file = some_file(lab, model.rng);
     const std::uint64_t size = lab.disk.size(file);
     lab.store.reset();
     if (size == 0) return;
@@ -106,7 +111,7 @@ TEST(Damage, AFileThatLostItsEndIsNoShorterLog) {
     Model model{seed};
     fill(lab, model, 5 + model.rng.below(40));
     if (model.rng.chance(0.5)) lab.crash();
-    const std::string file = lab.file(some_file(model.rng));
+    const std::string file = some_file(lab, model.rng);
     lab.store.reset();
     lab.disk.truncate(file, model.rng.below(lab.disk.size(file) + 1));
     look_again(lab, model);
@@ -244,6 +249,7 @@ TEST(Damage, AStoreBehindItsMarkOrWithoutItIsRefused) {
   ASSERT_TRUE(lab.keep(lab.append({1, 4, 3})));
   lab.crash();
   lab.disk.truncate(lab.file("events.db-wal"), 0);
+  lab.disk.truncate(lab.segments().back(), 0);
   const auto behind = lab.open();
   ASSERT_FALSE(behind);
   EXPECT_EQ(behind.error().code, Errc::conflict);

@@ -54,7 +54,7 @@ TEST(FullDisk, AWriteThatFindsNoRoomIsTakenBackAndPromisesGoIntoTheReserve) {
   ASSERT_TRUE(lab.keep(lab.append({1, 1, 1})));
   lab.disk.set_capacity(lab.disk.used());
 
-  const LogMeta meta{1, "c", {2, {}, {}}, {}, 0, "", 0};
+  const LogMeta meta{1, std::string(200'000, 'c'), {2, {}, {}}, {}, 0, "", 0};  // more than the log has ready
   ASSERT_TRUE(lab.keep(lab.append({1, 2, 1}), SaveMeta{slot, meta})) << lab.store->why();
   EXPECT_THAT(lab.refusals(), ElementsAre(Refusal::disk_full));
   EXPECT_EQ(lab.store->counts().full, 1U);
@@ -112,12 +112,13 @@ TEST(FullDisk, AtAnyTimeLosesNothingThatWasAcknowledged) {
         if (kept && model.rng.chance(0.3)) kept = lab.store->checkpoint();
       }
       // Without room even for promises the commit fails, and what was asked is open.
-      if (!kept || model.rng.chance(0.3)) {
+      if (!kept || !lab.store->is_flushed() || model.rng.chance(0.3)) {
         lab.store.reset();
         lab.disk.heal();
         lab.start();
         if (HasFatalFailure()) return;
       }
+      ASSERT_TRUE(lab.store->flush());
       LogReader reader = lab.reader();
       model.judge(read_all(reader));
       if (HasFatalFailure()) return;

@@ -53,10 +53,12 @@ inline std::ostream& operator<<(std::ostream& out, const Piece& p) {
 struct Lab {
   FaultDisk disk;
   SlabPool pool{};
-  LogStoreOptions options{
-      "/d", disk.vfs(), 1, {.free_min = 0, .used_max_percent = 100, .reserve = 64 * 1024}, [] {
-        return Space{};
-      }};
+  LogStoreOptions options{"/d",
+                          disk.vfs(),
+                          1,
+                          {.free_min = 0, .used_max_percent = 100, .reserve = 64 * 1024},
+                          [] { return Space{}; },
+                          {24 * 1024}};
   std::unique_ptr<LogStore> store{};
   Time now{};
   std::uint64_t number = 0;
@@ -82,8 +84,16 @@ struct Lab {
     ASSERT_TRUE(opened) << opened.error().detail;
     ASSERT_TRUE(keep(OpenLog{slot, test_log}, KeepTopic{slot, test_topic, retain}));
   }
+  // Commits, and lets readers see it.
   template <class... Ops>
   bool keep(Ops... ops) {
+    if (!log(std::move(ops)...)) return false;
+    store->flush();
+    return true;
+  }
+  // Only the write-ahead log has this commit.
+  template <class... Ops>
+  bool log(Ops... ops) {
     Persist batch{PersistNumber{++number}, now, {}};
     (batch.ops.push_back(std::move(ops)), ...);
     return store->commit(std::span{&batch, 1}, answers);
@@ -104,6 +114,21 @@ struct Lab {
     const auto again = open();
     EXPECT_TRUE(again);
     return store->book().store.commits;
+  }
+  // The segments of the write-ahead log that exist, oldest first.
+  std::vector<std::string> segments() {
+    std::vector<std::string> files;
+    for (std::uint64_t segment = 1; segment < 1000; ++segment)
+      if (const std::string path = WalFolder{options.folder}.file(segment); disk.size(path) > 0)
+        files.push_back(path);
+    return files;
+  }
+  // The power goes, and the database loses all that came after its last checkpoint.
+  void lose_unsynced_database() {
+    Rng rng{1};
+    disk.cut(rng);
+    store.reset();
+    disk.truncate(file("events.db-wal"), 0);
   }
   LogReader reader() { return LogReader{options.folder, disk.vfs()}; }
   std::string file(const char* name) { return options.folder + "/" + name; }

@@ -53,21 +53,35 @@ void play(std::uint64_t seed) {
   }
 }
 
-TEST(PowerCut, TheMarkIsAtMostTwoCommitsBehindTheAnswers) {
-  for (std::uint64_t seed = 0; seed < 40; ++seed) {
+// The mark is not synced with each commit. A later record shows the damage instead.
+TEST(PowerCut, DamageToAnyCommitButTheLastIsNoticedWithoutTheMark) {
+  for (std::uint64_t damaged = 1; damaged < 6; ++damaged) {
     Lab lab;
-    Model model{seed};
-    Rng dice{seed};
     lab.start();
-    for (std::uint64_t i = 0; i < seed % 8; ++i) ASSERT_TRUE(model.work(lab));
-    const std::uint64_t commits = 1 + lab.store->counts().commits;
-    lab.disk.cut(dice);
-    lab.store.reset();
-    lab.disk.heal();
-    const auto mark = MarkFile{lab.file("events.mark"), lab.disk.vfs()}.read();
-    ASSERT_TRUE(mark) << seed;
-    EXPECT_GE(mark->commit + 2, commits) << seed;
+    ASSERT_TRUE(lab.store->checkpoint());
+    for (std::uint64_t i = 1; i <= 6; ++i) ASSERT_TRUE(lab.log(lab.append({1, i, 1})));
+    lab.lose_unsynced_database();
+    lab.disk.remove(lab.file("events.mark"));
+    ASSERT_TRUE(MarkFile(lab.file("events.mark"), lab.disk.vfs()).write({1, 1, 0}));
+    const std::string segment = lab.segments().back();
+    std::uint64_t at = 0;
+    while (!lab.disk.holds(segment, at, content(1, damaged, 1))) ASSERT_LT(++at, lab.disk.size(segment));
+    lab.disk.flip(segment, 8 * at);
+
+    const auto opened = lab.open();
+    ASSERT_FALSE(opened) << damaged;
+    EXPECT_THAT(opened.error().detail, ::testing::HasSubstr("is damaged in its write-ahead log"));
   }
+}
+
+TEST(PowerCut, AnIdleStoreHasSyncedItsMark) {
+  Lab lab;
+  Model model{1};
+  lab.start();
+  for (int i = 0; i < 8; ++i) ASSERT_TRUE(model.work(lab));
+  const std::uint64_t commits = lab.store->book().store.commits;
+  lab.crash();
+  EXPECT_GE(MarkFile(lab.file("events.mark"), lab.disk.vfs()).read().value_or(MarkSlot{}).commit, commits);
 }
 
 TEST(PowerCut, WhatWasAcknowledgedIsThereAndNothingIsWrongOrTwice) { for_seeds(60, play); }

@@ -37,6 +37,16 @@ void publish(boato::Topic& topic, std::uint64_t events) {
   }
 }
 
+std::uintmax_t store_bytes(const std::filesystem::path& folder) {
+  std::uintmax_t sum = 0;
+  for (const auto& file : std::filesystem::directory_iterator{folder / "store"}) {
+    std::error_code deleted;
+    const std::uintmax_t size = file.file_size(deleted);
+    if (!deleted && file.path().extension() != ".reserve") sum += size;
+  }
+  return sum;
+}
+
 void measure(const std::filesystem::path& folder, std::uint64_t events) {
   boato::Peer peer = checked(boato::Peer::start({.data_dir = folder}));
   boato::Topic topic = checked(peer.topic("log", boato::Contract{.order = boato::Order::total,
@@ -48,8 +58,8 @@ void measure(const std::filesystem::path& folder, std::uint64_t events) {
     // NOLINTNEXTLINE(cppcoreguidelines-pro-type-union-access): the C library declares this field in a union
     const long peak_kib = usage.ru_maxrss;
     std::cout << step << ": " << std::chrono::duration<double>(Clock::now() - began).count()
-              << " s, peak RSS " << peak_kib / 1024 << " MiB, file "
-              << (std::filesystem::file_size(folder / "store/events.db") >> 20U) << " MiB\n"
+              << " s, peak RSS " << peak_kib / 1024 << " MiB, files " << (store_bytes(folder) >> 20U)
+              << " MiB\n"
               << std::flush;
     began = Clock::now();
   };
