@@ -25,7 +25,7 @@ CREATE = {
 CURSORS = {"orders": 7, "ledger": 5}  # the cursor "billing" has read so many events
 
 
-def fill(place, hosts):
+def fill(place, hosts, release):
     first = hosts[0]
     for name, options in CREATE.items():
         first.call("topic", "create", name, *options)
@@ -38,6 +38,8 @@ def fill(place, hosts):
         first.pub("prices", f"price {number}", "--receipt", "all", "-k", f"item{number % 4}")
     batch = "".join(f"bulk {number}\n" for number in range(50)).encode()
     first.call("pub", "orders", "--lines", "--receipt", "all", stdin=batch)
+    if release not in ("0.1.0", "0.2.0"):  # a large batch stays in the write-ahead log
+        first.pub("orders", "large " * 1000, "--receipt", "all")
     first.call("topic", "export", "orders", place.path("orders.export"))
     read = {}
     for name, count in CURSORS.items():
@@ -76,7 +78,7 @@ def main(release):
         hosts = [first] + [Host(place, name, disk=True, join=first) for name in "bc"]
         for host in hosts:
             host.await_peers(2)
-        expected = fill(place, hosts)
+        expected = fill(place, hosts, release)
         if release != "0.1.0":
             expected["jobs"] = fill_queue(first)
         hosts[2].kill()  # one folder is left as after a crash

@@ -110,5 +110,9 @@ class StoredBySecondRelease(Stored):
         self.assertEqual([item["payload"] for item in taken if item["t"] == "event"], jobs)
 
 
+class StoredInFormat2(StoredBySecondRelease):
+    release = "0.3.0"
+
+
 if __name__ == "__main__":
     main()
