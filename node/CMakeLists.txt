@@ -57,6 +57,7 @@ set(host_sources
   host/base/durable_files.cpp
   host/base/loop_lender.cpp
   host/base/pending_calls.cpp
+  host/base/stand_in.cpp
   host/config/admission.cpp
   host/config/identity_file.cpp
   host/config/key_print.cpp

@@ -228,6 +228,7 @@ if(BOATO_BUILD_TESTS)
     host/loop_test.cpp
     host/messaging_test.cpp
     host/nodes_test.cpp
+    host/on_loop_test.cpp
     host/order_test.cpp
     host/ordered_test.cpp
     host/outbox_signing_test.cpp

@@ -97,6 +97,11 @@ struct SubscribeOptions {
   // goes to one of them until it is committed, and the events of a key go one at a time, in order. The group
   // collects events while it has no member. `from` counts only when the group is new.
   std::string group{};
+  // The handler runs on the peer's loop thread, which saves a thread switch for each event. It may then run
+  // at the same time as the peer's other handlers. If it takes longer than 10 ms, another thread continues
+  // the peer's work, so it may call whatever a handler may. Peer::close waits until it has returned. Needs a
+  // handler, and no group.
+  bool on_loop = false;
 };
 
 // A handle: destruction cancels. It may outlive its Peer.

@@ -365,7 +365,11 @@ void Host::run() {
     return phase_ != Phase::ended;
   };
   // An executor is the application's code. It may need a lock that the publishing thread holds.
-  common_->loop.run(loop_->native(), loop_->native_wake(), turns, !common_->delivery->has_executor());
+  DeliveryThread& delivery = *common_->delivery;
+  common_->loop.run(loop_->native(), loop_->native_wake(), turns,
+                    {[&] { return delivery.has_loop_handlers(); }, [&] { delivery.run_loop_handlers(); }},
+                    !delivery.has_executor());
+  delivery.end_loop_handlers();
   end();
 }
 

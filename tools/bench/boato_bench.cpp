@@ -19,6 +19,7 @@ namespace {
 constexpr const char* usage =
     "boato-bench: throughput and latency between processes on this machine\n\n"
     "  boato-bench pub [options]       one publisher to one subscriber, at the maximum rate\n"
+    "  boato-bench on-loop [options]   the same with the handler on the loop thread\n"
     "  boato-bench fanout [options]    one publisher to 8 subscribers\n"
     "  boato-bench latency [options]   latency at 10,000 events/s\n"
     "  boato-bench relay [options]     pub over a direct link and through a relay, five times; the median "
@@ -30,20 +31,20 @@ constexpr const char* usage =
     "  boato-bench fanout --subscribers 4 --seconds 5\n";
 
 // `relayed`: publisher and subscribers accept no connections, and join through a third peer.
-bench::System boato_system(bool relayed = false) {
+bench::System boato_system(bool relayed = false, bool on_loop = false) {
   boato::Options common;
   if (relayed) common.listen.clear();
   bench::System system;
   system.name = relayed ? "boato relayed" : "boato";
-  system.subscribe = [common](const std::string& address, bench::Sink& sink,
-                              const std::function<void()>& ready) {
+  system.subscribe = [common, on_loop](const std::string& address, bench::Sink& sink,
+                                       const std::function<void()>& ready) {
     boato::Options options = common;
     options.join = {address};
     // They stay until the process ends: others may get their last events through this peer.
     static auto peer = boato::Peer::start(options);
     static std::atomic<bool> told = false, done = false;
     if (!peer || !peer->ready(std::chrono::seconds{20})) return;
-    static auto sub = peer->subscribe("bench/+", {}, [&](const boato::Item& item) {
+    static auto sub = peer->subscribe("bench/+", {.on_loop = on_loop}, [&](const boato::Item& item) {
       if (const auto* event = std::get_if<boato::Event>(&item)) {
         if (sink.take(event->payload())) done = true;
       } else if (const auto* status = std::get_if<boato::Status>(&item)) {
@@ -89,8 +90,8 @@ bench::System boato_system(bool relayed = false) {
   return system;
 }
 
-int run(const bench::Work& work, bool json) {
-  const bench::Outcome outcome = bench::run(boato_system(), work);
+int run(const bench::Work& work, bool json, bool on_loop = false) {
+  const bench::Outcome outcome = bench::run(boato_system(false, on_loop), work);
   bench::print(outcome, json);
   return outcome.complete ? 0 : 7;
 }
@@ -125,6 +126,7 @@ int main(int argc, char** argv) {
   if (command.empty() || !bench::parse(argc, argv, 2, arguments)) return std::fputs(usage, stderr), 2;
   if (command == "pub" || command == "fanout" || command == "latency")
     return run(arguments.work, arguments.json);
+  if (command == "on-loop") return run(arguments.work, arguments.json, true);
   if (command == "receipt") return bench::compare_disk_receipts(arguments.work, arguments.json);
   if (command == "relay") return compare_relayed(arguments.work, arguments.json);
   if (command == "table") {

@@ -127,6 +127,8 @@ ApiCall<Subscription> subscribe_call(PeerCommon& peer, std::string pattern, Subs
             "must be the whole last level"};
   if (const auto distinct = check_no_lookalike(peer.host->core(), pattern); !distinct)
     co_return distinct.error();
+  if (options.on_loop && (!handler || !options.group.empty()))
+    co_return Error{Errc::not_allowed, "on_loop needs a subscription with a handler and without a group"};
   if (!options.group.empty())
     co_return co_await join_consumer_group(peer, pattern, options, std::move(handler));
   std::optional<EventFilter> filter;

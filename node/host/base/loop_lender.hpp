@@ -18,14 +18,20 @@ namespace boato {
 class LoopLender {
  public:
   using Turn = std::function<bool()>;  // false: the loop ends
+  // The application's code that the loop thread runs between turns. It does not hold the loop meanwhile.
+  struct Handlers {
+    std::function<bool()> due;  // any thread
+    std::function<void()> run;
+  };
 
   // Calls `turn` after each round of callbacks. `wake` belongs to the loop. `lend`: borrow() may succeed.
-  void run(uv_loop_t& loop, uv_async_t& wake, Turn turn, bool lend);
+  void run(uv_loop_t& loop, uv_async_t& wake, Turn turn, Handlers handlers, bool lend);
   // Any thread. Does one turn. False: the loop is busy or has ended, and nothing was done.
   [[nodiscard]] bool borrow();
 
  private:
   [[nodiscard]] std::uint64_t next_wake_ms() const;
+  void stand_in();
 
   std::atomic<bool> idle_{false};
   std::atomic<pid_t> process_{0};
@@ -33,6 +39,8 @@ class LoopLender {
   uv_loop_t* loop_ = nullptr;
   uv_async_t* wake_ = nullptr;
   Turn turn_;
+  Handlers handlers_;
+  bool stood_in_ = false;
   std::uint64_t wakes_at_ms_ = 0;
 };
 

@@ -99,20 +99,43 @@ void DeliveryThread::post_log(Task line) {
 
 void DeliveryThread::schedule(std::span<const std::shared_ptr<SubscriptionState>> subscriptions) {
   if (subscriptions.empty()) return;
-  if (executor_) {
-    for (const auto& subscription : subscriptions) {
-      executor_([self = shared_from_this(), subscription] {
-        while (self->deliver(*subscription)) {
-        }
-      });
-    }
-    return;
-  }
+  std::vector<std::shared_ptr<SubscriptionState>> for_executor;
   std::unique_lock lock{mutex_};
-  if (has_ended_) return;
-  ready_.insert(ready_.end(), subscriptions.begin(), subscriptions.end());
+  for (const auto& subscription : subscriptions) {
+    if (subscription->options().on_loop && !loop_has_ended_)
+      ready_on_loop_.push_back(subscription);
+    else if (executor_)
+      for_executor.push_back(subscription);
+    else if (!has_ended_)
+      ready_.push_back(subscription);
+  }
+  has_loop_handlers_ = !ready_on_loop_.empty();
+  const bool has_work = !ready_.empty();
   lock.unlock();  // the woken thread would block on it
-  work_.notify_one();
+  if (has_work) work_.notify_one();
+  for (const auto& subscription : for_executor) {
+    executor_([self = shared_from_this(), subscription] {
+      while (self->deliver(*subscription)) {
+      }
+    });
+  }
+}
+
+void DeliveryThread::run_loop_handlers() {
+  std::unique_lock lock{mutex_};
+  auto ready = std::exchange(ready_on_loop_, {});
+  has_loop_handlers_ = false;
+  lock.unlock();
+  std::erase_if(ready, [this](const auto& subscription) { return !deliver(*subscription); });
+  schedule(ready);
+}
+
+void DeliveryThread::end_loop_handlers() {
+  std::unique_lock lock{mutex_};
+  loop_has_ended_ = true;
+  const auto ready = std::exchange(ready_on_loop_, {});
+  lock.unlock();
+  schedule(ready);
 }
 
 void DeliveryThread::run() {

@@ -5,6 +5,7 @@
 // peer's subscriptions; at the end such a thread is left behind.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <deque>
@@ -36,6 +37,11 @@ class DeliveryThread : public std::enable_shared_from_this<DeliveryThread> {
   void post_log(Task line);
   void schedule(std::span<const std::shared_ptr<SubscriptionState>> subscriptions);
 
+  // The loop thread runs the subscriptions with SubscribeOptions::on_loop, until it leaves them to this one.
+  [[nodiscard]] bool has_loop_handlers() const { return has_loop_handlers_; }
+  void run_loop_handlers();
+  void end_loop_handlers();
+
   [[nodiscard]] bool has_executor() const { return static_cast<bool>(executor_); }
   // Whether the calling thread is in a handler or callback of this peer.
   [[nodiscard]] bool in_own_handler() const;
@@ -53,7 +59,9 @@ class DeliveryThread : public std::enable_shared_from_this<DeliveryThread> {
   std::vector<Task> tasks_;  // guarded by mutex_, as all below
   std::deque<Task> completions_;
   std::vector<Task> log_;
-  std::vector<std::shared_ptr<SubscriptionState>> ready_;
+  std::vector<std::shared_ptr<SubscriptionState>> ready_, ready_on_loop_;
+  std::atomic<bool> has_loop_handlers_{false};
+  bool loop_has_ended_ = false;
   bool started_ = false, stopping_ = false, has_ended_ = false;
   std::chrono::steady_clock::time_point give_up_{};
 };
