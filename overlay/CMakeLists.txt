@@ -265,6 +265,7 @@ target_sources(boato PRIVATE
   core/replicas/replica_placer.cpp
   core/replicas/replica_storage.cpp
   core/streams/anti_entropy.cpp
+  core/streams/cache_trimmer.cpp
   core/streams/stream_ends.cpp
   core/streams/stream_refusals.cpp
   core/streams/stream_retirer.cpp

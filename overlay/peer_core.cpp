@@ -551,6 +551,9 @@ LocalReplicas& PeerCore::local_replicas() { return step()->local_replicas; }
 bool PeerCore::memory_lacks_room() const { return parts().storage.memory().lacks_room(); }
 const Self& PeerCore::self() const { return parts().peer.self; }
 const LinkTable& PeerCore::links() const { return parts().peer.links; }
+void PeerCore::set_lag_test(std::function<bool(TopicTag)> lags) {
+  step()->router.cache_trimmer().set_lag_test(std::move(lags));
+}
 VitalSigns PeerCore::signs() const { return vital_signs(parts().topics); }
 const Membership& PeerCore::membership() const { return parts().peer.membership; }
 const Directory& PeerCore::directory() const { return parts().peer.directory; }

@@ -314,6 +314,8 @@ class PeerCore {
   // The relays of a link, nearest first. Empty if the link is direct.
   [[nodiscard]] std::vector<PeerId> relays_of(LinkId link) const;
   [[nodiscard]] RelayLoad relay_load() const;
+  // The cache keeps the events of a topic while this says that a local subscription lags.
+  void set_lag_test(std::function<bool(TopicTag)> lags);
   [[nodiscard]] VitalSigns signs() const;
   [[nodiscard]] const Membership& membership() const;
   [[nodiscard]] const Directory& directory() const;

@@ -197,6 +197,7 @@ if(BOATO_BUILD_TESTS)
     core/absence_test.cpp
     core/access_test.cpp
     core/amendments_test.cpp
+    core/cache_trimming_test.cpp
     core/checkpoint_test.cpp
     core/fleet_test.cpp
     core/genesis_test.cpp

@@ -188,6 +188,14 @@ void EventCache::drop(CacheId id) {
   trim();
 }
 
+void EventCache::drop_needless(TopicSlot topic, StreamIndex stream, Seq upto) {
+  const Shelf* shelf = shelf_of(topic, stream);
+  while (shelf && bytes_ > config_.spare_bytes && shelf->numbers.size() > 1 &&
+         at(shelf->numbers[0]).last <= upto)
+    remove(shelf->numbers[0]);
+  trim();
+}
+
 void EventCache::forget(TopicSlot topic, StreamIndex stream) {
   if (!shelf_of(topic, stream)) return;
   Shelf& shelf = topics_[topic.raw()].shelves[stream.raw()];

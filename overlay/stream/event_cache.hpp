@@ -25,7 +25,9 @@ namespace boato {
 struct EventCacheConfig {
   Duration age_max = std::chrono::seconds{60};
   std::size_t bytes_max = std::size_t{64} << 20;
-  std::size_t batches_max = 262'144;  // x 80 B = 20 MiB of our own beside the bytes
+  std::size_t batches_max = 262'144;                  // x 80 B = 20 MiB of our own beside the bytes
+  std::size_t spare_bytes = std::size_t{2} << 20;     // up to this size, it also keeps what every member has
+  std::size_t report_bytes = std::size_t{512} << 10;  // between two reports of a member's progress
 };
 
 // A cached batch, never reused: a stale one finds nothing.
@@ -108,6 +110,10 @@ class EventCache {
   // After its signature was checked: it holds (no effect on one that is gone), or it does not.
   void upgrade(CacheId id);
   void drop(CacheId id);
+
+  // Drops the oldest batches of the stream up to this number, while the cache exceeds spare_bytes. The newest
+  // one stays, because start positions are judged by its time.
+  void drop_needless(TopicSlot topic, StreamIndex stream, Seq upto);
 
   void forget(TopicSlot topic);
   void forget(TopicSlot topic, StreamIndex stream);

@@ -107,6 +107,23 @@ struct Coming {
   static constexpr auto fields = Fields<&Coming::topic, &Coming::bytes>{};
 };
 
+// The sender has delivered the receiver's own stream up to here. Receiver: send STABLE once all members have.
+struct Received {
+  static constexpr Kind kind = Kind::received;
+  TopicTag topic;
+  std::uint64_t upto = 0;
+  static constexpr auto fields = Fields<&Received::topic, &Received::upto>{};
+};
+
+// All receivers in the sender's roster have its own stream up to here. Receiver: if the own roster has the
+// same digest, the cache need not keep these events.
+struct Stable {
+  static constexpr Kind kind = Kind::stable;
+  TopicTag topic;
+  std::uint64_t upto = 0, roster = 0;
+  static constexpr auto fields = Fields<&Stable::topic, &Stable::upto, &Stable::roster>{};
+};
+
 // A round of anti-entropy over all topics that the two peers have in common. `items`: base/ranges.hpp over
 // the map topic tag -> digests (multicast/reconciler.hpp). Receiver: nothing if all is equal, RECONCILE with
 // what differs while it is not known topic by topic, and for each topic that differs FRONTIERS, ROSTER_RANGES

@@ -125,6 +125,9 @@ enum class Kind : std::uint8_t {
   // multicast: summaries of many filters
   summary_ask = 168,
   summary_part = 169,
+  // multicast: events that all members have
+  received = 170,
+  stable = 171,
 };
 
 // CIRCUIT_OPEN, CIRCUIT_DATA or CIRCUIT_CLOSE. Circuits have their own flow control and cannot repair a lost

@@ -24,7 +24,9 @@ LocalTopics::LocalTopics(PeerCommon& common, PeerCore& core, HostLog& log, DropT
       last_values_{common, core, subscriptions_, dispatcher_},
       opener_{core, handles_, subscriptions_, dispatcher_, history_, prefixes_, last_values_},
       audit_{common, core, opener_},
-      member_waiter_{common.id, core} {}
+      member_waiter_{common.id, core} {
+  core.set_lag_test([this](TopicTag tag) { return subscriptions_.lags(tag); });
+}
 
 Result<void> LocalTopics::subscribe(Time now, const std::shared_ptr<SubscriptionState>& subscription,
                                     std::optional<EventFilter> filter) {

@@ -14,6 +14,7 @@
 #include "overlay/core/per_topic/owned.hpp"
 #include "overlay/core/per_topic/received_bytes.hpp"
 #include "overlay/core/per_topic/retirement_schedule.hpp"
+#include "overlay/core/per_topic/stability.hpp"
 #include "overlay/core/per_topic/topic_readers.hpp"
 #include "overlay/core/per_topic/topic_role.hpp"
 #include "overlay/core/per_topic/use_counts.hpp"
@@ -118,6 +119,7 @@ class TopicState {
   DeliveryProgress progress;
   RetirementSchedule retirement;
   ReceivedBytes received;
+  Stability stability;
 
   StreamSet streams;
   Outlets delivery;

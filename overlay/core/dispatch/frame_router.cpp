@@ -178,6 +178,7 @@ void FrameRouter::to_multicast(Incoming& f) {
     else
       topic->multicast.on(f.now, f.from, m, peer_.fx);
     if constexpr (std::is_same_v<M, wire::Mesh>) rosters_.apply_mesh_changes(f.now, *topic);
+    if constexpr (std::is_same_v<M, wire::StartAsk>) cache_trimmer_.on_start_ask(f.now, *topic, f.from.peer);
     if constexpr (std::is_same_v<M, wire::Pull>) storage_.serve_pull(f.from, *topic);
     delivery_.apply_skips(f.now, *topic);
   }
@@ -242,6 +243,7 @@ void FrameRouter::on_batch(Time now, const LinkInfo& from, TopicState& topic, co
   if (arrived) delivery_.on_batch(now, topic, *arrived);
   storage_.store_received(now, topic, from);
   delivery_.apply_skips(now, topic);
+  if (arrived) cache_trimmer_.on_batch(topic, *arrived);
   if (arrived) retirer_.on_events(now, topic, arrived->batch.publisher);
   retirer_.schedule(now, topic);
 }
@@ -315,6 +317,8 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::expired: return to_multicast<wire::Expired>(f);
     case Kind::retired: return to_multicast<wire::Retired>(f);
     case Kind::no_room: return to<wire::NoRoom>(refusals_, f);
+    case Kind::received: return to<wire::Received>(cache_trimmer_, f);
+    case Kind::stable: return to<wire::Stable>(cache_trimmer_, f);
 
     case Kind::held: return to<wire::Held>(replicas_, f);
     case Kind::settled:

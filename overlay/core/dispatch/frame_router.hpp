@@ -16,6 +16,7 @@
 #include "overlay/core/links/identity_watch.hpp"
 #include "overlay/core/links/link_manager.hpp"
 #include "overlay/core/streams/anti_entropy.hpp"
+#include "overlay/core/streams/cache_trimmer.hpp"
 #include "overlay/core/streams/stream_refusals.hpp"
 #include "overlay/core/streams/stream_retirer.hpp"
 #include "overlay/multicast/repair/waiting_repairs.hpp"
@@ -64,6 +65,7 @@ class FrameRouter {
   [[nodiscard]] const WaitingRepairs& repairs() const { return repairs_; }
   void process_waiting_repairs(Time now);
   void end_iteration() { repairs_.end_turn(); }
+  [[nodiscard]] CacheTrimmer& cache_trimmer() { return cache_trimmer_; }
 
  private:
   // A frame whose kind has been read. `in` stands before the fields.
@@ -131,6 +133,7 @@ class FrameRouter {
   PublisherRates rates_{peer_.config.access};
   StreamRetirer retirer_{peer_};
   StreamRefusals refusals_{peer_, topics_};
+  CacheTrimmer cache_trimmer_{peer_, topics_};
 };
 
 }  // namespace boato

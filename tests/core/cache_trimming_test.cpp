@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+// The cache keeps what a member may still need, and little else.
+#include "tests/core/lifecycle_lab.hpp"
+
+namespace boato::lab {
+namespace {
+
+constexpr std::size_t event_count = 400, event_bytes = 1000, all_bytes = event_count * event_bytes;
+
+class CacheTrimming : public testing::Test {
+ protected:
+  static CoreConfig small_steps() {
+    CoreConfig config;
+    config.cache.spare_bytes = 10 * event_bytes;
+    config.cache.report_bytes = 5 * event_bytes;
+    return config;
+  }
+
+  void gather(std::uint32_t flags_of_last = wire::flag_routes) {
+    lab.add(wire::flag_routes);
+    lab.add(wire::flag_routes);
+    lab.add(flags_of_last);
+    lab.pass(seconds{5});
+    tag = lab.all_subscribe(0);
+  }
+
+  void stream() {
+    for (std::size_t i = 0; i < event_count; ++i) {
+      lab.publish(0, tag, std::string(event_bytes, 'x'));
+      lab.pass(milliseconds{2});
+    }
+  }
+
+  std::size_t cached(std::size_t peer) { return lab.at(peer).core->cache().bytes(); }
+
+  Lab lab{0, small_steps()};
+  TopicTag tag;
+};
+
+TEST_F(CacheTrimming, WhatEveryMemberHasIsDropped) {
+  gather();
+  stream();
+  for (std::size_t peer = 0; peer < lab.size(); ++peer) {
+    EXPECT_EQ(lab.at(peer).got.size(), event_count);
+    EXPECT_LT(cached(peer), all_bytes / 8) << peer;
+  }
+}
+
+TEST_F(CacheTrimming, AMemberThatWasCutOffIsRepairedInFull) {
+  gather();
+  stream();
+  lab.drop = [](const Lab::Packet& packet, wire::Kind) { return packet.to == 2 || packet.from == 2; };
+  stream();
+  lab.drop = {};
+  lab.pass(seconds{20});
+  EXPECT_EQ(lab.at(2).got.size(), 2 * event_count);
+  EXPECT_TRUE(lab.at(2).gaps.empty());
+}
+
+TEST_F(CacheTrimming, EventsStayForAMemberThatMayReturn) {
+  gather();
+  lab.kill(2);
+  lab.pass(seconds{25});
+  stream();
+  EXPECT_GE(cached(0), all_bytes);
+  EXPECT_GE(cached(1), all_bytes);
+}
+
+TEST_F(CacheTrimming, EventsStayForALocalSubscriptionThatLags) {
+  gather();
+  lab.at(1).core->set_lag_test([](TopicTag) { return true; });
+  stream();
+  EXPECT_GE(cached(1), all_bytes);
+  EXPECT_LT(cached(2), all_bytes / 8);
+}
+
+TEST_F(CacheTrimming, AMemberOfAnOlderReleaseGetsNoNewMessageAndStopsTheTrimming) {
+  gather(0);
+  stream();
+  EXPECT_EQ(lab.sent[wire::Kind::stable], 0U);
+  EXPECT_GE(cached(0), all_bytes);
+}
+
+}  // namespace
+}  // namespace boato::lab
