@@ -12,6 +12,7 @@ namespace boato {
 struct JournalConfig {
   std::size_t waiting_bytes_max = std::size_t{32} << 20;  // asked of the store and not answered
   Duration idle_least = std::chrono::milliseconds{500};  // between two empty persists, which cost a sync each
+  Duration defer_for = std::chrono::milliseconds{2};     // a write that no receipt waits for
 };
 
 struct RamStoreConfig {

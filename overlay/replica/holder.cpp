@@ -96,6 +96,7 @@ void Holder::ask(Time now, KeptStream& kept, const wire::BatchView& batch, const
                           !context_.numbered || note_checkpoints(kept.tag, batch));
   else
     journal.append(log_, context_.id, context_.tag, kept.tag, batch, bytes);
+  if (context_.deferred) journal.defer_last();
   if (context_.numbered) note_conditions(kept.tag, batch);
 }
 

@@ -43,6 +43,7 @@ class Holder {
     SlabPool& slabs;        // for events that are cut out of batches
     bool numbered = false;  // its events get numbers, some perhaps only a certain one
     bool pinned = false;    // it is a topic with checkpoints, or the order channel of one
+    bool deferred = false;  // it is an order channel on disk; the voters' logs already have its numbers
   };
   // A stored event with keep_from.
   struct Checkpoint {

@@ -117,14 +117,23 @@ void Journal::set_due(Time now, Duration due) {
 }
 
 void Journal::on_deadline(Time now) {
+  if (deferred_until_ <= now) {
+    deferred_until_ = never;
+    end_deferral();
+  }
   if (due_ > now) return;
   due_ = never;
   idle_ = !failed_;
 }
 
 std::optional<Persist> Journal::take(Time now) {
-  if (!pending()) return std::nullopt;
+  if (!is_urgent()) {
+    if (pending()) deferred_until_ = now + config_.defer_for;
+    return std::nullopt;
+  }
   idle_ = false;
+  deferred_ = 0;
+  deferred_until_ = never;
   next_.number = PersistNumber{++numbers_};
   Persist asked{next_.number, now, std::exchange(ops_, {})};
   waiting_.push_back(std::exchange(next_, {}));
@@ -134,7 +143,8 @@ std::optional<Persist> Journal::take(Time now) {
 void Journal::fail() {
   failed_ = true;
   idle_ = false;
-  due_ = never;
+  due_ = deferred_until_ = never;
+  deferred_ = 0;
   ops_.clear();
   next_ = {};
   waiting_.clear();

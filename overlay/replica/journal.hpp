@@ -72,6 +72,9 @@ class Journal {
   void save_cursor(LogSlot log, DurableCursor cursor, Saved what);
   void drop_cursor(LogSlot log, std::string name, Saved what);
   void hold_from(HoldFrom hold);
+  // Nobody waits for the last op. It shares the sync of a later one, or gets its own after `defer_for`.
+  void defer_last() { deferred_ = std::min(deferred_ + 1, ops_.size()); }
+  void end_deferral() { deferred_ = 0; }
   [[nodiscard]] bool has_room() const { return waiting_bytes_ < config_.waiting_bytes_max; }
 
   // What was asked for since the last time, as one persist.
@@ -79,10 +82,10 @@ class Journal {
   void flush(Time now, Effects& fx) {
     if (auto asked = take(now)) fx.persist(std::move(*asked));
   }
-  [[nodiscard]] bool pending() const { return !ops_.empty() || idle_; }
+  [[nodiscard]] bool pending() const { return is_urgent() || (!ops_.empty() && deferred_until_ == never); }
   // Retention works with each persist: when an age is over and nothing was asked for, an empty one goes out.
   void set_due(Time now, Duration due);
-  [[nodiscard]] Time next_deadline() const { return due_; }
+  [[nodiscard]] Time next_deadline() const { return std::min(due_, deferred_until_); }
   void on_deadline(Time now);
 
   struct Ignore {
@@ -116,6 +119,7 @@ class Journal {
     std::vector<std::pair<std::uint32_t, Saved>> saved;
   };
   void add(TopicTag tag, StreamTag stream, AppendBatch op);
+  [[nodiscard]] bool is_urgent() const { return ops_.size() > deferred_ || idle_; }
 
   const JournalConfig config_;
   std::vector<PersistOp> ops_;
@@ -124,7 +128,8 @@ class Journal {
   std::size_t waiting_bytes_ = 0;
   std::uint64_t numbers_ = 0, dropped_in_ = 0;
   std::uint32_t slots_ = 0;
-  Time due_ = never;
+  std::size_t deferred_ = 0;  // of the ops
+  Time due_ = never, deferred_until_ = never;
   bool idle_ = false;  // an empty persist is due
   bool failed_ = false;
 };

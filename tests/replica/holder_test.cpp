@@ -256,6 +256,24 @@ TEST_F(Holding, AStoreThatHasFailedTakesNothingAndWhatComesIsCounted) {
   EXPECT_EQ(fx.drops()[0].n, 3U);
 }
 
+TEST_F(Holding, ADeferredWriteSharesTheNextSyncOrGetsItsOwnLater) {
+  answer();
+  keep(batch(9, 1));
+  journal.defer_last();
+  EXPECT_FALSE(journal.take(now));
+  EXPECT_FALSE(journal.pending());
+  keep(batch(9, 2));
+  EXPECT_EQ(journal.take(now).value_or(Persist{}).ops.size(), 2U);
+  EXPECT_EQ(journal.next_deadline(), never);
+
+  keep(batch(9, 3));
+  journal.defer_last();
+  EXPECT_FALSE(journal.take(now));
+  ASSERT_EQ(journal.next_deadline(), now + journal_config.defer_for);
+  journal.on_deadline(journal.next_deadline());
+  EXPECT_TRUE(journal.take(now + journal_config.defer_for));
+}
+
 TEST_F(Holding, AJournalThatIsFullTakesNoMoreUntilItIsAnswered) {
   journal_config.waiting_bytes_max = 1;
   Journal tight{journal_config};

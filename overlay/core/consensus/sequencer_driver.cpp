@@ -88,8 +88,11 @@ void SequencerDriver::step(Time now, TopicState& topic) {
   discard_announced(o);
   const std::vector<OrderedRun> runs = runs_to_announce(o);
   o.voter()->consume(runs.size());
+  const std::size_t urgent = o.voter()->records().size();
   o.voter()->store_commit();  // It shares the write of the announcement.
+  const bool stores_commit = o.voter()->records().size() > urgent;
   store_records(topic);
+  if (stores_commit) storage_.disk_journal().defer_last();
   if (!runs.empty()) announce(now, topic, runs);  // this can destroy the topic
 }
 

@@ -57,9 +57,9 @@ void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& re
   const LogSlot log = storage_.journal_of(topic).open(topic.id, retention_of(topic));
   r.holder.emplace(Holder::Context{peer_.config.replication.holder, self, peer_.links, r.set, r.number,
                                    topic.tag, topic.id, peer_.slabs, wire::is_total(contract.order),
-                                   contract.hold == Hold::checkpoint},
+                                   contract.hold == Hold::checkpoint, topic.is_channel() && topic.on_disk()},
                    log);
-  ++peer_.replicas_opened;
+  if (!topic.is_channel()) peer_.replicas_opened.insert(topic.tag);
   r.began_as_nominee = nominated && !stored && !r.set.has(self.id);
   start_reconfiguration_machine(now, topic, record);
   if (stored && !stored->order.empty() && !stored->genesis.starts_with(text(record.genesis)))

@@ -154,6 +154,11 @@ void ReplicaStorage::flush_memory(Time now) {
   if (const auto writes = memory_journal_.take(now)) apply(now, memory_journal_, memory_.keep(*writes));
 }
 
+void ReplicaStorage::flush_disk(Time now) {
+  if (peer_.leaving) disk_journal_.end_deferral();
+  disk_journal_.flush(now, peer_.fx);
+}
+
 Time ReplicaStorage::next_deadline() const {
   return std::min(disk_journal_.next_deadline(), memory_journal_.next_deadline());
 }

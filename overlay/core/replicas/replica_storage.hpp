@@ -54,7 +54,7 @@ class ReplicaStorage {
   [[nodiscard]] bool memory_pending() const { return memory_journal_.pending(); }
   [[nodiscard]] bool pending() const { return disk_journal_.pending() || memory_pending(); }
   void flush_memory(Time now);
-  void flush_disk(Time now) { disk_journal_.flush(now, peer_.fx); }
+  void flush_disk(Time now);
   [[nodiscard]] Time next_deadline() const;
   void on_deadline(Time now);
 
