@@ -165,7 +165,7 @@ Verdict RecordPool::make_record(Time now, const wire::StatementView& statement, 
       !interest_valid(entry.interest))
     return Verdict::malformed;
   if (!own && records_.used >= config_.records_max) return Verdict::full;
-  if (!holds(statement)) return Verdict::forged;
+  if (!own && !holds(statement)) return Verdict::forged;
 
   MemberRecord* record = allocate(statement.whole);
   record->id = statement.issuer;

@@ -85,7 +85,7 @@ class RecordPool {
   // Reads, verifies and keeps the statement at the front of `bytes`. A statement that is here already costs
   // no verification and no allocation.
   [[nodiscard]] Interned take(Time now, Bytes bytes);
-  // The same for what we have just signed: it has room even when others have filled the pool.
+  // The same for what we have just signed: it is not verified, and has room even in a full pool.
   [[nodiscard]] Interned take_own(Time now, Bytes bytes);
 
   // A roster counts its members by hand, since 8 more bytes each would be too many.

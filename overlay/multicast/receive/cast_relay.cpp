@@ -127,7 +127,8 @@ void CastRelay::forward_interval(Time now, const LinkInfo& from, const wire::Cas
     duty.site = context_.sites().own();
   }
   AcceptedIntervals::Pieces intervals;
-  if ((cast.flags & wire::cast_no_duty) == 0)
+  // A leaf of the tree has nothing to remember, and so needs no table.
+  if ((cast.flags & wire::cast_no_duty) == 0 && has_recipient({{Interval{cast.lo, cast.hi}}, 1}, duty))
     intervals = accepted_.accept({ring_place(batch.publisher) ^ batch.incarnation.raw(), batch.first},
                                  {cast.lo, cast.hi});
   const bool forwards = has_recipient(intervals, duty);
