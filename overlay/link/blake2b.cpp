@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <cstdlib>
 #include <cstring>
 
 namespace boato {
@@ -157,9 +158,12 @@ using Word [[gnu::vector_size(64)]] = std::uint64_t;
 
 std::size_t blake2b_lanes() {
 #ifdef BOATO_WIDE_HASH
-  static const std::size_t lanes = __builtin_cpu_supports("avx512f") ? 8
-                                   : __builtin_cpu_supports("avx2")  ? 4
-                                                                     : 1;
+  // glibc's switch for AVX-512 applies here too.
+  static const char* const tunables = std::getenv("GLIBC_TUNABLES");
+  static const bool allows_avx512 = !tunables || !std::strstr(tunables, "-AVX512F");
+  static const std::size_t lanes = allows_avx512 && __builtin_cpu_supports("avx512f") ? 8
+                                   : __builtin_cpu_supports("avx2")                   ? 4
+                                                                                      : 1;
   return lanes;
 #else
   return 1;

@@ -62,6 +62,7 @@ bool publish(const std::string& tls, Sending& sending, const std::function<void(
   z_publisher_options_t options;
   z_publisher_options_default(&options);
   options.congestion_control = Z_CONGESTION_CONTROL_BLOCK;
+  options.is_express = sending.work.rate > 0;  // no batching where the latency counts
   std::vector<z_owned_publisher_t> publishers(sending.work.topics);
   for (std::size_t i = 0; i < publishers.size(); ++i) {
     const std::string name = topic_name(i);
@@ -74,7 +75,9 @@ bool publish(const std::string& tls, Sending& sending, const std::function<void(
   std::this_thread::sleep_for(std::chrono::milliseconds{300});  // zenoh does not acknowledge a subscription
   return sending.run([&](std::span<const std::byte> payload) {
     z_owned_bytes_t bytes;
-    z_bytes_copy_from_buf(&bytes, reinterpret_cast<const std::uint8_t*>(payload.data()), payload.size());
+    // zenoh has serialised the payload when the put returns, so it needs no copy.
+    z_bytes_from_static_buf(&bytes, reinterpret_cast<std::uint8_t*>(const_cast<std::byte*>(payload.data())),
+                            payload.size());
     return z_publisher_put(z_loan(publishers[sending.topic()]), z_move(bytes), nullptr) == Z_OK;
   });
 }
