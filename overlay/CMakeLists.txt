@@ -253,6 +253,7 @@ target_sources(boato PRIVATE
   core/links/link_manager.cpp
   core/links/relay_driver.cpp
   core/links/stragglers.cpp
+  core/links/topic_link_uses.cpp
   core/per_topic/announced_runs.cpp
   core/per_topic/own_stream.cpp
   core/per_topic/topic_readers.cpp

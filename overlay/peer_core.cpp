@@ -554,7 +554,7 @@ const LinkTable& PeerCore::links() const { return parts().peer.links; }
 void PeerCore::set_lag_test(std::function<bool(TopicTag)> lags) {
   step()->router.cache_trimmer().set_lag_test(std::move(lags));
 }
-VitalSigns PeerCore::signs() const { return vital_signs(parts().topics); }
+VitalSigns PeerCore::signs(const VitalSigns& before) const { return vital_signs(parts().topics, before); }
 const Membership& PeerCore::membership() const { return parts().peer.membership; }
 const Directory& PeerCore::directory() const { return parts().peer.directory; }
 const EventCache& PeerCore::cache() const { return parts().peer.cache; }

@@ -316,7 +316,7 @@ class PeerCore {
   [[nodiscard]] RelayLoad relay_load() const;
   // The cache keeps the events of a topic while this says that a local subscription lags.
   void set_lag_test(std::function<bool(TopicTag)> lags);
-  [[nodiscard]] VitalSigns signs() const;
+  [[nodiscard]] VitalSigns signs(const VitalSigns& before) const;
   [[nodiscard]] const Membership& membership() const;
   [[nodiscard]] const Directory& directory() const;
   [[nodiscard]] const EventCache& cache() const;

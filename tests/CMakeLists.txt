@@ -315,6 +315,7 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(second_decoder cli cli/second_decoder.py)
     boato_script_test(queues cli cli/queues.py)
     boato_script_test(queue_faults cli cli/queue_faults.py)
+    boato_script_test(idle cli cli/idle.py)
     boato_script_test(many_names cli cli/many_names.py)
     boato_script_test(past cli cli/past.py)
     boato_script_test(ordered cli cli/ordered.py)
@@ -369,10 +370,10 @@ if(BOATO_BUILD_TESTS)
 
   # These suites run only in tools/check --all.
   foreach(suite IN ITEMS cli.admin cli.backup cli.causal cli.domains cli.durable cli.fleet cli.full_disk cli.health
-                         cli.inputs cli.lifecycle cli.many_names cli.no_loss cli.nodes cli.ordered cli.ordered_disk
-                         cli.outsiders cli.queue_examples cli.queue_faults cli.read_rights cli.replacement
-                         cli.request_reply cli.routing cli.swarm32 cli.uniform crash.disks crash.kills networks.direct
-                         networks.distance networks.relayed walk.seeds)
+                         cli.idle cli.inputs cli.lifecycle cli.many_names cli.no_loss cli.nodes cli.ordered
+                         cli.ordered_disk cli.outsiders cli.queue_examples cli.queue_faults cli.read_rights
+                         cli.replacement cli.request_reply cli.routing cli.swarm32 cli.uniform crash.disks crash.kills
+                         networks.direct networks.distance networks.relayed walk.seeds)
     if(TEST ${suite})
       set_property(TEST ${suite} APPEND PROPERTY LABELS slow)
     endif()

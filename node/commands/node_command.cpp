@@ -214,7 +214,7 @@ std::optional<Exit> NodeRun::recover(Signals& signals) {
          Clock::now() - start <
              (std::ranges::any_of(waiting, &Recovering::progressing) ? recover_within : dial_within)) {
     pollfd polled{signals.fd(), POLLIN, 0};
-    ::poll(&polled, 1, 10);
+    ::poll(&polled, 1, 10 + static_cast<int>(waiting.size() / 50));  // each question visits all topics
     const int signal = signals.take();
     if (signal == SIGINT || signal == SIGTERM) return drain(signals);
     if (signal != 0) on_signal(signal);

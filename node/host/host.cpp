@@ -392,7 +392,7 @@ void Host::turn() {
     common_->has_older_replicas = has_older_replicas(core_->nodes(), core_->links());
   route_direct();
   if (topics_->process_pending(now_)) carry_out();
-  if (queues_->run(now_)) again_ = true;
+  queues_->run(now_);
   requests_->step(now_);
   reports_->step(now_);
   if (topics_->publish(now_)) again_ = true;
@@ -418,7 +418,7 @@ void Host::turn() {
   common_->home->collect();
   note_joined();
   step_close();
-  if (again_ || core_->has_direct()) common_->inbox.wake();
+  if (again_ || core_->has_direct() || queues_->next_deadline() <= now_) common_->inbox.wake();
   arm();
 }
 

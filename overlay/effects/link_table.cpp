@@ -38,6 +38,7 @@ const LinkInfo* LinkTable::find(const PeerId& peer) const {
 
 LinkInfo& LinkTable::add(const LinkUp& up, Time now) {
   BOATO_CHECK(!find(up.peer));
+  ++revision_;
   const std::uint64_t place = ring_place(up.peer);
   by_place_.insert(std::ranges::lower_bound(by_place_, place, {}, &Placed::place), {place, up.link});
   const auto at = static_cast<std::ptrdiff_t>(index_of(up.link));
@@ -52,6 +53,7 @@ LinkInfo& LinkTable::add(const LinkUp& up, Time now) {
 void LinkTable::remove(LinkId id) {
   const std::size_t at = index_of(id);
   BOATO_CHECK(at < ids_.size() && ids_[at] == id);
+  ++revision_;
   std::erase_if(by_place_, [&](const Placed& p) { return p.link == id; });
   ids_.erase(ids_.begin() + static_cast<std::ptrdiff_t>(at));
   links_.erase(links_.begin() + static_cast<std::ptrdiff_t>(at));

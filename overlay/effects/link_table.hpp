@@ -77,7 +77,8 @@ class LinkTable {
   [[nodiscard]] const LinkInfo* find(const PeerId& peer) const;
   [[nodiscard]] std::span<const LinkInfo> all() const { return links_; }  // by rising LinkId
   [[nodiscard]] std::size_t size() const { return links_.size(); }
-  [[nodiscard]] std::size_t index_of(LinkId id) const;  // in all(), or where it would be
+  [[nodiscard]] std::uint64_t revision() const { return revision_; }  // rises when a link comes or goes
+  [[nodiscard]] std::size_t index_of(LinkId id) const;                // in all(), or where it would be
 
   // For peer_core only.
   LinkInfo& add(const LinkUp& up, Time now);  // the peer has no link yet (checked)
@@ -92,6 +93,7 @@ class LinkTable {
   std::vector<LinkInfo> links_;   // by id
   std::vector<LinkId> ids_;       // the same ids, dense: finding touches few cache lines
   std::vector<Placed> by_place_;  // by place
+  std::uint64_t revision_ = 0;
 };
 
 }  // namespace boato

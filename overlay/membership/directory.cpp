@@ -69,6 +69,21 @@ std::vector<std::vector<std::byte>> Directory::declarations() const {
   return stored;
 }
 
+std::optional<std::vector<std::vector<std::byte>>> Directory::declarations_since(
+    std::uint64_t revision) const {
+  const std::uint64_t count = declarations_revision_ - revision;
+  if (count > recent_declarations_.size()) return std::nullopt;
+  std::vector<TopicTag> tags{recent_declarations_.end() - static_cast<std::ptrdiff_t>(count),
+                             recent_declarations_.end()};
+  std::ranges::sort(tags);
+  tags.erase(std::ranges::unique(tags).begin(), tags.end());
+  std::vector<std::vector<std::byte>> stored;
+  for (const TopicTag tag : tags)
+    if (const TopicRecord* record = at(tag); record && !(record->implicit && record->alive()))
+      append_stored(*record, stored.emplace_back());
+  return stored;
+}
+
 Result<const TopicRecord*, Errc> Directory::declare(Time now, std::string_view name,
                                                     const std::optional<Contract>& contract, Active active,
                                                     const Choose& choose, Effects& fx) {
@@ -151,7 +166,7 @@ void Directory::announce_contact(Time now, TopicTag topic, Bytes bytes, Active a
   TopicRecord* record = at(topic);
   wire::StatementView statement;
   if (!record || !wire::parse_statement(bytes, statement)) return;
-  if (merge_contact(*record, statement) != Merge::changed) return;
+  if (merge_contact(*record, statement, true) != Merge::changed) return;  // the entry is from a roster
   changed(*record);
   spread(now, *record, statement.whole, std::nullopt, active, fx);
 }

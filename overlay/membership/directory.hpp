@@ -148,6 +148,9 @@ class Directory {
   // What a peer stores across restarts: declared topics and removals, each in the form that recover() takes.
   [[nodiscard]] std::vector<std::vector<std::byte>> declarations() const;
   [[nodiscard]] std::uint64_t declarations_revision() const { return declarations_revision_; }
+  // The declarations that have changed since a revision. Nothing: the revision is too old to tell.
+  [[nodiscard]] std::optional<std::vector<std::vector<std::byte>>> declarations_since(
+      std::uint64_t revision) const;
   // Calls f(const TopicRecord&) for every topic that is not removed, by rising tag.
   template <class F>
   void each(F&& f) const {
@@ -189,7 +192,7 @@ class Directory {
   [[nodiscard]] bool add_tombstone(Time now, TopicRecord* record, Active active, Effects& fx);
   // directory_merge.cpp
   Merge merge_genesis(const wire::StatementView& statement, TopicTag topic);
-  Merge merge_contact(TopicRecord& record, const wire::StatementView& statement);
+  Merge merge_contact(TopicRecord& record, const wire::StatementView& statement, bool is_verified = false);
   Merge merge_tombstone(TopicRecord& record, const wire::StatementView& statement);
   Merge merge_change(TopicRecord& record, Bytes words);
   Merge merge_update(TopicRecord& record, const wire::StatementView& statement);
@@ -205,6 +208,7 @@ class Directory {
   void drop(TopicRecord& record);
   std::size_t& count_of(const PeerId& creator);
   void changed(TopicRecord& record);  // its version, the ranges and the total size
+  void note_declaration(TopicTag topic);
   void tell(TopicTag topic, DirectoryChange::Kind kind);
   // directory_spread.cpp
   void spread(Time now, const TopicRecord& record, Bytes what, std::optional<LinkId> from, Active active,
@@ -234,8 +238,9 @@ class Directory {
   std::size_t bytes_ = 0;
   std::uint64_t greatest_created_ = 0;
   std::uint64_t declarations_revision_ = 0;
-  std::uint64_t news_ = 0;           // changes of records, ever
-  std::uint64_t news_compared_ = 0;  // when the last comparison began
+  std::vector<TopicTag> recent_declarations_;  // one for each of the last revisions
+  std::uint64_t news_ = 0;                     // changes of records, ever
+  std::uint64_t news_compared_ = 0;            // when the last comparison began
   Time next_compare_ = never;
   Time young_until_ = never;
   std::uint64_t removals_forgotten_us_ = 0;  // the newest removal of a declaration that was dropped

@@ -46,7 +46,7 @@ Directory::Merge Directory::merge_genesis(const wire::StatementView& statement, 
   if (known && (!genesis_wins(*fresh, *known) || BOATO_MUTANT(120))) return Merge::same;
   if (!holds(self_, statement)) return Merge::forged;
   greatest_created_ = std::max(greatest_created_, fresh->created_us);
-  if (!fresh->implicit) ++declarations_revision_;
+  if (!fresh->implicit) note_declaration(topic);
   if (!known) {
     if (!insert(std::move(fresh))) return Merge::refused;
     tell(topic, DirectoryChange::Kind::added);
@@ -79,7 +79,8 @@ Directory::Merge Directory::merge_genesis(const wire::StatementView& statement, 
 // one, and changes end; and of two records that differ, the newest statement that only one has is news to the
 // other, so that those who have told each other everything have the same. A contact whose farewell is older
 // than eight others may therefore stay: whoever dials it learns better.
-Directory::Merge Directory::merge_contact(TopicRecord& record, const wire::StatementView& statement) {
+Directory::Merge Directory::merge_contact(TopicRecord& record, const wire::StatementView& statement,
+                                          bool is_verified) {
   wire::RosterEntry entry;
   if (statement.type != wire::StatementType::roster_entry || statement.whole.size() > contact_bytes_max ||
       !wire::decode_record(statement.body, entry) || entry.topic != record.id)
@@ -107,7 +108,7 @@ Directory::Merge Directory::merge_contact(TopicRecord& record, const wire::State
   auto& list = leaving ? record.farewells : record.contacts;
   const bool kept = static_cast<std::size_t>(std::ranges::count_if(list, newer)) < contacts_max;
   if (!kept) return Merge::same;
-  if (!holds(self_, statement)) return Merge::forged;
+  if (!is_verified && !holds(self_, statement)) return Merge::forged;
   const auto same_peer = [&](const TopicContact& c) { return c.peer == statement.issuer; };
   std::erase_if(record.contacts, same_peer);
   std::erase_if(record.farewells, same_peer);
@@ -115,7 +116,7 @@ Directory::Merge Directory::merge_contact(TopicRecord& record, const wire::State
   list.insert(place, {statement.issuer, statement.incarnation, statement.version, entry.addresses,
                       copy(statement.whole)});
   if (list.size() > contacts_max) list.pop_back();
-  if (record.stores_contact(statement.issuer)) ++declarations_revision_;
+  if (record.stores_contact(statement.issuer)) note_declaration(record.tag);
   return Merge::changed;
 }
 
@@ -134,7 +135,7 @@ Directory::Merge Directory::merge_tombstone(TopicRecord& record, const wire::Sta
   record.tombstone = copy(statement.whole);
   record.removed_us = tombstone.removed_us;
   record.removed_scope = scope;
-  ++declarations_revision_;
+  note_declaration(record.tag);
   if (was_alive) tell(record.tag, DirectoryChange::Kind::removed);
   return Merge::changed;
 }
@@ -172,7 +173,7 @@ Directory::Merge Directory::merge_change(TopicRecord& record, Bytes words) {
 Directory::Merge Directory::append_change(TopicRecord& record, ReplicaChange change) {
   record.replicas = change.replicas;
   record.changes.push_back(std::move(change));
-  ++declarations_revision_;
+  note_declaration(record.tag);
   tell(record.tag, DirectoryChange::Kind::replicas);
   return Merge::changed;
 }
@@ -185,7 +186,7 @@ Directory::Merge Directory::merge_summary(TopicRecord& record, const wire::State
   if (!holds(self_, statement)) return Merge::forged;
   if (summary->change.number > record.configuration()) tell(record.tag, DirectoryChange::Kind::replicas);
   apply_summary(record, std::move(*summary));
-  ++declarations_revision_;
+  note_declaration(record.tag);
   return Merge::changed;
 }
 
@@ -200,7 +201,7 @@ Directory::Merge Directory::merge_note(TopicRecord& record, const wire::Statemen
   record.contract.note += text(note.rest);
   record.note_missing = 0;
   record.note_rest = copy(statement.whole);
-  ++declarations_revision_;
+  note_declaration(record.tag);
   if (record.alive()) tell(record.tag, DirectoryChange::Kind::added);
   return Merge::changed;
 }
@@ -223,7 +224,7 @@ Directory::Merge Directory::merge_update(TopicRecord& record, const wire::Statem
   if (!holds(self_, statement)) return Merge::forged;
   record.update = std::move(decoded.update);
   record.contract = std::move(decoded.contract);
-  ++declarations_revision_;
+  note_declaration(record.tag);
   tell(record.tag, DirectoryChange::Kind::updated);
   return Merge::changed;
 }
@@ -244,7 +245,7 @@ Directory::Merge Directory::merge_extension(TopicRecord& record, const wire::Sta
   const bool understood = record.understood();
   kept.insert(replaces ? kept.erase(at) : at, std::move(fresh));
   if (kept.size() > extensions_max) kept.pop_back();
-  ++declarations_revision_;
+  note_declaration(record.tag);
   if (statement.type == wire::StatementType{spare_contact_extension})
     tell(record.tag, DirectoryChange::Kind::contacts);
   if (statement.type == wire::StatementType::topic_placement)
@@ -312,6 +313,14 @@ void Directory::changed(TopicRecord& record) {
   record.counted = record.bytes();
   std::ranges::lower_bound(ranges_, record.tag.raw(), {}, &RangeEntry::place)->hash = record.version;
   ++news_;
+}
+
+void Directory::note_declaration(TopicTag topic) {
+  constexpr std::ptrdiff_t remembered = 1024;
+  ++declarations_revision_;
+  if (std::ssize(recent_declarations_) == 2 * remembered)
+    recent_declarations_.erase(recent_declarations_.begin(), recent_declarations_.begin() + remembered);
+  recent_declarations_.push_back(topic);
 }
 
 void Directory::tell(TopicTag topic, DirectoryChange::Kind kind) {

@@ -14,12 +14,12 @@ constexpr std::size_t blind_ranges_max = 16;
 
 void Client::set_demand(std::uint64_t demand) {
   demand = finished_ ? 0 : std::min(demand, credit_max);
-  if (std::exchange(demand_, demand) != demand) due_ = {};
+  if (std::exchange(demand_, demand) != demand) wake();
 }
 
 void Client::set_in_line(bool in_line) {
   in_line = in_line && !finished_;
-  if (std::exchange(in_line_, in_line) != in_line) due_ = {};
+  if (std::exchange(in_line_, in_line) != in_line) wake();
 }
 
 void Client::settle(Action action, LeaseId lease, Duration duration, Ticket ticket) {
@@ -32,22 +32,23 @@ void Client::settle(Action action, LeaseId lease, Duration duration, Ticket tick
     entries.push_back({action, lease, 1, duration});
   ++next_.leases;
   if (ticket != 0) next_.requests.push_back({ticket, entries.size() - 1, lease});
-  due_ = {};
+  wake();
 }
 
 void Client::ack_and_put(const AckAndPut& step, Ticket ticket) {
   publish(step, {{ticket, 0, step.lease}});
-  due_ = {};
+  wake();
 }
 
 void Client::synchronise(Ticket ticket) {
   next_.requests.push_back({ticket});
-  due_ = {};
+  wake();
 }
 
 void Client::watch(Time now) {
   watched_until_ = now + watch_for;
-  if (due_ == never) due_ = now;
+  if (!keeper_.is_fresh(now)) refreshing_ = true;
+  wake(refreshing_ || due_.time() == never ? now : now + client_tick);
 }
 
 void Client::finish() {
@@ -109,14 +110,15 @@ void Client::on_ordered(Time now, const OrderedNotice& ordered) {
   ordered_upto_ = ordered.last;
   watch(now);
   decide();
-  due_ = now;
+  wake(now);
 }
 
 void Client::on_update(Time now, const PeerId& from, const EventRef& body) {
   const std::optional<Update> update = decode_update(body.bytes());
   if (!update) return;
-  due_ = now;
+  wake(now);
   if (!keeper_.accept(now, from, *update)) return;
+  refreshing_ = false;
   // The leases and outcomes of an earlier generation are void.
   if (update->place.generation < known_.generation) {
     stale_since_ = std::min(stale_since_, now);
@@ -201,23 +203,31 @@ void Client::check_progress(Time now) {
   if (!finished_) publish_settle();
 }
 
+bool Client::is_busy(Time now) const {
+  return now < watched_until_ || !current() || !in_flight_.empty() || !ordered_.empty() || unsent_ > 0 ||
+         figures_.lacks_room;
+}
+
 void Client::run(Time now) {
-  if (now < due_) return;
+  if (now < due_.time()) return;
   const bool idle = !in_line_ && !published_in_line_ && demand_ == 0 && credit_ == 0 && unsent_ == 0 &&
                     in_flight_.empty() && ordered_.empty() && next_.leases == 0 && next_.requests.empty() &&
                     !figures_.lacks_room;
   if (idle && now >= watched_until_) {
     keeper_.rest();
-    due_ = never;
+    due_.set(never);
     return;
   }
+  const std::size_t answers = output_.answers.size() + output_.unknown.size();
   follow_log(now);
   check_progress(now);
-  keeper_.run(now, {log_id_, 0, false, last_lease_, known_});
+  keeper_.run(now, {log_id_, 0, false, last_lease_, known_}, is_busy(now));
   if (!finished_) next_.settle.want = new_want();
   const bool gathered = next_.leases > 0 || !next_.requests.empty() || next_.settle.want;
   if (gathered && (finished_ || last_settle_ <= decided_upto_)) publish_settle();
-  due_ = std::min(now + client_tick, keeper_.next_deadline());
+  due_.set(keeper_.next_deadline());
+  if (is_busy(now) || keeper_.awaits_answer()) wake(now + client_tick);
+  if (output_.answers.size() + output_.unknown.size() > answers) wake(now);
 }
 
 }  // namespace boato::queue

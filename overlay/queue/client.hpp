@@ -3,6 +3,7 @@
 // outcomes and its grants from a keeper. One Settle is in flight at a time, and the next gathers meanwhile.
 #pragma once
 
+#include "overlay/queue/alarm.hpp"
 #include "overlay/queue/keeper_choice.hpp"
 
 #include <deque>
@@ -50,11 +51,14 @@ class Client {
   void on_ordered(Time now, const OrderedNotice& ordered);
   void on_update(Time now, const PeerId& from, const EventRef& body);
   void run(Time now);
-  [[nodiscard]] Time next_deadline() const { return due_; }
+  void wake(Time at = {}) { due_.set_no_later(at); }
+  [[nodiscard]] Time next_deadline() const { return due_.time(); }
 
   [[nodiscard]] Output& output() { return output_; }
   // A keeper serves the client, and is not behind what the client knows.
-  [[nodiscard]] bool current() const { return keeper_.established() && stale_since_ == never; }
+  [[nodiscard]] bool current() const {
+    return keeper_.established() && stale_since_ == never && !refreshing_;
+  }
   [[nodiscard]] const Figures& figures() const { return figures_; }
   // Of the queue's log. It rises when a majority of the replicas has lost its state.
   [[nodiscard]] std::uint64_t generation() const { return known_.generation; }
@@ -82,6 +86,7 @@ class Client {
   };
 
   [[nodiscard]] std::optional<Settle::Want> new_want() const;
+  [[nodiscard]] bool is_busy(Time now) const;
   void publish_settle();
   std::optional<Seq> publish(const Operation& operation, std::vector<Request> requests);
   void follow_log(Time now);
@@ -92,7 +97,9 @@ class Client {
   const Context context_;
   KeeperChoice keeper_{context_};
   Output output_;
-  Time due_ = never, watched_until_{};
+  Alarm due_{context_, never};
+  Time watched_until_{};
+  bool refreshing_ = false;  // the figures are from a resting session
   bool finished_ = false;
   bool in_line_ = false, published_in_line_ = false;
 

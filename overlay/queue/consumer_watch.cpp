@@ -34,6 +34,12 @@ bool ConsumerWatch::is_present(const StreamKey& consumer) const {
   return member && member->incarnation == consumer.incarnation;
 }
 
+bool ConsumerWatch::is_at_rest(const State& state) const {
+  return absent_.empty() && unseen_from_.empty() &&
+         std::ranges::all_of(state.leases().consumers(),
+                             [&](const auto& entry) { return is_linked(entry.first); });
+}
+
 void ConsumerWatch::run(Time now, const State& state, Duration delay) {
   if (now < check_at_) return;
   check_at_ = now + context_.config.gone_after / 20;

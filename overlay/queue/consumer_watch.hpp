@@ -18,6 +18,8 @@ class ConsumerWatch {
   void run(Time now, const State& state, Duration delay);
   // The keeper may have been cut off. Consumers get time to link to it again.
   void restart(Time now);
+  // It has nothing to do until a link or the state changes.
+  [[nodiscard]] bool is_at_rest(const State& state) const;
 
  private:
   [[nodiscard]] bool is_linked(const StreamKey& consumer) const;

@@ -2,6 +2,7 @@
 // What the classes of one queue need from their peer.
 #pragma once
 
+#include "overlay/base/agenda.hpp"
 #include "overlay/membership/directory.hpp"
 #include "overlay/peer_core.hpp"
 #include "overlay/queue/operations.hpp"
@@ -29,6 +30,8 @@ struct Port {
 struct Config {
   Duration stagger = std::chrono::milliseconds{200};  // between the attempts of two keepers at one duty
   Duration hello_every = std::chrono::milliseconds{500};
+  // A client that only waits for messages doubles the time between its hellos up to this.
+  Duration hello_every_max = std::chrono::minutes{2};
   Duration silence_max =
       std::chrono::milliseconds{1500};            // of a keeper; a client may be silent twice as long
   Duration gone_after = std::chrono::seconds{1};  // without a link and a roster entry
@@ -36,6 +39,7 @@ struct Config {
   Duration salvage_after = std::chrono::seconds{10};
   std::uint64_t checkpoint_bytes = std::uint64_t{4} << 20;         // what a checkpoint must free at least
   std::uint64_t eager_checkpoint_bytes = std::uint64_t{64} << 10;  // in an idle or nearly full queue
+  std::uint64_t tail_events = 64;  // a starting keeper searches so many for a checkpoint first
   std::size_t checkpoint_part_bytes = std::size_t{256} << 10;
   std::size_t state_entries_max = 1'000'000;
 };
@@ -46,6 +50,7 @@ struct Context {
   const Port& port;
   TopicTag tag;
   std::string topic;
+  Agenda<TopicTag>* agenda = nullptr;  // of the keepers, or of the clients
 
   // Identifies the declaration. Peers that declare a queue at the same time have two logs until one wins.
   [[nodiscard]] std::uint64_t log_id() const {
@@ -63,6 +68,16 @@ struct Context {
   // Whether the wait for something that takes so many round trips has been too long.
   [[nodiscard]] bool is_overdue(Duration waited, int round_trips) const {
     return waited > config.silence_max && waited > config.silence_max + round_trips * round_trip();
+  }
+  // Whether a session with this peer may rest. Release 0.2.0 ends a session after a short silence.
+  [[nodiscard]] bool allows_silence(const PeerId& peer) const {
+    const LinkInfo* link = core.links().find(peer);
+    return peer == core.self().id || (link && (link->flags & wire::flag_register) != 0);
+  }
+  // Messages in flight are lost when this changes.
+  [[nodiscard]] LinkId link_to(const PeerId& peer) const {
+    const LinkInfo* link = core.links().find(peer);
+    return link ? link->id : LinkId{};
   }
   // NOLINTNEXTLINE(modernize-use-nodiscard): a duty is repeated if the log does not show it
   std::optional<Seq> publish(const Operation& operation, std::uint64_t keep_from = 0) const {

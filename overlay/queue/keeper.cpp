@@ -4,7 +4,8 @@
 namespace boato::queue {
 namespace {
 
-constexpr Duration busy_tick = std::chrono::milliseconds{50}, idle_tick = std::chrono::seconds{1};
+constexpr Duration busy_tick = std::chrono::milliseconds{50}, waiting_tick = std::chrono::seconds{1};
+constexpr Duration quiet_after = std::chrono::seconds{12}, resting_tick = std::chrono::minutes{10};
 constexpr Duration link_poll = std::chrono::milliseconds{2};
 constexpr Duration idle_after = std::chrono::seconds{5}, stalled_after = std::chrono::seconds{2};
 
@@ -15,7 +16,10 @@ Keeper::Keeper(Context context, const Settings& settings, std::uint64_t generati
     : context_{std::move(context)},
       observer_{observer},
       follower_{settings, generation},
-      forwarder_{context_, payloads_, find_client} {}
+      forwarder_{context_, payloads_, find_client} {
+  follower_.start_at_end(context_.config.tail_events,
+                         context_.core.local_replicas().events_on_disk(context_.tag));
+}
 
 void Keeper::on_delivery(Time now, const Delivery& delivery) {
   const auto batch = wire::parse_batch(delivery.batch.bytes(), wire::payload_bytes_limit);
@@ -69,7 +73,7 @@ void Keeper::on_hello(Time now, const StreamKey& client, const Hello& hello) {
     sessions_.on_hello(now, client, hello, state());
   else
     sessions_.decline(now, client.publisher, hello.session);
-  wake();
+  look_at({});
 }
 
 void Keeper::stop(Time now) {
@@ -86,7 +90,8 @@ Figures Keeper::figures(Time now) const {
 
 void Keeper::open_reader(Time now) {
   const std::uint64_t from = follower_.read_from().value_or(1);
-  const PastStart start = from > 1 ? PastStart{PastKind::number, from} : PastStart{PastKind::beginning};
+  PastStart start = from > 1 ? PastStart{PastKind::number, from} : PastStart{PastKind::beginning};
+  if (follower_.read_last() > 0) start = {PastKind::events, follower_.read_last()};
   const auto opened = context_.core.open_reader(now, context_.tag, start);
   stop(now);
   if (!opened) return;
@@ -122,6 +127,7 @@ bool Keeper::lags(Time now, const ReplicaStanding& standing) {
 // Consumers could not settle or extend their leases while there was no quorum.
 void Keeper::set_serving(Time now, bool serving) {
   if (std::exchange(serving_, serving) == serving) return;
+  active_at_ = now;
   if (!serving) return sessions_.decline_all(now);
   consumers_.restart(now);
   timers_.restart_leases(now, state());
@@ -171,7 +177,15 @@ void Keeper::do_duties(Time now, const Figures& current) {
         "messages used up their tries or their time to live, and there is no dead-letter queue", discarded);
 }
 
+// Whatever a keeper waits for without a timer began with its last activity. It notices that at most half as
+// late again. All those waits are over after `quiet_after`, and the pauses then grow faster.
+Duration Keeper::pause(Time now, Duration least, Duration most) const {
+  const Duration quiet = now - active_at_;
+  return std::clamp(quiet < quiet_after ? quiet / 2 : quiet * 8, least, most);
+}
+
 void Keeper::run(Time now, const ReplicaStanding& standing) {
+  active_at_ = std::min(active_at_, now);
   // The effect of another keeper's duty takes about two round trips to arrive.
   const std::size_t rank = standing.rank - std::min(standing.rank, waiting_.ahead(now));
   delay_ =
@@ -187,8 +201,9 @@ void Keeper::run(Time now, const ReplicaStanding& standing) {
     want_checkpoint_.rest();
     stuck_since_ = never;
   }
-  due_ = now + (connected || standing.minority ? busy_tick : link_poll);
-  if (!serving_) return;
+  if (!serving_)
+    return due_.set(now + pause(now, connected || standing.minority ? busy_tick : link_poll,
+                                standing.minority ? resting_tick : waiting_tick));
   // Timeouts that were in flight when the log got a new generation have no effect.
   // A state without events has no origin yet, and its timers are already running.
   if (const auto before = std::exchange(timers_origin_, state().origin());
@@ -204,11 +219,11 @@ void Keeper::run(Time now, const ReplicaStanding& standing) {
   const bool more = sessions_.flush(now, state(), current);
   payloads_.trim(current.depth() + current.forwarding == 0 || now - applied_at_ > idle_after * 2);
 
-  if (sessions_.empty() && current.consumers + current.forwarding == 0 && intake_.empty() &&
-      now - applied_at_ > idle_tick)
-    due_ = now + idle_tick;
-  if (sessions_.has_unsent()) due_ = more ? now : now + link_poll;
-  if (const Time timer = timers_.next_deadline(); timer != never) due_ = std::min(due_, timer + delay_);
+  const bool rests = current.forwarding == 0 && intake_.empty() && !sessions_.awaits_hello() &&
+                     consumers_.is_at_rest(state());
+  due_.set(now + (rests ? pause(now, busy_tick, resting_tick) : busy_tick));
+  if (sessions_.has_unsent()) due_.set(more ? now : now + link_poll);
+  if (const Time timer = timers_.next_deadline(); timer != never) look_at(timer + delay_);
 }
 
 }  // namespace boato::queue

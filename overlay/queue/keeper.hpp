@@ -3,6 +3,7 @@
 // or another queue. Doing a duty twice changes nothing.
 #pragma once
 
+#include "overlay/queue/alarm.hpp"
 #include "overlay/queue/binding_witnesses.hpp"
 #include "overlay/queue/consumer_watch.hpp"
 #include "overlay/queue/forwarder.hpp"
@@ -31,11 +32,17 @@ class Keeper {
   void on_delivery(Time now, const Delivery& delivery);
   void on_live();
   void on_stored(const StoredEvents& answer);
-  void wake() { due_ = {}; }
+  // Something has happened. The keeper runs at once, and then ever more rarely.
+  void wake() {
+    active_at_ = never;
+    look_at({});
+  }
+  // The keeper runs once by this time.
+  void look_at(Time time) { due_.set_no_later(time); }
 
   void on_hello(Time now, const StreamKey& client, const Hello& hello);
   void run(Time now, const ReplicaStanding& standing);
-  [[nodiscard]] Time next_deadline() const { return due_; }
+  [[nodiscard]] Time next_deadline() const { return due_.time(); }
   // Call it before the keeper is destroyed, unless the core goes too.
   void stop(Time now);
 
@@ -59,6 +66,7 @@ class Keeper {
   void wake_voters(Time now, bool waits_for_log);
   void ask_for_state(Time now);
   void give_up_lost(Time now);
+  [[nodiscard]] Duration pause(Time now, Duration least, Duration most) const;
   void do_duties(Time now, const Figures& current);
 
   const Context context_;
@@ -78,7 +86,9 @@ class Keeper {
   ReaderId reader_{};
   Changes changes_;
   Duration delay_{};  // of this keeper's duties
-  Time due_{}, applied_at_{}, stuck_since_ = never;
+  Alarm due_{context_, {}};
+  Time active_at_ = never;  // `never`: the next run
+  Time applied_at_{}, stuck_since_ = never;
   Duty lag_, new_generation_, want_checkpoint_, loss_, stalled_;
   bool serving_ = false, proposed_salvage_ = false;
   std::optional<std::uint64_t> timers_origin_;  // of the state that the timers run for

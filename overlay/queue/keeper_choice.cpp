@@ -18,10 +18,18 @@ std::optional<PeerId> KeeperChoice::choose() const {
   return reachable[(first + turn_) % reachable.size()];
 }
 
-void KeeperChoice::run(Time now, Hello known) {
+void KeeperChoice::end_rest() {
+  if (std::exchange(every_, context_.config.hello_every) > context_.config.hello_every)
+    hello_at_ = std::min(hello_at_, said_hello_ + every_);
+}
+
+void KeeperChoice::run(Time now, Hello known, bool busy) {
+  if (busy) end_rest();
   if (keeper_) {
-    const bool linked = *keeper_ == context_.core.self().id || context_.core.links().find(*keeper_);
-    if (!linked || context_.is_overdue(now - heard_, 2)) switch_keeper(now);
+    const bool is_silent =
+        awaits_answer() &&
+        context_.is_overdue(now - std::max(heard_, asked_at_ - context_.config.hello_every), 2);
+    if (context_.link_to(*keeper_) != link_ || is_silent) switch_keeper(now);
   }
   if (now < hello_at_) return;
   known.starts = !keeper_;
@@ -34,7 +42,12 @@ void KeeperChoice::run(Time now, Hello known) {
   if (!keeper_) return switch_keeper(now);
   known.session = session_;
   context_.core.send_direct(now, *keeper_, context_.tag, wire::Service::queue_keeper, encode(known));
-  hello_at_ = now + context_.config.hello_every;
+  link_ = context_.link_to(*keeper_);
+  const bool rests = !busy && established() && !awaits_answer() && context_.allows_silence(*keeper_);
+  every_ = rests ? std::min(2 * every_, context_.config.hello_every_max) : context_.config.hello_every;
+  asked_at_ = std::min(asked_at_, now);
+  said_hello_ = now;
+  hello_at_ = now + every_;
 }
 
 bool KeeperChoice::accept(Time now, const PeerId& from, const Update& update) {
@@ -44,6 +57,8 @@ bool KeeperChoice::accept(Time now, const PeerId& from, const Update& update) {
     return false;
   }
   ++counter_;
+  // The keeper expects a hello soon after any news.
+  if (std::exchange(asked_at_, never) == never || !update.grants.empty()) end_rest();
   heard_ = now;
   failures_ = 0;
   return true;
@@ -51,12 +66,16 @@ bool KeeperChoice::accept(Time now, const PeerId& from, const Update& update) {
 
 void KeeperChoice::switch_keeper(Time now) {
   keeper_.reset();
+  asked_at_ = never;
+  every_ = context_.config.hello_every;
   ++turn_;
   hello_at_ = now + std::chrono::milliseconds{1} * (1 << std::min(failures_++, 7U));
 }
 
 void KeeperChoice::rest() {
   keeper_.reset();
+  asked_at_ = never;
+  every_ = context_.config.hello_every;
   turn_ = failures_ = 0;
   hello_at_ = {};
 }

@@ -2,6 +2,11 @@
 #include "overlay/queue/log_follower.hpp"
 
 namespace boato::queue {
+namespace {
+
+constexpr std::uint64_t tail_growth = 4;
+
+}  // namespace
 
 void LogFollower::continue_from(State state) {
   state_ = std::move(state);
@@ -14,6 +19,19 @@ void LogFollower::start_over() {
   continue_from(State{state_.settings()});
   holes_.clear();
   harmless_holes_ = 0;
+}
+
+void LogFollower::start_at_end(std::uint64_t events, std::uint64_t stored) {
+  stored_events_ = stored;
+  tail_events_ = events < stored / tail_growth ? events : 0;
+}
+
+void LogFollower::on_live() {
+  if (tail_events_ > 0 && !read_from_) {
+    start_at_end(tail_events_ * tail_growth, stored_events_);
+    start_over();
+  }
+  live_ = !read_from_;
 }
 
 void LogFollower::on_reading() { seen_ = std::exchange(read_from_, std::nullopt).value_or(1) - 1; }
@@ -54,12 +72,18 @@ bool LogFollower::on_event(const LogEvent& event, Changes& changes) {
 
   const Operation operation = decode(event.bytes);
   if (const auto* salvage = std::get_if<Salvage>(&operation); salvage && salvage->from <= number) {
+    // Only the events before the tail show whether the salvage counts.
+    if (std::exchange(tail_events_, 0) > 0) {
+      start_over();
+      return false;
+    }
     if (searching_ ? salvage->from >= after_hole() : state_.accepts(*salvage, event.place)) {
       continue_from(State::salvaged(state_.settings(), salvage->from, number));
       return false;
     }
   }
   if (!searching_) {
+    tail_events_ = 0;
     state_.apply(event, operation, changes);
     return true;
   }
@@ -75,7 +99,10 @@ void LogFollower::collect(const StreamKey& keeper, const Checkpoint& checkpoint)
       keeper, {checkpoint.version, checkpoint.part, checkpoint.part + 1, is_last, checkpoint.bytes});
   if (!snapshot) return;
   std::optional<State> restored = State::restore(state_.settings(), std::as_bytes(std::span{*snapshot}));
-  if (restored && restored->place().number == checkpoint.version) continue_from(std::move(*restored));
+  if (!restored || restored->place().number != checkpoint.version) return;
+  // The events before the tail were skipped, not lost.
+  if (std::exchange(tail_events_, 0) > 0) holes_.erase(holes_.begin());
+  continue_from(std::move(*restored));
 }
 
 }  // namespace boato::queue

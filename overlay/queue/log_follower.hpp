@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Builds a keeper's state from the log. After a hole it searches for a checkpoint, restores it, and has the
-// log read again from there.
+// log read again from there. It can also start that search near the end of a long log.
 #pragma once
 
 #include "overlay/queue/state.hpp"
@@ -17,12 +17,18 @@ class LogFollower {
   // True: the state has applied the event.
   bool on_event(const LogEvent& event, Changes& changes);
   // The reader has delivered all that was committed when it began.
-  void on_live() { live_ = !read_from_; }
+  void on_live();
   // The log has a new generation, which may lack or replace events that the state has applied.
   void on_generation(std::uint64_t generation);
 
   // Drops the state, and has the whole log read again.
   void start_over();
+
+  // Before the first reader: search the last events for a checkpoint, and ever more of them, instead of
+  // reading all `stored` ones.
+  void start_at_end(std::uint64_t events, std::uint64_t stored);
+  // Not 0: the new reader must start so many events before the end, instead of at read_from().
+  [[nodiscard]] std::uint64_t read_last() const { return tail_events_; }
 
   // Set when a new reader must start at this number. Events are ignored until on_reading().
   [[nodiscard]] std::optional<std::uint64_t> read_from() const { return read_from_; }
@@ -50,6 +56,7 @@ class LogFollower {
   State state_;
   std::optional<std::uint64_t> read_from_ = 1;
   std::uint64_t seen_ = 0;
+  std::uint64_t tail_events_ = 0, stored_events_ = 0;
   std::vector<Hole> holes_;  // rising
   std::uint64_t checked_generation_;
   LogPlace void_from_;  // events of earlier generations are void from this number on

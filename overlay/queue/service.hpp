@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // The queues of one peer, on top of its core: a keeper for each queue that the peer replicates, and a client
 // for each that it uses. The host and the simulator pass it the core's effects, and call run() after them.
+// It runs only the keepers and clients that are due.
 #pragma once
 
 #include "overlay/queue/keeper.hpp"
 
 #include <memory>
+#include <set>
 
 namespace boato::queue {
 
@@ -14,7 +16,15 @@ class Service {
   using Keepers = std::map<TopicTag, std::unique_ptr<Keeper>>;
   using Clients = std::map<TopicTag, std::unique_ptr<Client>>;
 
-  Service(const Config& config, PeerCore& core, Port port, Observer observer = {});
+  // The owner's work for one queue. Each function is optional.
+  struct Hooks {
+    // Returns when it wants to be called again, if nothing happens.
+    std::function<Time(Time now, Client& client)> before_client;
+    std::function<void(Time now, Keeper& keeper)> after_keeper;
+    std::function<void(TopicTag tag)> on_keeper_stopped;
+  };
+
+  Service(const Config& config, PeerCore& core, Port port, Observer observer = {}, Hooks hooks = {});
   Service(const Service&) = delete;
   Service& operator=(const Service&) = delete;
   ~Service() = default;
@@ -43,18 +53,26 @@ class Service {
  private:
   [[nodiscard]] Keeper* reader_of(TopicTag tag, ReaderId reader) const;
   Client* find_client(Time now, const std::string& queue);
+  bool start_keeper(Time now, TopicTag tag);
   void start_keepers(Time now);
+  void follow_links(Time now);
   void run_keepers(Time now);
+  void run_keeper(Time now, Keepers::iterator at);
+  void run_clients(Time now);
 
   const Config config_;
   PeerCore& core_;
   const Port port_;
   const Observer observer_;
   const FindClient find_client_;
+  const Hooks hooks_;
+  Agenda<TopicTag> keeper_agenda_, client_agenda_;
   Keepers keepers_;
   Clients clients_;
-  std::vector<TopicTag> replicas_;  // of queues, including those that are no members at present
-  std::uint64_t replicas_revision_ = 0;
+  std::set<TopicTag> forwarding_;      // keepers with messages for other queues
+  std::set<TopicTag> candidates_;      // replicas of queues that have no keeper
+  std::map<TopicTag, Time> starting_;  // keepers that do not serve yet, and until when they delay others
+  std::uint64_t links_revision_ = 0;
   Time check_replicas_at_ = never;
   bool finished_ = false;
 };

@@ -42,7 +42,8 @@ void Sessions::on_hello(Time now, const StreamKey& client, const Hello& hello, c
   if (const auto known = sessions_.find(client);
       known != sessions_.end() && known->second.id == hello.session) {
     known->second.heard = now;
-    known->second.changed = true;
+    known->second.told = never;
+    known->second.changed = known->second.asked = true;
     return;
   }
   if (!hello.starts || sessions_.size() >= sessions_max) return decline(now, client.publisher, hello.session);
@@ -76,6 +77,17 @@ bool Sessions::has_unsent() const {
   return std::ranges::any_of(sessions_, [](const auto& entry) { return !entry.second.unsent.empty(); });
 }
 
+bool Sessions::awaits_hello() const {
+  return std::ranges::any_of(sessions_, [](const auto& entry) { return entry.second.told != never; });
+}
+
+bool Sessions::is_silent(Time now, const PeerId& client, const Session& session) const {
+  const Duration patience = 2 * context_.config.silence_max;
+  if (!context_.allows_silence(client)) return now - session.heard > patience;
+  return (session.told != never && now - session.told > patience) ||
+         now - session.heard > context_.config.hello_every_max + patience;
+}
+
 // The messages of a binding are events of its topics.
 bool Sessions::may_serve(Time now, const PeerId& client, const Session& session, const State& state) const {
   const AccessTable& access = context_.core.access();
@@ -97,8 +109,10 @@ bool Sessions::flush(Time now, const State& state, const Figures& figures) {
     // A restarted client numbers its sessions from 1 again, and must not take this one for its own.
     const LinkInfo* link = context_.core.links().find(client.publisher);
     const bool restarted = link && link->incarnation != client.incarnation;
-    if (declined || restarted || now - session.heard > 2 * context_.config.silence_max) {
-      if (declined) decline(now, client.publisher, session.id);
+    if (declined || restarted || is_silent(now, client.publisher, session)) {
+      // A resting client that has missed news would learn it only with its next hello.
+      if (declined || (!restarted && link && session.told != never))
+        decline(now, client.publisher, session.id);
       at = sessions_.erase(at);
       continue;
     }
@@ -147,6 +161,8 @@ void Sessions::send(Time now, const StreamKey& client, Session& session, const S
   update_.unsent = session.unsent.size();
   update_.outcomes = std::exchange(session.outcomes, {});
   session.changed = false;
+  if (!std::exchange(session.asked, false) || !update_.grants.empty())
+    session.told = std::min(session.told, now);
   encode(update_, buffer_);
   context_.core.send_direct(now, client.publisher, context_.tag, wire::Service::queue_client, buffer_);
 }

@@ -29,16 +29,19 @@ class Sessions {
   bool flush(Time now, const State& state, const Figures& figures);
   [[nodiscard]] bool empty() const { return sessions_.empty(); }
   [[nodiscard]] bool has_unsent() const;
+  // A client has not yet confirmed by a hello that its last news has arrived.
+  [[nodiscard]] bool awaits_hello() const;
 
  private:
   struct Session {
     std::uint64_t id = 0, counter = 0;
     Time heard{};
+    Time told = never;           // the oldest news since the last hello
     Time starved_since = never;  // the store has not provided the next payload
     LeaseId last_lease = 0;      // the client has its leases up to here from another session
     std::deque<LeaseId> unsent;
     std::vector<Outcome> outcomes;
-    bool changed = true;
+    bool changed = true, asked = true;
   };
   struct Remembered {
     StreamKey publisher;
@@ -49,6 +52,7 @@ class Sessions {
   static void offer(Session& session, LeaseId lease);
   [[nodiscard]] bool may_serve(Time now, const PeerId& client, const Session& session,
                                const State& state) const;
+  [[nodiscard]] bool is_silent(Time now, const PeerId& client, const Session& session) const;
   // False: the Update is full.
   bool add_grants(Time now, const StreamKey& client, Session& session, const State& state);
   void send(Time now, const StreamKey& client, Session& session, const State& state);

@@ -5,6 +5,7 @@ namespace boato::queue {
 namespace {
 
 constexpr std::uint64_t snapshot_bytes_per_entry = 25;
+constexpr std::uint64_t backlog_factor = 8;  // a checkpoint that frees nothing is so much rarer
 constexpr std::size_t move_bytes_max = std::size_t{512} << 10;
 
 }  // namespace
@@ -14,7 +15,12 @@ void Trimmer::run(Time now, const State& state, Duration delay, bool eager) {
       eager ? context_.config.eager_checkpoint_bytes : context_.config.checkpoint_bytes;
   const Location keep_from = state.keep_from();
   const std::uint64_t freed = keep_from.offset - std::min(keep_from.offset, state.trimmed_bytes());
-  if (!state.checkpoint_wanted() && freed < std::max(least, 4 * snapshot_bytes_per_entry * state.entries())) {
+  if (std::exchange(seen_version_, state.checkpoint_version()) != state.checkpoint_version())
+    seen_at_bytes_ = state.log_bytes();
+  const std::uint64_t grown = state.log_bytes() - std::min(state.log_bytes(), seen_at_bytes_);
+  const std::uint64_t worth = 4 * snapshot_bytes_per_entry * state.entries();
+  if (!state.checkpoint_wanted() && freed < std::max(least, worth) &&
+      grown < backlog_factor * std::max(context_.config.checkpoint_bytes, worth)) {
     checkpoint_.rest();
   } else if (checkpoint_.is_due(now, state.checkpoint_version(), delay)) {
     publish_checkpoint(state, keep_from);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A keeper's duty to keep the log short. A checkpoint lets the replicas drop the events before the oldest
-// unsettled message. Old messages that pin a long log are copied to its end first.
+// unsettled message. Old messages that pin a long log are copied to its end first. A growing backlog gets
+// checkpoints too, from which a restarted keeper continues.
 #pragma once
 
 #include "overlay/queue/duty.hpp"
@@ -24,6 +25,8 @@ class Trimmer {
   const Context& context_;
   Payloads& payloads_;
   Duty checkpoint_, move_;
+  std::optional<std::uint64_t> seen_version_;  // of the newest checkpoint
+  std::uint64_t seen_at_bytes_ = 0;            // the size of the log when this keeper saw it first
   std::uint64_t moved_upto_ = 0;  // the position of the last original that this keeper has copied
 };
 

@@ -49,6 +49,21 @@ TEST_F(TopicSchedule, AnEditSetsTheTimer) {
   EXPECT_EQ(topics.pop_due(second(5)), topics.find(TopicTag{2}));
 }
 
+TEST_F(TopicSchedule, PeriodicWorkSeesOnlyTheEditedTopics) {
+  open(1);
+  TopicState& ordered = open(2);
+  ordered.ordering.emplace(open(3, &ordered));
+  reschedule();
+  std::uint64_t seen = 0;
+  EXPECT_EQ(topics.count(), 2U);
+  EXPECT_EQ(topics.edited_since(seen).size(), 2U);
+  EXPECT_TRUE(topics.edited_since(seen).empty());
+
+  EXPECT_NE(topics.edit(TopicTag{3}), nullptr);
+  reschedule();
+  EXPECT_EQ(topics.edited_since(seen), std::vector<const TopicState*>{&ordered});
+}
+
 TEST_F(TopicSchedule, ATimerThatFiresEarlyIsSetAgain) {
   open(1).interest.announce_at(second(5));
   reschedule();

@@ -75,7 +75,9 @@ struct TestLog {
   void read(LogFollower& follower, std::uint64_t hole_first = 1, std::uint64_t hole_last = 0) const {
     Changes ignored;
     for (int readers = 0; readers < 10; ++readers) {
-      const std::uint64_t from = follower.read_from().value_or(follower.last_seen() + 1);
+      std::uint64_t from = follower.read_from().value_or(follower.last_seen() + 1);
+      if (follower.read_last() > 0) from = events.size() + 1 - follower.read_last();
+      events_read += events.size() + 1 - from;
       if (follower.read_from()) follower.on_reading();
       for (std::uint64_t number = from; number <= events.size(); ++number)
         if (number < hole_first || number > hole_last) follower.on_event(at(number), ignored);
@@ -89,6 +91,7 @@ struct TestLog {
   std::vector<std::pair<std::uint64_t, Buffer>> events;
   State state;
   Changes changes;
+  mutable std::uint64_t events_read = 0;
 };
 
 }  // namespace boato::queue

@@ -34,6 +34,41 @@ TEST_F(Following, ACheckpointInPartsCoversAHole) {
   expect_equal_states();
 }
 
+TEST_F(Following, AStartAtTheEndReadsOnlyWhatFollowsTheLastCheckpoint) {
+  for (int i = 0; i < 1000; ++i) log.put();
+  log.append(log.checkpoint());
+  for (int i = 0; i < 10; ++i) log.put();
+  follower.start_at_end(2, log.events.size());
+
+  log.read(follower);
+
+  expect_equal_states();
+  EXPECT_FALSE(follower.loss());
+  EXPECT_LT(log.events_read, 60U);
+}
+
+TEST_F(Following, AStartAtTheEndReadsTheWholeLogIfItHasNoCheckpoint) {
+  for (int i = 0; i < 1000; ++i) log.put();
+  follower.start_at_end(2, log.events.size());
+
+  log.read(follower);
+
+  expect_equal_states();
+}
+
+TEST_F(Following, AStartAtTheEndTakesNoVoidSalvage) {
+  for (int i = 0; i < 100; ++i) log.put();
+  log.append(log.checkpoint());
+  log.put();
+  log.add(Salvage{log.events.size() - 1});
+  log.put();
+  follower.start_at_end(4, log.events.size());
+
+  log.read(follower);
+
+  expect_equal_states();
+}
+
 TEST_F(Following, ACheckpointOfAnEarlierGenerationIsVoid) {
   const Buffer checkpoint = log.checkpoint();
   log.generation = 2;

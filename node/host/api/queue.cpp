@@ -67,6 +67,7 @@ ApiCall<Lease> get_call(std::shared_ptr<QueueHandle> queue, Duration within) {
       co_await host.calls().until([&] { return taker->answered(); }, last_chance);
   }
   std::optional<Result<Lease>> result = taker->end();
+  queue->poke();
   if (!result)
     co_return queue->timeout_error("the queue " + *queue->name() + " had no message within " +
                                    to_text(within));

@@ -38,8 +38,13 @@ TakenBook::Run run_of(const SharedBatch& batch, std::uint32_t index, std::uint32
 }  // namespace
 
 SubscriptionState::SubscriptionState(std::string pattern, SubscribeOptions options, Handler handler)
-    : pattern_{std::move(pattern)}, options_{std::move(options)}, handler_{std::move(handler)} {
-  if (!handler_) event_fd_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    : pattern_{std::move(pattern)}, options_{std::move(options)}, handler_{std::move(handler)} {}
+
+int SubscriptionState::poll_fd() const {
+  std::lock_guard lock{mutex_};
+  if (!handler_ && event_fd_ < 0) event_fd_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+  show();
+  return event_fd_;
 }
 
 SubscriptionState::~SubscriptionState() {
@@ -157,6 +162,11 @@ bool SubscriptionState::half_full() {
   return bytes_ >= options_.queue_bytes_max / 2;
 }
 
+bool SubscriptionState::is_at_rest() {
+  std::lock_guard lock{mutex_};
+  return !has_items() && running_ == std::thread::id{} && taken_.is_all_told();
+}
+
 std::vector<StreamSpan> SubscriptionState::taken() {
   std::lock_guard lock{mutex_};
   return taken_.news();
@@ -223,6 +233,7 @@ bool SubscriptionState::wake() {
   if (!handler_) {
     show();
     changed_.notify_all();
+    if (owner_.filled) owner_.filled();
     return false;
   }
   if (scheduled_ || paused_ || !has_items()) return false;
@@ -278,7 +289,7 @@ void SubscriptionState::refuse(const std::string& topic, Error why) {
   refused_ = std::move(why);
 }
 
-void SubscriptionState::show() {
+void SubscriptionState::show() const {
   if (event_fd_ < 0) return;
   const bool readable = cancelled_ || (has_items() && !paused_) || closed_ || refused_;
   if (readable == shown_) return;

@@ -52,6 +52,7 @@ class SubscriptionState final : public ItemSource {
     // What was taken: waits until a quorum keeps it. Or the whole cursor: until no replica has it.
     std::function<Result<void>(Duration, bool forget)> save;
     std::function<Result<void>(Start, Duration)> seek;
+    std::function<void()> filled{};  // optional, on the loop thread: poll() has something new
   };
   void set_owner(Owner owner);
 
@@ -70,6 +71,8 @@ class SubscriptionState final : public ItemSource {
   void set_lagging(bool lagging) { lagging_.store(lagging); }
   [[nodiscard]] bool lagging() const { return lagging_.load(); }
   [[nodiscard]] bool half_full();
+  // Its queue is empty, and taken() has reported all that was handed out.
+  [[nodiscard]] bool is_at_rest();
   // Durable: what was taken since the last call.
   [[nodiscard]] std::vector<StreamSpan> taken();
   [[nodiscard]] bool begin_refill();  // true if there is room to catch up
@@ -87,7 +90,7 @@ class SubscriptionState final : public ItemSource {
 
   // --- any thread
   Result<std::vector<Item>> poll(Duration within, std::size_t items_max) override;
-  [[nodiscard]] int poll_fd() const override { return event_fd_; }
+  [[nodiscard]] int poll_fd() const override;
   Result<void> commit(const std::optional<EventId>& upto, Duration within) override;
   Result<void> forget(Duration within) { return owner_.save(within, true); }
   Result<void> seek(Start to, Duration within) override;
@@ -114,7 +117,7 @@ class SubscriptionState final : public ItemSource {
   static void account(const std::vector<Entry>& dropped, DropTable& drops);
   bool take(Entry& entry);
   [[nodiscard]] bool has_drained();
-  void show();  // makes poll_fd() readable or not
+  void show() const;  // makes poll_fd() readable or not
   [[nodiscard]] bool has_items() const { return !gaps_.empty() || current_.count > 0 || !queue_.empty(); }
   void hand_out(Entry& entry);
   static Gap refused(const SharedBatch& batch, std::uint32_t index);
@@ -123,10 +126,11 @@ class SubscriptionState final : public ItemSource {
   SubscribeOptions options_;  // only `from` changes, and only the loop thread reads it
   const Handler handler_;
   Owner owner_;
-  int event_fd_ = -1;
 
   mutable std::mutex mutex_;
   std::condition_variable changed_;
+  mutable int event_fd_ = -1;  // it is created when it is first asked for
+  mutable bool shown_ = false;
   Ring<Entry> queue_;      // guarded by mutex_, as all below
   Entry current_;          // begun, and put down again when it was paused
   std::vector<Gap> gaps_;  // of dropped events, due before the queue
@@ -136,7 +140,7 @@ class SubscriptionState final : public ItemSource {
   std::thread::id running_{};  // inside the handler
   std::optional<Error> refused_;
   bool keeps_all_ = false;  // loop thread
-  bool scheduled_ = false, closed_ = false, shown_ = false, told_drained_ = false;
+  bool scheduled_ = false, closed_ = false, told_drained_ = false;
   std::atomic<bool> cancelled_{false}, paused_{false}, lagging_{false};
   std::atomic<bool> outdated_{false};  // the entry in the handler is from before a seek
 };

@@ -68,6 +68,12 @@ class TakenBook {
                         Seq{marks.taken}});
     return news;
   }
+  // Everything that was handed out has been in the news.
+  [[nodiscard]] bool is_all_told() const {
+    return !changed_ && std::ranges::all_of(streams_, [](const auto& entry) {
+      return entry.second.handed <= entry.second.told;
+    });
+  }
 
  private:
   struct Marks {

@@ -22,7 +22,7 @@ std::string_view StateLog::name_of(TopicTag topic) const {
 void StateLog::tick(Time now) {
   if (now < next_) return;
   next_ = now + std::chrono::milliseconds{250};
-  VitalSigns signs = core_.signs();
+  VitalSigns signs = core_.signs(signs_);
   follow_peers(now, signs);
   follow_links(now);
   follow_topics(now);
@@ -70,6 +70,7 @@ void StateLog::follow_links(Time now) {
 void StateLog::follow_topics(Time now) {
   const Directory& directory = core_.directory();
   if (std::exchange(declarations_, directory.declarations_revision()) == declarations_) return;
+  std::erase_if(leaders_, [&](const auto& entry) { return !directory.find(entry.first); });
   const std::uint64_t since = logged_until_us_;
   directory.each([&](const TopicRecord& record) {
     if (record.implicit || record.created_us <= since) return;
@@ -81,9 +82,7 @@ void StateLog::follow_topics(Time now) {
 // Turns change several times a second under load, so they are logged at the debug level.
 void StateLog::follow_leaders(Time now, const VitalSigns& signs) {
   for (const auto& [topic, current] : signs.sequencers) {
-    const auto known = signs_.sequencers.find(topic);
-    const VitalSigns::Leadership before =
-        known == signs_.sequencers.end() ? VitalSigns::Leadership{} : known->second;
+    const VitalSigns::Leadership before = std::exchange(leaders_[topic], current);
     const PeerId* leader = current.leader ? &*current.leader : nullptr;
     if (current.epoch != before.epoch)
       line(now, "order.epoch", {.peer = leader, .topic = name_of(topic), .n = current.epoch});

@@ -31,6 +31,7 @@ class StateLog {
   HostLog& log_;
   Time next_{};
   VitalSigns signs_;
+  std::map<TopicTag, VitalSigns::Leadership> leaders_;
   std::set<PeerId> dead_, lagging_;
   bool split_ = false;
   std::uint64_t declarations_ = 0;

@@ -12,6 +12,7 @@ namespace boato {
 namespace {
 
 constexpr Duration sources_update_every = std::chrono::seconds{1};
+constexpr Duration unbound_poll = std::chrono::milliseconds{2};
 constexpr std::size_t binding_events_per_turn = 512;
 
 }  // namespace
@@ -38,7 +39,8 @@ std::optional<Binding::Source> Binding::subscribe(Time now, const std::string& p
        .resumed = {},
        .cancelled = {},
        .save = {},
-       .seek = {}});
+       .seek = {},
+       .filled = wake_});
   if (!topics_.subscribe(now, source.subscription, std::move(filter))) return std::nullopt;
   return source;
 }
@@ -81,6 +83,7 @@ void Binding::update_sources(Time now, const queue::Keeper& keeper) {
   update_at_ = now + sources_update_every;
   reads_disk_ = keeper.first() && keeper.serving();
   facts_ = {};
+  is_complete_ = false;
   if (!creator_may_read()) {
     keeper.context().port.warn(
         "queue.stalled", keeper.context().topic,
@@ -113,6 +116,7 @@ void Binding::update_sources(Time now, const queue::Keeper& keeper) {
     if (auto source = subscribe(now, name, start_in(name, bound), true))
       stored_.emplace(name, std::move(*source));
   }
+  is_complete_ = (live_ || !needs_live) && (!reads_disk_ || stored_.size() == names.size());
 }
 
 const Binding::TopicFacts& Binding::facts_of(const Event& event) {
@@ -152,7 +156,6 @@ void Binding::feed(Source& source, const Event& event, queue::Keeper& keeper) {
     keeper.intake().add(
         {.message = {content, id, event.topic(), event.number()}, .ttl = ttl, .origin = origin},
         durable || targeted);
-    keeper.wake();
   }
   if (durable) source.in_intake.push_back({event.id(), keeper.intake().added()});
 }
@@ -187,7 +190,7 @@ void Binding::drain(Source& source, queue::Keeper& keeper) {
   const auto items = subscription.poll(Duration{0}, binding_events_per_turn);
   source.broken = !items;
   if (!items) return;
-  has_more_ = has_more_ || items->size() == binding_events_per_turn;
+  if (!items->empty()) keeper.wake();
   for (const Item& item : *items) {
     if (const auto* event = std::get_if<Event>(&item)) feed(source, *event, keeper);
     if (const auto* gap = std::get_if<Gap>(&item);
@@ -252,10 +255,22 @@ void Binding::run(Time now, queue::Keeper& keeper) {
     update_at_ = now;
   }
   if (now >= update_at_ || reads_disk_ != (keeper.first() && keeper.serving())) update_sources(now, keeper);
-  has_more_ = false;
   if (live_) drain(*live_, keeper);
   for (auto& [name, source] : stored_) drain(source, keeper);
   report(now, keeper);
+  const auto is_broken = [](const auto& entry) { return entry.second.broken; };
+  if (!is_complete_ || (live_ && live_->broken) || std::ranges::any_of(stored_, is_broken))
+    keeper.look_at(update_at_);
+  if (update_at_ <= now) keeper.look_at(now);
+  if (report_at_ > now) keeper.look_at(report_at_);
+  // Nothing announces that the topics of a pattern are ready.
+  unbound_since_ = keeper.serving() && !keeper.figures(now).bound ? std::min(unbound_since_, now) : never;
+  if (unbound_since_ != never) keeper.look_at(now + std::max(unbound_poll, (now - unbound_since_) / 4));
+}
+
+void Binding::review_sources() {
+  update_at_ = {};
+  wake_();
 }
 
 void Binding::stop(Time now) {

@@ -19,18 +19,21 @@ namespace boato {
 
 class Binding {
  public:
-  Binding(PeerCore& core, LocalTopics& topics, QueueOptions options, TopicTag queue)
+  // `wake` makes the keeper run, and then this binding.
+  Binding(PeerCore& core, LocalTopics& topics, QueueOptions options, TopicTag queue,
+          std::function<void()> wake)
       : core_{core},
         topics_{topics},
         options_{std::move(options)},
         queue_{queue},
-        cursor_{binding_cursor(queue)} {}
+        cursor_{binding_cursor(queue)},
+        wake_{std::move(wake)} {}
 
   void run(Time now, queue::Keeper& keeper);
   // Call it before the binding is destroyed, unless the topics go too.
   void stop(Time now);
-  // The last run has left events in a subscription.
-  [[nodiscard]] bool has_more() const { return has_more_; }
+  // A topic or a grant has changed.
+  void review_sources();
 
  private:
   // The last of some consecutive events of one stream.
@@ -69,11 +72,14 @@ class Binding {
   const QueueOptions options_;
   const TopicTag queue_;
   const std::string cursor_;
+  const std::function<void()> wake_;
   std::optional<Source> live_;
   std::map<std::string, Source> stored_;
   TopicFacts facts_;  // of the last event's topic
   Time update_at_{}, report_at_{};
-  bool reads_disk_ = false, has_more_ = false;
+  Time unbound_since_ = never;
+  bool reads_disk_ = false;
+  bool is_complete_ = false;  // it has all its sources
   bool must_report_ = false;
   std::uint64_t state_origin_ = 0;  // it changes when the queue may have lost messages
   std::uint64_t missed_ = 0;        // not reported yet

@@ -66,6 +66,11 @@ void GroupFeed::on_news(Time now, const QueueNews& news) {
     if (auto* buffered = std::get_if<Lease>(&entry)) buffered->extend(lease, Lease::Done{});
 }
 
+Time GroupFeed::next_deadline() {
+  const Lock lock{mutex_};
+  return handed_.empty() && entries_.empty() ? never : extend_at_;
+}
+
 // The window doubles with each round trip while the buffer drains quickly.
 Event GroupFeed::note_handed(Lease lease) {
   Event event = lease.event();

@@ -21,6 +21,7 @@ class GroupFeed final : public LeaseFeed {
 
   void take(std::vector<Lease>& leases) override;
   void on_news(Time now, const QueueNews& news) override;
+  [[nodiscard]] Time next_deadline() override;
 
  private:
   using Clock = std::chrono::steady_clock;

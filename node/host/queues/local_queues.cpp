@@ -5,6 +5,7 @@
 #include "node/host/queues/descriptions.hpp"
 #include "node/host/queues/open_queue.hpp"
 #include "node/host/queues/operation_outlet.hpp"
+#include "overlay/access/access_table.hpp"
 #include "overlay/queue/service.hpp"
 
 namespace boato {
@@ -17,7 +18,10 @@ constexpr std::size_t memory_per_state_entry = 256;
 
 LocalQueues::LocalQueues(const std::shared_ptr<PeerCommon>& common, PeerCore& core, LocalTopics& topics,
                          HostLog& log, std::size_t memory_max, std::function<bool(TopicTag)> lacks_room)
-    : core_{core}, topics_{topics}, outlet_{std::make_unique<OperationOutlet>(common, core, topics)} {
+    : core_{core},
+      topics_{topics},
+      pokes_{std::make_shared<QueuePokes>()},
+      outlet_{std::make_unique<OperationOutlet>(common, core, topics)} {
   queue::Port port;
   port.open = [this](Time now, const std::string& topic) { return outlet_->open(now, topic); };
   port.create = [this](Time now, const std::string& topic, const Contract& contract) {
@@ -32,7 +36,11 @@ LocalQueues::LocalQueues(const std::shared_ptr<PeerCommon>& common, PeerCore& co
     log.line(now_, LinkId{}, event, {.level = "warn", .topic = topic, .reason = reason, .n = n});
   };
   service_ = std::make_unique<queue::Service>(
-      queue::Config{.state_entries_max = memory_max / memory_per_state_entry}, core, std::move(port));
+      queue::Config{.state_entries_max = memory_max / memory_per_state_entry}, core, std::move(port),
+      queue::Observer{},
+      queue::Service::Hooks{std::bind_front(&LocalQueues::run_handle, this),
+                            std::bind_front(&LocalQueues::run_binding, this),
+                            std::bind_front(&LocalQueues::end_binding, this)});
 }
 
 LocalQueues::~LocalQueues() = default;
@@ -44,8 +52,8 @@ std::shared_ptr<QueueHandle> LocalQueues::open(std::shared_ptr<TopicHandle> topi
   if (!info || topic->gone) return nullptr;
   outlet_->adopt(topic);
   service_->client(tag, topic->name);
-  auto handle =
-      std::make_shared<QueueHandle>(std::move(topic), std::move(info->name), std::move(info->options));
+  auto handle = std::make_shared<QueueHandle>(std::move(topic), std::move(info->name),
+                                              std::move(info->options), pokes_);
   open_.emplace(tag, std::make_unique<OpenQueue>(handle));
   return handle;
 }
@@ -78,8 +86,7 @@ bool LocalQueues::on_notice(const TopicNotice& notice) {
                                                ? "another declaration of the queue " + name + " has won"
                                                : "the queue " + name + " was removed"});
     }
-    if (auto binding = bindings_.extract(notice.topic))
-      ended_bindings_.push_back(std::move(binding.mapped()));
+    end_binding(notice.topic);
     outlet_->forget(notice.topic);
   }
   return service_->on_notice(notice);
@@ -97,41 +104,55 @@ bool LocalQueues::on_direct(Time now, const DirectMessage& message) {
   return true;
 }
 
-bool LocalQueues::run_bindings(Time now) {
-  for (auto at = bindings_.begin(); at != bindings_.end();) {
-    if (service_->keepers().contains(at->first))
-      ++at;
-    else
-      ended_bindings_.push_back(std::move(bindings_.extract(at++).mapped()));
-  }
-  for (const auto& binding : std::exchange(ended_bindings_, {})) binding->stop(now);
-  bool more = false;
-  for (const auto& [tag, keeper] : service_->keepers()) {
-    if (keeper->state().settings().pattern.empty()) continue;
-    auto at = bindings_.find(tag);
-    if (at == bindings_.end()) {
-      std::optional<QueueInfo> info = describe_queue(core_.directory().find(tag));
-      if (!info) continue;
-      at = bindings_.emplace(tag, std::make_unique<Binding>(core_, topics_, std::move(info->options), tag))
-               .first;
-      more = true;
-    }
-    at->second->run(now, *keeper);
-    more = more || at->second->has_more();
-  }
-  return more;
+Time LocalQueues::run_handle(Time now, queue::Client& client) {
+  if (const auto open = open_.find(client.context().tag); open != open_.end())
+    return open->second->run(now, client);
+  client.output() = {};  // it only forwards
+  return never;
 }
 
-bool LocalQueues::run(Time now) {
-  now_ = now;
-  for (const auto& [tag, client] : service_->clients()) {
-    if (const auto open = open_.find(tag); open != open_.end())
-      open->second->run(now, *client);
-    else
-      client->output() = {};  // it only forwards
+void LocalQueues::run_binding(Time now, queue::Keeper& keeper) {
+  if (keeper.state().settings().pattern.empty()) return;
+  const TopicTag tag = keeper.context().tag;
+  auto at = bindings_.find(tag);
+  if (at == bindings_.end()) {
+    std::optional<QueueInfo> info = describe_queue(core_.directory().find(tag));
+    if (!info) return;
+    const auto wake = [this, tag] {
+      if (const auto found = service_->keepers().find(tag); found != service_->keepers().end())
+        found->second->wake();
+    };
+    at =
+        bindings_.emplace(tag, std::make_unique<Binding>(core_, topics_, std::move(info->options), tag, wake))
+            .first;
   }
+  at->second->run(now, keeper);
+}
+
+void LocalQueues::end_binding(TopicTag tag) {
+  if (auto binding = bindings_.extract(tag)) ended_bindings_.push_back(std::move(binding.mapped()));
+}
+
+// The sources of a binding depend on the declared topics and on the grants.
+void LocalQueues::follow_sources(Time now) {
+  const std::uint64_t revision = core_.directory().declarations_revision() + core_.access().digest();
+  if (now < follow_sources_at_ || std::exchange(sources_revision_, revision) == revision) return;
+  follow_sources_at_ = now + std::chrono::seconds{1};
+  for (const auto& [tag, binding] : bindings_) binding->review_sources();
+}
+
+void LocalQueues::run(Time now) {
+  now_ = now;
+  for (const TopicTag tag : pokes_->take())
+    if (const auto client = service_->clients().find(tag); client != service_->clients().end())
+      client->second->wake();
+  follow_sources(now);
+  const auto stop_ended = [&] {
+    for (const auto& binding : std::exchange(ended_bindings_, {})) binding->stop(now);
+  };
+  stop_ended();
   service_->run(now);
-  return run_bindings(now);
+  stop_ended();
 }
 
 Time LocalQueues::next_deadline() const { return service_->next_deadline(); }

@@ -19,10 +19,13 @@ class LocalTopics;
 class OpenQueue;
 class OperationOutlet;
 class PeerCore;
+class QueuePokes;
 struct PeerCommon;
 namespace queue {
+class Client;
+class Keeper;
 class Service;
-}
+}  // namespace queue
 
 class LocalQueues {
  public:
@@ -45,8 +48,7 @@ class LocalQueues {
   // False: the message is for another service.
   bool on_direct(Time now, const DirectMessage& message);
 
-  // True: there is more to do at once.
-  bool run(Time now);
+  void run(Time now);
   [[nodiscard]] Time next_deadline() const;
 
   // Ends the consumers that this peer's grant no longer covers.
@@ -59,11 +61,16 @@ class LocalQueues {
   void close();
 
  private:
-  bool run_bindings(Time now);
+  Time run_handle(Time now, queue::Client& client);
+  void run_binding(Time now, queue::Keeper& keeper);
+  void end_binding(TopicTag tag);
+  void follow_sources(Time now);
 
   PeerCore& core_;
   LocalTopics& topics_;
-  Time now_{};
+  Time now_{}, follow_sources_at_{};
+  std::uint64_t sources_revision_ = 0;
+  std::shared_ptr<QueuePokes> pokes_;
   std::unique_ptr<OperationOutlet> outlet_;
   std::unique_ptr<queue::Service> service_;
   std::map<TopicTag, std::unique_ptr<OpenQueue>> open_;

@@ -49,7 +49,8 @@ VerdictBook::Exception exception_for(const queue::Outcome& outcome, const QueueH
 
 }  // namespace
 
-void OpenQueue::run(Time now, queue::Client& client) {
+Time OpenQueue::run(Time now, queue::Client& client) {
+  handle_->accept_pokes();
   pass_answers(client);
   handle_->take_requests(requests_);
   for (QueueRequest& request : requests_) pass_down(now, request, client);
@@ -58,6 +59,10 @@ void OpenQueue::run(Time now, queue::Client& client) {
   if (!takers_.empty()) tell_takers(now, client);
   client.set_demand(share_grants(client));
   client.set_in_line(handle_->options().single_consumer && !takers_.empty());
+  if (handing_over_) client.watch(now);
+  Time due = never;
+  for (const auto& taker : takers_) due = std::min(due, taker->next_deadline());
+  return due;
 }
 
 queue::Ticket OpenQueue::remember(Lease::Done done) {
@@ -200,6 +205,7 @@ std::uint64_t OpenQueue::share_grants(queue::Client& client) {
 
 void OpenQueue::stop_taking(const Error& why) {
   for (const auto& taker : std::exchange(takers_, {})) taker->on_closed(why);
+  handle_->poke();
 }
 
 void OpenQueue::close(const Error& why) {

@@ -13,8 +13,8 @@ class OpenQueue {
   explicit OpenQueue(std::shared_ptr<QueueHandle> handle) : handle_{std::move(handle)} {}
 
   [[nodiscard]] const std::shared_ptr<QueueHandle>& handle() const { return handle_; }
-  // Call it before the client runs.
-  void run(Time now, queue::Client& client);
+  // Call it before the client runs. Returns when it must run again, if nothing happens.
+  [[nodiscard]] Time run(Time now, queue::Client& client);
   // Ends the takers, which gives their leases back.
   void stop_taking(const Error& why);
   // Fails everything that waits.

@@ -3,12 +3,20 @@
 
 namespace boato {
 
-QueueHandle::QueueHandle(std::shared_ptr<TopicHandle> topic, std::string name, QueueOptions options)
+QueueHandle::QueueHandle(std::shared_ptr<TopicHandle> topic, std::string name, QueueOptions options,
+                         std::shared_ptr<QueuePokes> pokes)
     : topic_{std::move(topic)},
       name_{std::make_shared<const std::string>(std::move(name))},
       options_{std::move(options)},
       verdicts_{std::make_shared<VerdictBook>(
-          [delivery = peer().delivery](std::function<void()> task) { delivery->post(std::move(task)); })} {}
+          [delivery = peer().delivery](std::function<void()> task) { delivery->post(std::move(task)); })},
+      pokes_{std::move(pokes)} {}
+
+void QueueHandle::poke() {
+  if (poked_.exchange(true)) return;
+  pokes_->add(topic_->tag);
+  peer().inbox.wake();
+}
 
 bool QueueHandle::submit(QueueRequest&& request) {
   {

@@ -5,6 +5,7 @@
 #include <boato/queue.hpp>
 
 #include "node/host/publish/verdict_book.hpp"
+#include "node/host/queues/queue_pokes.hpp"
 #include "node/host/topics/peer_common.hpp"
 #include "overlay/queue/operations.hpp"
 
@@ -36,6 +37,8 @@ class Taker {
   // It takes the leases out of the vector. Those that it leaves go back to the queue.
   virtual void take(std::vector<Lease>& leases) = 0;
   virtual void on_news(Time /*now*/, const QueueNews& /*news*/) {}
+  // on_news() is due by then, even without news.
+  [[nodiscard]] virtual Time next_deadline() { return never; }
   // The queue was removed, or the peer is closing.
   virtual void on_closed(const Error& why) = 0;
 };
@@ -62,13 +65,14 @@ using QueueRequest = std::variant<SettleRequest, AckAndPutRequest, InfoRequest, 
 
 class QueueHandle {
  public:
-  QueueHandle(std::shared_ptr<TopicHandle> topic, std::string name, QueueOptions options);
+  QueueHandle(std::shared_ptr<TopicHandle> topic, std::string name, QueueOptions options,
+              std::shared_ptr<QueuePokes> pokes);
 
   // --- any thread
   // False: the queue is closed, and the request was not taken.
   [[nodiscard]] bool submit(QueueRequest&& request);
   // A taker's demand has changed.
-  void poke() const { peer().inbox.wake(); }
+  void poke();
   [[nodiscard]] std::optional<Error> closed() const;
   [[nodiscard]] Error closed_error() const {
     return closed().value_or(Error{Errc::closed, "the peer is closed"});
@@ -84,6 +88,8 @@ class QueueHandle {
   [[nodiscard]] const std::shared_ptr<VerdictBook>& verdicts() const { return verdicts_; }
 
   // --- loop thread
+  // Call it before the requests and the takers are read.
+  void accept_pokes() { poked_ = false; }
   // Swaps the requests with an empty vector.
   void take_requests(std::vector<QueueRequest>& into);
   void set_lacks_room(bool lacks_room) { lacks_room_.store(lacks_room, std::memory_order_relaxed); }
@@ -95,7 +101,8 @@ class QueueHandle {
   const std::shared_ptr<const std::string> name_;
   const QueueOptions options_;
   const std::shared_ptr<VerdictBook> verdicts_;
-  std::atomic<bool> lacks_room_{false}, has_requests_{false};
+  const std::shared_ptr<QueuePokes> pokes_;
+  std::atomic<bool> lacks_room_{false}, has_requests_{false}, poked_{false};
   mutable std::mutex mutex_;
   std::vector<QueueRequest> requests_;  // guarded by mutex_
   std::optional<Error> closed_;         // guarded by mutex_

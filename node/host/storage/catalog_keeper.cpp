@@ -8,26 +8,16 @@
 #include "overlay/peer_core.hpp"
 
 #include <algorithm>
+#include <cerrno>
+#include <cstring>
 
 namespace boato {
 namespace {
 
 constexpr std::size_t remembered_addresses_max = 16;
+constexpr std::size_t appended_lines_least = 16;
 constexpr Duration neighbour_check_interval = std::chrono::milliseconds{100};
 constexpr Duration catalog_retry_interval = std::chrono::seconds{5};
-
-// Both lists are sorted by topic. The result is empty unless `after` contains all of `before`.
-Declarations only_additions(const Declarations& before, const Declarations& after) {
-  Declarations added;
-  auto kept = before.begin();
-  for (const auto& declaration : after) {
-    if (kept != before.end() && *kept == declaration)
-      ++kept;
-    else
-      added.push_back(declaration);
-  }
-  return kept == before.end() ? added : Declarations{};
-}
 
 }  // namespace
 
@@ -48,19 +38,29 @@ bool CatalogKeeper::note_neighbours(const PeerCore& core) {
   return added;
 }
 
+void CatalogKeeper::collect_declarations(const Directory& directory) {
+  const std::uint64_t before = std::exchange(revision_, directory.declarations_revision());
+  added_.clear();
+  if (before == revision_ && !catalog_due_) return;
+  if (auto changed = appendable_ && !catalog_due_ ? directory.declarations_since(before) : std::nullopt;
+      changed && changed->size() <= lines_left_) {
+    lines_left_ -= changed->size();
+    added_ = std::move(*changed);
+    catalog_due_ = unwritten_ = !added_.empty();
+    return;
+  }
+  Declarations all = directory.declarations();
+  // A start changes nothing, unless the store knows more than the catalog.
+  if (before != revision_ && (all != catalog_.declarations || appendable_)) catalog_due_ = unwritten_ = true;
+  lines_left_ = std::max(appended_lines_least, all.size());
+  catalog_.declarations = std::move(all);
+}
+
 void CatalogKeeper::update(Time now, const PeerCore& core) {
-  const std::uint64_t revision = core.directory().declarations_revision();
   if (writing_ || (now < next_check_ && core.state_revision() == state_)) return;
   next_check_ = now + neighbour_check_interval;
   catalog_due_ = note_neighbours(core) || error_;
-  added_.clear();
-  if (std::exchange(revision_, revision) != revision) {
-    auto declarations = core.directory().declarations();
-    if (appendable_ && !catalog_due_) added_ = only_additions(catalog_.declarations, declarations);
-    unwritten_ = unwritten_ || declarations != catalog_.declarations;
-    catalog_due_ = catalog_due_ || unwritten_;
-    catalog_.declarations = std::move(declarations);
-  }
+  collect_declarations(core.directory());
   if (std::exchange(state_, core.state_revision()) != state_) {
     SavedFleet fleet = core.saved_fleet();
     nodes_due_ = nodes_due_ || fleet != fleet_;
@@ -79,14 +79,22 @@ void CatalogKeeper::update(Time now, const PeerCore& core) {
 
 void CatalogKeeper::write() {
   Result<void> written;
-  if (catalog_due_ && (added_.empty() || !append_to_catalog(path_, added_)))
-    written = write_catalog(path_, catalog_);
+  if (catalog_due_ && added_.empty()) written = write_catalog(path_, catalog_);
+  if (!added_.empty() && !append_to_catalog(path_, added_))
+    written = Error{Errc::internal, path_ + " cannot be written: " + std::strerror(errno)};
   if (written && nodes_due_) written = write_nodes_file(nodes_path_, fleet_);
   error_ = written ? std::nullopt : std::optional{written.error()};
 }
 
 void CatalogKeeper::on_written() {
   writing_ = false;
+  // A replacement may succeed where an append has failed, so it is tried before anything is reported.
+  if (error_ && !added_.empty()) {
+    appendable_ = false;
+    next_check_ = {};
+    return;
+  }
+  if (!error_ && catalog_due_) catalog_.declarations = {};
   failure_ = error_;
   tried_state_ = state_;
   appendable_ = !error_ && (appendable_ || catalog_due_);

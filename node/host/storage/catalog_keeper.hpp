@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keeps the files `catalog` and `nodes` current. It appends new declarations to the catalog, and replaces a
-// file after any other change. The catalog goes first, because a vote is dropped when its topic is in the
-// catalog. It writes on libuv's thread pool, one write at a time. Loop thread only.
+// Keeps the files `catalog` and `nodes` current. It appends changed declarations to the catalog, and replaces
+// the file when its size has doubled or the neighbours have changed. The catalog goes first, because a vote
+// is dropped when its topic is in the catalog. It writes on libuv's thread pool, one write at a time. Loop
+// thread only.
 #pragma once
 
 #include "node/host/delivery/log.hpp"
@@ -16,6 +17,7 @@
 
 namespace boato {
 
+class Directory;
 class PeerCore;
 
 class CatalogKeeper {
@@ -44,25 +46,29 @@ class CatalogKeeper {
  private:
   // Puts the current neighbours first. True: one of them is new.
   bool note_neighbours(const PeerCore& core);
+  void collect_declarations(const Directory& directory);
   void write();  // on the thread pool
   void on_written();
 
   uv_loop_t& loop_;
   HostLog& log_;
   const std::string path_, nodes_path_;
-  Catalog catalog_;     // the thread pool reads it while `writing_`
-  Declarations added_;  // the same; empty if the write replaces the file
-  SavedFleet fleet_;    // the same
+  // The thread pool reads it while `writing_`. It has declarations only at the start and during a
+  // replacement.
+  Catalog catalog_;
+  std::size_t lines_left_ = 0;  // that may be appended
+  Declarations added_;          // the same; empty if the write replaces the file
+  SavedFleet fleet_;            // the same
   std::uint64_t state_ = 0, tried_state_ = 0,
                 stored_state_ = 0;  // of the last update, write and successful write
-  std::uint64_t revision_ = 0;      // of catalog_.declarations
+  std::uint64_t revision_ = 0;      // of the declarations in the last write
   uv_work_t work_{};
   std::optional<Error> error_;    // of the write that runs, or else of the last one
   std::optional<Error> failure_;  // of the last write that has ended
   bool catalog_due_ = false, nodes_due_ = false;
   bool writing_ = false;
   bool appendable_ = false;  // this process wrote the file, and its last write succeeded
-  bool unwritten_ = false;   // catalog_.declarations differ from the file
+  bool unwritten_ = false;   // the file lacks a declaration
   Time next_check_{};        // for new neighbours, and for a retry
 };
 

@@ -290,6 +290,7 @@ void Dispatcher::refill(Feed& feed) {
 
 void Dispatcher::mark_for_wake(Feed& feed) {
   if (!std::exchange(feed.touched, true)) to_wake_.push_back(&feed);
+  if (feed.reader != ReaderId{}) busy_readers_.insert(&feed);
 }
 
 void Dispatcher::wake() {

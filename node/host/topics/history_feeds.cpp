@@ -139,13 +139,13 @@ Result<void> HistoryFeeds::open_reader(Time now, const Route& route, Feed& feed)
                        ? compacted_history(feed, {route.tag, record->contract.order,
                                                   record->contract.durability == Durability::disk})
                        : nullptr;
-  if (std::ranges::find(readers_, &feed) == readers_.end()) readers_.push_back(&feed);
+  dispatcher_.busy_readers().insert(&feed);
   feed.subscription().keep_all();
   return {};
 }
 
 void HistoryFeeds::close_reader(Time now, Feed& feed) {
-  std::erase(readers_, &feed);
+  dispatcher_.busy_readers().erase(&feed);
   if (feed.reader == ReaderId{}) return;
   report_progress(now, feed);
   core_.close_reader(now, feed.topic, std::exchange(feed.reader, {}));
@@ -205,13 +205,13 @@ void HistoryFeeds::on_reader_change(const Route& route, const TopicNotice& notic
 }
 
 bool HistoryFeeds::process_pending(Time now) {
-  bool has_readers = false;
-  for (Feed* feed : readers_) {
-    if (feed->reader == ReaderId{}) continue;
+  const bool has_readers = !dispatcher_.busy_readers().empty();
+  std::erase_if(dispatcher_.busy_readers(), [&](Feed* feed) {
+    if (feed->reader == ReaderId{}) return true;
     report_progress(now, *feed);
     update_backpressure(now, *feed);
-    has_readers = true;
-  }
+    return !feed->held_up && feed->subscription().is_at_rest();
+  });
   std::erase_if(saves_, [&](const PendingSave& save) {
     if (save.deadline > now) return false;
     const char* detail = save.forget

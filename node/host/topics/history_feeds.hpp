@@ -63,7 +63,6 @@ class HistoryFeeds {
   PeerCore& core_;
   SubscriptionTable& subscriptions_;
   Dispatcher& dispatcher_;
-  std::vector<Feed*> readers_;  // the feeds that have a reader, or had one until their topic was closed
   std::vector<PendingSave> saves_;
 };
 

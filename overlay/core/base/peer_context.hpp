@@ -18,6 +18,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -95,7 +96,7 @@ class PeerContext {
   Reconciler reconciler;
   AccessTable access{config.access, self};
   NodeRegister nodes{config.fleet, self};
-  std::uint64_t replicas_opened = 0;
+  std::set<TopicTag> replicas_opened;  // until LocalReplicas takes them
   bool leaving = false;
   bool handing_over = false;  // the peer gives up its replicas, and takes no new ones
 

@@ -22,8 +22,8 @@ const TopicTable::Schedule& TopicTable::schedule_of(const TopicState& topic) con
 }
 
 const TopicState* TopicTable::find(TopicTag tag) const {
-  const auto at = std::ranges::lower_bound(topics_, tag, {}, [](const auto& t) { return t->tag; });
-  return at != topics_.end() && (*at)->tag == tag ? &**at : nullptr;
+  const auto at = std::ranges::lower_bound(tags_, tag);
+  return at != tags_.end() && *at == tag ? &*topics_[static_cast<std::size_t>(at - tags_.begin())] : nullptr;
 }
 
 TopicState* TopicTable::edit(TopicTag tag) {
@@ -52,17 +52,33 @@ TopicState& TopicTable::insert(Time now, const TopicRecord& record, TopicState* 
                                     record.created_us};
   Owned<TopicState> created;
   TopicState& topic = created.emplace(world, record, slot, opening, peer_.rng.fork("topic"), ordered);
-  const auto at = std::ranges::lower_bound(topics_, record.tag, {}, [](const auto& t) { return t->tag; });
-  topics_.insert(at, std::move(created));
+  const auto at = tags_.insert(std::ranges::lower_bound(tags_, record.tag), record.tag);
+  topics_.insert(topics_.begin() + (at - tags_.begin()), std::move(created));
+  if (!ordered) schedule_of(topic).edit = edited_.insert(edited_.begin(), {&topic, ++edits_});
   schedule_of(topic).topic = &topic;
   return edit(topic);
 }
 
 void TopicTable::erase(TopicState& topic) {
   peer_.cache.forget(topic.slot);
+  peer_.replicas_opened.erase(topic.tag);
+  if (!topic.is_channel()) edited_.erase(schedule_of(topic).edit);
   schedule_of(topic) = {};
   free_slots_.push_back(topic.slot);
-  topics_.erase(std::ranges::find(topics_, &topic, [](auto& t) { return &*t; }));
+  const auto at = std::ranges::find(topics_, &topic, [](auto& t) { return &*t; });
+  tags_.erase(tags_.begin() + (at - topics_.begin()));
+  topics_.erase(at);
+}
+
+// A topic that is marked now gets its number afterwards, so the next call returns it too.
+std::vector<const TopicState*> TopicTable::edited_since(std::uint64_t& seen) const {
+  std::vector<const TopicState*> topics;
+  for (const TopicSlot slot : marked_)
+    if (const Schedule& schedule = schedules_[slot.raw()]; schedule.marked && schedule.edit->number <= seen)
+      topics.push_back(schedule.topic);
+  for (auto at = edited_.begin(); at != edited_.end() && at->number > seen; ++at) topics.push_back(at->topic);
+  seen = edits_;
+  return topics;
 }
 
 bool TopicTable::ready(TopicTag tag) const {
@@ -80,6 +96,8 @@ void TopicTable::reschedule_marked(Time now) {
   for (const TopicSlot slot : marked_) {
     Schedule& schedule = schedules_[slot.raw()];
     if (!std::exchange(schedule.marked, false)) continue;  // the topic was erased
+    schedule.edit->number = ++edits_;
+    edited_.splice(edited_.begin(), edited_, schedule.edit);
     update(now, schedule);
     if (schedule.topic->ordering) update(now, schedule_of(schedule.topic->channel()));
   }

@@ -8,6 +8,7 @@
 #include "overlay/core/base/peer_context.hpp"
 #include "overlay/core/per_topic/owned.hpp"
 
+#include <list>
 #include <vector>
 
 namespace boato {
@@ -23,9 +24,10 @@ class TopicTable {
 
   [[nodiscard]] const TopicState* find(TopicTag tag) const;
   [[nodiscard]] const std::vector<Owned<TopicState>>& all() const { return topics_; }
-  [[nodiscard]] bool full() const { return topics_.size() >= peer_.config.topics_max; }
+  [[nodiscard]] std::size_t count() const { return edited_.size(); }  // without order channels
+  [[nodiscard]] bool full() const { return count() >= peer_.config.topics_max; }
   // Unused topics are released early from here on, so that new ones find room.
-  [[nodiscard]] bool crowded() const { return 4 * topics_.size() >= 3 * peer_.config.topics_max; }
+  [[nodiscard]] bool crowded() const { return 4 * count() >= 3 * peer_.config.topics_max; }
   // A subscriber of the topic misses nothing from now on, and a publisher has a member to send to.
   [[nodiscard]] bool ready(TopicTag tag) const;
 
@@ -35,6 +37,10 @@ class TopicTable {
   // `ordered` is the topic whose order channel the new entry is. It is null for an application topic.
   TopicState& insert(Time now, const TopicRecord& record, TopicState* ordered);
   void erase(TopicState& topic);
+
+  // Returns the topics that were edited since `seen`, without their order channels, and advances `seen`.
+  // Periodic work uses it, so that an idle topic costs nothing. `seen` starts at 0.
+  [[nodiscard]] std::vector<const TopicState*> edited_since(std::uint64_t& seen) const;
 
   // Schedules the timers of the marked topics, and notifies anti-entropy of their changes.
   void reschedule(Time now) {
@@ -66,11 +72,16 @@ class TopicTable {
     TopicTag topic;
     auto operator<=>(const Timer&) const = default;
   };
+  struct Edit {
+    const TopicState* topic = nullptr;
+    std::uint64_t number = 0;
+  };
   struct Schedule {
     TopicState* topic = nullptr;          // null if the slot is free
     Time timer = never;                   // it is not postponed when the topic's deadline moves later
     std::uint64_t notified_activity = 0;  // TopicState::activity() when anti-entropy was last notified
     std::uint64_t round_activity = 0;     // the same when a round last covered the topic
+    std::list<Edit>::iterator edit{};     // unless it is an order channel
     bool marked = false;
   };
 
@@ -81,11 +92,14 @@ class TopicTable {
 
   PeerContext& peer_;
   std::vector<Owned<TopicState>> topics_;
+  std::vector<TopicTag> tags_;       // of topics_, so that a search reads no topic
   std::vector<Schedule> schedules_;  // by slot
   std::vector<TopicSlot> free_slots_;
   std::vector<TopicSlot> marked_;  // an order channel is marked through its topic
   std::vector<Timer> timers_;      // a min-heap; an entry that differs from Schedule::timer is stale
   std::vector<TopicTag> due_sequencers_;
+  std::list<Edit> edited_;  // the newest edit first
+  std::uint64_t edits_ = 0;
 };
 
 }  // namespace boato

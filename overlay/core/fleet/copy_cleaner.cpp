@@ -34,10 +34,16 @@ bool CopyCleaner::is_redundant(Time now, const TopicState& topic, const TopicRec
 
 void CopyCleaner::sweep(Time now) {
   if (peer_.leaving || peer_.handing_over) return;
+  for (const TopicState* topic : topics_.edited_since(seen_edits_))
+    if (topic->replica() && !topic->replication->set.has(peer_.self.id)) copies_.insert(topic->tag);
+  std::erase_if(copies_, [&](TopicTag tag) {
+    const TopicState* topic = topics_.find(tag);
+    return !topic || !topic->replica() || topic->replication->set.has(peer_.self.id);
+  });
   std::vector<TopicTag> redundant;
-  for (const auto& topic : topics_.all()) {
-    const TopicRecord* record =
-        topic->replica() && !topic->is_channel() ? peer_.directory.find(topic->tag) : nullptr;
+  for (const TopicTag tag : copies_) {
+    const TopicState* topic = topics_.find(tag);
+    const TopicRecord* record = peer_.directory.find(tag);
     if (record && is_redundant(now, *topic, *record) &&
         survey_.poll(now, *record, now - confirmation_lifetime).caught_up.size() == record->replicas.size())
       redundant.push_back(topic->tag);

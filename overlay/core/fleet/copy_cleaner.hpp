@@ -6,6 +6,8 @@
 #include "overlay/core/replicas/catch_up_survey.hpp"
 #include "overlay/core/topics/topic_manager.hpp"
 
+#include <set>
+
 namespace boato {
 
 class CopyCleaner {
@@ -32,6 +34,8 @@ class CopyCleaner {
   TopicManager& manager_;
   RosterDriver& rosters_;
   CatchUpSurvey& survey_;
+  std::set<TopicTag> copies_;  // the replicas that their configurations do not name
+  std::uint64_t seen_edits_ = 0;
 };
 
 }  // namespace boato

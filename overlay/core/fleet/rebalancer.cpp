@@ -14,6 +14,8 @@ constexpr unsigned move_backoff_steps = 7;
 constexpr Duration move_given_up_after = std::chrono::minutes{30};
 // Grants expire, and topics become healthy, without a change of the register or the directory.
 constexpr Duration next_search_after = std::chrono::seconds{30};
+constexpr Duration needless_search_after =
+    std::chrono::minutes{10};  // if all topics were healthy and well placed
 constexpr std::size_t topics_examined_at_once = 128;
 
 }  // namespace
@@ -26,7 +28,11 @@ void Rebalancer::sweep(Time now) {
   if (due_ != never || now < calm_from_ || peer_.nodes.storage_nodes() == 0) return;
   const std::uint64_t state =
       peer_.directory.declarations_revision() + peer_.nodes.revision() + peer_.access.digest();
-  if (std::exchange(searched_state_, state) == state && now - searched_at_ < next_search_after) return;
+  const bool is_due =
+      now - searched_at_ >=
+      (may_have_missed_ || peer_.access.has_authority() ? next_search_after : needless_search_after);
+  if (std::exchange(searched_state_, state) == state && !is_due) return;
+  may_have_missed_ = false;
   searched_at_ = now;
   unexamined_ = topics_.all().size();
   if (placer_.load_of(peer_.self.id) > 0) due_ = now;
@@ -90,8 +96,11 @@ void Rebalancer::search(Time now) {
   for (std::size_t examined = 0; unexamined_ > 0 && !topics.empty(); --unexamined_) {
     const TopicState& topic = *topics[(offset + cursor_++) % topics.size()];
     const TopicRecord* record = topic.is_channel() ? nullptr : peer_.directory.find(topic.tag);
-    if (!record || !topic.replica() || !record->replicas.has(peer_.self.id) || !is_healthy(topic)) continue;
-    if (const std::optional<PeerId> to = placer_.better_host(now, *record)) {
+    if (!record || !topic.replica() || !record->replicas.has(peer_.self.id)) continue;
+    const bool healthy = is_healthy(topic);
+    const std::optional<PeerId> to = healthy ? placer_.better_host(now, *record) : std::nullopt;
+    if (!healthy || to) may_have_missed_ = true;
+    if (to) {
       move_ = Move{topic.tag, record->configuration(), *to, now};
       due_ = now;
       return;

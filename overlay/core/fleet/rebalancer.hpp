@@ -45,6 +45,7 @@ class Rebalancer {
   std::optional<Move> move_;
   Time due_ = never, calm_from_{}, searched_at_{};
   std::uint64_t searched_state_ = 0;
+  bool may_have_missed_ = false;             // the last search has met a topic that it must look at again
   std::size_t cursor_ = 0, unexamined_ = 0;  // in the table of open topics
 };
 

@@ -6,10 +6,17 @@
 
 namespace boato {
 
-VitalSigns vital_signs(const TopicTable& topics) {
+VitalSigns vital_signs(const TopicTable& topics, const VitalSigns& before) {
   VitalSigns signs;
-  for (const auto& topic : topics.all()) {
-    for (const Suspect& suspect : topic->members().suspects()) signs.suspects.insert(suspect.entry->id);
+  signs.seen_edits = before.seen_edits;
+  std::vector<const TopicState*> changed = topics.edited_since(signs.seen_edits);
+  for (const TopicTag tag : before.suspicious)
+    if (const TopicState* topic = topics.find(tag)) changed.push_back(topic);
+  for (const TopicState* topic : changed) {
+    for (const Suspect& suspect : topic->members().suspects()) {
+      signs.suspects.insert(suspect.entry->id);
+      signs.suspicious.insert(topic->tag);
+    }
     if (const OrderVoter* voter = topic->voter()) {
       const OrderVoterView log = voter->view();
       signs.sequencers[topic->tag] = {log.round, log.turn, log.holder};

@@ -18,9 +18,12 @@ struct VitalSigns {
     std::optional<PeerId> leader;
   };
   std::set<PeerId> suspects;                  // in any roster
-  std::map<TopicTag, Leadership> sequencers;  // of the topics in which this peer votes
+  std::map<TopicTag, Leadership> sequencers;  // of the edited topics in which this peer votes
+  std::set<TopicTag> suspicious;              // the topics with suspects
+  std::uint64_t seen_edits = 0;
 };
 
-[[nodiscard]] VitalSigns vital_signs(const TopicTable& topics);
+// It looks only at the topics that were edited since `before`, or had suspects then.
+[[nodiscard]] VitalSigns vital_signs(const TopicTable& topics, const VitalSigns& before);
 
 }  // namespace boato

@@ -119,6 +119,7 @@ void LinkManager::remove_link(Time now, const LinkInfo& link, CloseReason why) {
   peer_.fx.count(Counter::links_down);
   peer_.links.remove(link.id);
   stragglers_.on_link_down(link.id);
+  topic_uses_.on_link_down(link.id);
   std::vector<Duty> duties;
   peer_.casts.on_link_down(link.id, duties);
   peer_.dialer.on_link_down(now, link, why);
@@ -253,13 +254,9 @@ void LinkManager::sweep(Time now) {
   relays_.sweep(now);
   uses_.clear();
   std::vector<LinkId> transit;  // carriers without another use here, oldest first
+  const std::vector<const TopicState*> edited = topics_.edited_since(swept_edits_);
   for (const LinkInfo& link : peer_.links.all()) {
-    bool used = false, watched = false;
-    for (const auto& topic : topics_.all()) {
-      const bool to_replica = topic->replication && topic->replication->links.uses(link.peer);
-      used |= topic->multicast.uses(link.id) || to_replica;
-      watched |= to_replica || topic->multicast.mesh().has(link.id);
-    }
+    auto [used, watched] = topic_uses_.of(link, edited);
     if (!used && !peer_.membership.uses(link.id) && relays_.relays_for_others_only(link.id))
       transit.push_back(link.id);
     if (relays_.uses(link)) used = watched = true;
@@ -274,7 +271,7 @@ void LinkManager::sweep(Time now) {
     transit.resize(std::min(transit.size(), links_to_shed(uses_.size() - spare.size(), peer_.config.relay)));
     for (const LinkId link : transit) peer_.fx.close(link, CloseReason::full);
   }
-  for (const auto& topic : topics_.all())
+  for (const TopicState* topic : edited)  // This edit keeps such a topic in the next sweep.
     if (topic->role.outside()) rosters_.find_entry(now, topics_.edit(*topic));
 }
 

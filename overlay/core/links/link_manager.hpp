@@ -3,6 +3,7 @@
 #pragma once
 
 #include "overlay/core/links/stragglers.hpp"
+#include "overlay/core/links/topic_link_uses.hpp"
 #include "overlay/core/topics/roster_driver.hpp"
 
 #include <optional>
@@ -56,7 +57,9 @@ class LinkManager {
   TopicTable& topics_;
   RosterDriver& rosters_;
   Stragglers stragglers_{peer_.config.multicast, peer_.links};
+  TopicLinkUses topic_uses_{topics_};
   Time next_sweep_ = never;
+  std::uint64_t swept_edits_ = 0;
   std::vector<DialWish> granted_;
   // Scratch space, kept to avoid allocations.
   std::vector<DialWish> requested_;

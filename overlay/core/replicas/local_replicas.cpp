@@ -6,15 +6,15 @@
 
 namespace boato {
 
-std::vector<TopicTag> LocalReplicas::find(std::string_view prefix) const {
+std::vector<TopicTag> LocalReplicas::take_opened(std::string_view prefix) {
   std::vector<TopicTag> tags;
-  for (const auto& topic : topics_.all())
-    if (topic->replica() && !topic->is_channel() && topic->name.starts_with(prefix))
-      tags.push_back(topic->tag);
+  for (const TopicTag tag : std::exchange(peer_.replicas_opened, {}))
+    if (const TopicState* topic = topics_.find(tag); topic && topic->name.starts_with(prefix))
+      tags.push_back(tag);
   return tags;
 }
 
-std::uint64_t LocalReplicas::revision() const { return peer_.replicas_opened; }
+bool LocalReplicas::has_opened() const { return !peer_.replicas_opened.empty(); }
 
 std::optional<ReplicaStanding> LocalReplicas::standing(TopicTag tag) const {
   const TopicState* topic = topics_.find(tag);
@@ -30,6 +30,15 @@ std::optional<ReplicaStanding> LocalReplicas::standing(TopicTag tag) const {
     standing.number = topic->channel().multicast.mark();
   }
   return standing;
+}
+
+std::uint64_t LocalReplicas::events_on_disk(TopicTag tag) const {
+  const TopicState* topic = topics_.find(tag);
+  if (!topic || !topic->replica() || !topic->on_disk()) return 0;
+  std::uint64_t events = 0;
+  for (const KeptStream& kept : topic->replication->holder->kept().all())
+    events += kept.stored.frontier().raw() - std::min(kept.floor, kept.stored.frontier()).raw();
+  return events;
 }
 
 void LocalReplicas::read(TopicTag tag, const StreamSpan& span) {

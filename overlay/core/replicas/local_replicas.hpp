@@ -36,11 +36,11 @@ class LocalReplicas {
   LocalReplicas(PeerContext& peer, const TopicTable& topics, const ReplicaStorage& storage)
       : peer_{peer}, topics_{topics}, storage_{storage} {}
 
-  // The topics with this prefix of which the peer holds a replica. It looks at every open topic.
-  [[nodiscard]] std::vector<TopicTag> find(std::string_view prefix) const;
-  // It changes when the peer opens a replica.
-  [[nodiscard]] std::uint64_t revision() const;
+  // The topics with this prefix whose replica the peer has opened since the last call. It has one caller.
+  [[nodiscard]] std::vector<TopicTag> take_opened(std::string_view prefix);
+  [[nodiscard]] bool has_opened() const;
   [[nodiscard]] std::optional<ReplicaStanding> standing(TopicTag tag) const;
+  [[nodiscard]] std::uint64_t events_on_disk(TopicTag tag) const;
 
   // take() returns the answer later. There is none if the topic closes or the store fails first.
   void read(TopicTag tag, const StreamSpan& span);

@@ -81,7 +81,7 @@ void OrderChannels::close(TopicState& topic) {
 
 void OrderChannels::delete_removed_logs() {
   std::vector<TopicId> removed;
-  for (const StoredTopic& stored : storage_.all_recovered()) {
+  for (const auto& [id, stored] : storage_.all_recovered()) {
     const TopicRecord* record = peer_.directory.find_removed(tag_of(stored.topic));
     if (!record || record->id != stored.topic || record->removed_scope != RemovalScope::all) continue;
     removed.push_back(record->id);

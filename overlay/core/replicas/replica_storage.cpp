@@ -33,9 +33,11 @@ ReplicaStorage::ReplicaStorage(PeerContext& peer, TopicTable& topics)
 
 void ReplicaStorage::recover(Time now, std::vector<StoredTopic> stored, std::optional<Incarnation> made_by) {
   made_by_ = made_by;
-  recovered_ = std::move(stored);
-  for (const StoredTopic& topic : recovered_)
+  for (StoredTopic& topic : stored) {
     if (!topic.genesis.empty()) peer_.directory.recover(now, bytes(topic.genesis));
+    const TopicId id = topic.topic;
+    recovered_.emplace(id, std::move(topic));
+  }
 }
 
 std::optional<Incarnation> ReplicaStorage::unbroken_since(const TopicRecord& record) const {
@@ -47,13 +49,11 @@ std::optional<Incarnation> ReplicaStorage::unbroken_since(const TopicRecord& rec
 }
 
 StoredTopic* ReplicaStorage::recovered(const TopicId& topic) {
-  const auto at = std::ranges::find(recovered_, topic, &StoredTopic::topic);
-  return at == recovered_.end() ? nullptr : &*at;
+  const auto at = recovered_.find(topic);
+  return at == recovered_.end() ? nullptr : &at->second;
 }
 
-void ReplicaStorage::forget_recovered(const TopicId& topic) {
-  std::erase_if(recovered_, [&](const StoredTopic& stored) { return stored.topic == topic; });
-}
+void ReplicaStorage::forget_recovered(const TopicId& topic) { recovered_.erase(topic); }
 
 void ReplicaStorage::delete_recovered(const TopicId& topic) {
   if (!recovered(topic)) return;

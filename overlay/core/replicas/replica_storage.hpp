@@ -8,6 +8,7 @@
 #include "overlay/replica/ram_store.hpp"
 #include "overlay/replica/stored.hpp"
 
+#include <map>
 #include <optional>
 #include <set>
 #include <vector>
@@ -30,7 +31,7 @@ class ReplicaStorage {
   // What the store held of a topic at start-up, or null.
   [[nodiscard]] StoredTopic* recovered(const TopicId& topic);
 
-  [[nodiscard]] std::span<const StoredTopic> all_recovered() const { return recovered_; }
+  [[nodiscard]] const std::map<TopicId, StoredTopic>& all_recovered() const { return recovered_; }
   void forget_recovered(const TopicId& topic);
   // Deletes the log of a topic that is not open, if the store held one at start-up.
   void delete_recovered(const TopicId& topic);
@@ -67,7 +68,7 @@ class ReplicaStorage {
   Journal disk_journal_;
   Journal memory_journal_;
   RamStore memory_;
-  std::vector<StoredTopic> recovered_;
+  std::map<TopicId, StoredTopic> recovered_;
   std::optional<Incarnation> made_by_;
   std::set<TopicId> voted_;  // only topics that are older than this process
 };

@@ -29,11 +29,11 @@ std::vector<TopicTag> IdleStreams::release(Time now, std::span<const TopicTag> u
   }
   std::ranges::sort(idle);
   // A crowded peer frees a sixteenth of its table at once, so that it does not search again for each topic.
-  const std::size_t keep = topics_.crowded() ? peer_.config.topics_max * 11 / 16 : topics_.all().size();
+  const std::size_t keep = topics_.crowded() ? peer_.config.topics_max * 11 / 16 : topics_.count();
   std::vector<TopicTag> tags;
   for (const auto& [since, tag] : idle) {
     const TopicState& topic = *topics_.find(tag);
-    const bool early = topics_.all().size() > keep;
+    const bool early = topics_.count() > keep;
     if (now - since < (early ? peer_.config.idle_when_crowded : topic.contract().retain_for)) break;
     manager_.close(now, tag, Use::publish, std::nullopt);
     tags.push_back(tag);

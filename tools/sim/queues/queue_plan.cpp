@@ -19,6 +19,7 @@ queue::Config small_config() {
   config.checkpoint_bytes = 6 << 10;
   config.eager_checkpoint_bytes = 4 << 10;
   config.checkpoint_part_bytes = 400;
+  config.tail_events = 4;
   return config;
 }
 
