@@ -4,7 +4,6 @@
 #include "node/store/checksum.hpp"
 #include "overlay/base/mix.hpp"
 #include "overlay/link/blake2b.hpp"
-#include "overlay/wire/batch.hpp"
 
 #include <algorithm>
 #include <array>
@@ -65,7 +64,8 @@ std::uint64_t EventRow::check() const {
 }
 
 Digest event_digest(const StreamName& stream, Seq first, std::uint16_t count, Bytes bytes) {
-  const Bytes header = bytes.first(std::min(bytes.size(), wire::batch_header_bytes));
+  constexpr std::size_t header_bytes = 116;  // of a batch, with its signature
+  const Bytes header = bytes.first(std::min(bytes.size(), header_bytes));
   return named_digest(personal("boato/2 stored"), stream, first, count, header, view(checksum128(bytes)));
 }
 

@@ -39,6 +39,11 @@ class FullDisk(store_lab.StoreTest):
     def reserve(self):
         return os.stat(os.path.join(self.store, "events.reserve")).st_blocks * 512
 
+    def use_up_log(self):
+        """The log grows ahead of small records. A large one takes that room."""
+        self.create(topic="large")
+        self.lab.run("pub", "large", "-", "-W", "50s", stdin=bytes(MIB // 4)).ok()
+
     def write_until(self, condition, what):
         """Creates cursors, which are essential writes. The write-ahead log has space for a few of them."""
         names = (f"cursor{n}-{'x' * 100}" for n in itertools.count())
@@ -69,6 +74,7 @@ class FullDisk(store_lab.StoreTest):
         self.create("--order", "total")
         self.publish("one")
         self.assertEqual(self.reserve(), RESERVE)
+        self.use_up_log()
         self.fill()
         pub = self.lab.start("pub", "pub", "t", "two", "-W", "50s")
         self.node.logged("store.full")
@@ -81,6 +87,7 @@ class FullDisk(store_lab.StoreTest):
     def test_a_store_without_any_space_waits_for_the_operator(self):
         self.create()
         self.publish("one")
+        self.use_up_log()
         os.truncate(os.path.join(self.store, "events.reserve"), 0)  # as if another program had taken its space
         self.fill()
         self.write_until(lambda: self.state() == "blocked", "a blocked store")

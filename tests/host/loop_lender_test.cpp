@@ -22,7 +22,7 @@ struct LentLoop {
     timer.data = this;
     thread = std::thread{[this, lend] {
       lender.run(
-          loop, wake, [this] { return turn(); }, lend);
+          loop, wake, [this] { return turn(); }, {[] { return false; }, {}}, lend);
     }};
     started.wait(false);
   }

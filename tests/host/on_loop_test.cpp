@@ -19,7 +19,7 @@ TEST(OnLoop, TheHandlerGetsAllEventsInOrderOnTheLoopThread) {
   ASSERT_TRUE(sub);
   Topic topic = heard_by(a, "news", 1);
   std::vector<std::string> sent;
-  for (int i = 0; i < 1000; ++i) ASSERT_TRUE(topic.publish(sent.emplace_back(std::to_string(i))));
+  for (int i = 0; i < 1000; ++i) ASSERT_TRUE(topic.publish(bytes(sent.emplace_back(std::to_string(i)))));
 
   EXPECT_EQ(texts(heard.events(sent.size())), sent);
   std::promise<std::thread::id> loop_thread;
@@ -35,12 +35,12 @@ TEST(OnLoop, AHandlerMayWaitForThePeer) {
   ASSERT_TRUE(listener);
   const auto responder = b.subscribe("questions", {.on_loop = true}, [&](const Item& item) {
     if (const auto* event = std::get_if<Event>(&item)) {
-      EXPECT_TRUE(heard_by(b, "answers", 1).publish(event->text()));
+      EXPECT_TRUE(heard_by(b, "answers", 1).publish(bytes(event->text())));
     }
   });
   ASSERT_TRUE(responder);
 
-  ASSERT_TRUE(heard_by(a, "questions", 1).publish("why"));
+  ASSERT_TRUE(heard_by(a, "questions", 1).publish(bytes("why")));
 
   EXPECT_THAT(texts(answers.events(1)), testing::ElementsAre("why"));
 }
@@ -57,8 +57,8 @@ TEST(OnLoop, ABlockedHandlerDoesNotStopOtherSubscriptions) {
   const auto running = b.subscribe("weather", {}, other.handler());
   ASSERT_TRUE(blocked && running);
 
-  EXPECT_TRUE(heard_by(a, "news", 1).publish("first"));
-  EXPECT_TRUE(heard_by(a, "weather", 1).publish("rain"));
+  EXPECT_TRUE(heard_by(a, "news", 1).publish(bytes("first")));
+  EXPECT_TRUE(heard_by(a, "weather", 1).publish(bytes("rain")));
 
   EXPECT_THAT(texts(other.events(1)), testing::ElementsAre("rain"));
   release.set_value();
