@@ -43,6 +43,7 @@ class Sink {
   bool take(std::span<const std::byte> payload);
   [[nodiscard]] std::string report();
   [[nodiscard]] bool done() const { return done_; }
+  [[nodiscard]] bool has_one_topic() const { return in_order_; }
 
  private:
   bool latency_, in_order_, closed_ = false, done_ = false;

@@ -45,7 +45,7 @@ void subscribe(const std::string& tls, const std::string& address, Sink& sink,
   receiver.sink = &sink;
   if (!open_session(session, tls, "", address)) return;
   z_view_keyexpr_t key;
-  z_view_keyexpr_from_str(&key, "bench/*");
+  z_view_keyexpr_from_str(&key, sink.has_one_topic() ? "bench/0" : "bench/*");  // a wildcard halves its rate
   z_owned_closure_sample_t handler;
   z_closure_sample(&handler, on_sample, nullptr, &receiver);
   if (z_declare_background_subscriber(z_loan(session), z_loan(key), z_move(handler), nullptr) != Z_OK) return;
