@@ -28,6 +28,7 @@
 #include "overlay/replica/stored.hpp"
 #include "overlay/stream/stream_key.hpp"
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
