@@ -76,7 +76,7 @@ void Segments::note_use(std::uint32_t segment) {
   if (segment == current()) return;
   if (row.used == 0)
     sparse_[segment] = {};
-  else if (row.used < row.size / 2)
+  else if (row.used < row.size - row.size / 4)
     sparse_[segment] = Clock::now() + limits_.evacuate_after;
 }
 

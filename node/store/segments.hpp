@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Knows how much of each segment of the write-ahead log is still in use, and frees segments. A segment that
-// is less than half used is evacuated: its batches move into the database. Its file is deleted after the next
+// has lost a quarter is evacuated: its batches move into the database. Its file is deleted after the next
 // complete checkpoint, because then neither a replay nor a reader's snapshot needs it.
 #pragma once
 
