@@ -36,6 +36,12 @@ bool FileShrinker::step(Clock::time_point now) {
   return true;
 }
 
+void FileShrinker::truncate_wal() {
+  const std::string timeout = std::to_string(db_.number("PRAGMA busy_timeout"));
+  db_.run("PRAGMA busy_timeout=0; PRAGMA wal_checkpoint(TRUNCATE)");
+  db_.run(("PRAGMA busy_timeout=" + timeout).c_str());
+}
+
 // A database from before release 0.3.0 has no page map, and only a rebuild adds one.
 bool FileShrinker::rebuild() {
   const std::uint64_t free = db_.free_bytes();

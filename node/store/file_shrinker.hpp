@@ -28,6 +28,8 @@ class FileShrinker {
   [[nodiscard]] bool shrinking() const { return shrinking_; }
   // A step will be due unless the free pages are reused.
   [[nodiscard]] bool watching() const { return sparse_since_.has_value(); }
+  // Gives the space of SQLite's own log back, unless a reader uses it.
+  void truncate_wal();
 
  private:
   static constexpr std::uint64_t free_least = std::uint64_t{2} << 20;

@@ -331,10 +331,12 @@ bool LogStore::checkpoint() {
   // Without room the database does not grow, and the log keeps what it holds.
   if (db_.note(code)) {
     log_pages_ = 0;
-    if (flushed && moved == pages) segments_.on_complete_checkpoint();
-  } else if (!db_.roll_back()) {
-    fence("a checkpoint failed: " + db_.why());
+    if (flushed && moved == pages && segments_.wants_checkpoint()) {
+      segments_.on_complete_checkpoint();
+      shrinker_.truncate_wal();  // the evacuated batches have passed through it
+    }
   }
+  if (db_.trouble() != Trouble::none && !db_.roll_back()) fence("a checkpoint failed: " + db_.why());
   return !fenced_;
 }
 
