@@ -98,7 +98,7 @@ struct SubscribeOptions {
   // collects events while it has no member. `from` counts only when the group is new.
   std::string group{};
   // The handler runs on the peer's loop thread, which saves a thread switch for each event. It may then run
-  // at the same time as the peer's other handlers. If it takes longer than 10 ms, another thread continues
+  // at the same time as the peer's other handlers. If it takes longer than 20 ms, another thread continues
   // the peer's work, so it may call whatever a handler may. Peer::close waits until it has returned. Needs a
   // handler, and no group.
   bool on_loop = false;
