@@ -30,6 +30,7 @@ PastReader::Track* PastReader::find(const StreamKey& key) {
 // Null: no room.
 PastReader::Track* PastReader::make(Time now, const StreamKey& key, Seq start) {
   if (tracks_.size() >= context_.config.streams_max) return nullptr;
+  if (const auto ended = short_.extract(key)) start = std::max(start, ended.mapped());
   Track fresh;
   fresh.key = key;
   fresh.tag = wire::stream_tag(*context_.self.crypto, context_.topic, key.publisher, key.incarnation);
@@ -271,6 +272,12 @@ bool PastReader::on(Time now, const LinkInfo& from, const wire::PastTell& tell, 
   for (const StreamSpan& s : spans_) {
     const StreamKey key{s.publisher, s.incarnation};
     Track* t = find(key);
+    // This replica may lag. Its end must not become the start while another one can have the number.
+    if (!t && !is_owed_whole(key) && !starts_fixed_ && start_.kind == PastKind::number &&
+        s.upto.raw() + 1 < start_.value && short_.size() < context_.config.streams_max) {
+      short_[key] = std::max(short_[key], s.upto);
+      continue;
+    }
     if (!t) t = make(now, key, is_owed_whole(key) ? Seq{} : s.from);
     if (!t) {
       fx.drop(DropReason::streams_full, context_.tag, s.publisher);
@@ -292,6 +299,9 @@ bool PastReader::on(Time now, const LinkInfo& from, const wire::PastTell& tell, 
 // Streams that came live before anybody had named them.
 void PastReader::settle_early(Time now) {
   const bool all = sure(now);
+  if (all)
+    for (const auto& [key, end] : std::exchange(short_, {}))
+      if (!make(now, key, end)) break;
   std::erase_if(early_, [&](const StreamSpan& s) {
     const StreamKey key{s.publisher, s.incarnation};
     Track* t = find(key);

@@ -183,6 +183,8 @@ class PastReader {
   };
   std::vector<Unnamed> unnamed_;
   std::vector<StreamSpan> early_;  // live events of streams that nobody has named yet
+  // Until a quorum has answered: streams that end before the start number at the replicas that have answered.
+  std::map<StreamKey, Seq> short_;
   std::vector<StreamSpan> spans_;
   struct Voter {
     bool told = false;

@@ -131,6 +131,16 @@ TEST_F(Reading, IsNotLiveBeforeAQuorumHasSpoken) {
   EXPECT_EQ(out(), "9:3-3 live");
 }
 
+TEST_F(Reading, AReplicaThatLagsDoesNotMoveTheStartNumber) {
+  set = wire::ReplicaSet{std::array{peer(1), peer(2), peer(3)}};
+  begin({PastKind::number, 5, {}});
+  tell({span(8, 2, 2), span(9, 0, 0)});
+  tell({span(8, 1, 1), span(9, 4, 4)}, 0, 2);
+
+  EXPECT_EQ(reader->starts(), (std::vector{span(8, 0, 2), span(9, 0, 4)}));
+  EXPECT_EQ(out(), "live");
+}
+
 TEST_F(Reading, OtherReplicasAreAskedAnew) {
   begin();
   tell({span(9, 0, 2)}, 1);
