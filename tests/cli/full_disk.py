@@ -27,10 +27,15 @@ class FullDisk(store_lab.StoreTest):
         self.start(os.path.join(self.disk, "a"))
 
     def fill(self, leave=0):
-        """An allocation fails as a whole if the node writes at the same time, so it is repeated."""
+        """An allocation fails as a whole if the node writes at the same time, so it is repeated.
+
+        The node may release its reserve between two attempts. The filler must not take that space.
+        """
+        reserve = self.reserve()
+
         def filled():
             space = os.statvfs(self.disk)
-            surplus = space.f_bavail * space.f_frsize - leave
+            surplus = space.f_bavail * space.f_frsize - leave - (reserve - self.reserve())
             with open(self.filler, "ab") as filler, contextlib.suppress(OSError):
                 os.posix_fallocate(filler.fileno(), filler.tell(), surplus)
             return surplus <= 0
