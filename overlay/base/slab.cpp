@@ -17,9 +17,13 @@ std::size_t class_of(std::size_t bytes) {
 }  // namespace
 
 Slab* SlabPool::make(std::size_t bytes) {
-  BOATO_CHECK(bytes <= (std::size_t{1} << 30));
   const std::size_t cls = class_of(bytes);
-  const std::uint32_t capacity = cls < classes.size() ? classes[cls] : static_cast<std::uint32_t>(bytes);
+  return make_exact(cls < classes.size() ? classes[cls] : bytes);
+}
+
+Slab* SlabPool::make_exact(std::size_t bytes) {
+  BOATO_CHECK(bytes <= (std::size_t{1} << 30));
+  const auto capacity = static_cast<std::uint32_t>(bytes);
   void* memory = std::malloc(sizeof(Slab) + capacity);
   if (!memory) throw std::bad_alloc{};
   return new (memory) Slab{nullptr, 1, capacity};

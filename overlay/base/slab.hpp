@@ -124,6 +124,8 @@ class SlabPool {
   // A slab from the heap that belongs to no pool yet: may be made on any thread, and is adopted on the pool's
   // thread.
   [[nodiscard]] static Slab* make(std::size_t bytes);
+  // The same without rounding the size up to a class. The slab is not reused unless it has such a size.
+  [[nodiscard]] static Slab* make_exact(std::size_t bytes);
   void adopt(Slab* slab);
 
   [[nodiscard]] std::size_t live_bytes() const { return live_bytes_; }      // in use by someone

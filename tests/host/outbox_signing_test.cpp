@@ -57,6 +57,23 @@ struct SigningLab {
   std::shared_ptr<Outbox> outbox = std::make_shared<Outbox>(hub, TopicTag{1}, Outbox::Signer{&self, topic});
 };
 
+TEST(Outboxes, LoneEventsOfAnySizeStayWithinTheFirstSlab) {
+  for (std::size_t size = 0; size < 400; ++size) {
+    SigningLab lab;
+    lab.outbox->start_small();
+    const std::vector<std::byte> payload(size);
+    wire::EventView event;
+    event.payload = payload;
+    for (int i = 0; i < 4; ++i) {
+      ASSERT_TRUE(lab.outbox->add(event));
+      Outbox::Batch batch;
+      ASSERT_TRUE(lab.outbox->take(batch, lab.slabs));
+      ASSERT_LE(batch.builder.end(), batch.builder.slab().capacity()) << size;
+      EXPECT_TRUE(i > 0 || size > 100 || batch.builder.slab().capacity() < SlabPool::classes.front());
+    }
+  }
+}
+
 TEST(Outboxes, WhoPublishesSignsTheOldestBatchesWhenMuchWaits) {
   SigningLab lab;
   lab.add_batches(10);

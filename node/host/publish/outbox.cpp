@@ -103,9 +103,10 @@ void Outbox::begin(std::size_t bytes, bool aimed) {
   // Even one that has taken nothing, only a rest of a slab: that may be freed by the loop thread alone.
   if (open.builder) full_.push_back(std::exchange(open_, Entry{}));
   const std::size_t alone = wire::batch_header_bytes + bytes;
-  const bool tiny = std::exchange(starts_small_, false) || aimed;
-  if (alone > slab_bytes || tiny) {
-    open_.fresh = SlabPool::make(std::max(alone, tiny ? tiny_slab_bytes : 0));
+  const bool is_first = std::exchange(starts_small_, false);
+  if (alone > slab_bytes || is_first || aimed) {
+    open_.fresh = is_first && alone <= first_slab_bytes ? SlabPool::make_exact(first_slab_bytes)
+                                                        : SlabPool::make(alone);
     open.builder = wire::BatchBuilder{SlabRef{open_.fresh}};
     return;
   }
@@ -274,7 +275,9 @@ bool Outbox::take(Batch& batch, SlabPool& slabs) {
 void Outbox::use_rest(const wire::BatchBuilder& taken) {
   const std::uint32_t end = (taken.end() + 7U) & ~7U;
   const std::uint32_t whole = taken.slab().capacity();
-  if (closed_ || whole > slab_bytes || whole - taken.end() <= whole / 16) return;
+  if (closed_ || whole > slab_bytes ||
+      whole - end <= std::max<std::size_t>(whole / 16, wire::batch_header_bytes))
+    return;
   open_.batch.builder = wire::BatchBuilder{taken.slab().share(), end};
 }
 

@@ -77,7 +77,7 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
  public:
   // A batch of 256 events that fits into the small slab would leave most of the large one empty.
   static constexpr std::size_t small_slab_bytes = 65536, slab_bytes = 131072;
-  static constexpr std::size_t tiny_slab_bytes = 4096;  // for start_small(), and for targeted batches
+  static constexpr std::size_t first_slab_bytes = 512;  // for start_small()
 
   // What a publishing thread signs with. `self` lives until the outbox is closed and dropped; without it only
   // the loop thread signs.

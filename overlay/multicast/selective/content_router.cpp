@@ -116,8 +116,8 @@ void ContentRouter::resend(Time now, const wire::BatchView& batch, const EventRe
 
 Chooser& ContentRouter::chooser(Seq broadcast_upto) {
   if (!chooser_) {
-    chooser_.emplace(context_.config, context_.roster, context_.name, mix(context_.own_tag.raw()),
-                     context_.replicas);
+    chooser_ = std::make_unique<Chooser>(context_.config, context_.roster, context_.name,
+                                         mix(context_.own_tag.raw()), context_.replicas);
     chooser_->begin(broadcast_upto);
     chooser_->use(summaries_);
     if (!context_.basic()) chooser_->reader().ignore_targets();

@@ -10,6 +10,7 @@
 #include "overlay/multicast/selective/chooser.hpp"
 #include "overlay/multicast/selective/courier.hpp"
 
+#include <memory>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -92,7 +93,7 @@ class ContentRouter {
   BatchSignatures& signatures_;
   Courier& courier_;
   const SummaryExchange& summaries_;
-  std::optional<Chooser> chooser_;
+  std::unique_ptr<Chooser> chooser_;
   std::vector<const MemberRecord*> matching_;  // The result of matching_members().
   std::vector<SeqRange> runs_;                 // Scratch space of matches_self().
 };
