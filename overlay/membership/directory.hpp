@@ -84,6 +84,9 @@ class Directory {
     may_store_ = std::move(may_store);
   }
 
+  // A contact's signature is not verified again if `is_verified` accepts its roster entry.
+  void set_verified_test(std::function<bool(Bytes)> is_verified) { is_verified_ = std::move(is_verified); }
+
   // Returns the topic of this name. Without a contract, an unknown name becomes an implicit topic. With a
   // contract, an unknown name or an implicit topic becomes a declared one.
   // The record stays where it is until it is removed. `choose` names the replicas of a new topic that has
@@ -230,6 +233,7 @@ class Directory {
   std::multimap<std::string, const TopicRecord*, std::less<>> by_name_;
   Leases leases_;
   AdministerCheck may_administer_, may_store_;  // empty: every peer may
+  std::function<bool(Bytes)> is_verified_;
   std::vector<Spread> spreads_;
   std::vector<Fetch> fetches_;
   std::vector<LinkId> known_active_;  // sorted

@@ -108,7 +108,8 @@ Directory::Merge Directory::merge_contact(TopicRecord& record, const wire::State
   auto& list = leaving ? record.farewells : record.contacts;
   const bool kept = static_cast<std::size_t>(std::ranges::count_if(list, newer)) < contacts_max;
   if (!kept) return Merge::same;
-  if (!is_verified && !holds(self_, statement)) return Merge::forged;
+  if (!is_verified && !(is_verified_ && is_verified_(statement.whole)) && !holds(self_, statement))
+    return Merge::forged;
   const auto same_peer = [&](const TopicContact& c) { return c.peer == statement.issuer; };
   std::erase_if(record.contacts, same_peer);
   std::erase_if(record.farewells, same_peer);

@@ -130,10 +130,16 @@ bool RecordPool::holds(const wire::StatementView& statement) {
          wire::statement_holds(crypto_, network_, statement);
 }
 
-Interned RecordPool::take(Time now, Bytes bytes) { return take(now, bytes, false); }
-Interned RecordPool::take_own(Time now, Bytes bytes) { return take(now, bytes, true); }
+Interned RecordPool::take(Time now, Bytes bytes) { return take(now, bytes, Origin::unverified); }
+Interned RecordPool::take_own(Time now, Bytes bytes) { return take(now, bytes, Origin::own); }
+Interned RecordPool::take_verified(Time now, Bytes bytes) { return take(now, bytes, Origin::verified); }
 
-Interned RecordPool::take(Time now, Bytes bytes, bool own) {
+bool RecordPool::has(Bytes entry) const {
+  wire::StatementView statement;
+  return wire::parse_statement(entry, statement) && records_.find(key_of(statement), statement.whole);
+}
+
+Interned RecordPool::take(Time now, Bytes bytes, Origin origin) {
   Interned result;
   wire::StatementView statement;
   if (!wire::parse_statement(bytes, statement)) return result;
@@ -144,28 +150,29 @@ Interned RecordPool::take(Time now, Bytes bytes, bool own) {
       result.record = RecordRef{*this, known};
       result.verdict = Verdict::good;
     } else {
-      result.verdict = make_record(now, statement, own, result.record);
+      result.verdict = make_record(now, statement, origin, result.record);
     }
   } else if (statement.type == wire::StatementType::suspicion) {
     if (const Accusation* known = accusations_.find(key, statement.whole)) {
       result.accusation = AccusationRef{*this, known};
       result.verdict = Verdict::good;
     } else {
-      result.verdict = make_accusation(statement, own, result.accusation);
+      result.verdict = make_accusation(statement, origin == Origin::own, result.accusation);
     }
   }
   return result;
 }
 
-Verdict RecordPool::make_record(Time now, const wire::StatementView& statement, bool own, RecordRef& out) {
+Verdict RecordPool::make_record(Time now, const wire::StatementView& statement, Origin origin,
+                                RecordRef& out) {
   wire::RosterEntry entry;
   if (!wire::decode_record(statement.body, entry)) return Verdict::malformed;
   if (entry.interest.size() > config_.interest_bytes_max ||
       entry.attributes.size() > config_.attribute_bytes_max || !wire::attributes_valid(entry.attributes) ||
       !interest_valid(entry.interest))
     return Verdict::malformed;
-  if (!own && records_.used >= config_.records_max) return Verdict::full;
-  if (!own && !holds(statement)) return Verdict::forged;
+  if (origin != Origin::own && records_.used >= config_.records_max) return Verdict::full;
+  if (origin == Origin::unverified && !holds(statement)) return Verdict::forged;
 
   MemberRecord* record = allocate(statement.whole);
   record->id = statement.issuer;

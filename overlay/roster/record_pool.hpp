@@ -87,6 +87,10 @@ class RecordPool {
   [[nodiscard]] Interned take(Time now, Bytes bytes);
   // The same for what we have just signed: it is not verified, and has room even in a full pool.
   [[nodiscard]] Interned take_own(Time now, Bytes bytes);
+  // The same for a statement that the caller has verified.
+  [[nodiscard]] Interned take_verified(Time now, Bytes bytes);
+  // Whether this roster entry is here, and so has a valid signature.
+  [[nodiscard]] bool has(Bytes entry) const;
 
   // A roster counts its members by hand, since 8 more bytes each would be too many.
   void keep(const MemberRecord* record) { ++record->refs; }
@@ -98,6 +102,8 @@ class RecordPool {
   [[nodiscard]] std::uint64_t verified() const { return verified_; }  // signatures checked, ever
 
  private:
+  enum class Origin : std::uint8_t { unverified, verified, own };
+
   // Open addressing with linear probing; at most three quarters full. Its order never reaches an effect.
   template <class T>
   struct Table {
@@ -108,8 +114,8 @@ class RecordPool {
     void add(T* item);
     void remove(const T* item);
   };
-  Interned take(Time now, Bytes bytes, bool own);
-  Verdict make_record(Time now, const wire::StatementView& statement, bool own, RecordRef& out);
+  Interned take(Time now, Bytes bytes, Origin origin);
+  Verdict make_record(Time now, const wire::StatementView& statement, Origin origin, RecordRef& out);
   Verdict make_accusation(const wire::StatementView& statement, bool own, AccusationRef& out);
   bool holds(const wire::StatementView& statement);
 

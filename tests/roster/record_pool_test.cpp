@@ -38,6 +38,19 @@ TEST(RecordPool, ReadsWhatIsAskedSeldomOutOfTheStatement) {
   EXPECT_FALSE(pool.take(Time{}, Signer{2}.entry(topic_number(5), 1)).record->dialable);
 }
 
+TEST(RecordPool, OwnAndVerifiedEntriesAreNotVerifiedAgain) {
+  RecordPool pool{toy_crypto(), NetworkId{}};
+  const auto own = Signer{1}.entry(topic, 1), contact = Signer{2}.entry(topic, 1);
+  EXPECT_FALSE(pool.has(contact));
+
+  const RecordRef first = pool.take_own(Time{}, own).record,
+                  second = pool.take_verified(Time{}, contact).record;
+
+  EXPECT_TRUE(pool.has(own) && pool.has(contact));
+  EXPECT_EQ(pool.take(Time{}, contact).record.get(), second.get());
+  EXPECT_EQ(pool.verified(), 0U);
+}
+
 TEST(RecordPool, OneStatementIsKeptAndVerifiedOnce) {
   RecordPool pool{toy_crypto(), NetworkId{}};
   const Signer a{1};

@@ -20,6 +20,7 @@ PeerContext::PeerContext(const CoreConfig& limits, const Self& identity, SlabPoo
       casts{config.multicast},
       holds{config.hold_bytes_max, 0},
       reconciler{config.multicast, rng.fork("reconciler")} {
+  directory.set_verified_test([this](Bytes entry) { return records.has(entry); });
   if (access.has_authority())
     directory.restrict_to(
         [this](Time now, const PeerId& issuer, std::string_view name) {

@@ -62,6 +62,7 @@ void DirectoryFollower::announce_if_survivor(Time now, TopicTag tag) {
 void DirectoryFollower::on_contacts(Time now, TopicState& topic, const TopicRecord& record) {
   if (topic.role.outside()) rosters_.find_entry(now, topic);
   if (!topic.role.joined()) return;
+  const std::vector<RecordRef> verified = rosters_.keep_verified_contacts(now, record);
   for (const Bytes entry : contact_entries(record)) topic.roster().on_contact(now, entry, peer_.fx);
   rosters_.apply_roster_changes(now, topic);
 }

@@ -56,6 +56,14 @@ OwnEntry RosterDriver::own_entry(const TopicState& topic) const {
           topic.own_stream.resumption(), left_version_};
 }
 
+std::vector<RecordRef> RosterDriver::keep_verified_contacts(Time now, const TopicRecord& record) const {
+  std::vector<RecordRef> kept;
+  kept.reserve(record.contacts.size());
+  for (const TopicContact& contact : record.contacts)
+    kept.push_back(peer_.records.take_verified(now, contact.statement).record);
+  return kept;
+}
+
 void RosterDriver::join(Time now, TopicState& topic) {
   topic.role.join();
   if (topic.replica())
@@ -64,6 +72,7 @@ void RosterDriver::join(Time now, TopicState& topic) {
     topic.multicast.begin_receiving(now);
   const TopicRecord* record = peer_.directory.find(topic.tag);
   const std::vector<Bytes> contacts = record ? contact_entries(*record) : std::vector<Bytes>{};
+  const auto verified = record ? keep_verified_contacts(now, *record) : std::vector<RecordRef>{};
   topic.roster().start(now, own_entry(topic), contacts, peer_.fx);
   on_own_entry_changed(now, topic);
   apply_roster_changes(now, topic);

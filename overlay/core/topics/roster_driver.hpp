@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Keeps this peer's roster entries current, and passes roster changes to multicast and the directory.
 #pragma once
-
 #include <boato/result.hpp>
 
 #include "overlay/core/delivery/absence_watch.hpp"
 #include "overlay/core/delivery/delivery_pipeline.hpp"
+#include "overlay/roster/record_pool.hpp"
 
 #include <cstdint>
 #include <string_view>
@@ -24,6 +24,8 @@ class RosterDriver {
 
   [[nodiscard]] OwnEntry own_entry(const TopicState& topic) const;
   void join(Time now, TopicState& topic);
+  // The directory has verified a topic's contacts. While the result exists, no roster verifies them again.
+  [[nodiscard]] std::vector<RecordRef> keep_verified_contacts(Time now, const TopicRecord& record) const;
   // Leaves the roster and the multicast mesh of a started topic.
   void leave(Time now, TopicState& topic);
   // A guest that only publishes stays outside the roster. This finds a member that forwards its events.
