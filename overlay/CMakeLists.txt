@@ -263,9 +263,12 @@ target_sources(boato PRIVATE
   core/replicas/lost_replicas.cpp
   core/replicas/order_channels.cpp
   core/replicas/replica_manager.cpp
+  core/replicas/replica_opener.cpp
   core/replicas/replica_placer.cpp
   core/replicas/replica_storage.cpp
+  core/replicas/stored_announcements.cpp
   core/streams/anti_entropy.cpp
+  core/streams/shared_topics.cpp
   core/streams/cache_trimmer.cpp
   core/streams/stream_ends.cpp
   core/streams/stream_refusals.cpp

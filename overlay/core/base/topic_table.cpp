@@ -62,6 +62,7 @@ TopicState& TopicTable::insert(Time now, const TopicRecord& record, TopicState* 
 void TopicTable::erase(TopicState& topic) {
   peer_.cache.forget(topic.slot);
   peer_.replicas_opened.erase(topic.tag);
+  ++erased_;
   if (!topic.is_channel()) edited_.erase(schedule_of(topic).edit);
   schedule_of(topic) = {};
   free_slots_.push_back(topic.slot);

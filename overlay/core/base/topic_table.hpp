@@ -42,6 +42,9 @@ class TopicTable {
   // Periodic work uses it, so that an idle topic costs nothing. `seen` starts at 0.
   [[nodiscard]] std::vector<const TopicState*> edited_since(std::uint64_t& seen) const;
 
+  // How many entries were ever erased. edited_since() does not report them.
+  [[nodiscard]] std::uint64_t erased() const { return erased_; }
+
   // Schedules the timers of the marked topics, and notifies anti-entropy of their changes.
   void reschedule(Time now) {
     if (!marked_.empty()) reschedule_marked(now);
@@ -99,7 +102,7 @@ class TopicTable {
   std::vector<Timer> timers_;      // a min-heap; an entry that differs from Schedule::timer is stale
   std::vector<TopicTag> due_sequencers_;
   std::list<Edit> edited_;  // the newest edit first
-  std::uint64_t edits_ = 0;
+  std::uint64_t edits_ = 0, erased_ = 0;
 };
 
 }  // namespace boato

@@ -116,17 +116,19 @@ const PeerView& Inspector::own_view(const ViewQuestion& question) {
   view_ = {};
   view_.peer = peer_.self.id;
   view_.name = peer_.self.name;
-  view_.topics = static_cast<std::uint32_t>(
-      std::ranges::count_if(topics_.all(), [](const auto& topic) { return !topic->is_channel(); }));
+  view_.topics = static_cast<std::uint32_t>(topics_.count());
   view_.passive = static_cast<std::uint32_t>(peer_.membership.passive().size());
   for (const LinkInfo& link : peer_.links.all()) {
     std::uint32_t roles = link.relays > 0 ? wire::view_relayed : 0U;
     for (const ActivePeer& active : peer_.membership.active())
       if (active.link == link.id) roles |= wire::view_active;
-    if (question.topic == TopicTag{})
-      for (const auto& topic : topics_.all()) roles |= topic->multicast.roles(link.id);
-    else if (asked)
+    if (question.topic == TopicTag{}) {
+      constexpr std::uint32_t topic_roles = wire::view_mesh | wire::view_finger;
+      for (auto at = topics_.all().begin(); at != topics_.all().end() && (~roles & topic_roles) != 0; ++at)
+        roles |= (*at)->multicast.roles(link.id);
+    } else if (asked) {
       roles |= asked->multicast.roles(link.id);
+    }
     view_.links.push_back({link.peer, roles, link.rtt, link.addresses});
   }
   if (!asked) return view_;

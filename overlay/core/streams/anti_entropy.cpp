@@ -8,7 +8,7 @@
 namespace boato {
 
 void AntiEntropy::on_link_up(const LinkInfo& link) {
-  if (link.dialed) peer_.reconciler.begin(link, wire::Compared::streams, shared_topics(link.peer), peer_.fx);
+  if (link.dialed) peer_.reconciler.begin(link, wire::Compared::streams, shared_.with(link.peer), peer_.fx);
 }
 
 void AntiEntropy::on(Time now, const LinkInfo& from, const wire::Reconcile& message) {
@@ -18,7 +18,7 @@ void AntiEntropy::on(Time now, const LinkInfo& from, const wire::Reconcile& mess
     if (what == wire::Compared::streams) topic->multicast.compare(now, from.id, peer_.fx);
     if (what == wire::Compared::rosters) topic->roster().compare(from.id, peer_.fx);
   };
-  if (!peer_.reconciler.on(now, from, message, shared_topics(from.peer), peer_.fx, on_difference))
+  if (!peer_.reconciler.on(now, from, message, shared_.with(from.peer), peer_.fx, on_difference))
     peer_.reject_malformed(from);
 }
 
@@ -26,35 +26,44 @@ void AntiEntropy::on_deadline(Time now) {
   Reconciler& reconciler = peer_.reconciler;
   if (reconciler.next_deadline() > now) return;
   const std::uint64_t round = reconciler.next_round(now);
-  const auto has_changed = [&](const TopicState* t) { return topics_.changed_since_round(*t); };
-  std::vector<const TopicState*> changed, unchanged;
-  for (const auto& topic : topics_.all())
-    if (topic->role.joined()) (has_changed(&*topic) ? changed : unchanged).push_back(&*topic);
-  const auto& candidates = changed.empty() ? unchanged : changed;
-  if (candidates.empty()) return;
-  TopicState& picked = topics_.edit(*candidates[reconciler.pick(candidates.size())]);
+  find_changed();
+  const TopicState* topic = pick_topic();
+  if (!topic) return;
+  TopicState& picked = topics_.edit(*topic);
   const auto partner = picked.multicast.pick_partner(round, peer_.fx);
   const LinkInfo* link = partner ? peer_.links.find(*partner) : nullptr;
   if (!link) return;
-  const auto shared = shared_topics(link->peer);
+  const auto shared = shared_.with(link->peer);
   reconciler.begin(*link, wire::Compared::both, shared, peer_.fx);
-  for (const CommonTopic& entry : shared)
-    if (const TopicState* covered = topics_.find(entry.topic)) topics_.note_round(*covered);
-  if (std::ranges::any_of(changed, has_changed)) reconciler.on_change(now);  // the next round covers the rest
+  std::erase_if(changed_, [&](TopicTag tag) {
+    const bool is_covered = std::ranges::binary_search(shared, tag, {}, &CommonTopic::topic);
+    if (is_covered) topics_.note_round(*topics_.find(tag));
+    return is_covered;
+  });
+  if (!changed_.empty()) reconciler.on_change(now);  // the next round covers the rest
 }
 
-std::span<const CommonTopic> AntiEntropy::shared_topics(const PeerId& peer) {
-  shared_.clear();
-  for (const auto& topic : topics_.all()) {
-    if (!topic->role.joined() || !topic->roster().ready()) continue;
-    const MemberRecord* member = topic->members().find(peer);
-    if (!member) continue;
-    const bool streams =
-        topic->multicast.comparable() && (topic->is_channel() || member->interest != Interest::nothing);
-    shared_.push_back({topic->tag, streams ? topic->streams.digest(topic->multicast.shared_with(peer)) : 0,
-                       !topic->is_channel() ? topic->members().digest() : 0});
+void AntiEntropy::find_changed() {
+  for (const TopicState* topic : topics_.edited_since(seen_edits_)) {
+    changed_.insert(topic->tag);
+    if (topic->ordering) changed_.insert(topic->channel().tag);
   }
-  return shared_;
+  std::erase_if(changed_, [&](TopicTag tag) {
+    const TopicState* topic = topics_.find(tag);
+    return !topic || !topic->role.joined() || !topics_.changed_since_round(*topic);
+  });
+}
+
+const TopicState* AntiEntropy::pick_topic() {
+  Reconciler& reconciler = peer_.reconciler;
+  if (!changed_.empty())
+    return topics_.find(
+        *std::next(changed_.begin(), static_cast<std::ptrdiff_t>(reconciler.pick(changed_.size()))));
+  const auto& all = topics_.all();
+  const auto is_joined = [](const Owned<TopicState>& topic) { return topic->role.joined(); };
+  if (std::ranges::none_of(all, is_joined)) return nullptr;
+  for (;;)
+    if (const auto& topic = all[reconciler.pick(all.size())]; is_joined(topic)) return &*topic;
 }
 
 }  // namespace boato

@@ -2,10 +2,9 @@
 // Compares the streams and rosters of all shared topics with one other peer at a time.
 #pragma once
 
-#include "overlay/core/base/topic_table.hpp"
+#include "overlay/core/streams/shared_topics.hpp"
 
-#include <span>
-#include <vector>
+#include <set>
 
 namespace boato {
 
@@ -20,12 +19,14 @@ class AntiEntropy {
   void on_deadline(Time now);
 
  private:
-  // The span is valid until the next call.
-  [[nodiscard]] std::span<const CommonTopic> shared_topics(const PeerId& peer);
+  void find_changed();
+  [[nodiscard]] const TopicState* pick_topic();
 
   PeerContext& peer_;
   TopicTable& topics_;
-  std::vector<CommonTopic> shared_;
+  SharedTopics shared_{peer_.links, topics_};
+  std::set<TopicTag> changed_;  // joined topics that have changed since their last round
+  std::uint64_t seen_edits_ = 0;
 };
 
 }  // namespace boato
