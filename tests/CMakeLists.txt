@@ -11,6 +11,7 @@ if(BOATO_BUILD_TESTS)
     base/slab_test.cpp
     base/strong_test.cpp
     base/text_test.cpp
+    base/turns_test.cpp
   )
 
   boato_script_test(rules house house/refuses.py)

@@ -34,6 +34,7 @@ class ReplicaLinks {
   void wake(Time now) {
     if (wanted_ && reachable() < set_.size()) due_ = std::min(due_, now + config_.dial_every / 2);
   }
+  void postpone(Time until) { due_ = until; }
   [[nodiscard]] Time next_deadline() const { return due_; }
 
   // Dials those that are missing; find(peer) answers with their addresses, none if it knows none.

@@ -143,6 +143,12 @@ class OrderVoter {
   void flush(Time now, Effects& fx);
   [[nodiscard]] Time next_deadline() const;
   void on_deadline(Time now, Effects& fx);
+  [[nodiscard]] bool is_waiting() const { return timer_.is_waiting(); }
+  // A retry is due that no event waits for, and that has not been postponed yet.
+  [[nodiscard]] bool can_postpone_retry(Time now) const {
+    return timer_.can_postpone(now) && !committer_.has_backlog();
+  }
+  void postpone_retry(Time until) { timer_.postpone(until); }
 
   // Results
 

@@ -41,6 +41,9 @@ class VoterTimer {
 
   [[nodiscard]] Time retry_at() const { return retry_at_; }
   void set_retry(Time at) { retry_at_ = at; }
+  // Each retry can be postponed once.
+  [[nodiscard]] bool can_postpone(Time now) const { return retry_at_ <= now && retry_at_ != postponed_to_; }
+  void postpone(Time until) { retry_at_ = postponed_to_ = until; }
   // Schedules the next retry and doubles the interval.
   void back_off(Time now) {
     retry_at_ = now + rng_.jitter(interval_);
@@ -59,7 +62,7 @@ class VoterTimer {
   bool flush_due_ = true;
   std::uint64_t progress_count_ = 0;
   Time waiting_since_ = never;
-  Time retry_at_ = never;
+  Time retry_at_ = never, postponed_to_ = never;
   Duration interval_{};
 };
 

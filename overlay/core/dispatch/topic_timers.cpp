@@ -5,9 +5,19 @@
 
 namespace boato {
 
+namespace {
+
+// The peer reads its links between two rounds. An answer that has arrived then prevents a timeout.
+constexpr std::size_t timers_per_round = 512;
+
+}  // namespace
+
 void TopicTimers::run_due(Time now, const WaitingRepairs& repairs) {
-  while (TopicState* topic = topics_.pop_due(now))
+  for (std::size_t count = 0; count < timers_per_round; ++count) {
+    TopicState* topic = topics_.pop_due(now);
+    if (!topic) return;
     if (topic->next_deadline() <= now) run(now, *topic, repairs.any_of(topic->tag));
+  }
 }
 
 void TopicTimers::run(Time now, TopicState& topic, bool repairs_waiting) {
@@ -32,7 +42,15 @@ void TopicTimers::run(Time now, TopicState& topic, bool repairs_waiting) {
   run_readers(now, topic);
 }
 
+// After a restart or a partition, thousands of idle topics need an election. Held together, all of these
+// would time out, and be repeated without end.
+void TopicTimers::pace_retry(Time now, OrderVoter& voter) {
+  if (!voter.can_postpone_retry(now)) return;
+  if (const Time turn = idle_retries_.take(now); turn > now) voter.postpone_retry(turn);
+}
+
 void TopicTimers::run_ordering(Time now, TopicState& topic) {
+  if (OrderVoter* voter = topic.voter()) pace_retry(now, *voter);
   if (OrderVoter* voter = topic.voter(); voter && voter->next_deadline() <= now) {
     voter->on_deadline(now, peer_.fx);
     reconfigurator_.recall_newcomers(now, topic);

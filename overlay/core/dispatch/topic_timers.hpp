@@ -2,6 +2,7 @@
 // Runs the machines of every topic whose deadline has come.
 #pragma once
 
+#include "overlay/base/turns.hpp"
 #include "overlay/core/consensus/reconfigurator.hpp"
 #include "overlay/core/streams/stream_retirer.hpp"
 #include "overlay/multicast/repair/waiting_repairs.hpp"
@@ -29,6 +30,7 @@ class TopicTimers {
  private:
   void run(Time now, TopicState& topic, bool repairs_waiting);
   void run_ordering(Time now, TopicState& topic);
+  void pace_retry(Time now, OrderVoter& voter);
   void run_readers(Time now, TopicState& topic);
 
   PeerContext& peer_;
@@ -41,6 +43,7 @@ class TopicTimers {
   TopicManager& manager_;
   Reconfigurator& reconfigurator_;
   StreamRetirer retirer_{peer_};
+  Turns idle_retries_{std::chrono::milliseconds{1}, 256};
   std::vector<Puller::Lost> lost_;  // scratch space
 };
 

@@ -302,8 +302,12 @@ void ReplicaManager::on_deadline(Time now, TopicState& topic) {
   if (topic.history_server && topic.history_server->trimmer.next_deadline() <= now) trim(now, topic);
   if (r.holder && r.holder->next_deadline() <= now)
     r.holder->on_deadline(now, topic.slot, topic.streams, peer_.cache, storage_.journal_of(topic), peer_.fx);
+  const bool redials = r.links.next_deadline() <= now;
   r.links.on_deadline(
       now, [&](const PeerId& replica) { return peer_.addresses_of(topic, replica); }, peer_.fx);
+  // Thousands of topics can miss the same replica. Those that have a quorum take turns to dial it.
+  if (redials && r.links.next_deadline() != never && r.links.reachable() >= r.set.quorum())
+    r.links.postpone(redials_.take(r.links.next_deadline()));
   report_quorum(topic);
 }
 

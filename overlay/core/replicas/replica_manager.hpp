@@ -2,6 +2,7 @@
 // Sets up this peer's replica of a topic, and handles the replication messages.
 #pragma once
 
+#include "overlay/base/turns.hpp"
 #include "overlay/core/replicas/replica_placer.hpp"
 #include "overlay/core/replicas/replica_storage.hpp"
 #include "overlay/wire/event_messages.hpp"
@@ -70,6 +71,7 @@ class ReplicaManager {
   TopicTable& topics_;
   ReplicaStorage& storage_;
   ReplicaPlacer placer_{peer_};
+  Turns redials_{std::chrono::milliseconds{4}, 250};
 };
 
 }  // namespace boato
