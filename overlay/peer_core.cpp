@@ -4,6 +4,7 @@
 #include "overlay/core/access/read_guard.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/core_parts.hpp"
+#include "overlay/core/replicas/stored_announcements.hpp"
 #include "overlay/membership/amendments.hpp"
 #include "overlay/membership/placement_rule.hpp"
 
@@ -68,6 +69,7 @@ void PeerCore::remember(Time now, std::span<const std::vector<std::byte>> declar
 void PeerCore::start(Time now, std::span<const Address> seeds) {
   const Step core = step(now);
   core->channels.delete_removed_logs();
+  core->opener.start(now);
   core->links.start(now);
   core->fleet.start(now);
   core->peer.membership.on_start(now, seeds, core->peer.fx);
@@ -140,6 +142,11 @@ void PeerCore::on_read(Time now, const ReadWish& wish, const ReadAnswer& answer)
   TopicState* topic = core->topics.edit(wish.topic);
   if (!topic || !topic->replica()) return;
   if (wish.reader == LocalReplicas::reader) return core->local_replicas.on_read(wish, answer);
+  if (wish.reader == announcements_reader) {
+    if (const TopicRecord* record = core->peer.directory.find(topic->application_topic().tag))
+      on_last_announcements(topic->application_topic(), *record, answer);
+    return;
+  }
   if (wish.reader == OrderChannels::scan_reader)
     core->channels.on_scanned(now, *topic, wish.ranges.front(), answer);
   else if (!core->storage.on_read(now, *topic, wish, answer))
@@ -262,6 +269,7 @@ Result<void, Errc> PeerCore::recover_topic(Time now, std::string_view name, cons
 
 std::vector<HandoverStep> PeerCore::hand_over(Time now) {
   const Step core = step(now);
+  core->opener.open_all(now);
   std::vector<HandoverStep> steps = core->handover.advance(now);
   core->finish_step(now);
   return steps;
@@ -307,6 +315,7 @@ std::vector<StopRisk> PeerCore::check_stop(Time now, const PeerId& node, Time si
 std::vector<StopRisk> PeerCore::prepare_stop(Time now) {
   const Step core = step(now);
   core->fleet.own().set_phase(now, wire::NodePhase::stopping);
+  core->opener.open_all(now);
   std::vector<StopRisk> risks = core->fleet.stop_guard().advance(now);
   core->finish_step(now);
   return risks;

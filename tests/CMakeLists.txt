@@ -205,6 +205,7 @@ if(BOATO_BUILD_TESTS)
     core/keeper_rank_test.cpp
     core/later_release_test.cpp
     core/lifecycle_test.cpp
+    core/many_topics_test.cpp
     core/prefix_test.cpp
     core/receipts_test.cpp
     core/relay_test.cpp
@@ -318,6 +319,7 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(queue_faults cli cli/queue_faults.py)
     boato_script_test(idle cli cli/idle.py)
     boato_script_test(many_names cli cli/many_names.py)
+    boato_script_test(many_topics cli cli/many_topics.py)
     boato_script_test(past cli cli/past.py)
     boato_script_test(ordered cli cli/ordered.py)
     boato_script_test(ordered_disk cli cli/ordered_disk.py)
@@ -371,8 +373,8 @@ if(BOATO_BUILD_TESTS)
 
   # These suites run only in tools/check --all.
   foreach(suite IN ITEMS cli.admin cli.backup cli.causal cli.domains cli.durable cli.fleet cli.full_disk cli.health
-                         cli.idle cli.inputs cli.lifecycle cli.many_names cli.no_loss cli.nodes cli.ordered
-                         cli.ordered_disk cli.outsiders cli.queue_examples cli.queue_faults cli.read_rights
+                         cli.idle cli.inputs cli.lifecycle cli.many_names cli.many_topics cli.no_loss cli.nodes
+                         cli.ordered cli.ordered_disk cli.outsiders cli.queue_examples cli.queue_faults cli.read_rights
                          cli.replacement cli.request_reply cli.routing cli.swarm32 cli.uniform crash.disks crash.kills
                          networks.direct networks.distance networks.relayed walk.seeds)
     if(TEST ${suite})

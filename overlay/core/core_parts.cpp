@@ -102,7 +102,7 @@ Time CoreParts::next_deadline() const {
   return std::min({topics.next_deadline(), links.next_deadline(), peer.membership.next_deadline(),
                    peer.directory.next_deadline(), peer.reconciler.next_deadline(),
                    router.repairs().next_deadline(), peer.cache.next_deadline(), storage.next_deadline(),
-                   relays.next_deadline(), fleet.next_deadline()});
+                   relays.next_deadline(), fleet.next_deadline(), opener.next_deadline()});
 }
 
 void CoreParts::on_deadline(Time now) {
@@ -118,6 +118,7 @@ void CoreParts::on_deadline(Time now) {
   links.release_stragglers(now);
   router.process_waiting_repairs(now);
   timers.run_due(now, router.repairs());
+  opener.on_deadline(now);
   anti_entropy.on_deadline(now);
   fleet.on_deadline(now);
   if (links.sweep_due(now)) {

@@ -47,15 +47,17 @@ class CoreParts {
   AbsenceWatch absences{peer, topics, replicas};
   RosterDriver rosters{peer, topics, delivery, absences};
   TopicManager manager{peer, topics, storage, replicas, channels, delivery, absences, rosters};
+  ReplicaOpener opener{peer, topics, storage, replicas, manager};
   PublishPath publisher{peer, topics, storage, delivery, manager};
   SequencerDriver sequencers{peer, topics, storage, channels, delivery, publisher};
   Reconfigurator reconfigurator{peer,    topics,   storage, replicas, channels,
                                 readers, delivery, rosters, manager,  sequencers};
-  DirectoryFollower follower{peer, topics, storage, replicas, rosters, manager, publisher, reconfigurator};
+  DirectoryFollower follower{peer,    topics,  replicas,  channels,      opener,
+                             rosters, manager, publisher, reconfigurator};
   TopicTimers timers{peer, topics, replicas, channels, readers, delivery, rosters, manager, reconfigurator};
   CatchUpSurvey survey{peer, topics};
   Handover handover{peer, topics, replicas.placer(), survey};
-  Fleet fleet{peer, topics, replicas, manager, rosters, survey};
+  Fleet fleet{peer, topics, replicas, opener, manager, rosters, survey};
   Inspector inspector{peer, topics, rosters};
   ViewExchange views{peer, topics, inspector};
   Introductions introductions{peer};
@@ -69,9 +71,10 @@ class CoreParts {
   DirectMessages direct{peer, topics};
   LocalReplicas local_replicas{peer, topics, storage};
   AccessGossip access{peer};
-  FrameRouter router{peer,           topics, storage, replicas,      readers,    delivery, rosters,
-                     reconfigurator, survey, views,   introductions, identities, checks,   anti_entropy,
-                     names,          leases, links,   relays,        direct,     access,   fleet};
+  FrameRouter router{peer,    topics,         storage, replicas, readers,       delivery,
+                     rosters, reconfigurator, survey,  views,    introductions, identities,
+                     checks,  anti_entropy,   names,   leases,   links,         relays,
+                     direct,  access,         fleet,   opener};
   Addressee addressee;
 
  private:

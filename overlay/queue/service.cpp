@@ -7,8 +7,8 @@ namespace {
 // A start or a changed link makes all keepers due. The peer's other work goes on in between.
 constexpr std::size_t runs_at_once = 256;
 // Thousands of keepers that read their logs at once would all time out, and ask other replicas.
-constexpr std::size_t starts_at_once = 128;
-constexpr Duration start_within = std::chrono::milliseconds{500};
+constexpr std::size_t starts_at_once = 32;
+constexpr Duration start_within = std::chrono::seconds{2};
 
 }  // namespace
 

@@ -26,6 +26,8 @@ class LeaderMonitor {
   [[nodiscard]] Time start_candidacy(Time now);
   // This voter has promised an epoch. Until that candidacy has failed, no other candidate is any better.
   void on_vote_granted(Time now) { candidate_until_ = start_candidacy(now); }
+  // The other voters may know a leader. This voter does not campaign until they have had time to answer.
+  void await_answers(Time now) { candidate_until_ = now + timeout(); }
   void on_token_in_use() { candidacies_ = 0; }
 
   // While another voter suspects the leader, this voter probes it, even if it waits for nothing itself.

@@ -115,6 +115,11 @@ bool OrderVoter::recover(std::span<const std::vector<std::byte>> stored) {
   return true;
 }
 
+void OrderVoter::ask_for_leader(Time now, Effects& fx) {
+  monitor_.await_answers(now);
+  slots_.broadcast(status_.message(wire::OrderWish::state, log_.tail()), fx);
+}
+
 void OrderVoter::distrust_journal() {
   if (slots_.incarnation() == context_.self.incarnation) return;
   slots_.restore_incarnation(context_.self.incarnation);

@@ -117,6 +117,8 @@ class OrderVoter {
 
   void on_link_up(Time, const LinkInfo& link) { status_.on_link_up(link); }
   void on_link_down(Time, const PeerId& peer) { status_.on_link_down(peer); }
+  // A voter that starts after its links has missed the status that the others send over a new link.
+  void ask_for_leader(Time now, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::Order& message, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::OrderSnapshot& message, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::Ordered& message, Effects& fx);

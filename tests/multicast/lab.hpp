@@ -110,7 +110,8 @@ class Lab {
   }
 
   // Replaces a stopped peer by a new process with the same identity and address.
-  void restart(std::size_t i, std::size_t seed_peer, Duration clock_ahead = {}) {
+  void restart(std::size_t i, std::size_t seed_peer, Duration clock_ahead = {},
+               std::vector<StoredTopic> store = {}) {
     BOATO_CHECK(!at(i).up);
     std::erase_if(ends_, [&](const auto& end) { return end.first.first == i || end.second.first == i; });
     auto peer = std::make_unique<Peer>();
@@ -120,6 +121,7 @@ class Lab {
     peer->self.incarnation = Incarnation{peer->self.wall_us(now_ + clock_ahead)};
     peer->core =
         std::make_unique<PeerCore>(config_, peer->self, slabs_, records_, Rng{peer->self.incarnation.raw()});
+    if (!store.empty()) peer->core->recover(now_, std::move(store), std::nullopt);
     peer->core->remember(now_, at(i).core->directory().declarations(), {});
     peers_[i] = std::move(peer);
     at(i).core->start(now_, seed_peer == i ? std::vector<Address>{} : std::vector{address(seed_peer)});

@@ -40,6 +40,7 @@ struct CoreConfig {
   Duration narrow_after = std::chrono::seconds{10};     // an interest that only lets go is told so late
   Duration attributes_every = std::chrono::seconds{1};  // what a peer says of itself is told so often at most
   std::size_t topics_max = 16384;                       // open at one peer
+  std::size_t replicas_opened_at_once = 64;             // after a restart
   std::size_t payload_max = wire::payload_bytes_max;    // of the application; linked peers compare it
   std::size_t patterns_max = 256;
   std::size_t views_max = 16384;                           // answers of topology tools that nobody has taken

@@ -37,6 +37,7 @@ void PeerContext::reject_malformed(const LinkInfo& from) {
 }
 
 void PeerContext::drop_unknown_topic(const LinkInfo& from, TopicTag topic) {
+  if (unopened.contains(topic)) return;
   fx.count(Counter::frames_no_topic);
   fx.drop(DropReason::no_topic, topic, from.peer);
 }

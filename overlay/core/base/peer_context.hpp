@@ -97,6 +97,7 @@ class PeerContext {
   AccessTable access{config.access, self};
   NodeRegister nodes{config.fleet, self};
   std::set<TopicTag> replicas_opened;  // until LocalReplicas takes them
+  std::set<TopicTag> unopened;         // replicas that wait for ReplicaOpener
   bool leaving = false;
   bool handing_over = false;  // the peer gives up its replicas, and takes no new ones
 

@@ -38,6 +38,7 @@ TopicState& TopicTable::edit(const TopicState& topic) {
 }
 
 TopicState& TopicTable::insert(Time now, const TopicRecord& record, TopicState* ordered) {
+  peer_.unopened.erase(record.tag);
   TopicSlot slot{static_cast<std::uint32_t>(schedules_.size())};
   if (free_slots_.empty()) {
     schedules_.emplace_back();

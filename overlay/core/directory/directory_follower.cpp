@@ -15,6 +15,8 @@ void DirectoryFollower::apply_changes(Time now) {
   const std::vector<DirectoryChange> changes{directory.changes().begin(), directory.changes().end()};
   directory.clear_changes();
   for (const DirectoryChange& change : changes) {
+    if (change.kind == DirectoryChange::Kind::replicas || change.kind == DirectoryChange::Kind::conflict_lost)
+      opener_.open_now(now, change.topic);
     const TopicRecord* record = directory.find(change.topic);
     TopicState* topic = topics_.edit(change.topic);
     switch (change.kind) {
@@ -22,7 +24,7 @@ void DirectoryFollower::apply_changes(Time now) {
         if (!record) break;
         close_successor(now, *record);
         manager_.on_new_record(now, *record);
-        open_if_replica(now, *record);
+        opener_.open_if_replica(now, *record);
         break;
       case DirectoryChange::Kind::contacts:
         if (record && topic) on_contacts(now, *topic, *record);
@@ -30,7 +32,7 @@ void DirectoryFollower::apply_changes(Time now) {
       case DirectoryChange::Kind::conflict_lost: on_conflict_lost(now, change.topic, record); break;
       case DirectoryChange::Kind::replicas:
         if (record && topic && topic->replication) reconfigurator_.apply_configuration(now, *topic, *record);
-        if (record && !topic) open_if_replica(now, *record);
+        if (record && !topic) opener_.open_if_replica(now, *record);
         announce_if_survivor(now, change.topic);
         break;
       case DirectoryChange::Kind::updated:
@@ -39,13 +41,6 @@ void DirectoryFollower::apply_changes(Time now) {
       case DirectoryChange::Kind::removed: on_removed(now, change.topic); break;
     }
   }
-}
-
-// A peer also opens a topic that only its store knows, because the replicas may lack the stored events.
-void DirectoryFollower::open_if_replica(Time now, const TopicRecord& record) {
-  if (record.replicas.empty() || !replicas_.can_replicate(record.contract) || peer_.leaving) return;
-  if (!record.replicas.has(peer_.self.id) && !storage_.recovered(record.id)) return;
-  if (TopicState* topic = manager_.ensure_open(now, record, record.creator)) manager_.apply_uses(now, *topic);
 }
 
 // A recovery does not name the survivor's addresses, and only they can show later that it has stopped. It
@@ -94,9 +89,9 @@ void DirectoryFollower::on_conflict_lost(Time now, TopicTag tag, const TopicReco
   const bool was_open = topic != nullptr;
   if (was_open) manager_.destroy(now, *topic);
   if (!winner) return;
-  if (was_open) open_if_replica(now, *winner);
+  if (was_open) opener_.open_if_replica(now, *winner);
   manager_.on_new_record(now, *winner);  // pattern subscribers follow the winner
-  if (!was_open) open_if_replica(now, *winner);
+  if (!was_open) opener_.open_if_replica(now, *winner);
 }
 
 // The name may have been used again after its implicit topic was removed. A declaration that arrives late
@@ -113,6 +108,7 @@ void DirectoryFollower::close_successor(Time now, const TopicRecord& record) {
 void DirectoryFollower::on_removed(Time now, TopicTag tag) {
   TopicState* topic = topics_.edit(tag);
   if (topic) replicas_.delete_stored(*topic);
+  if (peer_.unopened.erase(tag) > 0) channels_.delete_removed_log(tag);
   peer_.fx.tell(
       {TopicNotice::Kind::refused, tag, {}, 0, (topic ? topic->name : "the topic") + " was removed"});
   if (topic) manager_.destroy(now, *topic);

@@ -4,18 +4,20 @@
 
 #include "overlay/core/consensus/reconfigurator.hpp"
 #include "overlay/core/directory/topic_mover.hpp"
+#include "overlay/core/replicas/replica_opener.hpp"
 
 namespace boato {
 
 class DirectoryFollower {
  public:
-  DirectoryFollower(PeerContext& peer, TopicTable& topics, ReplicaStorage& storage, ReplicaManager& replicas,
-                    RosterDriver& rosters, TopicManager& manager, PublishPath& publisher,
-                    Reconfigurator& reconfigurator)
+  DirectoryFollower(PeerContext& peer, TopicTable& topics, ReplicaManager& replicas, OrderChannels& channels,
+                    ReplicaOpener& opener, RosterDriver& rosters, TopicManager& manager,
+                    PublishPath& publisher, Reconfigurator& reconfigurator)
       : peer_{peer},
         topics_{topics},
-        storage_{storage},
         replicas_{replicas},
+        channels_{channels},
+        opener_{opener},
         rosters_{rosters},
         manager_{manager},
         reconfigurator_{reconfigurator},
@@ -24,7 +26,6 @@ class DirectoryFollower {
   void apply_changes(Time now);
 
  private:
-  void open_if_replica(Time now, const TopicRecord& record);
   void announce_if_survivor(Time now, TopicTag tag);
   void on_contacts(Time now, TopicState& topic, const TopicRecord& record);
   void on_conflict_lost(Time now, TopicTag tag, const TopicRecord* winner);
@@ -33,8 +34,9 @@ class DirectoryFollower {
 
   PeerContext& peer_;
   TopicTable& topics_;
-  ReplicaStorage& storage_;
   ReplicaManager& replicas_;
+  OrderChannels& channels_;
+  ReplicaOpener& opener_;
   RosterDriver& rosters_;
   TopicManager& manager_;
   Reconfigurator& reconfigurator_;

@@ -48,6 +48,7 @@ bool FrameRouter::on_frame(Time now, LinkId id, const Frame& frame) {
     link->last_work = now;
   }
   const LinkInfo from = *link;  // a handler may change the link table
+  opener_.before_frame(now, kind, in);
   Incoming incoming{now, from, frame, in, fields};
   dispatch(kind, incoming);
   return true;
@@ -134,7 +135,8 @@ void FrameRouter::to_roster(Incoming& f) {
 
 // The sender takes this peer for a member. If the peer has closed the topic, it repeats that it has left.
 void FrameRouter::repeat_farewell(const Incoming& f, TopicTag tag) {
-  if (const TopicRecord* record = peer_.directory.find(tag); record && !topics_.find(tag))
+  if (const TopicRecord* record = peer_.directory.find(tag);
+      record && !topics_.find(tag) && !peer_.unopened.contains(tag))
     farewell_.say(f.now, record->id, f.from.id, peer_.fx);
 }
 

@@ -31,7 +31,8 @@ class FrameRouter {
               Reconfigurator& reconfigurator, CatchUpSurvey& survey, ViewExchange& views,
               Introductions& introductions, IdentityWatch& identities, AddressChecks& checks,
               AntiEntropy& anti_entropy, NameLookup& names, LeaseKeeper& leases, LinkManager& links,
-              RelayDriver& relays, DirectMessages& direct, AccessGossip& access, Fleet& fleet)
+              RelayDriver& relays, DirectMessages& direct, AccessGossip& access, Fleet& fleet,
+              ReplicaOpener& opener)
       : peer_{peer},
         topics_{topics},
         storage_{storage},
@@ -52,6 +53,7 @@ class FrameRouter {
         direct_{direct},
         access_{access},
         fleet_{fleet},
+        opener_{opener},
         history_{peer, topics, storage, readers},
         farewell_{peer.self, peer.slabs} {}
 
@@ -127,6 +129,7 @@ class FrameRouter {
   DirectMessages& direct_;
   AccessGossip& access_;
   Fleet& fleet_;
+  ReplicaOpener& opener_;
   HistoryRouter history_;
   Farewell farewell_;
   WaitingRepairs repairs_;

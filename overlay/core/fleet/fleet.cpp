@@ -76,7 +76,10 @@ void Fleet::finish_step(Time now, LinkId source) {
 }
 
 void Fleet::apply_changes(Time now, const std::set<PeerId>& changed) {
-  if (changed.contains(peer_.self.id) && own_.review(now)) replicas_.distrust_store(now);
+  if (changed.contains(peer_.self.id) && own_.review(now)) {
+    opener_.open_all(now);
+    replicas_.distrust_store(now);
+  }
   bool has_other_nodes = false;
   for (const PeerId& id : changed) {
     const NodeEntry* node = peer_.nodes.find(id);

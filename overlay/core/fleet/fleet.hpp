@@ -9,17 +9,21 @@
 #include "overlay/core/fleet/rebalancer.hpp"
 #include "overlay/core/fleet/register_changes.hpp"
 #include "overlay/core/fleet/stop_guard.hpp"
+#include "overlay/core/replicas/replica_opener.hpp"
 #include "overlay/fleet/saved_fleet.hpp"
 
 namespace boato {
 
 class Fleet {
  public:
-  Fleet(PeerContext& peer, TopicTable& topics, ReplicaManager& replicas, TopicManager& manager,
-        RosterDriver& rosters, CatchUpSurvey& survey)
-      : peer_{peer}, topics_{topics}, replicas_{replicas}, survey_{survey}, cleaner_{peer,     topics,
-                                                                                     replicas, manager,
-                                                                                     rosters,  survey} {}
+  Fleet(PeerContext& peer, TopicTable& topics, ReplicaManager& replicas, ReplicaOpener& opener,
+        TopicManager& manager, RosterDriver& rosters, CatchUpSurvey& survey)
+      : peer_{peer},
+        topics_{topics},
+        replicas_{replicas},
+        opener_{opener},
+        survey_{survey},
+        cleaner_{peer, topics, replicas, manager, rosters, survey} {}
 
   void restore(Time now, const SavedFleet& saved);
   [[nodiscard]] SavedFleet saved() const;
@@ -55,6 +59,7 @@ class Fleet {
   PeerContext& peer_;
   TopicTable& topics_;
   ReplicaManager& replicas_;
+  ReplicaOpener& opener_;
   CatchUpSurvey& survey_;
   RegisterGossip gossip_{peer_};
   OwnNode own_{peer_};

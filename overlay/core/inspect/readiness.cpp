@@ -12,17 +12,21 @@ namespace boato {
 
 namespace {
 
+std::size_t linked_replicas(const PeerContext& peer, const TopicRecord& record) {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      record.replicas.voters(), [&](const PeerId& replica) { return peer.links.find(replica) != nullptr; }));
+}
+
 // This peer runs in the place of a replica, and the other replicas will replace that one now.
 std::optional<Recovery> pending_replacement(const PeerContext& peer, const TopicRecord& record) {
   const bool disk = record.contract.durability == Durability::disk;
   if (disk && (peer.self.flags & wire::flag_storage) == 0) return std::nullopt;
-  bool succeeds = false;
-  std::size_t reachable = 0;
-  for (const PeerId& replica : record.replicas.voters()) {
-    succeeds = succeeds || successor_of(peer, record, replica) == peer.self.id;
-    reachable += peer.links.find(replica) ? 1 : 0;
-  }
-  if (!succeeds || record.replicas.size() == 1 || record.replicas.has(peer.self.id)) return std::nullopt;
+  if (record.replicas.size() == 1 || record.replicas.has(peer.self.id) ||
+      std::ranges::none_of(record.replicas.voters(), [&](const PeerId& replica) {
+        return successor_of(peer, record, replica) == peer.self.id;
+      }))
+    return std::nullopt;
+  const std::size_t reachable = linked_replicas(peer, record);
   return Recovery{record.name, reachable, record.replicas.size(), reachable >= record.replicas.quorum()};
 }
 
@@ -65,6 +69,9 @@ std::vector<Recovery> pending_recoveries(const PeerContext& peer, const TopicTab
     pending.push_back(std::move(recovery));
   }
   peer.directory.each([&](const TopicRecord& record) {
+    if (const std::size_t reachable = 1 + linked_replicas(peer, record);
+        reachable < record.replicas.quorum() && peer.unopened.contains(record.tag))
+      pending.push_back({record.name, reachable, record.replicas.size(), false});
     if (auto replacement = pending_replacement(peer, record)) pending.push_back(std::move(*replacement));
   });
   return pending;

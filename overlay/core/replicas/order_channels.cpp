@@ -3,6 +3,7 @@
 
 #include "overlay/core/base/mutants.hpp"
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/replicas/stored_announcements.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
 
 #include <algorithm>
@@ -80,14 +81,16 @@ void OrderChannels::close(TopicState& topic) {
 }
 
 void OrderChannels::delete_removed_logs() {
-  std::vector<TopicId> removed;
-  for (const auto& [id, stored] : storage_.all_recovered()) {
-    const TopicRecord* record = peer_.directory.find_removed(tag_of(stored.topic));
-    if (!record || record->id != stored.topic || record->removed_scope != RemovalScope::all) continue;
-    removed.push_back(record->id);
-    removed.push_back(channel_record(*record).id);
-  }
-  for (const TopicId& topic : removed) storage_.delete_recovered(topic);
+  std::vector<TopicTag> stored;
+  for (const auto& entry : storage_.all_recovered()) stored.push_back(tag_of(entry.first));
+  for (const TopicTag tag : stored) delete_removed_log(tag);
+}
+
+void OrderChannels::delete_removed_log(TopicTag tag) {
+  const TopicRecord* record = peer_.directory.find_removed(tag);
+  if (!record || !storage_.recovered(record->id) || record->removed_scope != RemovalScope::all) return;
+  storage_.delete_recovered(record->id);
+  storage_.delete_recovered(channel_record(*record).id);
 }
 
 void OrderChannels::become_voter(Time now, TopicState& topic, const TopicRecord& record) {
@@ -158,6 +161,8 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
     const OrderVoterView view = o.voter()->view();
     o.announced.resume(view.generation, view.number);
     o.channel().multicast.raise_mark({view.generation, view.number});
+    read_last_announcements(topic, peer_.fx);
+    if (peer_.links.size() > 0) o.voter()->ask_for_leader(now, peer_.fx);
   } else {
     if (has_never_voted) o.voter()->continue_incarnation(*founder);
     const std::uint64_t newest = o.channel().multicast.mark();

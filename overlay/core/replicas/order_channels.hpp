@@ -24,6 +24,7 @@ class OrderChannels {
   void close(TopicState& topic);
   // Deletes the stored logs of the removed topics and of their channels. An earlier process has left them.
   void delete_removed_logs();
+  void delete_removed_log(TopicTag tag);
   // Replicates the channel too, and follows the voters' log until this peer gets a voter slot.
   void become_voter(Time now, TopicState& topic, const TopicRecord& record);
   // Restarts a voter whose log has lost a fork, and has the leader announce its numbers in a new generation.

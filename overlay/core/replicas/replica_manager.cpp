@@ -178,6 +178,9 @@ void ReplicaManager::apply_contract(Time now, TopicState& topic, const TopicReco
 void ReplicaManager::restore(Time now, TopicState& topic, const StoredTopic& stored) {
   for (const DurableCursor& cursor : stored.cursors) topic.history_server->cursors.recover(now, cursor);
   StreamRetirer{peer_}.restore(now, topic, stored.streams);
+  // A linked publisher may still wait for an acknowledgement from before the restart.
+  for (const LinkInfo& link : peer_.links.all()) topic.replication->holder->on_link_up(link);
+  topic.replication->holder->tell(peer_.fx);
 }
 
 void ReplicaManager::save_record(TopicState& topic, const TopicRecord* record, std::uint64_t ticket) {
