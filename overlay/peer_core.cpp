@@ -267,6 +267,12 @@ Result<void, Errc> PeerCore::recover_topic(Time now, std::string_view name, cons
   return {};
 }
 
+void PeerCore::open_replica(Time now, TopicTag topic) {
+  const Step core = step(now);
+  core->opener.open_now(now, topic);
+  core->finish_step(now);
+}
+
 std::vector<HandoverStep> PeerCore::hand_over(Time now) {
   const Step core = step(now);
   core->opener.open_all(now);

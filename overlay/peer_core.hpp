@@ -207,6 +207,8 @@ class PeerCore {
   // Makes `survivor` the only replica, without a quorum. Errors: no_such, not_allowed (the topic has no
   // replicas, or has been recovered too often).
   Result<void, Errc> recover_topic(Time now, std::string_view name, const PeerId& survivor);
+  // After a restart, opens a stored replica ahead of its turn. Otherwise it does nothing.
+  void open_replica(Time now, TopicTag topic);
   // Moves this peer's replicas to other peers. Call it until every step is done, or cancel it.
   std::vector<HandoverStep> hand_over(Time now);
   void cancel_handover(Time now);

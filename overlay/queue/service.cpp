@@ -104,17 +104,32 @@ bool Service::start_keeper(Time now, TopicTag tag) {
   return true;
 }
 
+// A binding misses the events of topics in memory until a keeper runs. These keepers therefore start first.
+void Service::find_bound_queues(Time now) {
+  core_.directory().each([&](const TopicRecord& record) {
+    if (!record.name.starts_with(topic_prefix) || !record.replicas.has(core_.self().id)) return;
+    if (const auto settings = settings_of(record.contract); settings && !settings->pattern.empty())
+      bound_.push_back(record.tag);
+  });
+  if (!bound_.empty()) check_replicas_at_ = now;
+}
+
 void Service::start_keepers(Time now) {
+  if (!std::exchange(has_run_, true)) find_bound_queues(now);
   for (const TopicTag tag : core_.local_replicas().take_opened(topic_prefix)) {
     candidates_.insert(tag);
     check_replicas_at_ = now;
   }
   if (now < check_replicas_at_) return;
   std::erase_if(starting_, [&](const auto& entry) { return entry.second <= now; });
+  for (; !bound_.empty() && starting_.size() < starts_at_once; bound_.pop_back()) {
+    core_.open_replica(now, bound_.back());
+    start_keeper(now, bound_.back());
+  }
   auto at = candidates_.begin();
   while (at != candidates_.end() && starting_.size() < starts_at_once)
     at = start_keeper(now, *at) ? candidates_.erase(at) : std::next(at);
-  check_replicas_at_ = candidates_.empty() ? never : now + config_.stagger;
+  check_replicas_at_ = candidates_.empty() && bound_.empty() ? never : now + config_.stagger;
 }
 
 // A resting keeper or client depends on its links, and does not poll them.
@@ -140,7 +155,7 @@ void Service::run_keeper(Time now, Keepers::iterator at) {
   }
   keeper.run(now, *standing);
   if (keeper.serving() && starting_.erase(tag) > 0 && starting_.size() == starts_at_once / 2 &&
-      !candidates_.empty())
+      !(candidates_.empty() && bound_.empty()))
     check_replicas_at_ = now;
   if (keeper.state().outboxes().size() > 0) forwarding_.insert(tag);
   if (hooks_.after_keeper) hooks_.after_keeper(now, keeper);

@@ -8,6 +8,7 @@
 
 #include <memory>
 #include <set>
+#include <vector>
 
 namespace boato::queue {
 
@@ -54,6 +55,7 @@ class Service {
   [[nodiscard]] Keeper* reader_of(TopicTag tag, ReaderId reader) const;
   Client* find_client(Time now, const std::string& queue);
   bool start_keeper(Time now, TopicTag tag);
+  void find_bound_queues(Time now);
   void start_keepers(Time now);
   void follow_links(Time now);
   void run_keepers(Time now);
@@ -71,10 +73,11 @@ class Service {
   Clients clients_;
   std::set<TopicTag> forwarding_;      // keepers with messages for other queues
   std::set<TopicTag> candidates_;      // replicas of queues that have no keeper
+  std::vector<TopicTag> bound_;        // bound queues from before the restart whose keepers have not started
   std::map<TopicTag, Time> starting_;  // keepers that do not serve yet, and until when they delay others
   std::uint64_t links_revision_ = 0;
   Time check_replicas_at_ = never;
-  bool finished_ = false;
+  bool has_run_ = false, finished_ = false;
 };
 
 }  // namespace boato::queue

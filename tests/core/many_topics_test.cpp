@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The work of a peer with many idle topics is bounded, and an active topic does not wait behind them.
+#include "overlay/queue/service.hpp"
 #include "tests/core/lifecycle_lab.hpp"
 
 #include <gtest/gtest.h>
 
+#include <map>
 #include <string>
 
 namespace boato::lab {
@@ -11,18 +13,26 @@ namespace {
 
 std::string topic_name(std::size_t number) { return "t" + std::to_string(number); }
 
-// Peer 1 is the only replica of `count` disk topics. It restarts with an intact store.
-void restart_replica(Lab& lab, std::size_t count) {
+using Declarations = std::map<std::string, Contract>;
+
+Declarations disk_topics(std::size_t count) {
+  Declarations topics;
+  for (std::size_t i = 0; i < count; ++i)
+    topics[topic_name(i)] = {.durability = Durability::disk, .replicas = 1};
+  return topics;
+}
+
+// Peer 1 is the only replica of the topics. It restarts with a store that has them all.
+void restart_replica(Lab& lab, const Declarations& topics) {
   lab.add(wire::flag_storage);
   lab.pass(seconds{5});
   std::vector<StoredTopic> store;
-  for (std::size_t i = 0; i < count; ++i) {
-    const TopicTag tag =
-        lab.open(1, Use::publish, Contract{.durability = Durability::disk, .replicas = 1}, topic_name(i));
-    const TopicRecord& record = *lab.at(1).core->directory().find(tag);
+  for (const auto& [name, contract] : topics) {
+    const TopicRecord& record = *lab.at(1).core->directory().find(lab.open(1, Use::publish, contract, name));
     std::vector<std::byte> founding;
     append_founding(record, founding);
     store.push_back({record.id, std::string{text(founding)}, {}, 1, {}});
+    if (wire::is_decided(contract)) store.back().order.emplace_back();
   }
   lab.pass(seconds{5});
   lab.kill(1);
@@ -33,7 +43,7 @@ TEST(ManyTopics, ARestartedPeerOpensTheReplicasThatAreNeededFirst) {
   CoreConfig config;
   config.replicas_opened_at_once = 2;
   Lab lab{1, config};
-  restart_replica(lab, 10);
+  restart_replica(lab, disk_topics(10));
   const PeerCore& replica = *lab.at(1).core;
   EXPECT_TRUE(replica.topics().empty());
   EXPECT_TRUE(replica.recoveries().empty());
@@ -52,9 +62,30 @@ TEST(ManyTopics, AHandoverCoversTheReplicasThatAreNotOpenYet) {
   CoreConfig config;
   config.replicas_opened_at_once = 2;
   Lab lab{1, config};
-  restart_replica(lab, 10);
+  restart_replica(lab, disk_topics(10));
 
   EXPECT_EQ(lab.at(1).core->hand_over(lab.now()).size(), 10U);
+}
+
+TEST(ManyTopics, TheKeeperOfABoundQueueStartsAtOnce) {
+  CoreConfig config;
+  config.replicas_opened_at_once = 2;
+  Lab lab{1, config};
+  Declarations queues;
+  for (std::size_t i = 0; i < 10; ++i) {
+    queue::Settings settings;
+    if (i == 4) settings.pattern = "logs/#";
+    queues[queue::topic_of(topic_name(i))] = queue::contract_of(settings, Durability::disk, 1);
+  }
+  restart_replica(lab, queues);
+  queue::Port port;
+  port.open = [](Time, const std::string&) { return std::optional<TopicTag>{}; };
+  queue::Service service{{}, *lab.at(1).core, std::move(port), {}, {}};
+
+  service.run(lab.now());
+
+  ASSERT_EQ(service.keepers().size(), 1U);
+  EXPECT_EQ(service.keepers().begin()->second->context().topic, queue::topic_of("t4"));
 }
 
 TEST(ManyTopics, IdleVotersShareOneRateOfRetries) {
