@@ -54,8 +54,7 @@ class ManyTopics(LabTest):
             node.start(wait=False)
         for node in self.nodes:
             node.ready()
-        for node in self.nodes:
-            until(lambda node=node: node.status()["topics"] >= len(NAMES), "all topics open")
+        until(lambda: a.run("nodes", "check", "a").code == 0, "that the others have opened all topics")
         self.assertEqual(a.history(NAMES[0]), ["one"])
         elected = [name for name, epoch in self.epochs(a).items() if epoch != before[name]]
         self.assertLess(len(elected), len(before) // 2)

@@ -273,6 +273,9 @@ class Lab {
     void on_gap(const GapNotice& gap) { lab.at(self).gaps.push_back(gap); }
     void on_notice(TopicNotice&& notice) { lab.at(self).notices.push_back(std::move(notice)); }
     void on_taken(const TakenNotice& taken) { lab.at(self).taken.push_back(taken); }
+    // The lab has no disk, so no write or read completes.
+    void on_persist(Persist&&) {}
+    void on_read(const ReadWish&) {}
     void on_dial(const DialWish& wish) { dials.push_back(wish); }
     void on_close(LinkId link, CloseReason why) { closes.emplace_back(link, why); }
     void on_note(const Note& note) { lab.at(self).counts[note.counter] += note.n; }
