@@ -90,6 +90,11 @@ class Process:
         with open(f"/proc/{self.pid}/status") as file:
             return next(int(line.split()[1]) << 10 for line in file if line.startswith(row))
 
+    def written(self):
+        """The bytes that the process has written to storage."""
+        with open(f"/proc/{self.pid}/io") as file:
+            return next(int(line.split()[1]) for line in file if line.startswith("write_bytes"))
+
     def write(self, data):
         """Writes to a process that was started with stdin=PIPE."""
         self.process.stdin.write(data)
