@@ -268,8 +268,8 @@ target_sources(boato PRIVATE
   core/replicas/replica_storage.cpp
   core/replicas/stored_announcements.cpp
   core/streams/anti_entropy.cpp
-  core/streams/shared_topics.cpp
   core/streams/cache_trimmer.cpp
+  core/streams/shared_topics.cpp
   core/streams/stream_ends.cpp
   core/streams/stream_refusals.cpp
   core/streams/stream_retirer.cpp

@@ -196,7 +196,7 @@ std::optional<std::string> rescue_obstacle(const std::string& folder) {
     if (::access(file.c_str(), R_OK) != 0 && errno != ENOENT) return file + ": " + std::strerror(errno);
   std::error_code ignored;
   for (const auto& file : std::filesystem::directory_iterator{folder, ignored})
-    if (file.path().filename().string().starts_with("events.log-") &&
+    if (file.path().filename().string().starts_with(wal_file_prefix) &&
         ::access(file.path().c_str(), R_OK) != 0)
       return file.path().string() + ": " + std::strerror(errno);
   Database db = open_to_read(folder, nullptr);

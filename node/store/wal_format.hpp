@@ -32,13 +32,15 @@ struct WalPosition {
   auto operator<=>(const WalPosition&) const = default;
 };
 
+inline constexpr const char* wal_file_prefix = "events.log-";
+
 // Where the files of a store are.
 struct WalFolder {
   std::string path;
   const char* vfs = nullptr;
 
   [[nodiscard]] std::string file(std::uint64_t segment) const {
-    return path + "/events.log-" + std::to_string(segment);
+    return path + '/' + wal_file_prefix + std::to_string(segment);
   }
 };
 

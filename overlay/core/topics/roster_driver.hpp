@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Keeps this peer's roster entries current, and passes roster changes to multicast and the directory.
 #pragma once
+
 #include <boato/result.hpp>
 
 #include "overlay/core/delivery/absence_watch.hpp"
