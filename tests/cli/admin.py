@@ -4,7 +4,7 @@
 import json
 import shutil
 
-from harness import LabTest, main, payloads, until
+from harness import LabTest, await_links, main, payloads, until
 
 ORDERS = ("fifo", "total")
 
@@ -144,6 +144,22 @@ class LostMajority(Cluster):
         self.assertGreater(after["generation"], before["generation"])
         until(lambda: payloads(subscriber) == ["before", "after"], "the subscriber continues")
         self.assertIn("topic_refused", [status["state"] for status in subscriber.objects("status")])
+
+
+class Placement(Cluster):
+    def test_a_leader_that_gave_its_replica_away_can_lead_again(self):
+        soon = ("--set", "replicas.grow_after=1s")
+        a = self.lab.node("a", *soon, "--set", "node.site=west", disk=True)
+        b = self.lab.node("b", *soon, "--set", "node.site=east", disk=True, join=a)
+        await_links([a, b])
+        self.done(b, "topic", "create", "t", "--durability", "disk", "--order", "total", "--replicas", "1",
+                  "--place", "site = 'west'")
+        self.done(b, "pub", "t", "1")
+        for site, old, payload in (("east", a, "2"), ("west", b, "3")):
+            self.done(b, "topic", "update", "t", "--place", f"site = '{site}'")
+            until(lambda old=old: "replica.deleted" in old.err(), "that the old copy is deleted")
+            self.done(b, "pub", "t", payload)
+        self.assertEqual(a.history("t"), list("123"))
 
 
 class Leave(Cluster):

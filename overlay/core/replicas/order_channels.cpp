@@ -53,6 +53,17 @@ void OrderChannels::open(Time now, TopicState& topic, const TopicRecord& record)
   if (topic.replica() && topic.replication->set.has(peer_.self.id)) start_voter(now, topic, record);
 }
 
+void OrderChannels::continue_own_stream(Time now, TopicState& topic) {
+  TopicState& channel = topic.channel();
+  const auto end = stream_ends_.extract(channel.tag);
+  if (!end) return;
+  const auto own =
+      channel.streams.find_or_add(now, {peer_.self.id, peer_.self.incarnation}, StreamSet::Room::reserved);
+  BOATO_CHECK(own.found != StreamSet::Found::full);
+  channel.streams.skip(now, own.index, end.mapped());
+  channel.own_stream.continue_after(end.mapped());
+}
+
 void OrderChannels::start(Time now, TopicState& topic) {
   TopicState& channel = topic.channel();
   if (channel.role.joined()) return;
@@ -75,6 +86,10 @@ void OrderChannels::start(Time now, TopicState& topic) {
 void OrderChannels::close(TopicState& topic) {
   TopicState& channel = topic.channel();
   if (channel.role.joined()) channel.multicast.leave(peer_.fx);
+  stream_ends_.erase(channel.tag);
+  if (const TopicRecord* record = peer_.directory.find(topic.tag);
+      record && record->genesis_hash == topic.replication->founding && !channel.own_stream.empty())
+    stream_ends_[channel.tag] = channel.own_stream.last();
   storage_.release(channel);
   topics_.erase(channel);
   topic.ordering.reset();

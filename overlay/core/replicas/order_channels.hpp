@@ -5,6 +5,8 @@
 
 #include "overlay/core/replicas/replica_manager.hpp"
 
+#include <map>
+
 namespace boato {
 
 class OrderVoter;
@@ -20,6 +22,9 @@ class OrderChannels {
   // The channel has no directory record. Every peer derives this one from the topic's record.
   [[nodiscard]] TopicRecord channel_record(const TopicRecord& topic) const;
   void open(Time now, TopicState& topic, const TopicRecord& record);
+  // Call it after open(), unless another creation record has won. A former leader can lead again, and the
+  // others would take announcements with used event IDs for duplicates.
+  void continue_own_stream(Time now, TopicState& topic);
   void start(Time now, TopicState& topic);
   void close(TopicState& topic);
   // Deletes the stored logs of the removed topics and of their channels. An earlier process has left them.
@@ -48,6 +53,7 @@ class OrderChannels {
   TopicTable& topics_;
   ReplicaStorage& storage_;
   ReplicaManager& replicas_;
+  std::map<TopicTag, Seq> stream_ends_;  // of this peer, in closed channels
 };
 
 }  // namespace boato

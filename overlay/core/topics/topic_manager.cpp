@@ -96,6 +96,7 @@ void TopicManager::start_replay(Time now, TopicState& topic, const TopicRecord& 
   // A member that already follows the order channel has skipped its early part, so it reopens the channel.
   channels_.close(topic);
   channels_.open(now, topic, record);
+  channels_.continue_own_stream(now, topic);
   channels_.start(now, topic);
 }
 
@@ -123,7 +124,10 @@ TopicState& TopicManager::instantiate(Time now, const TopicRecord& record) {
     topic.delivery.restore(now, std::move(context->second));
     closed_contexts_.erase(context);
   }
-  if (wire::is_decided(record.contract)) channels_.open(now, topic, record);
+  if (wire::is_decided(record.contract)) {
+    channels_.open(now, topic, record);
+    channels_.continue_own_stream(now, topic);
+  }
   return topic;
 }
 
