@@ -143,8 +143,23 @@ void Table::send(Write write) {
     unsent_.push_back(std::move(write));
     return connect();
   }
-  ++unanswered_;
-  const auto answer = [this, done = std::move(write.done),
+  write.deadline = std::chrono::steady_clock::now() + std::chrono::seconds{10};
+  posting_.push_back(std::move(write));
+  if (posting_.size() == 1) post_all();
+}
+
+// The messages of clients can fill the peer's outbox at any time.
+void Table::post_all() {
+  for (; !posting_.empty(); posting_.pop_front())
+    if (!post(posting_.front())) {
+      retry_ = context_.loop.after(std::chrono::milliseconds{2}, [this] { post_all(); });
+      return;
+    }
+}
+
+// Returns false if the write must be posted again.
+bool Table::post(const Write& write) {
+  const auto answer = [this, done = write.done,
                        visible = write.visible](const Result<Machine::Done>& outcome) {
     --unanswered_;
     if (!done) return;
@@ -155,8 +170,14 @@ void Table::send(Write write) {
     presence_->await(outcome->version, [done, version = outcome->version] { done(version); });
   };
   const auto later = context_.loop.here(answer);
-  if (const auto posted = machine_->post(bytes(write.operation), later); !posted)
-    later(Result<Machine::Done>{posted.error()});
+  const Result<void> posted = machine_ ? machine_->post(bytes(write.operation), later)
+                                       : Error{Errc::no_quorum, topic_ + " was removed or created again"};
+  if (!posted && posted.error().code == Errc::would_block &&
+      std::chrono::steady_clock::now() < write.deadline)
+    return false;
+  ++unanswered_;
+  if (!posted) later(Result<Machine::Done>{posted.error()});
+  return true;
 }
 
 void Table::refresh(std::function<void(const Result<void>&)> done) {

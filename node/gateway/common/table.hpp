@@ -8,6 +8,9 @@
 #include "node/gateway/common/presence.hpp"
 #include "node/gateway/common/table_state.hpp"
 
+#include <chrono>
+#include <deque>
+
 namespace boato::gateway {
 
 class Table {
@@ -48,14 +51,15 @@ class Table {
   [[nodiscard]] const std::vector<Member>& gateways() const { return presence_->gateways(); }
   [[nodiscard]] Presence& presence() { return *presence_; }
   // No write or refresh is unanswered.
-  [[nodiscard]] bool idle() const { return unanswered_ == 0 && unsent_.empty(); }
+  [[nodiscard]] bool idle() const { return unanswered_ == 0 && unsent_.empty() && posting_.empty(); }
 
  private:
   struct Write {
     std::string operation;
     Done done;
     Visible visible{};
-    bool creates = true;  // false: it is a refresh
+    bool creates = true;                               // false: it is a refresh
+    std::chrono::steady_clock::time_point deadline{};  // for room in the outbox
   };
   struct Replica;
   using Opened = Result<std::optional<Machine>>;  // empty: there is no table
@@ -65,6 +69,8 @@ class Table {
   Async<Opened> open_machine(std::optional<Contract> contract, std::shared_ptr<Replica> replica);
   void on_opened(Opened opened, std::size_t asked_before);
   void send(Write write);
+  void post_all();
+  bool post(const Write& write);
   void send_refresh();
   void on_changes(const TableEntries& changed);
   void on_restored(const TableEntries& entries);
@@ -76,11 +82,12 @@ class Table {
   std::optional<Machine> machine_;
   bool connecting_ = false, announced_meanwhile_ = false, refreshing_ = false;
   std::vector<Write> unsent_;  // until there is a machine
+  std::deque<Write> posting_;  // until the outbox has room
   std::vector<std::function<void(const Result<void>&)>> refreshes_;
   std::size_t unanswered_ = 0;
   TableEntries entries_;
   std::vector<Watcher> watchers_;
-  Loop::Handle seconds_;
+  Loop::Handle seconds_, retry_;
 };
 
 }  // namespace boato::gateway
