@@ -145,7 +145,7 @@ void PeerCore::on_read(Time now, const ReadWish& wish, const ReadAnswer& answer)
   if (wish.reader == announcements_reader) {
     if (const TopicRecord* record = core->peer.directory.find(topic->application_topic().tag))
       on_last_announcements(topic->application_topic(), *record, answer);
-    return;
+    return core->topics.schedule_sequencer(topic->application_topic());
   }
   if (wish.reader == OrderChannels::scan_reader)
     core->channels.on_scanned(now, *topic, wish.ranges.front(), answer);

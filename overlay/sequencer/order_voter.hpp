@@ -158,6 +158,11 @@ class OrderVoter {
   [[nodiscard]] std::span<const OrderedRun> committed() const { return committer_.runs(); }
   // Removes the first `count` runs from committed().
   void consume(std::size_t count);
+  // While the owner checks whether the committed runs were announced, they are no reason for an election.
+  void set_checks_announcements(bool checks) {
+    stalls_.set_checks_announcements(checks);
+    timer_.request_flush();
+  }
   // Adds a record of the commit position, unless the journal has it. Call it after flush(), when numbers are
   // exposed. A restarted voter would otherwise let a forked log overwrite them unnoticed.
   void store_commit() { journal_.write_commit(); }

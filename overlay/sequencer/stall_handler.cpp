@@ -15,7 +15,7 @@ bool StallHandler::has_reason_to_wait() const {
     // The leader sees to it that every linked voter has the whole log, since the last frame may have been
     // lost.
     if (progress_.is_any_in_later_epoch() || progress_.is_any_behind()) return true;
-  } else if (!committer_.runs().empty() && !slots_.link(epoch_.leader())) {
+  } else if (!committer_.runs().empty() && !checks_announcements_ && !slots_.link(epoch_.leader())) {
     // The members may not know these runs: the leader has failed, or all voters have lost power.
     return true;
   }

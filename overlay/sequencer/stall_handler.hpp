@@ -31,6 +31,7 @@ class StallHandler {
         election_{election} {}
 
   [[nodiscard]] bool has_reason_to_wait() const;
+  void set_checks_announcements(bool checks) { checks_announcements_ = checks; }
   // Starts or stops the retry timer at the end of a flush.
   void schedule(Time now);
   void on_deadline(Time now, Effects& fx);
@@ -54,6 +55,7 @@ class StallHandler {
   Election& election_;
   std::uint64_t whole_ = 0;  // the last position with payload
   Time whole_since_ = never;
+  bool checks_announcements_ = false;
 };
 
 }  // namespace boato::sequencer

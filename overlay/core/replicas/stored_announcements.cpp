@@ -17,7 +17,7 @@ constexpr std::size_t checked_runs_max = 64;
 
 }  // namespace
 
-void read_last_announcements(const TopicState& topic, Effects& fx) {
+void read_last_announcements(TopicState& topic, Effects& fx) {
   const TopicState& channel = topic.channel();
   if (topic.voter()->committed().empty() || !channel.replica()) return;
   ReadWish wish{{}, channel.tag, channel.id, announcements_reader};
@@ -27,12 +27,15 @@ void read_last_announcements(const TopicState& topic, Effects& fx) {
         std::max(kept.floor, Seq{last.raw() - std::min<std::uint64_t>(last.raw(), checked_runs_max)});
     if (from < last) wish.ranges.push_back({kept.key.publisher, kept.key.incarnation, from, last});
   }
-  if (!wish.ranges.empty()) fx.read(std::move(wish));
+  if (wish.ranges.empty()) return;
+  fx.read(std::move(wish));
+  topic.voter()->set_checks_announcements(true);
 }
 
 void on_last_announcements(TopicState& topic, const TopicRecord& record, const ReadAnswer& answer) {
   OrderVoter* voter = topic.voter();
   if (!voter) return;
+  voter->set_checks_announcements(false);
   std::set<std::pair<std::uint64_t, std::uint64_t>> stored;  // generation and log position
   for (const EventRef& bytes : answer.batches) {
     const auto batch = wire::parse_batch(bytes.bytes(), wire::payload_bytes_limit);

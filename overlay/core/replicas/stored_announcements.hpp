@@ -13,7 +13,7 @@ struct TopicRecord;
 inline constexpr ReaderId announcements_reader{0xfffffffb};
 
 // The topic must have a voter that has recovered its journal.
-void read_last_announcements(const TopicState& topic, Effects& fx);
+void read_last_announcements(TopicState& topic, Effects& fx);
 void on_last_announcements(TopicState& topic, const TopicRecord& record, const ReadAnswer& answer);
 
 }  // namespace boato
