@@ -42,7 +42,8 @@ class FullDisk(store_lab.StoreTest):
         until(filled, "a full device")
 
     def reserve(self):
-        return os.stat(os.path.join(self.store, "events.reserve")).st_blocks * 512
+        path = os.path.join(self.store, "events.reserve")
+        return os.stat(path).st_blocks * 512 if os.path.exists(path) else 0
 
     def use_up_log(self):
         """The log grows ahead of small records. A large one takes that room."""

@@ -33,7 +33,7 @@ class Idle(QueueTest):
 
     def test_a_restarted_keeper_continues_from_a_checkpoint(self):
         node = self.lab.node("a", disk=True)
-        self.ok(node, "create", "q", "--durable")
+        self.ok(node, "create", "q", "--durable", "--lease", "10m")
         texts = [text.ljust(20_000, ".") for text in numbered(1900)]
         self.put(node, "q", texts[:1800])
         self.put(node, "q", texts[1800:])
