@@ -263,7 +263,6 @@ target_sources(boato PRIVATE
   core/replicas/lost_replicas.cpp
   core/replicas/order_channels.cpp
   core/replicas/replica_manager.cpp
-  core/replicas/replica_opener.cpp
   core/replicas/replica_placer.cpp
   core/replicas/replica_storage.cpp
   core/replicas/stored_announcements.cpp
@@ -276,6 +275,7 @@ target_sources(boato PRIVATE
   core/topics/idle_streams.cpp
   core/topics/pattern_set.cpp
   core/topics/publish_path.cpp
+  core/topics/replica_opener.cpp
   core/topics/roster_driver.cpp
   core/topics/topic_manager.cpp
   fleet/electorate.cpp

@@ -4,7 +4,7 @@
 
 #include "overlay/core/consensus/reconfigurator.hpp"
 #include "overlay/core/directory/topic_mover.hpp"
-#include "overlay/core/replicas/replica_opener.hpp"
+#include "overlay/core/topics/replica_opener.hpp"
 
 namespace boato {
 

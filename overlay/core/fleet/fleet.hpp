@@ -9,7 +9,7 @@
 #include "overlay/core/fleet/rebalancer.hpp"
 #include "overlay/core/fleet/register_changes.hpp"
 #include "overlay/core/fleet/stop_guard.hpp"
-#include "overlay/core/replicas/replica_opener.hpp"
+#include "overlay/core/topics/replica_opener.hpp"
 #include "overlay/fleet/saved_fleet.hpp"
 
 namespace boato {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "overlay/core/replicas/replica_opener.hpp"
+#include "overlay/core/topics/replica_opener.hpp"
 
 #include "overlay/base/text.hpp"
 #include "overlay/core/base/topic_state.hpp"
