@@ -141,6 +141,7 @@ target_sources(boato PRIVATE
   past/inheritance.cpp
   past/reader.cpp
   past/spans.cpp
+  past/start_answers.cpp
   past/teller.cpp
   past/trimmer.cpp
   past/waiting.cpp

@@ -49,10 +49,11 @@ void PastReader::on_deadline(Time now, TopicSlot slot, const StreamSet& streams,
   if (due_ > now) return;
   due_ = never;
   if (!begun_) return;
+  merge_starts(now, fx);
   settle_early(now);
   look_after_waiting(now);
   if (!bounded_) ask_starts(now, fx);
-  if (room_ && (bounded_ || answers() > 0)) {
+  if (room_ && gathered_.empty() && (bounded_ || answers() > 0)) {
     ask_values(now, fx);
     from_cache(now, slot, streams, cache, fx);
     give_up(now, fx);
@@ -86,7 +87,9 @@ void PastReader::ask_starts(Time now, Effects& fx) {
 void PastReader::ask_values(Time now, Effects& fx) {
   if (start_.kind != PastKind::last || resumed_ || values_) return;
   if (!values_of_ || values_until_ <= now) {
-    values_of_ = any_link();
+    // A replica that lags has older values. It is asked only if the furthest one does not answer.
+    values_of_ = furthest_ && !values_of_ ? link_to(*furthest_) : std::nullopt;
+    if (!values_of_) values_of_ = any_link();
     if (!values_of_) return wake(now + asking_retry);
     values_until_ = now + 3 * context_.config.again_after;
     fx.send(

@@ -30,7 +30,6 @@ PastReader::Track* PastReader::find(const StreamKey& key) {
 // Null: no room.
 PastReader::Track* PastReader::make(Time now, const StreamKey& key, Seq start) {
   if (tracks_.size() >= context_.config.streams_max) return nullptr;
-  if (const auto ended = short_.extract(key)) start = std::max(start, ended.mapped());
   Track fresh;
   fresh.key = key;
   fresh.tag = wire::stream_tag(*context_.self.crypto, context_.topic, key.publisher, key.incarnation);
@@ -246,7 +245,7 @@ std::size_t PastReader::answers() const {
 
 // Who is not named by then is new, and wanted whole.
 bool PastReader::sure(Time now) const {
-  const std::size_t told = answers();
+  const std::size_t told = gathered_.empty() ? answers() : 0;
   return told >= quorum() || (told > 0 && now - began_ >= context_.config.unsure_after);
 }
 
@@ -269,15 +268,23 @@ bool PastReader::on(Time now, const LinkInfo& from, const wire::PastTell& tell, 
     main_ = from.id;
     place_ = tell.place;
   }
-  for (const StreamSpan& s : spans_) {
+  if (merged_ || resumed_ || start_.kind == PastKind::beginning)
+    take_starts(now, spans_, first, fx);
+  else
+    gathered_.add(from.peer, spans_, !tell.more);
+  if (!tell.more) voters_[*voter].told = true;
+  merge_starts(now, fx);
+  starts_fixed_ = starts_fixed_ || knows_starts();
+  settle_early(now);
+  wake(now);
+  look(now, fx);
+  return true;
+}
+
+void PastReader::take_starts(Time now, std::span<const StreamSpan> spans, bool first, Effects& fx) {
+  for (const StreamSpan& s : spans) {
     const StreamKey key{s.publisher, s.incarnation};
     Track* t = find(key);
-    // This replica may lag. Its end must not become the start while another one can have the number.
-    if (!t && !is_owed_whole(key) && !starts_fixed_ && start_.kind == PastKind::number &&
-        s.upto.raw() + 1 < start_.value && short_.size() < context_.config.streams_max) {
-      short_[key] = std::max(short_[key], s.upto);
-      continue;
-    }
     if (!t) t = make(now, key, is_owed_whole(key) ? Seq{} : s.from);
     if (!t) {
       fx.drop(DropReason::streams_full, context_.tag, s.publisher);
@@ -288,20 +295,22 @@ bool PastReader::on(Time now, const LinkInfo& from, const wire::PastTell& tell, 
     mark(*t, s.upto);
     know(now, *t, s.upto);
   }
-  if (!tell.more) voters_[*voter].told = true;
-  starts_fixed_ = starts_fixed_ || knows_starts();
-  settle_early(now);
-  wake(now);
-  look(now, fx);
-  return true;
+}
+
+// Waits for a quorum's answers, unless the missing replicas are unreachable or silent.
+void PastReader::merge_starts(Time now, Effects& fx) {
+  if (gathered_.empty() || answers() == 0) return;
+  if (answers() < std::min(quorum(), reachable()) && now - began_ < context_.config.unsure_after) return;
+  const auto [furthest, spans] = gathered_.merge(start_.kind, {context_.self.id, context_.self.incarnation});
+  gathered_.clear();
+  merged_ = true;
+  furthest_ = furthest;
+  take_starts(now, spans, false, fx);
 }
 
 // Streams that came live before anybody had named them.
 void PastReader::settle_early(Time now) {
   const bool all = sure(now);
-  if (all)
-    for (const auto& [key, end] : std::exchange(short_, {}))
-      if (!make(now, key, end)) break;
   std::erase_if(early_, [&](const StreamSpan& s) {
     const StreamKey key{s.publisher, s.incarnation};
     Track* t = find(key);
@@ -416,7 +425,9 @@ void PastReader::on_link_down(Time now, LinkId link) {
 }
 
 void PastReader::ask_anew(Time now) {
-  anew_ |= answers() > 0;
+  anew_ |= answers() > 0 && gathered_.empty();
+  gathered_.clear();
+  furthest_.reset();
   voters_ = {};
   for (Track& t : tracks_) t.absent_at.reset();
   main_.reset();

@@ -19,6 +19,7 @@
 #include "overlay/order/outlets.hpp"
 #include "overlay/past/config.hpp"
 #include "overlay/past/read_window.hpp"
+#include "overlay/past/start_answers.hpp"
 #include "overlay/stream/event_cache.hpp"
 #include "overlay/stream/stream_set.hpp"
 #include "overlay/wire/past_messages.hpp"
@@ -84,7 +85,7 @@ class PastReader {
 
   [[nodiscard]] bool live() const { return live_; }
   // A quorum has said where streams begin.
-  [[nodiscard]] bool knows_starts() const { return begun_ && answers() >= quorum(); }
+  [[nodiscard]] bool knows_starts() const { return begun_ && gathered_.empty() && answers() >= quorum(); }
   // Where each stream began for this reader.
   [[nodiscard]] std::vector<StreamSpan> starts() const;
   [[nodiscard]] std::uint64_t behind() const;  // events that are known and not handed out
@@ -123,6 +124,8 @@ class PastReader {
   void take_value(const wire::BatchView& batch, const EventRef& bytes, std::uint64_t index, Effects& fx);
   void wake(Time at) { due_ = std::min(due_, at); }
   void end_place(Time now);
+  void take_starts(Time now, std::span<const StreamSpan> spans, bool first, Effects& fx);
+  void merge_starts(Time now, Effects& fx);
   void settle_early(Time now);
   void take_read(Time now, const wire::BatchView& batch, const EventRef& bytes, Effects& fx);
   void answered(Time now, const LinkInfo& from, const wire::PastGive& give);
@@ -183,8 +186,7 @@ class PastReader {
   };
   std::vector<Unnamed> unnamed_;
   std::vector<StreamSpan> early_;  // live events of streams that nobody has named yet
-  // Until a quorum has answered: streams that end before the start number at the replicas that have answered.
-  std::map<StreamKey, Seq> short_;
+  StartAnswers gathered_{context_.config.streams_max};
   std::vector<StreamSpan> spans_;
   struct Voter {
     bool told = false;
@@ -195,6 +197,7 @@ class PastReader {
   bool bounded_ = false;        // it reads only its tracks, up to their marks
   bool anew_ = false;           // replicas that are gone have said where streams begin
   bool starts_fixed_ = false;   // a quorum has answered, also if its replicas are gone
+  bool merged_ = false;         // later answers are not gathered
   std::optional<LinkId> main_;  // whose order of arrival is followed
   std::uint64_t place_ = 0;     // in it; 0: not any more
   std::optional<LinkId> asked_;
@@ -206,6 +209,7 @@ class PastReader {
   unsigned silent_ = 0;    // questions in a row without an answer
   // Last values: from one replica, until it has given all.
   bool values_ = false;
+  std::optional<PeerId> furthest_;  // its values belong to the starts
   std::optional<LinkId> values_of_;
   Time values_until_ = never;
   std::set<std::pair<StreamKey, Seq>> valued_;

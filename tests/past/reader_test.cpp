@@ -141,6 +141,61 @@ TEST_F(Reading, AReplicaThatLagsDoesNotMoveTheStartNumber) {
   EXPECT_EQ(out(), "live");
 }
 
+TEST_F(Reading, AReplicaThatLagsMovesNoOtherStart) {
+  set = wire::ReplicaSet{std::array{peer(1), peer(2), peer(3)}};
+  for (const auto& [kind, lagging, furthest] :
+       {std::tuple{PastKind::now, span(9, 4, 4), span(9, 20, 20)},
+        std::tuple{PastKind::time, span(9, 4, 4), span(9, 15, 20)},
+        std::tuple{PastKind::events, span(9, 2, 4), span(9, 18, 20)}}) {
+    begin({kind, 2, {}});
+    tell({lagging});
+    turn();
+    live(9, 5);
+    tell({furthest}, 0, 2);
+
+    EXPECT_EQ(reader->starts(), std::vector{span(9, 0, furthest.from.raw())});
+    EXPECT_EQ(out(), kind == PastKind::now ? "live" : "");
+  }
+}
+
+TEST_F(Reading, TheLastValuesComeFromTheReplicaWithTheMostEvents) {
+  set = wire::ReplicaSet{std::array{peer(1), peer(2), peer(3)}};
+  for (const std::uint8_t furthest : {std::uint8_t{1}, std::uint8_t{2}}) {
+    begin({PastKind::last, 0, {}});
+    tell({span(9, 20, 20)}, 0, furthest);
+    tell({span(9, 4, 4)}, 0, furthest == 1 ? 2 : 1);
+    out();
+    turn();
+
+    ASSERT_EQ(fx.sends().size(), 1U);
+    EXPECT_EQ(fx.sends().front().link, from(furthest).id);
+  }
+}
+
+TEST_F(Reading, ALateAnswerDoesNotSkipWhatTheReadersPeerHasPublishedMeanwhile) {
+  set = wire::ReplicaSet{std::array{peer(1), peer(2), peer(3)}};
+  begin({PastKind::now, 0, {}});
+  tell({{self.id, self.incarnation, Seq{4}, Seq{4}}});
+  tell({{self.id, self.incarnation, Seq{5}, Seq{5}}}, 0, 2);
+
+  EXPECT_EQ(reader->starts().at(0).upto, Seq{4});
+}
+
+TEST_F(Reading, AStartWaitsForASilentReplicaButNotForAnUnreachableOne) {
+  set = wire::ReplicaSet{std::array{peer(1), peer(3), peer(4)}};
+  begin({PastKind::events, 2, {}});
+  tell({span(9, 2, 4)});
+  EXPECT_EQ(reader->starts().size(), 1U);
+
+  set = wire::ReplicaSet{std::array{peer(1), peer(2), peer(3)}};
+  begin({PastKind::events, 2, {}});
+  tell({span(9, 2, 4)});
+  EXPECT_TRUE(reader->starts().empty());
+  now += config.unsure_after;
+  turn();
+  EXPECT_EQ(reader->starts().size(), 1U);
+}
+
 TEST_F(Reading, OtherReplicasAreAskedAnew) {
   begin();
   tell({span(9, 0, 2)}, 1);
