@@ -65,6 +65,7 @@ struct QueueInfo {
   // Since the queue was created. put = acked + dead + depth().
   std::uint64_t put = 0, acked = 0, redelivered = 0, dead = 0;
   std::uint64_t missed = 0;  // events that were gone before the binding could read them
+  std::uint64_t coming = 0;  // of `leased`: on the way to a handler of this peer, or in that handler
 
   [[nodiscard]] std::uint64_t depth() const { return waiting + leased + delayed; }
 };

@@ -16,6 +16,8 @@ constexpr Duration settle_within = std::chrono::seconds{10};
 // A shorter timeout still lets a message arrive that was waiting already.
 constexpr Duration take_grace = std::chrono::seconds{1};
 
+bool may_deliver(const Json& info) { return info.value("waiting", 0) > 0 || info.contains("coming"); }
+
 }  // namespace
 
 std::int64_t QueueConsumer::request(const char* action, Json fields) {
@@ -50,7 +52,7 @@ void QueueConsumer::on_answer(const Reply& answer) {
     taking_ = !answer.done;
   else if (answer.id == poll_)
     until_ = std::chrono::steady_clock::now() +
-             (t == "queue" && answer.item.value("waiting", 0) > 0 ? take_grace : take_grace / 20);
+             (t == "queue" && may_deliver(answer.item) ? take_grace : take_grace / 20);
   else if (answer.id != 0)
     --settling_;
   if (t == "event") on_message(answer.item);

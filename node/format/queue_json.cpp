@@ -134,6 +134,7 @@ Json to_json(const QueueInfo& info) {
            {"missed", info.missed}})
     item[key] = value;
   item["full"] = info.full;
+  if (info.coming > 0) item["coming"] = info.coming;
   return item;
 }
 

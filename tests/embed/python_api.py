@@ -123,6 +123,14 @@ class Shared:
             self.assertEqual((lease.event.text, lease.tries), ("job", 3))
         self.assertRaises(boato.Timeout, jobs.get, 0.1)
 
+    def test_a_get_without_time_returns_a_message_that_was_waiting(self):
+        producer, jobs = self.one.queue(self.name, create=True), self.two.queue(self.name)
+        for _ in range(20):
+            job = random.randbytes(300_000)  # a large message is leased well before it arrives
+            producer.put(job)
+            with jobs.get(0) as lease:
+                self.assertEqual(lease.event.payload, job)
+
     def test_a_queue_delays_deduplicates_and_binds(self):
         jobs = self.one.queue(self.name, bind=self.name + "/source")
         jobs.put("later", delay=3600)

@@ -7,6 +7,8 @@ namespace {
 // Then other handlers and callbacks get the delivery thread.
 constexpr std::size_t entries_per_run = 256;
 
+bool is_lease(const std::variant<Lease, Item>& entry) { return std::holds_alternative<Lease>(entry); }
+
 }  // namespace
 
 // An executor may run the task at once, so the mutex is released first.
@@ -19,9 +21,7 @@ void LeaseFeed::publish_change(Lock& lock) {
   queue_->peer().delivery->post([self = shared_from_this()] { self->run_handler(); });
 }
 
-void LeaseFeed::release_buffered() {
-  taken_ -= std::erase_if(entries_, [](const Entry& entry) { return std::holds_alternative<Lease>(entry); });
-}
+void LeaseFeed::release_buffered() { taken_ -= std::erase_if(entries_, is_lease); }
 
 void LeaseFeed::pause() {
   Lock lock{mutex_};
@@ -66,6 +66,12 @@ void LeaseFeed::take(std::vector<Lease>& leases) {
   }
   leases.clear();
   publish_change(lock);
+}
+
+std::uint64_t LeaseFeed::unhandled() {
+  const Lock lock{mutex_};
+  if (!has_handler_) return 0;
+  return static_cast<std::uint64_t>(std::ranges::count_if(entries_, is_lease)) + (is_handling_lease_ ? 1 : 0);
 }
 
 void LeaseFeed::tell(Item item) {
@@ -114,9 +120,11 @@ void LeaseFeed::run_handler() {
   for (std::size_t i = 0; i < entries_per_run && !entries_.empty() && !paused_; ++i) {
     Entry entry = std::move(entries_.front());
     entries_.pop_front();
+    is_handling_lease_ = is_lease(entry);
     lock.unlock();
     hand_out(std::move(entry));
     lock.lock();
+    is_handling_lease_ = false;
   }
   running_ = {};
   scheduled_ = false;

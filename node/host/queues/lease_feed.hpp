@@ -19,6 +19,7 @@ class LeaseFeed : public ItemSource, public Taker, public std::enable_shared_fro
 
   [[nodiscard]] std::optional<std::uint64_t> demand() final;
   void take(std::vector<Lease>& leases) override;
+  [[nodiscard]] std::uint64_t unhandled() final;
   void on_news(Time now, const QueueNews& news) override;
   void on_closed(const Error& why) override;
 
@@ -58,7 +59,7 @@ class LeaseFeed : public ItemSource, public Taker, public std::enable_shared_fro
 
   const std::string topic_;
   const bool has_handler_;
-  bool scheduled_ = false;
+  bool scheduled_ = false, is_handling_lease_ = false;
   std::thread::id running_{};
   QueueNews told_;  // loop thread
 };

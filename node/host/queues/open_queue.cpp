@@ -112,7 +112,11 @@ void OpenQueue::answer_infos(Time now, queue::Client& client) {
   client.watch(now);
   std::optional<QueueInfo> info;
   if (client.current()) info = describe_queue(client.context().core.directory().find(client.context().tag));
-  if (info) add_figures(*info, client.figures());
+  if (info) {
+    add_figures(*info, client.figures());
+    info->coming = client.unsent() + client.output().grants.size();
+    for (const auto& taker : takers_) info->coming += taker->unhandled();
+  }
   const std::optional<Error> no_quorum = handle_->topic()->receipts->minority();
   std::erase_if(infos_, [&](const auto& entry) {
     const auto& [until, request] = entry;

@@ -36,6 +36,8 @@ class Taker {
   [[nodiscard]] virtual std::optional<std::uint64_t> demand() = 0;
   // It takes the leases out of the vector. Those that it leaves go back to the queue.
   virtual void take(std::vector<Lease>& leases) = 0;
+  // Leases that it has taken for a handler, which has not returned from them yet.
+  [[nodiscard]] virtual std::uint64_t unhandled() { return 0; }
   virtual void on_news(Time /*now*/, const QueueNews& /*news*/) {}
   // on_news() is due by then, even without news.
   [[nodiscard]] virtual Time next_deadline() { return never; }

@@ -111,7 +111,7 @@ class Take:
     """A request for one message. A message that arrives after cancel() goes back without a try."""
 
     def __init__(self, connection: Connection, queue: str) -> None:
-        self._connection, self._is_cancelled = connection, False
+        self._connection, self._is_stopped, self._is_cancelled = connection, False, False
         self.lease: Lease | None = None
         self.call = connection.ask({"do": "queue", "action": "take", "queue": queue, "count": 1}, on_item=self._on_item)
         self.arrival = Call(connection)
@@ -129,12 +129,18 @@ class Take:
             self.lease.give_back(counts_as_try=False)
         self.lease = None
 
+    def stop(self) -> None:
+        """Ends the request. A message can still arrive before the node's answer."""
+        with self._connection.lock, contextlib.suppress(Error):
+            if not self.call.done and not self._is_stopped:
+                self._is_stopped = True
+                self._connection.tell({"do": "queue", "action": "cancel", "take": self.call.key})
+
     def cancel(self) -> None:
         with self._connection.lock, contextlib.suppress(Error):
             self._is_cancelled = True
             self._release()
-            if not self.call.done:
-                self._connection.tell({"do": "queue", "action": "cancel", "take": self.call.key})
+            self.stop()
 
 
 class Queue(ops.Queue):
@@ -155,12 +161,13 @@ class Queue(ops.Queue):
             if not take.arrival.done and (timeout or 0) < GET_GRACE_SECONDS:
                 request = {"do": "queue", "action": "info", "queue": self._name}
                 info = yield from self._peer.ask_apart(request, deadline_in(10))
-                yield take.arrival, deadline_in(GET_GRACE_SECONDS if info.get("waiting") else 0)
+                may_deliver = info.get("waiting") or info.get("coming")
+                yield take.arrival, deadline_in(GET_GRACE_SECONDS if may_deliver else 0)
             if not take.arrival.done:
-                # The node's answer says that no message is on its way here.
-                take.cancel()
+                take.stop()
                 yield take.call, deadline_in(10)
-                raise Timeout("timeout", f"the queue had no message within {timeout} s")
+                if take.lease is None:
+                    raise Timeout("timeout", f"the queue had no message within {timeout} s")
             yield from take.arrival.outcome()
             lease, take.lease = take.lease, None
             if lease is None:
