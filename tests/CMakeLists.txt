@@ -218,6 +218,7 @@ if(BOATO_BUILD_TESTS)
   boato_test(host SHORT
     host/addresses_test.cpp
     host/completion_test.cpp
+    host/control_frames_test.cpp
     host/domain_test.cpp
     host/drops_test.cpp
     host/filter_test.cpp

@@ -165,7 +165,10 @@ std::optional<PublishFrame> read_publish_frame(std::string_view frame) {
 
 std::optional<AnswerRun> read_run_frame(std::string_view frame) {
   FrameFields in{body_of(frame), run_fields};
-  in.number();
+  const std::uint64_t kind = in.number();
+  if (kind != static_cast<std::uint64_t>(FrameKind::accepted) &&
+      kind != static_cast<std::uint64_t>(FrameKind::receipts))
+    return std::nullopt;
   const AnswerRun run{in.id(), in.number(), in.event_id(), static_cast<ReceiptLevel>(in.number())};
   return in.ok() ? std::optional{run} : std::nullopt;
 }
