@@ -68,6 +68,7 @@ void PeerCore::remember(Time now, std::span<const std::vector<std::byte>> declar
 
 void PeerCore::start(Time now, std::span<const Address> seeds) {
   const Step core = step(now);
+  core->peer.started = now;
   core->channels.delete_removed_logs();
   core->opener.start(now);
   core->links.start(now);

@@ -240,6 +240,22 @@ TEST_F(Checkpoints, ACheckpointDeletesOnlyTheEventsBelowIt) {
   EXPECT_EQ(kept(0), 1U);
 }
 
+TEST(LonePeer, AReaderDoesNotWaitForASeedThatWasDownAtTheStart) {
+  Lab lab{1};
+  lab.kill(0);
+  lab.add();
+  const TopicTag tag = lab.open(1, Use::publish, Contract{.order = Order::total, .replicas = 1});
+  lab.pass(seconds{15});
+  lab.publish(1, tag, "one");
+  lab.pass(seconds{1});
+  ASSERT_FALSE(lab.at(1).core->settled());
+
+  ASSERT_TRUE(lab.at(1).core->open_reader(lab.now(), tag, {PastKind::events, 1}));
+  lab.pass(milliseconds{500});
+
+  EXPECT_EQ(times(lab.at(1), "one"), 1U);
+}
+
 TEST_F(Checkpoints, AReaderThatIsOvertakenGetsAGapAtOnce) {
   start(3);
   put(0, 5);

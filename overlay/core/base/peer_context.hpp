@@ -98,6 +98,7 @@ class PeerContext {
   NodeRegister nodes{config.fleet, self};
   std::set<TopicTag> replicas_opened;  // until LocalReplicas takes them
   std::set<TopicTag> unopened;         // replicas that wait for ReplicaOpener
+  Time started{};
   bool leaving = false;
   bool handing_over = false;  // the peer gives up its replicas, and takes no new ones
 

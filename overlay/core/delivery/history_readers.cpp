@@ -183,7 +183,9 @@ void HistoryReaders::advance(Time now, TopicState& topic, Reading& reading) {
   reading.look_at = never;
   if (reading.begun() || reading.closing() || reading.told_fenced) return;
   // A peer that created the topic during bootstrap may not know yet of an older record with other replicas.
-  const bool record_known = peer_.bootstrapped() || now >= reading.opened + peer_.bootstrap_timeout();
+  // A peer without links waits only after its start, and not again for each reader.
+  const Time waits_from = peer_.links.size() == 0 ? peer_.started : reading.opened;
+  const bool record_known = peer_.bootstrapped() || now >= waits_from + peer_.bootstrap_timeout();
   if (!record_known || !topics_.ready(topic.tag) || (reading.cursor && !reading.cursor->attached())) {
     reading.look_at = now + start_poll_interval;
     return;
