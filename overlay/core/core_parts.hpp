@@ -47,7 +47,7 @@ class CoreParts {
   AbsenceWatch absences{peer, topics, replicas};
   RosterDriver rosters{peer, topics, delivery, absences};
   TopicManager manager{peer, topics, storage, replicas, channels, delivery, absences, rosters};
-  ReplicaOpener opener{peer, topics, storage, replicas, manager};
+  ReplicaOpener opener{peer, topics, storage, replicas, channels, manager};
   PublishPath publisher{peer, topics, storage, delivery, manager};
   SequencerDriver sequencers{peer, topics, storage, channels, delivery, publisher};
   Reconfigurator reconfigurator{peer,    topics,   storage, replicas, channels,

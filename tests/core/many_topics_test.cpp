@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <map>
 #include <string>
 
@@ -15,15 +16,38 @@ std::string topic_name(std::size_t number) { return "t" + std::to_string(number)
 
 using Declarations = std::map<std::string, Contract>;
 
-Declarations disk_topics(std::size_t count) {
+Declarations disk_topics(std::size_t count, Order order = Order::fifo) {
   Declarations topics;
   for (std::size_t i = 0; i < count; ++i)
-    topics[topic_name(i)] = {.durability = Durability::disk, .replicas = 1};
+    topics[topic_name(i)] = {.order = order, .durability = Durability::disk, .replicas = 1};
   return topics;
 }
 
-// Peer 1 is the only replica of the topics. It restarts with a store that has them all.
-void restart_replica(Lab& lab, const Declarations& topics) {
+// The journal of a single voter that has committed its slot.
+std::vector<std::vector<std::byte>> journal_of(Lab& lab, const TopicRecord& record) {
+  SequencerConfig config;
+  config.disk = true;
+  const PeerCore& core = *lab.at(1).core;
+  OrderVoter voter{config, record.replicas, lab.at(1).self, core.links(), record.tag, Rng{1}};
+  Effects fx;
+  std::vector<std::vector<std::byte>> journal;
+  for (voter.flush(lab.now(), fx); !voter.records().empty(); voter.flush(lab.now(), fx))
+    for (OrderRecord& written : std::exchange(voter.records(), {})) {
+      journal.push_back(std::move(written.bytes));
+      voter.on_synced(lab.now(), written.mark, fx);
+    }
+  EXPECT_TRUE(voter.has_committed_slot());
+  return journal;
+}
+
+TopicId channel_of(const TopicRecord& record) {
+  const std::vector<std::byte> founders = record.founders.packed();
+  const std::array<Bytes, 2> parts{view(record.id), founders};
+  return TopicId{toy_crypto().hash(personal("boato/1 order"), parts).raw};
+}
+
+// Adds peer 1 as the only replica of the topics. Returns a store that has them all.
+std::vector<StoredTopic> add_replica(Lab& lab, const Declarations& topics) {
   lab.add(wire::flag_storage);
   lab.pass(seconds{5});
   std::vector<StoredTopic> store;
@@ -32,9 +56,29 @@ void restart_replica(Lab& lab, const Declarations& topics) {
     std::vector<std::byte> founding;
     append_founding(record, founding);
     store.push_back({record.id, std::string{text(founding)}, {}, 1, {}});
-    if (wire::is_decided(contract)) store.back().order.emplace_back();
+    if (!wire::is_decided(contract)) continue;
+    store.back().order = journal_of(lab, record);
+    store.push_back({channel_of(record), {}, {}, 1, {}});
   }
   lab.pass(seconds{5});
+  return store;
+}
+
+// Adds the single replica's decision to be the only member of the next configuration too.
+void add_change(Lab& lab, StoredTopic& stored) {
+  const Self& self = lab.at(1).self;
+  const TopicRecord& record = *lab.at(1).core->directory().find(tag_of(stored.topic));
+  const std::vector<std::byte> replicas = record.replicas.packed();
+  std::array<std::byte, wire::statement_body_bytes_max> body{};
+  const auto size = wire::encode_record(
+      wire::Configuration{record.genesis_hash, 2, 1, self.id, self.incarnation, replicas}, body);
+  std::array<std::byte, wire::statement_bytes_max> room{};
+  stored.genesis += text(wire::sign_statement(
+      *self.crypto, self.network, self.id, *self.secret,
+      {wire::StatementType::configuration, self.incarnation, 2, Bytes{body}.first(*size)}, room));
+}
+
+void restart_replica(Lab& lab, std::vector<StoredTopic> store) {
   lab.kill(1);
   lab.restart(1, 0, {}, std::move(store));
 }
@@ -43,7 +87,7 @@ TEST(ManyTopics, ARestartedPeerOpensTheReplicasThatAreNeededFirst) {
   CoreConfig config;
   config.replicas_opened_at_once = 2;
   Lab lab{1, config};
-  restart_replica(lab, disk_topics(10));
+  restart_replica(lab, add_replica(lab, disk_topics(10)));
   const PeerCore& replica = *lab.at(1).core;
   EXPECT_TRUE(replica.topics().empty());
   EXPECT_TRUE(replica.recoveries().empty());
@@ -58,11 +102,44 @@ TEST(ManyTopics, ARestartedPeerOpensTheReplicasThatAreNeededFirst) {
   EXPECT_EQ(replica.topics().size(), 10U);
 }
 
+TEST(ManyTopics, AReplicaThatCannotVoteFromItsStoreOpensAtOnce) {
+  CoreConfig config;
+  config.replicas_opened_at_once = 2;
+  Lab lab{1, config};
+  std::vector<StoredTopic> store = add_replica(lab, disk_topics(10, Order::total));
+  store[0].order.back().resize(2);  // the journal is damaged
+  store[2].order.resize(1);         // the slot is not committed
+  store[5].whole = 0;               // the order channel has not caught up
+  const std::vector<TopicId> ids{store[0].topic, store[2].topic, store[4].topic, store[6].topic};
+
+  restart_replica(lab, std::move(store));
+
+  for (const TopicId& id : ids) EXPECT_EQ(lab.at(1).core->topic(tag_of(id)).has_value(), id != ids.back());
+}
+
+TEST(ManyTopics, OnlyAChangeOfReplicasThatIsNotCompleteOpensAReplicaAtOnce) {
+  CoreConfig config;
+  config.replicas_opened_at_once = 2;
+  Lab lab{1, config};
+  std::vector<StoredTopic> store = add_replica(lab, disk_topics(10));
+  const TopicTag complete = tag_of(store[0].topic), incomplete = tag_of(store[1].topic);
+  add_change(lab, store[0]);
+  add_change(lab, store[1]);
+  store[0].whole = 2;
+
+  restart_replica(lab, std::move(store));
+
+  const PeerCore& replica = *lab.at(1).core;
+  ASSERT_EQ(replica.directory().find(complete)->configuration(), 2U);
+  EXPECT_FALSE(replica.topic(complete));
+  EXPECT_TRUE(replica.topic(incomplete));
+}
+
 TEST(ManyTopics, AHandoverCoversTheReplicasThatAreNotOpenYet) {
   CoreConfig config;
   config.replicas_opened_at_once = 2;
   Lab lab{1, config};
-  restart_replica(lab, disk_topics(10));
+  restart_replica(lab, add_replica(lab, disk_topics(10)));
 
   EXPECT_EQ(lab.at(1).core->hand_over(lab.now()).size(), 10U);
 }
@@ -77,7 +154,7 @@ TEST(ManyTopics, TheKeeperOfABoundQueueStartsAtOnce) {
     if (i == 4) settings.pattern = "logs/#";
     queues[queue::topic_of(topic_name(i))] = queue::contract_of(settings, Durability::disk, 1);
   }
-  restart_replica(lab, queues);
+  restart_replica(lab, add_replica(lab, queues));
   queue::Port port;
   port.open = [](Time, const std::string&) { return std::optional<TopicTag>{}; };
   queue::Service service{{}, *lab.at(1).core, std::move(port), {}, {}};

@@ -15,9 +15,9 @@ void DirectoryFollower::apply_changes(Time now) {
   const std::vector<DirectoryChange> changes{directory.changes().begin(), directory.changes().end()};
   directory.clear_changes();
   for (const DirectoryChange& change : changes) {
-    if (change.kind == DirectoryChange::Kind::replicas || change.kind == DirectoryChange::Kind::conflict_lost)
-      opener_.open_now(now, change.topic);
+    if (change.kind == DirectoryChange::Kind::conflict_lost) opener_.open_now(now, change.topic);
     const TopicRecord* record = directory.find(change.topic);
+    if (record && change.kind == DirectoryChange::Kind::replicas) opener_.on_replicas_changed(now, *record);
     TopicState* topic = topics_.edit(change.topic);
     switch (change.kind) {
       case DirectoryChange::Kind::added:

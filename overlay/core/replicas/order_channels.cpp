@@ -146,6 +146,16 @@ bool OrderChannels::is_outdated(const OrderVoter& voter, const TopicRecord& reco
   return !survivor && voter.predates(record.configuration());
 }
 
+bool OrderChannels::stored_voter_has_slot(const TopicRecord& record, const StoredTopic& stored) const {
+  const StoredTopic* channel = storage_.recovered(channel_record(record).id);
+  if (!channel || channel->whole != record.configuration() || stored.order.empty()) return false;
+  SequencerConfig config = peer_.config.sequencer;
+  config.disk = true;
+  OrderVoter voter{config, record.replicas,       peer_.self, peer_.links, record.tag,
+                   Rng{0}, record.configuration()};
+  return voter.recover(stored.order) && !is_outdated(voter, record) && voter.has_committed_slot();
+}
+
 // The voter of a disk topic resumes from its journal.
 void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& record,
                                 std::vector<std::byte> promise) {

@@ -37,6 +37,8 @@ class OrderChannels {
   void abandon_fork(Time now, TopicState& topic, const TopicRecord& record);
   // A recovery has replaced this voter's log with that of another voter.
   [[nodiscard]] bool is_outdated(const OrderVoter& voter, const TopicRecord& record) const;
+  // For a topic that is not open: its voter will have a committed slot, and its channel will be complete.
+  [[nodiscard]] bool stored_voter_has_slot(const TopicRecord& record, const StoredTopic& stored) const;
   // Reports newly stored events to the voter. They are withheld while a scan runs.
   void report_stored(Time now, TopicState& topic);
 

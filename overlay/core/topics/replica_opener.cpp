@@ -32,16 +32,18 @@ bool ReplicaOpener::is_replica(const TopicRecord& record) const {
          (record.replicas.has(peer_.self.id) || storage_.recovered(record.id));
 }
 
-// The replica needs no data from the others, so it can vote as soon as it is opened.
+// The replica needs no data from the others, so it can vote as soon as it is opened. The survivor of a
+// recovery must announce its addresses at once.
 bool ReplicaOpener::is_intact(const TopicRecord& record) const {
   const StoredTopic* stored = storage_.recovered(record.id);
   return is_replica(record) && record.understood() && record.replicas.has(peer_.self.id) && stored &&
          stored->genesis.starts_with(text(record.genesis)) && stored->whole == record.configuration() &&
-         (!wire::is_decided(record.contract) || !stored->order.empty());
+         !wire::is_recovery(record.configuration()) &&
+         (!wire::is_decided(record.contract) || channels_.stored_voter_has_slot(record, *stored));
 }
 
 void ReplicaOpener::start(Time now) {
-  started_ = last_fetching_ = due_ = now;
+  last_fetching_ = due_ = now;
   peer_.directory.each([&](const TopicRecord& record) {
     if (is_intact(record) && !topics_.find(record.tag) && peer_.unopened.size() < peer_.config.topics_max)
       peer_.unopened.insert(record.tag);
@@ -60,6 +62,12 @@ void ReplicaOpener::open_now(Time now, TopicTag tag) {
   if (const TopicRecord* record = peer_.directory.find(tag);
       record && record->understood() && is_replica(*record))
     manager_.apply_uses(now, manager_.instantiate(now, *record));
+}
+
+// The directory also reports the earlier changes in a stored record.
+void ReplicaOpener::on_replicas_changed(Time now, const TopicRecord& record) {
+  const StoredTopic* stored = storage_.recovered(record.id);
+  if (!stored || stored->whole != record.configuration()) open_now(now, record.tag);
 }
 
 void ReplicaOpener::open_all(Time now) {
@@ -84,8 +92,8 @@ void ReplicaOpener::on_deadline(Time now) {
   due_ = now + opener_poll_every;
   // The neighbours' records name the members through which a topic joins. They arrive in several rounds.
   if (!has_begun_ && !peer_.bootstrapped()) last_fetching_ = now;
-  has_begun_ =
-      has_begun_ || now - last_fetching_ >= opener_quiet_for || now - started_ >= peer_.bootstrap_timeout();
+  has_begun_ = has_begun_ || now - last_fetching_ >= opener_quiet_for ||
+               now - peer_.started >= peer_.bootstrap_timeout();
   if (!has_begun_) return;
   std::erase_if(joining_,
                 [&](const Joining& joining) { return joining.until <= now || is_done(joining.topic); });

@@ -16,8 +16,13 @@ namespace boato {
 class ReplicaOpener {
  public:
   ReplicaOpener(PeerContext& peer, TopicTable& topics, ReplicaStorage& storage, ReplicaManager& replicas,
-                TopicManager& manager)
-      : peer_{peer}, topics_{topics}, storage_{storage}, replicas_{replicas}, manager_{manager} {}
+                const OrderChannels& channels, TopicManager& manager)
+      : peer_{peer},
+        topics_{topics},
+        storage_{storage},
+        replicas_{replicas},
+        channels_{channels},
+        manager_{manager} {}
 
   // Call it when the directory has the stored records, and before they are passed to open_if_replica().
   void start(Time now);
@@ -26,6 +31,7 @@ class ReplicaOpener {
   // Opens the topic if it waits for its turn.
   void open_now(Time now, TopicTag tag);
   void open_all(Time now);
+  void on_replicas_changed(Time now, const TopicRecord& record);
   // Call it before a frame is handled. `fields` stands behind the frame's kind.
   void before_frame(Time now, wire::Kind kind, wire::Cursor fields);
 
@@ -47,8 +53,9 @@ class ReplicaOpener {
   TopicTable& topics_;
   ReplicaStorage& storage_;
   ReplicaManager& replicas_;
+  const OrderChannels& channels_;
   TopicManager& manager_;
-  Time started_{}, last_fetching_{}, due_ = never;
+  Time last_fetching_{}, due_ = never;
   bool has_begun_ = false;
   std::vector<Joining> joining_;
 };
