@@ -22,8 +22,10 @@ void CausalOrder::on_gap(StreamIndex stream, const StreamKey& key, SeqRange rang
                          Effects& fx) {
   meet(stream, fx);
   if (reliable_ && reason != GapReason::not_for_you && !BOATO_MUTANT(455)) {
-    losses_.push_back({stream, key, range, reason});
-    return settle(fx);
+    losses_.push_back({stream, key, range, reason, streams_->last_change(stream) + config_.cause_wait});
+    settle(fx);
+    if (!losses_.empty()) deadline_ = std::min(deadline_, losses_.back().held_until);
+    return;
   }
   fifo_.on_gap(stream, key, range, reason, fx);
   if (!BOATO_MUTANT(455)) moved(stream, fx);  // 455: who waits for a lost event waits on
@@ -219,11 +221,32 @@ void CausalOrder::moved(StreamIndex stream, Effects& fx) {
   settle(fx);
 }
 
-// The causes of lost events are unknown. A stream therefore passes a loss only when nothing else can be
-// delivered, and only up to the next number that a batch waits for: that batch may be a cause of the rest.
+std::optional<StreamIndex> CausalOrder::blocker_of(StreamIndex stream) const {
+  for (std::size_t steps = 0; steps <= waits_.size(); ++steps) {
+    if (fifo_.next_of(stream) < fifo_.limit_of(stream)) return stream;
+    const auto cause = streams_->find(waits_[ways_[stream.raw()].batches.front()].causes.back().stream);
+    if (!cause) break;
+    stream = *cause;
+  }
+  return std::nullopt;
+}
+
+// The causes of lost events are unknown, so any held event may be one of them. Only a loss that precedes the
+// oldest held event is safe to pass.
+std::vector<CausalOrder::Loss>::iterator CausalOrder::next_loss() {
+  const auto first = std::ranges::find_if(losses_, [&](const Loss& loss) { return is_reached(loss); });
+  const auto oldest = first == losses_.end() ? std::nullopt : fifo_.oldest_held();
+  if (!oldest) return first;
+  const auto blocker = blocker_of(*oldest);
+  return std::ranges::find_if(losses_, [&](const Loss& loss) {
+    return is_reached(loss) && (loss.stream == blocker || loss.held_until == never);
+  });
+}
+
+// A stream passes a loss only when nothing else can be delivered, and only up to the next number that a batch
+// waits for: that batch may be a cause of the rest.
 bool CausalOrder::pass_loss(Effects& fx) {
-  const auto loss = std::ranges::find_if(
-      losses_, [&](const Loss& entry) { return entry.range.first <= fifo_.next_of(entry.stream); });
+  const auto loss = next_loss();
   if (loss == losses_.end()) return false;
   Loss step = *loss;
   for (const Wait& wait : waits_)
@@ -261,6 +284,8 @@ void CausalOrder::settle(Effects& fx) {
 void CausalOrder::on_deadline(Time now, Effects& fx) {
   fifo_.on_deadline(now, fx, [&](StreamIndex stream) { moved(stream, fx); });
   if (now < deadline_) return;
+  for (Loss& loss : losses_)
+    if (loss.held_until <= now) loss.held_until = never;
   settle(fx);
   const Duration patience = reliable_ ? config_.cause_wait : config_.gap_wait;
   for (WaitId id = 0; id < waits_.size(); ++id) {
@@ -277,6 +302,7 @@ void CausalOrder::on_deadline(Time now, Effects& fx) {
     settle(fx);
   }
   deadline_ = never;
+  for (const Loss& loss : losses_) deadline_ = std::min(deadline_, loss.held_until);
   for (const Wait& wait : waits_) {
     if (wait.causes.empty()) continue;
     const Time due = wait.since + patience;
@@ -297,6 +323,8 @@ bool CausalOrder::hopeless(Time now, WaitId id) const {
         stream->raw() < ways_.size() ? &ways_[stream->raw()].batches : nullptr;
     // Giving up a sparse stream changes it once more, late in the wait.
     const Duration quiet = (*streams_)[*stream].sparse() ? config_.cause_wait / 5 : config_.cause_wait;
+    const auto ends_wait = [&](const Loss& loss) { return loss.stream == *stream && is_reached(loss); };
+    if (std::ranges::any_of(losses_, ends_wait)) return false;
     // A waiting batch behind the cause does not hold it up.
     if (!batches || batches->empty() || waits_[batches->front()].first > cause.seq)
       return steps == 0 && streams_->last_change(*stream) + quiet <= now;

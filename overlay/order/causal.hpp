@@ -82,6 +82,7 @@ class CausalOrder {
     StreamKey key;
     SeqRange range;
     GapReason reason;
+    Time held_until{};  // never: it is overdue, and waits for no other stream
   };
   static constexpr std::size_t over_max = 256;
 
@@ -95,7 +96,13 @@ class CausalOrder {
   void retire(StreamIndex stream, Effects& fx);
   void end(WaitId id, Effects& fx);
   void moved(StreamIndex stream, Effects& fx);
-  // False: no stream has reached a loss.
+  [[nodiscard]] bool is_reached(const Loss& loss) const {
+    return loss.range.first <= fifo_.next_of(loss.stream);
+  }
+  // The stream that lacks the event for which this one waits, directly or through causes.
+  [[nodiscard]] std::optional<StreamIndex> blocker_of(StreamIndex stream) const;
+  [[nodiscard]] std::vector<Loss>::iterator next_loss();
+  // False: no stream may pass a loss now.
   bool pass_loss(Effects& fx);
   void settle(Effects& fx);
   [[nodiscard]] bool hopeless(Time now, WaitId id) const;

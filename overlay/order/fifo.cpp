@@ -298,6 +298,24 @@ void FifoOrder::explain(std::vector<Waiting>& out, std::optional<StreamIndex> on
   }
 }
 
+std::optional<StreamIndex> FifoOrder::oldest_held() const {
+  std::optional<StreamIndex> oldest;
+  std::uint64_t oldest_us = 0;
+  for (const StreamIndex stream : waiting_) {
+    const Ring<Held>& held = queues_[stream.raw()].held;
+    std::size_t i = 0;
+    while (i < held.size() && held[i].bytes.empty()) ++i;
+    if (i == held.size()) continue;
+    const auto batch = wire::parse_batch(held[i].bytes.bytes(), wire::payload_bytes_limit);
+    wire::EventView event;
+    if (!batch || !wire::EventCursor{batch->events}.next(event) || (oldest && oldest_us <= event.time_us))
+      continue;
+    oldest = stream;
+    oldest_us = event.time_us;
+  }
+  return oldest;
+}
+
 HeldBack FifoOrder::held() const {
   HeldBack sum;
   sum.streams = waiting_.size();

@@ -73,6 +73,8 @@ class FifoOrder {
   void lose(StreamIndex stream, const StreamKey& key, Seq upto, Effects& fx);
 
   [[nodiscard]] bool holds_events() const { return batches_ > 0 || spilled(); }
+  // The stream whose first held batch was published earliest, by the publishers' clocks.
+  [[nodiscard]] std::optional<StreamIndex> oldest_held() const;
   [[nodiscard]] bool spilled() const { return spilled_ > 0; }
   // f(StreamIndex, SeqRange) for each stream whose next numbers may have been spilled: from the one it waits
   // for up to what it holds. f must not change the queue.

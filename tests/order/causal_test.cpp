@@ -35,6 +35,7 @@ struct CausalLab {
   Effects fx;
   Outlets outlets;
   std::vector<std::string> out;
+  std::uint64_t clock_us = 0;  // events are published in the order of their arrival
 
   static TestPublisher who(char name) { return TestPublisher{static_cast<std::uint8_t>(name)}; }
   static StreamTag tag(char name) {
@@ -59,6 +60,7 @@ struct CausalLab {
     wire::BatchBuilder batch{pool.take(512)};
     wire::EventView view;
     view.payload = bytes(event);
+    view.time_us = ++clock_us;
     BOATO_CHECK(batch.add(view));
     if (!after.empty()) batch = namer.name(batch, causes(after));
     const NetworkId network = test_network();
@@ -190,6 +192,29 @@ TEST(Causal, ACauseThatIsLostHasHadItsTurn) {
   lab.lose("a1");
 
   EXPECT_THAT(lab.take(), ElementsAre("no a1", "b1"));
+}
+
+TEST(Causal, ALossWaitsForAnOlderEventThatMayBeItsCause) {
+  CausalLab lab;
+  lab.arrive("b1", {"c1"});
+  lab.arrive("d1", {"a1"});  // the lost a1 may come after b1
+
+  lab.lose("a1");
+  EXPECT_THAT(lab.take(), IsEmpty());
+  lab.lose("c1");
+
+  EXPECT_THAT(lab.take(), ElementsAre("no c1", "b1", "no a1", "d1"));
+}
+
+TEST(Causal, ALossDoesNotWaitForever) {
+  CausalLab lab;
+  lab.arrive("b2");
+  lab.arrive("d1", {"a1"});
+  lab.lose("a1");
+
+  lab.pass(FifoConfig{}.cause_wait);
+
+  EXPECT_THAT(lab.take(), ElementsAre("no a1", "d1"));
 }
 
 TEST(Causal, WhatLiesBeforeTheStartHasHadItsTurn) {
