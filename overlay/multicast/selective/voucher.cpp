@@ -325,7 +325,9 @@ void Voucher::ask(Time now, Watch& w, Effects& fx, std::vector<Moved>& moved) {
   w.due = now +
           (context_.reliable ? backed_off(context_.config.vouch_again) : context_.config.give_up_unreliable);
   if (!context_.reliable) w.urgent = false;
-  if (w.attempts == 0) begin_asking(now, w);
+  // A wait that began before any number was known to be missing would end without giving one up.
+  if (w.attempts == 0 || (w.asked_upto <= s.frontier() && s.frontier() < missing_upto(w)))
+    begin_asking(now, w);
   w.attempts = static_cast<std::uint8_t>(std::min(w.attempts + 1, 100));
   if (to) question(w, ring_place(to->id), w.untold || w.attempts > 1, fx);
 }
@@ -362,9 +364,15 @@ bool Voucher::give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Mo
   return true;
 }
 
+// Replicas in memory may also have lost the events above all that has arrived here.
+Seq Voucher::missing_upto(const Watch& w) const {
+  return std::max({context_.streams[w.stream].highest(), w.refused, w.urgent ? w.hurried : Seq{},
+                   context_.on_disk ? Seq{} : w.exists});
+}
+
 void Voucher::begin_asking(Time now, Watch& w) const {
   w.asked_since = now;
-  w.asked_upto = std::max({context_.streams[w.stream].highest(), w.refused, w.urgent ? w.hurried : Seq{}});
+  w.asked_upto = missing_upto(w);
 }
 
 // Replicas keep what is committed, but those in memory may have lost it. Only the numbers that were missing

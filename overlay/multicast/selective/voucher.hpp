@@ -138,6 +138,7 @@ class Voucher {
             Effects& fx);
   void lose(Time now, const Watch& w, Seq upto, std::vector<Moved>& moved, bool expired = false);
   bool give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Moved>& moved, Effects& fx);
+  [[nodiscard]] Seq missing_upto(const Watch& w) const;
   void begin_asking(Time now, Watch& w) const;
   bool give_up_committed(Time now, Watch& w, std::vector<Moved>& moved);
   [[nodiscard]] const MemberRecord* whom(Time now, Watch& w);
