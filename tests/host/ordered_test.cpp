@@ -47,6 +47,23 @@ TEST(Ordered, ReceiptsNameThePlaceThatEverybodySees) {
               ElementsAre(std::to_string(first->number) + " one", std::to_string(second->number) + " two"));
 }
 
+TEST(Ordered, AHistoryReaderDoesNotBringARemovedTopicBack) {
+  Peer a = started();
+  opened(a, "t", total);
+  Heard heard;
+  auto sub = a.subscribe("t", {.from = Start::number(1)}, heard.handler());
+  ASSERT_TRUE(heard.wait_status(Status::Kind::live));
+
+  ASSERT_TRUE(a.remove_topic("t"));
+  ASSERT_TRUE(heard.wait_status(Status::Kind::topic_refused));
+
+  EXPECT_EQ(code(a.find_topic("t")), Errc::no_such);
+  EXPECT_EQ(std::ranges::count(a.topics(), "t", &TopicInfo::name), 0);
+  Topic again = opened(a, "t", total);
+  ASSERT_TRUE(receipt(again, "new"));
+  EXPECT_THAT(texts(heard.events(1)), ElementsAre("new"));
+}
+
 TEST(Ordered, TwoPublishersAtOnceHaveOneOrderEverywhere) {
   constexpr int each = 300;
   Peer a = started();

@@ -76,10 +76,12 @@ void TopicOpener::on_topic_closed(Time now, const Route& route, const std::strin
     if (!feed.wildcard() && feed.topic != route.tag) continue;
     feed.reader = {};  // The core closed the reader together with the topic.
     if (feed.wildcard() || !std::exchange(feed.opened, false)) continue;
-    if (destroyed_group)
+    if (destroyed_group) {
       close_group_feed(feed);
-    else
+    } else {
       open_for_feed(now, feed);
+      pending_.back().creates_no_topic = feed.subscription().reads_past();
+    }
   }
   subscriptions_.remove_route(route.tag);
 }
@@ -220,7 +222,7 @@ Error TopicOpener::request_error(Errc code, const TopicRequest& request) const {
 bool TopicOpener::advance_feed(Time now, PendingOpen& pending) {
   Feed& feed = *pending.feed;
   const TopicRecord* carrier = core_.domains().carrier(pending.name);
-  if (awaits_discovery(now, pending, carrier)) return false;
+  if ((pending.creates_no_topic && !carrier) || awaits_discovery(now, pending, carrier)) return false;
   if (is_missing_group(pending)) {
     if (awaits_group(now, pending)) return false;
     reject_feed(feed, no_group_error(pending.name));
