@@ -24,8 +24,11 @@ void LoggedDatabase::replay() {
   const auto from = load_wal_position(db_);
   if (!from) return db_.fail(Trouble::damaged, "its position in the write-ahead log is corrupt");
   WalScanner scanner{folder_, *from, static_cast<std::uint64_t>(db_.number("SELECT commits FROM store"))};
-  for (unflushed_bytes_ = 0; const auto record = scanner.next(); unflushed_bytes_ += record->size())
+  unflushed_bytes_ = 0;
+  while (const auto record = scanner.next()) {
     changes_.replay(*record);
+    unflushed_bytes_ += record->size();
+  }
   const WalPosition end = scanner.position();
   if (scanner.end() == WalScanner::End::unreadable)
     return db_.fail(Trouble::failed, "its write-ahead log cannot be read");
