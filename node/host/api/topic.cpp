@@ -266,7 +266,7 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
     if (auto error = check_compactable(options, *handle)) return std::move(*error);
   Encoded room;
   wire::EventView event = event_with(payload, options);
-  if (old) event = {.time_us = old->time_us, .expiry_us = old->expiry_us, .payload = payload};
+  if (old) event = {old->time_us, old->expiry_us, 0, {}, {}, payload};
   const wire::EventGroup group = group_of(options.producer, options.producer.name.empty() ? 0 : 1);
   if (auto error = encode(*handle, options, room, target, group, event)) return std::move(*error);
   const std::size_t size = wire::BatchBuilder::event_bytes(event);

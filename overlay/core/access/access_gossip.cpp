@@ -78,26 +78,27 @@ void AccessGossip::on(const LinkInfo& from, const wire::AccessFetch& message) {
 }
 
 void AccessGossip::on(const LinkInfo& from, const wire::AccessRules& message) {
-  using Merge = AccessTable::Merge;
+  using Merged = AccessTable::Merge;
   if (peer_.access.denied(from.peer)) return;  // its link is closing
   std::vector<std::byte> news;
-  Merge merged = Merge::same;
+  Merged merged = Merged::same;
   wire::StatementView statement;
-  for (Bytes rest = message.statements; !rest.empty() && merged < Merge::malformed;
+  for (Bytes rest = message.statements; !rest.empty() && merged < Merged::malformed;
        rest = rest.subspan(statement.whole.size())) {
     if (!wire::parse_statement(rest, statement)) {
-      merged = Merge::malformed;
+      merged = Merged::malformed;
       break;
     }
     merged = peer_.access.merge(statement);
-    if (merged == Merge::changed) news.insert(news.end(), statement.whole.begin(), statement.whole.end());
-    if (merged == Merge::not_allowed && statement.issuer != peer_.config.access.authority)
+    if (merged == Merged::changed) news.insert(news.end(), statement.whole.begin(), statement.whole.end());
+    if (merged == Merged::not_allowed && statement.issuer != peer_.config.access.authority)
       foreign_.on_refused(from.id, statement);
-    if (merged == Merge::not_allowed) peer_.fx.drop(DropReason::not_allowed, {}, statement.issuer);
-    if (merged == Merge::full) peer_.fx.drop(DropReason::rules_full, {}, statement.issuer);
+    if (merged == Merged::not_allowed) peer_.fx.drop(DropReason::not_allowed, {}, statement.issuer);
+    if (merged == Merged::full) peer_.fx.drop(DropReason::rules_full, {}, statement.issuer);
   }
-  if (merged >= Merge::malformed)
-    peer_.fx.refuse(merged == Merge::forged ? DropReason::forged : DropReason::malformed, from.id, from.peer);
+  if (merged >= Merged::malformed)
+    peer_.fx.refuse(merged == Merged::forged ? DropReason::forged : DropReason::malformed, from.id,
+                    from.peer);
 
   const bool few = news.size() <= pushed_rule_bytes_max;
   if (!news.empty()) spread(few ? Bytes{news} : Bytes{}, from.id);
