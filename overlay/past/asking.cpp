@@ -62,9 +62,18 @@ void PastReader::on_deadline(Time now, TopicSlot slot, const StreamSet& streams,
   look(now, fx);
 }
 
+// A filter of this peer may keep all events of a stream away, although they are causes of other events.
+bool PastReader::wants_names(Time now) const {
+  return !unnamed_.empty() || std::ranges::any_of(strange_, [&](const auto& entry) {
+    return now - entry.second >= context_.config.hole_wait &&
+           now - entry.second < context_.config.unsure_after;
+  });
+}
+
 void PastReader::ask_starts(Time now, Effects& fx) {
-  if (knows_starts() && unnamed_.empty()) return;
-  if (knows_starts() && now - began_ >= context_.config.give_up_after) {
+  const bool lacks_names = wants_names(now);
+  if (knows_starts() && !lacks_names) return;
+  if (knows_starts() && !unnamed_.empty() && now - began_ >= context_.config.give_up_after) {
     // Only their tags are known: of before this peer took part, and nobody has them.
     fx.count(Counter::events_lost, unnamed_.size());
     fx.drop(DropReason::lost, context_.tag, {}, unnamed_.size());
@@ -77,7 +86,7 @@ void PastReader::ask_starts(Time now, Effects& fx) {
   const auto voters = context_.set.voters();
   for (std::size_t i = 0; i < voters.size(); ++i) {
     const auto link = link_to(voters[i]);
-    if (!link || (voters_[i].told && unnamed_.empty()) || voters_[i].ask_at > now) continue;
+    if (!link || (voters_[i].told && !lacks_names) || voters_[i].ask_at > now) continue;
     voters_[i].ask_at = now + rng_.jitter(context_.config.again_after);
     fx.send(*link, Flow::control,
             wire::PastAsk{context_.tag, id_.raw(), static_cast<std::uint8_t>(what), start_.value, {}});

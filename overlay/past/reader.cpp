@@ -40,6 +40,7 @@ PastReader::Track* PastReader::make(Time now, const StreamKey& key, Seq start) {
   const auto at = tracks_.insert(std::ranges::lower_bound(tracks_, key, {}, &Track::key), fresh);
   last_ = static_cast<std::size_t>(at - tracks_.begin());
   if (context_.causal) names_.emplace(fresh.tag, key);
+  strange_.erase(fresh.tag);
   if (met != unnamed_.end()) {
     mark(*at, met->upto);
     know(now, *at, met->upto);
@@ -261,7 +262,7 @@ bool PastReader::is_owed_whole(const StreamKey& key) const {
 
 bool PastReader::on(Time now, const LinkInfo& from, const wire::PastTell& tell, Effects& fx) {
   const auto voter = context_.set.index_of(from.peer);
-  if (!voter || !begun_ || bounded_ || (voters_[*voter].told && unnamed_.empty())) return true;
+  if (!voter || !begun_ || bounded_ || (voters_[*voter].told && !wants_names(now))) return true;
   if (!read_spans(tell.spans, spans_)) return false;
   const bool first = answers() == 0 && !anew_;
   if (first && !main_ && !resumed_ && tell.place > 0) {

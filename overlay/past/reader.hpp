@@ -156,6 +156,7 @@ class PastReader {
   [[nodiscard]] std::optional<LinkId> link_to(const PeerId& voter) const;
   [[nodiscard]] bool is_far(LinkId link) const;
   [[nodiscard]] std::optional<LinkId> any_link(bool only_near = false);
+  [[nodiscard]] bool wants_names(Time now) const;
   void ask_starts(Time now, Effects& fx);
   void ask_values(Time now, Effects& fx);
   void from_cache(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache, Effects& fx);

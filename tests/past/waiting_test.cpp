@@ -97,6 +97,24 @@ TEST_F(ReadsCauses, AStreamThatNobodyKeepsIsNotWaitedForLong) {
   EXPECT_EQ(out(), "8:1-1 live");
 }
 
+TEST_F(ReadsCauses, TheReplicasAreAskedAboutACauseInAnUnknownStream) {
+  begin();
+  tell({span(8, 0, 0)});
+  live(answer(1, 9, 1));  // a filter has kept the events of 9 away
+  EXPECT_EQ(out(), "live");
+
+  now += 2 * config.again_after;
+  turn();
+  wire::PastAsk ask;
+  ASSERT_EQ(fx.sends().size(), 1U);
+  EXPECT_TRUE(wire::decode(fx.envelope(fx.sends().front()), ask));
+  tell({span(8, 0, 1), span(9, 0, 1)});
+  give(9, 1, 1);
+  end_of_answer();
+
+  EXPECT_EQ(out(), "9:1-1 8:1-1");
+}
+
 TEST_F(ReadsCauses, ForgedCirclesEnd) {
   begin();
   tell({span(8, 0, 1), span(9, 0, 1)}, 1);
