@@ -97,7 +97,8 @@ void PastReader::ask_values(Time now, Effects& fx) {
   if (start_.kind != PastKind::last || resumed_ || values_) return;
   if (!values_of_ || values_until_ <= now) {
     // A replica that lags has older values. It is asked only if the furthest one does not answer.
-    values_of_ = furthest_ && !values_of_ ? link_to(*furthest_) : std::nullopt;
+    if (values_of_) furthest_.reset();
+    values_of_ = furthest_ ? link_to(*furthest_) : std::nullopt;
     if (!values_of_) values_of_ = any_link();
     if (!values_of_) return wake(now + asking_retry);
     values_until_ = now + 3 * context_.config.again_after;
