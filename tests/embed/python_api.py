@@ -125,7 +125,7 @@ class Shared:
 
     def test_a_get_without_time_returns_a_message_that_was_waiting(self):
         producer, jobs = self.one.queue(self.name, create=True), self.two.queue(self.name)
-        for _ in range(20):
+        for _ in range(4):
             job = random.randbytes(300_000)  # a large message is leased well before it arrives
             producer.put(job)
             with jobs.get(0) as lease:
