@@ -4,6 +4,7 @@
 #pragma once
 
 #include "overlay/effects/past.hpp"
+#include "overlay/stream/stream_key.hpp"
 
 #include <map>
 #include <span>
