@@ -17,7 +17,7 @@ Reaper::Reaper(Broker& broker, const Registry& registry) : broker_{broker}, regi
     if (record == nullptr)
       summaries_.erase(client);
     else
-      summaries_[client] = {record->owner, !record->offline_since, false,
+      summaries_[client] = {record->owner, !record->offline_since,
                             std::min(record->will_at(), record->expires_at()), record->user};
   });
 }
@@ -35,14 +35,14 @@ void Reaper::sweep() {
   const WallTime now = wall_now();
   Duration next = std::chrono::seconds{2};
   std::size_t writes = 0;
-  for (auto& [client, summary] : summaries_) {
-    if (summary.writing || (summary.owner != self && !(is_first && has_failed(summary.owner)))) continue;
+  for (const auto& [client, summary] : summaries_) {
+    if (reaping_.contains(client) || (summary.owner != self && !(is_first && has_failed(summary.owner))))
+      continue;
     if (!summary.online && summary.due > now &&
         (summary.owner != self || broker_.context.find_user(summary.user))) {
       next = std::min(next, summary.due - now);
     } else if (!registry_.has(client) && !broker_.records.is_saving(client) &&
                ++writes <= writes_per_sweep_max) {
-      summary.writing = true;
       reap(client);
     }
   }
@@ -50,19 +50,39 @@ void Reaper::sweep() {
     next_due_ = broker_.context.loop.after(next + std::chrono::milliseconds{20}, [this] { sweep(); });
 }
 
-// The write's condition lets only one gateway publish the will.
 void Reaper::reap(const std::string& client) {
-  std::optional<Record> record = broker_.records.find(client);
-  if (!record->offline_since) record->abandon();
-  if (!registry_.may_publish_will(*record)) record->will.reset();
-  if (record->owner == broker_.context.peer.id() && registry_.is_orphaned(*record)) record->expiry = 0;
-  const MessagePtr will = wall_now() >= record->will_at() ? std::exchange(record->will, nullptr) : nullptr;
-  TableChange change{record_key(client), std::nullopt, broker_.table.find(record_key(client))->version};
-  if (record->will || wall_now() < record->expires_at()) change.value = encode_record(*record);
-  broker_.table.write({std::move(change)}, [this, client, will](const Result<std::uint64_t>& written) {
-    if (const auto at = summaries_.find(client); at != summaries_.end()) at->second.writing = false;
-    if (written && will) std::make_shared<Publisher>(broker_, Record{})->publish_will(*will);
-  });
+  reaping_.insert(client);
+  const Record stored = *broker_.records.find(client);
+  Record record = stored;
+  if (!record.offline_since) record.abandon();
+  if (!registry_.may_publish_will(record)) record.will.reset();
+  if (record.owner == broker_.context.peer.id() && registry_.is_orphaned(record)) record.expiry = 0;
+  if (wall_now() < record.will_at())
+    return finish(client, record, broker_.table.find(record_key(client))->version);
+  // The record shows a connection at this gateway, so a client that returns waits for the will.
+  Record connected = stored;
+  connected.offline_since.reset();
+  broker_.records.adopt(client, std::move(connected),
+                        [this, client, record](const Result<std::uint64_t>& adopted) {
+                          if (adopted && !registry_.has(client))
+                            return publish_will(client, record, *adopted);
+                          reaping_.erase(client);
+                        });
+}
+
+void Reaper::publish_will(const std::string& client, Record record, std::uint64_t version) {
+  const MessagePtr will = std::exchange(record.will, nullptr);
+  const auto publisher = std::make_shared<Publisher>(broker_, Record{});
+  publisher->on_progress(
+      [this, client, record = std::move(record), version] { finish(client, record, version); });
+  publisher->publish_will(*will);
+}
+
+void Reaper::finish(const std::string& client, const Record& record, std::uint64_t version) {
+  TableChange change{record_key(client), std::nullopt, version};
+  if (record.will || wall_now() < record.expires_at()) change.value = encode_record(record);
+  broker_.table.write({std::move(change)},
+                      [this, client](const Result<std::uint64_t>&) { reaping_.erase(client); });
 }
 
 }  // namespace boato::gateway::mqtt

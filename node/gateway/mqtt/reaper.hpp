@@ -18,16 +18,20 @@ class Reaper {
  private:
   struct Summary {
     PeerId owner;
-    bool online = false, writing = false;
+    bool online = false;
     WallTime due;
     std::string user;
   };
   [[nodiscard]] bool has_failed(const PeerId& gateway);
   void reap(const std::string& client);
+  void publish_will(const std::string& client, Record record, std::uint64_t version);
+  // Saves or erases the record, unless its entry has changed since `version`.
+  void finish(const std::string& client, const Record& record, std::uint64_t version);
 
   Broker& broker_;
   const Registry& registry_;
   std::map<std::string, Summary> summaries_;
+  std::set<std::string> reaping_;
   std::map<PeerId, std::chrono::steady_clock::time_point> missing_since_;
   Loop::Handle next_due_;
 };

@@ -43,6 +43,12 @@ void RecordStore::save(const std::string& client, Record record, Done done) {
   write(client);
 }
 
+void RecordStore::adopt(const std::string& client, Record record, Table::Done done) {
+  record.owner = context_.peer.id();
+  table_.write({{record_key(client), encode_record(record), table_.find(record_key(client))->version}},
+               std::move(done));
+}
+
 std::optional<Record> RecordStore::find(const std::string& client) const {
   std::optional<Record> stored = record_in(table_.find(record_key(client)));
   const auto at = saves_.find(client);

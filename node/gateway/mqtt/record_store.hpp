@@ -23,6 +23,9 @@ class RecordStore {
   // record without an expiry is erased. A newer save replaces one that has not begun. After any other error
   // it tries again each second. `done` may run at once, and may be empty.
   void save(const std::string& client, Record record, Done done = {});
+  // Makes this gateway the owner of a record that is in the table. The error is `expect_failed` if the entry
+  // changes first, so only one gateway gets the record's will.
+  void adopt(const std::string& client, Record record, Table::Done done);
   // This gateway's unfinished save, or else the table's record.
   [[nodiscard]] std::optional<Record> find(const std::string& client) const;
   [[nodiscard]] bool is_saving(const std::string& client) const { return saves_.contains(client); }

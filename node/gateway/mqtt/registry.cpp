@@ -74,13 +74,24 @@ void Registry::replace_own(Request request) {
 
 void Registry::ask_owner(Request request) {
   const std::optional<Record> former = broker_.records.find(request.client);
-  if (!former || former->offline_since || former->owner == broker_.context.peer.id() ||
-      !is_alive(former->owner) || (checks_user_ && former->user != request.record.user) ||
-      (request.clean_start && !former->will))
+  if (!former || former->owner == broker_.context.peer.id() ||
+      (checks_user_ && former->user != request.record.user))
     return claim(request);
+  if (former->offline_since || !is_alive(former->owner))
+    return former->will ? adopt_will(request, *former) : claim(request);
+  if (request.clean_start && !former->will) return claim(request);
   broker_.table.write({{"h/" + request.client, std::to_string(former->stamp)}});
   broker_.table.write({{"h/" + request.client}});
   await_handover(std::move(request));
+}
+
+// A reaper may be about to publish the same will, which would then follow the new session's messages.
+void Registry::adopt_will(const Request& request, const Record& former) {
+  broker_.records.adopt(request.client, former, [this, request](const Result<std::uint64_t>& adopted) {
+    if (has(request.client)) return replace_own(request);
+    if (!adopted && adopted.error().code == Errc::expect_failed) return ask_owner(request);
+    claim(request);
+  });
 }
 
 void Registry::await_handover(Request request) {
@@ -251,7 +262,8 @@ bool Registry::is_will_taken_over(const OpenSession& session) const {
   const TableEntry* entry = broker_.table.find(record_key(session.client));
   const std::optional<Record> stored = entry != nullptr ? decode_record(entry->value) : std::nullopt;
   if (!stored) return true;
-  if (stored->stamp == session.record.stamp) return stored->offline_since.has_value();
+  if (stored->stamp == session.record.stamp)
+    return stored->offline_since || stored->owner != session.record.owner;
   return stored->stamp > session.record.stamp && stored->will;
 }
 

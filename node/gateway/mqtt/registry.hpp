@@ -61,6 +61,7 @@ class Registry {
     Loop::Handle timeout{};
   };
   void ask_owner(Request request);
+  void adopt_will(const Request& request, const Record& former);
   void replace_own(Request request);
   void await_handover(Request request);
   void end_handovers(const std::string& client);

@@ -5,7 +5,9 @@ import contextlib
 import random
 import resource
 import selectors
+import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from harness import Gateways, main, until
 from raw import PUBACK, Raw
@@ -47,13 +49,32 @@ class Fleet(unittest.TestCase):
             reader.subscribe("tele/+/LWT")
             return {got.name: got.payload for got in (reader.message() for _ in range(DEVICES))}
 
-    def test_every_device_ends_in_its_true_state(self):
+    def connect_devices(self, nodes):
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-        cluster = self.enterContext(Gateways("mqtt"))
-        devices = [Device(number, cluster.nodes) for number in range(DEVICES)]
+        devices = [Device(number, nodes) for number in range(DEVICES)]
         for device in devices:
             self.addCleanup(device.close)
             until(device.connect, "a device connects")
+        return devices
+
+    def test_no_will_overtakes_a_device_that_returns_while_the_wills_are_published(self):
+        cluster = self.enterContext(Gateways("mqtt"))
+        *returning, last = self.connect_devices(cluster.nodes[:1])
+        cluster.nodes[0].kill()
+        time.sleep(2.3)  # the wills are published about three seconds after the crash
+        with ThreadPoolExecutor(32) as pool:
+            for device in returning:
+                device.nodes = cluster.nodes
+                pool.submit(until, device.connect, "a device connects")
+                time.sleep(0.001)
+
+        until(lambda: self.states(cluster.nodes[1])[last.name] == b"Offline", "the wills are published")
+        offline = [name for name, state in self.states(cluster.nodes[1]).items() if state != b"Online"]
+        self.assertEqual(offline, [last.name])
+
+    def test_every_device_ends_in_its_true_state(self):
+        cluster = self.enterContext(Gateways("mqtt"))
+        devices = self.connect_devices(cluster.nodes)
         for index, node in enumerate(cluster.nodes):
             self.assertEqual(node.stop(), 0)
             self.assertGreater(self.reconnect(devices), 0)
