@@ -129,6 +129,7 @@ void Keeper::set_serving(Time now, bool serving) {
   if (std::exchange(serving_, serving) == serving) return;
   active_at_ = now;
   if (!serving) return sessions_.decline_all(now);
+  waiting_.on_serving(now);
   consumers_.restart(now);
   timers_.restart_leases(now, state());
 }

@@ -13,7 +13,12 @@ class WaitingKeepers {
  public:
   explicit WaitingKeepers(const Context& context) : context_{context} {}
 
-  void on_request(Time now, const PeerId& keeper) { asked_at_[keeper] = now; }
+  // After a restart of all replicas, every keeper has waited for the log. Those requests arrive when this
+  // keeper has just begun to serve, and would make every keeper the first.
+  void on_serving(Time now) { counts_from_ = now + requests_arrive_within; }
+  void on_request(Time now, const PeerId& keeper) {
+    if (now >= counts_from_) asked_at_[keeper] = now;
+  }
 
   // How many of the linked replicas before this one are waiting.
   [[nodiscard]] std::size_t ahead(Time now) {
@@ -30,9 +35,11 @@ class WaitingKeepers {
 
  private:
   static constexpr Duration repeats_within = std::chrono::seconds{10};
+  static constexpr Duration requests_arrive_within = std::chrono::seconds{2};
 
   const Context& context_;
   std::map<PeerId, Time> asked_at_;
+  Time counts_from_{};
 };
 
 }  // namespace boato::queue

@@ -7,7 +7,7 @@
 namespace boato::queue {
 namespace {
 
-Delivery delivery_of(lab::Lab& lab, const Self& publisher, const Operation& operation) {
+Delivery delivery_of(lab::Lab& lab, const Self& publisher, const Operation& operation, std::uint64_t number) {
   std::array<std::byte, 128> room{};
   const Buffer payload = encode(operation);
   wire::EventView event;
@@ -18,9 +18,9 @@ Delivery delivery_of(lab::Lab& lab, const Self& publisher, const Operation& oper
   const TopicId topic{};
   Delivery delivery;
   delivery.batch = builder.finish({publisher.crypto, publisher.secret, &publisher.network, &topic,
-                                   publisher.id, publisher.incarnation, Seq{1}, false});
+                                   publisher.id, publisher.incarnation, Seq{number}, false});
   delivery.count = 1;
-  delivery.number = 1;
+  delivery.number = number;
   return delivery;
 }
 
@@ -52,10 +52,14 @@ TEST_P(KeeperRank, TheSecondKeeperIsFirstWhileTheFirstWaitsForTheLog) {
   EXPECT_FALSE(is_first_after({}));
   ASSERT_TRUE(second.serving());
 
-  second.on_delivery(lab.now(), delivery_of(lab, lab.at(index[voters[0]]).self, GetParam()));
+  const Self& first = lab.at(index[voters[0]]).self;
+  second.on_delivery(lab.now(), delivery_of(lab, first, GetParam(), 1));
+  EXPECT_FALSE(is_first_after(std::chrono::seconds{1}))
+      << "the request is from the time when all keepers waited";
 
-  EXPECT_TRUE(is_first_after(std::chrono::seconds{8}));
-  EXPECT_FALSE(is_first_after(std::chrono::seconds{12}));
+  second.on_delivery(lab.now() + std::chrono::seconds{7}, delivery_of(lab, first, GetParam(), 2));
+  EXPECT_TRUE(is_first_after(std::chrono::seconds{15}));
+  EXPECT_FALSE(is_first_after(std::chrono::seconds{19}));
 }
 
 INSTANTIATE_TEST_SUITE_P(Requests, KeeperRank, testing::Values(Operation{Due{}}, Operation{WantCheckpoint{}}),
