@@ -207,6 +207,7 @@ if(BOATO_BUILD_TESTS)
     core/lifecycle_test.cpp
     core/many_topics_test.cpp
     core/prefix_test.cpp
+    core/voter_payload_test.cpp
     core/receipts_test.cpp
     core/relay_test.cpp
     core/release_test.cpp

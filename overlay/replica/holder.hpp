@@ -134,6 +134,7 @@ class Holder {
   [[nodiscard]] LogSlot log() const { return log_; }
   [[nodiscard]] Seq stored_upto(StreamTag tag) const;
   [[nodiscard]] std::uint64_t owed() const { return owed_.size(); }
+  [[nodiscard]] bool owes(StreamTag tag) const { return std::ranges::count(owed_, tag, &Owed::stream) > 0; }
   // Some of it may still come: another replica was asked a few times only.
   [[nodiscard]] bool fetches() const {
     return std::ranges::any_of(owed_, [](const Owed& owed) { return owed.tries < 2; });

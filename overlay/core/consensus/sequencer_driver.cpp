@@ -108,8 +108,9 @@ void SequencerDriver::fetch_payload(Time now, TopicState& topic, const StreamKey
   const auto index = topic.streams.find(tag);
   if (!index || !topic.streams[*index].accounted(upto)) return;
   const Seq needed = next(holder.stored_upto(tag));
-  if (!kept || (holder.owed() == 0 && holder.lacks(tag, {needed, needed})))
-    holder.passed(now, tag, stream, upto);
+  // The later entries of the log lack their payloads too, and each request takes a second.
+  if (!kept || (!holder.owes(tag) && holder.lacks(tag, {needed, needed})))
+    holder.passed(now, tag, stream, std::max(upto, topic.streams[*index].frontier()));
 }
 
 void SequencerDriver::flush_voter(Time now, TopicState& topic) {
