@@ -298,10 +298,14 @@ void PastReader::take_starts(Time now, std::span<const StreamSpan> spans, bool f
   }
 }
 
-// Waits for a quorum's answers, unless the missing replicas are unreachable or silent.
+// Waits for a quorum's answers, unless the missing replicas are unreachable or silent. A start at a number
+// that no answer reaches also waits for unreachable replicas, because an earlier start would repeat events.
 void PastReader::merge_starts(Time now, Effects& fx) {
   if (gathered_.empty() || answers() == 0) return;
-  if (answers() < std::min(quorum(), reachable()) && now - began_ < context_.config.unsure_after) return;
+  const bool is_short = start_.kind == PastKind::number && gathered_.ends_below(Seq{start_.value});
+  if (answers() < (is_short ? quorum() : std::min(quorum(), reachable())) &&
+      now - began_ < context_.config.unsure_after)
+    return;
   const auto [furthest, spans] = gathered_.merge(start_.kind, {context_.self.id, context_.self.incarnation});
   gathered_.clear();
   merged_ = true;

@@ -23,6 +23,11 @@ void StartAnswers::add(const PeerId& replica, std::span<const StreamSpan> spans,
   }
 }
 
+bool StartAnswers::ends_below(Seq number) const {
+  return std::ranges::any_of(merge(PastKind::number, {}).spans,
+                             [&](const StreamSpan& span) { return next(span.upto) < number; });
+}
+
 StartAnswers::Merged StartAnswers::merge(PastKind kind, const StreamKey& own) const {
   const Answer& furthest = *std::ranges::max_element(answers_, {}, [](const Answer& answer) {
     return std::pair{answer.is_complete, answer.events()};
@@ -32,7 +37,9 @@ StartAnswers::Merged StartAnswers::merge(PastKind kind, const StreamKey& own) co
   std::map<StreamKey, StreamSpan> spans = furthest.spans;
   for (const Answer& answer : answers_)
     for (const auto& [key, named] : answer.spans) {
-      StreamSpan& span = spans.try_emplace(key, named).first->second;
+      const auto [at, is_new] = spans.try_emplace(key, named);
+      StreamSpan& span = at->second;
+      if (is_new && kind == PastKind::last) span.from = Seq{};  // the values do not cover this stream
       if (kind == PastKind::now && key == own)
         span.from = std::min(span.from, named.from);  // the application may have published meanwhile
       else if (is_per_stream && span.from == span.upto)

@@ -141,6 +141,20 @@ TEST_F(Reading, AReplicaThatLagsDoesNotMoveTheStartNumber) {
   EXPECT_EQ(out(), "live");
 }
 
+TEST_F(Reading, AStartNumberThatALoneReplicaLacksWaitsForTheOthers) {
+  set = wire::ReplicaSet{std::array{peer(1), peer(3), peer(4)}};
+  begin({PastKind::number, 5, {}});
+  tell({span(9, 4, 6)});
+  EXPECT_EQ(reader->starts().size(), 1U);
+
+  begin({PastKind::number, 5, {}});
+  tell({span(9, 2, 2)});
+  EXPECT_TRUE(reader->starts().empty());
+  now += config.unsure_after;
+  turn();
+  EXPECT_EQ(reader->starts().size(), 1U);
+}
+
 TEST_F(Reading, AReplicaThatLagsMovesNoOtherStart) {
   set = wire::ReplicaSet{std::array{peer(1), peer(2), peer(3)}};
   for (const auto& [kind, lagging, furthest] :
@@ -170,6 +184,16 @@ TEST_F(Reading, TheLastValuesComeFromTheReplicaWithTheMostEvents) {
     ASSERT_EQ(fx.sends().size(), 1U);
     EXPECT_EQ(fx.sends().front().link, from(furthest).id);
   }
+}
+
+TEST_F(Reading, AStreamThatTheLastValuesDoNotCoverIsReadWhole) {
+  set = wire::ReplicaSet{std::array{peer(1), peer(2), peer(3)}};
+  begin({PastKind::last, 0, {}});
+  tell({span(9, 20, 20)});
+  tell({span(8, 1, 1), span(9, 4, 4)}, 0, 2);
+
+  EXPECT_EQ(reader->starts(), std::vector{span(9, 0, 20)});
+  EXPECT_EQ(reader->behind(), 1U);
 }
 
 TEST_F(Reading, ALateAnswerDoesNotSkipWhatTheReadersPeerHasPublishedMeanwhile) {

@@ -87,7 +87,7 @@ class TopicOpener {
     bool looked_up = false;               // the neighbours were asked about the name
     bool declares = false;                // the request creates the topic, so it waits for the replicas
     bool from_first_event = false;  // the feed waited in an implicit topic when its carrier was declared
-    bool creates_no_topic = false;  // the feed reads history, and its topic was removed
+    bool creates_no_topic = false;  // the feed reads history, and its topic was removed or refused
   };
 
   // The advance functions return true when the entry is finished.
