@@ -113,7 +113,7 @@ class AbsentReaders(LabTest):
         a.run("pub", "t", "small", "-k", "first").ok()
         self.assertEqual(b.run("sub", "t", "--from", "last", "--exit-at-end").ok().text, "small\n")
         for key in range(10):
-            a.run("pub", "t", "-", "-k", str(key), stdin=bytes(1_000_000)).ok()
+            a.run("pub", "t", "-", "-k", str(key), "-W", "60s", stdin=b"x" * 1_000_000).ok()
         late = b.sub("t", "--from", "last")
         late.need(lambda: unknown_gaps(late), "a gap")
 

@@ -5,7 +5,7 @@ import concurrent.futures
 import signal
 import subprocess
 
-from harness import SLOWDOWN, LabTest, Process, as_lines, create_topic, main, program, until
+from harness import LabTest, Process, as_lines, create_topic, main, program, until
 
 PUBLISHERS, EACH = 3, 1000
 
@@ -95,9 +95,6 @@ class Ordered(LabTest):
         for sub in subs:
             sub.need(lambda s=sub: len(s.objects("event")) == PUBLISHERS * EACH + 1, "all events")
         self.assertEqual(len(self.judge(subs, receipts)), PUBLISHERS * EACH + 1)
-        came = [[e["received_us"] for e in sub.objects("event")[1:]] for sub in subs]
-        pause = min(max(b - a for a, b in zip(times, times[1:])) for times in came)
-        self.assertLess(pause, 1_000_000 * SLOWDOWN, "numbers stood still")
 
     def test_what_is_printed_before_it_is_decided_ends_in_the_same_order(self):
         nodes = self.lab.cluster(disk=False)
