@@ -192,6 +192,10 @@ class Multicast {
   // The caller passes these on to the delivery queue.
   [[nodiscard]] std::span<const Voucher::Moved> moved() const { return sparse_.moved(); }
   [[nodiscard]] std::vector<FilteredRun> take_filtered() { return voucher_.take_filtered(); }
+  // True: the lost range gets no exact gap, because it seems older than the subscription.
+  [[nodiscard]] bool precedes_subscription(Time now, const Voucher::Moved& lost, Effects& fx) {
+    return start_positions_.classify(now, lost, fx);
+  }
   void clear_moved() { sparse_.clear_moved(); }
   [[nodiscard]] Time orphans_revealed_at() const { return sparse_.orphans_revealed_at(); }
 

@@ -21,14 +21,23 @@ bool CausalOrder::on_batch(Time now, const Arrival& arrival, std::span<const Seq
 void CausalOrder::on_gap(StreamIndex stream, const StreamKey& key, SeqRange range, GapReason reason,
                          Effects& fx) {
   meet(stream, fx);
-  if (reliable_ && reason != GapReason::not_for_you && !BOATO_MUTANT(455)) {
-    losses_.push_back({stream, key, range, reason, streams_->last_change(stream) + config_.cause_wait});
-    settle(fx);
-    if (!losses_.empty()) deadline_ = std::min(deadline_, losses_.back().held_until);
-    return;
-  }
+  if (reliable_ && reason != GapReason::not_for_you && !BOATO_MUTANT(455))
+    return add_loss(stream, key, range, reason, fx);
   fifo_.on_gap(stream, key, range, reason, fx);
   if (!BOATO_MUTANT(455)) moved(stream, fx);  // 455: who waits for a lost event waits on
+}
+
+void CausalOrder::add_loss(StreamIndex stream, const StreamKey& key, SeqRange range,
+                           std::optional<GapReason> reason, Effects& fx) {
+  losses_.push_back({stream, key, range, reason, streams_->last_change(stream) + config_.cause_wait});
+  settle(fx);
+  if (!losses_.empty() && !losses_.back().is_overdue)
+    deadline_ = std::min(deadline_, losses_.back().held_until);
+}
+
+void CausalOrder::owe(StreamIndex stream, Seq upto, Effects& fx) {
+  meet(stream, fx);
+  if (fifo_.next_of(stream) <= upto) owed_.push_back({stream, upto});
 }
 
 void CausalOrder::on_filtered(Time now, StreamIndex stream, Seq event, Bytes causes, Effects& fx) {
@@ -40,6 +49,12 @@ void CausalOrder::on_filtered(Time now, StreamIndex stream, Seq event, Bytes cau
 // one, so batches are released in the order of the skipped events that they wait for.
 void CausalOrder::start_at(StreamIndex stream, Seq frontier, Effects& fx) {
   meet(stream, fx);
+  // An owed event may be a cause of a skipped one, so the skipped events are passed like lost ones.
+  if (!owed_.empty() && frontier >= fifo_.next_of(stream)) {
+    fifo_.discard(stream, frontier);
+    retire(stream, next(frontier), fx);
+    return add_loss(stream, {}, {fifo_.next_of(stream), frontier}, std::nullopt, fx);
+  }
   const StreamTag tag = way_of(stream).tag;
   const auto is_skipped = [&](const wire::Cause& cause) {
     return cause.stream == tag && cause.seq <= frontier;
@@ -70,6 +85,7 @@ void CausalOrder::on_refill(const Arrival& arrival, SeqRange range, Effects& fx)
 void CausalOrder::forget(StreamIndex stream) {
   fifo_.forget(stream);
   std::erase_if(losses_, [&](const Loss& loss) { return loss.stream == stream; });
+  std::erase_if(owed_, [&](const Owed& owed) { return owed.stream == stream; });
   Way& way = way_of(stream);
   for (WaitId id : way.batches) {
     unlist(id);
@@ -204,11 +220,11 @@ void CausalOrder::end(WaitId id, Effects& fx) {
   moved_.push_back(stream);
 }
 
-// Batches of the stream whose turn is over.
-void CausalOrder::retire(StreamIndex stream, Effects& fx) {
+// Ends the waits of the stream's batches that begin below a number.
+void CausalOrder::retire(StreamIndex stream, Seq below, Effects& fx) {
   for (;;) {
     const std::vector<WaitId>& batches = way_of(stream).batches;
-    if (batches.empty() || waits_[batches.front()].first >= fifo_.next_of(stream)) return;
+    if (batches.empty() || waits_[batches.front()].first >= std::max(below, fifo_.next_of(stream))) return;
     const WaitId id = batches.front();
     unlist(id);
     std::erase(again_, id);
@@ -234,12 +250,16 @@ std::optional<StreamIndex> CausalOrder::blocker_of(StreamIndex stream) const {
 // The causes of lost events are unknown, so any held event may be one of them. Only a loss that precedes the
 // oldest held event is safe to pass.
 std::vector<CausalOrder::Loss>::iterator CausalOrder::next_loss() {
-  const auto first = std::ranges::find_if(losses_, [&](const Loss& loss) { return is_reached(loss); });
-  const auto oldest = first == losses_.end() ? std::nullopt : fifo_.oldest_held();
-  if (!oldest) return first;
-  const auto blocker = blocker_of(*oldest);
+  std::erase_if(owed_, [&](const Owed& owed) { return fifo_.next_of(owed.stream) > owed.upto; });
+  if (std::ranges::none_of(losses_, [&](const Loss& loss) { return is_reached(loss); })) return losses_.end();
+  const bool lacks_owed = std::ranges::any_of(
+      owed_, [&](const Owed& owed) { return (*streams_)[owed.stream].frontier() < owed.upto; });
+  const auto oldest = fifo_.oldest_held();
+  const auto blocker = oldest ? blocker_of(*oldest) : std::nullopt;
   return std::ranges::find_if(losses_, [&](const Loss& loss) {
-    return is_reached(loss) && (loss.stream == blocker || loss.held_until == never);
+    if (!is_reached(loss)) return false;
+    if (loss.is_overdue || (!loss.reason && owed_.empty())) return true;
+    return (loss.reason || !lacks_owed) && (!oldest || loss.stream == blocker);
   });
 }
 
@@ -256,7 +276,10 @@ bool CausalOrder::pass_loss(Effects& fx) {
     losses_.erase(loss);
   else
     loss->range.first = next(step.range.last);
-  fifo_.on_gap(step.stream, step.key, step.range, step.reason, fx);
+  if (step.reason)
+    fifo_.on_gap(step.stream, step.key, step.range, *step.reason, fx);
+  else
+    fifo_.start_at(step.stream, step.range.last, fx);
   moved_.push_back(step.stream);
   return true;
 }
@@ -284,8 +307,7 @@ void CausalOrder::settle(Effects& fx) {
 void CausalOrder::on_deadline(Time now, Effects& fx) {
   fifo_.on_deadline(now, fx, [&](StreamIndex stream) { moved(stream, fx); });
   if (now < deadline_) return;
-  for (Loss& loss : losses_)
-    if (loss.held_until <= now) loss.held_until = never;
+  for (Loss& loss : losses_) loss.is_overdue = loss.held_until <= now;
   settle(fx);
   const Duration patience = reliable_ ? config_.cause_wait : config_.gap_wait;
   for (WaitId id = 0; id < waits_.size(); ++id) {
@@ -302,7 +324,8 @@ void CausalOrder::on_deadline(Time now, Effects& fx) {
     settle(fx);
   }
   deadline_ = never;
-  for (const Loss& loss : losses_) deadline_ = std::min(deadline_, loss.held_until);
+  for (const Loss& loss : losses_)
+    if (!loss.is_overdue) deadline_ = std::min(deadline_, loss.held_until);
   for (const Wait& wait : waits_) {
     if (wait.causes.empty()) continue;
     const Time due = wait.since + patience;

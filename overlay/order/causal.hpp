@@ -38,11 +38,15 @@ class CausalOrder {
   template <class F>
   void each_awaited(F&& f) const {
     if (!fifo_.holds_events()) return;
+    for (const Owed& owed : owed_) f(ways_[owed.stream.raw()].tag, owed.upto);
     for (const Way& way : ways_)
       if (!way.batches.empty())
         for (const wire::Cause& cause : waits_[way.batches.front()].causes) f(cause.stream, cause.seq);
   }
   void start_at(StreamIndex stream, Seq frontier, Effects& fx);
+  // The stream began before the start positions came, so its events up to its position are not skipped. Call
+  // it before start_at() for the other streams.
+  void owe(StreamIndex stream, Seq upto, Effects& fx);
   void forget(StreamIndex stream);
   // These had their turn while the topic was open here before.
   void had(std::span<const wire::Cause> causes);
@@ -81,8 +85,13 @@ class CausalOrder {
     StreamIndex stream;
     StreamKey key;
     SeqRange range;
-    GapReason reason;
-    Time held_until{};  // never: it is overdue, and waits for no other stream
+    std::optional<GapReason> reason;  // none: a start position skips the events without a gap
+    Time held_until{};
+    bool is_overdue = false;  // it waits for no other stream
+  };
+  struct Owed {
+    StreamIndex stream;
+    Seq upto;
   };
   static constexpr std::size_t over_max = 256;
 
@@ -93,7 +102,10 @@ class CausalOrder {
   [[nodiscard]] std::vector<WaitId>& list_of(const wire::Cause& cause);
   void unlist(WaitId id);
   bool look_for_cause(WaitId id);
-  void retire(StreamIndex stream, Effects& fx);
+  void retire(StreamIndex stream, Seq below, Effects& fx);
+  void retire(StreamIndex stream, Effects& fx) { retire(stream, fifo_.next_of(stream), fx); }
+  void add_loss(StreamIndex stream, const StreamKey& key, SeqRange range, std::optional<GapReason> reason,
+                Effects& fx);
   void end(WaitId id, Effects& fx);
   void moved(StreamIndex stream, Effects& fx);
   [[nodiscard]] bool is_reached(const Loss& loss) const {
@@ -121,6 +133,7 @@ class CausalOrder {
   std::vector<StreamIndex> moved_;  // whoever waits for them has to be looked at
   std::vector<Over> over_;          // of streams that are not here (any more)
   std::vector<Loss> losses_;        // that their streams have not passed yet
+  std::vector<Owed> owed_;          // until the stream has passed its position
   Time deadline_ = never;
 };
 

@@ -87,6 +87,8 @@ bool FifoOrder::on_batch(Time now, const Arrival& arrival, std::span<const SeqRa
       if (!q.held.empty() || q.spilled.raw() > 0) drain(q, arrival.stream, fx);
     } else {
       q.key = key;
+      if (wire::EventView first; wire::EventCursor{arrival.batch->events}.next(first))
+        item.published_us = first.time_us;
       all = hold(q, arrival.stream, item, fx) && all;
     }
   }
@@ -207,6 +209,12 @@ void FifoOrder::start_at(StreamIndex stream, Seq frontier, Effects& fx) {
   drain(q, stream, fx);
 }
 
+void FifoOrder::discard(StreamIndex stream, Seq upto) {
+  Queue& q = queue_of(stream);
+  while (!q.held.empty() && q.held.front().range.last <= upto) static_cast<void>(pop_front(q));
+  settle(q, stream);
+}
+
 void FifoOrder::advance(StreamIndex stream, const StreamKey& key, Seq upto, Effects& fx) {
   Queue& q = queue_of(stream);
   if (upto < q.next || q.spilled.raw() > 0) return;
@@ -305,13 +313,9 @@ std::optional<StreamIndex> FifoOrder::oldest_held() const {
     const Ring<Held>& held = queues_[stream.raw()].held;
     std::size_t i = 0;
     while (i < held.size() && held[i].bytes.empty()) ++i;
-    if (i == held.size()) continue;
-    const auto batch = wire::parse_batch(held[i].bytes.bytes(), wire::payload_bytes_limit);
-    wire::EventView event;
-    if (!batch || !wire::EventCursor{batch->events}.next(event) || (oldest && oldest_us <= event.time_us))
-      continue;
+    if (i == held.size() || (oldest && oldest_us <= held[i].published_us)) continue;
     oldest = stream;
-    oldest_us = event.time_us;
+    oldest_us = held[i].published_us;
   }
   return oldest;
 }

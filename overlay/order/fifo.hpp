@@ -62,6 +62,8 @@ class FifoOrder {
   bool on_batch(Time now, const Arrival& arrival, std::span<const SeqRange> fresh, Effects& fx);
   void on_gap(StreamIndex stream, const StreamKey& key, SeqRange range, GapReason reason, Effects& fx);
   void start_at(StreamIndex stream, Seq frontier, Effects& fx);
+  // Drops the held events up to here. start_at() must follow.
+  void discard(StreamIndex stream, Seq upto);
   // What is not held up to here does not come, and was not for us; it is stated as that. No effect while
   // something spilled is to be fetched first.
   void advance(StreamIndex stream, const StreamKey& key, Seq upto, Effects& fx);
@@ -130,6 +132,7 @@ class FifoOrder {
     Time at{};
     GapReason reason{};
     std::uint8_t hops = 0;
+    std::uint64_t published_us = 0;  // of the batch's first event, by its publisher's clock
   };
   struct Queue {
     Seq next{1};  // the number it waits for

@@ -36,6 +36,10 @@ class Outlets {
   void on_batch(Time now, const Arrival& arrival, std::span<const SeqRange> fresh, Effects& fx);
   void on_gap(StreamIndex stream, const StreamKey& key, SeqRange range, GapReason reason, Effects& fx);
   void start_at(StreamIndex stream, Seq frontier, Effects& fx);
+  // See CausalOrder::owe().
+  void owe(StreamIndex stream, Seq upto, Effects& fx) {
+    if (CausalOrder* causal = queue_.causal()) causal->owe(stream, upto, fx);
+  }
   void advance(StreamIndex stream, const StreamKey& key, Seq frontier, Effects& fx);
   // In an ordered topic this takes the place of advance(). `causes` are those of the first event.
   void on_filtered(Time now, StreamIndex stream, SeqRange events, Bytes causes, Effects& fx);

@@ -205,7 +205,9 @@ class Lab {
     }
   }
 
-  bool dials_refused = false;  // by the hosts of dead peers; else those hosts are silent
+  Duration delay =
+      std::chrono::milliseconds{1};  // of each frame; it must not fall while frames are in flight
+  bool dials_refused = false;        // by the hosts of dead peers; else those hosts are silent
   std::function<bool(std::size_t from, std::size_t to)> can_dial;  // none: every peer can dial every other
   // Asked for each frame; true drops it.
   std::function<bool(const Packet&, wire::Kind)> drop;
@@ -246,12 +248,8 @@ class Lab {
     void on_send(LinkId link, Flow flow, Bytes envelope, EventRef body) {
       const auto other = lab.ends_.find({self, link});
       if (other == lab.ends_.end()) return;
-      Packet packet{lab.now_ + std::chrono::milliseconds{1},
-                    self,
-                    other->second.first,
-                    other->second.second,
-                    flow,
-                    {envelope.begin(), envelope.end()},
+      Packet packet{lab.now_ + lab.delay, self, other->second.first,
+                    other->second.second, flow, {envelope.begin(), envelope.end()},
                     std::move(body)};
       const wire::Kind kind = kind_of(packet.envelope);
       ++lab.sent[kind];

@@ -82,6 +82,24 @@ TEST(Starting, WhoHasJustComeTellsNobodyWhereToBegin) {
   }
 }
 
+TEST(Starting, ASubscriptionStartsOverASlowLink) {
+  Lab lab{3};
+  const TopicTag tag = lab.all_subscribe(0);
+  lab.add();
+  lab.pass(seconds{2});
+  lab.open(3, Use::publish);
+  ASSERT_TRUE(lab.gather(tag));
+  lab.delay = milliseconds{750};
+  lab.pass(seconds{120});  // the links measure the new round-trip time
+  lab.sent.clear();
+
+  lab.open(3, Use::subscribe);
+  lab.pass(seconds{15});
+
+  EXPECT_TRUE(lab.at(3).core->topic_ready(tag));
+  EXPECT_EQ(lab.sent[wire::Kind::start_ask], 1U);
+}
+
 // Nobody ever says where to begin: then the times of events do.
 TEST(Starting, WhatWasPublishedBeforeWeCameIsNoLoss) {
   Lab lab{3};

@@ -240,6 +240,33 @@ TEST(Causal, AStartPositionReleasesBatchesInTheOrderOfTheirSkippedCauses) {
   }
 }
 
+// The order of publication is a1, b1, c1, d1. The start skips a1 and c1, so nothing shows that d1 follows b1.
+TEST(Causal, AnEarlyEventIsNotOvertakenThroughASkippedOne) {
+  CausalLab lab;
+  lab.arrive("b1", {"a1"});
+  lab.arrive("d1", {"c1"});
+
+  lab.outlets.owe(lab.index('b'), Seq{1}, lab.fx);
+  lab.outlets.start_at(lab.index('c'), Seq{1}, lab.fx);
+  lab.outlets.start_at(lab.index('a'), Seq{1}, lab.fx);
+
+  EXPECT_THAT(lab.take(), ElementsAre("b1", "d1"));
+}
+
+TEST(Causal, AStartPositionWaitsForTheRestOfAStreamThatHasBegun) {
+  CausalLab lab;
+  lab.arrive("a1");
+  lab.arrive("c2");  // it is skipped
+  lab.outlets.owe(lab.index('a'), Seq{2}, lab.fx);
+  lab.outlets.start_at(lab.index('c'), Seq{2}, lab.fx);
+
+  lab.arrive("c3");  // c1 may come after a2
+  EXPECT_THAT(lab.take(), ElementsAre("a1"));
+  lab.arrive("a2");
+
+  EXPECT_THAT(lab.take(), ElementsAre("a2", "c3"));
+}
+
 TEST(Causal, ATombstoneSatisfiesCausesUpToItsFrontier) {
   CausalLab lab;
   const StreamKey retired{CausalLab::who('a').id, Incarnation{1}};

@@ -260,6 +260,9 @@ TEST(SiteWorlds, RecoverFromFailedPublishersAndVoters) {
       {10311, {&SwarmOptions::causal}},  // newcomers see causes in the streams of dead publishers
       {10345, {&SwarmOptions::causal}},
       {10533, {&SwarmOptions::disks}},  // a cause waits behind a hole; a replica gives up many holes
+      {13708,
+       {&SwarmOptions::disks, &SwarmOptions::causal}},  // a newcomer learns of an old hole in a sparse stream
+      {14425, {&SwarmOptions::disks, &SwarmOptions::causal}},
       {7700,
        {&SwarmOptions::disks, &SwarmOptions::causal}}};  // start positions pass an event that is held back
   for (const auto& [seed, kinds] : worlds) {
@@ -269,6 +272,17 @@ TEST(SiteWorlds, RecoverFromFailedPublishersAndVoters) {
     const Report report = play(swarm_scenario(seed, options), seed);
     EXPECT_TRUE(report.good()) << seed << to_text(report);
   }
+}
+
+// A round trip takes longer than a second, so events arrive long before the start positions.
+TEST(CausalWorlds, ASlowStartKeepsTheOrder) {
+  constexpr std::uint64_t seed = 14608;
+  SwarmOptions options;
+  options.disks = options.causal = true;
+
+  const Report report = play(swarm_scenario(seed, options), seed);
+
+  EXPECT_TRUE(report.good()) << to_text(report);
 }
 
 class NatSwarmOf : public ::testing::TestWithParam<std::uint64_t> {};

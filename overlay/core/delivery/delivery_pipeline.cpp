@@ -238,9 +238,13 @@ void DeliveryPipeline::apply_skips(Time now, TopicState& topic) {
   resume_revived(topic);
   const auto skips = topic.wants_events() ? topic.multicast.moved() : std::span<const Voucher::Moved>{};
   // All gaps are reported before any event behind them is delivered.
-  for (const Voucher::Moved& skip : skips)
-    if (skip.lost.last != Seq{})
+  for (const Voucher::Moved& skip : skips) {
+    if (skip.lost.last == Seq{}) continue;
+    if (topic.multicast.precedes_subscription(now, skip, peer_.fx))
+      topic.delivery.start_at(skip.stream, skip.lost.last, peer_.fx);
+    else
       report_gap(topic, skip.stream, topic.streams[skip.stream].key(), skip.lost, skip.expired);
+  }
   const bool is_ordered = topic.ordering || topic.contract().order == Order::causal;
   const bool has_moved = !skips.empty();
   if (topic.uses.delivers() && !is_ordered)

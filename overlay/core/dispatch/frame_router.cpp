@@ -165,9 +165,10 @@ void FrameRouter::to_multicast(Incoming& f) {
     return;
   }
   if constexpr (std::is_same_v<M, wire::StartTell>) {
-    topic->multicast.on(f.now, f.from, m, peer_.fx, [&](StreamIndex stream, Seq frontier) {
-      const bool own = topic->streams[stream].tag() == topic->multicast.own_tag();
-      if (!own || !topic->replays()) topic->delivery.start_at(stream, frontier, peer_.fx);
+    topic->multicast.on(f.now, f.from, m, peer_.fx, [&](const StartPositions::Start& start) {
+      if (start.is_owed) return topic->delivery.owe(start.stream, start.upto, peer_.fx);
+      const bool own = topic->streams[start.stream].tag() == topic->multicast.own_tag();
+      if (!own || !topic->replays()) topic->delivery.start_at(start.stream, start.upto, peer_.fx);
     });
     delivery_.apply_skips(f.now, *topic);
     delivery_.notify_ready(f.now, topic->application_topic());

@@ -216,8 +216,9 @@ void BatchIntake::track_holes(Time now, LinkId from, bool listed) {
     if (listed) voucher_.on_again(index, current_.batch.first);
     voucher_.hear(now, index, last);
     voucher_.on_lacked(now, index);
-    if (stream.frontier() < last) voucher_.on_hole(now, index);
-    return;
+    if (stream.frontier() >= last) return;
+    voucher_.on_hole(now, index);
+    return positions_.on_hole(now, index);
   }
   // A replica pulls a sparse stream, and uses the Voucher only to spread how far the stream reaches.
   if (stream.sparse()) voucher_.hear(now, index, last);

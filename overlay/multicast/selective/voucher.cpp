@@ -338,8 +338,8 @@ void Voucher::lose(Time now, const Watch& w, Seq upto, std::vector<Moved>& moved
   while (s.frontier() < upto) {
     const Seq last = s.complete() ? upto : Seq{s.above().ranges().front().first.raw() - 1};
     const SeqRange hole{next(s.frontier()), std::min(upto, last)};
+    moved.push_back({w.stream, hole, expired, !s.begun()});
     context_.streams.skip(now, w.stream, hole.last);
-    moved.push_back({w.stream, hole, expired});
   }
 }
 
@@ -364,10 +364,11 @@ bool Voucher::give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Mo
   return true;
 }
 
-// Replicas in memory may also have lost the events above all that has arrived here.
+// Replicas in memory may also have lost the last events of a publisher that is gone. NEWS is not signed, so
+// its numbers do not count while the publisher is a member.
 Seq Voucher::missing_upto(const Watch& w) const {
   return std::max({context_.streams[w.stream].highest(), w.refused, w.urgent ? w.hurried : Seq{},
-                   context_.on_disk ? Seq{} : w.exists});
+                   context_.on_disk || w.orphan_since == never ? Seq{} : w.exists});
 }
 
 void Voucher::begin_asking(Time now, Watch& w) const {

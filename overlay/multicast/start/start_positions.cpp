@@ -27,11 +27,14 @@ std::optional<StartPositions::Start> StartPositions::apply(Time now, LinkId from
     return Start{*own, context_.streams[*own].frontier()};
   }
   const Seq upto = adjust_to_received(entry.tag, entry.upto);
+  const bool is_owed = context_.causal && context_.reliable && upto < entry.upto;
   const auto stream = context_.streams.start_at(now, entry.tag, upto);
   if (!stream) return std::nullopt;
   voucher_.on_start(*stream, upto);
   if (!entry.runs.empty() && !receives_subset(context_, *stream))
     puller_.wanted(now, *stream, entry.runs.span().back().last, from);
+  if (is_owed && !receives_subset(context_, *stream)) puller_.wanted(now, *stream, entry.upto, from);
+  if (is_owed) return Start{*stream, entry.upto, true};
   // The frontier may be above `upto`, because it includes early batches that still wait for delivery.
   return Start{*stream, upto};
 }
@@ -64,7 +67,7 @@ void StartPositions::on_hole(Time now, StreamIndex stream) {
       old > Seq{} && old_holes_.size() < evicted_streams_max)
     old_holes_.insert_or_assign(context_.streams[stream].tag(), old);
   const Seq upto = before_subscription(now, stream, start_clock_margin);
-  if (upto == Seq{}) return;
+  if (upto == Seq{} || context_.streams[stream].sparse()) return;
   const CachedBatch* newest = context_.cache.find(context_.slot, stream, context_.streams[stream].highest());
   if (!newest) return;
   const CachedBatch* first = context_.cache.find(context_.slot, stream, next(upto));
@@ -99,10 +102,23 @@ void StartPositions::classify(Time now, Puller::Lost& lost, Effects& fx) {
                before_subscription(now, lost.stream, Duration{0}));
   if (context_.reliable && lost.why == Why::in_vain && old_upto >= lost.range.last) {
     lost.why = Why::before_us;
-    if (!was_evicted_before_start(lost) && std::exchange(unproven_reported_at_, now) != now)
-      report_unknown_loss(context_, participation_.receiving_since(), fx);
+    if (!was_evicted_before_start(lost)) report_unproven(now, fx);
   }
   if (lost.why == Why::before_us && !context_.streams[lost.stream].named()) last_unnamed_skip_ = now;
+}
+
+bool StartPositions::classify(Time now, const Voucher::Moved& lost, Effects& fx) {
+  const auto old_hole = old_holes_.extract(context_.streams[lost.stream].tag());
+  if (!old_hole || old_hole.mapped() < lost.lost.last || !lost.is_first || !context_.reliable ||
+      context_.decided)
+    return false;
+  report_unproven(now, fx);
+  return true;
+}
+
+void StartPositions::report_unproven(Time now, Effects& fx) {
+  if (std::exchange(unproven_reported_at_, now) != now)
+    report_unknown_loss(context_, participation_.receiving_since(), fx);
 }
 
 // A batch that arrived before the start positions came from a member that knew of the subscription. It must
@@ -126,7 +142,7 @@ Seq StartPositions::before_subscription(Time now, StreamIndex index, Duration cl
   const Stream& stream = context_.streams[index];
   // A replica needs old events too, but it cannot store a stream of which no member has a batch.
   if (!participation_.started() || participation_.wants_history() || (context_.kept && stream.named()) ||
-      stream.sparse() || BOATO_MUTANT(mutant::events_before_subscription_lost))
+      (stream.sparse() && !stream.named()) || BOATO_MUTANT(mutant::events_before_subscription_lost))
     return {};
   const Time subscribed = participation_.receiving_since();
   if (now - subscribed >= newcomer_period) return {};

@@ -20,6 +20,7 @@ class StartPositions {
   struct Start {
     StreamIndex stream;
     Seq upto;
+    bool is_owed = false;  // Nothing is skipped, because delivery began before the position came.
   };
 
   StartPositions(const MulticastContext& context, const Participation& participation, Puller& puller,
@@ -41,10 +42,13 @@ class StartPositions {
   // The Puller has given up a range. If the range seems older than the subscription, it gets no exact gap.
   // Unless its age is proven, the subscribers get a gap with a period.
   void classify(Time now, Puller::Lost& lost, Effects& fx);
+  // The same for a sparse stream. True: the range seems older than the subscription, and gets no exact gap.
+  [[nodiscard]] bool classify(Time now, const Voucher::Moved& lost, Effects& fx);
 
  private:
   [[nodiscard]] Seq adjust_to_received(StreamTag tag, Seq position) const;
   [[nodiscard]] Seq before_subscription(Time now, StreamIndex index, Duration clock_margin) const;
+  void report_unproven(Time now, Effects& fx);
   [[nodiscard]] bool was_evicted_before_start(const Puller::Lost& lost) const;
   [[nodiscard]] std::uint64_t published_us(const CachedBatch* cached) const;
 

@@ -40,6 +40,12 @@ void StartRequester::finish(Time now) {
   positions_.repair_early_holes(now);
 }
 
+// A late answer is ignored, so a timeout below the round-trip time would never let the subscription start.
+Duration StartRequester::answer_timeout(LinkId link) {
+  const LinkInfo* info = context_.links.find(link);
+  return rng_.jitter(std::max(start_answer_timeout, info ? 3 * info->rtt : Duration{0}));
+}
+
 // Only replicas know where the history begins, so a member that is no replica waits for a link to one.
 bool StartRequester::ask_replica(Time now, Effects& fx) {
   if (!participation_.wants_history() || !context_.replicas) return false;
@@ -47,7 +53,7 @@ bool StartRequester::ask_replica(Time now, Effects& fx) {
   if (!link && context_.replicas->has(context_.self.id)) return false;
   asked_ = link;
   if (link) send_request(*link, fx);
-  retry_at_ = now + rng_.jitter(link ? start_answer_timeout : start_replica_link_wait);
+  retry_at_ = now + (link ? answer_timeout(*link) : rng_.jitter(start_replica_link_wait));
   return true;
 }
 
@@ -58,7 +64,7 @@ bool StartRequester::ask_receiver(Time now, std::optional<LinkId> preferred, Eff
   asked_ = first_choice && !has_declined(first_choice->peer) ? preferred : pick_receiver();
   if (!asked_) return false;
   send_request(*asked_, fx);
-  retry_at_ = now + rng_.jitter(start_answer_timeout);
+  retry_at_ = now + answer_timeout(*asked_);
   return true;
 }
 

@@ -14,6 +14,7 @@
 #include "overlay/multicast/start/start_server.hpp"
 #include "overlay/multicast/tree/warm_links.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <vector>
 
@@ -37,13 +38,16 @@ class StartRequester {
   void cancel() { retry_at_ = never; }
   [[nodiscard]] bool awaits(LinkId link) const { return participation_.starting() && asked_ == link; }
 
-  // Calls start_at(StreamIndex, Seq) for each start position that is applied.
+  // Calls start_at(StartPositions::Start) for each start position that is applied, the owed ones first.
   template <class StartAt>
   void on(Time now, const LinkInfo& from, const wire::StartTell& tell, Effects& fx, StartAt&& start_at) {
     if (!accept(now, from, tell, fx)) return;
     HaveReader reader{tell.streams};
+    std::vector<StartPositions::Start> starts;
     for (HaveEntry entry; reader.next(entry);)
-      if (const auto start = positions_.apply(now, from.id, entry)) start_at(start->stream, start->upto);
+      if (const auto start = positions_.apply(now, from.id, entry)) starts.push_back(*start);
+    std::ranges::stable_partition(starts, &StartPositions::Start::is_owed);
+    for (const StartPositions::Start& start : starts) start_at(start);
     if (!tell.more) finish(now);
   }
   // The peer cannot supply start positions: it is new itself, receives no events, or is unreachable.
@@ -62,6 +66,7 @@ class StartRequester {
   [[nodiscard]] bool ask_publishers(Time now, Effects& fx);
   [[nodiscard]] bool wait_for_others(Time now);
 
+  [[nodiscard]] Duration answer_timeout(LinkId link);
   [[nodiscard]] std::optional<LinkId> pick_receiver();
   [[nodiscard]] bool has_declined(const PeerId& peer) const;
   void send_request(LinkId to, Effects& fx) const;

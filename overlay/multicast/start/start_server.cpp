@@ -100,6 +100,14 @@ void StartServer::send_own_stream(Time now, const LinkInfo& to, bool history, Ef
       const auto then = std::ranges::find(snapshot->positions, context_.own_tag, &Position::stream);
       position = then == snapshot->positions.end() ? Seq{} : then->upto;
     }
+    // The requester may get the causes of the events since this member began to receive, so it skips none of
+    // them.
+    if (context_.causal && participation_.receiving())
+      context_.cache.each_since(participation_.receiving_since(), context_.slot,
+                                [&](const CachedBatch& batch) {
+                                  if (batch.stream == *own)
+                                    position = std::min(position, seq_before(batch.first));
+                                });
     const SeqRange available{next(position), last};
     const SingleHaveEntry entry{context_.own_tag, position,
                                 history ? as_runs(available) : std::span<const SeqRange>{}};
