@@ -195,7 +195,7 @@ class Queues(Backups):
     def test_an_exported_queue_is_imported_once(self):
         a, x = self.overlay("a")[0], self.overlay("x")[0]
         a.run("queue", "create", "jobs", "--durable", "--lease", "1m").ok()
-        a.run("queue", "put", "jobs", "--lines", stdin=as_lines("x" * 1000 for _ in range(8000))).ok()
+        a.run("queue", "put", "jobs", "--lines", "-W", "60s", stdin=as_lines("x" * 1000 for _ in range(8000))).ok()
         a.run("queue", "put", "jobs", "kept", "-k", "k", "-a", "n=1").ok()
         a.run("queue", "put", "jobs", "--ttl", "1h", stdin=b"y" * (1 << 20)).ok()
         a.run("queue", "watch", "jobs", "--ack", "--at-once", "500", "-C", "8000").ok()
