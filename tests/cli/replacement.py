@@ -5,6 +5,7 @@
 BOATO_FULL=1 replaces all three hosts 30 times, and rebalances 300 topics.
 """
 import collections
+import contextlib
 import glob
 import os
 import shutil
@@ -85,8 +86,11 @@ class Replacement(FleetTest):
 
 class Rebalancing(FleetTest):
     def stored_bytes(self, node):
-        return sum(os.path.getsize(path) for path in glob.glob(self.lab.path(f"{node.name}/store/events.*"))
-                   if not path.endswith(".reserve"))
+        total = 0
+        for path in glob.glob(self.lab.path(f"{node.name}/store/events.*")):
+            with contextlib.suppress(FileNotFoundError):  # the node deletes the segments of its log
+                total += 0 if path.endswith(".reserve") else os.path.getsize(path)
+        return total
 
     def test_added_nodes_receive_their_share_and_the_old_disks_shrink(self):
         topics = [f"t{number}" for number in range(300 if FULL else 20)]
