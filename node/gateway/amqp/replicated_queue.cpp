@@ -29,6 +29,15 @@ auto reply_with_count(const Reply<std::uint64_t>& reply) {
   };
 }
 
+// A replica that stores a large body can be slow to answer. A missing quorum is another error.
+Async<Result<std::uint64_t>> count_waiting(AsyncPeer& peer, Queue queue) {
+  constexpr int tries_max = 6;
+  for (int tries = 1;; ++tries) {
+    auto waiting = co_await peer.poll(queue);
+    if (waiting || waiting.error().code != Errc::timeout || tries == tries_max) co_return waiting;
+  }
+}
+
 // Acknowledges as many messages as wait now, unless consumers take them first.
 Async<Result<std::uint64_t>> drain(AsyncPeer& peer, Queue queue) {
   struct Progress {
@@ -63,7 +72,7 @@ struct FirstMessage {
 Async<Result<FirstMessage>> take_first(AsyncPeer& peer, Queue queue) {
   FirstMessage first;
   for (;;) {
-    const auto waiting = co_await peer.poll(queue);
+    const auto waiting = co_await count_waiting(peer, queue);
     if (!waiting) co_return waiting.error();
     if (*waiting == 0) break;
     auto lease = co_await peer.get(queue, Duration{0});
