@@ -207,13 +207,13 @@ if(BOATO_BUILD_TESTS)
     core/lifecycle_test.cpp
     core/many_topics_test.cpp
     core/prefix_test.cpp
-    core/voter_payload_test.cpp
     core/receipts_test.cpp
     core/relay_test.cpp
     core/release_test.cpp
     core/request_test.cpp
     core/retirement_test.cpp
     core/topic_table_test.cpp
+    core/voter_payload_test.cpp
   )
 
   boato_test(host SHORT

@@ -302,11 +302,11 @@ void PastReader::take_starts(Time now, std::span<const StreamSpan> spans, bool f
 // that no answer reaches also waits for unreachable replicas, because an earlier start would repeat events.
 void PastReader::merge_starts(Time now, Effects& fx) {
   if (gathered_.empty() || answers() == 0) return;
-  const bool is_short = start_.kind == PastKind::number && gathered_.ends_below(Seq{start_.value});
-  if (answers() < (is_short ? quorum() : std::min(quorum(), reachable())) &&
-      now - began_ < context_.config.unsure_after)
-    return;
+  const bool may_wait = answers() < quorum() && now - began_ < context_.config.unsure_after;
+  if (may_wait && answers() < reachable()) return;
   const auto [furthest, spans] = gathered_.merge(start_.kind, {context_.self.id, context_.self.incarnation});
+  const auto ends_before_start = [&](const StreamSpan& span) { return next(span.upto) < Seq{start_.value}; };
+  if (may_wait && start_.kind == PastKind::number && std::ranges::any_of(spans, ends_before_start)) return;
   gathered_.clear();
   merged_ = true;
   furthest_ = furthest;

@@ -23,11 +23,6 @@ void StartAnswers::add(const PeerId& replica, std::span<const StreamSpan> spans,
   }
 }
 
-bool StartAnswers::ends_below(Seq number) const {
-  return std::ranges::any_of(merge(PastKind::number, {}).spans,
-                             [&](const StreamSpan& span) { return next(span.upto) < number; });
-}
-
 StartAnswers::Merged StartAnswers::merge(PastKind kind, const StreamKey& own) const {
   const Answer& furthest = *std::ranges::max_element(answers_, {}, [](const Answer& answer) {
     return std::pair{answer.is_complete, answer.events()};

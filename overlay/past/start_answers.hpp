@@ -27,8 +27,6 @@ class StartAnswers {
   [[nodiscard]] bool empty() const { return answers_.empty(); }
   // At least one answer must be complete. `own` is the stream that the reader's peer publishes.
   [[nodiscard]] Merged merge(PastKind kind, const StreamKey& own) const;
-  // Whether some stream ends before this number in all answers. At least one answer must be complete.
-  [[nodiscard]] bool ends_below(Seq number) const;
 
  private:
   struct Answer {
