@@ -138,7 +138,7 @@ target_sources(boato PRIVATE
   past/cursor_keeper.cpp
   past/memory_reads.cpp
   past/numbered_reader.cpp
-  past/inheritance.cpp
+  past/state_transfer.cpp
   past/reader.cpp
   past/spans.cpp
   past/start_answers.cpp

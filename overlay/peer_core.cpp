@@ -534,7 +534,7 @@ bool PeerCore::has_partial_readers(std::string_view carrier) const {
 }
 const CursorKeeper* PeerCore::cursors(TopicTag tag) const {
   const TopicState* topic = parts().topics.find(tag);
-  if (!topic || !topic->history_server || topic->history_server->inheritance || topic->replication->lost)
+  if (!topic || !topic->history_server || topic->history_server->transfer || topic->replication->lost)
     return nullptr;
   return &topic->history_server->cursors;
 }

@@ -66,7 +66,7 @@ if(BOATO_BUILD_TESTS)
   boato_test(past SHORT
     past/attachment_test.cpp
     past/cursor_test.cpp
-    past/inheritance_test.cpp
+    past/state_transfer_test.cpp
     past/numbered_reader_test.cpp
     past/reader_test.cpp
     past/spans_test.cpp

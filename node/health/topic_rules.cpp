@@ -146,6 +146,18 @@ void check_queue(const Overlay& overlay, const std::string& name, const QueueRow
   out.push_back(std::move(problem));
 }
 
+void check_member(const Overlay& overlay, const PeerId& id, const report::Topic& topic,
+                  std::vector<Problem>& out) {
+  if (topic.replica && topic.replica->has_surplus)
+    out.push_back({.kind = "copy_kept",
+                   .title = "Former replica still needed",
+                   .subjects = {topic_subject(overlay, topic.name)},
+                   .cause = overlay.name_of(id) + " has events that a present replica lacks.",
+                   .remedy = "Keep that node running until it has sent them.",
+                   .related = {node_subject(overlay, id)},
+                   .may_be_brief = true});
+}
+
 void add_incident(const Overlay& overlay, const report::Incident& incident, std::vector<Problem>& out) {
   Problem problem = fork_of(topic_subject(overlay, incident.topic));
   problem.cause = "Replicas gave the same numbers to different events. The majority's log has won.";
@@ -170,9 +182,11 @@ void find_topic_problems(const Overlay& overlay, std::vector<Problem>& out) {
     check_lag(overlay, topic_subject(overlay, name), topic, out);
   }
   for (const auto& [name, queue] : overlay.queues) check_queue(overlay, name, queue, out);
-  for (const auto& [id, peer] : overlay.peers)
-    if (peer.report)
-      for (const report::Incident& incident : peer.report->incidents) add_incident(overlay, incident, out);
+  for (const auto& [id, peer] : overlay.peers) {
+    if (!peer.report) continue;
+    for (const report::Incident& incident : peer.report->incidents) add_incident(overlay, incident, out);
+    for (const report::Topic& topic : peer.report->topics) check_member(overlay, id, topic, out);
+  }
 }
 
 }  // namespace boato::health

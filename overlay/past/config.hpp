@@ -27,11 +27,6 @@ struct PastConfig {
   std::size_t runs_asked = 1024;
   // The replica's side.
   std::size_t reads_max = 64;  // that wait for the store, of one topic
-  // Who has lost its disk waits so long for others that may have what it lost. By then they would be
-  // replaced.
-  Duration mourn_for = std::chrono::minutes{10};
-  // The same wait for a first replica whose store is older than the topic.
-  Duration newcomer_waits = std::chrono::seconds{3};
 
   // Cursors.
   Duration save_every = std::chrono::seconds{1};

@@ -4,9 +4,10 @@
 #pragma once
 
 #include "overlay/past/attachment.hpp"
+#include "overlay/past/coverage.hpp"
 #include "overlay/past/cursor_keeper.hpp"
-#include "overlay/past/inheritance.hpp"
 #include "overlay/past/reader.hpp"
+#include "overlay/past/state_transfer.hpp"
 #include "overlay/past/teller.hpp"
 #include "overlay/past/trimmer.hpp"
 
@@ -46,11 +47,12 @@ struct Reading {
 struct Telling {
   PastTeller teller;
   CursorKeeper cursors;
-  std::optional<Inheritance> inheritance{};  // it does not hold everything yet
-  Trimmer trimmer{};                         // idle unless the topic has checkpoints
+  std::optional<StateTransfer> transfer{};  // it does not hold everything yet
+  std::optional<Coverage> coverage{};       // This replica was replaced, and is about to delete its copy.
+  Trimmer trimmer{};                        // idle unless the topic has checkpoints
   [[nodiscard]] Time next_deadline() const {
     return std::min({teller.next_deadline(), cursors.next_deadline(), trimmer.next_deadline(),
-                     inheritance ? inheritance->next_deadline() : never});
+                     transfer ? transfer->next_deadline() : never});
   }
 };
 

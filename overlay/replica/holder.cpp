@@ -294,7 +294,7 @@ void Holder::rise(KeptStream& kept) {
 }
 
 void Holder::tell(Effects& fx) {
-  if (news_.empty()) return;
+  if (news_.empty() || (context_.lost && *context_.lost)) return;
   std::ranges::sort(news_, {}, [&](StreamTag tag) { return kept_.find(tag)->key; });
   std::array<std::byte, held_room> room;
   HaveWriter writer{room};

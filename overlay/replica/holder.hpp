@@ -40,10 +40,11 @@ class Holder {
     const std::uint64_t& configuration;  // of the set
     TopicTag tag;
     TopicId id;
-    SlabPool& slabs;        // for events that are cut out of batches
-    bool numbered = false;  // its events get numbers, some perhaps only a certain one
-    bool pinned = false;    // it is a topic with checkpoints, or the order channel of one
-    bool deferred = false;  // it is an order channel on disk; the voters' logs already have its numbers
+    SlabPool& slabs;             // for events that are cut out of batches
+    bool numbered = false;       // its events get numbers, some perhaps only a certain one
+    bool pinned = false;         // it is a topic with checkpoints, or the order channel of one
+    bool deferred = false;       // it is an order channel on disk; the voters' logs already have its numbers
+    const bool* lost = nullptr;  // While this is true, the replica acknowledges nothing.
   };
   // A stored event with keep_from.
   struct Checkpoint {

@@ -42,6 +42,7 @@ struct Replication {
   Time nominated_at = never;             // when this process was last asked to become a replica
   bool began_as_nominee = false;         // its store had nothing of the topic before
   std::set<PeerId> full;                 // replicas whose store has refused the last own events
+  bool has_surplus = false;              // This former replica has events that a present one lacks.
   bool told_minority = false;            // publishers were
 
   // Links or replicas are others than before: machines that rest look again.

@@ -9,7 +9,8 @@
 // one who proposes tells the voters until it has, and gathers their signed words. Rules: (1) a voter says
 // nothing that its disk has not; (2) it votes on the next change only when it holds what it owed to the last
 // one; (3) nobody is voted out whom the voter can reach, unless the set shrinks or the proposer leaves it.
-// Knows peers and ballots; does not know events, nor how a newcomer gets them (overlay/past/inheritance.hpp).
+// Knows peers and ballots; does not know events, nor how a newcomer gets them
+// (overlay/past/state_transfer.hpp).
 #pragma once
 
 #include "overlay/base/rng.hpp"

@@ -102,6 +102,7 @@ Election::Outcome Election::tally() const {
     has_quorum = has_quorum && valid >= set.seats.quorum();
   }
   if (has_quorum) return Outcome::won;
+  if (sets.empty() && !context_.may_create_log) return Outcome::open;
   if (sets.empty() && has_quorum_of_founders()) return Outcome::creates_log;
   const std::size_t voters = sets.empty() ? slots_.initial().size() : sets.back().seats.voters.size();
   if (sets.empty())

@@ -50,6 +50,9 @@ class OrderVoter {
   // Identifies the topic's creation record in this voter's messages (wire::WithGenesis).
   void set_genesis(const Digest& hash) { context_.genesis = get_be<std::uint32_t>(boato::view(hash).data()); }
   [[nodiscard]] std::uint32_t genesis() const { return context_.genesis; }
+  // A voter that may have lost a log neither creates a new one nor votes for that. Only a recovery does.
+  void set_may_create_log(bool may) { context_.may_create_log = may; }
+  [[nodiscard]] bool has_lost_log() const { return !context_.may_create_log && slots_.active().empty(); }
   // A majority of the first voters can create the log if they still have these incarnations.
   void set_founders(std::span<const Incarnation> founders) { election_.set_founders(founders); }
   // For a new voter whose earlier process has stored no record, and has therefore promised nothing.

@@ -53,6 +53,7 @@ void VoteGranter::on_promise_synced(Effects& fx) const {
 // In memory, the candidate's log must also reach the committed entries whose payload this voter lacks. After
 // restarts, this voter may be the only one that knows them.
 bool VoteGranter::is_recent_enough(const LogPosition& candidate) const {
+  if (candidate.lsn == 0 && !context_.may_create_log) return false;
   const LogPosition committed{log_.epoch_at(log_.committed()), log_.committed()};
   return candidate >= log_.position() && (context_.config.disk || candidate >= committed);
 }

@@ -29,7 +29,8 @@ struct VoterContext {
   const Self& self;
   const LinkTable& links;
   const TopicTag topic;
-  std::uint32_t genesis = 0;  // Identifies the topic's creation record (wire::WithGenesis).
+  std::uint32_t genesis = 0;   // Identifies the topic's creation record (wire::WithGenesis).
+  bool may_create_log = true;  // False: the topic may have had a log on disk, which this voter has lost.
 
   // `to` is one link or a span of links.
   template <class To, class Message>

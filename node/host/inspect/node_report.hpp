@@ -45,9 +45,10 @@ struct Replica {
   bool recovering = false, forked = false;
   std::optional<PeerId> leader{};
   std::vector<Cursor> cursors{};
+  bool has_surplus = false;  // It was replaced, and has events that a present replica lacks.
   static constexpr auto fields =
       Fields<&Replica::events, &Replica::behind, &Replica::voters, &Replica::recovering, &Replica::forked,
-             &Replica::leader, &Replica::cursors>{};
+             &Replica::leader, &Replica::cursors, &Replica::has_surplus>{};
 };
 
 struct Topic {

@@ -24,6 +24,7 @@ report::Replica report_replica(TopicView& view) {
     replica.forked = log.forked;
     replica.leader = log.holder;
   }
+  replica.has_surplus = view.has_surplus;
   std::ranges::sort(view.cursors, std::greater{}, &CursorView::behind);
   view.cursors.resize(std::min(view.cursors.size(), reported_cursors_max));
   for (CursorView& cursor : view.cursors)

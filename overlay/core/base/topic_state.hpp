@@ -78,6 +78,13 @@ class TopicState {
   [[nodiscard]] const Roster& members() const { return roster().roster(); }
 
   [[nodiscard]] bool replica() const { return replication && replication->holder; }
+  // This replica has lost its copy, or cannot reach the replicas that prove what it must hold.
+  [[nodiscard]] bool lacks_evidence() const {
+    return replication->lost ||
+           (history_server && history_server->transfer && !replication->is_whole() &&
+            history_server->transfer->lacks_witnesses()) ||
+           (voter() && voter()->has_lost_log());
+  }
   // Null unless this peer is a voter of the topic.
   [[nodiscard]] OrderVoter* voter() { return ordering ? ordering->voter() : nullptr; }
   [[nodiscard]] const OrderVoter* voter() const { return ordering ? ordering->voter() : nullptr; }

@@ -147,6 +147,8 @@ void Reconfigurator::apply_configuration(Time now, TopicState& topic, const Topi
   const bool named = r.set.has(peer_.self.id);
   r.number = record.configuration();
   r.nominated_at = never;
+  r.has_surplus = false;
+  if (topic.history_server) topic.history_server->coverage.reset();
   r.began_as_nominee = r.began_as_nominee && !named;
   r.settling.reseat(before, peer_.fx);
   if (!topic.is_channel()) peer_.fx.tell({TopicNotice::Kind::reconfigured, topic.tag, {}, r.set.size(), {}});
@@ -160,8 +162,11 @@ void Reconfigurator::apply_configuration(Time now, TopicState& topic, const Topi
   if (!topic.on_disk() && topic.history_server &&
       !named) {  // it starts a new transfer if it is nominated again
     r.lost = false;
-    topic.history_server->inheritance.reset();
+    topic.history_server->transfer.reset();
   }
+  // A recovery declares the survivor's copy to be all that is left.
+  if (topic.replica() && named && wire::is_recovery(r.number) && std::exchange(r.lost, false))
+    replicas_.resume_acknowledging(topic);
   if (topic.replica()) {
     replicas_.save_record(topic, &record);
     if (topic.transfers_state() && named)
@@ -218,7 +223,7 @@ void Reconfigurator::adopt_record(Time now, TopicState& topic, const TopicRecord
   r.founding = record.genesis_hash;
   r.began_as_nominee = false;
   r.lost = lost;
-  r.whole = (r.number == 1 && !lost) || !topic.transfers_state() ? r.number : 0;
+  r.whole = !topic.transfers_state() ? r.number : lost ? 0 : 1;
   if (r.succession) r.succession->on_change(now);
   r.wake(now);
   r.settling.restart();

@@ -78,6 +78,7 @@ void SequencerDriver::step(Time now, TopicState& topic) {
   }
   if (const TopicRecord* record = peer_.directory.find(topic.tag); record && o.voter()->has_lost_fork())
     channels_.abandon_fork(now, topic, *record);
+  OrderChannels::review_log_creation(topic);
   o.voter()->on_known_generation(topic.known_generation());
   flush_voter(now, topic);
   certify_configuration(now, topic);

@@ -203,7 +203,7 @@ void AbsenceWatch::watch_crowded_topics(Time now) {
     if (needs_absence_watch(*topic)) report(topic->tag, last_absence_);
     const Replication& r = *topic->replication;
     if (topic->replica() && topic->transfers_state() && r.set.has(peer_.self.id) &&
-        !topic->history_server->inheritance)
+        !topic->history_server->transfer)
       replicas_.start_state_transfer(now, topics_.edit(*topic), r.set, r.number);
   }
 }

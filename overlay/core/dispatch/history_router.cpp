@@ -4,6 +4,7 @@
 #include "overlay/core/access/access_checks.hpp"
 #include "overlay/core/access/read_guard.hpp"
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/past/spans.hpp"
 
 namespace boato {
 
@@ -87,8 +88,8 @@ void HistoryRouter::route_answer(Time now, const LinkInfo& from, const M& messag
   if (NumberedReader* numbered = topic->readers.find_numbered(id)) {
     if (!pass(*numbered)) peer_.reject_malformed(from);
   } else if (message.reader == wire::heir_reader) {
-    if (!topic->history_server || !topic->history_server->inheritance) return;
-    if (!pass(*topic->history_server->inheritance)) peer_.reject_malformed(from);
+    if (!topic->history_server || !topic->history_server->transfer) return;
+    if (!pass(*topic->history_server->transfer)) peer_.reject_malformed(from);
   } else {
     Reading* reading = topic->readers.find(id);
     if (!reading) return;  // closed since it sent the request
@@ -99,6 +100,12 @@ void HistoryRouter::route_answer(Time now, const LinkInfo& from, const M& messag
 }
 
 void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastTell& message) {
+  TopicState* topic = message.reader == wire::heir_reader ? topics_.edit(message.topic) : nullptr;
+  if (topic && topic->history_server && topic->history_server->coverage) {
+    std::vector<StreamSpan> frontiers;
+    if (!read_spans(message.spans, frontiers)) return peer_.reject_malformed(from);
+    topic->history_server->coverage->on_frontiers(from.peer, frontiers, !message.more);
+  }
   route_answer(now, from, message);
 }
 

@@ -48,7 +48,36 @@ void CopyCleaner::sweep(Time now) {
         survey_.poll(now, *record, now - confirmation_lifetime).caught_up.size() == record->replicas.size())
       redundant.push_back(topic->tag);
   }
-  for (const TopicTag tag : redundant) delete_copy(now, *topics_.edit(tag));
+  for (const TopicTag tag : redundant) {
+    TopicState& topic = *topics_.edit(tag);
+    topic.replication->has_surplus = false;
+    const bool has_events = offer_copy(topic), has_numbers = topic.ordering && offer_copy(topic.channel());
+    if (!has_events && !has_numbers) delete_copy(now, topic);
+  }
+}
+
+bool CopyCleaner::offer_copy(TopicState& topic) {
+  if (!topic.on_disk() || !topic.replica()) return false;
+  Holder& log = *topic.replication->holder;
+  std::optional<Coverage>& coverage = topic.history_server->coverage;
+  if (!coverage) coverage.emplace(log.kept(), topic.replication->set);
+  coverage->drop_expired(log.kept());
+  bool is_needed = false;
+  for (const auto& [id, replica] : coverage->replicas()) {
+    if (replica.missing.empty()) continue;
+    is_needed = true;
+    const LinkInfo* link = peer_.links.find(id);
+    if (!link || link->repair_backlog > 0) continue;
+    peer_.fx.send(
+        link->id, Flow::control,
+        wire::PastAsk{topic.tag, wire::heir_reader, static_cast<std::uint8_t>(PastKind::beginning), 0, {}});
+    if (!replica.has_answered) continue;
+    topic.application_topic().replication->has_surplus = true;
+    const auto pick = static_cast<std::ptrdiff_t>(peer_.rng.below(replica.missing.size()));
+    const Coverage::Missing& missing = std::next(replica.missing.begin(), pick)->second;
+    log.read(link->id, missing.stream, missing.events, peer_.fx);
+  }
+  return is_needed;
 }
 
 void CopyCleaner::delete_copy(Time now, TopicState& topic) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Deletes this peer's copy of a topic when the peer has been replaced, and all present replicas have caught
-// up.
+// Deletes this peer's copy of a topic when the peer has been replaced, and all present replicas have synced
+// everything in it. Until then, it sends them what they lack.
 #pragma once
 
 #include "overlay/core/replicas/catch_up_survey.hpp"
@@ -26,6 +26,8 @@ class CopyCleaner {
 
  private:
   [[nodiscard]] bool is_redundant(Time now, const TopicState& topic, const TopicRecord& record) const;
+  // False: the present replicas need nothing of the copy.
+  [[nodiscard]] bool offer_copy(TopicState& topic);
   void delete_copy(Time now, TopicState& topic);
 
   PeerContext& peer_;

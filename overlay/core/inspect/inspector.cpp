@@ -10,7 +10,7 @@ namespace {
 
 // Adds every stream of a replica's store, including streams that are no longer open.
 void describe_stored_streams(const TopicState& topic, const ViewQuestion& question, PeerView& view) {
-  view.configuration = topic.replication->lost ? 0 : topic.replication->number;
+  view.configuration = topic.lacks_evidence() ? 0 : topic.replication->number;
   for (const KeptStream& kept : topic.replication->holder->kept().all()) {
     const auto stream = topic.streams.find(kept.tag);
     const Seq newest = std::max(stream ? topic.streams[*stream].highest() : Seq{}, kept.stored.highest());
@@ -81,7 +81,8 @@ void describe_replication(const TopicState& topic, TopicView& view) {
       const Seq whole = std::max(s.stored.frontier(), s.floor);
       if (stream) view.kept_behind += std::max(topic.streams[*stream].highest(), whole).raw() - whole.raw();
     }
-  view.has_lost_its_copy = r.lost;
+  view.has_lost_its_copy = topic.lacks_evidence();
+  view.has_surplus = r.has_surplus;
   if (topic.history_server)
     view.cursors = topic.history_server->cursors.cursors(
         r.holder->kept(), topic.ordering ? std::optional{topic.channel().multicast.mark()} : std::nullopt);

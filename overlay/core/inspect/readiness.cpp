@@ -58,8 +58,9 @@ std::vector<Recovery> pending_recoveries(const PeerContext& peer, const TopicTab
     if (recovery.reachable < r.set.quorum()) {
       recovery.progressing = false;
     } else if (!r.is_whole() || (topic->ordering && !topic->channel().replication->is_whole())) {
-      recovery.progressing =
-          recovery.reachable == r.set.size();  // a state transfer may wait for all replicas
+      // A state transfer may wait for all replicas. After the loss of a majority, it waits for an operator.
+      const auto& transfer = topic->history_server->transfer;
+      recovery.progressing = recovery.reachable == r.set.size() && !(transfer && transfer->needs_recovery());
     } else if (voter && !voter->has_committed_slot()) {
       // Without a log that gives it a voter slot, it needs all voters to start one.
       recovery.progressing = voter->view().generation > 0 || recovery.reachable == r.set.size();

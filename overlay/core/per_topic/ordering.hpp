@@ -56,6 +56,7 @@ class Ordering {
 
   AnnouncedRuns announced;
   ConditionScan scan;
+  bool journal_is_lost = false;  // The store had a damaged voter journal, or was rescued without one.
   GenerationReport report;
 
  private:

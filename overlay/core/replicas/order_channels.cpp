@@ -178,11 +178,13 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
   const bool has_never_voted = founder && *founder != peer_.self.incarnation &&
                                storage_.note_voter(record.id) && journal.empty() &&
                                !(stored && stored->order_is_damaged);
+  bool journal_failed = false;
   if (!promise.empty()) {
     BOATO_CHECK(o.voter()->recover(std::span{&promise, 1}));
   } else if (!journal.empty() && !BOATO_MUTANT(mutant::voter_ignores_its_journal)) {
     // A damaged or outdated journal makes it a new incarnation.
-    if (!o.voter()->recover(journal) || is_outdated(*o.voter(), record)) create();
+    journal_failed = !o.voter()->recover(journal);
+    if (journal_failed || is_outdated(*o.voter(), record)) create();
     const OrderVoterView view = o.voter()->view();
     o.announced.resume(view.generation, view.number);
     o.channel().multicast.raise_mark({view.generation, view.number});
@@ -197,11 +199,26 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
         !BOATO_MUTANT(mutant::restarted_voter_starts_at_one))
       o.await_position(now + position_timeout);
   }
+  // A rescued store has events but no journal.
+  if (same_record && o.voter()->view().generation == 0)
+    o.journal_is_lost =
+        stored->order_is_damaged || journal_failed || (stored->whole == 0 && !stored->streams.empty());
+  review_log_creation(topic);
   // The topic's record may have a newer configuration than the voter's log.
   o.voter()->propose_voters(now, topic.replication->number, topic.replication->set, true);
   start_scan(now, topic);
   report_stored(now, topic);
   topics_.schedule_sequencer(topic);
+}
+
+// Stored announcements prove that a log has existed.
+void OrderChannels::review_log_creation(TopicState& topic) {
+  if (!topic.on_disk()) return;
+  const TopicState& channel = topic.channel();
+  const bool had_log = topic.replication->lost || topic.ordering->journal_is_lost ||
+                       (channel.replica() && channel.replication->holder->kept().size() > 0);
+  topic.voter()->set_may_create_log(
+      !had_log || (wire::is_recovery(topic.replication->number) && !topic.replication->lost));
 }
 
 void OrderChannels::report_stored(Time now, TopicState& topic) {

@@ -37,11 +37,18 @@ bool ReplicaManager::can_replicate(const Contract& contract) const {
 
 bool ReplicaManager::lost_its_copy(const TopicRecord& record) const {
   const bool disk = record.contract.durability == Durability::disk;
-  if ((!disk && record.contract.hold != Hold::checkpoint) || !record.replicas.has(peer_.self.id) ||
-      record.replicas.size() <= 1 || BOATO_MUTANT(mutant::lost_disk_counts_as_caught_up))
+  if ((!disk && record.contract.hold != Hold::checkpoint) ||
+      BOATO_MUTANT(mutant::lost_disk_counts_as_caught_up))
     return false;
-  const StoredTopic* stored = disk ? storage_.recovered(record.id) : nullptr;
-  return stored ? stored->whole == 0 : record.predates(peer_.self.id, peer_.self.incarnation);
+  const PeerId& self = peer_.self.id;
+  // A store that is older than the topic has only missed the creation.
+  if (storage_.unbroken_since(record)) return false;
+  if (const StoredTopic* stored = disk ? storage_.recovered(record.id) : nullptr)
+    return stored->whole == 0 &&
+           (record.replicas.has(self) ? record.replicas.size() > 1 || stored->streams.empty()
+                                      : record.former().has(self));
+  return record.replicas.has(self) && (disk || record.replicas.size() > 1) &&
+         record.predates(self, peer_.self.incarnation);
 }
 
 void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& record, bool nominated) {
@@ -57,7 +64,8 @@ void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& re
   const LogSlot log = storage_.journal_of(topic).open(topic.id, retention_of(topic));
   r.holder.emplace(Holder::Context{peer_.config.replication.holder, self, peer_.links, r.set, r.number,
                                    topic.tag, topic.id, peer_.slabs, wire::is_total(contract.order),
-                                   contract.hold == Hold::checkpoint, topic.is_channel() && topic.on_disk()},
+                                   contract.hold == Hold::checkpoint, topic.is_channel() && topic.on_disk(),
+                                   topic.on_disk() ? &r.lost : nullptr},
                    log);
   if (!topic.is_channel()) peer_.replicas_opened.insert(topic.tag);
   r.began_as_nominee = nominated && !stored && !r.set.has(self.id);
@@ -146,7 +154,7 @@ void ReplicaManager::start_reconfiguration_machine(Time now, TopicState& topic, 
   r.lost = lost_its_copy(record);
   // A rescued store counts as incomplete, unless this peer is the only present and former replica.
   const bool alone = r.set.size() == 1 && r.set.has(peer_.self.id);
-  const bool only_copy = alone && (!topic.on_disk() || (stored && record.former() == r.set));
+  const bool only_copy = alone && !r.lost && (!topic.on_disk() || (stored && record.former() == r.set));
   if (!topic.transfers_state() || only_copy)
     r.whole = r.number;
   else if (r.lost)
@@ -154,7 +162,7 @@ void ReplicaManager::start_reconfiguration_machine(Time now, TopicState& topic, 
   else if (stored)
     r.whole = stored->whole;
   else
-    r.whole = r.number == 1 ? 1 : 0;
+    r.whole = 1;  // A stored 0 would mean after a restart that the copy was lost.
   // An order channel needs no machine of its own: it has the replicas of its topic.
   if ((!topic.on_disk() && !by_log) || topic.is_channel()) return;
   r.succession.emplace(
@@ -213,36 +221,36 @@ void ReplicaManager::fetch_passed_events(Time now, TopicState& topic) {
 void ReplicaManager::start_state_transfer(Time now, TopicState& topic, const wire::ReplicaSet& former,
                                           std::uint64_t number) {
   Replication& r = *topic.replication;
-  Inheritance::Own own = r.whole > 0 ? Inheritance::Own::former : Inheritance::Own::nothing;
-  if (r.lost) own = Inheritance::Own::lost;
-  if (wire::is_recovery(number)) own = Inheritance::Own::former;  // the survivor has all that is left
-  topic.history_server->inheritance.emplace(
-      Inheritance::Context{peer_.config.past, peer_.self, peer_.links, topic.tag, topic.id, *r.holder,
-                           storage_.journal_of(topic)},
-      former, r.set, number, own);
-  // A replica that has only missed the topic's creation still asks the others, since its folder may be a
-  // snapshot of a running node.
-  const TopicRecord* record = peer_.directory.find(topic.application_topic().tag);
-  const PastConfig& past = peer_.config.past;
-  const bool has_lost_nothing = r.lost && record && storage_.unbroken_since(*record);
-  topic.history_server->inheritance->start(now, has_lost_nothing ? past.newcomer_waits : past.mourn_for);
+  const CopyState own = r.lost ? CopyState::lost : CopyState::intact;
+  topic.history_server->transfer.emplace(
+      now,
+      StateTransfer::Context{peer_.config.past, peer_.self, peer_.links, topic.tag, topic.id, *r.holder,
+                             storage_.journal_of(topic)},
+      Witnesses{former, r.set, peer_.self.id, own, topic.on_disk()}, number);
 }
 
 bool ReplicaManager::catch_up(Time now, TopicState& topic, const wire::ReplicaSet& former) {
   if (!topic.transfers_state()) return !topic.replication->holder->fetches();
-  if (!topic.history_server->inheritance) start_state_transfer(now, topic, former, 0);
-  return topic.history_server->inheritance->done();
+  if (!topic.history_server->transfer) start_state_transfer(now, topic, former, 0);
+  return topic.history_server->transfer->done();
+}
+
+void ReplicaManager::resume_acknowledging(TopicState& topic) {
+  for (const LinkInfo& link : peer_.links.all()) topic.replication->holder->on_link_up(link);
+  topic.replication->holder->tell(peer_.fx);
+  storage_.count_own_copy(topic);
+  topics_.schedule_sequencer(topic);
 }
 
 void ReplicaManager::advance_state_transfer(Time now, TopicState& topic) {
-  if (!topic.history_server || !topic.history_server->inheritance) return;
+  if (!topic.history_server || !topic.history_server->transfer) return;
   Replication& r = *topic.replication;
-  Inheritance& transfer = *topic.history_server->inheritance;
+  StateTransfer& transfer = *topic.history_server->transfer;
   transfer.on_deadline(now, peer_.fx);
   if (!transfer.done() || transfer.number() != r.number) return;
   r.whole = r.number;
-  r.lost = false;
-  topic.history_server->inheritance.reset();
+  if (std::exchange(r.lost, false)) resume_acknowledging(topic);
+  topic.history_server->transfer.reset();
   save_record(topic, peer_.directory.find(topic.tag));
 }
 

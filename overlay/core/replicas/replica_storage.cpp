@@ -68,7 +68,8 @@ Journal& ReplicaStorage::journal_of(const TopicState& topic) {
 void ReplicaStorage::store_received(Time now, TopicState& topic, const LinkInfo& from) {
   if (!topic.replica()) return;
   const Arrived* seen = topic.multicast.last_received();
-  if (!seen) return;
+  // A sole replica stays empty until it is recovered. A restart would otherwise take it for a rescued one.
+  if (!seen || (topic.replication->lost && topic.replication->set.size() == 1)) return;
   Holder& log = *topic.replication->holder;
   const StreamTag tag = topic.streams[seen->stream].tag();
   if (log.lacks(tag, {seen->batch.first, seen->batch.last()}) &&
@@ -89,6 +90,7 @@ void ReplicaStorage::store_received(Time now, TopicState& topic, const LinkInfo&
 }
 
 void ReplicaStorage::count_own_copy(TopicState& topic) {
+  if (topic.on_disk() && topic.replication->lost) return;
   const Seq upto = topic.replication->holder->stored_upto(topic.multicast.own_tag());
   topic.replication->settling.on_held(peer_.self.id, upto, peer_.fx);
 }

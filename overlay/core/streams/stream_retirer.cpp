@@ -234,7 +234,7 @@ void StreamRetirer::prune_replica(Time now, TopicState& topic, Journal& disk) {
   };
   Holder& holder = *topic.replication->holder;
   // A stream that is still being fetched has no stored events either.
-  if (holder.owed() > 0 || (topic.history_server && topic.history_server->inheritance)) return;
+  if (holder.owed() > 0 || (topic.history_server && topic.history_server->transfer)) return;
   if (holder.kept().size() > peer_.config.streams.tombstones_kept)
     holder.forget_expired([&](const KeptStream& kept) {
       if (streams.retired().find(kept.tag) || !is_unused(kept.tag, kept.key)) return false;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "overlay/past/inheritance.hpp"
+#include "overlay/past/state_transfer.hpp"
 
+#include "overlay/past/coverage.hpp"
 #include "overlay/past/spans.hpp"
 #include "tests/replica/lab.hpp"
 
@@ -21,12 +22,11 @@ class Inherits : public ::testing::Test, protected lab::ReplicaLab {
     former = wire::ReplicaSet{before};
     present = wire::ReplicaSet{after};
     for (std::uint8_t n = 2; n <= 5; ++n) link(n);
-    begin(former, Inheritance::Own::nothing);
+    begin(former, CopyState::none);
   }
-  void begin(const wire::ReplicaSet& before, Inheritance::Own own) {
-    heir.emplace(Inheritance::Context{config, self, links, tag, topic, holder, journal}, before, present,
-                 number, own);
-    heir->start(now, config.mourn_for);
+  void begin(const wire::ReplicaSet& before, CopyState own) {
+    heir.emplace(now, StateTransfer::Context{config, self, links, tag, topic, holder, journal},
+                 Witnesses{before, present, self.id, own, on_disk}, number);
   }
   // Peer `by` says that it keeps so many events of peer 9.
   void tell(std::uint8_t by, std::uint64_t upto, bool whole = false, bool lost = false) {
@@ -53,6 +53,7 @@ class Inherits : public ::testing::Test, protected lab::ReplicaLab {
       });
   }
 
+  bool on_disk = true;
   TopicTag tag{7};
   const std::uint64_t number = 2;
   PastConfig config;
@@ -61,7 +62,7 @@ class Inherits : public ::testing::Test, protected lab::ReplicaLab {
   Journal journal{journal_config};
   wire::ReplicaSet former, present;
   Holder holder{{holder_config, self, links, present, number, tag, topic, slabs}, journal.open(topic, {})};
-  std::optional<Inheritance> heir;
+  std::optional<StateTransfer> heir;
 };
 
 TEST_F(Inherits, WhatAQuorumOfTheFormerReplicasHolds) {
@@ -136,7 +137,7 @@ TEST_F(Inherits, FromOneThatStaysOnceItHasTheRest) {
 
 // Planted fault 417 has it do so at once.
 TEST_F(Inherits, AfterItsDiskWasLostFromAllThatMayHaveAcknowledgedWithIt) {
-  begin(present, Inheritance::Own::lost);
+  begin(present, CopyState::lost);
   tell(4, 3, true);
   keep(3);
   pass();
@@ -151,17 +152,37 @@ TEST_F(Inherits, AfterItsDiskWasLostFromAllThatMayHaveAcknowledgedWithIt) {
   EXPECT_TRUE(heir->done());
 }
 
-TEST_F(Inherits, AfterItsDiskWasLostFromWhoeverIsLeftInTheEnd) {
-  begin(present, Inheritance::Own::lost);
+TEST_F(Inherits, NoWaitReplacesAWitness) {
+  begin(present, CopyState::lost);
   tell(4, 3, true);
   keep(3);
+  now += std::chrono::days{365};
   pass();
-  EXPECT_FALSE(heir->done());
+  EXPECT_FALSE(heir->done()) << "5 may have the only copy of an acknowledged event";
+}
 
-  now += config.mourn_for;
-  pass();
+TEST_F(Inherits, ALostMajorityNeedsARecoveryOnDiskOnly) {
+  for (const bool disk : {true, false}) {
+    on_disk = disk;
+    begin(present, CopyState::lost);
+    tell(4, 0, true);
+    tell(5, 0, false, true);
+    pass();
+    EXPECT_EQ(heir->done(), !disk);
+    EXPECT_EQ(heir->needs_recovery(), disk);
+  }
+}
 
-  EXPECT_TRUE(heir->done()) << "5 would be replaced by now";
+TEST_F(Inherits, AFormerCopyIsNeededUntilTheFrontiersCoverIt) {
+  keep(4);
+  Coverage coverage{holder.kept(), present};
+  const auto& missing = coverage.replicas().at(peer(4)).missing;
+  coverage.on_frontiers(peer(4), std::array{StreamSpan{peer(9), Incarnation{1}, {}, Seq{2}}}, true);
+  ASSERT_EQ(missing.size(), 1U);
+  EXPECT_EQ(missing.begin()->second.events, (SeqRange{Seq{3}, Seq{4}}));
+  coverage.on_frontiers(peer(4), std::array{StreamSpan{peer(9), Incarnation{1}, {}, Seq{4}}}, true);
+  EXPECT_TRUE(missing.empty());
+  EXPECT_FALSE(coverage.replicas().at(peer(5)).missing.empty());
 }
 
 TEST_F(Inherits, NothingFromOneThatHasLostItsDisk) {
