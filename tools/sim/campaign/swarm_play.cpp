@@ -2,6 +2,7 @@
 #include "tools/sim/campaign/swarm_play.hpp"
 
 #include "tools/sim/campaign/crew.hpp"
+#include "tools/sim/campaign/long_faults.hpp"
 #include "tools/sim/names/name_play.hpp"
 #include "tools/sim/queues/queue_play.hpp"
 
@@ -22,6 +23,20 @@ unsigned draw_outbound(std::uint64_t seed) {
   constexpr std::array<unsigned, 5> shares{10, 25, 50, 80, 100};
   Rng rng = Rng{seed}.fork("reach");
   return rng.chance(0.25) ? shares[rng.below(shares.size())] : 0;
+}
+
+SwarmOptions draw_kinds(std::uint64_t seed, SwarmOptions options) {
+  Rng rng = Rng{seed}.fork("kinds");
+  const std::uint64_t order = rng.below(5);
+  options.mixed = false;
+  options.causal |= order == 0;
+  options.total |= order == 1;
+  options.uniform |= order == 2;
+  options.disks |= rng.chance(0.45);
+  options.sites |= rng.chance(0.25);
+  options.targets |= order > 2 && rng.chance(0.2);
+  options.domains |= order < 2 && rng.chance(0.15);
+  return options;
 }
 
 // What a child returns: a verdict of one line ("-" = all held), a line with the deliveries and further
@@ -61,6 +76,7 @@ std::string play_one(std::uint64_t seed, const SwarmOptions& options) {
 }  // namespace
 
 Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
+  if (options.mixed) return swarm_scenario(seed, draw_kinds(seed, options));
   Scenario scenario = draw_scenario(seed, options.peers_min, options.peers_max);
   if (const unsigned outbound = options.outbound.value_or(draw_outbound(seed)); outbound > 0)
     scenario = with_nats(std::move(scenario), seed, outbound / 100.0);
@@ -71,6 +87,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   if (options.total) scenario = with_total(std::move(scenario), seed);
   if (options.uniform) scenario = with_uniform(std::move(scenario), seed);
   if (options.domains) scenario = with_domains(std::move(scenario), seed);
+  if (options.long_faults) scenario = with_long_faults(std::move(scenario), seed);
   return scenario;
 }
 
@@ -78,9 +95,9 @@ std::string replay_of(const SwarmOptions& o, std::uint64_t seed) {
   return std::string{"boato-sim swarm"} + (o.disks ? " --disks" : "") + (o.causal ? " --causal" : "") +
          (o.total ? " --total" : "") + (o.uniform ? " --uniform" : "") + (o.targets ? " --targets" : "") +
          (o.domains ? " --domains" : "") + (o.sites ? " --sites" : "") + (o.queues ? " --queues" : "") +
-         (o.names ? " --names" : "") + (o.outbound ? " --outbound " + std::to_string(*o.outbound) : "") +
-         " --seeds 1 --from " + std::to_string(seed) + " --peers " + std::to_string(o.peers_min) + "-" +
-         std::to_string(o.peers_max);
+         (o.names ? " --names" : "") + (o.mixed ? " --mixed" : "") + (o.long_faults ? " --long" : "") +
+         (o.outbound ? " --outbound " + std::to_string(*o.outbound) : "") + " --seeds 1 --from " +
+         std::to_string(seed) + " --peers " + std::to_string(o.peers_min) + "-" + std::to_string(o.peers_max);
 }
 
 bool play_swarm(const SwarmOptions& o) {

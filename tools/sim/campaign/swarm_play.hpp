@@ -20,6 +20,8 @@ struct SwarmOptions {
   bool uniform = false;              // see with_uniform
   bool domains = false;              // see with_domains
   bool sites = false;                // see with_sites
+  bool long_faults = false;          // see with_long_faults
+  bool mixed = false;                // The seed selects the kinds of topics.
   bool queues = false;               // see with_queues
   bool names = false;                // see with_names
   std::optional<unsigned> outbound;  // percent of the peers; see with_nats

@@ -64,6 +64,7 @@ void Checkers::check_at_rest(const std::function<void(Duration)>& wait) {
 
 void Checkers::check_end() {
   quorum_.excuse_topics_without_quorum();
+  if (cluster_.options.long_faults_end) quorum_.check_progress();
   ghost_.judge(cluster_.now());
   durability_.check_end();
   history_.check_end();

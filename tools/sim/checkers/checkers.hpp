@@ -65,7 +65,7 @@ class Checkers {
   const Cluster& cluster_;
   Verdicts verdicts_;
   Reporter reporter_{cluster_.scheduler, verdicts_};
-  Ghost ghost_{verdicts_, cluster_.options.grace};
+  Ghost ghost_{verdicts_, cluster_.options.grace, cluster_.options.long_faults_end};
   DeliveryChecker delivery_{cluster_, reporter_, ghost_};
   QuorumChecker quorum_{cluster_, reporter_, ghost_};
   DurabilityChecker durability_{cluster_, reporter_, ghost_};

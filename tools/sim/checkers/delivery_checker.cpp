@@ -49,6 +49,11 @@ void DeliveryChecker::on_notice(const SimPeer& peer, const TopicNotice& notice) 
       return reporter_.violation("pattern", peer.index(), "opened a topic that was never created");
     case TopicNotice::Kind::ready: return ghost_.ready(now, peer.index(), notice.topic);
     case TopicNotice::Kind::live: return ghost_.ready(now, peer.index(), notice.topic, notice.reader);
+    case TopicNotice::Kind::absent: {
+      const Duration age{static_cast<Duration::rep>(peer.self().wall_us(peer.now()) - notice.number)};
+      // A monotonic clock may be 1 % slow.
+      return ghost_.period(now, peer.index(), notice.topic, now - age - age / 99);
+    }
     case TopicNotice::Kind::fenced:
       if (const SimTopic* topic = cluster_.topics.find(notice.topic))
         ghost_.closed(now, peer.index(), topic->ghost_index, notice.reader);

@@ -26,6 +26,7 @@ std::size_t DurabilityChecker::count_holders(const TopicRecord& record, const St
 void DurabilityChecker::on_receipt(const SimPeer& publisher, const TakenNotice& receipt) {
   const SimTopic* topic = cluster_.topics.find(receipt.topic);
   const TopicRecord* record = topic ? publisher.core().directory().find(receipt.topic) : nullptr;
+  if (record && receipt.stored()) ghost_.acknowledged(topic->ghost_index, publisher.stream(), receipt.last);
   if (!record || record->replicas.empty() || record->contract.durability == Durability::memory) return;
   const SeqRange range{receipt.first, receipt.last};
   if (const std::size_t holders = count_holders(*record, publisher.stream(), range);
@@ -60,6 +61,8 @@ void DurabilityChecker::on_gap(const SimPeer& peer, const GapNotice& gap) const 
   const SimTopic* topic = cluster_.topics.find(gap.topic);
   const bool expired = gap.reason == GapReason::expired;
   if (!topic || (!expired && gap.reason != GapReason::lost)) return;
+  // With long faults, the delivery oracle judges each gap by the retention.
+  if (cluster_.options.long_faults_end) return;
   if (cluster_.replicas.evicted(*topic, {gap.publisher, gap.incarnation}, gap.last) == expired) return;
   reporter_.violation(
       "expired", peer.index(),
@@ -67,7 +70,30 @@ void DurabilityChecker::on_gap(const SimPeer& peer, const GapNotice& gap) const 
           (expired ? " have expired, and every replica keeps them" : " are lost, and they have expired"));
 }
 
+void DurabilityChecker::check_deletion(const SimPeer& peer, TopicTag tag) const {
+  const TopicRecord* record = peer.core().directory().find(tag);
+  const Disk* own = cluster_.disks.find(peer.index());
+  if (!record || !own) return;
+  const auto is_last_copy = [&](const StreamKey& stream, Seq seq) {
+    return seq > own->floor(record->id, stream) &&
+           std::ranges::all_of(cluster_.disks.all(), [&](const auto& disk) {
+             return disk.second.holds(record->id, stream, {seq, seq}) == (disk.first == peer.index());
+           });
+  };
+  for (const auto& [key, events] : acknowledged_) {
+    if (cluster_.topics[key.first].tag != tag) continue;
+    for (const SeqRange& range : events.ranges)
+      for (Seq seq = range.first; seq <= range.last; seq = next(seq))
+        if (is_last_copy(key.second, seq))
+          return reporter_.violation("last copy", peer.index(),
+                                     "deletes the only copy of event " + std::to_string(seq.raw()) +
+                                         " of peer " +
+                                         std::to_string(cluster_.peers.index_of(key.second.publisher)));
+  }
+}
+
 void DurabilityChecker::on_notice(const SimPeer& peer, const TopicNotice& notice) {
+  if (notice.kind == TopicNotice::Kind::copy_deleted) check_deletion(peer, notice.topic);
   if (notice.kind != TopicNotice::Kind::renumbered || notice.peer != PeerId{}) return;
   const SimTopic* topic = cluster_.topics.find(notice.topic);
   if (!topic || topic->contract.durability != Durability::disk) return;
@@ -81,6 +107,13 @@ bool DurabilityChecker::majority_lost(const Acknowledged& events) const {
     return !peer || cluster_.disks.was_wiped(peer->index());
   });
   return static_cast<std::size_t>(lost) > (events.voters.size() - 1) / 2;
+}
+
+bool DurabilityChecker::majority_wiped(const Acknowledged& events) const {
+  const auto wiped = std::ranges::count_if(events.voters, [&](const PeerId& voter) {
+    return cluster_.disks.was_wiped(cluster_.peers.index_of(voter));
+  });
+  return static_cast<std::size_t>(wiped) > (events.voters.size() - 1) / 2;
 }
 
 void DurabilityChecker::check_end() const {

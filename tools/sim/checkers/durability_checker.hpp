@@ -3,6 +3,7 @@
 //   receipt   When a receipt counts n replicas, the disks of n voters hold the events. In a reliable topic
 //             without replicas, a publisher has a receipt for every event at the end.
 //   acked     At the end, every running voter holds everything that a quorum has acknowledged.
+//   last copy No peer deletes the only copy of an acknowledged event.
 //   expired   Events that are reported as expired were evicted by a replica, and lost ones were not.
 //   total     The sequence numbers of a disk topic restart only if all its disks were wiped.
 #pragma once
@@ -41,11 +42,14 @@ class DurabilityChecker {
   [[nodiscard]] std::uint64_t acknowledged_events() const { return acknowledged_events_; }
   // A majority of the voters is down or has lost its disk, so the events may be lost.
   [[nodiscard]] bool majority_lost(const Acknowledged& events) const;
+  // The same for lost disks alone.
+  [[nodiscard]] bool majority_wiped(const Acknowledged& events) const;
 
  private:
   [[nodiscard]] std::size_t count_holders(const TopicRecord& record, const StreamKey& stream,
                                           SeqRange range) const;
   void add_acknowledged(Acknowledged& events, SeqRange range);
+  void check_deletion(const SimPeer& peer, TopicTag tag) const;
   void check_member_receipts(const SimPeer& publisher) const;
   void check_replicas(const TopicRecord& record, const StreamKey& stream, const Acknowledged& events) const;
 

@@ -11,7 +11,7 @@ namespace boato::sim {
 // that has already read the history does not receive them.
 bool HistoryChecker::must_survive(const DurabilityChecker::Acknowledged& events,
                                   const TopicRecord& record) const {
-  return !durability_.majority_lost(events) &&
+  return !durability_.majority_wiped(events) &&
          std::ranges::all_of(events.voters, [&](const PeerId& voter) { return record.had(voter); });
 }
 
@@ -65,7 +65,7 @@ void HistoryChecker::check_end() const {
   for (const auto& [key, acknowledged] : durability_.acknowledged()) {
     const Events events{cluster_.topics[key.first], key.second, acknowledged.ranges};
     const TopicRecord* record = cluster_.replicas.record(events.topic);
-    if (!record || !must_survive(acknowledged, *record)) continue;
+    if (!record || !must_survive(acknowledged, *record) || durability_.majority_lost(acknowledged)) continue;
     check_replays(events);
     check_durables(events);
   }
@@ -91,6 +91,8 @@ void HistoryChecker::check_durables(const Events& events) const {
     const auto it = durable.processed.find(events.stream);
     const auto accounted_for = [&](Seq seq) {
       return (it != durable.processed.end() && seq.raw() < it->second.size() && it->second[seq.raw()]) ||
+             (cluster_.options.long_faults_end &&
+              cluster_.replicas.evicted(events.topic, events.stream, seq)) ||
              ghost_.refused(events.topic.ghost_index, events.stream, seq);
     };
     if (const auto missing = first_missing(events, durable.filter, accounted_for))

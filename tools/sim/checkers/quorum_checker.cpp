@@ -72,6 +72,8 @@ void QuorumChecker::on_notice(const TopicNotice& notice) {
 
 void QuorumChecker::on_process_end(const SimPeer& peer) {
   for (const SimTopic& topic : cluster_.topics) {
+    if (topic.contract.durability == Durability::memory && cluster_.replicas.stores(peer, topic))
+      ghost_.lost_replica(topic.ghost_index);
     const TopicRecord* record = is_uniform_topic(&topic) ? peer.core().directory().find(topic.tag) : nullptr;
     if (!record || !record->replicas.has(peer.id())) continue;
     if (record->contract.durability == Durability::memory) note_memory_loss(peer, topic, *record);
@@ -119,9 +121,25 @@ bool QuorumChecker::stuck_in_growth(const SimTopic& topic, const TopicRecord& re
   return needs_more;
 }
 
+void QuorumChecker::check_progress() const {
+  constexpr Duration stalled_after = std::chrono::seconds{60};
+  for (const SimTopic& topic : cluster_.topics) {
+    if (!topic.created || ghost_.is_undecided(topic.ghost_index)) continue;
+    for (const SimPeer& peer : cluster_.peers) {
+      const auto view = peer.serving() ? peer.core().topic(topic.tag) : std::nullopt;
+      const auto since =
+          view && view->order && view->order->log ? view->order->log->waits_since : std::nullopt;
+      if (since && peer.now() - *since > stalled_after)
+        reporter_.violation("stalled", peer.index(), "waits in the log of " + topic.name);
+    }
+  }
+}
+
 void QuorumChecker::excuse_topics_without_quorum() {
   for (const SimTopic& topic : cluster_.topics) {
     const TopicRecord* record = cluster_.replicas.record(topic);
+    if (record && !record->replicas.empty() && too_few_voters_run(topic, *record))
+      ghost_.lost_replica(topic.ghost_index);
     if (!record || !wire::is_decided(record->contract)) continue;
     if (too_few_voters_run(topic, *record) || stuck_in_growth(topic, *record)) ghost_.undecided(topic.tag);
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Checks uniform topics, and reports to the delivery oracle which topics have lost their quorum.
 //   uniform   When any peer delivers an event, a quorum of the topic's replicas has held it.
+//   stalled   At the end, no voter of a topic with a quorum still waits.
 // The oracle's rule `agreement` adds that an event reaches all members even if its only receiver has died.
 #pragma once
 
@@ -26,6 +27,7 @@ class QuorumChecker {
   void on_process_end(const SimPeer& peer);
   // Call it before the oracle's final check. Without a quorum, undelivered events need not be delivered.
   void excuse_topics_without_quorum();
+  void check_progress() const;
 
  private:
   // The result includes what the voter's earlier incarnations held.

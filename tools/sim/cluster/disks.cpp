@@ -48,19 +48,20 @@ void Disks::schedule_commit(std::uint32_t peer) {
 }
 
 void Disks::commit_after(Duration delay, ProcessId process) {
-  scheduler_.input_at(scheduler_.now() + delay, process.peer, [this, process] {
-    if (!peers_.up(process)) return false;
-    const SimPeer& peer = peers_[process.peer];
-    if (peer.paused()) {
-      commit_after(paused_disk_retry, process);
-      return false;
-    }
-    Disk& disk = disks_.at(process.peer);
-    const Persisted answer = disk.commit();
-    if (!disk.idle()) schedule_commit(process.peer);
-    peer.core().on_persisted(peer.now(), answer);
-    return true;
-  });
+  scheduler_.input_at(std::max(scheduler_.now(), stalled_until_[process.peer]) + delay, process.peer,
+                      [this, process] {
+                        if (!peers_.up(process)) return false;
+                        const SimPeer& peer = peers_[process.peer];
+                        if (peer.paused()) {
+                          commit_after(paused_disk_retry, process);
+                          return false;
+                        }
+                        Disk& disk = disks_.at(process.peer);
+                        const Persisted answer = disk.commit();
+                        if (!disk.idle()) schedule_commit(process.peer);
+                        peer.core().on_persisted(peer.now(), answer);
+                        return true;
+                      });
 }
 
 void Disks::read(std::uint32_t peer, const ReadWish& request) {
@@ -69,18 +70,20 @@ void Disks::read(std::uint32_t peer, const ReadWish& request) {
 }
 
 void Disks::read_after(Duration delay, ProcessId process, const ReadWish& request) {
-  scheduler_.input_at(scheduler_.now() + delay, process.peer, [this, process, request] {
-    if (!peers_.up(process)) return false;
-    const SimPeer& peer = peers_[process.peer];
-    if (peer.paused()) {
-      read_after(paused_disk_retry, process, request);
-      return false;
-    }
-    auto [answer, batches] = disks_.at(process.peer).read(request);
-    for (const auto& batch : batches) answer.batches.push_back(peers_.slabs().copy(batch));
-    peer.core().on_read(peer.now(), request, answer);
-    return true;
-  });
+  scheduler_.input_at(std::max(scheduler_.now(), stalled_until_[process.peer]) + delay, process.peer,
+                      [this, process, request] {
+                        if (!peers_.up(process)) return false;
+                        const SimPeer& peer = peers_[process.peer];
+                        if (peer.paused()) {
+                          read_after(paused_disk_retry, process, request);
+                          return false;
+                        }
+                        auto [answer, batches] = disks_.at(process.peer).read(request);
+                        for (const auto& batch : batches)
+                          answer.batches.push_back(peers_.slabs().copy(batch));
+                        peer.core().on_read(peer.now(), request, answer);
+                        return true;
+                      });
 }
 
 }  // namespace boato::sim

@@ -26,6 +26,8 @@ class Disks {
 
   // The peer must have a disk for these functions.
   void set_faults(std::uint32_t peer, bool full, bool slow);
+  // No write or read completes before `until`.
+  void stall(std::uint32_t peer, Time until) { stalled_until_[peer] = std::max(stalled_until_[peer], until); }
   Incarnation open(std::uint32_t peer, Incarnation opener) { return disks_.at(peer).open(opener); }
   void crash(std::uint32_t peer) { disks_.at(peer).crash(rng_); }
   void wipe(std::uint32_t peer) { disks_.at(peer).wipe(scheduler_.now()); }
@@ -41,6 +43,7 @@ class Disks {
   PeerTable& peers_;
   Rng& rng_;
   std::map<std::uint32_t, Disk> disks_;
+  std::map<std::uint32_t, Time> stalled_until_;
 };
 
 }  // namespace boato::sim

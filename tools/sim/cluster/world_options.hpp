@@ -8,6 +8,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 
 namespace boato::sim {
 
@@ -19,9 +20,11 @@ struct WorldOptions {
   std::uint32_t seeds = 3;   // The other peers join through this many first peers.
   bool full_links = false;   // Links use real handshakes, records and byte streams.
   bool real_crypto = false;  // The default is toy cryptography, which is fast enough for 10,000 peers.
-  bool hasty = false;        // Peers open topics at once, so that many of them create the same topic.
-  Time introduce_at{};       // Until then only seeds open topics: see RosterEditor::introduce_members.
-  std::uint32_t sites = 0;   // See Scenario::sites.
+  // If it is set, faults may outlast the retention, and all of them have ended by then.
+  std::optional<Time> long_faults_end;
+  bool hasty = false;       // Peers open topics at once, so that many of them create the same topic.
+  Time introduce_at{};      // Until then only seeds open topics: see RosterEditor::introduce_members.
+  std::uint32_t sites = 0;  // See Scenario::sites.
   Duration grace = std::chrono::seconds{10};  // A new filter may take this long to apply: see ghost.hpp.
   std::uint32_t check_every = 1;              // Every n-th step checks a core's invariants; 0 means never.
   Trace::Output trace{};

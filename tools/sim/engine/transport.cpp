@@ -105,6 +105,7 @@ void Transport::dial(Time now, std::uint32_t from, const DialWish& wish) {
   const Duration round = conditions_.one_way(from, target) + conditions_.one_way(target, from);
   if (!host_.running(target) || target == from || (host_.self(target).flags & wire::flag_no_inbound) != 0) {
     ++counters_.refused;
+    s.wish->vacant = true;
     heap_.plan(now + round, Happening::stage, slot);
     return;
   }
@@ -143,6 +144,7 @@ void Transport::step(Time now, std::uint32_t slot) {
         free_slot(slot);
       } else if (!meant || !host_.running(to) || host_.paused(to) || !conditions_.passes(from, to) ||
                  !conditions_.passes(to, from)) {
+        s.wish->vacant = !meant;
         host_.dial_failed(from, *s.wish);
         free_slot(slot);
       } else {

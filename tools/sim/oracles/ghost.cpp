@@ -242,6 +242,11 @@ Ghost::Heard Ghost::delivered(Time now, std::uint32_t peer, const Delivery& deli
                                      delivery.number == 0 ? 0 : delivery.number + i - delivery.index};
       numbers_.delivered(now, session, topics_[topic].order, place, {at, seq});
       judge_condition(now, {at, seq}, place);
+      if (record.continues_group && got.last + 1 == seq && got.number.generation == place.generation &&
+          got.number.number + 1 != place.number)
+        bad("group", name(stream, seq) + " is not adjacent to the previous event of its group");
+      got.number = place;
+      record.number = place.number;
     }
     const bool ours = !for_us || for_us(event);
     if (for_us && ours != record.aim.takes(peer, says(peer)))
@@ -258,8 +263,10 @@ Ghost::Heard Ghost::delivered(Time now, std::uint32_t peer, const Delivery& deli
     if (got.missing.has(seq)) bad("gap", name(stream, seq) + " came after it was reported missing");
     // A subscription that begins now may be handed what is older late: it could have missed it altogether.
     const bool late = s.reader == ReaderId{} && record.at < s.opened;
+    // The causes of an event in a gap are unknown, so the order does not extend through it.
+    const bool across_gap = long_faults_end_ && s.gaps.has_gap_after(record.at);
     if (topics_[topic].causal() && !before(topic).delivered(peer, place_of(session), at, seq) &&
-        record.at > topics_[topic].forgot && !late)
+        record.at > topics_[topic].forgot && !late && !across_gap)
       bad("causal", name(stream, seq) + " was delivered after an event that it causally precedes");
     const bool ordered = topics_[topic].contract.order != Order::none;
     if (ordered && seq <= got.last)
@@ -268,10 +275,11 @@ Ghost::Heard Ghost::delivered(Time now, std::uint32_t peer, const Delivery& deli
     const bool begun = got.last > 0 || sessions_[session].ready < stream.events.front().at;
     const bool numbered = topics_[topic].by_number();
     bool left_out = ordered && !numbered && begun && seq > got.last + 1;  // else gaps are told by number
-    if (left_out && (!s.filters.empty() || topics_[topic].aimed)) {
+    if (left_out && (!s.filters.empty() || topics_[topic].aimed || long_faults_end_)) {
       left_out = false;
       for (std::uint64_t between = got.last + 1; between < seq && !left_out; ++between)
-        left_out = stream.events[between - 1].at > s.ready && owes(s, stream.events[between - 1], now);
+        left_out = stream.events[between - 1].at > s.ready && owes(s, stream.events[between - 1], now) &&
+                   !is_excused(s, {at, between});
     }
     if (left_out)
       bad("gap", name(stream, seq) + " came after " + std::to_string(got.last) +
@@ -306,10 +314,12 @@ void Ghost::gap(Time now, std::uint32_t peer, const GapNotice& gap, bool keeps) 
   const std::uint32_t session = topic == none ? none : session_of(peer, topic, gap.reader);
   if (gap.by_number) {
     if (session == none) return bad("a gap without a subscription");
+    sessions_[session].gaps.add_numbers(now, gap.first.raw(), gap.last.raw());
     numbers_.enter_generation(session, generation_of(topics_[topic].contract, gap.generation));
     return numbers_.gap(now, session, gap.first.raw(), gap.last.raw());
   }
   if (gap.publisher == PeerId{} && session != none) {  // some stream of which nothing has come
+    sessions_[session].gaps.add_events(now, GapLedger::unnamed_stream, gap.first.raw(), gap.last.raw());
     for (std::uint32_t i = 0; i < streams_.size(); ++i)
       if (streams_[i].topic == topic && gap.last.raw() <= streams_[i].events.size() &&
           !got_.contains(std::uint64_t{session} << 32 | i) &&
@@ -319,6 +329,7 @@ void Ghost::gap(Time now, std::uint32_t peer, const GapNotice& gap, bool keeps) 
   }
   const std::uint32_t at = topic == none ? none : stream_of(topic, gap.publisher, gap.incarnation);
   if (at == none || session == none) return bad("a gap in an unknown stream");
+  sessions_[session].gaps.add_events(now, at, gap.first.raw(), gap.last.raw());
   const Stream& stream = streams_[at];
   Got& got = got_[std::uint64_t{session} << 32 | at];
   if (gap.last.raw() > stream.events.size())
@@ -364,7 +375,8 @@ void Ghost::not_for(Time now, std::uint32_t peer, const GapNotice& gap) {
   const Stream& stream = streams_[at];
   if (s.ready == never) return;
   for (std::uint64_t seq = gap.first.raw(); seq <= gap.last.raw() && seq <= stream.events.size(); ++seq)
-    if (stream.ended == never && stream.events[seq - 1].at > s.ready && owes(s, stream.events[seq - 1], now))
+    if (stream.ended == never && stream.events[seq - 1].at > s.ready &&
+        owes(s, stream.events[seq - 1], now) && !is_excused(s, {at, seq}))
       return verdicts_.add(
           now, "gap",
           "peer " + std::to_string(peer) + ": " + name(stream, seq) + " was skipped, but must be delivered");
@@ -422,6 +434,21 @@ void Ghost::judge_condition(Time now, const NumberJudge::Event& event, const Num
   if (condition.refused == place.generation)
     verdicts_.add(now, "condition",
                   which + " was delivered, but its publisher was notified that it was rejected");
+}
+
+void Ghost::period(Time now, std::uint32_t peer, TopicTag tag, Time since) {
+  for (const std::uint32_t session : open_[peer])
+    if (topics_[sessions_[session].topic].tag == tag) sessions_[session].gaps.add_period(now, since);
+}
+
+void Ghost::grouped(std::uint32_t peer, TopicTag tag, Seq first) {
+  Stream& stream = streams_[streams_by_key_[std::uint64_t{topic_of(tag)} << 32 | peer].back()];
+  for (std::size_t i = first.raw(); i < stream.events.size(); ++i) stream.events[i].continues_group = true;
+}
+
+void Ghost::acknowledged(std::uint32_t topic, const StreamKey& key, Seq upto) {
+  if (const std::uint32_t at = stream_of(topic, key.publisher, key.incarnation); at != none)
+    streams_[at].acknowledged = std::max(streams_[at].acknowledged, upto.raw());
 }
 
 void Ghost::refounded(TopicTag tag) {

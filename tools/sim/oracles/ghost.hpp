@@ -17,6 +17,10 @@
 //               reaches one as long as its publisher stays up
 //   condition   an event that wants a certain number has that one; or its publisher is told that it has none,
 //               and then nobody gets it
+//   group       the events of a group have adjacent numbers
+//   ready       at the end every subscription is ready, unless its topic lacks a quorum
+//   needless    with long faults, a reported gap excuses an event only if the faults have outlasted its
+//               retention, or if it has ended with its publisher or with the memory of the replicas
 // and those of number_judge.hpp, where the order is total.
 // Whom an event is for by what members say of themselves is who said so all the time, for `grace` before and
 // after. A member with a filter is owed what the filter takes: an event that all filters take that were in
@@ -30,6 +34,7 @@
 #include "overlay/stream/stream_key.hpp"
 #include "overlay/wire/batch.hpp"
 #include "tools/sim/oracles/aim.hpp"
+#include "tools/sim/oracles/gap_ledger.hpp"
 #include "tools/sim/oracles/happened_before.hpp"
 #include "tools/sim/oracles/number_judge.hpp"
 #include "tools/sim/oracles/verdicts.hpp"
@@ -65,7 +70,9 @@ class Ghost {
     std::uint32_t deliveries = 0;  // to subscribers other than its publisher
     std::uint8_t last_hop = 0;     // of the first copy each got by the tree
     Duration last_after{0};        // until the last of those deliveries
-    bool handed_out = false;       // to anybody
+    bool continues_group = false;
+    std::uint64_t number = 0;  // in the total order, at its last delivery
+    bool handed_out = false;   // to anybody
   };
   struct Stream {
     std::uint32_t topic = 0, publisher = 0;
@@ -73,12 +80,13 @@ class Ghost {
     Incarnation incarnation;
     Time ended = never;  // its publisher stopped
     std::vector<EventRecord> events;
+    std::uint64_t acknowledged = 0;  // by a quorum of the replicas
   };
 
   static constexpr Duration soon = std::chrono::seconds{10};
 
-  explicit Ghost(Verdicts& verdicts, Duration grace = soon)
-      : verdicts_{verdicts}, grace_{grace}, numbers_{verdicts} {}
+  explicit Ghost(Verdicts& verdicts, Duration grace = soon, std::optional<Time> long_faults_end = {})
+      : verdicts_{verdicts}, grace_{grace}, long_faults_end_{long_faults_end}, numbers_{verdicts} {}
 
   // `domain`: another topic, with which it shares one order and one causality, whether peers know it or not.
   std::uint32_t add_topic(TopicTag tag, const Contract& contract, TopicTag domain = {});
@@ -123,6 +131,14 @@ class Ghost {
   void gap(Time now, std::uint32_t peer, const GapNotice& gap, bool keeps = false);
   void not_for(Time now, std::uint32_t peer, const GapNotice& gap);  // says its peer, who leaves them out
   void ordered(Time now, std::uint32_t peer, Incarnation incarnation, const OrderedNotice& ordered);
+  // A gap with a period.
+  void period(Time now, std::uint32_t peer, TopicTag tag, Time since);
+  // The events just published, from `first` on, form a group.
+  void grouped(std::uint32_t peer, TopicTag tag, Seq first);
+  void acknowledged(std::uint32_t topic, const StreamKey& key, Seq upto);
+  // A replica of the topic has ended without a disk, or a majority of its disks is gone.
+  void lost_replica(std::uint32_t topic) { topics_[topic].lost_replica = true; }
+  [[nodiscard]] bool is_undecided(std::uint32_t topic) const { return topics_[topic].undecided; }
   void refounded(TopicTag tag);
   // The peer is told that it follows the numbers of an older founding now: it is correct from its next
   // `ready`.
@@ -189,6 +205,7 @@ class Ghost {
     Time forgot{};            // see forgot()
     bool aimed = false;       // some events are for some members only
     std::uint32_t order = 0;  // the topic whose causality and numbers it has: itself, or that of its domain
+    bool lost_replica = false;
     [[nodiscard]] bool causal() const {
       return contract.order == Order::causal || contract.order == Order::total_causal;
     }
@@ -199,6 +216,7 @@ class Ghost {
     Time opened{}, ready = never, ended = never;
     std::vector<std::pair<Time, Filter>> filters{};  // since when; none: everything
     ReaderId reader{};
+    GapLedger gaps{};
   };
   struct Bits {
     std::vector<std::uint64_t> words;
@@ -212,8 +230,9 @@ class Ghost {
   };
   // What one session got of one stream.
   struct Got {
-    Bits all, late, missing;  // by number; late: not within `soon`; missing: told as a gap
-    std::uint64_t last = 0;   // delivered or told as missing
+    Bits all, late, missing;      // by number; late: not within `soon`; missing: told as a gap
+    std::uint64_t last = 0;       // delivered or told as missing
+    NumberJudge::Place number{};  // of the last delivery
   };
   static constexpr std::uint32_t none = ~std::uint32_t{0};
 
@@ -241,10 +260,14 @@ class Ghost {
   };
   void judge_condition(Time now, const NumberJudge::Event& event, const NumberJudge::Place& place);
   void judge_numbers(Time now);
+  void judge_readiness(Time now);
+  [[nodiscard]] Time reported_at(const Session& session, const NumberJudge::Event& event) const;
+  [[nodiscard]] bool is_excused(const Session& session, const NumberJudge::Event& event) const;
   [[nodiscard]] bool got(std::uint32_t session, const NumberJudge::Event& event) const;
 
   Verdicts& verdicts_;
   Duration grace_;
+  std::optional<Time> long_faults_end_;
   NumberJudge numbers_;
   std::vector<Topic> topics_;
   std::vector<Session> sessions_;

@@ -37,6 +37,40 @@ bool Ghost::got(std::uint32_t session, const NumberJudge::Event& event) const {
   return found != got_.end() && found->second.all.has(event.seq);
 }
 
+Time Ghost::reported_at(const Session& session, const NumberJudge::Event& e) const {
+  const EventRecord& event = streams_[e.stream].events[e.seq - 1];
+  return session.gaps.reported_at({e.stream, e.seq, event.at, event.number});
+}
+
+bool Ghost::is_excused(const Session& session, const NumberJudge::Event& e) const {
+  // Peers need some time to find each other after a fault, and their clocks drift.
+  constexpr Duration reunion = std::chrono::seconds{60}, drift = std::chrono::seconds{10};
+  const Time reported = long_faults_end_ ? reported_at(session, e) : never;
+  if (reported == never) return false;
+  const Stream& stream = streams_[e.stream];
+  const Topic& topic = topics_[stream.topic];
+  const Duration age = std::min(reported + drift, *long_faults_end_ + reunion) - stream.events[e.seq - 1].at;
+  if (topic.contract.retain_for > Duration{0} && age >= topic.contract.retain_for) return true;
+  if (topic.lost_replica) return true;
+  if (stream.ended == never) return false;
+  if (wire::has_replicas(topic.contract)) return e.seq > stream.acknowledged;
+  return std::ranges::none_of(
+      topic.sessions, [&](std::uint32_t other) { return sessions_[other].ended == never && got(other, e); });
+}
+
+void Ghost::judge_readiness(Time now) {
+  for (const Session& session : sessions_) {
+    if (session.ended != never || session.ready != never) continue;
+    ++unready_;
+    const Topic& topic = topics_[session.topic];
+    if (long_faults_end_ && !topic.undecided && (session.reader == ReaderId{} || !topic.lost_replica))
+      verdicts_.add(now, "ready",
+                    "peer " + std::to_string(session.peer) + ": reader " +
+                        std::to_string(session.reader.raw()) + " of topic " + std::to_string(session.topic) +
+                        " never became ready");
+  }
+}
+
 void Ghost::judge_numbers(Time now) {
   const auto owed = [&](std::uint32_t session, const NumberJudge::Event& e) {
     const EventRecord& event = streams_[e.stream].events[e.seq - 1];
@@ -55,6 +89,7 @@ void Ghost::judge_numbers(Time now) {
     for (const std::uint32_t s : topic.sessions) {
       if (sessions_[s].ended != never || sessions_[s].ready == never || !owed(s, e)) continue;
       if (got(s, e)) return false;
+      if (is_excused(sessions_[s], e)) continue;
       anybody = anybody || !may_be_gone || sessions_[s].filters.empty() ||
                 !numbers_.was_reported(s, topic.order, e);
     }
@@ -74,7 +109,7 @@ void Ghost::judge(Time now) {
   owed_ = lost_ = late_ = missed_ = unready_ = 0;
   reached_least_ = 1;
   judge_numbers(now);
-  for (const Session& session : sessions_) unready_ += session.ended == never && session.ready == never;
+  judge_readiness(now);
   for (std::uint32_t s = 0; s < streams_.size(); ++s) {
     const Stream& stream = streams_[s];
     const Topic& topic = topics_[stream.topic];
@@ -115,7 +150,12 @@ void Ghost::judge(Time now) {
         if (got->all.has(seq)) continue;
         ++lost_;
         ++missed_;
-        verdicts_.add(now, stayed ? "complete" : "agreement",
+        if (is_excused(*session, {s, seq})) continue;
+        const bool needless = long_faults_end_ && reported_at(*session, {s, seq}) != never;
+        verdicts_.add(now,
+                      needless ? "needless"
+                      : stayed ? "complete"
+                               : "agreement",
                       "peer " + std::to_string(session->peer) + " never received " + name(stream, seq) +
                           ", published at " + std::to_string(event.at.time_since_epoch().count() / 1000) +
                           " ms");

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/sim/runner/run.hpp"
 
+#include "overlay/link/sodium.hpp"
+#include "overlay/link/toy_crypto.hpp"
 #include "overlay/membership/membership.hpp"
+#include "tools/sim/cluster/authority.hpp"
 #include "tools/sim/monitors/overlay_survey.hpp"
 #include "tools/sim/runner/final_state.hpp"
 #include "tools/sim/runner/opening.hpp"
@@ -48,6 +51,9 @@ Run::Run(Scenario scenario, RunOptions options)
   w.check_every = scenario_.check_every;
   w.grace = scenario_.grace;
   w.sites = scenario_.sites;
+  if (scenario_.long_faults) w.long_faults_end = at_time(scenario_.duration);
+  if (scenario_.guarded)
+    w.core.access.authority = Authority{scenario_.real_crypto ? sodium_crypto() : toy_crypto()}.id();
   w.trace = options_.trace;
   w.core.relay.relayed_links_max = links_max;
   w.core.fleet.expect = scenario_.expect;
@@ -147,9 +153,10 @@ void Run::add_publishers(const TopicOf& t) {
   for (const std::uint32_t peer : publishers) {
     const Duration first{
         static_cast<std::int64_t>(rng_.below(static_cast<std::uint64_t>(every.count()) + 1))};
-    world_->publishing().add({peer, t.topic, every, plan.payload, plan.batch, at_time(plan.until),
-                              plan.selectivity > 0, plan.values, plan.aimed, plan.aimed_at_one, plan.expects},
-                             at_time(plan.from + std::min(first, plan.until - plan.from)));
+    world_->publishing().add(
+        {peer, t.topic, every, plan.payload, plan.batch, at_time(plan.until), plan.selectivity > 0,
+         plan.values, plan.aimed, plan.aimed_at_one, plan.expects, plan.grouped},
+        at_time(plan.from + std::min(first, plan.until - plan.from)));
   }
 }
 

@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -95,6 +96,7 @@ class Run {
   Rng rng_;
   std::unique_ptr<World> world_;
   std::vector<TopicOf> topics_;
+  std::set<std::uint32_t> absent_;  // Crashed peers that return at a planned time.
   Traffic at_first_publish_;
   Traffic publishing_;                                // from the first publish to the end of `duration`
   Traffic idle_;                                      // within the window `idle`, once that is over

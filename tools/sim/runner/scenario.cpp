@@ -222,6 +222,8 @@ class Parser {
     if (key == "idle") return range(value, s.idle_from, s.idle_until);
     if (key == "check_every") return whole(value, s.check_every);
     if (key == "full_links") return boolean(value, s.full_links);
+    if (key == "long_faults") return boolean(value, s.long_faults);
+    if (key == "guarded") return boolean(value, s.guarded);
     if (key == "hasty") return boolean(value, s.hasty);
     if (key == "introduced") return boolean(value, s.introduced);
     if (key == "real_crypto") return boolean(value, s.real_crypto);
@@ -293,6 +295,7 @@ class Parser {
     if (key == "selectivity") return chance(value, t.selectivity);
     if (key == "filtered") return share(value, t.filtered);
     if (key == "aimed") return chance(value, t.aimed);
+    if (key == "grouped") return chance(value, t.grouped);
     if (key == "expects") return chance(value, t.expects);
     if (key == "aimed_at") {
       t.aimed_at_one = value == "one";
@@ -382,6 +385,8 @@ class Parser {
         a.among = Action::Among::seeds;
       } else if (word == "among-holders") {
         a.among = Action::Among::holders;
+      } else if (word == "among-replicas") {
+        a.among = Action::Among::replicas;
       } else if (word == "among-stores") {
         a.among = Action::Among::stores;
       } else if (word == "spare-seeds") {

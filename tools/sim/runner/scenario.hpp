@@ -45,6 +45,7 @@ struct TopicPlan {
   double aimed = 0;           // this part of the batches is for some members only, by their targets;
   bool aimed_at_one = false;  // each for a certain one
   double expects = 0;         // total order: so many batches begin with an event that wants a certain number
+  double grouped = 0;         // In a total order, this share of the batches are groups.
   Reliability reliability = Reliability::reliable;
   Order order = Order::fifo;
   std::optional<Order> glances;  // the order in which publishers read it as well, before its own lets them
@@ -81,6 +82,8 @@ struct Action {
     durable,
     disk_full,
     disk_slow,
+    disk_stall,
+    probe,
     refilter,
     change,
     heal
@@ -91,8 +94,8 @@ struct Action {
   Duration each{0};            // as `every`, at random moments: on average so long apart for each peer
   Share who;
   Duration lasting{0}, lasting_max{0};  // 0 = until healed; drawn from the range, if it is one
-  // stores: who has a disk; holders: who numbers events
-  enum class Among : std::uint8_t { all, seeds, others, stores, holders } among{};
+  // stores: who has a disk; holders: who numbers events; replicas: of the first topic that has some
+  enum class Among : std::uint8_t { all, seeds, others, stores, holders, replicas } among{};
   Duration by{0};  // slow, skew
   std::uint64_t bandwidth = 0;
   std::int64_t ppm = 0;
@@ -130,8 +133,10 @@ struct Scenario {
   bool hasty = false;       // peers found a topic without asking first
   bool introduced = false;  // rosters are handed to the members once all have started
   bool judge_rest = true;
-  bool baselines = false;                             // flood and Plumtree spread the same events beside ours
-  Share stores{0, 0};                                 // peers with a store: the first of them
+  bool long_faults = false;  // Faults may outlast the retention, so the oracle accepts justified gaps.
+  bool guarded = false;      // The overlay has an authority, and each peer brings its own grant.
+  bool baselines = false;    // flood and Plumtree spread the same events beside ours
+  Share stores{0, 0};        // peers with a store: the first of them
   Duration replace_after = std::chrono::minutes{10};  // a replica that is away so long is replaced
   std::uint32_t expect = 0;                           // FleetConfig::expect; scenario files cannot set it
   NetworkDials network;

@@ -41,6 +41,8 @@ std::string to_text(const Scenario& s) {
       << "\njudge_rest = " << (s.judge_rest ? "true" : "false")
       << "\nwatch_deaths = " << (s.watch_deaths ? "true" : "false") << "\ngrace = " << text_of(s.grace)
       << "\nbaselines = " << (s.baselines ? "true" : "false") << "\n";
+  if (s.long_faults) out << "long_faults = true\n";
+  if (s.guarded) out << "guarded = true\n";
   if (s.sites > 0) out << "sites = " << s.sites << "\n";
   if (s.idle_until.count() > 0)
     out << "idle = " << text_of(s.idle_from) << " .. " << text_of(s.idle_until) << "\n";
@@ -70,6 +72,7 @@ std::string to_text(const Scenario& s) {
             : t.reliability == Reliability::uniform  ? "uniform"
                                                      : "reliable")
         << "\norder = " << to_string(t.order) << "\n";
+    if (t.grouped > 0) out << "grouped = " << text_of(t.grouped * 100) << "%\n";
     if (t.glances) out << "glances = " << to_string(*t.glances) << "\n";
     if (t.durability == Durability::disk || t.order >= Order::total || t.reliability == Reliability::uniform)
       out << "replicas = " << t.replicas << "\n";
@@ -95,6 +98,7 @@ std::string to_text(const Scenario& s) {
     if (a.spare_publishers) out << " spare-publishers";
     if (a.among == Action::Among::seeds) out << " among-seeds";
     if (a.among == Action::Among::stores) out << " among-stores";
+    if (a.among == Action::Among::replicas) out << " among-replicas";
     if (a.among == Action::Among::holders) out << " among-holders";
     if (a.among == Action::Among::others) out << " spare-seeds";
     if (a.by.count() > 0) out << " by " << text_of(a.by);

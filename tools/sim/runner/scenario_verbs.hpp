@@ -11,7 +11,7 @@
 namespace boato::sim {
 
 using ActionVerb = std::pair<Action::Verb, std::string_view>;
-inline constexpr std::array<ActionVerb, 27> action_verbs{{
+inline constexpr std::array<ActionVerb, 29> action_verbs{{
     {Action::Verb::crash, "crash"},
     {Action::Verb::crash_relay, "crash-relay"},
     {Action::Verb::crash_reader, "crash-reader"},
@@ -38,6 +38,8 @@ inline constexpr std::array<ActionVerb, 27> action_verbs{{
     {Action::Verb::durable, "durable"},
     {Action::Verb::disk_full, "disk-full"},
     {Action::Verb::disk_slow, "disk-slow"},
+    {Action::Verb::disk_stall, "disk-stall"},
+    {Action::Verb::probe, "probe"},
     {Action::Verb::heal, "heal"},
 }};
 

@@ -10,6 +10,13 @@
 namespace boato::sim {
 
 namespace {
+bool is_replica(World& w, std::uint32_t peer) {
+  for (const SimTopic& topic : w.topics())
+    if (const TopicRecord* record = w.cluster().replicas.record(topic); record && !record->replicas.empty())
+      return record->replicas.has(w.peer(peer).id());
+  return false;
+}
+
 // It holds the turn of a topic.
 bool numbers_events(World& w, std::uint32_t peer) {
   if (!w.peer(peer).up()) return false;
@@ -91,6 +98,7 @@ void Run::act(const Action& a) {
       case Action::Among::others: return i >= scenario_.seeds;
       case Action::Among::stores: return i < scenario_.stores.of(scenario_.peers);
       case Action::Among::holders: return numbers_events(w, i);
+      case Action::Among::replicas: return is_replica(w, i);
       case Action::Among::all: break;
     }
     return true;
@@ -102,6 +110,12 @@ void Run::act(const Action& a) {
       for (const std::uint32_t i : choose(a.who, awake)) {
         w.lifecycle().crash(i, a.silent);
         ++changes_;
+        if (a.lasting > Duration{0}) absent_.insert(i);
+        undo_later(a, [this, i, wiped = a.wiped] {
+          absent_.erase(i);
+          if (wiped) world_->lifecycle().wipe_disk(i);
+          world_->lifecycle().start(i);
+        });
       }
       break;
     case Verb::crash_relay:
@@ -112,7 +126,8 @@ void Run::act(const Action& a) {
       break;
     case Verb::publish: w.publishing().burst(a.who.count); break;
     case Verb::restart:
-      for (const std::uint32_t i : choose(a.who, [&](std::uint32_t p) { return w.peer(p).crashed(); })) {
+      for (const std::uint32_t i :
+           choose(a.who, [&](std::uint32_t p) { return w.peer(p).crashed() && !absent_.contains(p); })) {
         if (a.lost) w.lifecycle().replace_key(i);
         if (a.lost || a.wiped) w.lifecycle().wipe_disk(i);
         w.lifecycle().start(i);
@@ -261,6 +276,12 @@ void Run::act(const Action& a) {
       });
       break;
     }
+    case Verb::disk_stall:
+      for (const std::uint32_t i :
+           choose(a.who, [&](std::uint32_t p) { return w.disks().find(p) && meant(p); }))
+        w.disks().stall(i, a.lasting > Duration{0} ? w.now() + a.lasting : Time{} + scenario_.duration);
+      break;
+    case Verb::probe: w.publishing().probe(a.who.count); break;
     case Verb::forget: w.rosters().forget_members(a.who.part, rng_.next()); break;
     case Verb::heal: w.heal(); break;
   }

@@ -3,6 +3,7 @@
 
 #include "overlay/effects/link_table.hpp"
 #include "overlay/wire/site.hpp"
+#include "tools/sim/cluster/authority.hpp"
 
 namespace boato::sim {
 namespace {
@@ -39,6 +40,8 @@ void Lifecycle::start(std::uint32_t index) {
   peer.boot(cluster_.options.core, cluster_.peers.slabs(), cluster_.peers.records(), cluster_.rng);
   stepper_.clear_timer(peer);
   monitors_.failures().on_start(peer);
+  if (cluster_.options.core.access.authority)
+    peer.core().add_rule(Authority{*peer.self().crypto}.grant(peer.self()));
   if (const Disk* disk = cluster_.disks.find(index))
     peer.core().recover(peer.now(), disk->state(), cluster_.disks.open(index, peer.self().incarnation));
   cluster_.folders.restore(peer);

@@ -31,6 +31,11 @@ void PublishDriver::burst(std::uint64_t events) {
   }
 }
 
+void PublishDriver::probe(std::uint32_t events) {
+  for (std::uint32_t publisher = 0; publisher < publishers_.size(); ++publisher)
+    for (std::uint32_t sent = 0; sent < events; ++sent) publish(publisher, 1);
+}
+
 void PublishDriver::publish(std::uint32_t publisher, std::uint16_t events) {
   const SimPeer& peer = cluster_.peers[publishers_.plan(publisher).peer];
   const Publishers::Outcome outcome = publishers_.publish(publisher, events);

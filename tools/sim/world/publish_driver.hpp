@@ -25,6 +25,8 @@ class PublishDriver {
   void on_timer(std::uint32_t publisher);
   // The first publisher whose peer is serving publishes this many events at once.
   void burst(std::uint64_t events);
+  // Every publisher publishes this many single events.
+  void probe(std::uint32_t events);
 
  private:
   void publish(std::uint32_t publisher, std::uint16_t events);

@@ -14,7 +14,7 @@ namespace boato::sim {
 namespace {
 
 constexpr std::size_t generated_payload_min = 16;  // A payload holds a sequence number and a random word.
-constexpr std::size_t condition_bytes_max = 16;
+constexpr std::size_t condition_bytes_max = 16, group_bytes_max = 32;
 constexpr std::int32_t target_range_width = 20;  // A predicate target matches this many member values.
 
 std::int64_t draw_event_value(const PublisherPlan& plan, Rng& rng) {
@@ -56,6 +56,7 @@ std::size_t Publishers::batch_capacity(const PublisherPlan& plan, std::uint16_t 
   const SimTopic& topic = cluster_.topics[plan.topic];
   std::size_t event_bytes = wire::event_header_bytes + std::size_t{plan.payload} + 32;
   if (plan.targeted > 0) event_bytes += wire::target_bytes_max;
+  if (plan.grouped > 0) event_bytes += group_bytes_max;
   if (plan.conditional > 0) event_bytes += condition_bytes_max;
   if (!topic.contract.domain.empty()) event_bytes += topic.name.size() + 8;
   return wire::batch_header_bytes + events * event_bytes;
@@ -90,6 +91,7 @@ Publishers::Outcome Publishers::publish(std::uint32_t index, std::uint16_t event
                    addressing.aim);
   if (addressing.expected_number > 0)
     ghost_.expects(peer.index(), incarnation, topic.tag, first, addressing.expected_number);
+  if (addressing.is_group) ghost_.grouped(peer.index(), topic.tag, first);
   monitors_.on_published(
       topic,
       {topic.ghost_index, peer.index(), first.raw(), static_cast<std::uint32_t>(hashes_.size()),
@@ -109,6 +111,8 @@ Publishers::Addressing Publishers::fill_batch(std::uint32_t index, std::uint16_t
   Rng target_rng = Rng{publisher.next_seq ^ publisher.process.start << 32}.fork("aim");
   const bool targeted = plan.targeted > 0 && target_rng.chance(plan.targeted);
   Addressing addressing{{}, draw_condition(publisher)};
+  addressing.is_group = plan.grouped > 0 && addressing.expected_number == 0 &&
+                        Rng{publisher.next_seq}.fork("group").chance(plan.grouped);
   std::array<std::byte, wire::attribute_bytes_max> attribute_buffer;
   std::array<std::byte, wire::target_bytes_max> target_buffer;
   std::array<std::byte, 2 * wire::target_bytes_max> ext_buffer;
@@ -135,6 +139,10 @@ Publishers::Addressing Publishers::fill_batch(std::uint32_t index, std::uint16_t
     }
     if (addressing.expected_number > 0 && i == 0) {
       ext.only_as = addressing.expected_number;
+      event.flags |= wire::event_with_condition;
+    }
+    if (addressing.is_group && i == 0) {
+      ext.group.count = events;
       event.flags |= wire::event_with_condition;
     }
     if (!topic.contract.domain.empty()) {

@@ -31,6 +31,7 @@ struct PublisherPlan {
   double targeted = 0;       // This share of the batches is addressed to some members only.
   bool unicast = false;      // Every target is one fixed member.
   double conditional = 0;    // This share of the batches begins with an event that expects a sequence number.
+  double grouped = 0;        // This share of the batches are groups.
 };
 
 class Publishers {
@@ -68,6 +69,7 @@ class Publishers {
   struct Addressing {
     Aim aim;
     std::uint64_t expected_number = 0;  // The first event has no condition if this is 0.
+    bool is_group = false;
   };
 
   void sync_with_domain(Publisher& publisher);
