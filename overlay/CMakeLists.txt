@@ -184,7 +184,9 @@ target_sources(boato PRIVATE
   multicast/receive/frontier_sync.cpp
   multicast/receive/loss_detector.cpp
   multicast/repair/heard.cpp
+  multicast/repair/loss_judge.cpp
   multicast/repair/mesh.cpp
+  multicast/repair/possible_holders.cpp
   multicast/repair/pull_server.cpp
   multicast/repair/puller.cpp
   multicast/repair/reconciler.cpp
@@ -267,6 +269,7 @@ target_sources(boato PRIVATE
   core/replicas/replica_placer.cpp
   core/replicas/replica_storage.cpp
   core/replicas/stored_announcements.cpp
+  core/replicas/stream_holes.cpp
   core/streams/anti_entropy.cpp
   core/streams/cache_trimmer.cpp
   core/streams/shared_topics.cpp

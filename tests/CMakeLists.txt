@@ -154,6 +154,7 @@ if(BOATO_BUILD_TESTS)
     sim/gate_table_test.cpp
     sim/ghost_test.cpp
     sim/heap_test.cpp
+    sim/long_faults_test.cpp
     sim/measures_test.cpp
     sim/reachability_test.cpp
     sim/scenario_test.cpp
@@ -205,6 +206,7 @@ if(BOATO_BUILD_TESTS)
     core/keeper_rank_test.cpp
     core/later_release_test.cpp
     core/lifecycle_test.cpp
+    core/long_partition_test.cpp
     core/many_topics_test.cpp
     core/prefix_test.cpp
     core/receipts_test.cpp
@@ -312,6 +314,7 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(admin cli cli/admin.py)
     boato_script_test(backup cli cli/backup.py)
     boato_script_test(no_loss cli cli/no_loss.py)
+    boato_script_test(evidence cli cli/evidence.py)
     boato_script_test(access cli cli/access.py)
     boato_script_test(read_rights cli cli/read_rights.py)
     boato_script_test(setup cli cli/setup_commands.py)
@@ -374,10 +377,9 @@ if(BOATO_BUILD_TESTS)
   endif()
 
   # These suites run only in tools/check --all.
-  foreach(suite IN ITEMS cli.admin cli.backup cli.causal cli.domains cli.durable cli.fleet cli.full_disk cli.health
-                         cli.idle cli.inputs cli.lifecycle cli.many_names cli.many_topics cli.no_loss cli.nodes
-                         cli.ordered cli.ordered_disk cli.outsiders cli.queue_examples cli.queue_faults cli.read_rights
-                         cli.replacement cli.request_reply cli.routing cli.swarm32 cli.uniform crash.disks crash.kills
+  foreach(suite IN ITEMS cli.admin cli.domains cli.fleet cli.full_disk cli.health cli.idle cli.inputs cli.lifecycle
+                         cli.many_names cli.many_topics cli.nodes cli.outsiders cli.queue_examples cli.queue_faults
+                         cli.replacement cli.request_reply cli.routing cli.swarm32
                          networks.direct networks.distance networks.relayed walk.seeds)
     if(TEST ${suite})
       set_property(TEST ${suite} APPEND PROPERTY LABELS slow)

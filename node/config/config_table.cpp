@@ -24,6 +24,8 @@ constexpr ConfigKey keys[] = {
      "attributes of this peer, such as { lat = 38.661, site = \"lab\" }"},
     {"node.broadcast", Kind::flag, "false", false,
      "subscribe to the broadcast topic boato/all and write its events to the log"},
+    {"node.repair_wait_max", Kind::duration, "0s", false,
+     "missing events become a gap after this time, except at their replicas; 0s: only when they are lost"},
     {"node.socket_group", Kind::text, "", false,
      "makes this a system node, which the members of this group may use; empty: only this user and root"},
     {"node.system_dir", Kind::file, "/run/boato", false, "folder for the control sockets of system nodes"},

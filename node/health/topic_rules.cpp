@@ -148,6 +148,18 @@ void check_queue(const Overlay& overlay, const std::string& name, const QueueRow
 
 void check_member(const Overlay& overlay, const PeerId& id, const report::Topic& topic,
                   std::vector<Problem>& out) {
+  if (!topic.awaited.empty()) {
+    Problem problem{
+        .kind = "repair_waiting",
+        .title = "Waiting for missing events",
+        .subjects = {topic_subject(overlay, topic.name)},
+        .remedy = "Bring those peers back. If a node is lost for good, run 'boato nodes forget NAME'.",
+        .may_be_brief = true};
+    for (const PeerId& peer : topic.awaited) problem.related.push_back(node_subject(overlay, peer));
+    problem.cause =
+        overlay.name_of(id) + " cannot reach " + list_names(problem.related) + ", which may hold them.";
+    out.push_back(std::move(problem));
+  }
   if (topic.replica && topic.replica->has_surplus)
     out.push_back({.kind = "copy_kept",
                    .title = "Former replica still needed",

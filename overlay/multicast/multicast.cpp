@@ -17,10 +17,10 @@ Multicast::Multicast(const MulticastContext& context, CastLedger& ledger, Rng rn
       caster_{context_, ledger, rng_.fork("caster")},
       mesh_{context_, rng_.fork("mesh")},
       fingers_{context_, rng_.fork("fingers")},
-      puller_{context_, rng_.fork("puller")},
-      pull_server_{context_, signatures_},
+      puller_{context_, judge_, rng_.fork("puller")},
+      pull_server_{context_, judge_, signatures_},
       courier_{context_, ledger, caster_.warm(), Rng{rng_}.fork("courier")},
-      voucher_{context_, courier_, Rng{rng_}.fork("voucher")},
+      voucher_{context_, judge_, courier_, Rng{rng_}.fork("voucher")},
       router_{context_, participation_, send_log_, signatures_, courier_, summaries_},
       sparse_{context_, participation_, mesh_, puller_, courier_, voucher_},
       vouch_server_{context_, participation_, ledger, send_log_, signatures_, courier_, voucher_, router_},
@@ -30,7 +30,8 @@ Multicast::Multicast(const MulticastContext& context, CastLedger& ledger, Rng rn
       start_requester_{context_, participation_, rng_, caster_.warm(), start_server_, start_positions_},
       intake_{context_, participation_, signatures_, mesh_, puller_, voucher_, sparse_, start_positions_},
       relay_{context_, participation_, ledger, signatures_, caster_, mesh_, courier_, intake_},
-      detector_{context_, participation_, mesh_, puller_, voucher_, start_positions_, start_requester_},
+      detector_{context_, judge_,   participation_,   mesh_,
+                puller_,  voucher_, start_positions_, start_requester_},
       sync_{context_, participation_, rng_, caster_.warm(), mesh_, voucher_, detector_},
       selective_sender_{context_, send_log_, signatures_, courier_, voucher_, router_, sparse_},
       retransmitter_{context_, participation_, rng_, send_log_, caster_, router_},
@@ -92,6 +93,7 @@ void Multicast::on_unreadable(const Duty& duty, Effects& fx) {
 }
 
 void Multicast::expect(Time now, StreamTag tag, Seq upto) {
+  judge_.on_committed(tag, upto);
   if (const auto stream = sparse_.expect(now, tag))
     voucher_.hear(now, *stream, upto);
   else
@@ -112,6 +114,7 @@ std::string Multicast::obstacle_to_routing() const {
 }
 
 void Multicast::on_link_up(Time now, const LinkInfo& link, Effects& fx) {
+  judge_.holders().on_alive(link.peer);
   caster_.on_link_up(now, link, fx);
   courier_.on_link_up(now, link, fx);
   selective_sender_.drain_unreachable(now, fx);
@@ -137,6 +140,7 @@ void Multicast::on_dial_failed(Time now, const PeerId& peer, Effects& fx) {
 }
 
 void Multicast::on_member_joined(Time now, const PeerId& peer, Effects& fx) {
+  judge_.holders().on_alive(peer);
   mesh_.on_member_joined(now);
   fingers_.on_change(now);
   on_member_changed(now, peer, fx);
@@ -156,13 +160,14 @@ Time Multicast::next_deadline() const {
   return std::min({caster_.next_deadline(), mesh_.next_deadline(), fingers_.next_deadline(),
                    puller_.next_deadline(), courier_.next_deadline(), voucher_.next_deadline(),
                    retransmitter_.next_deadline(), start_requester_.next_deadline(),
-                   summaries_.next_deadline()});
+                   summaries_.next_deadline(), judge_.next_deadline()});
 }
 
 void Multicast::on_deadline(Time now, bool repairs_waiting, Effects& fx, std::vector<Puller::Lost>& lost) {
   caster_.on_deadline(now, fx);
   mesh_.on_deadline(now, fx);
   fingers_.on_deadline(now, caster_.warm(), fx);
+  judge_.on_deadline(now, fx);
   if (repairs_waiting) puller_.put_off(now);
   puller_.on_deadline(now, mesh_, caster_.warm(), fx, lost);
   courier_.on_deadline(now, fx);

@@ -8,6 +8,7 @@
 #include "overlay/multicast/publish/batch_sender.hpp"
 #include "overlay/multicast/receive/cast_relay.hpp"
 #include "overlay/multicast/receive/frontier_sync.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/repair/pull_server.hpp"
 #include "overlay/multicast/selective/orphan_recovery.hpp"
 #include "overlay/multicast/selective/vouch_server.hpp"
@@ -41,6 +42,7 @@ class Multicast {
   // Makes this peer a guest that publishes through the member at `entry`.
   void set_entry(Time now, std::optional<LinkId> entry, Effects& fx);
   void set_retention(Duration retention);
+  void set_age_limit(Duration limit) { context_.retain_for = limit; }
   void set_kept(const KeptStreams* kept) { context_.kept = kept; }
   void set_memory(VouchServer::ReadMemory read) { vouch_server_.set_memory(std::move(read)); }
   // Retires a stream and drops its cached events. The caller's other users of the index must forget it.
@@ -72,10 +74,12 @@ class Multicast {
   [[nodiscard]] std::uint64_t mark_generation() const { return start_server_.mark().generation; }
   [[nodiscard]] std::set<StreamTag>& streams_beyond_mark() { return start_server_.streams_beyond_mark(); }
   void on(Time now, const LinkInfo& from, const wire::StartAsk& m, Effects& fx) {
-    start_server_.on(now, from, m, fx);
+    // The frontiers of an order channel are evidence that no announcement is missing.
+    if (!m.early || !context_.to_all || judge_.is_intact()) start_server_.on(now, from, m, fx);
   }
   template <class StartAt>
   void on(Time now, const LinkInfo& from, const wire::StartTell& m, Effects& fx, StartAt&& start_at) {
+    if (participation_.started()) return detector_.on(now, from, m, fx);
     start_requester_.on(now, from, m, fx, std::forward<StartAt>(start_at));
   }
 
@@ -121,7 +125,12 @@ class Multicast {
 
   // --- Repair.
 
-  // The events of the stream up to here exist.
+  [[nodiscard]] LossJudge& judge() { return judge_; }
+  [[nodiscard]] const LossJudge& judge() const { return judge_; }
+  [[nodiscard]] bool is_cause_lost(Time now, StreamTag stream, Seq cause, Effects& fx) {
+    return detector_.is_cause_lost(now, stream, cause, fx);
+  }
+  // The events of the stream up to here are committed.
   void expect(Time now, StreamTag tag, Seq upto);
   // An event that is here waits for this one, which may have been filtered.
   void hurry(Time now, StreamTag tag, Seq awaited) {
@@ -137,7 +146,9 @@ class Multicast {
     detector_.on(now, from, m, fx);
   }
   void on(Time now, const LinkInfo&, const wire::Coming& m, Effects&) { puller_.on_bulky(now, m.bytes); }
-  void on(Time, const LinkInfo& from, const wire::Pull& m, Effects& fx) { pull_server_.on(from, m, fx); }
+  void on(Time now, const LinkInfo& from, const wire::Pull& m, Effects& fx) {
+    pull_server_.on(now, from, m, fx);
+  }
   // A replica completes the answer to a PULL from its store.
   [[nodiscard]] const PullServer& pull_server() const { return pull_server_; }
 
@@ -240,6 +251,7 @@ class Multicast {
   Caster caster_;
   Mesh mesh_;
   Fingers fingers_;
+  LossJudge judge_{context_};
   Puller puller_;
   PullServer pull_server_;
 

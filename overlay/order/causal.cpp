@@ -29,10 +29,8 @@ void CausalOrder::on_gap(StreamIndex stream, const StreamKey& key, SeqRange rang
 
 void CausalOrder::add_loss(StreamIndex stream, const StreamKey& key, SeqRange range,
                            std::optional<GapReason> reason, Effects& fx) {
-  losses_.push_back({stream, key, range, reason, streams_->last_change(stream) + config_.cause_wait});
+  losses_.push_back({stream, key, range, reason});
   settle(fx);
-  if (!losses_.empty() && !losses_.back().is_overdue)
-    deadline_ = std::min(deadline_, losses_.back().held_until);
 }
 
 void CausalOrder::owe(StreamIndex stream, Seq upto, Effects& fx) {
@@ -149,6 +147,9 @@ void CausalOrder::remember(const Over& over) {
 
 bool CausalOrder::had_turn(const wire::Cause& cause) const {
   if (BOATO_MUTANT(453)) return true;  // waits for nothing
+  if (std::ranges::any_of(
+          forgone_, [&](const wire::Cause& c) { return c.stream == cause.stream && c.seq == cause.seq; }))
+    return true;
   if (const auto stream = streams_->find(cause.stream)) return fifo_.next_of(*stream) > cause.seq;
   if (const Tombstone* retired = streams_->retired().find(cause.stream);
       retired && retired->frontier >= cause.seq)
@@ -258,7 +259,7 @@ std::vector<CausalOrder::Loss>::iterator CausalOrder::next_loss() {
   const auto blocker = oldest ? blocker_of(*oldest) : std::nullopt;
   return std::ranges::find_if(losses_, [&](const Loss& loss) {
     if (!is_reached(loss)) return false;
-    if (loss.is_overdue || (!loss.reason && owed_.empty())) return true;
+    if (!loss.reason && owed_.empty()) return true;
     return (loss.reason || !lacks_owed) && (!oldest || loss.stream == blocker);
   });
 }
@@ -304,15 +305,36 @@ void CausalOrder::settle(Effects& fx) {
 
 // --- giving up
 
+void CausalOrder::forgo_lost(Time now, const std::function<bool(const wire::Cause&)>& is_lost, Effects& fx) {
+  if (!reliable_ || now < deadline_) return;
+  for (WaitId id = 0; id < waits_.size(); ++id) {
+    if (waits_[id].causes.empty() || waits_[id].since + config_.cause_wait > now) continue;
+    // All causes are searched at the same time, although the batch waits for one at a time.
+    std::optional<wire::Cause> lost;
+    for (const wire::Cause& cause : waits_[id].causes)
+      lost = had_turn(cause) || is_lost(cause) ? std::optional{cause} : std::nullopt;
+    if (!lost) continue;
+    // The earlier events of the cause's stream are causes too.
+    if (const auto of = streams_->find(lost->stream);
+        of && fifo_.next_of(*of) <= std::min(lost->seq, (*streams_)[*of].highest()))
+      continue;
+    if (forgone_.size() >= over_max) forgone_.erase(forgone_.begin());
+    forgone_.push_back(*lost);
+    fx.count(Counter::causes_forgone);
+    unlist(id);
+    again_.push_back(id);
+    settle(fx);
+  }
+}
+
 void CausalOrder::on_deadline(Time now, Effects& fx) {
   fifo_.on_deadline(now, fx, [&](StreamIndex stream) { moved(stream, fx); });
   if (now < deadline_) return;
-  for (Loss& loss : losses_) loss.is_overdue = loss.held_until <= now;
   settle(fx);
   const Duration patience = reliable_ ? config_.cause_wait : config_.gap_wait;
   for (WaitId id = 0; id < waits_.size(); ++id) {
     if (waits_[id].causes.empty() || waits_[id].since + patience > now) continue;
-    if (reliable_ && !hopeless(now, id)) continue;
+    if (reliable_ && !is_in_circle(id)) continue;
     unlist(id);
     if (reliable_) {
       fx.count(Counter::causes_forgone);
@@ -324,8 +346,6 @@ void CausalOrder::on_deadline(Time now, Effects& fx) {
     settle(fx);
   }
   deadline_ = never;
-  for (const Loss& loss : losses_)
-    if (!loss.is_overdue) deadline_ = std::min(deadline_, loss.held_until);
   for (const Wait& wait : waits_) {
     if (wait.causes.empty()) continue;
     const Time due = wait.since + patience;
@@ -334,24 +354,16 @@ void CausalOrder::on_deadline(Time now, Effects& fx) {
   }
 }
 
-// Whether waiting on is of no use: nobody has told of the cause for long, or it waits for this batch itself.
-// Whoever waits for a batch that waits leaves it to that one to give up.
-bool CausalOrder::hopeless(Time now, WaitId id) const {
+// Only the first waiting batch of a stream can be part of a circle.
+bool CausalOrder::is_in_circle(WaitId id) const {
   WaitId at = id;
-  for (std::size_t steps = 0; steps <= waits_.size(); ++steps) {
+  for (std::size_t steps = 0; steps <= ways_.size(); ++steps) {
     const wire::Cause& cause = waits_[at].causes.back();
     const auto stream = streams_->find(cause.stream);
-    if (!stream) return steps == 0;
-    const std::vector<WaitId>* batches =
-        stream->raw() < ways_.size() ? &ways_[stream->raw()].batches : nullptr;
-    // Giving up a sparse stream changes it once more, late in the wait.
-    const Duration quiet = (*streams_)[*stream].sparse() ? config_.cause_wait / 5 : config_.cause_wait;
-    const auto ends_wait = [&](const Loss& loss) { return loss.stream == *stream && is_reached(loss); };
-    if (std::ranges::any_of(losses_, ends_wait)) return false;
-    // A waiting batch behind the cause does not hold it up.
-    if (!batches || batches->empty() || waits_[batches->front()].first > cause.seq)
-      return steps == 0 && streams_->last_change(*stream) + quiet <= now;
-    at = batches->front();
+    if (!stream || stream->raw() >= ways_.size()) return false;
+    const std::vector<WaitId>& batches = ways_[stream->raw()].batches;
+    if (batches.empty() || waits_[batches.front()].first > cause.seq) return false;
+    at = batches.front();
     if (at == id) return true;
   }
   return false;

@@ -5,9 +5,8 @@
 // start.
 //   unreliable: nothing waits longer than gap_wait; what is missing then is stated as lost, and dropped if it
 //               comes after all
-//   reliable:   repair brings the cause or states it as lost. What repair knows nothing of (a number that
-//   nobody
-//               has, causes in a circle: both forged) is not waited for any longer than cause_wait
+//   reliable:   repair brings the cause or states it as lost. The owner is asked about a cause that repair
+//               knows nothing of. Causes in a circle are forged, and are ignored
 // Source: nearest causes, Prakash, Raynal and Singhal 1997. Knows streams and numbers, not who sent them.
 // Invariants: (1) a stream's limit is the lowest first number of its batches that wait; (2) each waiting
 // batch stands in one list: of its cause's stream, or of those whose cause's stream is not known here.
@@ -18,6 +17,7 @@
 #include "overlay/wire/causes.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <vector>
 
@@ -56,6 +56,8 @@ class CausalOrder {
     fifo_.each_spilled(f);
   }
   void on_refill(const Arrival& arrival, SeqRange range, Effects& fx);
+  // Stops waiting for the causes that `is_lost` names. Call it before on_deadline().
+  void forgo_lost(Time now, const std::function<bool(const wire::Cause&)>& is_lost, Effects& fx);
   void on_deadline(Time now, Effects& fx);
   [[nodiscard]] Time next_deadline() const { return std::min(fifo_.next_deadline(), deadline_); }
   [[nodiscard]] HeldBack held() const;
@@ -86,8 +88,6 @@ class CausalOrder {
     StreamKey key;
     SeqRange range;
     std::optional<GapReason> reason;  // none: a start position skips the events without a gap
-    Time held_until{};
-    bool is_overdue = false;  // it waits for no other stream
   };
   struct Owed {
     StreamIndex stream;
@@ -117,7 +117,7 @@ class CausalOrder {
   // False: no stream may pass a loss now.
   bool pass_loss(Effects& fx);
   void settle(Effects& fx);
-  [[nodiscard]] bool hopeless(Time now, WaitId id) const;
+  [[nodiscard]] bool is_in_circle(WaitId id) const;
   void lose(const wire::Cause& cause, Effects& fx);
   void remember(const Over& over);
 
@@ -128,12 +128,13 @@ class CausalOrder {
   std::vector<Way> ways_;    // by stream index
   std::vector<Wait> waits_;  // reused, with their memory
   std::vector<WaitId> free_;
-  std::vector<WaitId> strange_;     // whose cause's stream is not known here
-  std::vector<WaitId> again_;       // whose cause has had its turn: look for the next
-  std::vector<StreamIndex> moved_;  // whoever waits for them has to be looked at
-  std::vector<Over> over_;          // of streams that are not here (any more)
-  std::vector<Loss> losses_;        // that their streams have not passed yet
-  std::vector<Owed> owed_;          // until the stream has passed its position
+  std::vector<WaitId> strange_;       // whose cause's stream is not known here
+  std::vector<WaitId> again_;         // whose cause has had its turn: look for the next
+  std::vector<StreamIndex> moved_;    // whoever waits for them has to be looked at
+  std::vector<Over> over_;            // of streams that are not here (any more)
+  std::vector<wire::Cause> forgone_;  // the newest causes that no peer had
+  std::vector<Loss> losses_;          // that their streams have not passed yet
+  std::vector<Owed> owed_;            // until the stream has passed its position
   Time deadline_ = never;
 };
 

@@ -81,6 +81,7 @@ bool FifoOrder::on_batch(Time now, const Arrival& arrival, std::span<const SeqRa
   bool all = true;
   for (const SeqRange& piece : fresh) {
     Held item{piece, arrival.batch->first, *arrival.bytes, now, {}, arrival.hops};
+    if (holds_events(q, piece)) continue;
     if (!q.held.empty()) carve(q, arrival.stream, piece);
     if (due(q, piece.first) || BOATO_MUTANT(180)) {  // 180: does not wait for a hole
       deliver(q, key, std::move(item), fx);
@@ -93,6 +94,13 @@ bool FifoOrder::on_batch(Time now, const Arrival& arrival, std::span<const SeqRa
     }
   }
   return all;
+}
+
+// After a change of the filter, the multicast fetches again what its cache has evicted.
+bool FifoOrder::holds_events(const Queue& q, SeqRange range) {
+  for (std::size_t i = q.held.size(); i > 0 && q.held[i - 1].range.last >= range.last; --i)
+    if (q.held[i - 1].bytes && q.held[i - 1].range.first <= range.first) return true;
+  return false;
 }
 
 // The event came although a gap was stated for it, and its turn is not over: the event counts.

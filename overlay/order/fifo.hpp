@@ -28,7 +28,7 @@ namespace boato {
 
 struct FifoConfig {
   Duration gap_wait = std::chrono::milliseconds{200};  // unreliable topics only
-  Duration cause_wait = std::chrono::seconds{75};      // > what repair takes to give up (give_up_after)
+  Duration cause_wait = std::chrono::seconds{2};       // between two searches for a missing cause
 };
 
 // How many wait, and for how many holes.
@@ -150,6 +150,7 @@ class FifoOrder {
   void drain(Queue& q, StreamIndex stream, Effects& fx);
   bool hold(Queue& q, StreamIndex stream, const Held& item, Effects& fx);
   void insert(Queue& q, StreamIndex stream, const Held& item);
+  [[nodiscard]] static bool holds_events(const Queue& q, SeqRange range);
   void carve(Queue& q, StreamIndex stream, SeqRange range);
   void state_lost(Queue& q, Seq first, DropReason why, Effects& fx);
   void give_up(Queue& q, StreamIndex stream, std::size_t items, DropReason why, Effects& fx);

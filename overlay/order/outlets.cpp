@@ -139,6 +139,13 @@ void Outlets::refill(TopicSlot topic, const EventCache& cache, Effects& fx) {
   follow(before, fx);
 }
 
+void Outlets::forgo_lost(Time now, const std::function<bool(const wire::Cause&)>& is_lost, Effects& fx) {
+  now_ = now;
+  const std::size_t before = fx.deliveries().size();
+  if (CausalOrder* causal = queue_.causal()) causal->forgo_lost(now, is_lost, fx);
+  follow(before, fx);
+}
+
 void Outlets::on_deadline(Time now, Effects& fx) {
   now_ = now;
   const std::size_t before = fx.deliveries().size();

@@ -57,6 +57,8 @@ class Outlets {
   void on_deadline(Time now, Effects& fx);
   [[nodiscard]] Time next_deadline() const;
 
+  // See CausalOrder::forgo_lost.
+  void forgo_lost(Time now, const std::function<bool(const wire::Cause&)>& is_lost, Effects& fx);
   // What an event published now has to name; none unless the contract is causal. Valid until the next call.
   [[nodiscard]] std::span<const wire::Cause> causes(Time now, StreamTag own);
   void published(Time now, StreamTag own, Seq last);

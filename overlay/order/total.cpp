@@ -104,10 +104,12 @@ void TotalOrder::on_recalled(Time now, SeqRange came) {
   recall_->ask_at = now + config_.recall_after;
 }
 
-bool TotalOrder::gives_up(Time now) {
+bool TotalOrder::gives_up(Time now, const std::function<Seq(StreamTag, SeqRange)>& lost_upto) {
   if (!recall_ || !recall_->awaited || recall_->ask_at > now || recall_->tries < config_.recalls_max)
     return false;
-  queue_of(recall_->stream).nowhere = recall_->range.last;
+  const Seq lost = lost_upto((*streams_)[recall_->stream].tag(), recall_->range);
+  if (lost == Seq{}) return false;
+  queue_of(recall_->stream).nowhere = lost;
   recall_.reset();
   return true;
 }
@@ -153,7 +155,7 @@ void TotalOrder::begin(std::uint64_t number, std::uint64_t generation) {
   first_ = true;
   subscribed_at_ = never;
   old_.reset();
-  old_below_ = 0;
+  old_below_ = newest_ = 0;
   while (!runs_.empty() && runs_.front().number < next_) {  // their payload is not waited for
     NumberedRun& run = runs_[0];
     const std::uint64_t before = std::min<std::uint64_t>(run.count, next_ - run.number);
@@ -213,6 +215,10 @@ void TotalOrder::go_on_from_old_log() {
     place_run(runs_, run);
   }
   old_.reset();
+}
+
+void TotalOrder::on_newest(std::uint64_t generation, std::uint64_t number) {
+  if (next_ != 0 && !old_ && (!heard_ || generation == generation_)) newest_ = std::max(newest_, number);
 }
 
 void TotalOrder::on_run(NumberedRun run, Effects& fx) {
@@ -384,11 +390,11 @@ void TotalOrder::let_go_refused() {
 constexpr unsigned old_log_waits = 2;  // further waits of hole_at_first
 
 void TotalOrder::plan(Time now) {
-  if (next_ == 0 || runs_.empty()) {
+  if (next_ == 0 || (runs_.empty() && newest_ < next_)) {
     ask_at_ = hole_at_ = never;
     return;
   }
-  const bool hole = runs_.front().number > next_;
+  const bool hole = first_known() > next_;
   if (planned_for_ == next_ && (hole ? hole_at_ : ask_at_) != never) return;
   planned_for_ = next_;
   // Who begins later than at 1 was told where, and is owed all from there on.
@@ -396,11 +402,6 @@ void TotalOrder::plan(Time now) {
   const bool beginning = (first_ && next_ == 1 && !awaits_first) || next_ < old_below_;
   hole_at_ = hole ? now + (beginning ? config_.hole_at_first : config_.hole_wait) : never;
   ask_at_ = hole ? never : now + config_.ask_after;
-  hole_since_ = now;
-}
-
-void TotalOrder::extend_hole(Time now) {
-  if (hole_at_ <= now && now - hole_since_ < config_.hole_wait) hole_at_ = now + std::chrono::seconds{1};
 }
 
 void TotalOrder::on_deadline(Time now, Effects& fx) {
@@ -417,7 +418,7 @@ void TotalOrder::on_deadline(Time now, Effects& fx) {
   hole_at_ = never;
   const GapReason reason = first_ && next_ == 1 && !old_ ? GapReason::expired : GapReason::lost;
   if (old_) go_on_from_old_log();
-  const std::uint64_t upto = runs_.front().number;
+  const std::uint64_t upto = first_known();
   // Who is not shown numbers has begun here, and is told of none before.
   const bool begins = outlet_.by_number && reason == GapReason::expired;
   if (const std::uint64_t lost = upto - next_; lost > 0 && !begins) {

@@ -34,15 +34,16 @@ namespace boato {
 struct TotalConfig {
   Duration ask_after =
       std::chrono::milliseconds{100};  // payload that is numbered and not here is asked for then
-  // A number that no record names, while later ones are known, is given up: first soon, for a topic whose
-  // beginning is not kept any more has none, later when nobody can have the record.
+  // A number that no record names, while later ones are known, is awaited for at least this time. The first
+  // is
+  // shorter, because the beginning of a topic has often expired.
   Duration hole_at_first = std::chrono::seconds{5};
   Duration hole_wait = std::chrono::seconds{60};
   std::size_t runs_max = 262'144;  // x 48 B; beyond it the oldest numbers are given up
   std::size_t refused_max = 4096;  // x 48 B; events beyond are let go with the next number of their stream
   // Payload that had come, or was our own, and has left the cache before its turn.
   Duration recall_after = std::chrono::milliseconds{400};  // a question without an answer is asked again ...
-  unsigned recalls_max = 5;                                // ... so often
+  unsigned recalls_max = 5;                                // ... so often, and then the judge is too
   std::uint64_t recall_events = 4096;                      // by one question
 };
 
@@ -67,7 +68,7 @@ class TotalOrder {
   [[nodiscard]] bool is_pressed() const { return batches_ > 0 || runs_.size() > config_.runs_max / 64; }
 
   // What is due and has left the cache, after drain(): to be asked for now. Whoever gets some of it back puts
-  // it there and says so; when nobody has answered it is given up, and drain() is due once more.
+  // it there and says so; what `lost_upto` names is given up, and drain() is due once more.
   [[nodiscard]] std::optional<std::pair<StreamIndex, SeqRange>> recalls(Time now);
   [[nodiscard]] std::optional<StreamIndex> recalled() const {
     return recall_ ? std::optional{recall_->stream} : std::nullopt;
@@ -76,7 +77,7 @@ class TotalOrder {
     return stream.raw() < queues_.size() && seq <= queues_[stream.raw()].recalled;
   }
   void on_recalled(Time now, SeqRange came);
-  [[nodiscard]] bool gives_up(Time now);
+  [[nodiscard]] bool gives_up(Time now, const std::function<Seq(StreamTag, SeqRange)>& lost_upto);
 
   // --- numbers
   // The application takes events from this number on, of the log of this generation (0: of whichever comes
@@ -90,6 +91,8 @@ class TotalOrder {
   // Any number of times, in any order.
   void on_run(NumberedRun run, Effects& fx);
 
+  // Numbers up to this one were announced. If no run names them, they become a gap like any other hole.
+  void on_newest(std::uint64_t generation, std::uint64_t number);
   // Hands out what may go.
   void drain(Time now, const Shelf& shelf, Effects& fx);
 
@@ -105,9 +108,10 @@ class TotalOrder {
     }
   }
 
-  // Missing announcements are being repaired, so a hole waits for up to hole_wait. Call it before
-  // on_deadline.
-  void extend_hole(Time now);
+  // on_deadline() would pass the missing numbers. The owner calls extend_hole() first, unless it has evidence
+  // that no announcement names them.
+  [[nodiscard]] bool hole_is_due(Time now) const { return hole_at_ <= now; }
+  void extend_hole(Time now) { hole_at_ = now + std::chrono::milliseconds{250}; }
   void on_deadline(Time now, Effects& fx);
   [[nodiscard]] Time next_deadline() const {
     return std::min({ask_at_, hole_at_, recall_ && recall_->awaited ? recall_->ask_at : never});
@@ -180,6 +184,9 @@ class TotalOrder {
   void begin_new_log(std::uint64_t generation, Effects& fx);
   void go_on_from_old_log();
   void plan(Time now);
+  [[nodiscard]] std::uint64_t first_known() const {
+    return runs_.empty() ? newest_ + 1 : runs_.front().number;
+  }
 
   TotalConfig config_;
   Outlet outlet_;
@@ -191,13 +198,13 @@ class TotalOrder {
   std::vector<NumberedRun> refused_;  // those whose place has not come, or whose stream is not known here
   std::uint64_t next_ = 0;            // the number that is due; 0: no events are taken
   std::uint64_t generation_ = 0;
+  std::uint64_t newest_ = 0;  // see on_newest
   Time subscribed_at_ = never;
   bool heard_ = false;  // of any generation
   bool first_ = true;   // nothing has gone out since begin()
   std::optional<OldLog> old_;
   std::uint64_t old_below_ = 0;  // numbers below are an old log's, whose voters repeat nothing
   Time ask_at_ = never, hole_at_ = never;
-  Time hole_since_{};
   std::uint64_t planned_for_ = 0;  // the number that these wait for
   std::optional<Recall> recall_;
   std::size_t batches_ = 0;  // held items that are no gaps

@@ -65,9 +65,8 @@ void PastReader::on_deadline(Time now, TopicSlot slot, const StreamSet& streams,
 // A filter of this peer may keep all events of a stream away, although they are causes of other events.
 bool PastReader::wants_names(Time now) const {
   return !unnamed_.empty() || std::ranges::any_of(strange_, [&](const auto& entry) {
-    return now - entry.second >= context_.config.hole_wait &&
-           now - entry.second < context_.config.unsure_after;
-  });
+    return entry.second != never && now - entry.second >= context_.config.hole_wait;
+  }) || now < wants_ends_until_;
 }
 
 void PastReader::ask_starts(Time now, Effects& fx) {
@@ -137,14 +136,19 @@ void PastReader::from_cache(Time now, TopicSlot slot, const StreamSet& streams, 
 
 void PastReader::give_up(Time now, Effects& fx) {
   if (open_ == 0) return;
-  const bool has_quorum = reachable() >= quorum();
   for (Track& t : tracks_) {
     if (t.want <= t.done || t.after) continue;
-    if (!has_quorum) t.since = now;  // those who are away may have it
-    // A hole that no replica can fill has no acknowledged event. It would delay every reader of the topic.
     const bool is_final = t.done < t.mark && t.absent_at.count() == context_.set.size();
+    // No event from a hole that a quorum lacks was acknowledged, so the reader need not have it to be live.
+    if (!bounded_ && t.done < t.mark && t.absent_at.count() >= context_.set.quorum() &&
+        now - t.since >= context_.config.unsure_after) {
+      t.mark = t.done;
+      --behind_;
+    }
     if (t.since + (is_final ? context_.config.again_after : context_.config.give_up_after) > now) continue;
-    const Seq upto = limited(t, t.ahead > Seq{} ? Seq{t.ahead.raw() - 1} : t.want);
+    const Seq upto = context_.lost_upto(
+        now, t.tag, {next(t.done), limited(t, t.ahead > Seq{} ? Seq{t.ahead.raw() - 1} : t.want)});
+    if (upto <= t.done) continue;
     fx.count(Counter::events_lost, upto.raw() - t.done.raw());
     fx.drop(DropReason::lost, context_.tag, t.key.publisher, upto.raw() - t.done.raw());
     tell_gap(now, t, upto, GapReason::lost, fx);

@@ -136,7 +136,7 @@ void Attachment::hear(Time now, Voter& voter, const CursorOwner& owner) {
   const std::size_t quorum = context_.set.quorum(), rivals = count(true), others = count(false);
   const Duration waited = doubts_since_ == never ? Duration{} : now - doubts_since_;
   // 422: one replica's word is enough
-  if (rivals >= quorum || waited >= context_.config.doubt_for || (rivals > 0 && BOATO_MUTANT(422))) {
+  if (rivals >= quorum || (rivals > 0 && BOATO_MUTANT(422))) {
     owner_ = rival_;
     state_ = State::fenced;
     doubts_since_ = never;

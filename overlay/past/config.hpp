@@ -2,18 +2,24 @@
 #pragma once
 
 #include "overlay/base/strong.hpp"
+#include "overlay/stream/stream.hpp"
 
 #include <chrono>
 #include <cstddef>
+#include <functional>
 
 namespace boato {
+
+// Asks the topic's LossJudge up to which number the events are lost. 0: they may still come.
+using LostUpto = std::function<Seq(Time now, StreamTag stream, SeqRange events)>;
 
 struct PastConfig {
   // The reader. A question that is not answered is asked again, of another replica.
   Duration again_after = std::chrono::seconds{1};
   // So long a hole may stand before it is asked for: most are filled by the copy that is on its way.
   Duration hole_wait = std::chrono::milliseconds{150};
-  // What no replica has given so long is lost, if a quorum could be asked meanwhile.
+  // A reader asks the LossJudge about events that no replica has supplied for this time. Until then, a member
+  // may still send them to the replicas.
   Duration give_up_after = std::chrono::seconds{60};
   // Without a quorum's word a stream that no replica has named is taken for a new one after so long.
   Duration unsure_after = std::chrono::seconds{5};
@@ -37,9 +43,8 @@ struct PastConfig {
   Duration cursor_life = std::chrono::hours{24 * 7};
   Duration refresh_every = std::chrono::hours{24};
   // Some replica has a cursor as another one's, and no quorum does: that one has died on its way after so
-  // long, and if too few replicas can say so, somebody has to look after so long.
+  // long.
   Duration retake_after = std::chrono::seconds{5};
-  Duration doubt_for = std::chrono::seconds{60};
   // What cursors have not passed is told to the store that keeps it for them, this long after they moved.
   Duration hold_every = std::chrono::seconds{1};
 };

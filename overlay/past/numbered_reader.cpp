@@ -134,7 +134,8 @@ bool NumberedReader::find_next(Time now, Effects& fx) {
     next_ += missing;
     return true;
   }
-  if (!read_ || now - waits_since_ < context_.config.give_up_after) return false;
+  if (!read_ || now - waits_since_ < context_.config.give_up_after || !context_.is_unannounced(now, next_))
+    return false;
   fx.count(Counter::events_lost, missing);
   fx.drop(DropReason::lost, context_.tag, {}, missing);
   tell_gap(missing, GapReason::lost, fx);
@@ -219,11 +220,13 @@ SeqRange NumberedReader::missing_front() const {
   return {run.first, within ? Seq{later->first.second.raw() - 1} : run.last()};
 }
 
-// If no replica stores a committed event, only the caches of members can bring it back, which takes seconds.
-bool NumberedReader::is_lost(Time now) const {
-  const Duration waited = now - waits_since_;
-  return waited >= context_.config.give_up_after ||
-         (absent_at_.count() == context_.set.size() && (has_lost_ || waited >= context_.config.unsure_after));
+// How many events of the first run are lost. Members get some time to send them to the replicas again.
+std::uint64_t NumberedReader::count_lost(Time now) const {
+  const bool is_absent = has_lost_ && absent_at_.any();
+  if (!is_absent && now - waits_since_ < context_.config.unsure_after) return 0;
+  const SeqRange missing = missing_front();
+  const Seq lost = context_.lost_upto(now, runs_.front().stream, missing);
+  return lost < missing.first ? 0 : SeqRange{missing.first, lost}.count();
 }
 
 // Some of the run whose number is due. False: its payload is not here.
@@ -273,31 +276,13 @@ bool NumberedReader::serve(Time now, TopicSlot slot, const StreamSet& streams, c
     });
   }
   if (out.batch.empty()) {
-    if (!is_lost(now)) return false;
-    const std::uint64_t count = missing_front().count();
+    const std::uint64_t count = count_lost(now);
+    if (count == 0) return false;
     fx.count(Counter::events_lost, count);
     fx.drop(DropReason::lost, context_.tag, {}, count);
     tell_gap(count, GapReason::lost, fx);
     pass(count);
     begun_ = has_lost_ = true;
-    if (now - waits_since_ < context_.config.give_up_after) return true;
-    // The requests covered the stream's next runs too, up to the first that a replica gave.
-    const bool asked_ahead = sources_[run.stream].key && given_bytes_ < context_.config.cached_bytes;
-    const auto index = streams.find(run.stream);
-    for (std::size_t i = 0; asked_ahead && i < runs_.size() && i + 1 < context_.config.runs_asked; ++i) {
-      const NumberedRun& later = runs_[i];
-      if (later.stream != run.stream) continue;
-      bool exists =
-          std::any_of(given_.lower_bound({run.stream, Seq{}}), given_.upper_bound({run.stream, later.last()}),
-                      [](const auto& entry) { return !entry.second.bytes.empty() || entry.second.filtered; });
-      if (index)
-        cache.each(slot, *index, {later.first, later.last()}, [&](const CachedBatch&) {
-          exists = true;
-          return false;
-        });
-      if (exists || later.number > past_) break;
-      expire(run.stream, {later.first, later.last()});
-    }
     return true;
   }
   out.index = static_cast<std::uint16_t>(run.first.raw() - first.raw());

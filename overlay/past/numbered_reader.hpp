@@ -46,6 +46,8 @@ class NumberedReader {
     Order order;
     std::string where{};     // replicas may leave out what this predicate does not take; empty: nothing
     bool compacted = false;  // the owner needs a gap also for the numbers before the first retained one
+    LostUpto lost_upto{};
+    std::function<bool(Time now, std::uint64_t number)> is_unannounced{};
   };
   // `from`: the first number that is wanted; 1: the first that is kept.
   NumberedReader(const Context& context, ReaderId id, std::uint64_t from)
@@ -107,7 +109,7 @@ class NumberedReader {
   using GivenAt = std::pair<StreamTag, Seq>;
 
   [[nodiscard]] bool knows_next() const { return !runs_.empty() && runs_.front().number <= next_; }
-  [[nodiscard]] bool tells_expired() const { return begun_ || from_ > 1 || context_.compacted; }
+  [[nodiscard]] bool tells_expired() const { return begun_ || live_ || from_ > 1 || context_.compacted; }
   void wake(Time at) { due_ = std::min(due_, at); }
   void name(const StreamKey& key, Seq floor);
   void take_run(NumberedRun run);
@@ -118,7 +120,7 @@ class NumberedReader {
   [[nodiscard]] const Given* given(StreamTag tag, Seq seq) const;
   void skip_to_floor(Effects& fx);
   [[nodiscard]] SeqRange missing_front() const;
-  [[nodiscard]] bool is_lost(Time now) const;
+  [[nodiscard]] std::uint64_t count_lost(Time now) const;
   bool find_next(Time now, Effects& fx);
   bool serve(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache, Effects& fx);
   void pass(std::uint64_t count);

@@ -412,7 +412,9 @@ void PastReader::answered(Time now, const LinkInfo& from, const wire::PastGive& 
   // Those the answer had no room for are asked for again at once; what was not there, of another replica.
   for (Track& t : tracks_) {
     if (open_ == 0 || t.due != asked_due_) continue;
-    t.due = more ? now : now + context_.config.hole_wait;
+    t.due = more ? now
+                 : now + std::clamp((now - t.since) / 8, context_.config.hole_wait,
+                                    2 * context_.config.unsure_after);
     t.absent_at[*context_.set.index_of(from.peer)] = (give.flags & wire::past_absent) != 0;
   }
   wake(now);

@@ -51,6 +51,7 @@ class PastReader {
         nullptr;                // another machine reads, not the application: it gets events here
     std::string where{};        // replicas may leave out what this predicate does not take; empty: nothing
     Outlets* causal = nullptr;  // of a causal topic: what is published here comes after what goes out
+    LostUpto lost_upto{};
   };
   PastReader(const Context& context, ReaderId id, PastStart start, Rng rng)
       : context_{context}, id_{id}, start_{std::move(start)}, rng_{rng} {}
@@ -175,7 +176,8 @@ class PastReader {
   std::map<StreamTag, StreamKey> names_;  // of tracks_
   std::set<StreamTag> waiting_;           // those with an `after`
   std::vector<StreamTag> moved_;          // whoever waits for them has to be looked at
-  std::map<StreamTag, Time> strange_;     // that only others name, and since when
+  std::map<StreamTag, Time> strange_;     // that only others name, and since when; never: lost
+  Time wants_ends_until_{};               // A cause lies beyond the known end of its stream.
   std::map<std::pair<StreamTag, Seq>, Held> held_;
   std::size_t held_bytes_ = 0;
   // Streams that the topic knows and no replica has named yet, by rising tag.

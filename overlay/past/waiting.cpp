@@ -43,10 +43,14 @@ bool PastReader::had_turn(Time now, const wire::Cause& cause) {
   if (bounded_) return true;  // the subscription has had all other streams
   // Replicas name what they keep, and what they have let go. Or it is so new that it is still on its way.
   if (strange_.size() >= context_.config.streams_max) return true;
-  return now - strange_.try_emplace(cause.stream, now).first->second >= context_.config.unsure_after;
+  Time& since = strange_.try_emplace(cause.stream, now).first->second;
+  if (since != never && now - since >= context_.config.unsure_after &&
+      context_.lost_upto(now, cause.stream, {cause.seq, cause.seq}) >= cause.seq)
+    since = never;
+  return since == never;
 }
 
-// Forged: nobody has told of the cause for long, or it waits for this event itself.
+// No peer has the cause, or it waits for this event itself.
 bool PastReader::hopeless(Time now, const Track& t) {
   const Track* at = &t;
   for (std::size_t steps = 0; steps < tracks_.size(); ++steps) {
@@ -54,9 +58,14 @@ bool PastReader::hopeless(Time now, const Track& t) {
     if (known == names_.end()) return false;
     const Track* cause = find(known->second);
     if (cause->after && had_turn(now, *cause->after)) return false;  // it is about to go on
-    if (!cause->after)
-      return steps == 0 && cause->known < at->after->seq &&
-             now - t.waits_since >= context_.config.give_up_after;
+    if (!cause->after) {
+      const wire::Cause& awaited = *at->after;
+      if (steps > 0 || cause->known >= awaited.seq || now - t.waits_since < context_.config.unsure_after)
+        return false;
+      wants_ends_until_ = now + context_.config.again_after;
+      return now - t.waits_since >= context_.config.give_up_after &&
+             context_.lost_upto(now, awaited.stream, {awaited.seq, awaited.seq}) >= awaited.seq;
+    }
     if (cause == &t) return true;
     at = cause;
   }

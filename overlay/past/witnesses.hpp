@@ -51,8 +51,10 @@ class Witnesses {
   }
 
   [[nodiscard]] bool majority_is_lost() const {
-    return on_disk_ &&
-           count(present_, CopyState::lost) - count(present_, CopyState::intact) >= present_.quorum();
+    const auto has_lost = [&](const wire::ReplicaSet& set) {
+      return count(set, CopyState::lost) - count(set, CopyState::intact) >= set.quorum();
+    };
+    return on_disk_ && (has_lost(present_) || (has_lost(former_) && !suffice()));
   }
 
   // The replicas whose next answer can add evidence.

@@ -25,7 +25,8 @@ struct HolderConfig {
   // replica; so many times without anything new.
   Duration again_after = std::chrono::seconds{1};
   std::uint32_t tries_max = 60;
-  std::size_t pulls_max = 16;  // at a time
+  Duration rest_for = std::chrono::minutes{2};  // before the next such series
+  std::size_t pulls_max = 16;                   // at a time
   std::uint64_t pull_numbers_max = 4096;
   std::size_t owed_max = 4096;        // x 32 B
   std::size_t streams_max = 131'072;  // x 250 B; beyond it new streams are not kept

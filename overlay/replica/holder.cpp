@@ -223,7 +223,9 @@ void Holder::owe(Time now, const Owed& owed) {
       next(owed_.back().range.last) == owed.range.first) {
     owed_.back().range.last = owed.range.last;
   } else if (owed_.size() < context_.config.owed_max) {
-    owed_.push_back(owed);  // beyond it, the next start of this peer finds the hole
+    owed_.push_back(owed);
+  } else {
+    rest(now, owed);
   }
 }
 
@@ -231,6 +233,37 @@ void Holder::passed(Time now, StreamTag tag, const StreamKey& key, Seq upto) {
   if (upto == Seq{} || !has_room_for(tag)) return;
   const KeptStream& kept = kept_.make(tag, key);
   if (!kept.stored.accounted(SeqRange{Seq{1}, upto})) owe(now, {tag, {Seq{1}, upto}, kept.stored.frontier()});
+}
+
+std::map<StreamTag, SeqRange> Holder::stubborn_holes() const {
+  std::map<StreamTag, SeqRange> holes;
+  for (const Owed& owed : owed_) {
+    const KeptStream* kept = kept_.find(owed.stream);
+    if (!kept || owed.tries < 3 || owed.is_cached) continue;
+    kept->stored.each_hole({Seq{1}, owed.range.last}, [&](SeqRange hole) {
+      holes.try_emplace(owed.stream, hole);
+      return false;
+    });
+  }
+  return holes;
+}
+
+void Holder::skip_lost(StreamTag tag, Seq upto) {
+  KeptStream& kept = *kept_.find(tag);
+  if (!kept.in_flight.empty()) return;
+  kept.lost.push_back({next(kept.stored.frontier()), upto});
+  give_up(tag, kept.key, upto);
+}
+
+void Holder::rest(Time now, const Owed& owed) {
+  dormant_[owed.stream] = std::max(dormant_[owed.stream], owed.range.last);
+  resume_at_ = std::min(resume_at_, now + context_.config.rest_for);
+}
+
+void Holder::resume_fetching(Time now) {
+  resume_at_ = never;
+  for (const auto& [tag, upto] : std::exchange(dormant_, {}))
+    if (const KeptStream* kept = kept_.find(tag)) passed(now, tag, kept->key, upto);
 }
 
 // Asks one of the other replicas, each in its turn. False: there is no link to any.
@@ -261,6 +294,7 @@ bool Holder::pull(const KeptStream& kept, SeqRange range, Effects& fx) {
 
 void Holder::on_deadline(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache,
                          Journal& journal, Effects& fx) {
+  if (resume_at_ <= now) resume_fetching(now);
   if (again_at_ > now) return;
   again_at_ = never;
   std::size_t pulls = 0;
@@ -268,13 +302,21 @@ void Holder::on_deadline(Time now, TopicSlot slot, const StreamSet& streams, con
     KeptStream* kept = kept_.find(owed.stream);
     if (!kept || kept->stored.accounted(owed.range) || journal.failed()) continue;
     if (std::exchange(owed.stored, kept->stored.frontier()) != kept->stored.frontier()) owed.tries = 0;
-    if (owed.tries++ >= context_.config.tries_max) continue;
+    // A disk that is full or slow says nothing about the other replicas.
+    if (!journal.has_room() || !kept->in_flight.empty())
+      owed.tries = std::min(owed.tries, context_.config.tries_max / 2);
+    if (owed.tries++ >= context_.config.tries_max) {
+      rest(now, owed);
+      continue;
+    }
     bool here = false;
+    owed.is_cached = false;
     if (const auto index = streams.find(owed.stream))
       cache.each(slot, *index, owed.range, [&](const CachedBatch& cached) {
         if (cached.trust != Trust::verified || !lacks(owed.stream, {cached.first, cached.last})) return true;
         const auto batch = wire::parse_batch(cached.bytes.bytes(), wire::payload_bytes_limit);
         if (batch && journal.has_room()) ask_missing(now, *kept, *batch, cached.bytes, journal);
+        owed.is_cached |= cached.first <= next(kept->stored.frontier());
         return here = true;
       });
     if (!here && pulls < context_.config.pulls_max && pull(*kept, owed.range, fx)) ++pulls;

@@ -23,6 +23,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -65,6 +66,12 @@ class Holder {
             Effects& fx);
   // All up to `upto` passed before this peer kept the topic.
   void passed(Time now, StreamTag tag, const StreamKey& key, Seq upto);
+  // Another replica is reachable again, and may have what was requested in vain.
+  void resume_fetching(Time now);
+  // The first hole of each stream that several requests have not filled.
+  [[nodiscard]] std::map<StreamTag, SeqRange> stubborn_holes() const;
+  // No peer has the events of that hole up to here, so the stream continues above them.
+  void skip_lost(StreamTag tag, Seq upto);
   // The store's answer.
   void on_stored(Time now, const Journal::Asked& asked, std::optional<Refusal> refused);
   // Retention has let go of everything up to `floor`.
@@ -126,7 +133,7 @@ class Holder {
   void on_read(LinkId link) { std::erase(reading_, link); }
   void on_link_down(LinkId link) { std::erase(reading_, link); }
 
-  [[nodiscard]] Time next_deadline() const { return again_at_; }
+  [[nodiscard]] Time next_deadline() const { return std::min(again_at_, resume_at_); }
   // Tries what is owed again.
   void on_deadline(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache,
                    Journal& journal, Effects& fx);
@@ -148,6 +155,7 @@ class Holder {
     SeqRange range;
     Seq stored;  // the frontier when it was tried last
     std::uint32_t tries = 0;
+    bool is_cached = false;  // At the last attempt, the cache had the first missing event.
   };
   void ask(Time now, KeptStream& kept, const wire::BatchView& batch, const EventRef& bytes, Journal& journal);
   // missing_: runs of the range that are neither on disk nor on their way there. Where events travel without
@@ -157,6 +165,7 @@ class Holder {
                    Journal& journal);
   bool note_checkpoints(StreamTag tag, const wire::BatchView& batch);
   void owe(Time now, const Owed& owed);
+  void rest(Time now, const Owed& owed);
   bool pull(const KeptStream& kept, SeqRange range, Effects& fx);
   void note(KeptStream& kept);
   void rise(KeptStream& kept);
@@ -165,6 +174,8 @@ class Holder {
   const LogSlot log_;
   KeptStreams kept_;
   std::vector<Owed> owed_;
+  std::map<StreamTag, Seq> dormant_;  // These streams are requested again at `resume_at_`.
+  Time resume_at_ = never;
   std::vector<Checkpoint> checkpoints_;  // whose numbers are not known, oldest first
   std::vector<LinkId> reading_;
   Fresh fresh_;

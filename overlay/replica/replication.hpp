@@ -52,6 +52,7 @@ struct Replication {
   }
   void on_link_up(Time now, const PeerId& peer) {
     links.on_link_up(peer);
+    if (holder && set.has(peer)) holder->resume_fetching(now);
     wake(now);
   }
   void on_link_down(Time now, const PeerId& peer) {

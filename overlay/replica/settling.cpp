@@ -119,6 +119,15 @@ std::uint64_t Settling::unsettled() const {
   return settled_ == own_.size() ? 0 : own_.back().last.raw() - own_[settled_].first.raw() + 1;
 }
 
+std::vector<EventRef> Settling::unsettled_batches(SeqRange events) const {
+  std::vector<EventRef> batches;
+  std::size_t bytes = 0;
+  for (std::size_t i = settled_;
+       i < own_.size() && own_[i].first <= events.last && bytes < config_.push_bytes / 4; ++i)
+    if (own_[i].last >= events.first) bytes += batches.emplace_back(own_[i].bytes).size();
+  return batches;
+}
+
 void Settling::on_deadline(Time now, Effects& fx) {
   if (due_ > now) return;
   due_ = never;

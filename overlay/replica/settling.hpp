@@ -11,6 +11,7 @@
 #include "overlay/effects/effects.hpp"
 #include "overlay/effects/link_table.hpp"
 #include "overlay/replica/config.hpp"
+#include "overlay/stream/range_set.hpp"
 #include "overlay/wire/replica_set.hpp"
 
 #include <algorithm>
@@ -18,6 +19,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
 namespace boato {
 
@@ -59,6 +61,9 @@ class Settling {
   [[nodiscard]] bool has_room() const { return bytes_ < config_.window_bytes; }
   // Events that no quorum holds.
   [[nodiscard]] std::uint64_t unsettled() const;
+
+  // The first of their batches with events in this range.
+  [[nodiscard]] std::vector<EventRef> unsettled_batches(SeqRange events) const;
 
   [[nodiscard]] Time next_deadline() const { return due_; }
   void on_deadline(Time now, Effects& fx);

@@ -25,6 +25,8 @@ struct KeptStream {
   Seq begins{1};             // what was before had passed when this peer began to keep the topic in memory
   std::vector<wire::Condition> conditions{};  // of events that whoever numbers them has not heard of; by seq
 
+  std::vector<SeqRange> lost{};  // `stored` includes these events, although no peer has them.
+
   // Retention has removed all of its events, and none is being written.
   [[nodiscard]] bool expired() const { return floor >= stored.highest() && in_flight.empty(); }
   [[nodiscard]] bool in_hands(SeqRange range) const {

@@ -85,8 +85,6 @@ class StreamSet {
   void account(Time now, StreamIndex index, SeqRange range, Fresh& fresh);
   void skip(Time now, StreamIndex index, Seq upto);
   bool raise_floor(Time now, StreamIndex index, Seq floor);
-  // Repair still looks for events of the stream. That counts as a change, so their effects go on waiting.
-  void note_search(Time now, StreamIndex index) { touch(now, index.raw()); }
   void widen(StreamIndex index) { slots_[index.raw()].stream.widen(); }
   void make_sparse(StreamIndex index);  // from now on it is left out of digest(Among::common)
   void refit(Time now, StreamIndex index, std::span<const SeqRange> held);
@@ -103,6 +101,7 @@ class StreamSet {
     Time again{};         // for whoever asks: not before then, ...
     Duration in_vain{0};  // ... which makes so long in all
     Hearsay hearsay{};
+    bool is_retired = false;  // This peer may have delivered its events before, and refuses them.
   };
   [[nodiscard]] std::span<const Heard> heard() const { return heard_; }  // by rising tag
   [[nodiscard]] Heard* find_heard(StreamTag tag);

@@ -28,11 +28,12 @@ enum PeerFlags : std::uint32_t {
   flag_routes = 16384,     // routes every kind of topic by content and by site, and understands PUNCH
   flag_reports = 32768,    // answers the queries of report_messages.hpp
   flag_groups = 65536,     // as a voter, understands event_group.hpp
+  flag_denials = 131072,   // as a publisher, does not deny events that it still sends to the replicas
 };
 // The flags that every peer of this release has.
 inline constexpr std::uint32_t release_flags = flag_lifecycle | flag_circuits | flag_introduces |
                                                flag_access | flag_register | flag_routes | flag_reports |
-                                               flag_groups;
+                                               flag_groups | flag_denials;
 
 // Statement type 1. Travels in the handshake's identity payload.
 struct PeerRecord {

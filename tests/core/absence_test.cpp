@@ -52,6 +52,7 @@ TEST_F(FilteredAbsence, APublisherDiesBeforeItLearnsOfAWiderFilter) {
   lab->pass(milliseconds{100});
 
   publish(77);
+  lab->dials_refused = true;  // A silent publisher would be awaited.
   lab->kill(0);
   lab->pass(minutes{3});
 

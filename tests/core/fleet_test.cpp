@@ -49,6 +49,24 @@ TEST_F(StorageNodes, OfTwoEqualSidesOnlyTheOneWithTheOldestNodeCreates) {
   EXPECT_EQ(record(1).replicas.size(), 3U);
 }
 
+TEST_F(StorageNodes, TwoNodesThatAreCutOffTogetherGiveNoReceipt) {
+  add_nodes(5);
+  const TopicTag tag = lab_.open(0, Use::subscribe);
+  lab_.pass(seconds{1});
+  lab_.open(4, Use::publish);
+  ASSERT_TRUE(lab_.gather(tag));
+  partition(3);
+  lab_.pass(minutes{1});
+  lab_.publish(4, tag, "x");
+  lab_.pass(minutes{1});
+  EXPECT_FALSE(has_receipt(lab_.at(4), 1));
+
+  partition(0);
+  lab_.pass(minutes{2});
+  EXPECT_TRUE(has_receipt(lab_.at(4), 1));
+  EXPECT_EQ(times(lab_.at(0), "x"), 1U);
+}
+
 TEST_F(StorageNodes, ATopicIsNotCreatedOnNodesThatAreDown) {
   add_nodes(2);
   lab_.add(wire::flag_register | wire::flag_storage, 0, NodeRole::storage);

@@ -107,7 +107,7 @@ TEST(Multicast, AnEventThatABusyMemberHoldsDoesNotBecomeAGap) {
   lab.at(0).core->on_backlog(lab.now(), link, {waits, waits});
 
   lab.publish(0, tag, "x");
-  lab.pass(2 * CoreConfig{}.multicast.give_up_after);
+  lab.pass(2 * CoreConfig{}.multicast.search_least + seconds{10});
   EXPECT_EQ(times(lab.at(1), "x"), 0U);
   lab.at(0).core->on_backlog(lab.now(), link, {});
   lab.pass(seconds{5});

@@ -218,6 +218,7 @@ TEST_F(Market, WhoWasNotSentEverythingDoesNotSayWhatWasWhose) {
 
   want(9, "TRUE");  // from here on; what was before it was told as not its own
   lab->pass(milliseconds{20});
+  lab->dials_refused = true;  // A silent publisher would be awaited.
   lab->kill(0);
   lab->pass(seconds{90});
 
@@ -282,7 +283,7 @@ TEST_F(Market, WhatADeadPublisherLeftIsFetchedFromBehindManyRuns) {
   }
   lab->pass(milliseconds{20});
   lab->drop = [](const Lab::Packet& packet, wire::Kind kind) {
-    return packet.to == 3 && kind == wire::Kind::cast_to;
+    return packet.to == 3 && (kind == wire::Kind::cast_to || kind == wire::Kind::repair);
   };
   publish(2);
   lab->pass(milliseconds{20});
@@ -297,7 +298,7 @@ TEST_F(Market, WhatADeadPublisherLeftIsFetchedFromBehindManyRuns) {
   EXPECT_EQ(numbers(3), numbers(2));
 }
 
-TEST_F(Market, EventsOfADeadPublisherThatFindNoRoomBecomeAGap) {
+TEST_F(Market, EventsOfADeadPublisherThatFindNoRoomAreFetchedAgain) {
   gather(10, [](std::size_t i) { return own_number(i == 3 ? 2 : i); });
   lab->drop = [](const Lab::Packet& packet, wire::Kind kind) {
     return packet.to == 3 && kind == wire::Kind::cast_to;
@@ -307,6 +308,7 @@ TEST_F(Market, EventsOfADeadPublisherThatFindNoRoomBecomeAGap) {
     publish(2);
   }
   lab->pass(milliseconds{20});
+  lab->dials_refused = true;  // A silent publisher would be awaited.
   lab->kill(0);
   lab->pass(seconds{20});
   lab->drop = {};
@@ -314,14 +316,8 @@ TEST_F(Market, EventsOfADeadPublisherThatFindNoRoomBecomeAGap) {
   lab->pass(seconds{130});
 
   ASSERT_EQ(numbers(2).size(), RangeSet::ranges_max + 10);
-  EXPECT_GE(numbers(3).size(), RangeSet::ranges_max);
-  ASSERT_GT(lost(3), 0U);
-  for (const std::uint64_t number : numbers(2)) {
-    const bool is_in_gap = std::ranges::any_of(lab->at(3).gaps, [&](const auto& gap) {
-      return gap.first.raw() <= number && number <= gap.last.raw();
-    });
-    EXPECT_EQ(std::ranges::count(numbers(3), number), is_in_gap ? 0 : 1) << number;
-  }
+  EXPECT_EQ(numbers(3), numbers(2));
+  EXPECT_EQ(lost(3), 0U);
 }
 
 TEST_F(Market, UnreliableTopicsAreNotRouted) {

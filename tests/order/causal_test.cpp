@@ -86,11 +86,14 @@ struct CausalLab {
     const Time end = now + span;
     while (outlets.next_deadline() <= end) {
       now = std::max(now, outlets.next_deadline());
+      outlets.forgo_lost(
+          now, [this](const wire::Cause&) { return causes_are_lost; }, fx);
       outlets.on_deadline(now, fx);
       outlets.check_invariants();
     }
     now = end;
   }
+  bool causes_are_lost = false;  // The verdict of the LossJudge.
   std::vector<std::string> take() {
     fx.drain(*this);
     return std::exchange(out, {});
@@ -206,15 +209,17 @@ TEST(Causal, ALossWaitsForAnOlderEventThatMayBeItsCause) {
   EXPECT_THAT(lab.take(), ElementsAre("no c1", "b1", "no a1", "d1"));
 }
 
-TEST(Causal, ALossDoesNotWaitForever) {
+TEST(Causal, ALossWaitsForTheVerdictOnAnOlderHole) {
   CausalLab lab;
   lab.arrive("b2");
   lab.arrive("d1", {"a1"});
   lab.lose("a1");
 
-  lab.pass(FifoConfig{}.cause_wait);
+  lab.pass(std::chrono::hours{1});
+  EXPECT_THAT(lab.take(), IsEmpty());
+  lab.lose("b1");
 
-  EXPECT_THAT(lab.take(), ElementsAre("no a1", "d1"));
+  EXPECT_THAT(lab.take(), ElementsAre("no b1", "b2", "no a1", "d1"));
 }
 
 TEST(Causal, WhatLiesBeforeTheStartHasHadItsTurn) {
@@ -324,7 +329,10 @@ TEST(Causal, AnUnreliableTopicRemembersTheFarthestThatWasGivenUp) {
 TEST(Causal, AReliableTopicGivesUpOnCausesThatNobodyKnows) {
   CausalLab lab;
   lab.arrive("b1", {"x9"});
+  lab.pass(std::chrono::hours{1});
+  EXPECT_THAT(lab.take(), IsEmpty());
 
+  lab.causes_are_lost = true;
   lab.pass(FifoConfig{}.cause_wait);
 
   EXPECT_THAT(lab.take(), ElementsAre("b1"));

@@ -90,12 +90,13 @@ TEST_F(AttachmentTest, WhatNoQuorumHasAsAnothersIsTakenBack) {
   EXPECT_GT(number, before + 1) << "the other one is fenced if it comes back";
 }
 
-TEST_F(AttachmentTest, ItIsGivenUpWhenTooFewReplicasAnswer) {
+TEST_F(AttachmentTest, ItStaysInDoubtWhileTooFewReplicasAnswer) {
   hear(4, wire::CursorVerb::save, number + 1, other);
-  wait(config.doubt_for);
+  wait(std::chrono::hours{1});
   ask();
   hear(4, wire::CursorVerb::look, number + 1, other);
-  EXPECT_TRUE(cursor.fenced());
+  EXPECT_FALSE(cursor.fenced());
+  EXPECT_TRUE(cursor.doubts());
 }
 
 }  // namespace

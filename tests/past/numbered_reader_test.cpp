@@ -18,8 +18,10 @@ using lab::peer;
 class NumberedReading : public ::testing::Test, protected lab::ReplicaLab {
  protected:
   void begin(std::uint64_t from = 1) {
-    reader.emplace(NumberedReader::Context{config, self, links, set, tag, topic, Order::total}, ReaderId{5},
-                   from);
+    NumberedReader::Context context{config, self, links, set, tag, topic, Order::total};
+    context.lost_upto = [](Time, StreamTag, SeqRange events) { return events.last; };
+    context.is_unannounced = [](Time, std::uint64_t) { return true; };
+    reader.emplace(context, ReaderId{5}, from);
   }
   void turn() {
     reader->on_deadline(now, TopicSlot{0}, streams, cache, fx);

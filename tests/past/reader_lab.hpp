@@ -18,8 +18,10 @@ class Reading : public ::testing::Test, protected lab::ReplicaLab {
 
   void begin(PastStart start = {PastKind::beginning, 0, {}}, std::vector<StreamSpan> taken = {}) {
     reader = std::make_unique<PastReader>(
-        PastReader::Context{config, self, links, set, tag, topic, nullptr, where, causal}, ReaderId{5},
-        std::move(start), Rng{1});
+        PastReader::Context{
+            config, self, links, set, tag, topic, nullptr, where, causal,
+            [this](Time, StreamTag, SeqRange events) { return replicas_deny ? events.last : Seq{}; }},
+        ReaderId{5}, std::move(start), Rng{1});
     if (!taken.empty()) reader->go_on_behind(taken);
     reader->begin(now, streams);
     turn();
@@ -128,6 +130,7 @@ class Reading : public ::testing::Test, protected lab::ReplicaLab {
   std::array<std::byte, 4096> room;
   std::vector<std::byte> question;
   std::vector<StreamSpan> asked_spans;
+  bool replicas_deny = true;  // The verdict of the LossJudge.
   std::unique_ptr<PastReader> reader;
 };
 

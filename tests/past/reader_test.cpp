@@ -271,6 +271,19 @@ TEST_F(Reading, WhatNobodyHasIsLostAfterAWhile) {
   EXPECT_EQ(said, "lost 9:1-2 9:3-3 live");
 }
 
+TEST_F(Reading, NoWaitTurnsAHoleIntoAGap) {
+  replicas_deny = false;
+  begin();
+  tell({span(9, 0, 3)}, 1);
+  turn();
+  for (const Time until = now + std::chrono::hours{1}; now < until; wait()) {
+    if (!asked()) continue;
+    give(9, 3, 1);
+    end_of_answer();
+  }
+  EXPECT_EQ(out().find("9:"), std::string::npos);
+}
+
 TEST_F(Reading, AHoleThatNoReplicaCanFillDelaysTheEndOnlyBriefly) {
   begin();
   tell({span(9, 0, 3)}, 1);

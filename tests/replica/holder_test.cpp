@@ -184,13 +184,16 @@ TEST_F(Holding, WhoBecomesAReplicaLateFetchesWhatHadPassed) {
   EXPECT_EQ(told(9, 9), 6U);
 }
 
-TEST_F(Holding, GivesUpWhatNobodyHasAndBeginsAgainWithTheNextStart) {
+TEST_F(Holding, PausesTheSearchForWhatNobodyHasAndResumesIt) {
   config.tries_max = 3;
   link(2);
   holder->passed(now, tag_of_stream(9), {peer(9), Incarnation{1}}, Seq{5});
   for (int i = 0; i < 4; ++i) wait();
-  EXPECT_EQ(holder->next_deadline(), never);
+  EXPECT_EQ(holder->next_deadline(), now + config.rest_for);
   EXPECT_EQ(holder->owed(), 0U);
+  now += config.rest_for;
+  wait();
+  EXPECT_EQ(holder->owed(), 1U);
 }
 
 // Events that went to those alone that want them may reach a replica before their batch does.

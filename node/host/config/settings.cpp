@@ -143,6 +143,8 @@ constexpr Key keys[]{
     key(
         "limits.streams_max", [](Settings& s) -> auto& { return s.core.streams.streams_max; }),
     key(
+        "node.repair_wait_max", [](Settings& s) -> auto& { return s.core.multicast.repair_wait_max; }),
+    key(
         "replicas.replace_after",
         [](Settings& s) -> auto& { return s.core.replication.succession.replace_after; }),
     key(

@@ -55,8 +55,10 @@ struct Topic {
   std::string name;
   std::uint64_t published = 0, received = 0, members = 0, receivers = 0, number = 0;
   std::optional<Replica> replica{};
-  static constexpr auto fields = Fields<&Topic::name, &Topic::published, &Topic::received, &Topic::members,
-                                        &Topic::receivers, &Topic::number, &Topic::replica>{};
+  std::vector<PeerId> awaited{};  // Repair waits for these unreachable peers.
+  static constexpr auto fields =
+      Fields<&Topic::name, &Topic::published, &Topic::received, &Topic::members, &Topic::receivers,
+             &Topic::number, &Topic::replica, &Topic::awaited>{};
 };
 
 struct Queue {

@@ -35,6 +35,7 @@ report::Replica report_replica(TopicView& view) {
 report::Topic report_topic(TopicView& view) {
   report::Topic topic{std::move(view.name), view.published, view.received,
                       view.members,         view.receivers, view.order ? view.order->number : 0};
+  topic.awaited = std::move(view.awaited);
   if (view.keeps) topic.replica = report_replica(view);
   return topic;
 }

@@ -160,6 +160,7 @@ void Dispatcher::on_topic_change(const Route& route, const TopicNotice& notice) 
   if (notice.kind == TopicNotice::Kind::lagging) {
     status.kind = Status::Kind::lagging;
     status.behind = notice.number;
+    status.detail = notice.text;
   } else {
     status.kind = Status::Kind::topic_refused;
     status.detail = notice.text;

@@ -115,11 +115,25 @@ void PeerContext::expect_neighbours(Time now) {
   neighbours_expected_until_ = now + config.expect_neighbours_for;
 }
 
+// The storage nodes define the overlay if there are any, because other nodes may be devices that come and go.
+// Either half of an even split may be all that is left, so neither is a minority.
+void PeerContext::count_nodes() {
+  std::size_t up = 0, failed = 0;
+  for (const auto& [id, node] : nodes.all()) {
+    if (!node.stores && nodes.storage_nodes() > 0) continue;
+    up += node.up() ? 1 : 0;
+    failed += node.down() && node.phase < wire::NodePhase::stopped ? 1 : 0;
+  }
+  if (std::exchange(in_minority_, up < failed) && !in_minority_) has_silent_nodes_ = false;
+}
+
 void PeerContext::update_isolation() {
   if (!membership.active().empty()) neighbours_expected_until_ = Time{};
   cut_off_ = last_link_was_silent_ && membership.active().empty();
-  isolated_until_ =
-      membership.joined() ? std::max(neighbours_expected_until_, guests_expected_until_) : never;
+  if (std::exchange(counted_nodes_, nodes.revision()) != nodes.revision()) count_nodes();
+  isolated_until_ = membership.joined() && !(in_minority_ && has_silent_nodes_)
+                        ? std::max(neighbours_expected_until_, guests_expected_until_)
+                        : never;
 }
 
 Duration PeerContext::bootstrap_timeout() const {
@@ -132,6 +146,7 @@ void PeerContext::note_link_down(Time now, const LinkInfo& link, CloseReason why
     last_link_was_silent_ =
         why == CloseReason::dead || why == CloseReason::timeout || why == CloseReason::slow;
     if (last_link_was_silent_) last_silence_ = now;
+    has_silent_nodes_ |= last_link_was_silent_;
   }
   turned_away_ |= !bootstrapped() && turned_away(now, link, why);
 }

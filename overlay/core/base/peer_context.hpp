@@ -103,7 +103,11 @@ class PeerContext {
   bool handing_over = false;  // the peer gives up its replicas, and takes no new ones
 
  private:
+  void count_nodes();
+
   std::vector<LinkId> active_;
+  std::uint64_t counted_nodes_ = 0;  // a revision of the register
+  bool in_minority_ = false, has_silent_nodes_ = false;
   bool met_a_peer_ = false;
   Time neighbours_expected_until_{};
   Time guests_expected_until_{};

@@ -55,8 +55,23 @@ TopicState::TopicState(const World& world, const TopicRecord& record, TopicSlot 
                                  &world.cut_off,
                                  {},
                                  wire::is_decided(record.contract),
-                                 record.contract.durability == Durability::disk},
-                world.casts, rng.fork("multicast")} {}
+                                 record.contract.durability == Durability::disk,
+                                 record.contract.retain_for},
+                world.casts, rng.fork("multicast")} {
+  if (replication)
+    multicast.judge().set_own_state([this] {
+      return LossJudge::OwnState{replication->is_whole(), replication->settling.unsettled()};
+    });
+}
+
+bool TopicState::has_all_announcements(Time now, std::uint64_t number) {
+  TopicState& numbers = channel();
+  bool is_complete = numbers.multicast.judge().knows_frontiers(now, number) &&
+                     numbers.multicast.puller().missing() == 0 && numbers.streams.heard().empty();
+  numbers.streams.each(
+      [&](StreamIndex, const Stream& stream) { is_complete = is_complete && stream.complete(); });
+  return is_complete;
+}
 
 LogFloor TopicState::own_floor() const {
   if (!history_server || !ordering) return {};
@@ -67,6 +82,14 @@ LogFloor TopicState::own_floor() const {
 
 std::uint64_t TopicState::known_generation() const {
   return std::max(channel().multicast.mark_generation(), ordering->report.received());
+}
+
+std::vector<PeerId> TopicState::awaited_peers() const {
+  constexpr std::size_t named_max = 8;
+  std::span<const PeerId> peers = multicast.judge().awaited();
+  if (peers.empty() && ordering) peers = channel().multicast.judge().awaited();
+  peers = peers.first(std::min(peers.size(), named_max));
+  return {peers.begin(), peers.end()};
 }
 
 bool TopicState::caught_up() const {

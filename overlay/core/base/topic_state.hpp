@@ -47,8 +47,7 @@ class TopicState {
   struct Opening {
     Time at{};
     bool had_neighbours = false;
-    bool implicit = false;  // this and `created_us` are from the record at that time
-    std::uint64_t created_us = 0;
+    bool implicit = false;  // by the record at that time
   };
 
   // For an order channel, `ordered` is the topic that it orders. That topic must outlive the channel.
@@ -59,7 +58,10 @@ class TopicState {
 
   [[nodiscard]] const Contract& contract() const { return contract_; }
   // Only the retention and the number of replicas may differ from the current contract.
-  void update_contract(const Contract& updated) { contract_ = updated; }
+  void update_contract(const Contract& updated) {
+    contract_ = updated;
+    multicast.set_age_limit(updated.retain_for);
+  }
   [[nodiscard]] bool on_disk() const { return contract_.durability == Durability::disk; }
   // A replica that is new or has lost its data copies everything from the others.
   [[nodiscard]] bool transfers_state() const { return on_disk() || contract_.hold == Hold::checkpoint; }
@@ -100,6 +102,10 @@ class TopicState {
   // An order channel has everything that was announced before this peer joined.
   [[nodiscard]] bool caught_up() const;
 
+  // The order channel has everything that its replicas had when the sequence number was first missed.
+  [[nodiscard]] bool has_all_announcements(Time now, std::uint64_t number);
+  // Some of the unreachable peers that may hold missing events or sequence numbers.
+  [[nodiscard]] std::vector<PeerId> awaited_peers() const;
   // This number changes whenever a frontier or the roster does.
   [[nodiscard]] std::uint64_t activity() const { return streams.version() + members().revision(); }
   [[nodiscard]] Time replicas_deadline() const;

@@ -49,8 +49,7 @@ TopicState& TopicTable::insert(Time now, const TopicRecord& record, TopicState* 
   const TopicState::World world{
       peer_.config, peer_.self,  peer_.links, peer_.records,          peer_.slabs,
       peer_.cache,  peer_.casts, peer_.holds, peer_.isolated_until(), peer_.cut_off()};
-  const TopicState::Opening opening{now, !peer_.membership.active().empty(), record.implicit,
-                                    record.created_us};
+  const TopicState::Opening opening{now, !peer_.membership.active().empty(), record.implicit};
   Owned<TopicState> created;
   TopicState& topic = created.emplace(world, record, slot, opening, peer_.rng.fork("topic"), ordered);
   const auto at = tags_.insert(std::ranges::lower_bound(tags_, record.tag), record.tag);

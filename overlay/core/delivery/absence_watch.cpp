@@ -17,8 +17,6 @@ constexpr Duration silence_noticed_within = std::chrono::seconds{30};
 // The roster and the topic's record are up to date this long after the first contact.
 constexpr Duration absence_settles_after = std::chrono::seconds{10};
 constexpr Duration absence_remembered_for = std::chrono::hours{24};
-// Members keep the events of an idle topic at least so long, even if they are short of room.
-constexpr Duration match_late_after = std::chrono::seconds{5};
 constexpr Duration catching_up_for = std::chrono::minutes{10};
 constexpr std::size_t lost_members_max = 256;
 
@@ -53,11 +51,8 @@ void AbsenceWatch::on_joined_alone(Time now, const TopicState& topic) {
   absence.judge_at = now + absence_settles_after;
 }
 
-void AbsenceWatch::on_matched(Time now, const TopicState& topic, const TopicRecord& record) {
-  const std::uint64_t now_us = peer_.self.wall_us(now);
-  const Duration age{static_cast<Duration::rep>(now_us - std::min(record.created_us, now_us))};
-  if (!topic.replication && age >= match_late_after)
-    absences_[topic.tag] = {now - std::min(age, now - Time{}), now + absence_settles_after, Cause::late};
+void AbsenceWatch::on_matched(Time now, const TopicState& topic, Time since) {
+  if (!topic.replication) absences_[topic.tag] = {since, now + absence_settles_after, Cause::late};
 }
 
 AbsenceWatch::Absence& AbsenceWatch::absence_in(const TopicState& topic, Time since) {
@@ -149,10 +144,10 @@ bool AbsenceWatch::had_unseen_member(const TopicState& topic, const Absence& abs
 bool AbsenceWatch::may_have_missed(const TopicState& topic, const Absence& absence) const {
   const Duration retention =
       topic.replication ? topic.contract().retain_for : wire::retention_in_caches(topic.contract());
-  if (absence.cause == Cause::own && retention > Duration{0} &&
+  const bool was_away = absence.cause == Cause::own || absence.cause == Cause::silence;
+  if (was_away && retention > Duration{0} &&
       absence.judge_at - absence_settles_after - absence.since > retention)
     return true;
-  const bool was_away = absence.cause == Cause::own || absence.cause == Cause::silence;
   if (was_away && !topic.replica() && topic.multicast.orphans_revealed_at() > absence.since) return true;
   if (topic.replication || has_lost(topic, absence, Fate::returned, true)) return false;
   return has_lost(topic, absence, Fate::ended, false) ||

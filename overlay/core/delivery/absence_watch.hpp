@@ -24,7 +24,7 @@ class AbsenceWatch {
   // No member has welcomed this peer, so another one may publish without knowing of it.
   void on_joined_alone(Time now, const TopicState& topic);
   // A pattern subscription is owed all events of this topic, and has only now learned of it.
-  void on_matched(Time now, const TopicState& topic, const TopicRecord& record);
+  void on_matched(Time now, const TopicState& topic, Time since);
   // Call it every second.
   void sweep(Time now);
 

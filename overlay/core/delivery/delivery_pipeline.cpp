@@ -20,12 +20,6 @@ bool has_voted(const PeerContext& peer, const TopicState& channel, const PeerId&
   return channel.replication->set.has(sender) || (record && record->had(sender));
 }
 
-bool has_holes(const TopicState& channel) {
-  bool found = channel.multicast.puller().missing() > 0;
-  channel.streams.each([&](StreamIndex, const Stream& stream) { found = found || !stream.complete(); });
-  return found;
-}
-
 // Raises a replica's floor if the run commits a stored checkpoint.
 void note_committed(Time now, TopicState& topic, const NumberedRun& run) {
   for (const auto& event :
@@ -203,15 +197,38 @@ void DeliveryPipeline::on(const LinkInfo& from, const wire::KnownGeneration& mes
   topics_.schedule_sequencer(channel->application_topic());
 }
 
+void DeliveryPipeline::on_newest_number(Time now, const LinkInfo& from, TopicState& channel,
+                                        const wire::StartTell& tell) {
+  TotalOrder* total = channel.application_topic().delivery.total();
+  if (!total || !channel.replication->set.has(from.peer) || tell.mark >> 62 != 0) return;
+  total->on_newest(tell.generation, tell.mark);
+  release(now, channel.application_topic());
+}
+
 void DeliveryPipeline::on_deadline(Time now, TopicState& topic) {
   if (topic.ordering) queries_.report_generation(now, topic);
   if (const TotalOrder* total = topic.delivery.total(); total && total->asks(now))
     total->each_missing([&](StreamTag tag, Seq upto) { topic.multicast.expect(now, tag, upto); });
-  if (TotalOrder* total = topic.delivery.total(); total && has_holes(topic.channel()))
+  if (TotalOrder* total = topic.delivery.total();
+      total && total->hole_is_due(now) && !topic.has_all_announcements(now, total->next_number()))
     total->extend_hole(now);
   queries_.request_commit_state(now, topic);
+  topic.delivery.forgo_lost(
+      now,
+      [&](const wire::Cause& cause) {
+        return topic.multicast.is_cause_lost(now, cause.stream, cause.seq, peer_.fx);
+      },
+      peer_.fx);
+  report_wait(topic.application_topic());
   topic.delivery.on_deadline(now, peer_.fx);
   release(now, topic);
+}
+
+void DeliveryPipeline::report_wait(TopicState& topic) {
+  const std::vector<PeerId> awaited = topic.awaited_peers();
+  if (!topic.progress.begins_to_wait(!awaited.empty()) || !topic.uses.delivers()) return;
+  peer_.fx.tell({TopicNotice::Kind::lagging, topic.tag, awaited.front(), topic.delivery.held().events,
+                 "waiting for events that unreachable peers may hold: " + peer_.nodes.names_of(awaited)});
 }
 
 void DeliveryPipeline::report_gap(TopicState& topic, StreamIndex stream, const StreamKey& key, SeqRange range,
@@ -226,8 +243,10 @@ void DeliveryPipeline::report_gap(TopicState& topic, StreamIndex stream, const S
 
 void DeliveryPipeline::report_lost(TopicState& topic, std::span<const Puller::Lost> ranges) {
   resume_revived(topic);
+  // If these were the newest announcements, no later number reveals the loss.
+  if (topic.is_channel() && !ranges.empty()) queries_.request_newest_number(topic);
   for (const Puller::Lost& lost : ranges) {
-    if (lost.why == Puller::Lost::Why::before_us)
+    if (lost.why == Puller::Lost::Why::before_us && !topic.delivery.total())
       topic.delivery.start_at(lost.stream, lost.range.last, peer_.fx);
     else
       report_gap(topic, lost.stream, lost.key, lost.range, lost.why == Puller::Lost::Why::expired);
@@ -240,7 +259,7 @@ void DeliveryPipeline::apply_skips(Time now, TopicState& topic) {
   // All gaps are reported before any event behind them is delivered.
   for (const Voucher::Moved& skip : skips) {
     if (skip.lost.last == Seq{}) continue;
-    if (topic.multicast.precedes_subscription(now, skip, peer_.fx))
+    if (!topic.delivery.total() && topic.multicast.precedes_subscription(now, skip, peer_.fx))
       topic.delivery.start_at(skip.stream, skip.lost.last, peer_.fx);
     else
       report_gap(topic, skip.stream, topic.streams[skip.stream].key(), skip.lost, skip.expired);
@@ -354,8 +373,11 @@ void DeliveryPipeline::release(Time now, TopicState& topic) {
   if (TotalOrder* total = topic.delivery.total()) {
     Shelf lookup = payload_lookup(topic);
     lookup.elsewhere = topic.replication && !topic.replica();
+    const auto lost_upto = [&topic, now](StreamTag stream, SeqRange events) {
+      return topic.multicast.judge().judge_stored(now, stream, events);
+    };
     do total->drain(now, lookup, peer_.fx);
-    while (total->gives_up(now));
+    while (total->gives_up(now, lost_upto));
     queries_.request_evicted(now, topic);
   }
   if (topic.delivery.gate()) topic.delivery.release(now, payload_lookup(topic), peer_.fx);

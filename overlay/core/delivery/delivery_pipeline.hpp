@@ -37,6 +37,7 @@ class DeliveryPipeline {
   void apply_early_numbers(Time now, TopicState& channel);
   void on(Time now, const LinkInfo& from, const wire::Decided& message);
   void on(const LinkInfo& from, const wire::KnownGeneration& message);
+  void on_newest_number(Time now, const LinkInfo& from, TopicState& channel, const wire::StartTell& tell);
   void on_deadline(Time now, TopicState& topic);
 
   // Sends the `ready` notice once, when the topic has become ready.
@@ -56,6 +57,8 @@ class DeliveryPipeline {
   void replay_stored_numbers(TopicState& topic);
   void release(Time now, TopicState& topic);
   void notify_live(TopicState& topic);
+  // Tells the subscribers once that repair waits for unreachable peers.
+  void report_wait(TopicState& topic);
   void report_gap(TopicState& topic, StreamIndex stream, const StreamKey& key, SeqRange range, bool expired);
   [[nodiscard]] Shelf payload_lookup(TopicState& topic) const;
 

@@ -16,6 +16,14 @@ namespace {
 constexpr Duration start_poll_interval = std::chrono::milliseconds{20};
 constexpr Duration final_save_timeout = std::chrono::seconds{5};
 
+// A user who reads from a minority has chosen to do without the other replicas.
+LostUpto judge_of(TopicState& topic, bool from_minority = false) {
+  if (from_minority) return [](Time, StreamTag, SeqRange events) { return events.last; };
+  return [&topic](Time now, StreamTag stream, SeqRange events) {
+    return topic.multicast.judge().judge_stored(now, stream, events);
+  };
+}
+
 // In-memory replicas of release 0.1.0 serve no history.
 bool serves_from_memory(const LinkTable& links, const TopicState& topic) {
   return wire::is_total(topic.contract().order) &&
@@ -59,12 +67,12 @@ Result<ReaderId, Errc> HistoryReaders::open(Time now, TopicState& topic, PastSta
   const ReaderId id{++last_id_};
   const wire::ReplicaSet& replicas = topic.replication->set;
   const auto by_number = topic.ordering ? std::optional{start} : std::nullopt;
-  Reading& reading =
-      topic.readers.add(now, PastReader{{config, peer_.self, peer_.links, replicas, topic.tag, topic.id,
-                                         nullptr, std::move(where), causal ? &topic.delivery : nullptr},
-                                        id,
-                                        std::move(start),
-                                        peer_.rng.fork("reader")});
+  Reading& reading = topic.readers.add(
+      now, PastReader{{config, peer_.self, peer_.links, replicas, topic.tag, topic.id, nullptr,
+                       std::move(where), causal ? &topic.delivery : nullptr, judge_of(topic, start.minority)},
+                      id,
+                      std::move(start),
+                      peer_.rng.fork("reader")});
   reading.by_number = by_number;
   if (!durable.empty()) {
     reading.cursor.emplace(Attachment::Context{config, peer_.self, peer_.links, replicas, topic.tag}, id,
@@ -90,7 +98,7 @@ Result<ReaderId, Errc> HistoryReaders::open_replay(Time now, TopicState& topic, 
   const bool causal = missing.order == Order::causal;
   if (causal) where.clear();
   PastReader reader{{config, peer_.self, peer_.links, topic.replication->set, topic.tag, topic.id, nullptr,
-                     std::move(where), causal ? &topic.delivery : nullptr},
+                     std::move(where), causal ? &topic.delivery : nullptr, judge_of(topic)},
                     id,
                     {},
                     peer_.rng.fork("reader")};
@@ -215,9 +223,15 @@ void HistoryReaders::start_numbered(Time now, TopicState& topic, Reading& readin
 
 void HistoryReaders::add_numbered(Time now, TopicState& topic, ReaderId id, std::uint64_t from,
                                   const PastStart& start, std::string where, std::uint64_t generation) {
+  const auto is_unannounced = [&topic, id, from_minority = start.minority](Time at, std::uint64_t number) {
+    const Reading* numbers = topic.channel().readers.find(id);
+    return from_minority ||
+           (topic.has_all_announcements(at, number) && (!numbers || numbers->reader.behind() == 0));
+  };
   NumberedReader& reader = topic.readers.add_numbered(
       {peer_.config.past, peer_.self, peer_.links, topic.replication->set, topic.tag, topic.id,
-       topic.contract().order, std::move(where), is_compacted(topic.contract())},
+       topic.contract().order, std::move(where), is_compacted(topic.contract()),
+       judge_of(topic, start.minority), is_unannounced},
       id, from);
   if (generation > 0)
     reader.continue_generation(generation, generation != topic.channel().multicast.mark_generation());
@@ -231,8 +245,16 @@ void HistoryReaders::add_numbered(Time now, TopicState& topic, ReaderId id, std:
 
 void HistoryReaders::read_channel(Time now, TopicState& topic, NumberedReader& reader) {
   TopicState& channel = topic.channel();
-  channel.readers.add(now, PastReader{{peer_.config.past, peer_.self, peer_.links, channel.replication->set,
-                                       channel.tag, channel.id, &reader.channel()},
+  channel.readers.add(now, PastReader{{peer_.config.past,
+                                       peer_.self,
+                                       peer_.links,
+                                       channel.replication->set,
+                                       channel.tag,
+                                       channel.id,
+                                       &reader.channel(),
+                                       {},
+                                       nullptr,
+                                       judge_of(channel, reader.channel_start().minority)},
                                       reader.id(),
                                       reader.channel_start(),
                                       peer_.rng.fork("reader")});

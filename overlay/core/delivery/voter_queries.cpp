@@ -50,6 +50,12 @@ void VoterQueries::request_evicted(Time now, TopicState& topic) {
   peer_.fx.count(Counter::pulls_sent);
 }
 
+void VoterQueries::request_newest_number(const TopicState& channel) {
+  for (const PeerId& voter : channel.replication->set.voters())
+    if (const LinkInfo* link = peer_.links.find(voter))
+      peer_.fx.send(link->id, Flow::control, wire::StartAsk{channel.tag, false});
+}
+
 void VoterQueries::request_commit_state(Time now, TopicState& topic) {
   UniformGate* const gate = topic.delivery.gate();
   if (!gate || gate->next_deadline() > now) return;

@@ -19,6 +19,8 @@ class VoterQueries {
   void answer_commit_state(const LinkInfo& from, const TopicState& topic, const wire::Decided& request);
   // Reports the highest known generation until a voter confirms that the log has reached it.
   void report_generation(Time now, TopicState& topic);
+  // The answer is a START_TELL.
+  void request_newest_number(const TopicState& channel);
   void on_generation(const LinkInfo& from, TopicState& topic, const wire::KnownGeneration& message);
 
  private:

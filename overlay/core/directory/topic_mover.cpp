@@ -65,8 +65,8 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
   const bool implicit = old.opening.implicit;
   // Subscribers are owed all events of a topic that was declared while they waited. They are not owed the
   // history of an older topic, which only a peer without neighbours can have missed.
-  const bool from_first_event =
-      implicit && (old.opening.had_neighbours || winner.created_us >= old.opening.created_us);
+  const bool from_first_event = implicit && (old.opening.had_neighbours || peer_.directory.was_exchanged() ||
+                                             winner.creator == peer_.self.id);
   const std::uint64_t opened_us = peer_.self.wall_us(old.opening.at);
   replicas_.discard_voter_journal(old);
   if (old.replica()) replicas_.save_record(old, nullptr);
@@ -77,8 +77,7 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
                 : "another declaration of " + winner.name + " is older: open it again with its contract"});
   // The subscribers have missed what was published in the other topic while they were in this one.
   if (!implicit && snapshot.uses.delivers())
-    peer_.fx.tell(
-        {TopicNotice::Kind::absent, winner.tag, winner.creator, std::max(opened_us, winner.created_us), {}});
+    peer_.fx.tell({TopicNotice::Kind::absent, winner.tag, winner.creator, opened_us, {}});
 
   // The topic takes the place of the old one. Order channels can keep the table full all the same.
   TopicState* topic = &manager_.instantiate(now, winner);

@@ -106,7 +106,8 @@ void FrameRouter::to_membership(Incoming& f) {
   if constexpr (std::is_same_v<M, wire::Pong> || std::is_same_v<M, wire::Ping>) {
     LinkInfo* link = peer_.links.edit(f.from.id);
     if (!link) return;
-    if (rtt.count() > 0) link->rtt = rtt;
+    // A sample can include a pause of either process, and would then delay every retry.
+    if (rtt.count() > 0) link->rtt = std::min<Duration>(rtt, std::chrono::seconds{10});
     link->crowded = (m.roles & wire::role_crowded) != 0;
     link->hidden = (m.roles & wire::role_hidden) != 0;
   }
@@ -172,6 +173,7 @@ void FrameRouter::to_multicast(Incoming& f) {
     });
     delivery_.apply_skips(f.now, *topic);
     delivery_.notify_ready(f.now, topic->application_topic());
+    if (topic->is_channel()) delivery_.on_newest_number(f.now, f.from, *topic, m);
   } else if constexpr (std::is_same_v<M, wire::Retired>) {
     retirer_.on(f.now, f.from, *topic, m);
   } else {

@@ -58,6 +58,7 @@ WaitingView describe_wait(const TopicState& topic, const Waiting& waiting) {
 void describe_held_events(const TopicState& topic, TopicView& view) {
   const HeldBack held = topic.delivery.held();
   view.held_events = held.events;
+  view.awaited = topic.awaited_peers();
   view.held_for_causes = held.for_causes;
   view.held_for_quorum = held.for_quorum;
   if (const auto& r = topic.replication)
@@ -99,6 +100,8 @@ OrderView describe_order(const TopicState& topic, const PeerId& self) {
     view.waits_for = total->waits_for();
   }
   if (topic.voter() && topic.replication->set.has(self)) view.log = topic.voter()->view();
+  if (const Seats* seats = view.log ? topic.voter()->configuration() : nullptr)
+    for (const Seat& seat : seats->voters) view.log->voters.push_back(seat.peer);
   return view;
 }
 

@@ -52,6 +52,7 @@ struct TopicView {
   std::uint64_t bytes_received = 0, bytes_from_other_sites = 0;
   std::uint64_t published = 0;     // by this process
   std::uint64_t kept_behind = 0;   // events that this replica has heard of, from its first hole on
+  std::vector<PeerId> awaited;     // Repair waits for these unreachable peers.
   bool has_surplus = false;        // This former replica has events that a present one lacks.
   bool has_lost_its_copy = false;  // this replica is still fetching what it had
 };

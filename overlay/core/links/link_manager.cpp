@@ -159,6 +159,7 @@ void LinkManager::on_dial_failed(Time now, const DialWish& dial) {
     if (topic.replication) topic.replication->links.on_dial_failed(now, dial);
     if (!topic.role.joined()) continue;
     if (!topic.is_channel()) topic.roster().on_dial_failed(now, dial.peer, peer_.fx);
+    if (dial.vacant) topic.multicast.judge().holders().on_ended(dial.peer);
     topic.multicast.on_dial_failed(now, dial.peer, peer_.fx);
     rosters_.apply_roster_changes(now, topic);
   }

@@ -36,7 +36,11 @@ class DeliveryProgress {
     return true;
   }
 
+  // True if repair waits for an unreachable peer, and did not at the last call.
+  [[nodiscard]] bool begins_to_wait(bool waits) { return !std::exchange(waits_, waits) && waits; }
+
  private:
+  bool waits_ = false;
   struct Replay {
     std::uint64_t length = 0;
     std::optional<std::uint64_t> end{};

@@ -6,6 +6,7 @@
 #include "overlay/base/text.hpp"
 #include "overlay/core/base/mutants.hpp"
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/replicas/stream_holes.hpp"
 #include "overlay/core/streams/stream_retirer.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
 #include "overlay/past/memory_reads.hpp"
@@ -305,14 +306,19 @@ void ReplicaManager::on(const LinkInfo& from, const wire::Expired& message) {
 
 void ReplicaManager::on_deadline(Time now, TopicState& topic) {
   Replication& r = *topic.replication;
-  if (r.settling.next_deadline() <= now) r.settling.on_deadline(now, peer_.fx);
+  if (r.settling.next_deadline() <= now) {
+    r.settling.on_deadline(now, peer_.fx);
+    store_unsettled(now, peer_, topic, storage_.journal_of(topic));
+  }
   if (topic.history_server && topic.history_server->teller.next_deadline() <= now)
     topic.history_server->teller.on_deadline(now, peer_.links, r.holder->kept(), peer_.fx);
   if (topic.history_server && topic.history_server->cursors.next_deadline() <= now)
     topic.history_server->cursors.on_deadline(now, storage_.journal_of(topic));
   if (topic.history_server && topic.history_server->trimmer.next_deadline() <= now) trim(now, topic);
-  if (r.holder && r.holder->next_deadline() <= now)
+  if (r.holder && r.holder->next_deadline() <= now) {
     r.holder->on_deadline(now, topic.slot, topic.streams, peer_.cache, storage_.journal_of(topic), peer_.fx);
+    if (skip_lost_holes(now, peer_, topic)) resume_acknowledging(topic);
+  }
   const bool redials = r.links.next_deadline() <= now;
   r.links.on_deadline(
       now, [&](const PeerId& replica) { return peer_.addresses_of(topic, replica); }, peer_.fx);
@@ -361,7 +367,12 @@ void ReplicaManager::trim(Time now, TopicState& topic) {
 void ReplicaManager::report_quorum(TopicState& topic) {
   Replication& r = *topic.replication;
   const bool needed = topic.uses.publishes() || !topic.readers.plain().empty();
-  const bool minority = needed && r.links.minority() && r.links.reachable() < r.set.quorum();
+  bool minority = needed && r.links.minority() && r.links.reachable() < r.set.quorum();
+  // The log may have committed other voters than the directory names.
+  if (minority && topic.voter()) {
+    const OrderVoterView log = topic.voter()->view();
+    minority = log.configuration <= r.number || log.reachable < log.needed;
+  }
   if (std::exchange(r.told_minority, minority) == minority || !needed) return;
   const auto reachable = r.links.reachable();
   if (!minority) return peer_.fx.tell({TopicNotice::Kind::quorum_back, topic.tag, {}, reachable, {}});

@@ -53,7 +53,7 @@ class ReplicaManager {
   // Whether a nominee holds everything that the `former` replicas hold. Starts the transfer if necessary.
   [[nodiscard]] bool catch_up(Time now, TopicState& topic, const wire::ReplicaSet& former);
   void advance_state_transfer(Time now, TopicState& topic);
-  // Sends the acknowledgements that the replica has withheld while its copy counted as lost.
+  // Sends the acknowledgements that a lost copy or a hole has held back.
   void resume_acknowledging(TopicState& topic);
 
   void on(const LinkInfo& from, const wire::Held& message);

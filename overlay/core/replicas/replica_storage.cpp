@@ -100,6 +100,9 @@ void ReplicaStorage::release(const TopicState& topic) {
 }
 
 void ReplicaStorage::serve_pull(const LinkInfo& from, TopicState& topic) {
+  if (const auto& own = topic.multicast.pull_server().own_read(); own && topic.replication)
+    if (const auto batches = topic.replication->settling.unsettled_batches(*own); !batches.empty())
+      topic.multicast.pull_server().send_batches(from.id, batches, peer_.fx);
   const auto& unread = topic.multicast.pull_server().store_read();
   if (!topic.replica() || !unread) return;
   if (topic.on_disk()) {

@@ -21,7 +21,7 @@ Result<bool, Errc> PatternSet::add(Time now, std::string_view text, std::optiona
     return false;
   }
   if (patterns_.size() >= peer_.config.patterns_max) return Errc::too_large;
-  patterns_.push_back({std::string{text}, order, 1, peer_.self.wall_us(now), now});
+  patterns_.push_back({std::string{text}, order, 1, peer_.bootstrapped(), now});
   return true;
 }
 
@@ -32,7 +32,8 @@ bool PatternSet::remove(std::string_view text, std::optional<Order> order) {
   return true;
 }
 
-PatternSet::Match PatternSet::match(Time now, const TopicRecord& named, Order offered, bool is_news) const {
+PatternSet::Match PatternSet::match(Time now, const TopicRecord& named, Order offered,
+                                    std::optional<Time> arrived) const {
   Match result;
   for (const Pattern& pattern : patterns_) {
     if (!pattern_reaches(pattern.text, named.name)) continue;
@@ -41,11 +42,11 @@ PatternSet::Match PatternSet::match(Time now, const TopicRecord& named, Order of
       continue;
     }
     result.wanted = true;
-    // An older implicit topic may return just after this peer has released it.
-    const bool may_return = named.implicit && (peer_.self.flags & wire::flag_lifecycle) != 0 &&
-                            now - pattern.since >= peer_.config.directory.lease_min;
-    result.is_younger |= named.created_us >= pattern.since_us;
-    result.from_first_event |= is_news || may_return || named.created_us >= pattern.since_us;
+    // The records that arrive while the peer bootstraps are older than the subscription.
+    const bool was_ready = pattern.began_ready || peer_.directory.was_exchanged() ||
+                           now - pattern.since >= peer_.bootstrap_timeout();
+    if (arrived && pattern.since <= *arrived && was_ready)
+      result.owed_since = std::min(result.owed_since, pattern.since);
   }
   return result;
 }

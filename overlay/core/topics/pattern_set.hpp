@@ -18,9 +18,9 @@ class PatternSet {
  public:
   struct Match {
     bool wanted = false;
-    bool from_first_event = false;  // the topic is younger than a matching pattern
-    bool is_younger = false;        // the topic was created after one of the patterns, by the clocks
-    bool order_too_weak = false;    // a pattern matches the name but requests a stronger order
+    Time owed_since =
+        never;  // The topic has appeared after a pattern of this age, which gets all its events.
+    bool order_too_weak = false;  // a pattern matches the name but requests a stronger order
   };
 
   explicit PatternSet(const PeerContext& peer) : peer_{peer} {}
@@ -31,9 +31,10 @@ class PatternSet {
   bool remove(std::string_view text, std::optional<Order> order);
   [[nodiscard]] bool empty() const { return patterns_.empty(); }
 
-  // `offered` is the order of the topic that carries the events of `named`. `is_news`: the record has just
-  // arrived at a peer that knew the overlay's topics, so it is younger than all patterns whatever clocks say.
-  [[nodiscard]] Match match(Time now, const TopicRecord& named, Order offered, bool is_news) const;
+  // `offered` is the order of the topic that carries the events of `named`. `arrived` is when this peer
+  // learned of the record, if that was after a pattern began.
+  [[nodiscard]] Match match(Time now, const TopicRecord& named, Order offered,
+                            std::optional<Time> arrived) const;
   // Whether a pattern matches the topic or a topic of its domain.
   [[nodiscard]] bool wants(const TopicState& topic) const;
   // The orders that the patterns request explicitly from a topic.
@@ -44,7 +45,7 @@ class PatternSet {
     std::string text;
     std::optional<Order> order;  // none: the order of each topic's contract
     std::uint32_t uses = 0;
-    std::uint64_t since_us = 0;
+    bool began_ready = false;  // The peer had bootstrapped.
     Time since{};
   };
 

@@ -279,16 +279,16 @@ void TopicManager::on_new_record(Time now, const TopicRecord& record) {
   if (peer_.domains.enclosing(record.name))
     peer_.fx.tell({TopicNotice::Kind::rerouted, record.tag, record.creator, 0, record.name});
   if (patterns_.empty()) return;
-  const bool is_news = peer_.directory.was_exchanged();
-  match_patterns(now, record, is_news);
+  match_patterns(now, record, now);
   std::vector<TopicTag> carried;
   peer_.domains.each_in(record.name, [&](const TopicRecord& other) { carried.push_back(other.tag); });
   for (const TopicTag tag : carried)
-    if (const TopicRecord* other = peer_.directory.find(tag)) match_patterns(now, *other, is_news);
+    if (const TopicRecord* other = peer_.directory.find(tag)) match_patterns(now, *other, now);
 }
 
 void TopicManager::retry_patterns(Time now) {
   if (!patterns_lacked_room_ || topics_.full()) return;
+  std::erase_if(unmatched_, [&](const auto& entry) { return !peer_.directory.find(entry.first); });
   std::vector<TopicTag> closed;
   peer_.directory.each([&](const TopicRecord& record) {
     const TopicRecord* carrier = peer_.domains.carrier(record);
@@ -300,26 +300,31 @@ void TopicManager::retry_patterns(Time now) {
     if (const TopicRecord* record = peer_.directory.find(tag)) match_patterns(now, *record);
   }
   patterns_lacked_room_ = false;
+  unmatched_.clear();
 }
 
 // Opens the carrier of a topic that a pattern matches. All patterns together count as one use.
-void TopicManager::match_patterns(Time now, const TopicRecord& named, bool is_news) {
+void TopicManager::match_patterns(Time now, const TopicRecord& named, std::optional<Time> arrived) {
+  if (const auto waited = unmatched_.extract(named.tag)) arrived = waited.mapped();
   const TopicRecord* carrier = peer_.domains.carrier(named);
   if (!carrier) return;
-  const PatternSet::Match match = patterns_.match(now, named, carrier->contract.order, is_news);
+  const PatternSet::Match match = patterns_.match(now, named, carrier->contract.order, arrived);
   if (match.order_too_weak) peer_.fx.tell({TopicNotice::Kind::unordered, carrier->tag, {}, 0, named.name});
   if (!match.wanted) return;
   if (!carrier->understood() || !is_supported(carrier->contract))
     return peer_.fx.tell({TopicNotice::Kind::unsupported, carrier->tag, {}, 0, named.name});
   TopicState* topic = ensure_open(now, *carrier, carrier->creator);
   patterns_lacked_room_ |= !topic;
+  if (!topic && arrived) unmatched_[named.tag] = *arrived;
   if (!topic) return peer_.fx.tell({TopicNotice::Kind::over_limit, carrier->tag, {}, 0, named.name});
   // The notice repeats for each topic of a domain, because each may match another subscription.
   if (!topic->uses.matched() || &named != carrier)
     peer_.fx.tell({TopicNotice::Kind::opened, topic->tag, {}, 0, topic->name});
   if (topic->uses.matched()) return update_orders(*topic);
-  if (match.from_first_event && !topic->wants_events()) topic->multicast.want_history();
-  if (match.is_younger) absences_.on_matched(now, *topic, *carrier);
+  if (match.owed_since != never && !topic->wants_events()) {
+    topic->multicast.want_history();
+    absences_.on_matched(now, *topic, match.owed_since);
+  }
   topic->uses.set_matched(true);
   apply_uses(now, *topic);
 }

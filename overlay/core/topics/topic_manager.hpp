@@ -11,6 +11,7 @@
 #include "overlay/core/topics/roster_driver.hpp"
 #include "overlay/order/heads.hpp"
 
+#include <map>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -69,7 +70,7 @@ class TopicManager {
 
  private:
   void start_replay(Time now, TopicState& topic, const TopicRecord& record, std::uint64_t last);
-  void match_patterns(Time now, const TopicRecord& named, bool is_news = false);
+  void match_patterns(Time now, const TopicRecord& named, std::optional<Time> arrived = {});
   void update_orders(TopicState& topic);
   void update_delivery(TopicState& topic);
   void update_role(Time now, TopicState& topic);
@@ -84,6 +85,7 @@ class TopicManager {
   RosterDriver& rosters_;
   PatternSet patterns_;
   StreamEnds stream_ends_;
+  std::map<TopicTag, Time> unmatched_;  // When the new topics arrived for which the patterns lacked room.
   bool patterns_lacked_room_ = false;
   // The causal context of recently closed topics. Events published after a reopen depend on it.
   std::vector<std::pair<TopicTag, Heads>> closed_contexts_;

@@ -73,7 +73,9 @@ struct MulticastConfig {
   // Who reads a topic from its beginning takes nothing that lies so far above what it has: it would have to
   // be held back, and comes in its turn.
   std::uint64_t early_window = 4096;
-  Duration give_up_after = std::chrono::seconds{60};  // of asking in vain
+  // LossJudge searches for at least this time, whatever the known peers answer.
+  Duration search_least = std::chrono::seconds{55};
+  Duration repair_wait_max{0};  // If it is not 0, the user prefers a gap to a longer wait.
   Duration give_up_unreliable = std::chrono::milliseconds{200};
   // An answer ends behind so many bytes; who asked asks on. Twenty members that ask a slow publisher for the
   // same second get it one after another, and from each other, instead of all at once and never.
@@ -104,11 +106,8 @@ struct MulticastConfig {
   Duration vouch_apart = std::chrono::milliseconds{2};
   std::size_t vouch_events_max = 4096;                   // looked at for one answer
   std::size_t vouch_bytes_max = std::size_t{256} << 10;  // of batches sent with one answer
-  // A publisher is gone, nobody else answers and nothing more is heard. So long its events are offered, too.
+  // The events of a publisher that is gone are offered for this time.
   Duration vouch_orphans = std::chrono::seconds{60};
-  // With voters, events of a sparse stream are requested for so long. Few members hold them, and the link to
-  // those may be banned for a minute.
-  Duration vouch_committed = std::chrono::seconds{90};
   // A publisher is gone, and nobody takes everything: what came in the last again_for is handed on by whoever
   // has it, after again_after + [0, again_spread), unless somebody else was first.
   Duration again_for = std::chrono::seconds{30}, again_after = std::chrono::milliseconds{500};

@@ -42,6 +42,7 @@ struct MulticastContext {
   StreamTag own_tag{};                         // of the stream that this peer publishes; set by Multicast
   bool decided = false;                        // voters commit the events
   bool on_disk = false;                        // the replicas keep their events over a restart
+  Duration retain_for{0};                      // the age limit of the contract; 0: none
   mutable SiteRings rings{};                   // read it through sites()
   // The delivery queues must be told which events were filtered, because other streams wait for them.
   [[nodiscard]] bool ordered() const { return causal || decided; }

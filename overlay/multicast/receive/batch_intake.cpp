@@ -34,9 +34,11 @@ BatchIntake::Outcome BatchIntake::receive(Time now, const LinkInfo& from, const 
   const StreamIndex stream = place.index;
   current_.stream = stream;
   mesh_.knows_run(from.id, stream, events());
-  // Own events enter through add_own() only.
-  if (batch.publisher == context_.self.id && batch.incarnation == context_.self.incarnation)
+  // Own events enter through add_own() only. The own replica may still lack them, if its disk was full.
+  if (batch.publisher == context_.self.id && batch.incarnation == context_.self.incarnation) {
+    has_stream_ = hops == 0 && is_known();
     return Outcome::duplicate;
+  }
   announce_if_large(now, fx);
   has_stream_ = true;
   if (is_beyond_history_window()) {
@@ -153,7 +155,7 @@ bool BatchIntake::may_be_retired() {
   if (streams.find(tag) || streams.retired().find(tag) || (kept && !kept->stored.accounted(events())))
     return false;
   if (StreamSet::Heard* heard = streams.find_heard(tag)) {
-    heard->in_vain = context_.config.give_up_after;
+    heard->is_retired = true;
     heard->hearsay.prove(heard->upto);  // A signed batch has shown that the stream exists.
   }
   return true;
@@ -218,13 +220,13 @@ void BatchIntake::track_holes(Time now, LinkId from, bool listed) {
     voucher_.on_lacked(now, index);
     if (stream.frontier() >= last) return;
     voucher_.on_hole(now, index);
-    return positions_.on_hole(now, index);
+    return positions_.on_hole(index, current_.hops > 0);
   }
   // A replica pulls a sparse stream, and uses the Voucher only to spread how far the stream reaches.
   if (stream.sparse()) voucher_.hear(now, index, last);
   if (!stream.complete() && participation_.started()) {
     puller_.wanted(now, index, stream.highest(), from);
-    positions_.on_hole(now, index);
+    positions_.on_hole(index, current_.hops > 0);
   }
   puller_.on_progress(now, index);
   if (context_.reliable) mesh_.on_frontier(now);

@@ -16,12 +16,12 @@ void LossDetector::on(Time now, const LinkInfo& from, const wire::Have& have, Ef
 void LossDetector::on(Time now, const LinkInfo& from, const wire::HaveNot& have_not, Effects& fx) {
   if (!well_formed_have(have_not.streams)) return refuse_malformed(context_, from, fx);
   // An empty list declines a START_ASK during the start, and a PULL afterwards.
-  if (have_not.streams.empty())
-    return participation_.starting() ? requester_.on_declined(now, from.peer) : puller_.on_busy(now, from.id);
+  if (have_not.streams.empty()) return requester_.on_declined(now, from.peer);
   HaveReader reader{have_not.streams};
   for (HaveEntry entry; reader.next(entry);) {
     if (const auto stream = context_.streams.find(entry.tag)) puller_.on_have_not(now, *stream, from.id);
     puller_.on_have_not(now, entry.tag);
+    judge_.on_denied(now, from.peer, entry);
   }
 }
 
@@ -31,15 +31,31 @@ void LossDetector::on(Time now, const LinkInfo& from, const wire::Expired& expir
   if (context_.replicas && !is_replica(from.peer)) return;
   HaveReader reader{expired.streams};
   for (HaveEntry entry; reader.next(entry);) {
-    if (context_.replicas || entry.tag == stream_tag_in(context_, {from.peer, from.incarnation}))
-      positions_.on_evicted(now, entry);
-    const auto stream = context_.streams.find(entry.tag);
-    if (!stream) continue;
-    if (context_.replicas)
+    if (!context_.replicas && entry.tag != stream_tag_in(context_, {from.peer, from.incarnation})) continue;
+    positions_.on_evicted(now, entry);
+    judge_.on_evicted(now, entry.tag, entry.upto);
+    if (const auto stream = context_.streams.find(entry.tag); stream && context_.replicas)
       puller_.on_expired(now, *stream, entry.upto);
-    else if (context_.streams[*stream].key().publisher == from.peer)
-      puller_.on_forgotten(*stream, entry.upto);
   }
+}
+
+void LossDetector::on(Time now, const LinkInfo& from, const wire::StartTell& tell, Effects& fx) {
+  if (!context_.to_all || !is_replica(from.peer)) return;
+  if (!well_formed_have(tell.streams)) return refuse_malformed(context_, from, fx);
+  on_frontiers(now, from, tell.streams, fx);
+  if (!tell.more) judge_.on_frontiers_named(now, from.peer);
+}
+
+bool LossDetector::is_cause_lost(Time now, StreamTag stream, Seq cause, Effects& fx) {
+  const auto index = context_.streams.find(stream);
+  if (!participation_.started() || (index && cause <= context_.streams[*index].highest())) return false;
+  if (!judge_.is_cause_lost(now, stream, cause) ||
+      (index ? puller_.misses(*index) : context_.streams.find_heard(stream) != nullptr))
+    return false;
+  const auto publisher = judge_.holders().publisher_of(stream);
+  if (!publisher || !publisher_is_present(context_.roster, context_.links, *publisher))
+    positions_.report_unproven(now, fx);
+  return true;
 }
 
 void LossDetector::on_frontiers(Time now, const LinkInfo& from, Bytes frontiers, Effects& fx) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "overlay/multicast/base/participation.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/repair/mesh.hpp"
 #include "overlay/multicast/repair/puller.hpp"
 #include "overlay/multicast/selective/voucher.hpp"
@@ -18,9 +19,11 @@ namespace boato {
 
 class LossDetector {
  public:
-  LossDetector(const MulticastContext& context, const Participation& participation, Mesh& mesh,
-               Puller& puller, Voucher& voucher, StartPositions& positions, StartRequester& requester)
+  LossDetector(const MulticastContext& context, LossJudge& judge, const Participation& participation,
+               Mesh& mesh, Puller& puller, Voucher& voucher, StartPositions& positions,
+               StartRequester& requester)
       : context_{context},
+        judge_{judge},
         participation_{participation},
         mesh_{mesh},
         puller_{puller},
@@ -31,6 +34,11 @@ class LossDetector {
   void on(Time now, const LinkInfo& from, const wire::Have& have, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::HaveNot& have_not, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::Expired& expired, Effects& fx);
+  // A replica names its frontiers to the LossJudge.
+  void on(Time now, const LinkInfo& from, const wire::StartTell& tell, Effects& fx);
+  // True if no peer has the cause, and repair will report no gap for it. The subscribers then get a gap with
+  // a period, unless the stream's publisher has denied the cause itself.
+  [[nodiscard]] bool is_cause_lost(Time now, StreamTag stream, Seq cause, Effects& fx);
   // Compares a peer's well-formed list of frontiers with the own ones.
   void on_frontiers(Time now, const LinkInfo& from, Bytes frontiers, Effects& fx);
   // The stream is known to reach `upto`. Events that do not arrive by themselves are requested.
@@ -50,6 +58,7 @@ class LossDetector {
   }
 
   const MulticastContext& context_;
+  LossJudge& judge_;
   const Participation& participation_;
   Mesh& mesh_;
   Puller& puller_;

@@ -3,6 +3,7 @@
 // was told by somebody who knew little, so they are asked for together, from their beginning. Each refusal
 // makes a stream wait longer, which gives the others their turn; time in which nobody answers does not count.
 #include "overlay/base/mutant.hpp"
+#include "overlay/multicast/base/common.hpp"
 #include "overlay/multicast/repair/puller.hpp"
 #include "overlay/stream/have_codec.hpp"
 #include "overlay/wire/batch.hpp"
@@ -33,7 +34,7 @@ void Puller::on_have_not(Time now, StreamTag tag) {
   StreamSet::Heard* heard = context_.streams.find_heard(tag);
   if (!heard || now < heard->again) return;  // saying it more often makes nobody give up sooner
   const Duration wait =
-      std::min(context_.config.pull_again + heard->in_vain / 2, context_.config.give_up_after / 8);
+      std::min(context_.config.pull_again + heard->in_vain / 2, context_.config.search_least / 8);
   heard->again = now + wait;
   heard->in_vain += wait;
 }
@@ -55,6 +56,7 @@ void Puller::ask_heard(Time now, const WarmLinks& warm, Effects& fx) {
   std::erase_if(speakers_, [&](LinkId link) { return !context_.links.find(link); });
   if (context_.streams.heard().empty() || speakers_.empty()) {
     speakers_.clear();
+    if (!context_.streams.heard().empty()) heard_due_ = now + widen_after;  // The LossJudge goes on asking.
     return;
   }
   std::array<std::byte, 16 * 1024> room;
@@ -63,6 +65,7 @@ void Puller::ask_heard(Time now, const WarmLinks& warm, Effects& fx) {
   for (const StreamSet::Heard& heard : context_.streams.heard()) {
     if (now < heard.again) continue;
     const SeqRange all{Seq{1}, std::min(heard.upto, Seq{context_.config.pull_numbers_max})};
+    if (heard.in_vain >= context_.config.search_least) continue;
     if (!writer.add(heard.tag, Seq{0}, std::span{&all, 1})) break;
     widen = widen && heard.in_vain >= widen_after;
   }
@@ -79,17 +82,29 @@ void Puller::give_up_heard(Time now, const WarmLinks& warm, Effects& fx, std::ve
   StreamSet& streams = context_.streams;
   const std::size_t before = lost.size();
   for (std::size_t i = streams.heard().size(); i-- > 0;) {
-    if (streams.heard()[i].in_vain < context_.config.give_up_after) continue;
-    const StreamTag tag = streams.heard()[i].tag;
-    const Seq upto = reportable(streams.heard()[i].hearsay, streams.heard()[i].upto, warm);
-    const Seq claimed = streams.take_heard(tag);
-    if (streams.find(tag)) continue;  // it has a place by now, and a hole if anything is missing
-    if (upto < claimed) fx.drop(DropReason::unconfirmed, context_.tag, {}, claimed.raw() - upto.raw());
+    const StreamSet::Heard heard = streams.heard()[i];
+    const StreamTag tag = heard.tag;
+    const Seq known = reportable(heard.hearsay, heard.upto, warm);
+    if (const auto index = streams.find(tag)) {
+      streams.take_heard(tag);
+      if (!receives_subset(context_, *index)) wanted(now, *index, known, LinkId{});
+      continue;
+    }
+    const Seq plausible = std::min(heard.upto, std::max(known, Seq{context_.config.pull_numbers_max}));
+    const auto verdict =
+        heard.is_retired ? LossJudge::Verdict{known} : judge_.judge_holes(now, tag, plausible);
+    if (verdict.upto == Seq{}) continue;
+    streams.take_heard(tag);
+    const Seq upto = verdict.expired ? verdict.upto : std::min(verdict.upto, known);
+    if (upto < verdict.upto)
+      fx.drop(DropReason::unconfirmed, context_.tag, {}, heard.upto.raw() - upto.raw());
     if (upto == Seq{}) continue;
-    if (const auto index = streams.start_at(now, tag, Seq{}))
-      lost.push_back({*index, {Seq{1}, upto}, Lost::Why::in_vain});
-    else
+    if (const auto index = streams.start_at(now, tag, Seq{})) {
+      lost.push_back({*index, {Seq{1}, upto}, verdict.expired ? Lost::Why::expired : Lost::Why::in_vain});
+      if (upto < known) wanted(now, *index, known, LinkId{});
+    } else {
       fx.drop(DropReason::streams_full, context_.tag, {}, upto.raw());
+    }
   }
   if (lost.size() > before) name_by_roster(std::span{lost}.subspan(before));
 }

@@ -13,9 +13,10 @@
 
 namespace boato {
 
-void PullServer::on(const LinkInfo& from, const wire::Pull& pull, Effects& fx) {
+void PullServer::on(Time now, const LinkInfo& from, const wire::Pull& pull, Effects& fx) {
   if (!well_formed_have(pull.streams)) return refuse_malformed(context_, from, fx);
   store_read_.reset();
+  own_read_.reset();
   if (BOATO_MUTANT(mutant::pulls_not_answered)) return;
   if (!has_capacity(from)) return send_busy(from, fx);
   send_expired(from.id, pull.streams, fx);
@@ -27,7 +28,9 @@ void PullServer::on(const LinkInfo& from, const wire::Pull& pull, Effects& fx) {
     missing = HaveWriter{buffer};
   };
   const auto not_cached = [&](StreamTag stream, Seq upto, std::span<const SeqRange> ranges) {
-    if (leave_to_store(stream, ranges) || missing.add(stream, upto, ranges)) return;
+    if (ranges.empty() || leave_to_store(stream, ranges)) return;
+    if (stream == context_.own_tag && !own_read_) own_read_ = ranges.front();
+    if (!judge_.may_deny(now, stream, ranges.back().last) || missing.add(stream, upto, ranges)) return;
     flush_missing();
     static_cast<void>(missing.add(stream, upto, ranges));
   };

@@ -6,6 +6,7 @@
 #include "overlay/effects/effects.hpp"
 #include "overlay/multicast/base/batch_signatures.hpp"
 #include "overlay/multicast/base/context.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/wire/event_messages.hpp"
 
 #include <optional>
@@ -20,14 +21,16 @@ class PullServer {
     SeqRange range;
   };
 
-  PullServer(const MulticastContext& context, BatchSignatures& signatures)
-      : context_{context}, signatures_{signatures} {}
+  PullServer(const MulticastContext& context, LossJudge& judge, BatchSignatures& signatures)
+      : context_{context}, judge_{judge}, signatures_{signatures} {}
 
-  void on(const LinkInfo& from, const wire::Pull& pull, Effects& fx);
+  void on(Time now, const LinkInfo& from, const wire::Pull& pull, Effects& fx);
 
   // The first range of the last PULL that must be read from the store. The requester repeats the others.
   // The caller answers with one of the three methods below.
   [[nodiscard]] const std::optional<StoreRead>& store_read() const { return store_read_; }
+  // The first range of own events in the last PULL that the cache lacks. The publisher may still hold them.
+  [[nodiscard]] const std::optional<SeqRange>& own_read() const { return own_read_; }
   void send_batches(LinkId to, std::span<const EventRef> batches, Effects& fx) const;
   void send_have_not(LinkId to, StreamTag stream, SeqRange range, Effects& fx) const;
   // Declines a PULL for lack of capacity, and tells its sender to keep asking.
@@ -49,8 +52,10 @@ class PullServer {
   [[nodiscard]] Seq evicted_upto(StreamTag stream) const;
 
   const MulticastContext& context_;
+  LossJudge& judge_;
   BatchSignatures& signatures_;
   std::optional<StoreRead> store_read_;
+  std::optional<SeqRange> own_read_;
 };
 
 }  // namespace boato

@@ -12,32 +12,17 @@
 namespace boato {
 namespace {
 
-constexpr std::uint8_t asked_in_vain = 4;        // members, before a hole is passed over
-constexpr std::uint8_t asked_for_forgotten = 8;  // some 5 s
-constexpr Duration deferred_max = std::chrono::minutes{10};
-
-// The holes behind the first one that each PULL since `asked_since` has also requested. Waiting for each of
-// them in turn would stall the stream for a minute per hole.
-void add_holes_asked_along(const MulticastContext& context, StreamIndex index, Seq asked_upto,
-                           Time asked_since, std::vector<Puller::Lost>& lost) {
-  const Stream& stream = context.streams[index];
-  std::uint64_t numbers = 0;
-  stream.each_hole({next(stream.frontier()), stream.highest()}, [&](SeqRange hole) {
-    const CachedBatch* above = context.cache.find(context.slot, index, next(hole.last));
-    numbers += hole.count();
-    if (hole.last > asked_upto || (above && above->at > asked_since) ||
-        numbers > context.config.pull_numbers_max)
-      return false;
-    if (hole.first > next(stream.frontier()))
-      lost.push_back({index, hole, Puller::Lost::Why::in_vain, stream.key()});
-    return true;
-  });
-}
+// After so many requests, the LossJudge has asked every peer that it can reach.
+constexpr std::uint32_t eager_pulls_max = 60;
 
 }  // namespace
 
-Puller::Puller(const MulticastContext& context, Rng rng)
-    : context_{context}, rng_{rng}, bulk_{context.config}, spread_{context.config.spread_at_first} {}
+Puller::Puller(const MulticastContext& context, LossJudge& judge, Rng rng)
+    : context_{context},
+      judge_{judge},
+      rng_{rng},
+      bulk_{context.config},
+      spread_{context.config.spread_at_first} {}
 
 Puller::Hole* Puller::find(StreamIndex stream) {
   const auto at = std::ranges::find(holes_, stream, &Hole::stream);
@@ -89,8 +74,7 @@ Puller::Hole* Puller::extend(Time now, StreamIndex stream, Seq upto, LinkId from
                     .due = now + rng_.jitter(wait_for(now, from)),
                     .since = now,
                     .oldest = s.frontier(),
-                    .source = from,
-                    .looked = now});
+                    .source = from});
   return &holes_.back();
 }
 
@@ -105,8 +89,7 @@ void Puller::on_progress(Time now, StreamIndex stream) {
   }
   if (s.frontier() > hole->oldest) {  // the oldest hole has closed: another one is the oldest now
     hole->oldest = s.frontier();
-    hole->since = hole->looked = now;
-    hole->excused = hole->deferred = Duration{0};
+    hole->since = now;
     hole->attempts = 0;
   }
 }
@@ -127,29 +110,10 @@ void Puller::on_have_not(Time now, StreamIndex stream, LinkId link) {
   if (hole && hole->asked == link && hole->attempts < 4) hole->due = std::min(hole->due, now);
 }
 
-void Puller::on_busy(Time now, LinkId link) {
-  for (Hole& hole : holes_) {
-    if (hole.asked != link) continue;
-    const Duration more = std::min(now - hole.since, deferred_max - hole.deferred);
-    hole.deferred += more;
-    hole.since += more;
-  }
-}
-
 void Puller::on_expired(Time now, StreamIndex stream, Seq floor) {
   Hole* hole = find(stream);
   if (!hole || floor <= context_.streams[stream].frontier()) return;
-  hole->expired = std::max(hole->expired, std::min(floor, hole->target));
   hole->due = std::min(hole->due, now);
-}
-
-void Puller::on_forgotten(StreamIndex stream, Seq floor) {
-  if (Hole* hole = find(stream)) hole->forgotten = std::max(hole->forgotten, std::min(floor, hole->target));
-}
-
-void Puller::on_not_owed(StreamIndex stream, Seq upto) {
-  Hole* hole = find(stream);
-  if (hole) hole->not_owed = std::max(hole->not_owed, upto);
 }
 
 void Puller::forget(StreamIndex stream) {
@@ -219,7 +183,8 @@ void Puller::ask(Time now, Hole& hole, const Mesh& mesh, const WarmLinks& warm, 
 
   ++hole.attempts;
   if (candidates_.empty() || hole.attempts > 3) look_further(s.key().publisher, hole.attempts, fx);
-  const Duration back_off = hole.attempts < 4 ? Duration{0} : std::chrono::seconds{1};
+  const Duration back_off =
+      hole.attempts < 4 ? Duration{0} : std::chrono::seconds{hole.attempts < eager_pulls_max ? 1 : 5};
   if (candidates_.empty()) {
     hole.due = now + rng_.jitter(context_.config.pull_again + std::chrono::seconds{1});
     return;
@@ -271,15 +236,32 @@ void Puller::put_off(Time now) {
   }
 }
 
-// Time in which we were cut off from all, or did not run, is no time of asking in vain: others keep what we
-// miss for as long as the topic retains.
-void Puller::excuse(Time now, Hole& hole, bool alone) const {
-  const Time looked = std::exchange(hole.looked, now);
-  if (BOATO_MUTANT(212)) return;  // gives up what it could not ask for
-  const Duration idle = now - (alone ? looked : std::max(looked, hole.due));
-  const Duration more = std::min(idle, context_.retention - hole.excused);
-  hole.excused += more;
-  hole.since += more;
+// An unreliable topic repairs nothing, and waits only for events that are on their way.
+bool Puller::give_up(Time now, Hole& hole, const WarmLinks& warm, Effects& fx, std::vector<Lost>& lost) {
+  const Stream& s = context_.streams[hole.stream];
+  LossJudge::Verdict verdict;
+  if (context_.reliable) {
+    const Seq known = std::max(s.highest(), reportable(hole.hearsay, hole.target, warm));
+    // A false claim can name any number, so the judge looks only at its beginning.
+    const Seq plausible = std::max(known, Seq{s.highest().raw() + context_.config.pull_numbers_max});
+    verdict = judge_.judge_holes(now, s.tag(), std::min(hole.target, plausible));
+    if (verdict.upto > known && !verdict.expired) {
+      fx.drop(DropReason::unconfirmed, context_.tag, s.key().publisher, hole.target.raw() - known.raw());
+      verdict.upto = hole.target = known;
+      hole.snapshot = std::min(hole.snapshot, known);
+    }
+  } else if (hole.since + context_.config.give_up_unreliable <= now) {
+    verdict.upto = s.above().empty() ? hole.target : std::min(hole.target, s.above().ranges().front().first);
+  }
+  if (verdict.upto <= s.frontier()) return hole.target <= s.frontier();
+  s.each_hole({next(s.frontier()), verdict.upto}, [&](SeqRange range) {
+    lost.push_back({hole.stream, range, verdict.expired ? Lost::Why::expired : Lost::Why::in_vain, s.key()});
+    return true;
+  });
+  hole.since = now;
+  hole.oldest = lost.back().range.last;
+  hole.due = now + context_.config.pull_after;
+  return true;
 }
 
 void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effects& fx,
@@ -288,47 +270,16 @@ void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effe
     give_up_heard(now, warm, fx, lost);
     ask_heard(now, warm, fx);
   }
-  const Duration usual_patience =
-      context_.reliable ? context_.config.give_up_after : context_.config.give_up_unreliable;
   for (std::size_t i = 0; i < holes_.size(); ++i) {
     Hole& hole = holes_[i];
     if (hole.due > now) continue;
-    excuse(now, hole, warm.all().empty());
-    const Stream& s = context_.streams[hole.stream];
-    const Duration patience =
-        context_.decided && s.sparse() ? context_.config.vouch_committed : usual_patience;
-    // The first hole, as far as it lies at or below `gone`.
-    const auto give_up = [&](Seq gone, Lost::Why why) {
-      const Seq upto =
-          std::min(gone, s.above().empty() ? gone : Seq{s.above().ranges().front().first.raw() - 1});
-      if (upto > s.frontier()) lost.push_back({hole.stream, {next(s.frontier()), upto}, why, s.key()});
-      hole.since = now;
-      hole.oldest = upto;
-      hole.due = now + context_.config.pull_after;
-    };
-    if (hole.attempts >= asked_for_forgotten) hole.hopeless = hole.forgotten;
-    if (hole.expired > s.frontier()) {
-      give_up(hole.expired, Lost::Why::expired);
-    } else if (hole.attempts >= asked_in_vain && hole.not_owed > s.frontier() && !s.begun()) {
-      // Clocks may be wrong: what somebody has is taken all the same.
-      give_up(hole.not_owed, Lost::Why::before_us);
-    } else if (hole.hopeless > s.frontier()) {
-      give_up(hole.hopeless, Lost::Why::in_vain);
-    } else if (hole.since + patience <= now) {
-      const Seq known = std::max(
-          s.highest(), context_.reliable ? reportable(hole.hearsay, hole.target, warm) : hole.target);
-      if (known < hole.target)
-        fx.drop(DropReason::unconfirmed, context_.tag, s.key().publisher, hole.target.raw() - known.raw());
-      hole.target = std::min(hole.target, known);
-      hole.snapshot = std::min(hole.snapshot, known);
-      const Time asked_since = hole.since + patience / 4;
-      give_up(hole.target, Lost::Why::in_vain);
-      if (context_.reliable) add_holes_asked_along(context_, hole.stream, hole.target, asked_since, lost);
-      if (hole.target <= s.frontier()) holes_.erase(holes_.begin() + static_cast<std::ptrdiff_t>(i--));
+    if (give_up(now, hole, warm, fx, lost)) {
+      if (hole.target <= context_.streams[hole.stream].frontier())
+        holes_.erase(holes_.begin() + static_cast<std::ptrdiff_t>(i--));
     } else if (context_.reliable) {
       ask(now, hole, mesh, warm, fx);
     } else {
-      hole.due = hole.since + patience;
+      hole.due = hole.since + context_.config.give_up_unreliable;
     }
   }
 }

@@ -9,6 +9,7 @@
 #include "overlay/effects/effects.hpp"
 #include "overlay/multicast/base/bulk.hpp"
 #include "overlay/multicast/base/context.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/repair/mesh.hpp"
 #include "overlay/multicast/tree/warm_links.hpp"
 #include "overlay/wire/event_messages.hpp"
@@ -21,7 +22,7 @@ namespace boato {
 
 class Puller {
  public:
-  Puller(const MulticastContext& context, Rng rng);
+  Puller(const MulticastContext& context, LossJudge& judge, Rng rng);
 
   // Someone (`from`) has the stream up to `upto`: what is missing below will be asked for.
   void wanted(Time now, StreamIndex stream, Seq upto, LinkId from);
@@ -38,15 +39,8 @@ class Puller {
   void on_answered(Time now, LinkId link, bool fresh);
   // `link` was asked and does not have what it was asked for.
   void on_have_not(Time now, StreamIndex stream, LinkId link);
-  // `link` was asked and has no capacity now. It may hold the events, so the wait for a gap starts again.
-  void on_busy(Time now, LinkId link);
   // A replica has let go of everything up to `floor`: what is missing below is told at once.
   void on_expired(Time now, StreamIndex stream, Seq floor);
-  // Its publisher holds nothing up to `floor` any more. Others forget at about the same time, so once some
-  // have been asked in vain all that is missing below is told, and what is still held is asked for in time.
-  void on_forgotten(StreamIndex stream, Seq floor);
-  // What is missing up to here may be of before we came. It is passed over if nobody has it.
-  void on_not_owed(StreamIndex stream, Seq upto);
   void forget(StreamIndex stream);
   // A bulky batch is on its way through the tree: what is missing is waited for longer.
   void on_bulky(Time now, std::uint64_t bytes) { bulk_.on_batch(now, bytes); }
@@ -69,7 +63,7 @@ class Puller {
   [[nodiscard]] Time next_deadline() const;
   // What is due has been asked for, and the answers are here and not read: it need not be asked for again.
   void put_off(Time now);
-  // Asks what is due; what nobody could give in give_up_after goes to `lost`.
+  // Asks what is due; what the LossJudge declares lost goes to `lost`.
   void on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effects& fx, std::vector<Lost>& lost);
   [[nodiscard]] std::size_t missing() const { return holes_.size(); }
   [[nodiscard]] bool misses(StreamIndex stream) const {
@@ -87,16 +81,9 @@ class Puller {
     Seq oldest;     // the frontier at `since`
     LinkId source;  // who spoke of it last
     LinkId asked{};
-    std::uint8_t attempts = 0;
+    std::uint32_t attempts = 0;
     bool answered = false;  // by `asked`, which may have more
     Seq asked_at{};         // the frontier then
-    Seq expired{};          // nobody has anything up to here
-    Seq forgotten{};        // its publisher has nothing up to here ...
-    Seq hopeless{};         // ... nor had others, when they were asked
-    Seq not_owed{};         // up to here it was published before we began, as far as clocks say
-    Time looked{};          // at its last deadline
-    Duration excused{0};    // since `oldest`: time in which nobody could be asked
-    Duration deferred{0};   // since `oldest`: time in which a member was too busy to answer
     Hearsay hearsay{};
   };
   Hole* find(StreamIndex stream);
@@ -105,7 +92,8 @@ class Puller {
   void ask(Time now, Hole& hole, const Mesh& mesh, const WarmLinks& warm, Effects& fx);
   void consider_replicas();  // as candidates_, those that we have a link to
   void consider_warm(const WarmLinks& warm);
-  void excuse(Time now, Hole& hole, bool alone) const;
+  [[nodiscard]] bool give_up(Time now, Hole& hole, const WarmLinks& warm, Effects& fx,
+                             std::vector<Lost>& lost);
   void ask_heard(Time now, const WarmLinks& warm, Effects& fx);
   [[nodiscard]] LinkId whom_for_heard(const WarmLinks& warm, bool widen);
   void give_up_heard(Time now, const WarmLinks& warm, Effects& fx, std::vector<Lost>& lost);
@@ -116,6 +104,7 @@ class Puller {
   void learn_spread(Duration late);
 
   const MulticastContext& context_;
+  LossJudge& judge_;
   Rng rng_;
   Bulk bulk_;
   std::vector<Hole> holes_;

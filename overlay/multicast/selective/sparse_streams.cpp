@@ -134,13 +134,19 @@ bool SparseStreams::reveals_orphans(const wire::StreamNews& item) const {
   return !retired || retired->frontier < item.upto;
 }
 
-// NEWS is not signed. It adds only the streams of current members, or a peer could fill the stream set.
+// NEWS is not signed. It adds only the streams of members and some former ones, or a peer could fill the
+// stream set.
 std::optional<StreamIndex> SparseStreams::find_or_add(Time now, const StreamKey& key) {
   const auto known = context_.streams.find(stream_tag_in(context_, key));
   if (known && context_.streams[*known].named()) return known;
   const MemberRecord* publisher = context_.roster.find(key.publisher);
-  if (!publisher || publisher->incarnation != key.incarnation || !participation_.receiving())
-    return std::nullopt;
+  const bool is_member = publisher && publisher->incarnation == key.incarnation;
+  const bool was_member = (publisher ? key.incarnation < publisher->incarnation
+                                     : context_.roster.find_gone(key.publisher) != nullptr) &&
+                          participation_.started() &&
+                          !context_.streams.retired().find(stream_tag_in(context_, key)) &&
+                          context_.streams.size() < context_.config.again_batches_max;
+  if (!(is_member || was_member) || !participation_.receiving()) return std::nullopt;
   const StreamSet::Place place = context_.streams.find_or_add(now, key);
   if (place.found == StreamSet::Found::full) return std::nullopt;
   return place.index;

@@ -11,8 +11,8 @@
 
 namespace boato {
 
-Voucher::Voucher(const MulticastContext& context, Courier& courier, Rng rng)
-    : context_{context}, courier_{courier}, rng_{rng} {}
+Voucher::Voucher(const MulticastContext& context, LossJudge& judge, Courier& courier, Rng rng)
+    : context_{context}, judge_{judge}, courier_{courier}, rng_{rng} {}
 
 Voucher::Watch* Voucher::find(StreamIndex stream) {
   const auto at = std::ranges::find(watches_, stream, &Watch::stream);
@@ -224,6 +224,7 @@ void Voucher::look_for_publisher(Time now, Watch& w) {
     w.orphan_since = w.again_at = never;
     w.seen_again.clear();
     // It may have published meanwhile, and may soon be gone again.
+    w.untold = true;
     w.attempts = 0;
     w.due = std::min(w.due, now + rng_.jitter(std::max(context_.config.vouch_again, apart())));
     return;
@@ -315,19 +316,15 @@ void Voucher::ask(Time now, Watch& w, Effects& fx, std::vector<Moved>& moved) {
     return;
   }
   const MemberRecord* to = whom(now, w);
-  w.unanswerable_since = to ? never : std::min(w.unanswerable_since, now);
-  if (give_up(now, w, to, moved, fx)) return;
-  // A stream for which nobody has ever answered has probably ended before this member began.
-  if (context_.causal && w.attempts > 0 && w.whole_at != Time{}) context_.streams.note_search(now, w.stream);
+  if (w.attempts == 0) w.received = std::max(s.highest(), w.refused);
+  if ((w.attempts > 0 || w.resends || !s.complete()) && give_up(now, w, moved, fx)) return;
   const auto backed_off = [&](Duration d) {
     return rng_.jitter(std::min(d * (1 << std::min<int>(w.attempts, 5)), context_.config.vouch_rest));
   };
   w.due = now +
           (context_.reliable ? backed_off(context_.config.vouch_again) : context_.config.give_up_unreliable);
   if (!context_.reliable) w.urgent = false;
-  // A wait that began before any number was known to be missing would end without giving one up.
-  if (w.attempts == 0 || (w.asked_upto <= s.frontier() && s.frontier() < missing_upto(w)))
-    begin_asking(now, w);
+  if (w.attempts == 0) w.asked_since = now;
   w.attempts = static_cast<std::uint8_t>(std::min(w.attempts + 1, 100));
   if (to) question(w, ring_place(to->id), w.untold || w.attempts > 1, fx);
 }
@@ -343,55 +340,42 @@ void Voucher::lose(Time now, const Watch& w, Seq upto, std::vector<Moved>& moved
   }
 }
 
-// Whoever held something of a stream without a publisher had the time to hand it on, and caches forget. What
-// is missing below something that came may have been ours; of what lies beyond nobody can say more than that
-// it was.
-bool Voucher::give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Moved>& moved, Effects& fx) {
-  if (context_.ordered() && context_.links.size() == 0) return false;
-  if (context_.decided) return give_up_committed(now, w, moved);
-  if (w.orphan_since == never || (to && w.attempts <= 2) ||
-      now - std::max(w.orphan_since, w.heard_at) < context_.config.vouch_orphans)
-    return false;
+// Nobody vouches for the stream, so the LossJudge searches for its missing numbers. Those below a received
+// event become a gap. Of later ones, nobody can say whether they matched the filter.
+bool Voucher::give_up(Time now, Watch& w, std::vector<Moved>& moved, Effects& fx) {
   const Stream& s = context_.streams[w.stream];
-  const Time doubt = std::exchange(w.doubt_since, never);
-  if (doubt != never && context_.reliable) report_unknown_loss(context_, doubt, fx);
-  lose(now, w, std::max(s.highest(), w.refused), moved);
-  if (s.frontier() < w.exists) pass(now, w.stream, {next(s.frontier()), w.exists});
-  w.urgent = false;
-  w.exists = w.vouched = s.frontier();
-  w.untold = false;
-  moved.push_back({w.stream, {}});
-  return true;
-}
-
-// Replicas in memory may also have lost the last events of a publisher that is gone. NEWS is not signed, so
-// its numbers do not count while the publisher is a member.
-Seq Voucher::missing_upto(const Watch& w) const {
-  return std::max({context_.streams[w.stream].highest(), w.refused, w.urgent ? w.hurried : Seq{},
-                   context_.on_disk || w.orphan_since == never ? Seq{} : w.exists});
-}
-
-void Voucher::begin_asking(Time now, Watch& w) const {
-  w.asked_since = now;
-  w.asked_upto = missing_upto(w);
-}
-
-// Replicas keep what is committed, but those in memory may have lost it. Only the numbers that were missing
-// all the time are given up, so a member that returns from a partition first asks for the others.
-bool Voucher::give_up_committed(Time now, Watch& w, std::vector<Moved>& moved) {
-  const Stream& s = context_.streams[w.stream];
-  if (!context_.on_disk && w.unanswerable_since != never &&
-      now - std::max(w.unanswerable_since, w.heard_at) >= context_.config.vouch_orphans)
-    w.asked_upto =
-        std::max({w.asked_upto, w.exists, s.highest()});  // the publisher and all replicas are gone
-  else if (w.attempts <= 2 || now - w.asked_since < context_.config.vouch_committed)
+  const bool is_orphan = w.orphan_since != never;
+  if (!context_.reliable) return false;
+  // NEWS is not signed, so its numbers do not count while the publisher is a member.
+  const Seq committed = context_.decided && w.urgent ? w.hurried : Seq{};
+  const Seq known = std::max({s.highest(), w.refused, w.answered, committed, is_orphan ? w.exists : Seq{}});
+  const bool has_doubt = is_orphan && w.doubt_since != never && !context_.decided;
+  if (known > s.frontier() || has_doubt) {
+    const auto verdict = judge_.judge_holes(now, s.tag(), std::max(known, next(s.frontier())));
+    if (verdict.upto == Seq{}) return false;
+    const Seq upto = std::min(verdict.upto, known);
+    lose(now, w, context_.decided || verdict.expired || !is_orphan ? upto : std::min(upto, w.received), moved,
+         verdict.expired);
+    const Gone* gone = context_.roster.find_gone(s.key().publisher);
+    const bool has_left = gone && (gone->last->flags & wire::flag_leaving) != 0;
+    if (has_doubt || (s.frontier() < upto && !has_left))
+      report_unknown_loss(context_, std::min(std::exchange(w.doubt_since, never), w.whole_at), fx);
+    std::vector<SeqRange> unknown;
+    s.each_hole({next(s.frontier()), upto}, [&](SeqRange hole) {
+      unknown.push_back(hole);
+      return true;
+    });
+    for (const SeqRange& hole : unknown) pass(now, w.stream, hole);
+    w.vouched = s.frontier();
+    moved.push_back({w.stream, {}});
+    if (s.frontier() < known || !is_orphan) return false;
+  } else if (!is_orphan || now - w.orphan_since < context_.config.vouch_orphans) {
     return false;
-  lose(now, w, w.asked_upto, moved);
-  begin_asking(now, w);
-  w.vouched = s.frontier();
-  if (s.frontier() < std::max(w.exists, w.asked_upto)) return false;
+  }
+  // Nothing is known to be missing. NEWS or the publisher's return makes this member ask again.
   w.urgent = w.untold = false;
   w.attempts = 0;
+  w.exists = w.vouched = s.frontier();
   return true;
 }
 
@@ -486,7 +470,7 @@ void Voucher::on(Time now, const wire::Vouched& m, std::vector<Moved>& moved, co
   if (missing != Seq{}) w->doubt_since = std::min(w->doubt_since, w->whole_at);
   if (missing == Seq{} && s.frontier() >= m.upto && !more) {
     w->doubt_since = never;
-    w->whole_at = now;
+    if (w->orphan_since == never) w->whole_at = w->asked_since;
   }
   // An heir of the publisher that cannot help us on is as good as none.
   if (w->orphan_since == never || w->vouched > before) w->attempts = 0;

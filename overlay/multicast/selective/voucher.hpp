@@ -5,7 +5,7 @@
 // holds events back or our interest has changed, now and then while numbers are heard of that nothing is
 // known about, and never while nothing is published. Where the publisher is gone, a member that takes
 // everything is asked, and is shown what came last: its own copy may have been lost with the publisher.
-// Where there is none, what is left counts as not ours after a while. Also spreads, slowly, how far such
+// Where there is none, the LossJudge searches for what is left. Also spreads, slowly, how far such
 // streams reach. Knows streams and names; does not know events, order or who is chosen.
 // Where replicas keep the topic they have what publishers have forgotten; a replica itself is owed all of
 // every stream, and only spreads how far they reach. Invariant: a watched stream with a hole, or with numbers
@@ -14,6 +14,7 @@
 
 #include "overlay/base/rng.hpp"
 #include "overlay/multicast/base/context.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/repair/mesh.hpp"
 #include "overlay/multicast/selective/courier.hpp"
 #include "overlay/multicast/selective/filtered_causes.hpp"
@@ -27,7 +28,7 @@ namespace boato {
 
 class Voucher {
  public:
-  Voucher(const MulticastContext& context, Courier& courier, Rng rng);
+  Voucher(const MulticastContext& context, LossJudge& judge, Courier& courier, Rng rng);
 
   // The stream is handed out selectively; no effect if that is known.
   void watch(StreamIndex stream);
@@ -99,15 +100,14 @@ class Voucher {
  private:
   struct Watch {
     StreamIndex stream;
-    Seq exists;                       // highest number heard of
-    Seq vouched;                      // up to here we have what is ours
-    Seq told, told_all;               // of `exists`, to some neighbours and to all
-    Seq refused;                      // highest number that came and found no room
-    Seq whole_from;                   // above it our interest was what it is
-    Time shown_at{};                  // when a holder was last asked
-    Time asked_since{};               // no answer has brought progress since then
-    Seq asked_upto;                   // the highest number that was missing then
-    Time unanswerable_since = never;  // no member could be asked since then
+    Seq exists;          // highest number heard of
+    Seq vouched;         // up to here we have what is ours
+    Seq told, told_all;  // of `exists`, to some neighbours and to all
+    Seq refused;         // highest number that came and found no room
+    Seq whole_from;      // above it our interest was what it is
+    Time shown_at{};     // when a holder was last asked
+    Time asked_since{};  // no answer has brought progress since then
+    Seq received;        // the highest number that had come by then
     Time due = never;
     Duration every{0};
     std::uint8_t attempts = 0;  // since the last answer
@@ -138,10 +138,7 @@ class Voucher {
   void send(StreamTag stream, Seq upto, std::span<const SeqRange> held, std::uint64_t to, bool tell,
             Effects& fx);
   void lose(Time now, const Watch& w, Seq upto, std::vector<Moved>& moved, bool expired = false);
-  bool give_up(Time now, Watch& w, const MemberRecord* to, std::vector<Moved>& moved, Effects& fx);
-  [[nodiscard]] Seq missing_upto(const Watch& w) const;
-  void begin_asking(Time now, Watch& w) const;
-  bool give_up_committed(Time now, Watch& w, std::vector<Moved>& moved);
+  bool give_up(Time now, Watch& w, std::vector<Moved>& moved, Effects& fx);
   [[nodiscard]] const MemberRecord* whom(Time now, Watch& w);
   // Nobody need vouch for it.
   [[nodiscard]] bool is_sure(const Watch& w) const { return w.own || context_.kept != nullptr; }
@@ -152,6 +149,7 @@ class Voucher {
   void tell_news(Time now, Mesh& mesh, Effects& fx);
 
   const MulticastContext& context_;
+  LossJudge& judge_;
   Courier& courier_;
   Rng rng_;
   std::vector<Watch> watches_;

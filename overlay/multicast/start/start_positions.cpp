@@ -10,11 +10,11 @@
 namespace boato {
 namespace {
 
-// An event that is so much older than the subscription is older by any working clock.
-constexpr Duration start_clock_margin = std::chrono::seconds{30};
-// After this time every hole counts as a loss. Four rounds of a minute suffice to hear of, and give up, as
-// many unnamed streams as the stream set can hold.
-constexpr Duration newcomer_period = std::chrono::minutes{10};
+// Caches keep an event for longer than this, so one that is evicted so soon is older than the subscription.
+constexpr Duration early_eviction_within = std::chrono::seconds{30};
+// These only choose between an exact gap and one with a period.
+constexpr Duration omitted_streams_within = std::chrono::minutes{2},
+                   newcomer_period = std::chrono::minutes{10};
 constexpr std::size_t evicted_streams_max = 4096;
 
 }  // namespace
@@ -59,26 +59,15 @@ std::optional<StreamIndex> StartPositions::start_late(Time now, StreamTag tag, S
   return stream;
 }
 
-// Two clocks may be hours apart, so the publisher's clock alone must confirm the age. The stream's first and
-// newest events must be further apart than the subscription was old when the newest arrived.
-void StartPositions::on_hole(Time now, StreamIndex stream) {
-  // The cache may evict the batch that shows the hole's age before the hole is given up.
-  if (const Seq old = before_subscription(now, stream, Duration{0});
-      old > Seq{} && old_holes_.size() < evicted_streams_max)
-    old_holes_.insert_or_assign(context_.streams[stream].tag(), old);
-  const Seq upto = before_subscription(now, stream, start_clock_margin);
-  if (upto == Seq{} || context_.streams[stream].sparse()) return;
-  const CachedBatch* newest = context_.cache.find(context_.slot, stream, context_.streams[stream].highest());
-  if (!newest) return;
-  const CachedBatch* first = context_.cache.find(context_.slot, stream, next(upto));
-  const Duration subscribed = std::max(newest->at - participation_.receiving_since(), Duration{0});
-  if (published_us(first) + static_cast<std::uint64_t>(subscribed.count()) < published_us(newest))
-    puller_.on_not_owed(stream, upto);
+void StartPositions::on_hole(StreamIndex index, bool is_live) {
+  const Stream& stream = context_.streams[index];
+  if (!is_live || stream.begun() || stream.complete()) return;
+  if (first_live_.size() >= evicted_streams_max) first_live_.clear();
+  first_live_.try_emplace(stream.tag(), stream.above().ranges().front().first);
 }
 
 void StartPositions::on_evicted(Time now, const HaveEntry& entry) {
-  if (now - participation_.receiving_since() >= newcomer_period) return evicted_at_start_.clear();
-  if (now - participation_.receiving_since() < start_clock_margin &&
+  if (now - participation_.receiving_since() < early_eviction_within &&
       evicted_at_start_.size() < evicted_streams_max)
     evicted_at_start_.emplace(entry.tag, entry.upto);
 }
@@ -92,26 +81,37 @@ bool StartPositions::was_evicted_before_start(const Puller::Lost& lost) const {
          (!newest || newest->hops == 0);
 }
 
-// Clocks alone do not justify hiding a gap. In an unreliable topic no other member was asked for the events,
-// so the gap is always reported there.
+// Nothing of the stream has come below the lost events. Only a live event right above them suggests that they
+// were sent to this member. In an unreliable topic no other member was asked, so the gap is always exact
+// there.
+bool StartPositions::may_predate_subscription(StreamIndex stream, SeqRange lost) {
+  const auto live = first_live_.extract(context_.streams[stream].tag());
+  return context_.reliable && !context_.to_all && !participation_.wants_history() &&
+         !(context_.kept && context_.streams[stream].named()) &&
+         !(live && live.mapped() == next(lost.last)) &&
+         !BOATO_MUTANT(mutant::events_before_subscription_lost);
+}
+
 void StartPositions::classify(Time now, Puller::Lost& lost, Effects& fx) {
-  using Why = Puller::Lost::Why;
-  const auto old_hole = old_holes_.extract(context_.streams[lost.stream].tag());
-  const Seq old_upto =
-      std::max(old_hole && !context_.streams[lost.stream].begun() ? old_hole.mapped() : Seq{},
-               before_subscription(now, lost.stream, Duration{0}));
-  if (context_.reliable && lost.why == Why::in_vain && old_upto >= lost.range.last) {
-    lost.why = Why::before_us;
-    if (!was_evicted_before_start(lost)) report_unproven(now, fx);
-  }
-  if (lost.why == Why::before_us && !context_.streams[lost.stream].named()) last_unnamed_skip_ = now;
+  const Stream& stream = context_.streams[lost.stream];
+  if (stream.begun() || (lost.why == Puller::Lost::Why::expired && stream.named()) ||
+      !may_predate_subscription(lost.stream, lost.range))
+    return;
+  // Streams that the start positions have omitted become known in rounds, or when their publisher returns.
+  const Time subscribed = participation_.receiving_since();
+  const Time last_round = unproven_reported_at_ == never || now - subscribed >= newcomer_period
+                              ? subscribed
+                              : std::max(subscribed, unproven_reported_at_);
+  const LinkInfo* link = context_.links.find(lost.key.publisher);
+  const bool may_have_returned =
+      context_.roster.find(lost.key.publisher) && (!link || now - link->since < omitted_streams_within);
+  if (!stream.named() && !may_have_returned && now - last_round >= omitted_streams_within) return;
+  lost.why = Puller::Lost::Why::before_us;
+  if (!was_evicted_before_start(lost)) report_unproven(now, fx);
 }
 
 bool StartPositions::classify(Time now, const Voucher::Moved& lost, Effects& fx) {
-  const auto old_hole = old_holes_.extract(context_.streams[lost.stream].tag());
-  if (!old_hole || old_hole.mapped() < lost.lost.last || !lost.is_first || !context_.reliable ||
-      context_.decided)
-    return false;
+  if (!lost.is_first || lost.expired || !may_predate_subscription(lost.stream, lost.lost)) return false;
   report_unproven(now, fx);
   return true;
 }
@@ -134,39 +134,6 @@ Seq StartPositions::adjust_to_received(StreamTag tag, Seq position) const {
   if (stream.frontier() > Seq{}) return std::min(position, stream.frontier());
   if (stream.complete()) return position;
   return std::min(position, seq_before(stream.above().ranges().front().first));
-}
-
-// The end of the hole at the start of a stream, if the first event above the hole was published at least
-// `clock_margin` before the subscription. Otherwise 0.
-Seq StartPositions::before_subscription(Time now, StreamIndex index, Duration clock_margin) const {
-  const Stream& stream = context_.streams[index];
-  // A replica needs old events too, but it cannot store a stream of which no member has a batch.
-  if (!participation_.started() || participation_.wants_history() || (context_.kept && stream.named()) ||
-      (stream.sparse() && !stream.named()) || BOATO_MUTANT(mutant::events_before_subscription_lost))
-    return {};
-  const Time subscribed = participation_.receiving_since();
-  if (now - subscribed >= newcomer_period) return {};
-  // Omitted streams become known in rounds, so each skipped one extends the time for the others.
-  const Time since = stream.named() ? subscribed : std::max(subscribed, last_unnamed_skip_);
-  if (now - since >= 2 * context_.config.give_up_after) return {};
-  // No member had a batch of an unnamed stream. It has no timestamp, and counts as old if no margin is asked.
-  if (!stream.named()) return Seq{clock_margin == Duration{0} ? ~std::uint64_t{0} : 0};
-  if (stream.complete() || stream.begun()) return {};
-  const Seq first = stream.above().ranges().front().first;
-  const std::uint64_t published = published_us(context_.cache.find(context_.slot, index, first));
-  const auto margin_us = static_cast<std::uint64_t>(clock_margin.count());
-  return published > 0 && published + margin_us < context_.self.wall_us(subscribed) ? seq_before(first)
-                                                                                    : Seq{};
-}
-
-// The timestamp of the batch's first event by its publisher's clock, or 0 if it is unknown.
-std::uint64_t StartPositions::published_us(const CachedBatch* cached) const {
-  if (!cached) return 0;
-  const auto batch = parse_in(context_, cached->bytes);
-  if (!batch) return 0;
-  wire::EventCursor cursor{batch->events};
-  wire::EventView event;
-  return cursor.next(event) ? event.time_us : 0;
 }
 
 }  // namespace boato

@@ -35,31 +35,32 @@ class StartPositions {
   // stream. Null: nothing has changed.
   [[nodiscard]] std::optional<StreamIndex> start_late(Time now, StreamTag tag, Seq upto, Duration within);
 
-  // The stream has a hole. If the hole is older than the subscription, the Puller may give it up early.
-  void on_hole(Time now, StreamIndex stream);
+  // A batch has arrived above a hole. `is_live`: it has come through the tree, and not by repair.
+  void on_hole(StreamIndex stream, bool is_live);
   // A replica or the stream's publisher no longer has the events up to `entry.upto`.
   void on_evicted(Time now, const HaveEntry& entry);
-  // The Puller has given up a range. If the range seems older than the subscription, it gets no exact gap.
-  // Unless its age is proven, the subscribers get a gap with a period.
+  // The first events of a stream are lost. They may be older than the subscription, and then get no exact
+  // gap.
+  // Unless their age is proven, the subscribers get a gap with a period.
   void classify(Time now, Puller::Lost& lost, Effects& fx);
-  // The same for a sparse stream. True: the range seems older than the subscription, and gets no exact gap.
+  // The same for a sparse stream. True: the range gets no exact gap.
   [[nodiscard]] bool classify(Time now, const Voucher::Moved& lost, Effects& fx);
+  // Reports a gap for the whole time of the subscription.
+  void report_unproven(Time now, Effects& fx);
 
  private:
   [[nodiscard]] Seq adjust_to_received(StreamTag tag, Seq position) const;
-  [[nodiscard]] Seq before_subscription(Time now, StreamIndex index, Duration clock_margin) const;
-  void report_unproven(Time now, Effects& fx);
+  [[nodiscard]] bool may_predate_subscription(StreamIndex stream, SeqRange lost);
   [[nodiscard]] bool was_evicted_before_start(const Puller::Lost& lost) const;
-  [[nodiscard]] std::uint64_t published_us(const CachedBatch* cached) const;
 
   const MulticastContext& context_;
   const Participation& participation_;
   Puller& puller_;
   Voucher& voucher_;
-  Time last_unnamed_skip_{};  // When a stream that the start positions had omitted was last skipped.
   Time unproven_reported_at_ = never;
   std::map<StreamTag, Seq> evicted_at_start_;
-  std::map<StreamTag, Seq> old_holes_;  // The ends of holes that seemed older than the subscription.
+  std::map<StreamTag, Seq>
+      first_live_;  // The lowest event that has come through the tree above a first hole.
 };
 
 }  // namespace boato

@@ -53,6 +53,8 @@ class FaultDrawer {
   }
 
   void vary_topics() {
+    // Hasty peers create most topics before they have met, with a single replica.
+    scenario_.hasty = !has_disks() && rng_.chance(0.5);
     scenario_.guarded = rng_.chance(0.15);
     for (TopicPlan& topic : scenario_.topics) {
       if (rng_.chance(0.25)) topic.retain = seconds{120};
@@ -67,7 +69,10 @@ class FaultDrawer {
     for (const Action& action : scenario_.actions)
       scenario_.duration = std::max(scenario_.duration, action.at + action.lasting + seconds{1});
     const Duration end = scenario_.duration;
+    // Each forged frame lengthens the ban of its honest sender.
+    if (scenario_.network.forge > 0) add(Verb::forge, busy_until, {0, 0});
     scenario_.quiet = std::max<Duration>(scenario_.quiet, seconds{240});
+    if (rng_.chance(0.8)) add(Verb::restart, end + seconds{1}, {1.0, 0});
     if (scenario_.topics.empty()) return;
     for (int i = 0; i < 4; ++i) add(Verb::probe, draw_between(rng_, busy_until, end), {0, 1});
     add(Verb::probe, end + seconds{90}, {0, 1});

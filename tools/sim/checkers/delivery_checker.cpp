@@ -59,6 +59,7 @@ void DeliveryChecker::on_notice(const SimPeer& peer, const TopicNotice& notice) 
         ghost_.closed(now, peer.index(), topic->ghost_index, notice.reader);
       return;
     case TopicNotice::Kind::renumbered:
+      ghost_.period(now, peer.index(), notice.topic, Time{});  // It says that earlier events may be missing.
       // The notice names a peer if an older creation record has replaced the one that this peer followed.
       if (notice.peer == PeerId{}) return;
       ghost_.refounded(notice.topic);

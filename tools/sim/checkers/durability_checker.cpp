@@ -97,7 +97,8 @@ void DurabilityChecker::on_notice(const SimPeer& peer, const TopicNotice& notice
   if (notice.kind != TopicNotice::Kind::renumbered || notice.peer != PeerId{}) return;
   const SimTopic* topic = cluster_.topics.find(notice.topic);
   if (!topic || topic->contract.durability != Durability::disk) return;
-  if (cluster_.replicas.all_disks_wiped(*topic)) return ghost_.refounded(notice.topic);
+  const TopicRecord* record = peer.core().directory().find(topic->tag);
+  if (record && wire::recoveries_in(record->configuration()) > 0) return ghost_.refounded(notice.topic);
   reporter_.violation("total", peer.index(), "is notified that the sequence numbers of a disk topic restart");
 }
 
@@ -129,6 +130,10 @@ void DurabilityChecker::check_member_receipts(const SimPeer& publisher) const {
   for (const SimTopic& topic : cluster_.topics) {
     const TopicRecord* record = topic.created ? publisher.core().directory().find(topic.tag) : nullptr;
     if (!record || !record->replicas.empty() || record->contract.reliability == Reliability::unreliable)
+      continue;
+    // An event that has expired while its publisher was cut off gets no receipt.
+    if (const auto end = cluster_.options.long_faults_end;
+        end && end->time_since_epoch() > record->contract.retain_for)
       continue;
     if (const std::uint64_t missing = publisher.core().untaken_events(topic.tag); missing > 0)
       reporter_.violation("receipt", publisher.index(),

@@ -5,7 +5,7 @@
 //   acked     At the end, every running voter holds everything that a quorum has acknowledged.
 //   last copy No peer deletes the only copy of an acknowledged event.
 //   expired   Events that are reported as expired were evicted by a replica, and lost ones were not.
-//   total     The sequence numbers of a disk topic restart only if all its disks were wiped.
+//   total     The sequence numbers of a disk topic restart only after a recovery.
 #pragma once
 
 #include "tools/sim/checkers/reporter.hpp"

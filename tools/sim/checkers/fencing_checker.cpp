@@ -89,7 +89,13 @@ void FencingChecker::on_notice(const SimPeer& peer, const TopicNotice& notice) c
   const TopicRecord* record = cluster_.replicas.record(topic);
   if (!record || !cluster_.replicas.has_current_record(peer, topic)) return;
   const std::string text = "gives up the durable subscription " + std::to_string(reader->durable);
-  if (count_supporters(peer, reader->durable, *record) > record->replicas.size() - record->replicas.quorum())
+  // The replicas' views name the owning peer, so they do not tell two of its readers apart.
+  const bool is_ambiguous = std::ranges::any_of(cluster_.readers.all(), [&](const SimReader& other) {
+    return other.process.peer == peer.index() && other.durable == reader->durable &&
+           other.index > reader->index;
+  });
+  if (!is_ambiguous &&
+      count_supporters(peer, reader->durable, *record) > record->replicas.size() - record->replicas.quorum())
     reporter_.violation("usurped", peer.index(),
                         text + ", although no quorum has assigned it to another reader");
   if (!may_replace(*reader, notice.peer))

@@ -11,7 +11,8 @@ namespace boato::sim {
 // that has already read the history does not receive them.
 bool HistoryChecker::must_survive(const DurabilityChecker::Acknowledged& events,
                                   const TopicRecord& record) const {
-  return !durability_.majority_wiped(events) &&
+  // A recovery keeps only what its survivor holds.
+  return wire::recoveries_in(record.configuration()) == 0 && !durability_.majority_wiped(events) &&
          std::ranges::all_of(events.voters, [&](const PeerId& voter) { return record.had(voter); });
 }
 
@@ -21,7 +22,7 @@ std::optional<std::string> HistoryChecker::first_missing(
   for (const SeqRange& range : events.ranges)
     for (Seq seq = range.first; seq <= range.last; seq = next(seq)) {
       if (filter && !filter->takes(ghost_.x_of(events.topic.ghost_index, events.stream, seq))) continue;
-      if (accounted_for(seq)) continue;
+      if (accounted_for(seq) || ghost_.is_aimed(events.topic.ghost_index, events.stream, seq)) continue;
       return std::to_string(seq.raw()) + " of peer " +
              std::to_string(cluster_.peers.index_of(events.stream.publisher));
     }

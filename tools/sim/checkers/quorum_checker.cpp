@@ -36,6 +36,14 @@ bool QuorumChecker::quorum_has_held(const SimTopic& topic, const TopicRecord& re
                                     Seq event) const {
   if (count_holders(topic, record, stream, event) >= record.replicas.quorum()) return true;
   for (const SimPeer& other : cluster_.peers) {
+    const auto view = other.up() ? other.core().topic(topic.tag) : std::nullopt;
+    if (view && view->order && view->order->log) {
+      const std::vector<PeerId>& voters = view->order->log->voters;
+      if (2 * std::ranges::count_if(
+                  voters, [&](const PeerId& voter) { return ever_held(topic, voter, stream) >= event; }) >
+          std::ssize(voters))
+        return true;
+    }
     const TopicRecord* later = other.up() ? other.core().directory().find(topic.tag) : nullptr;
     if (later && later->configuration() > record.configuration() &&
         count_holders(topic, *later, stream, event) >= later->replicas.quorum())
@@ -121,6 +129,19 @@ bool QuorumChecker::stuck_in_growth(const SimTopic& topic, const TopicRecord& re
   return needs_more;
 }
 
+// One replica is gone for good, and too many others have lost their state.
+bool QuorumChecker::needs_absent_replica(const SimTopic& topic, const TopicRecord& record) const {
+  std::size_t running = 0, intact = 0;
+  for (const PeerId& voter : record.replicas.voters()) {
+    const SimPeer* peer = cluster_.peers.find_running(voter);
+    const auto view = peer ? peer->core().topic(topic.tag) : std::nullopt;
+    if (!view) continue;
+    ++running;
+    intact += !view->has_lost_its_copy && (!view->order || peer->core().has_seat(topic.tag)) ? 1 : 0;
+  }
+  return running < record.replicas.size() && intact < record.replicas.quorum();
+}
+
 void QuorumChecker::check_progress() const {
   constexpr Duration stalled_after = std::chrono::seconds{60};
   for (const SimTopic& topic : cluster_.topics) {
@@ -129,7 +150,7 @@ void QuorumChecker::check_progress() const {
       const auto view = peer.serving() ? peer.core().topic(topic.tag) : std::nullopt;
       const auto since =
           view && view->order && view->order->log ? view->order->log->waits_since : std::nullopt;
-      if (since && peer.now() - *since > stalled_after)
+      if (since && peer.now() - *since > stalled_after && view->order->log->end != view->order->log->commit)
         reporter_.violation("stalled", peer.index(), "waits in the log of " + topic.name);
     }
   }
@@ -138,8 +159,9 @@ void QuorumChecker::check_progress() const {
 void QuorumChecker::excuse_topics_without_quorum() {
   for (const SimTopic& topic : cluster_.topics) {
     const TopicRecord* record = cluster_.replicas.record(topic);
-    if (record && !record->replicas.empty() && too_few_voters_run(topic, *record))
-      ghost_.lost_replica(topic.ghost_index);
+    if (cluster_.options.long_faults_end && record && !record->replicas.empty() &&
+        (too_few_voters_run(topic, *record) || needs_absent_replica(topic, *record)))
+      ghost_.undecided(topic.tag);
     if (!record || !wire::is_decided(record->contract)) continue;
     if (too_few_voters_run(topic, *record) || stuck_in_growth(topic, *record)) ghost_.undecided(topic.tag);
   }

@@ -38,6 +38,7 @@ class QuorumChecker {
                                      const StreamKey& stream, Seq event) const;
   void note_memory_loss(const SimPeer& peer, const SimTopic& topic, const TopicRecord& record);
   [[nodiscard]] bool too_few_voters_run(const SimTopic& topic, const TopicRecord& record) const;
+  [[nodiscard]] bool needs_absent_replica(const SimTopic& topic, const TopicRecord& record) const;
   [[nodiscard]] bool stuck_in_growth(const SimTopic& topic, const TopicRecord& record) const;
 
   const Cluster& cluster_;

@@ -57,11 +57,13 @@ bool Ghost::Topic::by_number() const {
   return wire::is_total(contract.order) || (causal() && contract.reliability == Reliability::uniform);
 }
 
-std::uint32_t Ghost::add_topic(TopicTag tag, const Contract& contract, TopicTag domain) {
+std::uint32_t Ghost::add_topic(TopicTag tag, const Contract& contract, TopicTag domain,
+                               std::optional<std::uint32_t> label) {
   if (const std::uint32_t known = topic_of(tag); known != none) return known;
   const std::uint32_t shared = domain == TopicTag{} ? none : topic_of(domain);
   const auto topic = static_cast<std::uint32_t>(topics_.size());
   topics_.push_back({tag, contract, {}, {}, false, {}, false, shared == none ? topic : shared});
+  topics_.back().label = label.value_or(topic);
   return topic;
 }
 
@@ -96,7 +98,7 @@ std::uint32_t Ghost::stream_of(std::uint32_t topic, const PeerId& publisher, Inc
 
 std::string Ghost::name(const Stream& stream, std::uint64_t seq) const {
   return "event " + std::to_string(seq) + " of peer " + std::to_string(stream.publisher) + " in topic " +
-         std::to_string(stream.topic);
+         std::to_string(topics_[stream.topic].label);
 }
 
 void Ghost::opened(Time now, std::uint32_t peer, std::uint32_t topic, ReaderId reader) {
@@ -264,7 +266,10 @@ Ghost::Heard Ghost::delivered(Time now, std::uint32_t peer, const Delivery& deli
     // A subscription that begins now may be handed what is older late: it could have missed it altogether.
     const bool late = s.reader == ReaderId{} && record.at < s.opened;
     // The causes of an event in a gap are unknown, so the order does not extend through it.
-    const bool across_gap = long_faults_end_ && s.gaps.has_gap_after(record.at);
+    // A filtering subscriber gets no gap for expired events that it would not have received.
+    const Duration retention = topics_[topic].contract.retain_for;
+    const bool has_expired = retention > Duration{0} && now - record.at >= retention;
+    const bool across_gap = long_faults_end_ && (has_expired || s.gaps.has_gap_after(record.at));
     if (topics_[topic].causal() && !before(topic).delivered(peer, place_of(session), at, seq) &&
         record.at > topics_[topic].forgot && !late && !across_gap)
       bad("causal", name(stream, seq) + " was delivered after an event that it causally precedes");
@@ -279,7 +284,7 @@ Ghost::Heard Ghost::delivered(Time now, std::uint32_t peer, const Delivery& deli
       left_out = false;
       for (std::uint64_t between = got.last + 1; between < seq && !left_out; ++between)
         left_out = stream.events[between - 1].at > s.ready && owes(s, stream.events[between - 1], now) &&
-                   !is_excused(s, {at, between});
+                   !judges_later(session, {at, between});
     }
     if (left_out)
       bad("gap", name(stream, seq) + " came after " + std::to_string(got.last) +
@@ -338,7 +343,7 @@ void Ghost::gap(Time now, std::uint32_t peer, const GapNotice& gap, bool keeps) 
   if (ordered && gap.first.raw() <= got.last)
     bad(name(stream, gap.first.raw()) + " was reported missing after " + std::to_string(got.last));
   if (ordered && got.last > 0 && gap.first.raw() > got.last + 1 && sessions_[session].filters.empty() &&
-      !topics_[topic].aimed)
+      !topics_[topic].aimed && !judges_later(session, {at, got.last + 1}))
     bad(name(stream, gap.first.raw()) + " was reported missing after " + std::to_string(got.last) +
         ", and the events between were not reported");
   // Who begins now does not lack what was before. Who subscribes by pattern is owed what was published since
@@ -376,7 +381,7 @@ void Ghost::not_for(Time now, std::uint32_t peer, const GapNotice& gap) {
   if (s.ready == never) return;
   for (std::uint64_t seq = gap.first.raw(); seq <= gap.last.raw() && seq <= stream.events.size(); ++seq)
     if (stream.ended == never && stream.events[seq - 1].at > s.ready &&
-        owes(s, stream.events[seq - 1], now) && !is_excused(s, {at, seq}))
+        owes(s, stream.events[seq - 1], now) && !judges_later(session, {at, seq}))
       return verdicts_.add(
           now, "gap",
           "peer " + std::to_string(peer) + ": " + name(stream, seq) + " was skipped, but must be delivered");
@@ -439,6 +444,10 @@ void Ghost::judge_condition(Time now, const NumberJudge::Event& event, const Num
 void Ghost::period(Time now, std::uint32_t peer, TopicTag tag, Time since) {
   for (const std::uint32_t session : open_[peer])
     if (topics_[sessions_[session].topic].tag == tag) sessions_[session].gaps.add_period(now, since);
+}
+
+bool Ghost::is_aimed(std::uint32_t topic, const StreamKey& key, Seq seq) {
+  return streams_[stream_of(topic, key.publisher, key.incarnation)].events[seq.raw() - 1].aim.at_all();
 }
 
 void Ghost::grouped(std::uint32_t peer, TopicTag tag, Seq first) {

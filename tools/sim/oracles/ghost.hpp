@@ -89,7 +89,8 @@ class Ghost {
       : verdicts_{verdicts}, grace_{grace}, long_faults_end_{long_faults_end}, numbers_{verdicts} {}
 
   // `domain`: another topic, with which it shares one order and one causality, whether peers know it or not.
-  std::uint32_t add_topic(TopicTag tag, const Contract& contract, TopicTag domain = {});
+  std::uint32_t add_topic(TopicTag tag, const Contract& contract, TopicTag domain = {},
+                          std::optional<std::uint32_t> label = {});
   void add_peer(std::uint32_t peer, const PeerId& id);
 
   void opened(Time now, std::uint32_t peer, std::uint32_t topic, ReaderId reader = {});
@@ -109,6 +110,7 @@ class Ghost {
   [[nodiscard]] bool refused(std::uint32_t topic, const StreamKey& key, Seq seq);
   [[nodiscard]] std::int64_t x_of(std::uint32_t topic, const StreamKey& key,
                                   Seq seq);  // of a published event
+  [[nodiscard]] bool is_aimed(std::uint32_t topic, const StreamKey& key, Seq seq);
   // It is for nobody any more. The number it bears.
   std::int64_t withdraw(std::uint32_t peer, Incarnation incarnation, TopicTag tag, Seq seq);
   void said(Time now, std::uint32_t peer, std::int32_t says);  // of itself
@@ -206,6 +208,7 @@ class Ghost {
     bool aimed = false;       // some events are for some members only
     std::uint32_t order = 0;  // the topic whose causality and numbers it has: itself, or that of its domain
     bool lost_replica = false;
+    std::uint32_t label = 0;  // its number in traces and violations
     [[nodiscard]] bool causal() const {
       return contract.order == Order::causal || contract.order == Order::total_causal;
     }
@@ -261,6 +264,12 @@ class Ghost {
   void judge_condition(Time now, const NumberJudge::Event& event, const NumberJudge::Place& place);
   void judge_numbers(Time now);
   void judge_readiness(Time now);
+  // A gap with a period reaches the oracle after the deliveries of its step, so skipped events wait for the
+  // end.
+  [[nodiscard]] bool judges_later(std::uint32_t session, const NumberJudge::Event& skipped) {
+    if (long_faults_end_) skipped_.emplace_back(session, skipped);
+    return long_faults_end_.has_value();
+  }
   [[nodiscard]] Time reported_at(const Session& session, const NumberJudge::Event& event) const;
   [[nodiscard]] bool is_excused(const Session& session, const NumberJudge::Event& event) const;
   [[nodiscard]] bool got(std::uint32_t session, const NumberJudge::Event& event) const;
@@ -280,6 +289,7 @@ class Ghost {
   std::unordered_map<std::uint64_t, std::vector<std::uint32_t>> streams_by_key_;
   std::unordered_map<std::uint64_t, Got> got_;  // by session and stream
   std::map<NumberJudge::Event, Condition> conditions_;
+  std::vector<std::pair<std::uint32_t, NumberJudge::Event>> skipped_;  // with their sessions
   std::vector<std::uint64_t> hashes_;
   std::uint64_t events_ = 0, causal_events_ = 0, deliveries_ = 0, duplicates_ = 0, gaps_ = 0, owed_ = 0,
                 lost_ = 0, late_ = 0, missed_ = 0, unready_ = 0, early_ = 0;

@@ -46,9 +46,10 @@ bool Ghost::is_excused(const Session& session, const NumberJudge::Event& e) cons
   // Peers need some time to find each other after a fault, and their clocks drift.
   constexpr Duration reunion = std::chrono::seconds{60}, drift = std::chrono::seconds{10};
   const Time reported = long_faults_end_ ? reported_at(session, e) : never;
-  if (reported == never) return false;
   const Stream& stream = streams_[e.stream];
   const Topic& topic = topics_[stream.topic];
+  if (long_faults_end_ && topic.undecided) return true;  // The subscriber still waits for a quorum.
+  if (reported == never) return false;
   const Duration age = std::min(reported + drift, *long_faults_end_ + reunion) - stream.events[e.seq - 1].at;
   if (topic.contract.retain_for > Duration{0} && age >= topic.contract.retain_for) return true;
   if (topic.lost_replica) return true;
@@ -66,7 +67,7 @@ void Ghost::judge_readiness(Time now) {
     if (long_faults_end_ && !topic.undecided && (session.reader == ReaderId{} || !topic.lost_replica))
       verdicts_.add(now, "ready",
                     "peer " + std::to_string(session.peer) + ": reader " +
-                        std::to_string(session.reader.raw()) + " of topic " + std::to_string(session.topic) +
+                        std::to_string(session.reader.raw()) + " of topic " + std::to_string(topic.label) +
                         " never became ready");
   }
 }
@@ -110,6 +111,11 @@ void Ghost::judge(Time now) {
   reached_least_ = 1;
   judge_numbers(now);
   judge_readiness(now);
+  for (const auto& [session, event] : skipped_)
+    if (reported_at(sessions_[session], event) == never)
+      verdicts_.add(now, "gap",
+                    "peer " + std::to_string(sessions_[session].peer) + ": " +
+                        name(streams_[event.stream], event.seq) + " was skipped without a gap");
   for (std::uint32_t s = 0; s < streams_.size(); ++s) {
     const Stream& stream = streams_[s];
     const Topic& topic = topics_[stream.topic];

@@ -27,6 +27,9 @@ std::string describe(const Cluster& cluster, const TopicView& view) {
   if (!view.replicas.empty()) out << ", replicas";
   for (const PeerId& replica : view.replicas) out << " " << cluster.peers.index_of(replica);
   if (view.keeps) out << ", stored " << view.kept_events;
+  if (view.kept_behind > 0) out << ", behind " << view.kept_behind;
+  if (view.has_lost_its_copy) out << ", lost";
+  for (const PeerId& peer : view.awaited) out << ", awaits " << cluster.peers.index_of(peer);
   if (view.order) describe_order(cluster, *view.order, out);
   for (const WaitingView& held : view.waiting)
     out << ", " << cluster.peers.index_of(held.stream.publisher) << ":" << held.range.first.raw()

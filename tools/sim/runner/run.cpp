@@ -6,6 +6,7 @@
 #include "overlay/membership/membership.hpp"
 #include "tools/sim/cluster/authority.hpp"
 #include "tools/sim/monitors/overlay_survey.hpp"
+#include "tools/sim/runner/disk_operator.hpp"
 #include "tools/sim/runner/final_state.hpp"
 #include "tools/sim/runner/opening.hpp"
 
@@ -254,6 +255,7 @@ void Run::until(Duration at) {
     }
     done_ = std::min({done_ + tick, at, opening_ ? opening_ends(scenario_) : at});
     world_->run_until(at_time(done_));
+    recover_wiped_topics(*world_);
     if (options_.progress) options_.progress(world_->now(), scenario_.duration + scenario_.quiet);
     if (world_->checkers().traffic().storm() ||
         (options_.stop_at_violation && !world_->checkers().verdicts().good()))
@@ -261,6 +263,19 @@ void Run::until(Duration at) {
   }
   real_seconds_ += std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count();
   core_seconds_ += core_seconds() - core_began;
+}
+
+// A peer that has lost power may hold missing events, so members wait for it until the retention has passed.
+void Run::await_verdicts() {
+  const auto waits = [&](const SimPeer& peer) {
+    return peer.serving() && std::ranges::any_of(peer.core().topics(), [&](const TopicView& topic) {
+             return std::ranges::any_of(topic.awaited,
+                                        [&](const PeerId& id) { return !world_->peers().find_running(id); });
+           });
+  };
+  if (scenario_.quiet < calm_after || scenario_.topics.empty()) return;
+  for (int minutes = 0; minutes < 30 && std::ranges::any_of(world_->peers(), waits); minutes += 2)
+    until(done_ + std::chrono::minutes{2});
 }
 
 Report Run::finish() {
@@ -272,13 +287,17 @@ Report Run::finish() {
     if (split()) restart_seeds();
     world_->heal();
     until(scenario_.duration + scenario_.quiet - std::min(scenario_.quiet / 2, rest));
+    await_verdicts();
     const Traffic before = world_->monitors().collector().traffic();
     const Time since = world_->now();
-    until(scenario_.duration + scenario_.quiet);
+    until(done_ + std::min(scenario_.quiet / 2, rest));
     if (scenario_.judge_rest) {
+      Traffic sent = world_->monitors().collector().traffic() - before;
+      // Long faults can leave voters without a quorum, and those keep calling elections. The rule "stalled"
+      // covers the others.
+      if (scenario_.long_faults) sent.frames[static_cast<std::size_t>(wire::Kind::canvass)] = 0;
       if (scenario_.quiet >= calm_after)  // else what the healing began is not over
-        world_->checkers().traffic().check_idle(world_->monitors().collector().traffic() - before,
-                                                world_->now() - since);
+        world_->checkers().traffic().check_idle(sent, world_->now() - since);
       world_->check_at_rest();
     }
     trace_final_state(world_->cluster());

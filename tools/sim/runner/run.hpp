@@ -75,6 +75,7 @@ class Run {
   void watch_relays(Duration split_for);
   [[nodiscard]] bool split() const;
   void restart_seeds();
+  void await_verdicts();
   // timeline.cpp
   void plan(const Action& action);
   [[nodiscard]] Duration random_wait(Duration each);

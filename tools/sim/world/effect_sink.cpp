@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/sim/world/effect_sink.hpp"
 
+#include "overlay/stream/have_codec.hpp"
 #include "overlay/wire/codec.hpp"
+#include "overlay/wire/event_messages.hpp"
+#include "overlay/wire/past_messages.hpp"
 #include "tools/sim/cluster/delivered_events.hpp"
 
 #include <algorithm>
@@ -10,6 +13,17 @@
 
 namespace boato::sim {
 namespace {
+
+// The first entry of a message about missing events.
+template <class Message>
+std::string streams_text(Bytes envelope) {
+  Message message;
+  HaveEntry entry;
+  if (!wire::decode(envelope, message) || !HaveReader{message.streams}.next(entry)) return {};
+  return " stream " + std::to_string(entry.tag.raw() % 1000) + " " +
+         (entry.runs.empty() ? std::to_string(entry.upto.raw())
+                             : range_text(entry.runs[0].first, entry.runs[0].last));
+}
 
 std::uint64_t hash_sent_frame(Bytes envelope, std::size_t body_bytes) {
   std::uint64_t hash = envelope.size() << 32 | body_bytes;
@@ -56,7 +70,8 @@ void EffectSink::log_send(LinkId link, Bytes envelope, std::size_t body_bytes) c
   std::uint32_t fields = 0;
   const std::string name = wire::open_frame(in, kind, fields) ? std::string{name_of(kind)} : "malformed";
   log("send " + name + " to " + link_text(link) + " " + std::to_string(envelope.size()) + "+" +
-      std::to_string(body_bytes) + " B");
+      std::to_string(body_bytes) + " B" + streams_text<wire::Pull>(envelope) +
+      streams_text<wire::HaveNot>(envelope) + streams_text<wire::Expired>(envelope));
 }
 
 void EffectSink::on_deliver(const Delivery& delivery) {
@@ -103,7 +118,8 @@ void EffectSink::on_notice(const TopicNotice& notice) {
   cluster_.readers.on_notice(peer_.index(), notice);
   if (notice.kind == TopicNotice::Kind::ready) to_.monitors.failures().on_ready(peer_);
   if (cluster_.trace.logs())
-    log("notice " + std::to_string(static_cast<int>(notice.kind)) + " in topic " + topic_text(notice.topic));
+    log("notice " + std::to_string(static_cast<int>(notice.kind)) + " in topic " + topic_text(notice.topic) +
+        " " + notice.text);
 }
 
 void EffectSink::on_taken(const TakenNotice& receipt) {

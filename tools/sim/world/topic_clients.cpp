@@ -122,7 +122,8 @@ void TopicClients::open_now(const SimPeer& peer, const TopicUse& use, Use purpos
 void TopicClients::record_creation(const SimTopic& topic, TopicTag tag) {
   const auto domain = std::ranges::find(cluster_.topics, topic.contract.domain, &SimTopic::name);
   const TopicTag domain_tag = domain == cluster_.topics.end() ? TopicTag{} : domain->tag;
-  cluster_.topics.set_created(topic.index, tag, ghost_.add_topic(tag, topic.contract, domain_tag));
+  cluster_.topics.set_created(topic.index, tag,
+                              ghost_.add_topic(tag, topic.contract, domain_tag, topic.index));
 }
 
 void TopicClients::close(std::uint32_t index, std::uint32_t topic) {

@@ -35,6 +35,8 @@ class World {
   void end_partition(std::uint32_t isolated);
   // Ends all network faults and pauses. Peers that have crashed or left stay down.
   void heal();
+  // Call it after a direct call of a core.
+  void finish_step(std::uint32_t index) { stepper_.finish_step(peer(index)); }
   // See Checkers::check_at_rest. The world may run for some seconds.
   void check_at_rest();
 

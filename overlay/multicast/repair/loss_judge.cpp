@@ -1,0 +1,338 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/multicast/repair/loss_judge.hpp"
+
+#include "overlay/base/mutant.hpp"
+#include "overlay/multicast/base/common.hpp"
+#include "overlay/multicast/repair/retirement.hpp"
+#include "overlay/roster/member_dial.hpp"
+#include "overlay/wire/event_messages.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace boato {
+namespace {
+
+constexpr Duration inquiry_interval = std::chrono::seconds{1},
+                   inquiry_answer_delay = std::chrono::milliseconds{20};
+// Ordinary repair closes most holes, so an inquiry sends nothing while that makes progress.
+constexpr Duration inquiry_stall = std::chrono::seconds{5};
+constexpr Duration inquiry_lifetime = std::chrono::seconds{30};
+constexpr unsigned inquiry_requests_unreported = 5;  // A peer that ignores more counts as unreachable.
+constexpr std::size_t inquiries_max = 8192;  // Each takes 200 B, and 90 B for each peer that was asked.
+// In a larger topic, only linked members are asked. All members would otherwise dial each other.
+constexpr std::size_t dialled_members_max = 256;
+
+}  // namespace
+
+LossJudge::Inquiry* LossJudge::open(Time now, const Subject& subject, Seq upto) {
+  if (inquiries_.size() >= inquiries_max && !inquiries_.contains(subject)) return nullptr;
+  const auto [at, added] = inquiries_.try_emplace(subject, Inquiry{subject, upto, now, now});
+  if (added) due_ = std::min(due_, now + (subject.is_repair() ? inquiry_interval : inquiry_answer_delay));
+  at->second.unasked = {};
+  return &at->second;
+}
+
+LossJudge::Verdict LossJudge::judge_holes(Time now, StreamTag stream, Seq upto) {
+  const auto index = context_.streams.find(stream);
+  const Seq frontier = index ? context_.streams[*index].frontier() : Seq{};
+  Inquiry* inquiry = open(now, {stream}, upto);
+  if (!inquiry) return {};
+  if (inquiry->upto <= frontier)
+    *inquiry = {
+        .subject = {stream}, .upto = upto, .since = now, .progress_at = now, .evicted = inquiry->evicted};
+  if (context_.replicas && inquiry->evicted > frontier) return {std::min(inquiry->evicted, upto), true};
+  // The publisher's eviction also covers the holes that have appeared since the inquiry began.
+  inquiry->upto = std::max(inquiry->upto, std::min(inquiry->evicted, upto));
+  const Seq lost = inquiry->lost;
+  if (lost >= inquiry->upto) inquiries_.erase({stream});
+  return {lost > frontier ? std::min(lost, upto) : Seq{}};
+}
+
+bool LossJudge::is_cause_lost(Time now, StreamTag stream, Seq cause) {
+  const auto index = context_.streams.find(stream);
+  const Seq known = index ? context_.streams[*index].highest() : Seq{};
+  const Inquiry* inquiry = open(now, {stream, Kind::cause, cause},
+                                std::min(cause, Seq{known.raw() + context_.config.pull_numbers_max}));
+  return inquiry && inquiry->lost >= inquiry->upto;
+}
+
+Seq LossJudge::judge_stored(Time now, StreamTag stream, SeqRange events) {
+  const Inquiry* inquiry = open(now, {stream, Kind::stored, events.first}, events.last);
+  return inquiry && inquiry->lost >= events.first ? std::min(inquiry->lost, events.last) : Seq{};
+}
+
+Seq LossJudge::judge_unstored(Time now, StreamTag stream, SeqRange events) {
+  const Inquiry* inquiry = open(now, {stream, Kind::unstored, events.first}, events.last);
+  return inquiry ? std::min(inquiry->lost, events.last) : Seq{};
+}
+
+bool LossJudge::knows_frontiers(Time now, std::uint64_t occasion) {
+  const Inquiry* inquiry = open(now, {{}, Kind::frontiers, Seq{occasion}}, Seq{occasion});
+  return inquiry && inquiry->lost >= inquiry->upto;
+}
+
+// A new reader does not know of a publisher behind a partition, so the replicas wait in its place.
+bool LossJudge::may_deny(Time now, StreamTag stream, Seq last) const {
+  if (!own_state_) return true;
+  const OwnState own = own_state_();
+  if (const auto index = context_.streams.find(stream);
+      index && stream == context_.own_tag && own.unsettled > 0 &&
+      last.raw() + own.unsettled > context_.streams[*index].frontier().raw())
+    return false;
+  if (!context_.kept || !context_.on_disk || !context_.replicas->has(context_.self.id)) return true;
+  const KeptStream* kept = context_.kept->find(stream);
+  if (!own.is_intact || (kept && !kept->in_flight.empty())) return false;
+  // This replica has only heard of the stream, and may yet get it from a member that the reader does not
+  // know.
+  if (const auto search = inquiries_.find({stream});
+      !kept && search != inquiries_.end() && now - search->second.since < context_.config.search_least / 2)
+    return false;
+  if (!kept || context_.decided || context_.to_all || last <= kept->stored.frontier()) return true;
+  const PeerId& publisher = kept->key.publisher;
+  if (const Gone* gone = context_.roster.find_gone(publisher))
+    return !holders_.may_run(kept->key) || now - gone->since >= holders_.horizon();
+  // A running publisher fills a hole, or denies it to this replica.
+  if (context_.roster.find(publisher)) return !holders_.may_run(kept->key) || last >= kept->stored.highest();
+  // A restarted replica does not know which of its former members have ended.
+  return context_.links.find(publisher) || now - std::min(now, opened_at_) >= holders_.horizon();
+}
+
+HaveEntry LossJudge::missing(const Inquiry& inquiry, Seq after) const {
+  const Subject& subject = inquiry.subject;
+  HaveEntry entry{subject.stream,
+                  std::max({after, inquiry.lost, subject.is_repair() ? Seq{} : seq_before(subject.at)}),
+                  {}};
+  if (entry.upto >= inquiry.upto) return entry;
+  std::uint64_t room = 4 * context_.config.pull_numbers_max;
+  const auto add = [&](SeqRange run) {
+    if (run.count() > room) run.last = Seq{run.first.raw() + room - 1};
+    entry.runs.push_back(run);
+    room -= run.count();
+    return room > 0 && !entry.runs.full();
+  };
+  const SeqRange all{next(entry.upto), inquiry.upto};
+  if (const auto index = subject.is_repair() ? context_.streams.find(subject.stream) : std::nullopt)
+    context_.streams[*index].each_hole(all, add);
+  else
+    add(all);
+  return entry;
+}
+
+void LossJudge::on_denied(Time now, const PeerId& peer, const HaveEntry& entry) {
+  for (auto& [subject, inquiry] : inquiries_of(entry.tag)) {
+    const auto answer = inquiry.answers.find(peer);
+    if (answer == inquiry.answers.end()) continue;
+    for (const SeqRange& run : entry.runs) {
+      const HaveEntry open = missing(inquiry, answer->second.denied);
+      if (open.runs.empty() || !run.holds(open.runs[0].first)) continue;
+      answer->second = {run.last};
+      due_ = std::min(due_, now + inquiry_answer_delay);
+    }
+  }
+}
+
+void LossJudge::on_evicted(Time now, StreamTag stream, Seq upto) {
+  for (auto& [subject, inquiry] : inquiries_of(stream)) {
+    if (upto <= inquiry.evicted || subject.kind == Kind::unstored) continue;
+    inquiry.evicted = upto;
+    if (context_.replicas) inquiry.lost = std::max(inquiry.lost, upto);
+    due_ = std::min(due_, now + inquiry_answer_delay);
+  }
+}
+
+void LossJudge::on_committed(StreamTag stream, Seq upto) {
+  for (auto& [subject, inquiry] : inquiries_of(stream)) inquiry.committed = std::max(inquiry.committed, upto);
+}
+
+// This is the replica's denial of any event beyond its frontiers.
+void LossJudge::on_frontiers_named(Time now, const PeerId& replica) {
+  HaveEntry everything{};
+  everything.runs.push_back({Seq{1}, Seq{UINT64_MAX}});
+  on_denied(now, replica, everything);
+}
+
+std::vector<PeerId> LossJudge::required_peers(Time now, Inquiry& inquiry) const {
+  // A replica that skips events acknowledges them, so no time replaces the denial of their publisher.
+  const bool has_expired = now - inquiry.since >= holders_.horizon() &&
+                           (inquiry.subject.kind != Kind::unstored || !context_.on_disk);
+  std::vector<PeerId> peers;
+  if (!context_.replicas) {
+    if (!has_expired) peers = holders_.members();
+  } else {
+    if (!context_.on_disk)
+      std::ranges::copy_if(context_.replicas->voters(), std::back_inserter(peers),
+                           [&](const PeerId& replica) { return !holders_.has_ended(replica); });
+    // Other voters repeat what a voter has announced on the order channel.
+    const bool is_committed =
+        inquiry.subject.kind != Kind::unstored && (context_.to_all || inquiry.first <= inquiry.committed ||
+                                                   (context_.decided && !inquiry.subject.is_repair()));
+    if (!is_committed && (!inquiry.publisher || (inquiry.confirms && !*inquiry.publisher)))
+      inquiry.publisher = holders_.publisher_of(inquiry.subject.stream);
+    if (const auto publisher = is_committed ? std::nullopt : *inquiry.publisher;
+        publisher && holders_.may_run(*publisher) &&
+        (!has_expired || context_.roster.find(publisher->publisher)))
+      peers.push_back(publisher->publisher);
+    // The roster may not list the publisher yet. A member that has published an effect holds its cause.
+    if (!is_committed && !*inquiry.publisher)
+      std::ranges::copy_if(holders_.members(), std::back_inserter(peers), [&](const PeerId& member) {
+        return context_.roster.find(member) &&
+               (context_.roster.size() <= dialled_members_max || context_.links.find(member));
+      });
+  }
+  const bool only_linked = has_expired || inquiry.first <= inquiry.evicted || BOATO_MUTANT(212);
+  std::erase_if(peers, [&](const PeerId& peer) {
+    // A peer that has closed the topic ignores its requests, and its goodbye may have been lost.
+    const auto answer = inquiry.answers.find(peer);
+    const bool is_linked = context_.links.find(peer) != nullptr;
+    const bool has_closed = !context_.on_disk && is_linked && !context_.roster.find(peer) &&
+                            answer != inquiry.answers.end() &&
+                            answer->second.unanswered > inquiry_requests_unreported;
+    return peer == context_.self.id || has_closed || (only_linked && !is_linked);
+  });
+  return peers;
+}
+
+Seq LossJudge::denied_by_disks(const Inquiry& inquiry) const {
+  std::vector<Seq> denied;
+  for (const PeerId& replica : context_.replicas->voters()) {
+    const auto answer = inquiry.answers.find(replica);
+    denied.push_back(answer == inquiry.answers.end() ? Seq{} : answer->second.denied);
+    if (replica != context_.self.id || !context_.kept || !is_intact()) continue;
+    // Of events in the own store, only those before the first stored one are denied.
+    const KeptStream* kept =
+        inquiry.subject.is_repair() ? nullptr : context_.kept->find(inquiry.subject.stream);
+    if (!kept) {
+      denied.back() = inquiry.upto;
+    } else if (inquiry.first <= kept->floor) {
+      denied.back() = kept->floor;
+    } else if (kept->in_flight.empty()) {
+      for (const SeqRange& lost : kept->lost)
+        if (lost.holds(inquiry.first)) denied.back() = lost.last;
+      kept->stored.each_hole({inquiry.first, inquiry.upto}, [&](SeqRange hole) {
+        if (hole.first == inquiry.first) denied.back() = hole.last;
+        return false;
+      });
+    }
+  }
+  std::ranges::sort(denied);
+  return denied[context_.replicas->quorum() - 1];
+}
+
+void LossJudge::advance(Time now, Inquiry& inquiry, Requests& requests, Effects& fx) {
+  const HaveEntry open = missing(inquiry, {});
+  const Duration wait_max = context_.config.repair_wait_max;
+  if (open.runs.empty() || (wait_max > Duration{0} && !context_.kept && now - inquiry.since >= wait_max)) {
+    inquiry.lost = std::max(inquiry.lost, inquiry.upto);
+    return;
+  }
+  if (std::exchange(inquiry.first, open.runs[0].first) != open.runs[0].first && inquiry.lost == Seq{})
+    inquiry.progress_at = now;
+  const bool is_evicted = inquiry.first <= inquiry.evicted;
+  const bool is_patient = inquiry.subject.is_repair() && !is_evicted;
+  if (is_patient && now - inquiry.progress_at < inquiry_stall) return;
+
+  std::vector<PeerId> peers = required_peers(now, inquiry);
+  Seq denied = is_evicted ? std::min(inquiry.evicted, inquiry.upto) : inquiry.upto;
+  for (const PeerId& peer : peers) {
+    const auto answer = inquiry.answers.find(peer);
+    denied = std::min(denied, answer == inquiry.answers.end() ? Seq{} : answer->second.denied);
+  }
+  if (context_.replicas && context_.on_disk) {
+    denied = std::min(denied, denied_by_disks(inquiry));
+    if (inquiry.subject.kind == Kind::stored && is_intact() &&
+        !may_deny(now, inquiry.subject.stream, inquiry.first))
+      denied = {};
+    std::ranges::copy_if(context_.replicas->voters(), std::back_inserter(peers),
+                         [&](const PeerId& replica) { return replica != context_.self.id; });
+  }
+  if (denied < inquiry.first) return ask(now, inquiry, std::move(peers), requests, fx);
+  // The roster may lack a holder, and anti-entropy needs some rounds to find that one.
+  const StreamTag stream = inquiry.subject.stream;
+  if (is_patient && !searched_.contains(stream)) {
+    if (now - inquiry.since < context_.config.search_least) return;
+    if (searched_.size() >= inquiries_max) searched_.clear();
+    if (const auto publisher = holders_.publisher_of(stream); publisher && !holders_.may_run(*publisher))
+      searched_.insert(stream);
+  }
+  if (std::exchange(inquiry.confirms, true))
+    inquiry.lost = denied;
+  else
+    inquiry.answers.clear();
+  due_ = now + inquiry_answer_delay;
+}
+
+// Each holder would send a copy, so one peer is asked first, and one more for each denial.
+void LossJudge::ask(Time now, Inquiry& inquiry, std::vector<PeerId> peers, Requests& requests, Effects& fx) {
+  const std::size_t denials = std::erase_if(peers, [&](const PeerId& peer) {
+    const auto answer = inquiry.answers.find(peer);
+    return answer != inquiry.answers.end() && answer->second.denied >= inquiry.first;
+  });
+  std::size_t room = inquiry.confirms ? peers.size() : denials + 1;
+  for (const PeerId& peer : peers) {
+    const LinkInfo* link = context_.links.find(peer);
+    if (!link) {
+      if (now - inquiry.since >= inquiry_stall) requests.awaited.insert(peer);
+      if (context_.replicas || context_.roster.size() <= dialled_members_max) requests.dials.insert(peer);
+      continue;
+    }
+    if (room == 0) continue;
+    Answer& answer = inquiry.answers[peer];
+    if (answer.unanswered > inquiry_requests_unreported) requests.awaited.insert(peer);
+    if (now < answer.ask_at) continue;
+    --room;
+    answer.ask_at = now + 2 * link->rtt + inquiry_interval * (1 << std::min<int>(answer.unanswered, 4));
+    HaveEntry request = missing(inquiry, {});
+    // A peer that holds a later part of a hole sends that part, and denies nothing.
+    SeqRange& first = request.runs[0];
+    first.last = Seq{first.first.raw() + ((first.count() - 1) >> (answer.unanswered++ % 16))};
+    if (inquiry.subject.kind == Kind::frontiers)
+      fx.send(link->id, Flow::control, wire::StartAsk{context_.tag, true});
+    else
+      requests.pulls[link->id].push_back(request);
+  }
+}
+
+void LossJudge::send(Time now, const Requests& requests, Effects& fx) {
+  for (const auto& [link, entries] : requests.pulls) {
+    for (auto entry = entries.begin(); entry != entries.end();) {
+      std::array<std::byte, 16 * 1024> buffer;
+      HaveWriter writer{buffer};
+      while (entry != entries.end() && writer.add(entry->tag, entry->upto, entry->runs.span())) ++entry;
+      fx.send(link, Flow::control, wire::Pull{context_.tag, writer.written()});
+      fx.count(Counter::pulls_sent);
+    }
+  }
+  if (requests.dials.empty() || now < dial_at_) return;
+  const PeerId& peer =
+      *std::next(requests.dials.begin(), static_cast<std::ptrdiff_t>(dials_++ % requests.dials.size()));
+  dial_at_ = now + inquiry_interval / 2;
+  if (const MemberRecord* entry = holders_.entry_of(peer); entry && entry->dialable)
+    fx.dial(dial_member(*entry));
+}
+
+void LossJudge::on_deadline(Time now, Effects& fx) {
+  opened_at_ = std::min(opened_at_, now);
+  if (due_ > now) return;
+  const Duration passed = std::min(now - std::exchange(looked_at_, now), inquiry_interval);
+  due_ = now + inquiry_interval;
+  Requests requests;
+  for (auto at = inquiries_.begin(); at != inquiries_.end();) {
+    Inquiry& inquiry = at->second;
+    inquiry.unasked += passed;
+    const auto index =
+        inquiry.subject.kind == Kind::holes ? context_.streams.find(inquiry.subject.stream) : std::nullopt;
+    if (inquiry.unasked > inquiry_lifetime ||
+        (index && context_.streams[*index].frontier() >= inquiry.upto)) {
+      at = inquiries_.erase(at);
+      continue;
+    }
+    advance(now, inquiry, requests, fx);
+    ++at;
+  }
+  send(now, requests, fx);
+  awaited_.assign(requests.awaited.begin(), requests.awaited.end());
+  if (inquiries_.empty()) due_ = never;
+}
+
+}  // namespace boato

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/multicast/repair/possible_holders.hpp"
+
+#include "overlay/multicast/base/common.hpp"
+#include "overlay/multicast/repair/retirement.hpp"
+
+#include <algorithm>
+
+namespace boato {
+
+Duration PossibleHolders::horizon() const {
+  constexpr Duration longest =
+      std::chrono::hours{24};  // The roster forgets a removed member after this time.
+  if (context_.retain_for == Duration{0}) return longest;
+  return std::clamp(context_.retain_for, context_.config.search_least, longest);
+}
+
+std::vector<PeerId> PossibleHolders::members() const {
+  std::vector<PeerId> peers;
+  for (const RingMember& member : context_.roster.all()) peers.push_back(member.record->id);
+  for (const Gone& gone : context_.roster.gone())
+    if (!has_ended(gone.last->id)) peers.push_back(gone.last->id);
+  std::erase(peers, context_.self.id);
+  return peers;
+}
+
+std::optional<StreamKey> PossibleHolders::publisher_of(StreamTag stream) const {
+  if (const auto index = context_.streams.find(stream); index && context_.streams[*index].named())
+    return context_.streams[*index].key();
+  for (const RingMember& member : context_.roster.all())
+    if (const StreamKey key{member.record->id, member.record->incarnation};
+        stream_tag_in(context_, key) == stream)
+      return key;
+  for (const Gone& gone : context_.roster.gone())
+    if (const StreamKey key{gone.last->id, gone.last->incarnation}; stream_tag_in(context_, key) == stream)
+      return key;
+  return std::nullopt;
+}
+
+bool PossibleHolders::may_run(const StreamKey& process) const {
+  const Gone* gone = context_.roster.find_gone(process.publisher);
+  if (!gone) return publisher_is_present(context_.roster, context_.links, process);
+  return gone->last->incarnation == process.incarnation && !has_ended(process.publisher);
+}
+
+bool PossibleHolders::has_ended(const PeerId& peer) const {
+  if (context_.roster.find(peer)) return false;
+  if (std::ranges::count(ended_, peer) > 0) return true;
+  const Gone* gone = context_.roster.find_gone(peer);
+  const LinkInfo* link = context_.links.find(peer);
+  return gone && ((gone->last->flags & wire::flag_leaving) != 0 ||
+                  (link && link->incarnation > gone->last->incarnation));
+}
+
+const MemberRecord* PossibleHolders::entry_of(const PeerId& peer) const {
+  if (const MemberRecord* member = context_.roster.find(peer)) return member;
+  const Gone* gone = context_.roster.find_gone(peer);
+  return gone ? gone->last : nullptr;
+}
+
+void PossibleHolders::on_ended(const PeerId& peer) {
+  const auto is_unknown = [&](const PeerId& id) {
+    return !entry_of(id) && !(context_.replicas && context_.replicas->has(id));
+  };
+  if (is_unknown(peer) || std::ranges::count(ended_, peer) > 0) return;
+  std::erase_if(ended_, is_unknown);
+  ended_.push_back(peer);
+}
+
+}  // namespace boato

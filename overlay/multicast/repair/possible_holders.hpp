@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+// Names the peers that may hold a missing event, and knows which processes have ended.
+// An unreachable peer may hold it. A process has ended only if it has left, its peer runs in a later
+// incarnation, its host refuses connections, or its node was forgotten.
+#pragma once
+
+#include "overlay/multicast/base/context.hpp"
+
+#include <optional>
+#include <vector>
+
+namespace boato {
+
+class PossibleHolders {
+ public:
+  explicit PossibleHolders(const MulticastContext& context) : context_{context} {}
+
+  // No cache and no replica in memory holds an event for longer. An unreachable peer is awaited so long.
+  [[nodiscard]] Duration horizon() const;
+  // The other members, and the removed ones that may still run.
+  [[nodiscard]] std::vector<PeerId> members() const;
+  // The publisher of a stream, if the stream set or the roster knows it.
+  [[nodiscard]] std::optional<StreamKey> publisher_of(StreamTag stream) const;
+  [[nodiscard]] bool may_run(const StreamKey& process) const;
+  [[nodiscard]] bool has_ended(const PeerId& peer) const;
+  // The peer's last roster entry, or null.
+  [[nodiscard]] const MemberRecord* entry_of(const PeerId& peer) const;
+
+  void on_ended(const PeerId& peer);
+  void on_alive(const PeerId& peer) { std::erase(ended_, peer); }
+
+ private:
+  const MulticastContext& context_;
+  std::vector<PeerId> ended_;
+};
+
+}  // namespace boato

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// Worlds whose faults outlast the timers, and saved worlds that have exposed a fault.
+#include "tools/sim/campaign/swarm_play.hpp"
+#include "tools/sim/runner/run.hpp"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace boato::sim {
+namespace {
+
+Report run_with_seed(const Scenario& scenario, std::uint64_t seed) {
+  RunOptions options;
+  options.seed = seed;
+  return Run{scenario, options}.finish();
+}
+
+class LongFaults : public ::testing::TestWithParam<std::uint64_t> {};
+
+TEST_P(LongFaults, BreakNoRule) {
+  SwarmOptions options;
+  options.mixed = options.long_faults = true;
+  options.peers_min = 6;
+  options.peers_max = 10;
+  const Report report = run_with_seed(swarm_scenario(GetParam(), options), GetParam());
+
+  EXPECT_TRUE(report.good()) << to_text(report)
+                             << "replay: boato-sim swarm --mixed --long --peers 6-10 --seeds 1 --from "
+                             << GetParam();
+}
+INSTANTIATE_TEST_SUITE_P(Seeds, LongFaults, ::testing::Range<std::uint64_t>(1, 101));
+
+// The name of a file is the seed that it needs.
+class SavedWorld : public ::testing::TestWithParam<std::uint64_t> {};
+
+TEST_P(SavedWorld, BreaksNoRule) {
+  ScenarioError error;
+  const auto scenario = load_scenario(std::to_string(GetParam()), "tools/sim/scenarios/regressions", error);
+  if (!scenario) FAIL() << error.text;
+  const Report report = run_with_seed(*scenario, GetParam());
+
+  EXPECT_TRUE(report.good()) << to_text(report);
+  EXPECT_GT(report.figures.get("deliveries"), 0);
+}
+INSTANTIATE_TEST_SUITE_P(Seeds, SavedWorld,
+                         ::testing::Values(7412, 12116, 12429, 15134, 15304, 15625, 770168));
+
+}  // namespace
+}  // namespace boato::sim
