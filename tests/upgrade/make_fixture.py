@@ -5,6 +5,7 @@
   BOATO_BIN=OLD_BUILD/bin tests/upgrade/make_fixture.py RELEASE
 
 The archive holds three data folders, their network key, an export file and expected.json.
+Since release 0.3.0, it also holds a backup.
 The file expected.json records the commands and what the released program read back.
 The keys in the archive protect nothing.
 """
@@ -81,13 +82,16 @@ def main(release):
         expected = fill(place, hosts, release)
         if release != "0.1.0":
             expected["jobs"] = fill_queue(first)
+        backups = [] if release in ("0.1.0", "0.2.0") else ["backup"]
+        for name in backups:
+            first.call("backup", place.path(name))
         hosts[2].kill()  # one folder is left as after a crash
         for host in hosts[:2]:
             host.stop()
         with open(place.path("expected.json"), "w") as file:
             json.dump(expected, file, indent=1)
         with tarfile.open(fixture(release), "w:xz") as archive:
-            for name in ("a", "b", "c", "network.key", "orders.export", "expected.json"):
+            for name in ("a", "b", "c", "network.key", "orders.export", "expected.json", *backups):
                 archive.add(place.path(name), name, filter=anonymous)
         print(f"{fixture(release)}: {os.path.getsize(fixture(release))} bytes")
 

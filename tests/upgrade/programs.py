@@ -44,30 +44,40 @@ class Programs(LabTest):
         node.run("pub", "in", f"to {language}", "--wait-subs", "1").ok()
         self.assertEqual(process.wait(), 0, process.err())
 
+
+class FirstRelease(Programs):
+    def test_the_examples(self):
+        self.run_examples("07c4b36")
+
+
+class SecondRelease(Programs):
+    commit = "93acef0"
+
     def run_python(self, package_folder):
-        self.extract("93acef0")
+        self.extract(self.commit)
         node = self.lab.node("a", disk=True)
         self.exchange(node, "python", "/usr/bin/python3", "tests/embed/python_api.py", env={
             "PYTHONPATH": package_folder, "BOATO_LIBRARY": f"{self.prefix}/lib/libboato_c.so.1",
             "BOATO_JOIN": node.address})
 
-    def test_the_examples_of_release_0_1(self):
-        self.run_examples("07c4b36")
+    def test_the_examples(self):
+        self.run_examples(self.commit)
 
-    def test_the_examples_of_release_0_2(self):
-        self.run_examples("93acef0")
-
-    def test_a_c_program_with_the_header_of_release_0_2(self):
-        self.extract("93acef0")
+    def test_a_c_program_with_the_header(self):
+        self.extract(self.commit)
         self.call("cc", "-Iinclude", "tests/embed/exchange.c", "-o", "exchange", f"-L{self.prefix}/lib", "-lboato_c")
         node = self.lab.node("a", disk=True)
         self.exchange(node, "c", "./exchange", node.address, env={"LD_LIBRARY_PATH": f"{self.prefix}/lib"})
 
-    def test_a_python_program_of_release_0_2(self):
+    def test_a_python_program(self):
         self.run_python(f"{SOURCE}/tools/python")
 
-    def test_the_python_package_of_release_0_2(self):
+    def test_the_python_package(self):
         self.run_python(self.lab.path("tools/python"))
+
+
+class ThirdRelease(SecondRelease):
+    commit = "be82b82"
 
 
 if __name__ == "__main__":

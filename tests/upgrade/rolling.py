@@ -140,6 +140,8 @@ class Rolling(LabTest):
         self.need_exit(new.run("topic", "create", "t", "--durability", "disk"), 3, "b, c")
 
     def test_deduplication_begins_when_the_last_storage_node_is_upgraded(self):
+        if "--producer" in self.lab.run("pub", "--help", program=OLD).text:
+            self.skipTest("release 0.3.0 deduplicates")
         new, *others = self.replicas
         new.call("topic", "create", "t", "--order", "total", "--durability", "disk")
         self.upgrade(new)

@@ -113,6 +113,16 @@ class StoredBySecondRelease(Stored):
 class StoredInFormat2(StoredBySecondRelease):
     release = "0.3.0"
 
+    def test_the_backup_is_restored(self):
+        host = Host(self.lab, "x", disk=True, clock=self.clock)
+        for other in [Host(self.lab, name, join=host, disk=True, clock=self.clock) for name in "yz"]:
+            other.await_peers(2)
+        host.call("restore", self.lab.path("backup"))
+        for name, events in self.expected["events"].items():
+            self.assertCountEqual(payloads(host.history(name)), payloads(events), name)
+        self.assertEqual([event["number"] for event in host.read("ledger", "--durable", "billing")], list(range(6, 13)))
+        self.assertEqual(payloads(host.call("queue", "peek", "jobs", "-C", "10")), self.expected["jobs"])
+
 
 if __name__ == "__main__":
     main()
