@@ -74,6 +74,7 @@ set(sim_sources
   sim/queues/queue_process.cpp
   sim/queues/queue_user.cpp
   sim/queues/test_message.cpp
+  sim/runner/disk_operator.cpp
   sim/runner/final_state.cpp
   sim/runner/measure.cpp
   sim/runner/opening.cpp

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# For tools/check and tools/dev/check: one line per group, the output of a group only if it failed.
+# For tools/check: one line per group, the output of a group only if it failed.
 set -uo pipefail
 
 root="$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)"
