@@ -136,12 +136,14 @@ void PastReader::from_cache(Time now, TopicSlot slot, const StreamSet& streams, 
 
 void PastReader::give_up(Time now, Effects& fx) {
   if (open_ == 0) return;
+  // The answers of all replicas lead to a verdict sooner.
+  const Duration patience = context_.config.unsure_after * (reachable() == context_.set.size() ? 3 : 1);
   for (Track& t : tracks_) {
     if (t.want <= t.done || t.after) continue;
     const bool is_final = t.done < t.mark && t.absent_at.count() == context_.set.size();
     // No event from a hole that a quorum lacks was acknowledged, so the reader need not have it to be live.
     if (!bounded_ && t.done < t.mark && t.absent_at.count() >= context_.set.quorum() &&
-        now - t.since >= context_.config.unsure_after) {
+        now - t.since >= patience) {
       t.mark = t.done;
       --behind_;
     }

@@ -319,7 +319,8 @@ void Holder::on_deadline(Time now, TopicSlot slot, const StreamSet& streams, con
         owed.is_cached |= cached.first <= next(kept->stored.frontier());
         return here = true;
       });
-    if (!here && pulls < context_.config.pulls_max && pull(*kept, owed.range, fx)) ++pulls;
+    const bool backs_off = owed.tries > 10 && owed.tries % 10 != 0;
+    if (!here && !backs_off && pulls < context_.config.pulls_max && pull(*kept, owed.range, fx)) ++pulls;
     owe(now, owed);  // until it is on disk
   }
 }

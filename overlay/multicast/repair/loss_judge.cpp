@@ -173,12 +173,6 @@ std::vector<PeerId> LossJudge::required_peers(Time now, Inquiry& inquiry) const 
         publisher && holders_.may_run(*publisher) &&
         (!has_expired || context_.roster.find(publisher->publisher)))
       peers.push_back(publisher->publisher);
-    // The roster may not list the publisher yet. A member that has published an effect holds its cause.
-    if (!is_committed && !*inquiry.publisher)
-      std::ranges::copy_if(holders_.members(), std::back_inserter(peers), [&](const PeerId& member) {
-        return context_.roster.find(member) &&
-               (context_.roster.size() <= dialled_members_max || context_.links.find(member));
-      });
   }
   const bool only_linked = has_expired || inquiry.first <= inquiry.evicted || BOATO_MUTANT(212);
   std::erase_if(peers, [&](const PeerId& peer) {
@@ -239,7 +233,10 @@ void LossJudge::advance(Time now, Inquiry& inquiry, Requests& requests, Effects&
     denied = std::min(denied, answer == inquiry.answers.end() ? Seq{} : answer->second.denied);
   }
   if (context_.replicas && context_.on_disk) {
-    denied = std::min(denied, denied_by_disks(inquiry));
+    // A disk that is off expires nothing, so only live subscribers rely on the retention.
+    const bool has_expired = inquiry.subject.is_repair() && !context_.kept &&
+                             context_.retain_for > Duration{0} && now - inquiry.since >= context_.retain_for;
+    if (!has_expired) denied = std::min(denied, denied_by_disks(inquiry));
     if (inquiry.subject.kind == Kind::stored && is_intact() &&
         !may_deny(now, inquiry.subject.stream, inquiry.first))
       denied = {};

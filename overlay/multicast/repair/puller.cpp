@@ -2,6 +2,7 @@
 #include "overlay/multicast/repair/puller.hpp"
 
 #include "overlay/base/mutant.hpp"
+#include "overlay/multicast/base/common.hpp"
 #include "overlay/roster/member_dial.hpp"
 #include "overlay/stream/have_codec.hpp"
 
@@ -247,6 +248,9 @@ bool Puller::give_up(Time now, Hole& hole, const WarmLinks& warm, Effects& fx, s
     verdict = judge_.judge_holes(now, s.tag(), std::min(hole.target, plausible));
     if (verdict.upto > known && !verdict.expired) {
       fx.drop(DropReason::unconfirmed, context_.tag, s.key().publisher, hole.target.raw() - known.raw());
+      // The last events of a publisher that has ended may have reached a single member.
+      if (s.named() && !judge_.holders().may_run(s.key()))
+        report_unknown_loss(context_, std::max(Time{}, hole.since - judge_.holders().horizon()), fx);
       verdict.upto = hole.target = known;
       hole.snapshot = std::min(hole.snapshot, known);
     }

@@ -354,8 +354,11 @@ bool Voucher::give_up(Time now, Watch& w, std::vector<Moved>& moved, Effects& fx
     const auto verdict = judge_.judge_holes(now, s.tag(), std::max(known, next(s.frontier())));
     if (verdict.upto == Seq{}) return false;
     const Seq upto = std::min(verdict.upto, known);
-    lose(now, w, context_.decided || verdict.expired || !is_orphan ? upto : std::min(upto, w.received), moved,
-         verdict.expired);
+    lose(now, w,
+         context_.decided || verdict.expired || !is_orphan
+             ? upto
+             : std::min(upto, std::max(w.received, s.highest())),
+         moved, verdict.expired);
     const Gone* gone = context_.roster.find_gone(s.key().publisher);
     const bool has_left = gone && (gone->last->flags & wire::flag_leaving) != 0;
     if (has_doubt || (s.frontier() < upto && !has_left))

@@ -3,6 +3,7 @@
 
 #include "overlay/multicast/base/common.hpp"
 #include "overlay/multicast/base/mutants.hpp"
+#include "overlay/multicast/repair/retirement.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -62,6 +63,8 @@ std::optional<StreamIndex> StartPositions::start_late(Time now, StreamTag tag, S
 void StartPositions::on_hole(StreamIndex index, bool is_live) {
   const Stream& stream = context_.streams[index];
   if (!is_live || stream.begun() || stream.complete()) return;
+  // Members send the old events of a publisher that has ended through the tree too.
+  if (!publisher_is_present(context_.roster, context_.links, stream.key())) return;
   if (first_live_.size() >= evicted_streams_max) first_live_.clear();
   first_live_.try_emplace(stream.tag(), stream.above().ranges().front().first);
 }
@@ -97,14 +100,13 @@ void StartPositions::classify(Time now, Puller::Lost& lost, Effects& fx) {
   if (stream.begun() || (lost.why == Puller::Lost::Why::expired && stream.named()) ||
       !may_predate_subscription(lost.stream, lost.range))
     return;
-  // Streams that the start positions have omitted become known in rounds, or when their publisher returns.
+  // Streams that the start positions have omitted become known in rounds, or when a peer returns.
   const Time subscribed = participation_.receiving_since();
   const Time last_round = unproven_reported_at_ == never || now - subscribed >= newcomer_period
                               ? subscribed
                               : std::max(subscribed, unproven_reported_at_);
-  const LinkInfo* link = context_.links.find(lost.key.publisher);
-  const bool may_have_returned =
-      context_.roster.find(lost.key.publisher) && (!link || now - link->since < omitted_streams_within);
+  const bool may_have_returned = std::ranges::any_of(
+      context_.links.all(), [&](const LinkInfo& link) { return now - link.since < omitted_streams_within; });
   if (!stream.named() && !may_have_returned && now - last_round >= omitted_streams_within) return;
   lost.why = Puller::Lost::Why::before_us;
   if (!was_evicted_before_start(lost)) report_unproven(now, fx);

@@ -91,8 +91,7 @@ void FencingChecker::on_notice(const SimPeer& peer, const TopicNotice& notice) c
   const std::string text = "gives up the durable subscription " + std::to_string(reader->durable);
   // The replicas' views name the owning peer, so they do not tell two of its readers apart.
   const bool is_ambiguous = std::ranges::any_of(cluster_.readers.all(), [&](const SimReader& other) {
-    return other.process.peer == peer.index() && other.durable == reader->durable &&
-           other.index > reader->index;
+    return other.process.peer == peer.index() && other.durable == reader->durable && &other != reader;
   });
   if (!is_ambiguous &&
       count_supporters(peer, reader->durable, *record) > record->replicas.size() - record->replicas.quorum())

@@ -295,7 +295,9 @@ Report Run::finish() {
       Traffic sent = world_->monitors().collector().traffic() - before;
       // Long faults can leave voters without a quorum, and those keep calling elections. The rule "stalled"
       // covers the others.
-      if (scenario_.long_faults) sent.frames[static_cast<std::size_t>(wire::Kind::canvass)] = 0;
+      if (scenario_.long_faults)
+        for (const wire::Kind kind : {wire::Kind::canvass, wire::Kind::canvassed})
+          sent.frames[static_cast<std::size_t>(kind)] = 0;
       if (scenario_.quiet >= calm_after)  // else what the healing began is not over
         world_->checkers().traffic().check_idle(sent, world_->now() - since);
       world_->check_at_rest();
