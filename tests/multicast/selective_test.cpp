@@ -298,7 +298,7 @@ TEST_F(Market, WhatADeadPublisherLeftIsFetchedFromBehindManyRuns) {
   EXPECT_EQ(numbers(3), numbers(2));
 }
 
-TEST_F(Market, EventsOfADeadPublisherThatFindNoRoomAreFetchedAgain) {
+TEST_F(Market, EventsOfADeadPublisherThatFindNoRoomBecomeAGap) {
   gather(10, [](std::size_t i) { return own_number(i == 3 ? 2 : i); });
   lab->drop = [](const Lab::Packet& packet, wire::Kind kind) {
     return packet.to == 3 && kind == wire::Kind::cast_to;
@@ -316,8 +316,14 @@ TEST_F(Market, EventsOfADeadPublisherThatFindNoRoomAreFetchedAgain) {
   lab->pass(seconds{130});
 
   ASSERT_EQ(numbers(2).size(), RangeSet::ranges_max + 10);
-  EXPECT_EQ(numbers(3), numbers(2));
-  EXPECT_EQ(lost(3), 0U);
+  EXPECT_GE(numbers(3).size(), RangeSet::ranges_max);
+  ASSERT_GT(lost(3), 0U);
+  for (const std::uint64_t number : numbers(2)) {
+    const bool is_in_gap = std::ranges::any_of(lab->at(3).gaps, [&](const auto& gap) {
+      return gap.first.raw() <= number && number <= gap.last.raw();
+    });
+    EXPECT_EQ(std::ranges::count(numbers(3), number), is_in_gap ? 0 : 1) << number;
+  }
 }
 
 TEST_F(Market, UnreliableTopicsAreNotRouted) {
