@@ -147,10 +147,13 @@ void CausalOrder::remember(const Over& over) {
 
 bool CausalOrder::had_turn(const wire::Cause& cause) const {
   if (BOATO_MUTANT(453)) return true;  // waits for nothing
-  if (std::ranges::any_of(
-          forgone_, [&](const wire::Cause& c) { return c.stream == cause.stream && c.seq == cause.seq; }))
-    return true;
-  if (const auto stream = streams_->find(cause.stream)) return fifo_.next_of(*stream) > cause.seq;
+  const auto is_forgone = [&] {
+    return std::ranges::any_of(
+        forgone_, [&](const wire::Cause& c) { return c.stream == cause.stream && c.seq == cause.seq; });
+  };
+  if (const auto stream = streams_->find(cause.stream))
+    return fifo_.next_of(*stream) > cause.seq || is_forgone();
+  if (is_forgone()) return true;
   if (const Tombstone* retired = streams_->retired().find(cause.stream);
       retired && retired->frontier >= cause.seq)
     return true;

@@ -62,7 +62,7 @@ class Settling {
   // Events that no quorum holds.
   [[nodiscard]] std::uint64_t unsettled() const;
 
-  // The first of their batches with events in this range.
+  // The first unsettled batches with events in this range, up to a quarter of `push_bytes`.
   [[nodiscard]] std::vector<EventRef> unsettled_batches(SeqRange events) const;
 
   [[nodiscard]] Time next_deadline() const { return due_; }

@@ -41,7 +41,7 @@ void store_unsettled(Time now, PeerContext& peer, TopicState& topic, Journal& jo
 
 bool skip_lost_holes(Time now, const PeerContext& peer, TopicState& topic) {
   Replication& r = *topic.replication;
-  if (!r.is_whole() || !r.set.has(peer.self.id) || std::ranges::count(r.full, peer.self.id) > 0) return false;
+  if (!r.is_whole() || !r.set.has(peer.self.id) || r.full.contains(peer.self.id)) return false;
   bool has_skipped = false;
   for (const auto& [stream, hole] : r.holder->stubborn_holes()) {
     const KeptStream& kept = *r.holder->kept().find(stream);

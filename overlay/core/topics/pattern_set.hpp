@@ -18,8 +18,8 @@ class PatternSet {
  public:
   struct Match {
     bool wanted = false;
-    Time owed_since =
-        never;  // The topic has appeared after a pattern of this age, which gets all its events.
+    // The start of the oldest pattern that precedes the topic. That pattern gets all its events.
+    Time owed_since = never;
     bool order_too_weak = false;  // a pattern matches the name but requests a stronger order
   };
 

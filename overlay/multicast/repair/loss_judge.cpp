@@ -18,8 +18,8 @@ constexpr Duration inquiry_interval = std::chrono::seconds{1},
 // Ordinary repair closes most holes, so an inquiry sends nothing while that makes progress.
 constexpr Duration inquiry_stall = std::chrono::seconds{5};
 constexpr Duration inquiry_lifetime = std::chrono::seconds{30};
-constexpr unsigned inquiry_requests_unreported = 5;  // A peer that ignores more counts as unreachable.
-constexpr std::size_t inquiries_max = 8192;  // Each takes 200 B, and 90 B for each peer that was asked.
+constexpr unsigned unanswered_requests_max = 5;  // A peer that ignores more counts as unreachable.
+constexpr std::size_t inquiries_max = 8192;      // Each takes 200 B, and 90 B for each peer that was asked.
 // In a larger topic, only linked members are asked. All members would otherwise dial each other.
 constexpr std::size_t dialled_members_max = 256;
 
@@ -181,7 +181,7 @@ std::vector<PeerId> LossJudge::required_peers(Time now, Inquiry& inquiry) const 
     const bool is_linked = context_.links.find(peer) != nullptr;
     const bool has_closed = !context_.on_disk && is_linked && !context_.roster.find(peer) &&
                             answer != inquiry.answers.end() &&
-                            answer->second.unanswered > inquiry_requests_unreported;
+                            answer->second.unanswered > unanswered_requests_max;
     return peer == context_.self.id || has_closed || (only_linked && !is_linked);
   });
   return peers;
@@ -275,7 +275,7 @@ void LossJudge::ask(Time now, Inquiry& inquiry, std::vector<PeerId> peers, Reque
     }
     if (room == 0) continue;
     Answer& answer = inquiry.answers[peer];
-    if (answer.unanswered > inquiry_requests_unreported) requests.awaited.insert(peer);
+    if (answer.unanswered > unanswered_requests_max) requests.awaited.insert(peer);
     if (now < answer.ask_at) continue;
     --room;
     answer.ask_at = now + 2 * link->rtt + inquiry_interval * (1 << std::min<int>(answer.unanswered, 4));

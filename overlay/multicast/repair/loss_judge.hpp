@@ -6,8 +6,9 @@
 //   without replicas     every member that has not ended
 //   replicas in memory   every replica that has not ended, and the publisher
 //   replicas on disk     intact replicas that intersect every quorum, and the publisher
-// The retention replaces the denial of an unreachable peer, but not that of a disk. All peers must deny
-// twice, because an event can move from a peer that is asked later to one that was asked earlier.
+// The retention replaces the denial of an unreachable peer. A replica and a history reader always need the
+// denials of the disks. All peers must deny twice, because an event can move from a peer that is asked later
+// to one that was asked earlier.
 //
 // A caller repeats its question until it gets a verdict. An inquiry ends when nobody asks about it.
 #pragma once
@@ -94,7 +95,7 @@ class LossJudge {
     Seq lost{}, evicted{}, committed{};
     bool confirms = false;  // The second round has begun.
     Duration unasked{};     // No caller has asked for so long while this process ran.
-    std::optional<std::optional<StreamKey>> publisher{};  // It is looked up once, and may be unknown.
+    std::optional<std::optional<StreamKey>> publisher{};  // The result of the lookup, if one has run.
     std::map<PeerId, Answer> answers{};
   };
   // What one deadline sends.

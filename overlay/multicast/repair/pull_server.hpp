@@ -21,7 +21,7 @@ class PullServer {
     SeqRange range;
   };
 
-  PullServer(const MulticastContext& context, LossJudge& judge, BatchSignatures& signatures)
+  PullServer(const MulticastContext& context, const LossJudge& judge, BatchSignatures& signatures)
       : context_{context}, judge_{judge}, signatures_{signatures} {}
 
   void on(Time now, const LinkInfo& from, const wire::Pull& pull, Effects& fx);
@@ -52,7 +52,7 @@ class PullServer {
   [[nodiscard]] Seq evicted_upto(StreamTag stream) const;
 
   const MulticastContext& context_;
-  LossJudge& judge_;
+  const LossJudge& judge_;
   BatchSignatures& signatures_;
   std::optional<StoreRead> store_read_;
   std::optional<SeqRange> own_read_;

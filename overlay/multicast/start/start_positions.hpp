@@ -39,8 +39,7 @@ class StartPositions {
   void on_hole(StreamIndex stream, bool is_live);
   // A replica or the stream's publisher no longer has the events up to `entry.upto`.
   void on_evicted(Time now, const HaveEntry& entry);
-  // The first events of a stream are lost. They may be older than the subscription, and then get no exact
-  // gap.
+  // Lost events at the start of a stream may be older than the subscription, and then get no exact gap.
   // Unless their age is proven, the subscribers get a gap with a period.
   void classify(Time now, Puller::Lost& lost, Effects& fx);
   // The same for a sparse stream. True: the range gets no exact gap.
@@ -59,8 +58,8 @@ class StartPositions {
   Voucher& voucher_;
   Time unproven_reported_at_ = never;
   std::map<StreamTag, Seq> evicted_at_start_;
-  std::map<StreamTag, Seq>
-      first_live_;  // The lowest event that has come through the tree above a first hole.
+  // The lowest event that has come through the tree above a first hole.
+  std::map<StreamTag, Seq> first_live_;
 };
 
 }  // namespace boato
