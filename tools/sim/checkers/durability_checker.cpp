@@ -16,7 +16,8 @@ constexpr Duration acknowledgement_delay_max = std::chrono::seconds{5};
 
 std::size_t DurabilityChecker::count_holders(const TopicRecord& record, const StreamKey& stream,
                                              SeqRange range) const {
-  const Time since = cluster_.now() - acknowledgement_delay_max;
+  const SimPeer& publisher = cluster_.peers[cluster_.peers.index_of(stream.publisher)];
+  const Time since = publisher.arrivals_since(cluster_.now() - acknowledgement_delay_max);
   return static_cast<std::size_t>(std::ranges::count_if(record.replicas.voters(), [&](const PeerId& voter) {
     const Disk* disk = cluster_.disks.find(cluster_.peers.index_of(voter));
     return disk && (disk->holds(record.id, stream, range) || disk->held(since, record.id, stream, range));
@@ -143,8 +144,14 @@ void DurabilityChecker::check_member_receipts(const SimPeer& publisher) const {
 
 void DurabilityChecker::check_replicas(const TopicRecord& record, const StreamKey& stream,
                                        const Acknowledged& events) const {
-  for (const SeqRange& range : events.ranges)
+  // A replica cannot fetch what retention has removed at the others.
+  Seq evicted;
+  for (const auto& [index, disk] : cluster_.disks.all())
+    evicted = std::max(evicted, disk.floor(record.id, stream));
+  for (SeqRange range : events.ranges)
     for (const PeerId& voter : record.replicas.voters()) {
+      range.first = std::max(range.first, next(evicted));
+      if (range.first > range.last) break;
       const SimPeer* peer = cluster_.peers.find_machine(voter);
       if (!peer || cluster_.disks.find(peer->index())->holds(record.id, stream, range)) continue;
       reporter_.violation("acked", peer->index(),

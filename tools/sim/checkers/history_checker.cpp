@@ -51,6 +51,8 @@ void HistoryChecker::check_live(const SimPeer& peer, const SimReader& reader) {
   const TopicRecord* record = cluster_.replicas.record(topic);
   // A peer with an outdated record reads from the wrong replicas. Its readers restart when it learns more.
   if (!record || !cluster_.replicas.has_current_record(peer, topic)) return;
+  // A recovery may not have reached the peer whose record the survey uses.
+  if (wire::recoveries_in(peer.core().directory().find(topic.tag)->configuration()) > 0) return;
   // An acknowledged event may still wait for its sequence number.
   if (wire::is_decided(topic.contract)) return;
   for (const auto& expected : std::exchange(expected_[reader.index], {})) {

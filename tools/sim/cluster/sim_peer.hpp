@@ -71,7 +71,14 @@ class SimPeer {
   // Creates the core of a new process. The caller starts it.
   void boot(const CoreConfig& config, SlabPool& slabs, RecordPool& records, Rng& rng);
   void set_application(std::unique_ptr<Application> application) { application_ = std::move(application); }
-  void set_paused(bool paused) { paused_ = paused; }
+  void set_paused(Time now, bool paused) {
+    paused_ = paused;
+    (paused ? paused_at_ : resumed_at_) = now;
+  }
+  // The earliest arrival of a frame that the process has read since `since`.
+  [[nodiscard]] Time arrivals_since(Time since) const {
+    return resumed_at_ >= since ? std::min(since, paused_at_) : since;
+  }
   void begin_leaving() { departed_ = true; }
   void halt(bool power_loss);
 
@@ -84,6 +91,7 @@ class SimPeer {
   PeerClock clock_;
   std::unique_ptr<PeerCore> core_;
   std::unique_ptr<Application> application_;  // It refers to the core, so it is destroyed first.
+  Time paused_at_{}, resumed_at_{};
   bool paused_ = false, departed_ = false, powered_ = false;
 };
 

@@ -92,7 +92,7 @@ void Lifecycle::leave(std::uint32_t index) {
 void Lifecycle::pause(std::uint32_t index) {
   SimPeer& peer = cluster_.peers[index];
   if (!peer.staying()) return;
-  peer.set_paused(true);
+  peer.set_paused(cluster_.now(), true);
   cluster_.trace.log(index, "pauses");
   monitors_.failures().on_pause(peer);
 }
@@ -100,7 +100,7 @@ void Lifecycle::pause(std::uint32_t index) {
 void Lifecycle::resume(std::uint32_t index) {
   SimPeer& peer = cluster_.peers[index];
   if (!peer.paused()) return;
-  peer.set_paused(false);
+  peer.set_paused(cluster_.now(), false);
   cluster_.trace.log(index, "goes on");
   monitors_.failures().on_resume(peer);
   // The process reads its sockets before it runs its overdue timers.

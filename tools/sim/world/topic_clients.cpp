@@ -146,6 +146,7 @@ void TopicClients::close(std::uint32_t index, std::uint32_t topic) {
 
 void TopicClients::set_filter(std::uint32_t index, std::uint32_t topic, const Filter& filter) {
   const SimPeer& peer = cluster_.peers[index];
+  if (peer.paused()) return;
   cluster_.subscriptions.set_filter(index, topic, filter);
   const TopicUse* use = cluster_.subscriptions.find(index, topic);
   if (!use || !use->subscribe || !peer.serving()) return;
