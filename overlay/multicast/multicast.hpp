@@ -69,6 +69,7 @@ class Multicast {
     return start_positions_.start_late(now, tag, upto, within);
   }
   void on_joiner(Time now, const PeerId& peer) { start_server_.on_joiner(now, peer); }
+  void set_waiting_since(std::function<Time()> read) { start_server_.set_waiting_since(std::move(read)); }
   void raise_mark(const StartMark& value) { start_server_.raise_mark(value); }
   [[nodiscard]] std::uint64_t mark() const { return start_server_.mark().number; }
   [[nodiscard]] std::uint64_t mark_generation() const { return start_server_.mark().generation; }

@@ -71,6 +71,9 @@ class Outlets {
   [[nodiscard]] std::optional<Heads> take_heads() { return std::exchange(heads_, std::nullopt); }
   void restore(Time now, Heads heads);
 
+  [[nodiscard]] Time causes_awaited_since() {
+    return queue_.causal() ? queue_.causal()->waiting_since() : never;
+  }
   [[nodiscard]] HeldBack held() const;  // by the contract
   void explain(std::vector<Waiting>& out) const { queue_.explain(out); }
   [[nodiscard]] std::optional<Waiting> explain(StreamIndex stream, Seq seq) const {

@@ -55,6 +55,13 @@ bool TotalOrder::on_batch(const Arrival& arrival, std::span<const SeqRange> fres
 void TotalOrder::on_gap(StreamIndex stream, SeqRange range, GapReason reason) {
   Queue& q = queue_of(stream);
   if (next_ == 0 || range.last <= q.passed()) return;
+  // A publisher can return, and get numbers for events that counted as lost. They are recalled then.
+  if (reason == GapReason::lost) {
+    Seq numbered;
+    for (std::size_t i = 0; i < runs_.size(); ++i)
+      if (runs_[i].stream == (*streams_)[stream].tag()) numbered = std::max(numbered, runs_[i].last());
+    range.last = std::min(range.last, numbered);
+  }
   Seq from = std::max(range.first, next(q.passed()));
   std::size_t i = q.held.size();
   while (i > 0 && q.held[i - 1].range.last >= from) --i;

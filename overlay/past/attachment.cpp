@@ -88,6 +88,7 @@ bool Attachment::on(Time now, const LinkInfo& from, const wire::CursorTell& tell
   if (!index || fenced()) return true;
   if (!read_spans(tell.spans, spans_)) return false;
   Voter& voter = voters_[*index];
+  voter.unanswered = 0;
   const CursorOwner owner{tell.attach, tell.owner};
   due_ = now;
   if (tell.verb == wire::CursorVerb::look) {
@@ -194,7 +195,8 @@ void Attachment::ask(Time now, Effects& fx) {
     const auto link = link_to(context_.set.voters()[i]);
     if (!link || idle(voter) || voter.ask_at > now) continue;
     if (voter.asked == version_) voter.asked = 0;  // it has not answered: all of it again
-    voter.ask_at = now + rng_.jitter(context_.config.again_after);
+    voter.ask_at = now + rng_.jitter(context_.config.again_after * (1 + voter.unanswered / 8));
+    if (voter.unanswered < 64) ++voter.unanswered;
     if (state_ == State::looking || state_ == State::doubting)
       fx.send(*link, Flow::control,
               wire::CursorAsk{

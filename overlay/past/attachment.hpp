@@ -88,6 +88,7 @@ class Attachment {
     std::uint64_t asked = 0;  // was sent
     bool forgot = false;
     Time ask_at{};
+    std::uint8_t unanswered = 0;
   };
   [[nodiscard]] std::optional<LinkId> link_to(const PeerId& voter) const;
   [[nodiscard]] bool idle(const Voter& voter) const {

@@ -149,7 +149,9 @@ void Keeper::ask_for_state(Time now) {
     stuck_since_ = std::min(stuck_since_, now);
   }
   if (stuck_since_ == never || now - stuck_since_ < context_.config.salvage_after + 5 * delay_) return;
-  if (applied_at_ <= stuck_since_) return;  // the request is not even committed
+  if (!std::ranges::all_of(context_.core.local_replicas().possibly_running(context_.tag),
+                           [&](const PeerId& keeper) { return follower_.is_stuck_too(keeper); }))
+    return;
   stuck_since_ = never;
   proposed_salvage_ = context_.publish(Salvage{follower_.after_hole()}).has_value();
 }

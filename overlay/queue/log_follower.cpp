@@ -67,6 +67,7 @@ bool LogFollower::on_event(const LogEvent& event, Changes& changes) {
     }
     searching_ = true;
     holes_.push_back({seen_ + 1, number - 1});
+    stuck_keepers_.clear();
   }
   seen_ = number;
 
@@ -87,6 +88,7 @@ bool LogFollower::on_event(const LogEvent& event, Changes& changes) {
     state_.apply(event, operation, changes);
     return true;
   }
+  if (std::holds_alternative<WantCheckpoint>(operation)) stuck_keepers_.insert(event.stream.publisher);
   if (const auto* checkpoint = std::get_if<Checkpoint>(&operation))
     if (state_.accepts(*checkpoint, event.place) && checkpoint->version + 1 >= after_hole())
       collect(event.stream, *checkpoint);

@@ -6,6 +6,8 @@
 #include "overlay/queue/state.hpp"
 #include "overlay/stream/checkpoint_assembler.hpp"
 
+#include <set>
+
 namespace boato::queue {
 
 class LogFollower {
@@ -38,6 +40,8 @@ class LogFollower {
   [[nodiscard]] bool current() const { return live_ && !searching_; }
   // The whole log was read, and no checkpoint covers its last hole.
   [[nodiscard]] bool stuck() const { return live_ && searching_; }
+  // The keeper has said in the log, behind that hole, that it has no state either.
+  [[nodiscard]] bool is_stuck_too(const PeerId& keeper) const { return stuck_keepers_.contains(keeper); }
   // The first event behind that hole.
   [[nodiscard]] std::uint64_t after_hole() const { return holes_.empty() ? 1 : holes_.back().last + 1; }
   // A hole in which the state needs events. It only has a meaning while the state is current.
@@ -58,6 +62,7 @@ class LogFollower {
   std::uint64_t seen_ = 0;
   std::uint64_t tail_events_ = 0, stored_events_ = 0;
   std::vector<Hole> holes_;  // rising
+  std::set<PeerId> stuck_keepers_;
   std::uint64_t checked_generation_;
   LogPlace void_from_;  // events of earlier generations are void from this number on
   bool searching_ = false, live_ = false;

@@ -214,6 +214,10 @@ void OpenQueue::stop_taking(const Error& why) {
 
 void OpenQueue::close(const Error& why) {
   handle_->close(why);
+  // The replicas may have applied the requests that were sent.
+  if (why.code == Errc::no_such)
+    for (const auto& [ticket, done] : std::exchange(waiting_, {}))
+      done(Error{Errc::timeout, "the outcome is unknown, because " + why.detail});
   handle_->take_requests(requests_);
   for (QueueRequest& request : std::exchange(requests_, {})) {
     if (auto* settle = std::get_if<SettleRequest>(&request)) remember(std::move(settle->done));

@@ -14,7 +14,7 @@ namespace {
 constexpr Duration suspension_least = std::chrono::seconds{5};
 // A silent link and the deaths of the members behind it are noticed within this time.
 constexpr Duration silence_noticed_within = std::chrono::seconds{30};
-// The roster and the topic's record are up to date this long after the first contact.
+// A member that has not returned so long after the first contact counts as ended, which causes a gap.
 constexpr Duration absence_settles_after = std::chrono::seconds{10};
 constexpr Duration absence_remembered_for = std::chrono::hours{24};
 constexpr Duration catching_up_for = std::chrono::minutes{10};
@@ -160,7 +160,8 @@ bool AbsenceWatch::judge(Time now, const TopicState& topic, Absence& absence) {
     absence.judge_at = now + absence_settles_after;
     note_return(now, absence.since);
   }
-  if (now < absence.judge_at)
+  // The verdict needs the present record of the topic.
+  if (now < absence.judge_at || !peer_.bootstrapped())
     return absence.cause != Cause::own && now - absence.since >= absence_remembered_for;
 
   if (may_have_missed(topic, absence)) report(topic.tag, absence.since);
@@ -180,6 +181,17 @@ void AbsenceWatch::sweep(Time now) {
     return;
   }
   if (away_since_ != never) end_own_absence(now);
+  // A peer whose last neighbour has crashed is as unknown to new publishers as one that has joined alone.
+  const bool is_alone = peer_.membership.active().empty();
+  if (is_alone && accompanied_at_ != never) {
+    if (!std::exchange(is_alone_, true))
+      for (const auto& topic : topics_.all()) on_joined_alone(accompanied_at_, *topic);
+    for (auto& [tag, absence] : absences_)
+      if (absence.cause == Cause::alone) absence.judge_at = now + absence_settles_after;
+  } else if (!is_alone) {
+    accompanied_at_ = now;
+    is_alone_ = false;
+  }
   for (auto at = absences_.begin(); at != absences_.end();) {
     const TopicState* topic = topics_.find(at->first);
     const bool settled = !topic || !needs_absence_watch(*topic) || judge(now, *topic, at->second);

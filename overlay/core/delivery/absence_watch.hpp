@@ -70,6 +70,8 @@ class AbsenceWatch {
   ReplicaManager& replicas_;
   std::map<TopicTag, Absence> absences_;
   Time away_since_ = never;
+  Time accompanied_at_ = never;  // The peer last had a neighbour then.
+  bool is_alone_ = false;
   Time returned_at_ = never, last_absence_ = never;  // the end and the start of the last absence of any kind
   std::set<TopicTag> crowded_;                       // the topics that were found crowded since then
 };

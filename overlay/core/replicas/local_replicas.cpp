@@ -32,6 +32,14 @@ std::optional<ReplicaStanding> LocalReplicas::standing(TopicTag tag) const {
   return standing;
 }
 
+std::vector<PeerId> LocalReplicas::possibly_running(TopicTag tag) const {
+  std::vector<PeerId> peers;
+  if (const TopicState* topic = topics_.find(tag); topic && topic->replication)
+    for (const PeerId& replica : topic->replication->set.voters())
+      if (!topic->multicast.judge().holders().has_ended(replica)) peers.push_back(replica);
+  return peers;
+}
+
 std::uint64_t LocalReplicas::events_on_disk(TopicTag tag) const {
   const TopicState* topic = topics_.find(tag);
   if (!topic || !topic->replica() || !topic->on_disk()) return 0;

@@ -40,6 +40,8 @@ class LocalReplicas {
   [[nodiscard]] std::vector<TopicTag> take_opened(std::string_view prefix);
   [[nodiscard]] bool has_opened() const;
   [[nodiscard]] std::optional<ReplicaStanding> standing(TopicTag tag) const;
+  // The replicas of the topic that are not known to have ended.
+  [[nodiscard]] std::vector<PeerId> possibly_running(TopicTag tag) const;
   [[nodiscard]] std::uint64_t events_on_disk(TopicTag tag) const;
 
   // take() returns the answer later. There is none if the topic closes or the store fails first.

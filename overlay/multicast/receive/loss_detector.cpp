@@ -32,7 +32,6 @@ void LossDetector::on(Time now, const LinkInfo& from, const wire::Expired& expir
   HaveReader reader{expired.streams};
   for (HaveEntry entry; reader.next(entry);) {
     if (!context_.replicas && entry.tag != stream_tag_in(context_, {from.peer, from.incarnation})) continue;
-    positions_.on_evicted(now, entry);
     judge_.on_evicted(now, entry.tag, entry.upto);
     if (const auto stream = context_.streams.find(entry.tag); stream && context_.replicas)
       puller_.on_expired(now, *stream, entry.upto);

@@ -68,6 +68,7 @@ class LossJudge {
   void on_committed(StreamTag stream, Seq upto);
   void on_frontiers_named(Time now, const PeerId& replica);
   [[nodiscard]] PossibleHolders& holders() { return holders_; }
+  [[nodiscard]] const PossibleHolders& holders() const { return holders_; }
 
   [[nodiscard]] Time next_deadline() const { return due_; }
   void on_deadline(Time now, Effects& fx);

@@ -14,12 +14,13 @@ constexpr std::size_t refused_runs_max = 1024;  // The lowest are kept.
 void FilteredRuns::add(Time now, StreamSet& streams, FilteredRun run) {
   Fresh fresh;
   streams.account(now, run.stream, run.events, fresh);
-  if (reported_)
-    for (const SeqRange& piece : fresh.ranges()) {
-      FilteredRun part{run.stream, piece, {}};
-      if (piece.first == run.events.first) part.causes = run.causes;
-      accounted_.insert_or_assign(piece.first, std::move(part));
-    }
+  for (const SeqRange& piece : fresh.ranges()) {
+    FilteredRun part{run.stream, piece, {}};
+    if (piece.first == run.events.first) part.causes = run.causes;
+    accounted_.insert_or_assign(piece.first, std::move(part));
+  }
+  if (!reported_)
+    accounted_.erase(accounted_.begin(), accounted_.upper_bound(streams[run.stream].frontier()));
   if (streams[run.stream].accounted(run.events)) return;
   const Seq first = run.events.first;
   refused_.insert_or_assign(first, std::move(run));
@@ -33,15 +34,18 @@ void FilteredRuns::retry(Time now, StreamSet& streams) {
     add(now, streams, std::move(refused_.extract(refused_.begin()).mapped()));
 }
 
-void FilteredRuns::on_filter_changed(const Stream& stream) {
+std::vector<SeqRange> FilteredRuns::on_filter_changed(const Stream& stream) {
   refused_.clear();
-  for (const auto& entry : std::exchange(accounted_, {})) {
-    const FilteredRun& run = entry.second;
-    each_accounted(stream, run.events, [&](SeqRange part) {
-      FilteredRun& kept = accounted_[part.first] = {run.stream, part, {}};
-      if (part.first == run.events.first) kept.causes = run.causes;
-    });
+  std::vector<SeqRange> received;
+  auto run = accounted_.upper_bound(stream.frontier());
+  for (SeqRange rest : stream.above().ranges()) {
+    for (; run != accounted_.end() && run->first <= rest.last; run = accounted_.erase(run)) {
+      if (rest.first < run->first) received.push_back({rest.first, Seq{run->first.raw() - 1}});
+      rest.first = next(run->second.events.last);
+    }
+    if (rest.first <= rest.last) received.push_back(rest);
   }
+  return received;
 }
 
 void FilteredRuns::take_reached(Seq frontier, std::vector<FilteredRun>& out) {

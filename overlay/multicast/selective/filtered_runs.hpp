@@ -16,18 +16,6 @@ struct FilteredRun {
   std::vector<std::byte> causes;  // of the first event
 };
 
-// Calls f(SeqRange) for each part of `range` that the stream accounts for.
-template <class F>
-void each_accounted(const Stream& stream, SeqRange range, const F& f) {
-  Seq from = range.first;
-  stream.each_hole(range, [&](SeqRange hole) {
-    if (hole.first > from) f(SeqRange{from, Seq{hole.first.raw() - 1}});
-    from = next(hole.last);
-    return true;
-  });
-  if (from <= range.last) f(SeqRange{from, range.last});
-}
-
 class FilteredRuns {
  public:
   FilteredRuns() = default;
@@ -39,9 +27,9 @@ class FilteredRuns {
   // Call it when the frontier has moved.
   void retry(Time now, StreamSet& streams);
   void take_reached(Seq frontier, std::vector<FilteredRun>& out);
-  // The member's filter has changed. Only the numbers that `stream` still accounts for stay filtered.
-  void on_filter_changed(const Stream& stream);
-  [[nodiscard]] bool has_accounted() const { return !accounted_.empty(); }
+  // Forgets the runs above the frontier, which the new filter may match. Returns the received events there.
+  [[nodiscard]] std::vector<SeqRange> on_filter_changed(const Stream& stream);
+  [[nodiscard]] bool has_accounted() const { return reported_ && !accounted_.empty(); }
 
  private:
   bool reported_ = false;

@@ -163,16 +163,10 @@ void Voucher::on_interest(Time now) {
   for (Watch& w : watches_) {
     if (is_sure(w)) continue;
     const Stream& s = context_.streams[w.stream];
-    // What was accounted for above a hole was not asked by our present interest, unless we hold it.
-    std::vector<SeqRange> held;
-    context_.cache.each(context_.slot, w.stream, {next(s.frontier()), Seq{~std::uint64_t{0}}},
-                        [&](const CachedBatch& b) {
-                          each_accounted(s, {b.first, b.last}, [&](SeqRange run) { held.push_back(run); });
-                          return true;
-                        });
-    context_.streams.refit(now, w.stream, held);
+    const std::vector<SeqRange> received = w.filtered.on_filter_changed(s);
+    if (received.size() > RangeSet::ranges_max) context_.streams.widen(w.stream);
+    context_.streams.refit(now, w.stream, received);
     w.vouched = w.whole_from = s.frontier();
-    w.filtered.on_filter_changed(s);
     w.answered = w.hurried = {};
     w.resends = false;
     w.untold = true;

@@ -11,12 +11,7 @@
 namespace boato {
 namespace {
 
-// Caches keep an event for longer than this, so one that is evicted so soon is older than the subscription.
-constexpr Duration early_eviction_within = std::chrono::seconds{30};
-// These only choose between an exact gap and one with a period.
-constexpr Duration omitted_streams_within = std::chrono::minutes{2},
-                   newcomer_period = std::chrono::minutes{10};
-constexpr std::size_t evicted_streams_max = 4096;
+constexpr std::size_t live_streams_max = 4096;
 
 }  // namespace
 
@@ -65,23 +60,8 @@ void StartPositions::on_hole(StreamIndex index, bool is_live) {
   if (!is_live || stream.begun() || stream.complete()) return;
   // Members send the old events of a publisher that has ended through the tree too.
   if (!publisher_is_present(context_.roster, context_.links, stream.key())) return;
-  if (first_live_.size() >= evicted_streams_max) first_live_.clear();
+  if (first_live_.size() >= live_streams_max) first_live_.clear();
   first_live_.try_emplace(stream.tag(), stream.above().ranges().front().first);
-}
-
-void StartPositions::on_evicted(Time now, const HaveEntry& entry) {
-  if (now - participation_.receiving_since() < early_eviction_within &&
-      evicted_at_start_.size() < evicted_streams_max)
-    evicted_at_start_.emplace(entry.tag, entry.upto);
-}
-
-// A cache drops events within seconds only if its publisher is fast. Then some of them arrive live.
-bool StartPositions::was_evicted_before_start(const Puller::Lost& lost) const {
-  const Stream& stream = context_.streams[lost.stream];
-  const auto evicted = evicted_at_start_.find(stream.tag());
-  const CachedBatch* newest = context_.cache.find(context_.slot, lost.stream, stream.highest());
-  return evicted != evicted_at_start_.end() && evicted->second >= lost.range.last &&
-         (!newest || newest->hops == 0);
 }
 
 // Nothing of the stream has come below the lost events. Only a live event right above them suggests that they
@@ -100,19 +80,13 @@ void StartPositions::classify(Time now, Puller::Lost& lost, Effects& fx) {
   if (stream.begun() || (lost.why == Puller::Lost::Why::expired && stream.named()) ||
       !may_predate_subscription(lost.stream, lost.range))
     return;
-  // Streams that the start positions have omitted become known in rounds, or when a peer returns.
-  const Time subscribed = participation_.receiving_since();
-  const Time last_round = unproven_reported_at_ == never || now - subscribed >= newcomer_period
-                              ? subscribed
-                              : std::max(subscribed, unproven_reported_at_);
-  const bool may_have_returned = std::ranges::any_of(
-      context_.links.all(), [&](const LinkInfo& link) { return now - link.since < omitted_streams_within; });
-  if (!stream.named() && !may_have_returned && now - last_round >= omitted_streams_within) return;
   lost.why = Puller::Lost::Why::before_us;
-  if (!was_evicted_before_start(lost)) report_unproven(now, fx);
+  report_unproven(now, fx);
 }
 
 bool StartPositions::classify(Time now, const Voucher::Moved& lost, Effects& fx) {
+  // A publisher sends a filtered stream directly, so its first live event says nothing about earlier ones.
+  first_live_.erase(context_.streams[lost.stream].tag());
   if (!lost.is_first || lost.expired || !may_predate_subscription(lost.stream, lost.lost)) return false;
   report_unproven(now, fx);
   return true;

@@ -37,10 +37,8 @@ class StartPositions {
 
   // A batch has arrived above a hole. `is_live`: it has come through the tree, and not by repair.
   void on_hole(StreamIndex stream, bool is_live);
-  // A replica or the stream's publisher no longer has the events up to `entry.upto`.
-  void on_evicted(Time now, const HaveEntry& entry);
   // Lost events at the start of a stream may be older than the subscription, and then get no exact gap.
-  // Unless their age is proven, the subscribers get a gap with a period.
+  // The subscribers get a gap with a period.
   void classify(Time now, Puller::Lost& lost, Effects& fx);
   // The same for a sparse stream. True: the range gets no exact gap.
   [[nodiscard]] bool classify(Time now, const Voucher::Moved& lost, Effects& fx);
@@ -50,14 +48,12 @@ class StartPositions {
  private:
   [[nodiscard]] Seq adjust_to_received(StreamTag tag, Seq position) const;
   [[nodiscard]] bool may_predate_subscription(StreamIndex stream, SeqRange lost);
-  [[nodiscard]] bool was_evicted_before_start(const Puller::Lost& lost) const;
 
   const MulticastContext& context_;
   const Participation& participation_;
   Puller& puller_;
   Voucher& voucher_;
   Time unproven_reported_at_ = never;
-  std::map<StreamTag, Seq> evicted_at_start_;
   // The lowest event that has come through the tree above a first hole.
   std::map<StreamTag, Seq> first_live_;
 };

@@ -14,8 +14,8 @@ namespace {
 
 constexpr std::size_t start_snapshots_max = 16;  // Each takes 16 bytes per stream of the topic.
 constexpr Duration start_snapshot_lifetime = std::chrono::seconds{5};
-// The causes of an event are assumed to arrive at most so long after it.
-constexpr Duration cause_delay_max = std::chrono::seconds{5};
+// So far back, batches are searched for missing causes even if nothing is known to wait.
+constexpr Duration causes_searched_least = std::chrono::seconds{5};
 // This bounds the work that a publisher can cause with an endless chain of causes.
 constexpr int causal_cut_passes_max = 8;
 
@@ -124,16 +124,19 @@ const StartServer::Snapshot* StartServer::find_snapshot(Time now, const PeerId& 
 // Every number up to the highest known one was published before the joiner came, even if it is missing here.
 std::vector<StartServer::Position> StartServer::current_positions(Time now) const {
   std::vector<Seq> by_index(context_.streams.slots());
+  Time since = std::min(now - causes_searched_least, waiting_since_ ? waiting_since_() : never);
   context_.streams.each([&](StreamIndex index, const Stream& stream) {
     if (streams_beyond_mark_.contains(stream.tag())) return;
     by_index[index.raw()] = stream.highest();
     if (!context_.causal || !context_.reliable || stream.complete()) return;
-    // In a causal topic the joiner starts below a recent hole, which will close. An older hole may be a loss.
+    // In a causal topic the joiner starts below a hole, because the causes of its events are unknown.
     const CachedBatch* above_hole =
         context_.cache.find(context_.slot, index, stream.above().ranges().front().first);
-    if (above_hole && now - above_hole->at < cause_delay_max) by_index[index.raw()] = stream.frontier();
+    if (!above_hole) return;  // The hole is older than the retention.
+    by_index[index.raw()] = stream.frontier();
+    since = std::min(since, above_hole->at);
   });
-  if (context_.causal && !BOATO_MUTANT(mutant::start_ignores_causes)) lower_to_causal_cut(now, by_index);
+  if (context_.causal && !BOATO_MUTANT(mutant::start_ignores_causes)) lower_to_causal_cut(since, by_index);
 
   std::vector<Position> positions;
   context_.streams.each([&](StreamIndex index, const Stream& stream) {
@@ -144,7 +147,7 @@ std::vector<StartServer::Position> StartServer::current_positions(Time now) cons
 
 // A joiner that is delivered a cause must also be delivered its effects. If a batch arrived here before one
 // of its causes, the position of its stream therefore moves below that batch.
-void StartServer::lower_to_causal_cut(Time now, std::vector<Seq>& positions) const {
+void StartServer::lower_to_causal_cut(Time since, std::vector<Seq>& positions) const {
   const auto has_cause_above_cut = [&](const CachedBatch& batch) {
     wire::CausesReader reader{wire::causes_of(batch.bytes.bytes())};
     for (wire::Cause cause; reader.next(cause);)
@@ -153,7 +156,7 @@ void StartServer::lower_to_causal_cut(Time now, std::vector<Seq>& positions) con
     return false;
   };
   std::vector<const CachedBatch*> recent;
-  context_.cache.each_since(now - cause_delay_max, context_.slot,
+  context_.cache.each_since(since, context_.slot,
                             [&](const CachedBatch& batch) { recent.push_back(&batch); });
   // Effects usually arrive after their causes, so few passes suffice if each begins with the oldest batch.
   std::ranges::reverse(recent);

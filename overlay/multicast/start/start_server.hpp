@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <set>
 #include <vector>
 
@@ -27,6 +28,9 @@ class StartServer {
  public:
   StartServer(const MulticastContext& context, const Participation& participation)
       : context_{context}, participation_{participation} {}
+
+  // `read` returns the arrival of the oldest batch that waits for a cause.
+  void set_waiting_since(std::function<Time()> read) { waiting_since_ = std::move(read); }
 
   void on(Time now, const LinkInfo& from, const wire::StartAsk& ask, Effects& fx) const;
 
@@ -57,11 +61,12 @@ class StartServer {
   [[nodiscard]] const Snapshot* find_snapshot(Time now, const PeerId& joiner) const;
   [[nodiscard]] std::vector<Position> current_positions(Time now) const;
   // `positions` is indexed by stream.
-  void lower_to_causal_cut(Time now, std::vector<Seq>& positions) const;
+  void lower_to_causal_cut(Time since, std::vector<Seq>& positions) const;
 
   const MulticastContext& context_;
   const Participation& participation_;
   std::vector<Snapshot> snapshots_;  // The oldest comes first.
+  std::function<Time()> waiting_since_;
   StartMark mark_;
   std::set<StreamTag> streams_beyond_mark_;
 };
