@@ -147,7 +147,7 @@ void DurabilityChecker::check_replicas(const TopicRecord& record, const StreamKe
   // A replica cannot fetch what retention has removed at the others.
   Seq evicted;
   for (const auto& [index, disk] : cluster_.disks.all())
-    evicted = std::max(evicted, disk.floor(record.id, stream));
+    evicted = std::max(evicted, disk.evicted(record.id, stream));
   for (SeqRange range : events.ranges)
     for (const PeerId& voter : record.replicas.voters()) {
       range.first = std::max(range.first, next(evicted));

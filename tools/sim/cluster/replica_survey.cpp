@@ -46,7 +46,7 @@ bool ReplicaSurvey::all_disks_wiped(const SimTopic& topic) const {
 bool ReplicaSurvey::evicted(const SimTopic& topic, const StreamKey& stream, Seq seq) const {
   const TopicRecord* found = record(topic);
   return found && std::ranges::any_of(disks_.all(), [&](const auto& entry) {
-           return entry.second.floor(found->id, stream) >= seq;
+           return entry.second.evicted(found->id, stream) >= seq;
          });
 }
 

@@ -82,7 +82,7 @@ bool Disk::Topic::needs(const StreamKey& stream, Seq last) const {
 }
 
 // The oldest in order of arrival first, and everything under them; the newest stays in any case.
-void Disk::retain(const TopicId& id, Topic& topic, Persisted& answer) const {
+void Disk::retain(const TopicId& id, Topic& topic, Persisted& answer) {
   const auto age = static_cast<std::uint64_t>(topic.retain.age.count());
   while (topic.oldest + 1 < topic.arrived.size()) {
     const Arrival& oldest = topic.arrived[topic.oldest];
@@ -105,6 +105,8 @@ void Disk::retain(const TopicId& id, Topic& topic, Persisted& answer) const {
         stream.batches.erase(stream.batches.begin());
       }
       answer.floors.push_back({id, oldest.key.publisher, oldest.key.incarnation, stream.floor});
+      Seq& evicted = evicted_[{id, oldest.key}];
+      evicted = std::max(evicted, stream.floor);
     }
     ++topic.oldest;
   }

@@ -53,6 +53,11 @@ class Disk {
     return wiped_at_ && *wiped_at_ >= since && holds(lost_, topic, key, range);
   }
   [[nodiscard]] Seq floor(const TopicId& topic, const StreamKey& key) const;
+  // The same, even if the copy was deleted or wiped since.
+  [[nodiscard]] Seq evicted(const TopicId& topic, const StreamKey& key) const {
+    const auto at = evicted_.find({topic, key});
+    return std::max(floor(topic, key), at == evicted_.end() ? Seq{} : at->second);
+  }
   [[nodiscard]] bool keeps(const TopicId& topic) const { return topics_.contains(topic); }
 
  private:
@@ -76,13 +81,14 @@ class Disk {
     std::optional<HoldFrom> hold;               // as the process that runs has said
     [[nodiscard]] bool needs(const StreamKey& stream, Seq last) const;
   };
-  void retain(const TopicId& id, Topic& topic, Persisted& answer) const;
+  void retain(const TopicId& id, Topic& topic, Persisted& answer);
   bool append(const AppendBatch& op);
   using Topics = std::map<TopicId, Topic>;
   [[nodiscard]] static bool holds(const Topics& topics, const TopicId& topic, const StreamKey& key,
                                   SeqRange range);
 
   Topics topics_, lost_;
+  std::map<std::pair<TopicId, StreamKey>, Seq> evicted_;
   std::optional<Time> wiped_at_;
   std::optional<Incarnation> made_by_;
   std::map<TopicId, LogMeta> metas_;

@@ -251,7 +251,8 @@ Ghost::Heard Ghost::delivered(Time now, std::uint32_t peer, const Delivery& deli
       record.number = place.number;
     }
     const bool ours = !for_us || for_us(event);
-    if (for_us && ours != record.aim.takes(peer, says(peer)))
+    const bool is_for_former_key = !ours && record.aim.only == peer && record.at < s.opened;
+    if (for_us && !is_for_former_key && ours != record.aim.takes(peer, says(peer)))
       bad("target", name(stream, seq) + (ours ? " was delivered to a member that is not a recipient"
                                               : " was skipped at a member that is a recipient"));
     if (!ours) continue;
