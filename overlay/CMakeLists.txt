@@ -127,6 +127,7 @@ target_sources(boato PRIVATE
   stream/retired_streams.cpp
   stream/stream.cpp
   stream/stream_set.cpp
+  replica/catch_up.cpp
   replica/choice.cpp
   replica/holder.cpp
   replica/journal.cpp
@@ -267,6 +268,7 @@ target_sources(boato PRIVATE
   core/replicas/order_channels.cpp
   core/replicas/replica_manager.cpp
   core/replicas/replica_placer.cpp
+  core/replicas/replica_state.cpp
   core/replicas/replica_storage.cpp
   core/replicas/stored_announcements.cpp
   core/replicas/stream_holes.cpp

@@ -138,6 +138,21 @@ void PeerCore::on_store_failed(Time now) {
   core->finish_step(now);
 }
 
+std::optional<std::string> PeerCore::obstacle_to_refill(Time now, Time since) {
+  const Step core = step(now);
+  core->storage.disk_journal().mark_damaged();  // Two damaged replicas must not rely on each other.
+  auto obstacle = core->fleet.stop_guard().obstacle_to_refill(now, since);
+  core->finish_step(now);
+  return obstacle;
+}
+
+void PeerCore::on_store_replaced(Time now, Incarnation store) {
+  const Step core = step(now);
+  core->opener.open_all(now);
+  core->reconfigurator.on_store_replaced(now, store);
+  core->finish_step(now);
+}
+
 void PeerCore::on_read(Time now, const ReadWish& wish, const ReadAnswer& answer) {
   const Step core = step(now);
   TopicState* topic = core->topics.edit(wish.topic);
@@ -148,7 +163,9 @@ void PeerCore::on_read(Time now, const ReadWish& wish, const ReadAnswer& answer)
       on_last_announcements(topic->application_topic(), *record, answer);
     return core->topics.schedule_sequencer(topic->application_topic());
   }
-  if (wish.reader == OrderChannels::scan_reader)
+  if (wish.reader == LogRebuilder::reader && wish.to == LinkId{})
+    core->channels.on_announcements(now, topic->application_topic(), answer);
+  else if (wish.reader == OrderChannels::scan_reader)
     core->channels.on_scanned(now, *topic, wish.ranges.front(), answer);
   else if (!core->storage.on_read(now, *topic, wish, answer))
     return;
@@ -534,7 +551,8 @@ bool PeerCore::has_partial_readers(std::string_view carrier) const {
 }
 const CursorKeeper* PeerCore::cursors(TopicTag tag) const {
   const TopicState* topic = parts().topics.find(tag);
-  if (!topic || !topic->history_server || topic->history_server->transfer || topic->replication->lost)
+  if (!topic || !topic->history_server || !topic->replication->is_whole() ||
+      (topic->history_server->transfer && topic->history_server->transfer->number() == 0))
     return nullptr;
   return &topic->history_server->cursors;
 }
@@ -570,7 +588,9 @@ const LinkTable& PeerCore::links() const { return parts().peer.links; }
 void PeerCore::set_lag_test(std::function<bool(TopicTag)> lags) {
   step()->router.cache_trimmer().set_lag_test(std::move(lags));
 }
-VitalSigns PeerCore::signs(const VitalSigns& before) const { return vital_signs(parts().topics, before); }
+VitalSigns PeerCore::signs(const VitalSigns& before) const {
+  return vital_signs(parts().last_step(), parts().topics, before);
+}
 const Membership& PeerCore::membership() const { return parts().peer.membership; }
 const Directory& PeerCore::directory() const { return parts().peer.directory; }
 const EventCache& PeerCore::cache() const { return parts().peer.cache; }
@@ -580,7 +600,7 @@ bool PeerCore::settled() const { return parts().peer.bootstrapped(); }
 Duration PeerCore::settle_within() const { return parts().peer.bootstrap_timeout(); }
 bool PeerCore::topic_ready(TopicTag topic) const { return parts().topics.ready(topic); }
 std::vector<Recovery> PeerCore::recoveries() const {
-  return pending_recoveries(parts().peer, parts().topics);
+  return pending_recoveries(parts().last_step(), parts().peer, parts().topics);
 }
 std::vector<TopicView> PeerCore::topics() const { return parts().inspector.topics(); }
 std::optional<TopicView> PeerCore::topic(TopicTag tag) const { return parts().inspector.topic(tag); }

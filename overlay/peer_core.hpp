@@ -100,6 +100,10 @@ class PeerCore {
   // The store must answer writes in the order of the requests.
   void on_persisted(Time now, const Persisted& answer);
   void on_store_failed(Time now);
+  // Why a damaged store may hold events that the other replicas lack, by their answers since `since`.
+  [[nodiscard]] std::optional<std::string> obstacle_to_refill(Time now, Time since);
+  // An empty store has replaced the failed one. Its incarnation is above that of the process.
+  void on_store_replaced(Time now, Incarnation store);
   // The batches are in stream order. An empty answer means that the store no longer has them.
   void on_read(Time now, const ReadWish& wish, const ReadAnswer& answer);
   // Leaves all topics and the overlay. The host may close the links after it has drained and flushed them.

@@ -58,7 +58,7 @@ class CoreParts {
   CatchUpSurvey survey{peer, topics};
   Handover handover{peer, topics, replicas.placer(), survey};
   Fleet fleet{peer, topics, replicas, opener, manager, rosters, survey};
-  Inspector inspector{peer, topics, rosters};
+  Inspector inspector{peer, topics, rosters, last_step_};
   ViewExchange views{peer, topics, inspector};
   Introductions introductions{peer};
   IdentityWatch identities{peer};

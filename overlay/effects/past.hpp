@@ -68,6 +68,7 @@ struct ReadWish {
   PastStart start{};
   std::string where{};       // the reader's predicate; empty: it wants everything
   std::uint64_t window = 0;  // bytes that the answer may still have, in further pages
+  bool below_floor = false;  // The ranges include the last values that have outlived the retention.
 
   // The ranges belong to an order channel. The answer says where a reader of this sequence number begins.
   [[nodiscard]] bool seeks_number() const { return start.kind == PastKind::beginning; }
@@ -85,6 +86,8 @@ struct ReadAnswer {
   std::vector<StreamSpan>
       starts{};  // by stream: behind `from` they begin for the reader; others at their ends
   std::vector<std::uint16_t> values{};  // last values: which event of each batch
+  std::vector<StreamSpan> damaged{};    // The answer omits these events.
+  bool failed = false;                  // The store could not be read, so the answer proves nothing.
 };
 
 }  // namespace boato

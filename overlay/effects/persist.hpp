@@ -9,6 +9,7 @@
 #include "overlay/base/slab.hpp"
 #include "overlay/base/strong.hpp"
 #include "overlay/effects/past.hpp"
+#include "overlay/stream/stream_key.hpp"
 
 #include <compare>
 #include <cstddef>
@@ -69,6 +70,14 @@ struct EventKey {
   std::string key;
 };
 
+// What an AppendBatch stands for. Only a store on disk gets other kinds than `events`.
+enum class BatchKind : std::uint8_t {
+  events,
+  last_value,  // It may lie below the floor, and is then kept only for its keys.
+  expired,     // It has no bytes, because its time to live has ended.
+  damaged,     // It has no bytes, and waits for a repair.
+};
+
 // One signed batch, which the core has checked. In any order, and as often as it comes: what is held is a
 // duplicate and changes nothing, other bytes under the same numbers are a conflict and change nothing either.
 struct AppendBatch {
@@ -83,6 +92,7 @@ struct AppendBatch {
   std::vector<EventKey> keys{};
   EventRef bytes;
   bool frees_room = false;  // it belongs to a checkpoint or to its order, so a full in-memory store takes it
+  BatchKind kind = BatchKind::events;
 };
 
 // Nothing up to `floor` of this stream will come any more: a new replica begins there. A floor stands between
@@ -201,6 +211,14 @@ struct FloorRaised {
   Seq floor;
 };
 
+// All damaged events of a stream whose damage has changed. The ranges rise, and do not touch.
+struct StreamDamage {
+  TopicId topic;
+  PeerId publisher;
+  Incarnation incarnation;
+  std::vector<SeqRange> events;
+};
+
 // All of it is on disk (memory class: in the table), but for what was refused.
 struct Persisted {
   PersistNumber batch;  // zero: nobody asked, floors have risen
@@ -209,6 +227,8 @@ struct Persisted {
   // So long after this answer an age is over. Retention works with each persist, so an idle peer asks for an
   // empty one then; zero: no age is running.
   Duration due{};
+  std::vector<StreamDamage> damage{};
+  bool is_full = false;  // The store refuses further events.
 };
 
 // The log takes nothing more in this process, and what was not answered may or may not be kept. It speaks

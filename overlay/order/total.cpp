@@ -60,7 +60,7 @@ void TotalOrder::on_gap(StreamIndex stream, SeqRange range, GapReason reason) {
     Seq numbered;
     for (std::size_t i = 0; i < runs_.size(); ++i)
       if (runs_[i].stream == (*streams_)[stream].tag()) numbered = std::max(numbered, runs_[i].last());
-    range.last = std::min(range.last, numbered);
+    if (range.last > numbered) q.doubted = std::max(q.doubted, std::exchange(range.last, numbered));
   }
   Seq from = std::max(range.first, next(q.passed()));
   std::size_t i = q.held.size();
@@ -348,7 +348,8 @@ bool TotalOrder::serve_cached(NumberedRun& run, StreamIndex stream, const Shelf&
     const auto parsed = wire::parse_batch(kept.bytes(), wire::payload_bytes_limit);
     BOATO_CHECK(parsed.has_value());  // it parsed when it was kept
     item = {{run.first, std::min(last, parsed->last())}, parsed->first, kept, {}, 0};
-  } else if (shelf.elsewhere && recall(stream, run.first)) {
+  } else if ((shelf.elsewhere || (shelf.at_other_replicas && run.first <= q.doubted)) &&
+             recall(stream, run.first)) {
     return false;
   } else {
     if (batch) item.range.last = Seq{batch->first.raw() - 1};

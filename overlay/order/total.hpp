@@ -142,6 +142,7 @@ class TotalOrder {
   struct Queue {
     Seq done;         // nothing up to here is handed out any more
     Seq nowhere;      // what has left the cache up to here is not to be had again
+    Seq doubted;      // Events up to here counted as lost before they had numbers.
     Ring<Held> held;  // by rising number; disjoint
     bool listed = false;
     // Events up to here were published before this member began. One that gets its number later is still

@@ -345,6 +345,12 @@ bool PastReader::on(Time now, const LinkInfo& from, const wire::PastGive& give, 
   const bool passed = (give.flags & wire::past_passed) != 0;
   if (passed && context_.where.empty()) return false;  // we want everything: nothing is hidden from us
   for (const StreamSpan& s : spans_) {
+    if ((give.flags & wire::past_value) != 0) {
+      if (!live_ && valued_.emplace(StreamKey{s.publisher, s.incarnation}, s.upto).second)
+        fx.deliver(GapNotice{context_.tag, s.publisher, s.incarnation, next(s.from), s.upto, GapReason::lost,
+                             Order::fifo, id_});
+      continue;
+    }
     Track* t = find({s.publisher, s.incarnation});
     if (!t && passed && !bounded_) t = make(now, {s.publisher, s.incarnation}, Seq{});  // it has begun since
     if (!t || limited(*t, s.upto) <= t->done) continue;

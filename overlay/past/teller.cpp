@@ -123,6 +123,7 @@ bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const Kept
   ReadWish wish{from.id,    context_.tag, context_.topic,         ReaderId{read.reader}, {},
                 read.place, {},           std::string{read.where}};
   wish.window = std::min(window, read_window_max);
+  wish.below_floor = wire::is_catch_up_reader(read.reader) && !context_.read_memory;
   std::erase_if(next_pages_, [&](const NextPage& page) {
     return page.wish.to == wish.to && page.wish.reader == wish.reader;
   });
@@ -143,11 +144,17 @@ bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const Kept
     if (span.from < stream->floor && !BOATO_MUTANT(409)) {  // 409: does not say what it has let go
       const Seq upto = std::min(span.upto, stream->floor);
       expired.push_back({span.publisher, span.incarnation, span.from, upto});
+      if (wish.below_floor) {
+        wish.ranges.push_back(span);
+        continue;
+      }
       span.from = upto;
     }
     if (span.from < span.upto && kept.any_stored(stream->tag, {next(span.from), span.upto}))
       wish.ranges.push_back(span);
   }
+  if (wish.below_floor && !expired.empty())
+    give(wish, wire::past_floor, 0, std::exchange(expired, {}), {}, fx);
   // What has expired is said at once: the reader goes on, and asks for the rest.
   if (wish.ranges.empty() || !expired.empty())
     give(wish, wire::past_last | (wish.ranges.empty() ? absent : unsigned{wire::past_more}), 0, expired, {},
@@ -173,13 +180,25 @@ void PastTeller::on_read(const ReadWish& wish, const ReadAnswer& answer, const K
                          Effects& fx) {
   std::erase(reading_, std::tuple{wish.to, wish.reader, wish.start.kind});
   const PastKind kind = wish.start.kind;
+  const bool is_damaged = std::ranges::any_of(answer.damaged, [&](const StreamSpan& span) {
+    const KeptStream* stream =
+        kept.find(wire::stream_tag(*context_.self.crypto, context_.topic, span.publisher, span.incarnation));
+    return !stream || stream->destroyed_from(next(span.from)) < span.upto;
+  });
+  // The reader asks another replica. It notices omitted events itself, but no omitted value or wrong start.
+  const auto awaits_repair = [](const KeptStream& stream) { return stream.awaits_repair(); };
+  if (kind == PastKind::last && std::ranges::any_of(kept.all(), awaits_repair)) return;
+  if (answer.failed ||
+      (is_damaged && (kind == PastKind::last || kind == PastKind::events || wish.seeks_number())))
+    return;
   if (kind == PastKind::events || kind == PastKind::time || wish.seeks_number())
     return tell(wish.to, wish.reader, wish.start, answer.place, answer.starts, kept, fx);
-  const unsigned end = answer.more ? unsigned{wire::past_last} | wire::past_more : unsigned{wire::past_last};
+  const unsigned end =
+      wire::past_last | (answer.more ? wire::past_more : 0U) | (is_damaged ? wire::past_damaged : 0U);
   if (kind == PastKind::last) {
     for (std::size_t i = 0; i < answer.batches.size(); ++i)
       give(wish, wire::past_value, answer.values[i], {}, answer.batches[i], fx);
-    return give(wish, end | wire::past_value, 0, {}, {}, fx);
+    return give(wish, end | wire::past_value, 0, answer.damaged, {}, fx);
   }
   // Numbers that come before the next batch and are not sent: all have expired, or all are not wanted.
   std::vector<StreamSpan> left_out;
@@ -248,7 +267,7 @@ bool PastTeller::plan_next_page(ReadWish wish, const ReadAnswer& answer, std::si
   } else {
     const wire::BatchView last = wire::view_of(answer.batches.back().bytes());
     auto span = std::ranges::find_if(wish.ranges, [&](const StreamSpan& s) {
-      return s.publisher == last.publisher && s.incarnation == last.incarnation;
+      return s.publisher == last.publisher && s.incarnation == last.incarnation && s.upto >= last.first;
     });
     if (span == wish.ranges.end()) return false;
     span->from = std::max(span->from, last.last());

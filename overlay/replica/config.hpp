@@ -13,6 +13,7 @@ struct JournalConfig {
   std::size_t waiting_bytes_max = std::size_t{32} << 20;  // asked of the store and not answered
   Duration idle_least = std::chrono::milliseconds{500};  // between two empty persists, which cost a sync each
   Duration defer_for = std::chrono::milliseconds{2};     // a write that no receipt waits for
+  Duration stalled_after = std::chrono::seconds{2};      // without an answer of the store
 };
 
 struct RamStoreConfig {
@@ -21,14 +22,6 @@ struct RamStoreConfig {
 };
 
 struct HolderConfig {
-  // What the peer has had and its disk has not is tried again so often: from the cache, else from another
-  // replica; so many times without anything new.
-  Duration again_after = std::chrono::seconds{1};
-  std::uint32_t tries_max = 60;
-  Duration rest_for = std::chrono::minutes{2};  // before the next such series
-  std::size_t pulls_max = 16;                   // at a time
-  std::uint64_t pull_numbers_max = 4096;
-  std::size_t owed_max = 4096;        // x 32 B
   std::size_t streams_max = 131'072;  // x 250 B; beyond it new streams are not kept
   std::size_t reads_max = 64;         // pulls that wait for the store at a time, one per link
 };

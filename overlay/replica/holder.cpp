@@ -56,7 +56,8 @@ void Holder::give_up(StreamTag tag, const StreamKey& key, Seq upto) {
 
 bool Holder::lacks(StreamTag tag, SeqRange range) const {
   const KeptStream* kept = kept_.find(tag);
-  return !kept || (!kept->stored.accounted(range) && !kept->in_hands(range));
+  return !kept ||
+         ((!kept->stored.accounted(range) || find_overlap(kept->damaged, range)) && !kept->in_hands(range));
 }
 
 void Holder::keep(Time now, StreamTag tag, const wire::BatchView& batch, const EventRef& bytes,
@@ -71,7 +72,7 @@ void Holder::keep(Time now, StreamTag tag, const wire::BatchView& batch, const E
     if (has_forgotten_ && !journal.failed()) journal.raise_floor(log_, context_.id, kept->key, Seq{});
   }
   // It came again: whoever sent it has not heard that it is held.
-  if (kept->stored.accounted(range)) return note(*kept);
+  if (kept->stored.accounted(range) && !find_overlap(kept->damaged, range)) return note(*kept);
   if (kept->in_hands(range)) return;
   if (journal.failed()) return fx.drop(DropReason::store_refused, context_.tag, batch.publisher, batch.count);
   ask_missing(now, *kept, batch, bytes, journal);
@@ -88,7 +89,7 @@ void Holder::ask(Time now, KeptStream& kept, const wire::BatchView& batch, const
   // A stored piece that `stored` has no room to record would conflict with its whole batch for ever.
   const bool may_be_forgotten = batch.total() > batch.count && range.first > next(kept.stored.frontier()) &&
                                 kept.stored.above().size() + kept.in_flight.size() >= RangeSet::ranges_max;
-  if (may_be_forgotten || !journal.has_room()) return owe(now, {kept.tag, range, kept.stored.frontier()});
+  if (may_be_forgotten || !journal.has_room()) return context_.on_unstored(now, kept.tag, range.last, false);
   kept.in_flight.push_back(range);
   kept.asked_upto = std::max(kept.asked_upto, range.last);
   if (context_.pinned)
@@ -100,22 +101,27 @@ void Holder::ask(Time now, KeptStream& kept, const wire::BatchView& batch, const
   if (context_.numbered) note_conditions(kept.tag, batch);
 }
 
-void Holder::find_missing(const KeptStream& kept, SeqRange range) {
-  missing_.clear();
+std::vector<SeqRange> Holder::missing(const KeptStream& kept, SeqRange range) {
+  std::vector<SeqRange> runs;
   kept.stored.each_hole(range, [&](SeqRange hole) {
-    missing_.push_back(hole);
+    if (hole.last > kept.expiring) runs.push_back({std::max(hole.first, next(kept.expiring)), hole.last});
     return true;
   });
+  for (const SeqRange& bad : kept.damaged)
+    if (bad.first <= range.last && range.first <= bad.last)
+      runs.push_back({std::max(bad.first, range.first), std::min(bad.last, range.last)});
   for (std::size_t i = 0; i < kept.in_flight.size(); ++i) {
     const SeqRange run = kept.in_flight[i];
-    for (std::size_t at = 0; at < missing_.size(); ++at) {
-      const SeqRange hole = missing_[at];
+    for (std::size_t at = 0; at < runs.size(); ++at) {
+      const SeqRange hole = runs[at];
       if (run.last < hole.first || run.first > hole.last) continue;
-      if (run.last < hole.last) missing_.push_back({next(run.last), hole.last});
-      missing_[at].last = Seq{std::max(run.first, hole.first).raw() - 1};  // empty if it begins there
+      if (run.last < hole.last) runs.push_back({next(run.last), hole.last});
+      runs[at].last = Seq{std::max(run.first, hole.first).raw() - 1};  // empty if it begins there
     }
-    std::erase_if(missing_, [](const SeqRange& r) { return r.first > r.last; });
+    std::erase_if(runs, [](const SeqRange& r) { return r.first > r.last; });
   }
+  std::ranges::sort(runs, {}, &SeqRange::first);
+  return runs;
 }
 
 // The store takes no number twice.
@@ -124,12 +130,12 @@ void Holder::ask_missing(Time now, KeptStream& kept, const wire::BatchView& batc
   const SeqRange range{batch.first, batch.last()};
   const bool above_all = range.first > std::max(kept.asked_upto, kept.stored.highest());
   if (!batch.divisible() || above_all) return ask(now, kept, batch, bytes, journal);
-  find_missing(kept, range);
-  if (missing_.size() == 1 && missing_.front() == range) return ask(now, kept, batch, bytes, journal);
-  if (missing_.empty()) return;
+  const std::vector<SeqRange> runs = missing(kept, range);
+  if (runs.size() == 1 && runs.front() == range) return ask(now, kept, batch, bytes, journal);
+  if (runs.empty()) return;
   if (!divider_) divider_ = std::make_unique<Divider>();
   divider_->begin(*context_.self.crypto, batch);
-  for (const SeqRange& run : missing_) {
+  for (const SeqRange& run : runs) {
     const EventRef piece = divider_->cut(context_.slabs, run);
     const auto view = wire::parse_batch(piece.bytes(), wire::payload_bytes_limit);
     BOATO_CHECK(view.has_value());  // we have just cut it
@@ -180,15 +186,19 @@ void Holder::on_stored(Time now, const Journal::Asked& asked, std::optional<Refu
       kept->in_flight.erase(i);
       break;
     }
-  const Owed owed{asked.stream, asked.range, kept->stored.frontier()};
   if (refused && !BOATO_MUTANT(403)) {  // 403: what a full disk refused counts as held
-    if (*refused == Refusal::disk_full || *refused == Refusal::too_many_holes) owe(now, owed);
-    return;  // of a conflict, what was there first stays
+                                        // Of a conflict, what was there first stays.
+    const bool may_fit_later = *refused == Refusal::disk_full || *refused == Refusal::too_many_holes;
+    return context_.on_unstored(
+        now, asked.stream, may_fit_later ? asked.range.last : Seq{},
+        *refused != Refusal::too_many_holes || asked.range.first <= next(kept->stored.frontier()));
   }
+  const Seq before = kept->stored.frontier();
   kept->stored.account(asked.range, fresh_);
-  if (BOATO_MUTANT(404)) kept->stored.skip(asked.range.last);       // HELD steps over holes
-  if (!kept->stored.accounted(asked.range)) return owe(now, owed);  // more holes than are remembered
-  if (kept->stored.frontier() != owed.stored) rise(*kept);
+  if (BOATO_MUTANT(404)) kept->stored.skip(asked.range.last);  // HELD steps over holes
+  if (!kept->stored.accounted(asked.range))                    // more holes than are remembered
+    return context_.on_unstored(now, asked.stream, asked.range.last, false);
+  if (kept->stored.frontier() != before) rise(*kept);
 }
 
 void Holder::on_floor(StreamTag tag, Seq floor) {
@@ -204,125 +214,51 @@ void Holder::let_go(StreamTag tag, Seq upto) {
 }
 
 void Holder::on_expired(StreamTag tag, Seq floor, Journal& journal) {
-  const KeptStream* kept = kept_.find(tag);
+  KeptStream* kept = kept_.find(tag);
   if (!kept || floor <= kept->stored.frontier() || journal.failed()) return;
+  kept->expiring = std::max(kept->expiring, floor);
   journal.raise_floor(log_, context_.id, kept->key, floor);  // the store says where it stands then
 }
 
 void Holder::inherit(StreamTag tag, const StreamKey& key, Seq floor, Journal& journal) {
-  if (!has_room_for(tag)) return;
+  if (add_stream(tag, key)) on_expired(tag, floor, journal);
+}
+
+// --- catching up
+
+bool Holder::add_stream(StreamTag tag, const StreamKey& key) {
+  if (!has_room_for(tag)) return false;
   kept_.make(tag, key);
-  on_expired(tag, floor, journal);
+  return true;
 }
 
-// --- what the peer has had and its disk has not
+void Holder::keep_last_value(StreamTag tag, const wire::BatchView& batch, const EventRef& bytes,
+                             Journal& journal) const {
+  journal.append(log_, context_.id, context_.tag, tag, batch, bytes, BatchKind::last_value);
+}
 
-void Holder::owe(Time now, const Owed& owed) {
-  again_at_ = std::min(again_at_, now + context_.config.again_after);
-  if (!owed_.empty() && owed_.back().stream == owed.stream &&
-      next(owed_.back().range.last) == owed.range.first) {
-    owed_.back().range.last = owed.range.last;
-  } else if (owed_.size() < context_.config.owed_max) {
-    owed_.push_back(owed);
-  } else {
-    rest(now, owed);
+void Holder::keep_expired(StreamTag tag, SeqRange events, Journal& journal) {
+  KeptStream& kept = *kept_.find(tag);
+  for (SeqRange run : missing(kept, events)) {
+    run.last = std::min(run.last, Seq{run.first.raw() + UINT16_MAX - 1});  // The rest is requested again.
+    kept.in_flight.push_back(run);
+    kept.asked_upto = std::max(kept.asked_upto, run.last);
+    journal.append_expired(log_, context_.id, context_.tag, tag, kept.key, run);
   }
 }
 
-void Holder::passed(Time now, StreamTag tag, const StreamKey& key, Seq upto) {
-  if (upto == Seq{} || !has_room_for(tag)) return;
-  const KeptStream& kept = kept_.make(tag, key);
-  if (!kept.stored.accounted(SeqRange{Seq{1}, upto})) owe(now, {tag, {Seq{1}, upto}, kept.stored.frontier()});
-}
-
-std::map<StreamTag, SeqRange> Holder::stubborn_holes() const {
-  std::map<StreamTag, SeqRange> holes;
-  for (const Owed& owed : owed_) {
-    const KeptStream* kept = kept_.find(owed.stream);
-    if (!kept || owed.tries < 3 || owed.is_cached) continue;
-    kept->stored.each_hole({Seq{1}, owed.range.last}, [&](SeqRange hole) {
-      holes.try_emplace(owed.stream, hole);
-      return false;
-    });
-  }
-  return holes;
+void Holder::on_damage(StreamTag tag, std::vector<SeqRange> damaged) {
+  KeptStream* kept = kept_.find(tag);
+  if (!kept) return;
+  kept->damaged = std::move(damaged);
+  kept->destroyed_upto = {};
 }
 
 void Holder::skip_lost(StreamTag tag, Seq upto) {
   KeptStream& kept = *kept_.find(tag);
-  if (!kept.in_flight.empty()) return;
+  if (!kept.in_flight.empty() || kept.expiring > kept.stored.frontier()) return;
   kept.lost.push_back({next(kept.stored.frontier()), upto});
   give_up(tag, kept.key, upto);
-}
-
-void Holder::rest(Time now, const Owed& owed) {
-  dormant_[owed.stream] = std::max(dormant_[owed.stream], owed.range.last);
-  resume_at_ = std::min(resume_at_, now + context_.config.rest_for);
-}
-
-void Holder::resume_fetching(Time now) {
-  resume_at_ = never;
-  for (const auto& [tag, upto] : std::exchange(dormant_, {}))
-    if (const KeptStream* kept = kept_.find(tag)) passed(now, tag, kept->key, upto);
-}
-
-// Asks one of the other replicas, each in its turn. False: there is no link to any.
-bool Holder::pull(const KeptStream& kept, SeqRange range, Effects& fx) {
-  const auto voters = context_.set.voters();
-  const LinkInfo* link = nullptr;
-  for (std::size_t i = 0; i < voters.size() && !link; ++i)
-    link = context_.links.find(voters[turn_++ % voters.size()]);
-  if (!link) return false;
-  std::array<SeqRange, RangeSet::ranges_max> holes;
-  std::size_t count = 0;
-  std::uint64_t numbers = 0;
-  const std::uint64_t most = context_.config.pull_numbers_max;
-  kept.stored.each_hole(range, [&](SeqRange hole) {
-    if (hole.count() > most - numbers) hole.last = Seq{hole.first.raw() + (most - numbers) - 1};
-    holes[count++] = hole;
-    numbers += hole.count();
-    return numbers < most && count < holes.size();
-  });
-  if (count == 0) return false;
-  std::array<std::byte, have_entry_bytes_max> room;
-  HaveWriter writer{room};
-  static_cast<void>(writer.add(kept.tag, Seq{holes[0].first.raw() - 1}, std::span{holes.data(), count}));
-  fx.send(link->id, Flow::control, wire::Pull{context_.tag, writer.written()});
-  fx.count(Counter::pulls_sent);
-  return true;
-}
-
-void Holder::on_deadline(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache,
-                         Journal& journal, Effects& fx) {
-  if (resume_at_ <= now) resume_fetching(now);
-  if (again_at_ > now) return;
-  again_at_ = never;
-  std::size_t pulls = 0;
-  for (Owed owed : std::exchange(owed_, {})) {
-    KeptStream* kept = kept_.find(owed.stream);
-    if (!kept || kept->stored.accounted(owed.range) || journal.failed()) continue;
-    if (std::exchange(owed.stored, kept->stored.frontier()) != kept->stored.frontier()) owed.tries = 0;
-    // A disk that is full or slow says nothing about the other replicas.
-    if (!journal.has_room() || !kept->in_flight.empty())
-      owed.tries = std::min(owed.tries, context_.config.tries_max / 2);
-    if (owed.tries++ >= context_.config.tries_max) {
-      rest(now, owed);
-      continue;
-    }
-    bool here = false;
-    owed.is_cached = false;
-    if (const auto index = streams.find(owed.stream))
-      cache.each(slot, *index, owed.range, [&](const CachedBatch& cached) {
-        if (cached.trust != Trust::verified || !lacks(owed.stream, {cached.first, cached.last})) return true;
-        const auto batch = wire::parse_batch(cached.bytes.bytes(), wire::payload_bytes_limit);
-        if (batch && journal.has_room()) ask_missing(now, *kept, *batch, cached.bytes, journal);
-        owed.is_cached |= cached.first <= next(kept->stored.frontier());
-        return here = true;
-      });
-    const bool backs_off = owed.tries > 10 && owed.tries % 10 != 0;
-    if (!here && !backs_off && pulls < context_.config.pulls_max && pull(*kept, owed.range, fx)) ++pulls;
-    owe(now, owed);  // until it is on disk
-  }
 }
 
 // --- what is said
@@ -368,7 +304,7 @@ void Holder::on_link_up(const LinkInfo& link) {
     if (kept.key.publisher == link.peer) note(kept);
 }
 
-// --- reading and trying again
+// --- reading
 
 bool Holder::read(LinkId link, StreamTag stream, SeqRange range, Effects& fx) {
   const KeptStream* kept = kept_.find(stream);

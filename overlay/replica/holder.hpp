@@ -4,8 +4,7 @@
 //   batch -> keep() -> Journal -> the store -> on_stored() -> HELD to its publisher
 // Rules: (1) HELD means held: it is said only of what the store has answered for, payload and signature;
 // (2) it never steps over a hole. Who has lost its disk holds less than it once said, and says so: its old
-// word ends with its old link. What the peer has had and its disk has not (it was full, or the peer became a
-// replica late) is owed: taken from the cache, or pulled from another replica. Knows numbers and batches;
+// word ends with its old link. CatchUp fetches what the store lacks. Knows numbers and batches;
 // does not know how the store keeps them.
 #pragma once
 
@@ -23,7 +22,7 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <map>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -46,6 +45,8 @@ class Holder {
     bool pinned = false;         // it is a topic with checkpoints, or the order channel of one
     bool deferred = false;       // it is an order channel on disk; the voters' logs already have its numbers
     const bool* lost = nullptr;  // While this is true, the replica acknowledges nothing.
+    // The store has had no room for events up to here, or has refused them.
+    std::function<void(Time, StreamTag, Seq upto, bool is_refused)> on_unstored{};
   };
   // A stored event with keep_from.
   struct Checkpoint {
@@ -64,13 +65,18 @@ class Holder {
   // kept unless that was done.
   void keep(Time now, StreamTag tag, const wire::BatchView& batch, const EventRef& bytes, Journal& journal,
             Effects& fx);
-  // All up to `upto` passed before this peer kept the topic.
-  void passed(Time now, StreamTag tag, const StreamKey& key, Seq upto);
-  // Another replica is reachable again, and may have what was requested in vain.
-  void resume_fetching(Time now);
-  // The first hole of each stream that several requests have not filled.
-  [[nodiscard]] std::map<StreamTag, SeqRange> stubborn_holes() const;
-  // No peer has the events of that hole up to here, so the stream continues above them.
+  // Adds a stream without events. False: there is no room for it.
+  bool add_stream(StreamTag tag, const StreamKey& key);
+  // Stores a batch from below the floor, if it has the last value of a key.
+  void keep_last_value(StreamTag tag, const wire::BatchView& batch, const EventRef& bytes,
+                       Journal& journal) const;
+  // The time to live of these events has ended, so those that are missing will not come.
+  void keep_expired(StreamTag tag, SeqRange events, Journal& journal);
+  // The rising runs of the range that are absent or damaged, and are not being written.
+  [[nodiscard]] static std::vector<SeqRange> missing(const KeptStream& kept, SeqRange range);
+  void on_damage(StreamTag tag, std::vector<SeqRange> damaged);
+  void on_destroyed(StreamTag tag, Seq upto) { kept_.find(tag)->destroyed_upto = upto; }
+  // No peer has the events of the first hole up to here, so the stream continues above them.
   void skip_lost(StreamTag tag, Seq upto);
   // The store's answer.
   void on_stored(Time now, const Journal::Asked& asked, std::optional<Refusal> refused);
@@ -133,60 +139,30 @@ class Holder {
   void on_read(LinkId link) { std::erase(reading_, link); }
   void on_link_down(LinkId link) { std::erase(reading_, link); }
 
-  [[nodiscard]] Time next_deadline() const { return std::min(again_at_, resume_at_); }
-  // Tries what is owed again.
-  void on_deadline(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache,
-                   Journal& journal, Effects& fx);
-
   [[nodiscard]] const KeptStreams& kept() const { return kept_; }
   [[nodiscard]] LogSlot log() const { return log_; }
   [[nodiscard]] Seq stored_upto(StreamTag tag) const;
-  [[nodiscard]] std::uint64_t owed() const { return owed_.size(); }
-  [[nodiscard]] bool owes(StreamTag tag) const { return std::ranges::count(owed_, tag, &Owed::stream) > 0; }
-  // Some of it may still come: another replica was asked a few times only.
-  [[nodiscard]] bool fetches() const {
-    return std::ranges::any_of(owed_, [](const Owed& owed) { return owed.tries < 2; });
-  }
   void check_invariants() const { kept_.check_invariants(); }
 
  private:
-  struct Owed {
-    StreamTag stream;
-    SeqRange range;
-    Seq stored;  // the frontier when it was tried last
-    std::uint32_t tries = 0;
-    bool is_cached = false;  // At the last attempt, the cache had the first missing event.
-  };
   void ask(Time now, KeptStream& kept, const wire::BatchView& batch, const EventRef& bytes, Journal& journal);
-  // missing_: runs of the range that are neither on disk nor on their way there. Where events travel without
-  // those beside them, some of a batch may be.
-  void find_missing(const KeptStream& kept, SeqRange range);
   void ask_missing(Time now, KeptStream& kept, const wire::BatchView& batch, const EventRef& bytes,
                    Journal& journal);
   bool note_checkpoints(StreamTag tag, const wire::BatchView& batch);
-  void owe(Time now, const Owed& owed);
-  void rest(Time now, const Owed& owed);
-  bool pull(const KeptStream& kept, SeqRange range, Effects& fx);
   void note(KeptStream& kept);
   void rise(KeptStream& kept);
 
   const Context context_;
   const LogSlot log_;
   KeptStreams kept_;
-  std::vector<Owed> owed_;
-  std::map<StreamTag, Seq> dormant_;  // These streams are requested again at `resume_at_`.
-  Time resume_at_ = never;
   std::vector<Checkpoint> checkpoints_;  // whose numbers are not known, oldest first
   std::vector<LinkId> reading_;
   Fresh fresh_;
-  std::vector<SeqRange> missing_;
   std::unique_ptr<Divider> divider_;   // made when it is needed
   std::vector<StreamTag> news_;        // streams whose publishers have not heard how far they are stored
   std::vector<StreamTag> risen_;       // see take_risen
   std::size_t recovered_expired_ = 0;  // expired streams of the store do not count towards the limit
   bool has_forgotten_ = false;
-  Time again_at_ = never;
-  std::size_t turn_ = 0;  // whose replica is asked next
 };
 
 }  // namespace boato

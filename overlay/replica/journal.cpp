@@ -38,7 +38,7 @@ void Journal::save(LogSlot log, LogMeta meta, TopicTag tag, std::uint64_t word) 
 }
 
 void Journal::append(LogSlot log, const TopicId& topic, TopicTag tag, StreamTag stream,
-                     const wire::BatchView& batch, const EventRef& bytes) {
+                     const wire::BatchView& batch, const EventRef& bytes, BatchKind kind) {
   BOATO_CHECK(has_room());
   if (failed_) return;
   AppendBatch op{log, topic, batch.publisher, batch.incarnation, batch.first, batch.count, 0, {}, {}, bytes};
@@ -58,7 +58,26 @@ void Journal::append(LogSlot log, const TopicId& topic, TopicTag tag, StreamTag 
     }
   }
   if (for_ever) op.ttl = Duration{0};
+  op.kind = kind;
   add(tag, stream, std::move(op));
+}
+
+void Journal::append_expired(LogSlot log, const TopicId& topic, TopicTag tag, StreamTag stream,
+                             const StreamKey& key, SeqRange events) {
+  if (failed_) return;
+  add(tag, stream,
+      {log,
+       topic,
+       key.publisher,
+       key.incarnation,
+       events.first,
+       static_cast<std::uint16_t>(events.count()),
+       0,
+       {},
+       {},
+       {},
+       false,
+       BatchKind::expired});
 }
 
 void Journal::append_pinned(LogSlot log, const TopicId& topic, TopicTag tag, StreamTag stream,
@@ -135,9 +154,22 @@ std::optional<Persist> Journal::take(Time now) {
   deferred_ = 0;
   deferred_until_ = never;
   next_.number = PersistNumber{++numbers_};
+  next_.since = now;
   Persist asked{next_.number, now, std::exchange(ops_, {})};
   waiting_.push_back(std::exchange(next_, {}));
   return asked;
+}
+
+bool Journal::probe(Time now) {
+  if (now < proven_until_) return true;
+  idle_ = idle_ || (!failed_ && waiting_.empty());
+  return false;
+}
+
+void Journal::on_answer(Time now, const Persisted& answer) {
+  proven_until_ = now + config_.stalled_after;
+  is_full_ = answer.is_full;
+  set_due(now, answer.due);
 }
 
 void Journal::fail() {

@@ -53,7 +53,10 @@ class Journal {
   void save(LogSlot log, LogMeta meta, TopicTag tag, std::uint64_t word);
   // One batch, checked by the caller. There is room (checked).
   void append(LogSlot log, const TopicId& topic, TopicTag tag, StreamTag stream, const wire::BatchView& batch,
-              const EventRef& bytes);
+              const EventRef& bytes, BatchKind kind = BatchKind::events);
+  // Records at most 65,535 events whose time to live has ended.
+  void append_expired(LogSlot log, const TopicId& topic, TopicTag tag, StreamTag stream, const StreamKey& key,
+                      SeqRange events);
   // The same in a topic with checkpoints, where neither a key nor a time to live affects the retention.
   void append_pinned(LogSlot log, const TopicId& topic, TopicTag tag, StreamTag stream,
                      const wire::BatchView& batch, const EventRef& bytes, bool frees_room);
@@ -77,6 +80,17 @@ class Journal {
   void end_deferral() { deferred_ = 0; }
   [[nodiscard]] bool has_room() const { return waiting_bytes_ < config_.waiting_bytes_max; }
 
+  // A catch-up leaves half of the room to live events.
+  [[nodiscard]] bool has_spare_room() const {
+    return !failed_ && waiting_bytes_ < config_.waiting_bytes_max / 2;
+  }
+  // When the oldest unanswered write was made, or `never`.
+  [[nodiscard]] Time waiting_since() const { return waiting_.empty() ? never : waiting_.front().since; }
+  [[nodiscard]] bool is_stalled(Time now) const { return waiting_since() < now - config_.stalled_after; }
+  // Whether the store has synced lately. If not, this causes a sync, because an idle disk can hang unnoticed.
+  [[nodiscard]] bool probe(Time now);
+  void on_answer(Time now, const Persisted& answer);
+  [[nodiscard]] bool is_full() const { return is_full_; }
   // What was asked for since the last time, as one persist.
   [[nodiscard]] std::optional<Persist> take(Time now);
   void flush(Time now, Effects& fx) {
@@ -110,11 +124,20 @@ class Journal {
   }
   // The store has failed: nothing that waits will be answered, and nothing more is asked.
   void fail();
+  // The store still works, but is about to be replaced.
+  void mark_damaged() { is_damaged_ = true; }
+  [[nodiscard]] bool is_damaged() const { return is_damaged_ || failed_; }
+  // An empty store has replaced the failed one.
+  void restart() {
+    failed_ = is_full_ = is_damaged_ = false;
+    dropped_in_ = 0;
+  }
   [[nodiscard]] bool failed() const { return failed_; }
 
  private:
   struct Waiting {
     PersistNumber number;
+    Time since{};
     std::vector<std::pair<std::uint32_t, Asked>> asked;  // by rising op
     std::vector<std::pair<std::uint32_t, Saved>> saved;
   };
@@ -131,7 +154,8 @@ class Journal {
   std::size_t deferred_ = 0;  // of the ops
   Time due_ = never, deferred_until_ = never;
   bool idle_ = false;  // an empty persist is due
-  bool failed_ = false;
+  bool failed_ = false, is_full_ = false, is_damaged_ = false;
+  Time proven_until_{};
 };
 
 }  // namespace boato

@@ -2,6 +2,7 @@
 // The machines of one replicated topic, side by side: composition only, peer_core passes between them.
 #pragma once
 
+#include "overlay/replica/catch_up.hpp"
 #include "overlay/replica/holder.hpp"
 #include "overlay/replica/replica_links.hpp"
 #include "overlay/replica/settling.hpp"
@@ -36,7 +37,9 @@ struct Replication {
   Settling settling;
   ReplicaLinks links;
   std::optional<Holder> holder;          // this peer keeps the topic
-  std::optional<Succession> succession;  // and has a say in who does next
+  std::optional<CatchUp> catch_up;       // It exists together with `holder`.
+  Journal* journal = nullptr;            // of `holder`
+  std::optional<Succession> succession;  // it has a say in who keeps the topic next
   std::uint64_t whole = 1;               // it holds all that it owes to this configuration
   bool lost = false;                     // its disk is gone, and it has not heard yet what was there
   Time nominated_at = never;             // when this process was last asked to become a replica
@@ -52,17 +55,18 @@ struct Replication {
   }
   void on_link_up(Time now, const PeerId& peer) {
     links.on_link_up(peer);
-    if (holder && set.has(peer)) holder->resume_fetching(now);
+    if (holder && set.has(peer)) catch_up->on_links_changed(now);
     wake(now);
   }
   void on_link_down(Time now, const PeerId& peer) {
     settling.on_link_down(peer);
+    if (holder && set.has(peer)) catch_up->on_links_changed(now);
     if (set.has(peer)) wake(now);
   }
   [[nodiscard]] bool is_whole() const { return whole == number; }
   [[nodiscard]] Time next_deadline() const {
     return std::min({settling.next_deadline(), links.next_deadline(),
-                     holder ? holder->next_deadline() : never,
+                     holder ? catch_up->next_deadline() : never,
                      succession ? succession->next_deadline() : never});
   }
   void check_invariants() const {

@@ -16,6 +16,7 @@ struct StoredStream {
   Seq floor;                    // nothing up to here is kept any more
   Seq upto;                     // held without a hole, from the floor on
   std::vector<SeqRange> above;  // held beyond a hole
+  std::vector<SeqRange> damaged{};
 };
 
 struct StoredTopic {
@@ -30,6 +31,7 @@ struct StoredTopic {
   std::vector<std::vector<std::byte>> order{};  // records of the voters' log, if it has a total order
   LogFloor floor{};
   bool order_is_damaged = false;  // `order` is empty for that reason
+  bool is_rescued = false;        // It may lack its newest commits.
 };
 
 }  // namespace boato

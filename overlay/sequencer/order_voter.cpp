@@ -121,7 +121,7 @@ void OrderVoter::ask_for_leader(Time now, Effects& fx) {
 }
 
 void OrderVoter::distrust_journal() {
-  if (slots_.incarnation() == context_.self.incarnation) return;
+  if (slots_.incarnation() >= context_.self.incarnation) return;
   slots_.restore_incarnation(context_.self.incarnation);
   progress_.update_own_incarnation();
   epoch_.resign();

@@ -23,6 +23,37 @@ void append_to_record(Bytes bytes, std::vector<std::byte>& out) {
   out.insert(out.end(), bytes.begin(), bytes.end());
 }
 
+void put_record_header(const OrderEpoch& promised, Incarnation incarnation, std::vector<std::byte>& out) {
+  JournalFields buffer{};
+  ByteWriter fields{buffer};
+  fields.varint(promised.round);
+  fields.be(promised.voter);
+  fields.varint(promised.incarnation.raw());
+  fields.varint(incarnation.raw());
+  out.assign(fields.written().begin(), fields.written().end());
+}
+
+void put_snapshot(const LogState& state, std::vector<std::byte>& out) {
+  const std::vector<std::byte> snapshot = pack_state(state);
+  JournalFields buffer{};
+  ByteWriter fields{buffer};
+  fields.be(snapshot_body);
+  fields.varint(snapshot.size());
+  append_to_record(fields.written(), out);
+  append_to_record(snapshot, out);
+}
+
+void put_entries_header(std::uint64_t commit, std::uint64_t after, std::uint64_t chain,
+                        std::vector<std::byte>& out) {
+  JournalFields buffer{};
+  ByteWriter fields{buffer};
+  fields.be(entries_body);
+  fields.varint(commit);
+  fields.varint(after);
+  fields.be(chain);
+  append_to_record(fields.written(), out);
+}
+
 }  // namespace
 
 bool VoterJournal::recover(std::span<const std::vector<std::byte>> stored) {
@@ -70,8 +101,16 @@ bool VoterJournal::recover(std::span<const std::vector<std::byte>> stored) {
 
 std::vector<std::byte> VoterJournal::promise_record() const {
   std::vector<std::byte> record;
-  put_header(record);
+  put_record_header(epoch_.promised(), slots_.incarnation(), record);
   record.push_back(std::byte{promise_body});
+  return record;
+}
+
+std::vector<std::byte> VoterJournal::snapshot_record(const LogState& state, Incarnation incarnation) {
+  std::vector<std::byte> record;
+  put_record_header(state.epoch, incarnation, record);
+  put_snapshot(state, record);
+  put_entries_header(state.lsn, state.lsn, state.chain, record);
   return record;
 }
 
@@ -92,10 +131,10 @@ void VoterJournal::write_changes() {
   // A snapshot compacts a journal that has grown too long.
   OrderRecord record{
       ++last_mark_, is_new_ || needs_snapshot_ || bytes_since_snapshot_ > config_.journal_bytes, {}};
-  put_header(record.bytes);
+  put_record_header(epoch_.promised(), slots_.incarnation(), record.bytes);
   if (record.anew) {
     // The runs that the owner has not consumed stay entries, so that it gets them again after a restart.
-    put_snapshot(committer_.snapshot_lsn(), record.bytes);
+    put_snapshot(log_.state(committer_.snapshot_lsn()), record.bytes);
     put_entries(committer_.snapshot_lsn(), record.bytes);
     bytes_since_snapshot_ = 0;
   } else if (needs_entries) {
@@ -129,37 +168,11 @@ std::uint64_t VoterJournal::durable_lsn() const {
   return is_promise_durable() ? std::min({log_.whole(), synced_tail_, log_.changed() - 1}) : 0;
 }
 
-void VoterJournal::put_header(std::vector<std::byte>& out) const {
-  JournalFields buffer{};
-  ByteWriter fields{buffer};
-  fields.varint(epoch_.promised().round);
-  fields.be(epoch_.promised().voter);
-  fields.varint(epoch_.promised().incarnation.raw());
-  fields.varint(slots_.incarnation().raw());
-  out.assign(fields.written().begin(), fields.written().end());
-}
-
-void VoterJournal::put_snapshot(std::uint64_t lsn, std::vector<std::byte>& out) const {
-  const std::vector<std::byte> snapshot = pack_state(log_.state(lsn));
-  JournalFields buffer{};
-  ByteWriter fields{buffer};
-  fields.be(snapshot_body);
-  fields.varint(snapshot.size());
-  append_to_record(fields.written(), out);
-  append_to_record(snapshot, out);
-}
-
 void VoterJournal::put_entries(std::uint64_t after, std::vector<std::byte>& out) {
   writer_.clear();
   for (std::uint64_t lsn = after + 1; lsn <= log_.tail(); ++lsn) writer_.add(log_.entry(lsn));
-  JournalFields buffer{};
-  ByteWriter fields{buffer};
-  fields.be(entries_body);
   written_commit_ = log_.committed();
-  fields.varint(written_commit_);
-  fields.varint(after);
-  fields.be(log_.chain_at(after));
-  append_to_record(fields.written(), out);
+  put_entries_header(written_commit_, after, log_.chain_at(after), out);
   append_to_record(writer_.bytes(), out);
 }
 

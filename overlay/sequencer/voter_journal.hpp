@@ -42,6 +42,8 @@ class VoterJournal {
 
   // A record from which a new voter recovers the promise and the incarnation, but no log.
   [[nodiscard]] std::vector<std::byte> promise_record() const;
+  // A record from which a voter recovers this state, without a promise.
+  [[nodiscard]] static std::vector<std::byte> snapshot_record(const LogState& state, Incarnation incarnation);
 
   // Appends one record with all changes since the last one, if there are any.
   void write_changes();
@@ -66,8 +68,6 @@ class VoterJournal {
         0;  // The record covers the log up to here, without entries that were replaced since.
   };
 
-  void put_header(std::vector<std::byte>& out) const;
-  void put_snapshot(std::uint64_t lsn, std::vector<std::byte>& out) const;
   void put_entries(std::uint64_t after, std::vector<std::byte>& out);
 
   const SequencerConfig& config_;

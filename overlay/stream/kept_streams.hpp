@@ -13,6 +13,12 @@
 
 namespace boato {
 
+// The first of the rising ranges that overlaps `range`, or null.
+[[nodiscard]] inline const SeqRange* find_overlap(const std::vector<SeqRange>& ranges, SeqRange range) {
+  const auto at = std::ranges::lower_bound(ranges, range.first, {}, &SeqRange::last);
+  return at != ranges.end() && at->first <= range.last ? &*at : nullptr;
+}
+
 struct KeptStream {
   StreamTag tag;
   StreamKey key;
@@ -25,7 +31,21 @@ struct KeptStream {
   Seq begins{1};             // what was before had passed when this peer began to keep the topic in memory
   std::vector<wire::Condition> conditions{};  // of events that whoever numbers them has not heard of; by seq
 
-  std::vector<SeqRange> lost{};  // `stored` includes these events, although no peer has them.
+  std::vector<SeqRange> lost{};     // `stored` includes these events, although no peer has them.
+  Seq expiring{};                   // The store was asked to raise the floor to here.
+  std::vector<SeqRange> damaged{};  // `stored` includes these events too, but the store cannot read them.
+  Seq destroyed_upto{};             // No other replica can supply the damaged events up to here.
+
+  // Another replica may still supply a damaged event of the range.
+  [[nodiscard]] bool awaits_repair(SeqRange range = {Seq{1}, Seq{UINT64_MAX}}) const {
+    return range.last > destroyed_upto &&
+           find_overlap(damaged, {std::max(range.first, next(destroyed_upto)), range.last});
+  }
+  // The end of the destroyed range that holds the event, or 0.
+  [[nodiscard]] Seq destroyed_from(Seq seq) const {
+    const SeqRange* range = find_overlap(damaged, {seq, seq});
+    return range && seq <= destroyed_upto ? std::min(range->last, destroyed_upto) : Seq{};
+  }
 
   // Retention has removed all of its events, and none is being written.
   [[nodiscard]] bool expired() const { return floor >= stored.highest() && in_flight.empty(); }
@@ -59,7 +79,7 @@ class KeptStreams {
   // Whether some of the range is on disk.
   [[nodiscard]] bool any_stored(StreamTag tag, SeqRange range) const {
     const KeptStream* kept = find(tag);
-    if (!kept || range.last <= kept->floor) return false;
+    if (!kept || range.last <= std::max(kept->floor, kept->destroyed_from(range.first))) return false;
     const SeqRange above{std::max(range.first, next(kept->floor)), range.last};
     if (above.first <= kept->stored.frontier()) return true;
     return std::ranges::any_of(kept->stored.above().ranges(), [&](const SeqRange& r) {

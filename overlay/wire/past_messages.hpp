@@ -16,6 +16,11 @@ namespace boato::wire {
 // A peer that becomes a replica and takes over what the present ones hold asks as this reader: it is told
 // what is held without a hole, which is all that was ever acknowledged, and the cursors before.
 inline constexpr std::uint32_t heir_reader = 0xffff'ffff;
+// A replica that catches up numbers its requests from here. It also gets the last values below a floor.
+inline constexpr std::uint32_t catch_up_reader_first = 0xffff'0000, catch_up_readers = 0x8000;
+[[nodiscard]] constexpr bool is_catch_up_reader(std::uint32_t reader) {
+  return reader - catch_up_reader_first < catch_up_readers;
+}
 
 // Receiver: a replica answers with PAST_TELL, where each stream begins for this reader (`what`, `value`:
 // effects/past.hpp). Of `last`, it gives the last value of each key behind `after`, too. In an order channel,
@@ -71,12 +76,15 @@ struct LongPastRead : PastRead {
 };
 
 enum PastFlags : std::uint8_t {
-  past_last = 1,    // the answer ends here
-  past_more = 2,    // with it: there is more of what was asked for
-  past_value = 4,   // the body holds the last value of a key: event `place` of the batch
+  past_last = 1,  // the answer ends here
+  past_more = 2,  // with it: there is more of what was asked for
+  // The body holds the last value of a key: event `place` of the batch. Spans name destroyed last values.
+  past_value = 4,
   past_passed = 8,  // the spans are kept, and the reader's predicate takes nothing of them
   // With past_last: the replica stores none of the requested events, and their publishers are gone.
   past_absent = 16,
+  past_floor = 32,    // Retention has removed all events up to the ends of the spans.
+  past_damaged = 64,  // With past_last: the replica still tries to repair some of the requested events.
 };
 // Body: one batch, or none. Spans: numbers that come before it and are not kept any more, since their time is
 // over. With past_last, `place` is where to go on in the order of arrival. Receiver: check the signature.

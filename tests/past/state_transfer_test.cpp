@@ -25,7 +25,7 @@ class Inherits : public ::testing::Test, protected lab::ReplicaLab {
     begin(former, CopyState::none);
   }
   void begin(const wire::ReplicaSet& before, CopyState own) {
-    heir.emplace(now, StateTransfer::Context{config, self, links, tag, topic, holder, journal},
+    heir.emplace(now, StateTransfer::Context{config, self, links, tag, topic, holder, catch_up},
                  Witnesses{before, present, self.id, own, on_disk}, number);
   }
   // Peer `by` says that it keeps so many events of peer 9.
@@ -38,6 +38,7 @@ class Inherits : public ::testing::Test, protected lab::ReplicaLab {
   }
   void pass() {
     now += std::chrono::seconds{1};
+    catch_up.on_deadline(now, fx);
     heir->on_deadline(now, fx);
   }
   void keep(std::uint64_t upto) {
@@ -62,6 +63,9 @@ class Inherits : public ::testing::Test, protected lab::ReplicaLab {
   Journal journal{journal_config};
   wire::ReplicaSet former, present;
   Holder holder{{holder_config, self, links, present, number, tag, topic, slabs}, journal.open(topic, {})};
+  StreamSet streams{{}, topic, toy_crypto()};
+  EventCache cache{{}};
+  CatchUp catch_up{{self, links, present, tag, topic, TopicSlot{0}, streams, cache, holder, journal}};
   std::optional<StateTransfer> heir;
 };
 
@@ -82,27 +86,21 @@ TEST_F(Inherits, NotWhatNoReplicaCanSupply) {
   tell(2, 4);
   tell(3, 4);
   keep(3);
-  std::vector<LinkId> read;
-  const Batch held = batch(9, 3), withheld = batch(9, 4);
-  const auto answer_reads = [&](const EventRef& body) {
-    fx.clear();
+  const auto answer_reads = [&](std::uint8_t silent) {
     pass();
-    const std::vector<Send> sends{fx.sends().begin(), fx.sends().end()};
-    for (const Send& send : sends) {
-      if (wire::PastRead asked; !wire::decode(fx.envelope(send), asked)) continue;
-      read.push_back(send.link);
-      const wire::PastGive give{tag, wire::heir_reader, wire::past_last, 0, {}};
-      ASSERT_TRUE(heir->on(now, *links.find(send.link), give, body, fx));
+    for (std::size_t i = 0; i < fx.sends().size(); ++i) {
+      const LinkId to = fx.sends()[i].link;
+      if (wire::PastRead asked; to != LinkId{silent} && wire::decode(fx.envelope(fx.sends()[i]), asked)) {
+        ASSERT_TRUE(catch_up.on(now, *links.find(to), {tag, asked.reader, wire::past_last, 0, {}},
+                                batch(9, 3).bytes, fx));
+      }
     }
+    fx.clear();
   };
-  for (int second = 0; second < 30; ++second) answer_reads(withheld.bytes);
-  EXPECT_FALSE(heir->done()) << "the replicas have the event, and this store has not confirmed it";
-
-  read.clear();
-  for (int second = 0; second < 30; ++second) answer_reads(held.bytes);
-
+  for (int second = 0; second < 600; ++second) answer_reads(3);
+  EXPECT_FALSE(heir->done()) << "3 may have the event";
+  for (int second = 0; second < 600; ++second) answer_reads(0);
   EXPECT_TRUE(heir->done());
-  EXPECT_THAT(read, testing::UnorderedElementsAre(LinkId{2}, LinkId{3}));
 }
 
 // Planted fault 415 breaks it.

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "overlay/past/spans.hpp"
+#include "overlay/replica/catch_up.hpp"
 #include "overlay/wire/event_messages.hpp"
 #include "tests/replica/lab.hpp"
+
+#include <gmock/gmock.h>
 
 #include <array>
 #include <memory>
@@ -14,8 +18,16 @@ class Holding : public ::testing::Test, protected lab::ReplicaLab {
  protected:
   Holding() {
     holder = std::make_unique<Holder>(
-        Holder::Context{config, self, links, set, configuration, tag, topic, slabs}, journal.open(topic, {}));
+        Holder::Context{config, self, links, set, configuration, tag, topic, slabs, false, false, false,
+                        nullptr, [this](auto... args) { catch_up->on_unstored(args...); }},
+        journal.open(topic, {}));
+    start_catch_up(false);
     link(9);
+  }
+
+  void start_catch_up(bool on_disk) {
+    catch_up.emplace(CatchUp::Context{self, links, set, tag, topic, TopicSlot{0}, streams, cache, *holder,
+                                      journal, on_disk, on_disk});
   }
   void keep(const Batch& b) { holder->keep(now, tag_of_stream(9), b.view, b.bytes, journal, fx); }
   // What was asked for goes to the store, which answers for all of it but what it refuses.
@@ -69,8 +81,8 @@ class Holding : public ::testing::Test, protected lab::ReplicaLab {
     return std::nullopt;
   }
   void wait() {
-    now = holder->next_deadline();
-    holder->on_deadline(now, TopicSlot{0}, streams, cache, journal, fx);
+    now = catch_up->next_deadline();
+    catch_up->on_deadline(now, fx);
   }
 
   TopicTag tag{7};
@@ -79,6 +91,7 @@ class Holding : public ::testing::Test, protected lab::ReplicaLab {
   StreamSet streams{{}, topic, toy_crypto()};
   EventCache cache{{}};
   std::unique_ptr<Holder> holder;
+  std::optional<CatchUp> catch_up;
   std::size_t appends = 0;
 };
 
@@ -117,8 +130,8 @@ TEST_F(Holding, WhatAFullDiskRefusedIsNotHeldAndIsAskedForAgainWhenItComesAgain)
   keep(batch(9, 1));
   answer(Refusal::disk_full);
   EXPECT_EQ(told(9, 9), 0U);
-  EXPECT_EQ(holder->owed(), 1U);
-  EXPECT_NE(holder->next_deadline(), never);
+  EXPECT_TRUE(catch_up->wants(tag_of_stream(9)));
+  EXPECT_NE(catch_up->next_deadline(), never);
   keep(batch(9, 1));
   answer();
   EXPECT_EQ(appends, 2U);
@@ -129,7 +142,7 @@ TEST_F(Holding, OtherBytesUnderTheSameNumbersAreNotHeld) {
   keep(batch(9, 1));
   answer(Refusal::conflict);
   EXPECT_EQ(told(9, 9), 0U);
-  EXPECT_EQ(holder->owed(), 0U);
+  EXPECT_FALSE(catch_up->wants(tag_of_stream(9)));
 }
 
 TEST_F(Holding, GoesOnWhereTheStoreEnded) {
@@ -168,12 +181,12 @@ TEST_F(Holding, WhatTheCacheHasLostIsPulledFromAnotherReplicaUntilItIsOnDisk) {
   fx.clear();
   wait();
   EXPECT_FALSE(pulled(2));
-  EXPECT_EQ(holder->next_deadline(), never);
+  EXPECT_EQ(catch_up->next_deadline(), never);
 }
 
 TEST_F(Holding, WhoBecomesAReplicaLateFetchesWhatHadPassed) {
   link(2);
-  holder->passed(now, tag_of_stream(9), {peer(9), Incarnation{1}}, Seq{5});
+  catch_up->want(now, tag_of_stream(9), {peer(9), Incarnation{1}}, Seq{5});
   keep(batch(9, 6));
   answer();
   EXPECT_EQ(told(9, 9), 0U);
@@ -184,16 +197,14 @@ TEST_F(Holding, WhoBecomesAReplicaLateFetchesWhatHadPassed) {
   EXPECT_EQ(told(9, 9), 6U);
 }
 
-TEST_F(Holding, PausesTheSearchForWhatNobodyHasAndResumesIt) {
-  config.tries_max = 3;
+TEST_F(Holding, NeverEndsTheSearchForWhatNobodyHas) {
   link(2);
-  holder->passed(now, tag_of_stream(9), {peer(9), Incarnation{1}}, Seq{5});
-  for (int i = 0; i < 4; ++i) wait();
-  EXPECT_EQ(holder->next_deadline(), now + config.rest_for);
-  EXPECT_EQ(holder->owed(), 0U);
-  now += config.rest_for;
+  catch_up->want(now, tag_of_stream(9), {peer(9), Incarnation{1}}, Seq{5});
+  for (int i = 0; i < 1000; ++i) wait();
+  fx.clear();
   wait();
-  EXPECT_EQ(holder->owed(), 1U);
+  EXPECT_TRUE(pulled(2));
+  EXPECT_GE(catch_up->next_deadline(), now + std::chrono::minutes{1});
 }
 
 // Events that went to those alone that want them may reach a replica before their batch does.
@@ -284,7 +295,114 @@ TEST_F(Holding, AJournalThatIsFullTakesNoMoreUntilItIsAnswered) {
   holder->keep(now, tag_of_stream(9), first.view, first.bytes, tight, fx);
   EXPECT_FALSE(tight.has_room());
   holder->keep(now, tag_of_stream(9), second.view, second.bytes, tight, fx);
-  EXPECT_EQ(holder->owed(), 1U);
+  EXPECT_TRUE(catch_up->wants(tag_of_stream(9)));
+}
+
+class CatchingUp : public Holding {
+ protected:
+  CatchingUp() {
+    std::ranges::copy(peer(9).raw, secret.begin() + 32);  // the toy signature depends only on this half
+    start_catch_up(true);
+    link(2);
+  }
+
+  // The events of the newest request. The next reply answers it.
+  std::vector<SeqRange> requested() {
+    std::vector<StreamSpan> spans;
+    for (const Send& send : fx.sends())
+      if (wire::PastRead read; wire::decode(fx.envelope(send), read) && read_spans(read.spans, spans)) {
+        source = send.link;
+        reader = read.reader;
+      }
+    fx.clear();
+    std::vector<SeqRange> ranges(spans.size());
+    std::ranges::transform(spans, ranges.begin(), [](const StreamSpan& span) {
+      return SeqRange{next(span.from), span.upto};
+    });
+    return ranges;
+  }
+
+  void reply(unsigned flags, const EventRef& body = {}, std::optional<SeqRange> expired = {}) {
+    std::array<std::byte, span_bytes_max> room;
+    SpanWriter spans{room};
+    if (expired) spans.add({key.publisher, key.incarnation, Seq{expired->first.raw() - 1}, expired->last});
+    ASSERT_TRUE(catch_up->on(now, *links.find(source),
+                             {tag, reader, static_cast<std::uint8_t>(flags), 0, spans.written()}, body, fx));
+  }
+
+  static std::vector<SeqRange> only(std::uint64_t first, std::uint64_t last) {
+    return {{Seq{first}, Seq{last}}};
+  }
+
+  const StreamKey key{peer(9), Incarnation{1}};
+  const StreamTag stream = tag_of_stream(9);
+  LinkId source;
+  std::uint32_t reader = 0;
+};
+
+TEST_F(CatchingUp, AnAnswerIsFollowedByTheNextRequestWithoutATimer) {
+  catch_up->want(now, stream, key, Seq{100});
+  wait();
+  EXPECT_EQ(requested(), only(1, 100));
+  reply(0, batch(9, 1, 10).bytes);
+  reply(wire::past_last | wire::past_more);
+  EXPECT_EQ(requested(), only(11, 100));
+  answer();
+  EXPECT_EQ(catch_up->progress().missing, 90U);
+}
+
+TEST_F(CatchingUp, WaitsForAStalledStoreHoweverLongThatTakes) {
+  journal.keep_order(holder->log(), tag, 1, true, std::vector<std::byte>(journal_config.waiting_bytes_max));
+  keep(batch(9, 1, 5));
+  for (const Time end = now + std::chrono::hours{1}; now < end;) wait();
+  EXPECT_THAT(requested(), testing::IsEmpty());
+  answer();
+  wait();
+  EXPECT_EQ(requested(), only(1, 5));
+}
+
+TEST_F(CatchingUp, DamageIsFinalOnlyWhenEveryReplicaLacksTheEvents) {
+  holder->recover({key, {}, Seq{9}, {}});
+  catch_up->on_damage(now, stream, only(4, 5));
+  wait();
+  EXPECT_EQ(requested(), only(4, 5));
+  reply(wire::past_last);
+  EXPECT_EQ(catch_up->progress().damaged, 2U);
+  EXPECT_TRUE(holder->kept().any_stored(stream, {Seq{4}, Seq{5}})) << "it must not deny them";
+  link(3);
+  wait();
+  EXPECT_EQ(requested(), only(4, 5));
+  reply(wire::past_last);
+  EXPECT_EQ(catch_up->progress().destroyed, 2U);
+  EXPECT_FALSE(holder->kept().any_stored(stream, {Seq{4}, Seq{5}}));
+}
+
+TEST_F(CatchingUp, NeitherALateNorADamagedAnswerProvesThatASourceLacksEvents) {
+  catch_up->want(now, stream, key, Seq{3});
+  const auto has_all = [&] { return catch_up->has_all_of(std::array{peer(2)}, stream, Seq{3}); };
+  wait();
+  requested();
+  wait();
+  reply(wire::past_last);
+  EXPECT_FALSE(has_all());
+  requested();
+  reply(wire::past_last | wire::past_damaged);
+  EXPECT_FALSE(has_all());
+  wait();
+  requested();
+  reply(wire::past_last);
+  EXPECT_TRUE(has_all());
+}
+
+TEST_F(CatchingUp, AnExpiredEventClosesItsHoleAndLeavesEarlierEvents) {
+  holder->recover({key, {}, Seq{2}, {{Seq{4}, Seq{4}}}});
+  catch_up->want(now, stream, key, Seq{4});
+  wait();
+  requested();
+  reply(wire::past_last, {}, SeqRange{Seq{3}, Seq{3}});
+  answer();
+  EXPECT_EQ(holder->stored_upto(stream), Seq{4});
+  EXPECT_TRUE(holder->kept().any_stored(stream, {Seq{1}, Seq{1}}));
 }
 
 }  // namespace

@@ -140,6 +140,34 @@ void Reconfigurator::become_replica(Time now, TopicState& topic, const TopicReco
   rosters_.announce_interest(now, topic);
 }
 
+void Reconfigurator::on_store_replaced(Time now, Incarnation store) {
+  std::vector<TopicTag> lost;
+  std::set<LinkId> publishers;
+  for (const auto& open : topics_.all()) {
+    if (open->is_channel() || !open->replica() || !open->on_disk()) continue;
+    lost.push_back(open->tag);
+    for (const KeptStream& kept : open->replication->holder->kept().all())
+      if (const LinkInfo* link = peer_.links.find(kept.key.publisher)) publishers.insert(link->id);
+    replicas_.delete_log(topics_.edit(*open));
+  }
+  storage_.on_store_replaced(store);
+  for (const TopicTag tag : lost) {
+    TopicState& topic = *topics_.edit(tag);
+    if (const TopicRecord* record = peer_.directory.find(tag);
+        record && record->replicas.has(peer_.self.id)) {
+      storage_.note_lost(topic.id);
+      become_replica(now, topic, *record);
+      if (!topic.ordering) continue;
+      storage_.note_lost(topic.channel().id);
+      channels_.become_voter(now, topic, *record);
+    } else {
+      manager_.apply_uses(now, topic);
+    }
+  }
+  // A publisher counts an acknowledgement as long as its link lives.
+  for (const LinkId link : publishers) peer_.fx.close(link, CloseReason::idle);
+}
+
 void Reconfigurator::apply_configuration(Time now, TopicState& topic, const TopicRecord& record) {
   Replication& r = *topic.replication;
   if (r.number >= record.configuration()) return;

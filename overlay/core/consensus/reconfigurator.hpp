@@ -37,6 +37,9 @@ class Reconfigurator {
   // cached events, and keeps serving what it has stored.
   void adopt_record(Time now, TopicState& topic, const TopicRecord& record);
 
+  // Starts all replicas on disk again, as after the loss of a disk.
+  void on_store_replaced(Time now, Incarnation store);
+
  private:
   void prepare_as_nominee(Time now, const LinkInfo& from, const wire::Nominate& message);
   void propose_voters(Time now, TopicState& topic, const LinkInfo& from, const wire::Nominate& message);

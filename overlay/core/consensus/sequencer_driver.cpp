@@ -78,7 +78,7 @@ void SequencerDriver::step(Time now, TopicState& topic) {
   }
   if (const TopicRecord* record = peer_.directory.find(topic.tag); record && o.voter()->has_lost_fork())
     channels_.abandon_fork(now, topic, *record);
-  OrderChannels::review_log_creation(topic);
+  channels_.review_log_creation(topic);
   o.voter()->on_known_generation(topic.known_generation());
   flush_voter(now, topic);
   certify_configuration(now, topic);
@@ -109,9 +109,9 @@ void SequencerDriver::fetch_payload(Time now, TopicState& topic, const StreamKey
   const auto index = topic.streams.find(tag);
   if (!index || !topic.streams[*index].accounted(upto)) return;
   const Seq needed = next(holder.stored_upto(tag));
-  // The later entries of the log lack their payloads too, and each request takes a second.
-  if (!kept || (!holder.owes(tag) && holder.lacks(tag, {needed, needed})))
-    holder.passed(now, tag, stream, std::max(upto, topic.streams[*index].frontier()));
+  // The later entries of the log lack their payloads too.
+  if (!kept || holder.lacks(tag, {needed, needed}))
+    topic.replication->catch_up->want(now, tag, stream, std::max(upto, topic.streams[*index].frontier()));
 }
 
 void SequencerDriver::flush_voter(Time now, TopicState& topic) {

@@ -373,6 +373,7 @@ void DeliveryPipeline::release(Time now, TopicState& topic) {
   if (TotalOrder* total = topic.delivery.total()) {
     Shelf lookup = payload_lookup(topic);
     lookup.elsewhere = topic.replication && !topic.replica();
+    lookup.at_other_replicas = topic.replication && topic.replication->set.size() > 1;
     const auto lost_upto = [&topic, now](StreamTag stream, SeqRange events) {
       return topic.multicast.judge().judge_stored(now, stream, events);
     };

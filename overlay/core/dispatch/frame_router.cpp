@@ -23,6 +23,12 @@ bool is_event_traffic(wire::Kind kind) {
          kind == wire::Kind::past_give || kind == wire::Kind::direct;
 }
 
+// Repair would fetch the event too. It leaves alone the streams that no member advertises.
+bool is_new_to_repair(TopicState& topic, StreamTag stream, Seq event) {
+  const auto index = topic.streams.find(stream);
+  return index ? !topic.streams[*index].accounted(event) : topic.streams.find_heard(stream) != nullptr;
+}
+
 bool is_loopback_kind(wire::Kind kind) {
   return (kind >= wire::Kind::past_ask && kind <= wire::Kind::cursor_tell) || kind == wire::Kind::nominate ||
          kind == wire::Kind::nominated || kind == wire::Kind::trimmed || kind == wire::Kind::vote_request ||
@@ -158,7 +164,7 @@ template <class M>
 void FrameRouter::to_multicast(Incoming& f) {
   M m;
   if (!peer_.decode(f.from, f.in, f.fields, m)) return;
-  if constexpr (std::is_same_v<M, wire::Expired>) replicas_.on(f.from, m);
+  if constexpr (std::is_same_v<M, wire::Expired>) replicas_.on(f.now, f.from, m);
   TopicState* topic = find_started(f.from, m.topic);
   if (!topic) {
     if constexpr (std::is_same_v<M, wire::Mesh>)
@@ -228,6 +234,25 @@ void FrameRouter::on_repair(Time now, const LinkInfo& from, const wire::Repair& 
     return;
   retirer_.make_room(now, *topic);
   on_batch(now, from, *topic, topic->multicast.on(now, from, message, batch, peer_.fx));
+}
+
+// A replica's catch-up also fills the holes of its subscribers, so that no event is fetched twice.
+void FrameRouter::on_past_give(Incoming& f) {
+  wire::PastGive m;
+  if (!peer_.decode(f.from, f.in, f.fields, m)) return;
+  const EventRef body = peer_.body_of(f.frame, f.in);
+  TopicState* topic = wire::is_catch_up_reader(m.reader) ? topics_.edit(m.topic) : nullptr;
+  if (!topic || !topic->replica() || !topic->role.joined()) return history_.on(f.now, f.from, m, body);
+  if (const auto batch = wire::parse_header(body.bytes());
+      batch &&
+      is_new_to_repair(*topic, peer_.stream_tag(topic->id, {batch->publisher, batch->incarnation}),
+                       batch->first) &&
+      admit_batch(f.now, peer_, f.from, *topic, body.bytes(), BatchRoute::stored)) {
+    retirer_.make_room(f.now, *topic);
+    on_batch(f.now, f.from, *topic,
+             topic->multicast.on(f.now, f.from, wire::Repair{m.topic}, body, peer_.fx));
+  }
+  history_.on(f.now, f.from, m, body);
 }
 
 // A repair counts against the rate only if the publisher sends it. Others have already accepted what they
@@ -350,7 +375,7 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::past_read:
       return f.fields < wire::width<wire::LongPastRead> ? to<wire::PastRead>(history_, f)
                                                         : to<wire::LongPastRead>(history_, f);
-    case Kind::past_give: return to<wire::PastGive>(history_, f);
+    case Kind::past_give: return on_past_give(f);
     case Kind::trimmed: return to<wire::Trimmed>(history_, f);
     case Kind::cursor_ask: return to<wire::CursorAsk>(history_, f);
     case Kind::cursor_tell: return to<wire::CursorTell>(history_, f);

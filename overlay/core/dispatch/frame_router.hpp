@@ -98,6 +98,7 @@ class FrameRouter {
   void on_cast(Incoming& f);
   void on_taken(Incoming& f);
   void on_vouch(Incoming& f);
+  void on_past_give(Incoming& f);
   void on_repair(Time now, const LinkInfo& from, const wire::Repair& message, const EventRef& batch);
   // Checks the publisher's rights and rate.
   [[nodiscard]] bool admit(Time now, const LinkInfo& from, const TopicState& topic, Bytes batch,

@@ -87,9 +87,6 @@ void HistoryRouter::route_answer(Time now, const LinkInfo& from, const M& messag
   const ReaderId id{message.reader};
   if (NumberedReader* numbered = topic->readers.find_numbered(id)) {
     if (!pass(*numbered)) peer_.reject_malformed(from);
-  } else if (message.reader == wire::heir_reader) {
-    if (!topic->history_server || !topic->history_server->transfer) return;
-    if (!pass(*topic->history_server->transfer)) peer_.reject_malformed(from);
   } else {
     Reading* reading = topic->readers.find(id);
     if (!reading) return;  // closed since it sent the request
@@ -106,14 +103,19 @@ void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastTell& mes
     if (!read_spans(message.spans, frontiers)) return peer_.reject_malformed(from);
     topic->history_server->coverage->on_frontiers(from.peer, frontiers, !message.more);
   }
-  route_answer(now, from, message);
+  if (!topic) return route_answer(now, from, message);
+  if (topic->history_server && topic->history_server->transfer &&
+      !topic->history_server->transfer->on(now, from, message))
+    peer_.reject_malformed(from);
 }
 
 void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastGive& message, const EventRef& body) {
   TopicState* topic = topics_.edit(message.topic);
   if (topic) topic->application_topic().received.count(from, body.size());
   if (topic && !admit_batch(now, peer_, from, *topic, body.bytes(), BatchRoute::stored)) return;
-  route_answer(now, from, message, body);
+  if (!wire::is_catch_up_reader(message.reader)) return route_answer(now, from, message, body);
+  if (topic && topic->replica() && !topic->replication->catch_up->on(now, from, message, body, peer_.fx))
+    peer_.reject_malformed(from);
 }
 
 void HistoryRouter::on(Time now, const LinkInfo& from, const wire::CursorTell& message) {

@@ -31,7 +31,7 @@ void TopicTimers::run(Time now, TopicState& topic, bool repairs_waiting) {
   // The replica log goes on looking for these events, because later ones wait for them.
   for (const Puller::Lost& lost : lost_)
     if (topic.replica() && lost.key != StreamKey{})
-      topic.replication->holder->passed(now, topic.streams[lost.stream].tag(), lost.key, lost.range.last);
+      topic.replication->catch_up->want(now, topic.streams[lost.stream].tag(), lost.key, lost.range.last);
   delivery_.apply_skips(now, topic);
   retirer_.on_deadline(now, topic, replicas_.disk_journal());
   if (topic.interest.next_deadline() <= now) rosters_.announce_interest(now, topic);

@@ -81,12 +81,6 @@ bool CopyCleaner::offer_copy(TopicState& topic) {
 }
 
 void CopyCleaner::delete_copy(Time now, TopicState& topic) {
-  if (topic.ordering) {
-    topic.ordering->stop_voter();
-    topic.ordering->scan.start({});
-    if (topic.channel().replica()) replicas_.delete_log(topic.channel());
-    topic.channel().replication->links.stop();
-  }
   replicas_.delete_log(topic);
   peer_.fx.tell({TopicNotice::Kind::copy_deleted, topic.tag, {}, 0, topic.name});
   const bool stays_open = topic.in_use();

@@ -101,6 +101,9 @@ void Fleet::sweep(Time now) {
   if (peer_.leaving) return;
   gossip_.sweep(now);
   own_.sweep(now);
+  const Journal& disk = replicas_.disk_journal();
+  own_.set_store_usable(
+      now, !disk.failed() && disk.waiting_since() > now - peer_.config.replication.succession.replace_after);
   if (own_.is_old_copy() && !replicas_.has_lost_copies()) own_.on_recovered(now);
   watch_.sweep(now);
   changes_.sweep(now);

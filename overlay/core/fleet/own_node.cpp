@@ -29,19 +29,20 @@ void OwnNode::start(Time now) {
 
 void OwnNode::sign(Time now, Durable durable) {
   const Self& self = peer_.self;
-  const wire::NodeRecord record{.node = self.id,
-                                .name = self.name,
-                                .release = self.release,
-                                .flags = self.flags,
-                                .stores = self.role == NodeRole::storage,
-                                .seniority = seniority_,
-                                .phase = phase_,
-                                .since_us = since_us_,
-                                .addresses = self.addresses,
-                                .attributes = self.attributes,
-                                .authority = peer_.config.access.authority.value_or(PeerId{}),
-                                .key_prints = self.key_prints,
-                                .runs = runs_};
+  const wire::NodeRecord record{
+      .node = self.id,
+      .name = self.name,
+      .release = self.release,
+      .flags = is_store_usable_ ? self.flags : self.flags & ~std::uint32_t{wire::flag_storage},
+      .stores = self.role == NodeRole::storage,
+      .seniority = seniority_,
+      .phase = phase_,
+      .since_us = since_us_,
+      .addresses = self.addresses,
+      .attributes = self.attributes,
+      .authority = peer_.config.access.authority.value_or(PeerId{}),
+      .key_prints = self.key_prints,
+      .runs = runs_};
   const bool waits = self.has_folder && (durable == Durable::first || !unstored_.empty());
   unstored_ = sign_body(self, wire::StatementType::node_record, self.incarnation, ++version_, record);
   outdated_ = false;
@@ -75,6 +76,10 @@ void OwnNode::admit(Time now) {
 void OwnNode::on_self_changed(Time now) {
   outdated_ = started_;
   sweep(now);
+}
+
+void OwnNode::set_store_usable(Time now, bool is_usable) {
+  if (std::exchange(is_store_usable_, is_usable) != is_usable && started_) sign(now, Durable::no);
 }
 
 void OwnNode::sweep(Time now) {

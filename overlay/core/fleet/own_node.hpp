@@ -28,6 +28,8 @@ class OwnNode {
   [[nodiscard]] bool review(Time now);
   // The replicas have caught up since. The record names the missed run, which ends the matter.
   void on_recovered(Time now);
+  // A node without a usable store gets no disk topics, and the rebalancer moves its replicas to spare nodes.
+  void set_store_usable(Time now, bool is_usable);
   void sweep(Time now);
 
   // The record that waits for the disk. The owner stores it with the register.
@@ -53,7 +55,7 @@ class OwnNode {
   std::vector<std::byte> unstored_;
   std::uint64_t version_ = 0, seniority_ = 0, last_seniority_ = 0, since_us_ = 0, revision_ = 0;
   Time update_from_{};
-  bool started_ = false, outdated_ = false, overtaken_ = false;
+  bool started_ = false, outdated_ = false, overtaken_ = false, is_store_usable_ = true;
 };
 
 }  // namespace boato

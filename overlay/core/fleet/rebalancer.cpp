@@ -72,7 +72,8 @@ bool Rebalancer::advance_move(Time now) {
   if (!is_healthy(*topic)) return false;
   if (topic->replication->succession->proposing() || now < move_->propose_at) return true;
   // Another replica that lags would leave the new set without a spare vote.
-  if (!survey_.poll(now, *record, move_->began).lagging.empty())
+  if (std::ranges::any_of(survey_.poll(now, *record, move_->began).lagging,
+                          [&](const PeerId& replica) { return replica != peer_.self.id; }))
     return now - move_->began < next_search_after;
   // Several replicas may propose moves at once, and each ballot would interrupt the others for ever.
   if (const unsigned failed = move_->proposals++; failed > 0) {

@@ -49,6 +49,23 @@ std::vector<StopRisk> StopGuard::check(Time now, const PeerId& node, Time since)
   return risks;
 }
 
+// The replicas that are current must intersect every quorum.
+std::optional<std::string> StopGuard::obstacle_to_refill(Time now, Time since) {
+  std::optional<std::string> obstacle;
+  if (peer_.membership.active().empty() || !peer_.bootstrapped()) obstacle = "no other node is reachable";
+  peer_.directory.each([&](const TopicRecord& record) {
+    if (record.contract.durability != Durability::disk ||
+        (!record.replicas.has(peer_.self.id) && !record.former().has(peer_.self.id)))
+      return;
+    const auto risk = risk_without(now, record, peer_.self.id, since);
+    if (!risk || risk->ready + risk->needed > record.replicas.size()) return;
+    obstacle = risk->missing.empty() ? "this node is the only replica of " + record.name
+                                     : "the replicas of " + record.name + " on " +
+                                           peer_.nodes.names_of(risk->missing) + " are down or behind";
+  });
+  return obstacle;
+}
+
 // Empty if the topic has no quorum that could decide a change, or if no peer is spare.
 std::optional<wire::ReplicaSet> StopGuard::rescue(Time now, const TopicRecord& record) const {
   std::vector<PeerId> linked, down;
@@ -80,11 +97,12 @@ std::vector<StopRisk> StopGuard::advance(Time now) {
     const auto up = static_cast<std::size_t>(std::ranges::count_if(
         record->replicas.voters(), [&](const PeerId& replica) { return stays_up(replica); }));
     if (up >= risk->needed) {
-      risk->may_end = rescued_.contains(topic->tag) || now - began_ < stop_answer_within;
+      risk->is_handover = rescued_.contains(topic->tag) || (!is_named && risk->ready == 0);
+      risk->may_end = risk->is_handover || now - began_ < stop_answer_within;
     } else if (!is_named) {
       continue;
     } else if (const auto next = rescue(now, *record)) {
-      risk->may_end = true;
+      risk->may_end = risk->is_handover = true;
       Succession& succession = *topics_.edit(*topic).replication->succession;
       const bool is_new =
           std::exchange(rescued_[topic->tag], record->configuration()) != record->configuration();

@@ -23,6 +23,9 @@ class StopGuard {
   // The topics that a stop of any node would endanger, by the answers that have arrived since `since`.
   [[nodiscard]] std::vector<StopRisk> check(Time now, const PeerId& node, Time since);
 
+  // Why the other replicas may be unable to fill an empty store of this node. Call it repeatedly.
+  [[nodiscard]] std::optional<std::string> obstacle_to_refill(Time now, Time since);
+
  private:
   [[nodiscard]] std::optional<StopRisk> risk_without(Time now, const TopicRecord& record, const PeerId& node,
                                                      Time since);

@@ -70,7 +70,7 @@ void describe_held_events(const TopicState& topic, TopicView& view) {
   for (const Waiting& waiting : waits) view.waiting.push_back(describe_wait(topic, waiting));
 }
 
-void describe_replication(const TopicState& topic, TopicView& view) {
+void describe_replication(Time now, const TopicState& topic, TopicView& view) {
   const Replication& r = *topic.replication;
   view.replicas.assign(r.set.voters().begin(), r.set.voters().end());
   view.replicas_reachable = r.links.reachable();
@@ -84,6 +84,8 @@ void describe_replication(const TopicState& topic, TopicView& view) {
     }
   view.has_lost_its_copy = topic.lacks_evidence();
   view.has_surplus = r.has_surplus;
+  if (view.keeps) view.replica = replica_state(now, topic);
+  view.kept_behind = std::max(view.kept_behind, view.replica.missing);
   if (topic.history_server)
     view.cursors = topic.history_server->cursors.cursors(
         r.holder->kept(), topic.ordering ? std::optional{topic.channel().multicast.mark()} : std::nullopt);
@@ -217,7 +219,7 @@ std::optional<TopicView> Inspector::topic(TopicTag tag) const {
   view.bytes_received = topic->received.all;
   view.bytes_from_other_sites = topic->received.from_other_sites;
   describe_held_events(*topic, view);
-  if (topic->replication) describe_replication(*topic, view);
+  if (topic->replication) describe_replication(now_, *topic, view);
   if (topic->ordering) view.order = describe_order(*topic, peer_.self.id);
   return view;
 }

@@ -18,8 +18,8 @@ class Roster;
 // PeerCore documents the public functions.
 class Inspector {
  public:
-  Inspector(const PeerContext& peer, TopicTable& topics, const RosterDriver& rosters)
-      : peer_{peer}, topics_{topics}, rosters_{rosters} {}
+  Inspector(const PeerContext& peer, TopicTable& topics, const RosterDriver& rosters, const Time& now)
+      : peer_{peer}, topics_{topics}, rosters_{rosters}, now_{now} {}
 
   // The reference is valid until the next call.
   [[nodiscard]] const PeerView& own_view(const ViewQuestion& question);
@@ -38,6 +38,7 @@ class Inspector {
   const PeerContext& peer_;
   TopicTable& topics_;
   const RosterDriver& rosters_;
+  const Time& now_;
   PeerView view_;
 };
 

@@ -48,13 +48,14 @@ bool replicas_have_accepted(const PeerContext& peer, const TopicState& topic) {
          (!topic.ordering || static_cast<std::size_t>(accepted + absent) >= set.size());
 }
 
-std::vector<Recovery> pending_recoveries(const PeerContext& peer, const TopicTable& topics) {
+std::vector<Recovery> pending_recoveries(Time now, const PeerContext& peer, const TopicTable& topics) {
   std::vector<Recovery> pending;
   for (const auto& topic : topics.all()) {
     if (topic->is_channel() || !topic->replica() || !topic->replication->set.has(peer.self.id)) continue;
     const Replication& r = *topic->replication;
     Recovery recovery{topic->name, r.links.reachable(), r.set.size()};
     const OrderVoter* voter = topic->voter();
+    recovery.state = replica_state(now, *topic);
     if (recovery.reachable < r.set.quorum()) {
       recovery.progressing = false;
     } else if (!r.is_whole() || (topic->ordering && !topic->channel().replication->is_whole())) {
@@ -64,9 +65,13 @@ std::vector<Recovery> pending_recoveries(const PeerContext& peer, const TopicTab
     } else if (voter && !voter->has_committed_slot()) {
       // Without a log that gives it a voter slot, it needs all voters to start one.
       recovery.progressing = voter->view().generation > 0 || recovery.reachable == r.set.size();
+    } else if (!recovery.state.is_current()) {
+      recovery.progressing = true;
     } else {
       continue;
     }
+    if (recovery.state.missing > 0 && recovery.reachable > 1) recovery.progressing = true;
+    if (!recovery.state.can_store) recovery.progressing = false;
     pending.push_back(std::move(recovery));
   }
   peer.directory.each([&](const TopicRecord& record) {

@@ -2,6 +2,7 @@
 // What a peer tells its own host of a topic that is open there, for status and tools.
 #pragma once
 
+#include "overlay/core/replicas/replica_state.hpp"
 #include "overlay/effects/past.hpp"
 #include "overlay/order/waiting.hpp"
 #include "overlay/past/cursor_view.hpp"
@@ -50,8 +51,9 @@ struct TopicView {
   std::string interest;                // of ours, as the other members know it
   std::string unrouted;                // why we get every event, whatever our filter is
   std::uint64_t bytes_received = 0, bytes_from_other_sites = 0;
-  std::uint64_t published = 0;     // by this process
-  std::uint64_t kept_behind = 0;   // events that this replica has heard of, from its first hole on
+  std::uint64_t published = 0;    // by this process
+  std::uint64_t kept_behind = 0;  // events that this replica has heard of, from its first hole on
+  ReplicaState replica;
   std::vector<PeerId> awaited;     // Repair waits for these unreachable peers.
   bool has_surplus = false;        // This former replica has events that a present one lacks.
   bool has_lost_its_copy = false;  // this replica is still fetching what it had

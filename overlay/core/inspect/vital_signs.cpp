@@ -6,7 +6,7 @@
 
 namespace boato {
 
-VitalSigns vital_signs(const TopicTable& topics, const VitalSigns& before) {
+VitalSigns vital_signs(Time now, const TopicTable& topics, const VitalSigns& before) {
   VitalSigns signs;
   signs.seen_edits = before.seen_edits;
   std::vector<const TopicState*> changed = topics.edited_since(signs.seen_edits);
@@ -17,6 +17,12 @@ VitalSigns vital_signs(const TopicTable& topics, const VitalSigns& before) {
       signs.suspects.insert(suspect.entry->id);
       signs.suspicious.insert(topic->tag);
     }
+    if (const TopicState& whole = topic->application_topic(); whole.replica() && whole.on_disk())
+      if (const ReplicaState state = replica_state(now, whole);
+          state.missing + state.damaged + state.destroyed > 0) {
+        signs.healing[whole.tag] = state;
+        signs.suspicious.insert(whole.tag);
+      }
     if (const OrderVoter* voter = topic->voter()) {
       const OrderVoterView log = voter->view();
       signs.sequencers[topic->tag] = {log.round, log.turn, log.holder};

@@ -98,6 +98,8 @@ void LinkManager::report_link_up(Time now, TopicState& topic, const LinkInfo& li
   }
   if (topic.role.outside()) rosters_.find_entry(now, topic);
   if (topic.replication) topic.replication->on_link_up(now, link.peer);
+  if (topic.history_server && topic.history_server->transfer)
+    topic.history_server->transfer->on_link_up(now, link.peer);
   if (topic.replica()) {
     topic.replication->holder->on_link_up(link);
     topic.replication->holder->tell(peer_.fx);
@@ -141,8 +143,6 @@ void LinkManager::report_link_down(Time now, TopicState& topic, const LinkInfo& 
   if (topic.replica()) topic.replication->holder->on_link_down(link.id);
   if (topic.replication) topic.replication->on_link_down(now, link.peer);
   if (topic.history_server) topic.history_server->teller.on_link_down(link.id);
-  if (topic.history_server && topic.history_server->transfer)
-    topic.history_server->transfer->on_link_down(now, link.id);
   topic.readers.on_link_down(now, link);
   if (topic.role.joined() && !topic.is_channel()) topic.roster().on_link_down(now, link, why, peer_.fx);
   if (OrderVoter* voter = topic.voter()) voter->on_link_down(now, link.peer);

@@ -7,6 +7,7 @@
 #include "overlay/core/per_topic/announced_runs.hpp"
 #include "overlay/core/per_topic/condition_scan.hpp"
 #include "overlay/core/per_topic/generation_report.hpp"
+#include "overlay/core/per_topic/log_rebuilder.hpp"
 #include "overlay/sequencer/order_voter.hpp"
 
 #include <algorithm>
@@ -32,7 +33,10 @@ class Ordering {
   OrderVoter& start_voter(Args&&... args) {
     return voter_.emplace(std::forward<Args>(args)...);
   }
-  void stop_voter() { voter_.reset(); }
+  void stop_voter() {
+    voter_.reset();
+    rebuilder.reset();
+  }
 
   // The voter runs once at the end of a loop iteration. False: it is already queued.
   bool queue_voter() { return !std::exchange(voter_queued_, true); }
@@ -56,6 +60,7 @@ class Ordering {
 
   AnnouncedRuns announced;
   ConditionScan scan;
+  std::optional<LogRebuilder> rebuilder;
   bool journal_is_lost = false;  // The store had a damaged voter journal, or was rescued without one.
   GenerationReport report;
 

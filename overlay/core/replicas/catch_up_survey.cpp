@@ -2,6 +2,7 @@
 #include "overlay/core/replicas/catch_up_survey.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/replicas/replica_state.hpp"
 
 #include <chrono>
 
@@ -14,13 +15,11 @@ constexpr Duration survey_lifetime = std::chrono::seconds{10};
 
 }  // namespace
 
-bool CatchUpSurvey::has_caught_up(TopicTag tag, std::uint64_t configuration) const {
+bool CatchUpSurvey::has_caught_up(Time now, TopicTag tag, std::uint64_t configuration) const {
   const TopicState* topic = topics_.find(tag);
-  if (!topic || !topic->replica() || !topic->replication->is_whole() ||
-      topic->replication->number != configuration || peer_.leaving)
-    return false;
-  return !topic->ordering ||
-         (topic->voter() && topic->voter()->has_committed_slot() && topic->channel().replication->is_whole());
+  return topic && topic->replica() && topic->replication->number == configuration && !peer_.leaving &&
+         (!topic->on_disk() || topic->replication->journal->probe(now)) &&
+         replica_state(now, *topic).is_current();
 }
 
 CatchUpSurvey::Tally CatchUpSurvey::poll(Time now, const TopicRecord& record, Time since) {
@@ -34,7 +33,8 @@ CatchUpSurvey::Tally CatchUpSurvey::poll(Time now, const TopicRecord& record, Ti
     const LinkInfo* link = peer_.links.find(replica);
     const auto confirmed = survey.confirmed_at.find(replica);
     if (replica == peer_.self.id) {
-      (has_caught_up(record.tag, survey.configuration) ? tally.caught_up : tally.lagging).push_back(replica);
+      (has_caught_up(now, record.tag, survey.configuration) ? tally.caught_up : tally.lagging)
+          .push_back(replica);
     } else if (!link) {
       tally.absent.push_back(replica);
       if (dials) peer_.dial_replica(record, replica);
@@ -54,8 +54,8 @@ void CatchUpSurvey::expire(Time now) {
   std::erase_if(surveys_, [&](const auto& entry) { return now - entry.second.ask_at > survey_lifetime; });
 }
 
-void CatchUpSurvey::on(const LinkInfo& from, const wire::TransferQuery& message) {
-  if (has_caught_up(message.topic, message.configuration))
+void CatchUpSurvey::on(Time now, const LinkInfo& from, const wire::TransferQuery& message) {
+  if (has_caught_up(now, message.topic, message.configuration))
     peer_.fx.send(from.id, Flow::control, wire::TransferDone{message.topic, message.configuration});
 }
 

@@ -28,7 +28,7 @@ class CatchUpSurvey {
   // Forgets the topics that nobody polls any more.
   void expire(Time now);
 
-  void on(const LinkInfo& from, const wire::TransferQuery& message);
+  void on(Time now, const LinkInfo& from, const wire::TransferQuery& message);
   void on(Time now, const LinkInfo& from, const wire::TransferDone& message);
 
  private:
@@ -38,7 +38,7 @@ class CatchUpSurvey {
     std::map<PeerId, Time> confirmed_at{};
   };
 
-  [[nodiscard]] bool has_caught_up(TopicTag tag, std::uint64_t configuration) const;
+  [[nodiscard]] bool has_caught_up(Time now, TopicTag tag, std::uint64_t configuration) const;
 
   PeerContext& peer_;
   const TopicTable& topics_;

@@ -51,10 +51,14 @@ bool Handover::has_successor(Time now, const TopicRecord& record) const {
          std::max(record.contract.min_replicas, 1U);
 }
 
-// Every reachable replica must confirm. Nodes of release 0.1.0 cannot, so at least one other replica must.
+// A quorum and every reachable new replica must confirm. Nodes of release 0.1.0 cannot, so at least one other
+// replica must.
 bool Handover::is_confirmed(Time now, const TopicRecord& record) {
   const CatchUpSurvey::Tally tally = survey_.poll(now, record, Time{});
-  return !tally.caught_up.empty() && tally.lagging.empty();
+  return !tally.caught_up.empty() &&
+         tally.caught_up.size() + tally.untold.size() >= record.replicas.quorum() &&
+         std::ranges::all_of(tally.lagging,
+                             [&](const PeerId& replica) { return record.former().has(replica); });
 }
 
 }  // namespace boato

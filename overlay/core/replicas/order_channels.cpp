@@ -167,6 +167,8 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
                   topic.replication->number);
     o.voter()->set_genesis(record.genesis_hash);
     if (promise.empty()) o.voter()->set_founders(record.founder_incarnations);
+    // The earlier voter of this process has lost its promises with the store.
+    if (topic.on_disk() && storage_.replacement()) o.voter()->continue_incarnation(*storage_.replacement());
   };
   create();
   // The journal must belong to this creation record. It is used only once: a voter that is reopened in the
@@ -185,6 +187,7 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
     // A damaged or outdated journal makes it a new incarnation.
     journal_failed = !o.voter()->recover(journal);
     if (journal_failed || is_outdated(*o.voter(), record)) create();
+    if (stored->is_rescued && topic.replication->lost) o.voter()->distrust_journal();
     const OrderVoterView view = o.voter()->view();
     o.announced.resume(view.generation, view.number);
     o.channel().multicast.raise_mark({view.generation, view.number});
@@ -199,7 +202,7 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
         !BOATO_MUTANT(mutant::restarted_voter_starts_at_one))
       o.await_position(now + position_timeout);
   }
-  // A rescued store has events but no journal.
+  // A store that release 0.3.0 has rescued has events but no journal.
   if (same_record && o.voter()->view().generation == 0)
     o.journal_is_lost =
         stored->order_is_damaged || journal_failed || (stored->whole == 0 && !stored->streams.empty());
@@ -217,8 +220,27 @@ void OrderChannels::review_log_creation(TopicState& topic) {
   const TopicState& channel = topic.channel();
   const bool had_log = topic.replication->lost || topic.ordering->journal_is_lost ||
                        (channel.replica() && channel.replication->holder->kept().size() > 0);
-  topic.voter()->set_may_create_log(
-      !had_log || (wire::is_recovery(topic.replication->number) && !topic.replication->lost));
+  const bool is_survivor = wire::is_recovery(topic.replication->number) && !topic.replication->lost;
+  std::optional<LogRebuilder>& rebuilder = topic.ordering->rebuilder;
+  if (had_log && is_survivor && !rebuilder && channel.replica() && topic.voter()->log().tail() == 0 &&
+      topic.replication->set.has(peer_.self.id))
+    peer_.fx.read(rebuilder.emplace().next_read(channel.tag, channel.id));
+  topic.voter()->set_may_create_log(!had_log || (is_survivor && rebuilder && rebuilder->done()));
+}
+
+void OrderChannels::on_announcements(Time now, TopicState& topic, const ReadAnswer& answer) {
+  std::optional<LogRebuilder>& rebuilder = topic.ordering->rebuilder;
+  const TopicRecord* record = peer_.directory.find(topic.tag);
+  if (!rebuilder || !record || !topic.voter()) return;
+  if (answer.failed) return rebuilder.reset();  // The voter's next run starts again.
+  rebuilder->on_read(*record, answer);
+  if (!rebuilder->done()) return peer_.fx.read(rebuilder->next_read(topic.channel().tag, topic.channel().id));
+  topics_.schedule_sequencer(topic);
+  const auto state = rebuilder->state(topic.replication->holder->kept(), peer_.self);
+  if (!state || topic.voter()->log().tail() > 0) return;
+  start_voter(now, topic, *record, sequencer::VoterJournal::snapshot_record(*state, peer_.self.incarnation));
+  topic.ordering->announced.resume(state->seats.generation, state->number - 1);
+  topic.replication->holder->raise_all();
 }
 
 void OrderChannels::report_stored(Time now, TopicState& topic) {
@@ -283,7 +305,9 @@ void OrderChannels::on_scanned(Time now, TopicState& topic, const StreamSpan& re
   if (!topic.voter()) return;
   ConditionScan& scan = topic.ordering->scan;
   if (!scan.running() || scan.current() != requested) return;  // the voter was replaced during the read
-  if (topic.on_disk() && answer.batches.empty() && answer.expired.empty() && scan.retry_later(now)) return;
+  if (topic.on_disk() && ((answer.batches.empty() && answer.expired.empty()) || !answer.damaged.empty()) &&
+      scan.retry_later(now))
+    return;
   const StreamTag tag = peer_.stream_tag(topic.id, {requested.publisher, requested.incarnation});
   Seq last;
   for (const EventRef& bytes : answer.batches) {

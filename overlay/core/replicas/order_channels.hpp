@@ -40,7 +40,9 @@ class OrderChannels {
   // For a topic that is not open: its voter will have a committed slot, and its channel will be complete.
   [[nodiscard]] bool stored_voter_has_slot(const TopicRecord& record, const StoredTopic& stored) const;
   // Tells the voter of a disk topic whether it may take part in creating a log.
-  static void review_log_creation(TopicState& topic);
+  void review_log_creation(TopicState& topic);
+  // Takes the answer to a read of the LogRebuilder.
+  void on_announcements(Time now, TopicState& topic, const ReadAnswer& answer);
   // Reports newly stored events to the voter. They are withheld while a scan runs.
   void report_stored(Time now, TopicState& topic);
 

@@ -45,7 +45,7 @@ bool ReplicaManager::lost_its_copy(const TopicRecord& record) const {
   // A store that is older than the topic has only missed the creation.
   if (storage_.unbroken_since(record)) return false;
   if (const StoredTopic* stored = disk ? storage_.recovered(record.id) : nullptr)
-    return stored->whole == 0 &&
+    return (stored->whole == 0 || (stored->is_rescued && record.replicas.size() > 1)) &&
            (record.replicas.has(self) ? record.replicas.size() > 1 || stored->streams.empty()
                                       : record.former().has(self));
   return record.replicas.has(self) && (disk || record.replicas.size() > 1) &&
@@ -66,8 +66,15 @@ void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& re
   r.holder.emplace(Holder::Context{peer_.config.replication.holder, self, peer_.links, r.set, r.number,
                                    topic.tag, topic.id, peer_.slabs, wire::is_total(contract.order),
                                    contract.hold == Hold::checkpoint, topic.is_channel() && topic.on_disk(),
-                                   topic.on_disk() ? &r.lost : nullptr},
+                                   topic.on_disk() ? &r.lost : nullptr,
+                                   [&r](auto... args) { r.catch_up->on_unstored(args...); }},
                    log);
+  r.catch_up.emplace(
+      CatchUp::Context{self, peer_.links, r.set, topic.tag, topic.id, topic.slot, topic.streams, peer_.cache,
+                       *r.holder, storage_.journal_of(topic), topic.transfers_state(),
+                       topic.on_disk() && contract.hold != Hold::checkpoint && !topic.is_channel()});
+  r.journal = &storage_.journal_of(topic);
+  topic.multicast.set_left_to_replica([&r](auto... args) { return r.catch_up->takes_over(args...); });
   if (!topic.is_channel()) peer_.replicas_opened.insert(topic.tag);
   r.began_as_nominee = nominated && !stored && !r.set.has(self.id);
   start_reconfiguration_machine(now, topic, record);
@@ -84,10 +91,18 @@ void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& re
         [&store = storage_.memory()](const ReadWish& wish) { return read_memory(store, wish); });
   if (topic.transfers_state() && r.set.has(self.id) && !r.is_whole())
     start_state_transfer(now, topic, record.former(), r.number);
+  else if (stored && r.set.has(self.id) && r.set.size() > 1)
+    start_state_transfer(now, topic, r.set, r.number);
   if (stored) restore(now, topic, *stored);
 }
 
 void ReplicaManager::delete_log(TopicState& topic) {
+  if (topic.ordering) {
+    topic.ordering->stop_voter();
+    topic.ordering->scan.start({});
+    if (topic.channel().replica()) delete_log(topic.channel());
+    topic.channel().replication->links.stop();
+  }
   Replication& r = *topic.replication;
   if (topic.on_disk()) storage_.disk_journal().drop(r.holder->log());
   storage_.release(topic);
@@ -95,6 +110,7 @@ void ReplicaManager::delete_log(TopicState& topic) {
   topic.multicast.set_kept(nullptr);
   topic.history_server.reset();
   r.succession.reset();
+  r.catch_up.reset();
   r.holder.reset();
   r.lost = false;
 }
@@ -187,6 +203,9 @@ void ReplicaManager::apply_contract(Time now, TopicState& topic, const TopicReco
 void ReplicaManager::restore(Time now, TopicState& topic, const StoredTopic& stored) {
   for (const DurableCursor& cursor : stored.cursors) topic.history_server->cursors.recover(now, cursor);
   StreamRetirer{peer_}.restore(now, topic, stored.streams);
+  for (const StoredStream& stream : stored.streams)
+    if (!stream.damaged.empty())
+      topic.replication->catch_up->on_damage(now, peer_.stream_tag(topic.id, stream.key), stream.damaged);
   // A linked publisher may still wait for an acknowledgement from before the restart.
   for (const LinkInfo& link : peer_.links.all()) topic.replication->holder->on_link_up(link);
   topic.replication->holder->tell(peer_.fx);
@@ -215,7 +234,7 @@ void ReplicaManager::discard_voter_journal(TopicState& topic) {
 
 void ReplicaManager::fetch_passed_events(Time now, TopicState& topic) {
   topic.streams.each([&](StreamIndex, const Stream& s) {
-    if (s.named()) topic.replication->holder->passed(now, s.tag(), s.key(), s.highest());
+    if (s.named()) topic.replication->catch_up->want(now, s.tag(), s.key(), s.highest());
   });
 }
 
@@ -223,15 +242,15 @@ void ReplicaManager::start_state_transfer(Time now, TopicState& topic, const wir
                                           std::uint64_t number) {
   Replication& r = *topic.replication;
   const CopyState own = r.lost ? CopyState::lost : CopyState::intact;
-  topic.history_server->transfer.emplace(
-      now,
-      StateTransfer::Context{peer_.config.past, peer_.self, peer_.links, topic.tag, topic.id, *r.holder,
-                             storage_.journal_of(topic)},
-      Witnesses{former, r.set, peer_.self.id, own, topic.on_disk()}, number);
+  topic.history_server->transfer.emplace(now,
+                                         StateTransfer::Context{peer_.config.past, peer_.self, peer_.links,
+                                                                topic.tag, topic.id, *r.holder, *r.catch_up},
+                                         Witnesses{former, r.set, peer_.self.id, own, topic.on_disk()},
+                                         number);
 }
 
 bool ReplicaManager::catch_up(Time now, TopicState& topic, const wire::ReplicaSet& former) {
-  if (!topic.transfers_state()) return !topic.replication->holder->fetches();
+  if (!topic.transfers_state()) return topic.replication->catch_up->progress().missing == 0;
   if (!topic.history_server->transfer) start_state_transfer(now, topic, former, 0);
   return topic.history_server->transfer->done();
 }
@@ -248,8 +267,10 @@ void ReplicaManager::advance_state_transfer(Time now, TopicState& topic) {
   Replication& r = *topic.replication;
   StateTransfer& transfer = *topic.history_server->transfer;
   transfer.on_deadline(now, peer_.fx);
-  if (!transfer.done() || transfer.number() != r.number) return;
-  r.whole = r.number;
+  // A replica that has kept its store needs only to know how far it is behind.
+  if (transfer.number() != r.number || (r.is_whole() ? transfer.lacks_witnesses() : !transfer.done())) return;
+  r.catch_up->set_former_replicas({});
+  if (std::exchange(r.whole, r.number) == r.number) return topic.history_server->transfer.reset();
   if (std::exchange(r.lost, false)) resume_acknowledging(topic);
   topic.history_server->transfer.reset();
   save_record(topic, peer_.directory.find(topic.tag));
@@ -294,14 +315,13 @@ void ReplicaManager::start_stream_after(TopicState& topic, const StreamKey& stre
   topics_.schedule_sequencer(topic);
 }
 
-void ReplicaManager::on(const LinkInfo& from, const wire::Expired& message) {
+void ReplicaManager::on(Time now, const LinkInfo& from, const wire::Expired& message) {
   TopicState* topic = topics_.edit(message.topic);
   if (!topic || !topic->replica() || !topic->replication->set.has(from.peer)) return;
   if (!topic->transfers_state()) return;  // such a replica learns the start of a stream from SETTLED
   HaveReader reader{message.streams};
   HaveEntry entry;
-  while (reader.next(entry))
-    topic->replication->holder->on_expired(entry.tag, entry.upto, storage_.journal_of(*topic));
+  while (reader.next(entry)) topic->replication->catch_up->on_floor(now, entry.tag, entry.upto);
 }
 
 void ReplicaManager::on_deadline(Time now, TopicState& topic) {
@@ -315,8 +335,8 @@ void ReplicaManager::on_deadline(Time now, TopicState& topic) {
   if (topic.history_server && topic.history_server->cursors.next_deadline() <= now)
     topic.history_server->cursors.on_deadline(now, storage_.journal_of(topic));
   if (topic.history_server && topic.history_server->trimmer.next_deadline() <= now) trim(now, topic);
-  if (r.holder && r.holder->next_deadline() <= now) {
-    r.holder->on_deadline(now, topic.slot, topic.streams, peer_.cache, storage_.journal_of(topic), peer_.fx);
+  if (r.holder && r.catch_up->next_deadline() <= now) {
+    r.catch_up->on_deadline(now, peer_.fx);
     if (skip_lost_holes(now, peer_, topic)) resume_acknowledging(topic);
   }
   const bool redials = r.links.next_deadline() <= now;

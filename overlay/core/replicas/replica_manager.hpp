@@ -26,7 +26,7 @@ class ReplicaManager {
   // Opens this peer's replica log if the record names the peer, the store has the topic, or the peer is
   // `nominated`. The log continues where the store ends.
   void open_log(Time now, TopicState& topic, const TopicRecord& record, bool nominated = false);
-  // Ends this peer's replica of the topic, and deletes its data. The topic's voter must have stopped.
+  // Ends this peer's replica and voter of the topic, and deletes their data.
   void delete_log(TopicState& topic);
   [[nodiscard]] Journal& disk_journal() { return storage_.disk_journal(); }
   // Deletes what the store has of a removed topic and its order channel. The topic must be closed next.
@@ -59,7 +59,7 @@ class ReplicaManager {
   void on(const LinkInfo& from, const wire::Held& message);
   void on(const LinkInfo& from, const wire::Settled& message);
   void on(const LinkInfo& from, const wire::SettledBefore& message);
-  void on(const LinkInfo& from, const wire::Expired& message);
+  void on(Time now, const LinkInfo& from, const wire::Expired& message);
   void on_deadline(Time now, TopicState& topic);
   void report_quorum(TopicState& topic);
 

@@ -139,7 +139,9 @@ bool ReplicaStorage::on_read(Time now, TopicState& topic, const ReadWish& wish, 
   if (!peer_.links.find(wish.to)) return false;
   const StreamSpan& span = wish.ranges.front();
   const SeqRange range{next(span.from), span.upto};
-  if (answer.batches.empty())
+  if (answer.batches.empty() && (answer.failed || !answer.damaged.empty()))
+    topic.multicast.pull_server().send_busy(*peer_.links.find(wish.to), peer_.fx);
+  else if (answer.batches.empty())
     topic.multicast.pull_server().send_have_not(
         wish.to, peer_.stream_tag(topic.id, {span.publisher, span.incarnation}), range, peer_.fx);
   else
@@ -153,6 +155,13 @@ void ReplicaStorage::on_store_failed(Time now) {
     if (!topic->on_disk()) continue;
     if (OrderVoter* voter = topics_.edit_voter(*topic)) voter->set_can_store(now, false);
   }
+}
+
+void ReplicaStorage::on_store_replaced(Incarnation store) {
+  disk_journal_.restart();
+  recovered_.clear();
+  made_by_.reset();
+  replacement_ = store;
 }
 
 void ReplicaStorage::flush_memory(Time now) {
@@ -197,7 +206,11 @@ void ReplicaStorage::apply(Time now, Journal& journal, const Persisted& answer) 
   };
   journal.on_persisted(answer, on_write, on_cursor);
   apply_retention(now, answer);
-  journal.set_due(now, answer.due);
+  for (const StreamDamage& damage : answer.damage)
+    if (TopicState* topic = topics_.edit(tag_of(damage.topic)); topic && topic->replica())
+      topic->replication->catch_up->on_damage(
+          now, peer_.stream_tag(damage.topic, {damage.publisher, damage.incarnation}), damage.events);
+  journal.on_answer(now, answer);
   for (TopicState* topic : advanced) {
     count_own_copy(*topic);
     topic->replication->holder->tell(peer_.fx);

@@ -51,6 +51,11 @@ class ReplicaStorage {
   bool on_read(Time now, TopicState& topic, const ReadWish& wish, const ReadAnswer& answer);
   void on_persisted(Time now, const Persisted& answer) { apply(now, disk_journal_, answer); }
   void on_store_failed(Time now);
+  void on_store_replaced(Incarnation store);
+  // The next replica of the topic counts as one that has lost its copy.
+  void note_lost(const TopicId& topic) { recovered_[topic].topic = topic; }
+  // The incarnation of a store that has replaced a damaged one in this process.
+  [[nodiscard]] std::optional<Incarnation> replacement() const { return replacement_; }
 
   [[nodiscard]] bool memory_pending() const { return memory_journal_.pending(); }
   [[nodiscard]] bool pending() const { return disk_journal_.pending() || memory_pending(); }
@@ -69,7 +74,7 @@ class ReplicaStorage {
   Journal memory_journal_;
   RamStore memory_;
   std::map<TopicId, StoredTopic> recovered_;
-  std::optional<Incarnation> made_by_;
+  std::optional<Incarnation> made_by_, replacement_;
   std::set<TopicId> voted_;  // only topics that are older than this process
 };
 

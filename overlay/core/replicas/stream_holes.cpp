@@ -43,7 +43,7 @@ bool skip_lost_holes(Time now, const PeerContext& peer, TopicState& topic) {
   Replication& r = *topic.replication;
   if (!r.is_whole() || !r.set.has(peer.self.id) || r.full.contains(peer.self.id)) return false;
   bool has_skipped = false;
-  for (const auto& [stream, hole] : r.holder->stubborn_holes()) {
+  for (const auto& [stream, hole] : r.catch_up->stubborn_holes()) {
     const KeptStream& kept = *r.holder->kept().find(stream);
     const Seq upto = std::min(hole.last, skippable_upto(peer, topic, kept));
     const Seq lost =

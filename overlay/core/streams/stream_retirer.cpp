@@ -230,11 +230,12 @@ void StreamRetirer::prune_tombstones(Time now, TopicState& topic) {
 void StreamRetirer::prune_replica(Time now, TopicState& topic, Journal& disk) {
   const StreamSet& streams = topic.streams;
   const auto is_unused = [&](StreamTag tag, const StreamKey& key) {
-    return !streams.find(tag) && !publisher_is_present(topic.members(), peer_.links, key);
+    return !streams.find(tag) && !topic.replication->catch_up->wants(tag) &&
+           !publisher_is_present(topic.members(), peer_.links, key);
   };
   Holder& holder = *topic.replication->holder;
   // A stream that is still being fetched has no stored events either.
-  if (holder.owed() > 0 || (topic.history_server && topic.history_server->transfer)) return;
+  if (topic.history_server && topic.history_server->transfer) return;
   if (holder.kept().size() > peer_.config.streams.tombstones_kept)
     holder.forget_expired([&](const KeptStream& kept) {
       if (streams.retired().find(kept.tag) || !is_unused(kept.tag, kept.key)) return false;

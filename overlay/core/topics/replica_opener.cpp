@@ -38,7 +38,7 @@ bool ReplicaOpener::is_intact(const TopicRecord& record) const {
   const StoredTopic* stored = storage_.recovered(record.id);
   return is_replica(record) && record.understood() && record.replicas.has(peer_.self.id) && stored &&
          stored->genesis.starts_with(text(record.genesis)) && stored->whole == record.configuration() &&
-         !wire::is_recovery(record.configuration()) &&
+         !stored->is_rescued && !wire::is_recovery(record.configuration()) &&
          (!wire::is_decided(record.contract) || channels_.stored_voter_has_slot(record, *stored));
 }
 

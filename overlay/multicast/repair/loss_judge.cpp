@@ -201,6 +201,7 @@ Seq LossJudge::denied_by_disks(const Inquiry& inquiry) const {
     } else if (inquiry.first <= kept->floor) {
       denied.back() = kept->floor;
     } else if (kept->in_flight.empty()) {
+      denied.back() = std::max(denied.back(), kept->destroyed_from(inquiry.first));
       for (const SeqRange& lost : kept->lost)
         if (lost.holds(inquiry.first)) denied.back() = lost.last;
       kept->stored.each_hole({inquiry.first, inquiry.upto}, [&](SeqRange hole) {

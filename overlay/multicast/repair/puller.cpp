@@ -277,7 +277,13 @@ void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effe
   for (std::size_t i = 0; i < holes_.size(); ++i) {
     Hole& hole = holes_[i];
     if (hole.due > now) continue;
-    if (give_up(now, hole, warm, fx, lost)) {
+    const Stream& s = context_.streams[hole.stream];
+    if (context_.kept && left_to_replica_ &&
+        left_to_replica_(
+            now, s.tag(),
+            {next(s.frontier()), std::max(s.highest(), reportable(hole.hearsay, hole.target, warm))})) {
+      hole.due = now + context_.config.pull_again;
+    } else if (give_up(now, hole, warm, fx, lost)) {
       if (hole.target <= context_.streams[hole.stream].frontier())
         holes_.erase(holes_.begin() + static_cast<std::ptrdiff_t>(i--));
     } else if (context_.reliable) {
@@ -286,6 +292,17 @@ void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effe
       hole.due = hole.since + context_.config.give_up_unreliable;
     }
   }
+}
+
+std::uint64_t Puller::events_coming() const {
+  std::uint64_t sum = 0;
+  for (const Hole& hole : holes_)
+    if (hole.asked != LinkId{} && hole.attempts < 4)
+      context_.streams[hole.stream].each_hole({Seq{1}, hole.target}, [&](SeqRange range) {
+        sum += range.count();
+        return true;
+      });
+  return sum;
 }
 
 void Puller::check_invariants() const {

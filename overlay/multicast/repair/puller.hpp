@@ -15,6 +15,7 @@
 #include "overlay/wire/event_messages.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <span>
 #include <vector>
 
@@ -23,6 +24,10 @@ namespace boato {
 class Puller {
  public:
   Puller(const MulticastContext& context, LossJudge& judge, Rng rng);
+
+  // Repair waits while this function says that the replica's catch-up fetches the missing events.
+  using LeftToReplica = std::function<bool(Time, StreamTag, SeqRange)>;
+  void set_left_to_replica(LeftToReplica test) { left_to_replica_ = std::move(test); }
 
   // Someone (`from`) has the stream up to `upto`: what is missing below will be asked for.
   void wanted(Time now, StreamIndex stream, Seq upto, LinkId from);
@@ -66,6 +71,8 @@ class Puller {
   // Asks what is due; what the LossJudge declares lost goes to `lost`.
   void on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effects& fx, std::vector<Lost>& lost);
   [[nodiscard]] std::size_t missing() const { return holes_.size(); }
+  // The events that have been requested, and seem to be coming.
+  [[nodiscard]] std::uint64_t events_coming() const;
   [[nodiscard]] bool misses(StreamIndex stream) const {
     return std::ranges::find(holes_, stream, &Hole::stream) != holes_.end();
   }
@@ -107,6 +114,7 @@ class Puller {
   LossJudge& judge_;
   Rng rng_;
   Bulk bulk_;
+  LeftToReplica left_to_replica_;
   std::vector<Hole> holes_;
   std::vector<LinkId> candidates_;
   std::vector<LinkId> speakers_;  // who spoke of streams that no batch has named yet
