@@ -81,6 +81,7 @@ set(host_sources
   host/host_close.cpp
   host/inspect/descriptor_watch.cpp
   host/inspect/event_tree.cpp
+  host/inspect/healing_watch.cpp
   host/inspect/health_metrics.cpp
   host/inspect/host_inspector.cpp
   host/inspect/network_monitor.cpp
@@ -124,6 +125,7 @@ set(host_sources
   host/storage/catalog_keeper.cpp
   host/storage/nodes_file.cpp
   host/storage/store_reads.cpp
+  host/storage/store_refill.cpp
   host/storage/topic_file.cpp
   host/topics/audit_publisher.cpp
   host/topics/combined_filter.cpp
@@ -155,6 +157,7 @@ set(store_sources
   store/change_list.cpp
   store/check.cpp
   store/checksum.cpp
+  store/damage_keeper.cpp
   store/file_shrinker.cpp
   store/log_positions.cpp
   store/log_reader.cpp
@@ -167,7 +170,9 @@ set(store_sources
   store/rescue.cpp
   store/retention.cpp
   store/rows.cpp
+  store/salvaged_tables.cpp
   store/schema.cpp
+  store/scrubber.cpp
   store/segments.cpp
   store/space.cpp
   store/sqlite.cpp

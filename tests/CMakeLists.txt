@@ -255,6 +255,7 @@ if(BOATO_BUILD_TESTS)
   boato_test(store
     store/check_test.cpp
     store/damage_test.cpp
+    store/each_call_test.cpp
     store/fault_disk.cpp
     store/fault_vfs.cpp
     store/full_disk_test.cpp
@@ -315,6 +316,8 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(backup cli cli/backup.py)
     boato_script_test(no_loss cli cli/no_loss.py)
     boato_script_test(evidence cli cli/evidence.py)
+    boato_script_test(healing cli cli/healing.py)
+    boato_script_test(rescue cli cli/rescue.py)
     boato_script_test(access cli cli/access.py)
     boato_script_test(read_rights cli cli/read_rights.py)
     boato_script_test(setup cli cli/setup_commands.py)
@@ -344,7 +347,7 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(seeds walk walk/run.py --seed 1 --seeds 3)
     boato_script_test(swarm32 cli swarm32/run.py --runs 2)
     boato_script_test(kills crash powercut/run.py --events 30000 --cuts 3 --lose)
-    boato_script_test(disks crash powercut/spoil.py --rounds 6 --events 3000)
+    boato_script_test(disks crash powercut/spoil.py --rounds 10 --events 3000)
     set_tests_properties(cli.swarm32 PROPERTIES RUN_SERIAL ON)
     set_property(TEST cli.frames cli.host cli.queues cli.request_reply cli.groups APPEND PROPERTY LABELS threads)
     boato_script_test(storm netns netns64/run.py --short)

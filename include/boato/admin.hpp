@@ -28,7 +28,7 @@ struct ContractChange {
 struct RecoveryPlan {
   std::string topic;
   PeerId survivor;                    // becomes the only replica
-  std::vector<ReplicaInfo> replicas;  // the present ones
+  std::vector<ReplicaInfo> replicas;  // the present ones, and other nodes with a copy if none is intact
   std::string risk;                   // what may be lost, in sentences for the operator
 };
 

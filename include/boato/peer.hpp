@@ -55,7 +55,8 @@ struct CloseReport {
   std::uint64_t unstored =
       0;  // those, and the events that were published while their topic had no subscriber
   bool left_cleanly = false;
-  std::vector<std::string> at_risk{};  // the topics that have no quorum of replicas without this peer
+  std::vector<std::string> at_risk{};     // the topics that have no quorum of replicas without this peer
+  std::vector<std::string> unfinished{};  // those of them whose hand-over to other nodes ran out of time
 };
 
 // A topic in which this peer is a replica that does not count fully yet, usually after a restart.
@@ -63,6 +64,7 @@ struct Recovering {
   std::string topic;  // empty: the peer has not yet learned from a neighbour which topics there are
   std::size_t reachable = 0, replicas = 0;
   bool progressing = false;  // false: it waits for replicas that are unreachable
+  std::uint64_t behind = 0;  // the events that it still fetches
 };
 
 // What a replica says that it keeps of a topic.

@@ -51,6 +51,8 @@ Finding identity(const std::string& folder) {
     return {State::note, "identity", "none yet",
             "the next start creates one: 'boato node --data-dir " + folder + "'"};
   const auto seed = read_key_file(path, "the identity file");
+  if (const auto same = seed ? check_identity(folder, peer_of(*seed)) : Result<void>{}; !same)
+    return {State::wrong, "identity", same.error().detail};
   if (seed) return {State::ok, "identity", to_text(peer_of(*seed))};
   return {State::wrong, "identity", seed.error().detail,
           "restore the file: without it the peer loses its peer id"};

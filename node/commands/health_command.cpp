@@ -16,7 +16,11 @@ Exit run_health(const Arguments& arguments, const Config& config, Report& report
   if (report.json()) {
     report.out.line(to_line(health));
   } else if (!report.quiet()) {
-    const TableRows problems = problem_rows(health, true);
+    TableRows problems = problem_rows(health, true);
+    for (const Json& risk : health.value("risks", Json::array())) {
+      problems.push_back({"warning", "", printable(risk.value("detail", ""))});
+      problems.push_back({"", "", "-> " + printable(risk.value("remedy", ""))});
+    }
     report.out.write(table(problems) + (problems.empty() ? "" : "\n"));
     report.out.line(health_line(health));
   }

@@ -77,6 +77,7 @@ class NodeRun {
  private:
   std::optional<Exit> await_addresses(Signals& signals);
   std::optional<Exit> start();
+  std::optional<Exit> await_refill(Signals& signals);
   std::optional<Exit> join(Signals& signals);
   std::optional<Exit> recover(Signals& signals);
   std::optional<Exit> declare_topics(Signals& signals);
@@ -180,6 +181,18 @@ std::optional<Exit> NodeRun::start() {
   return std::nullopt;
 }
 
+// The peer replaces a damaged store when the other replicas answer. After a power cut, they may start later.
+std::optional<Exit> NodeRun::await_refill(Signals& signals) {
+  for (const auto end = Clock::now() + std::chrono::seconds{20};;) {
+    const StoreStatus store = store_status(*peer_);
+    if (store.state != StoreStatus::State::damaged) return std::nullopt;
+    if (Clock::now() >= end) return cannot_start({Errc::bad_config, store.reason});
+    pollfd polled{signals.fd(), POLLIN, 0};
+    ::poll(&polled, 1, 50);
+    if (const int signal = signals.take(); signal == SIGINT || signal == SIGTERM) return drain(signals);
+  }
+}
+
 // Without end: the peers to join through may come later. Says so now and then.
 std::optional<Exit> NodeRun::join(Signals& signals) {
   auto warn_at = Clock::now() + std::chrono::seconds{5};
@@ -205,10 +218,11 @@ std::optional<Exit> NodeRun::join(Signals& signals) {
   return std::nullopt;
 }
 
-// A rolling restart stops the next node when this one is ready. This node must vote again by then.
+// A rolling restart stops the next node when this one is ready. This node must vote again by then, and have
+// all events.
 std::optional<Exit> NodeRun::recover(Signals& signals) {
   constexpr auto dial_within = std::chrono::seconds{2}, recover_within = std::chrono::seconds{15};
-  const auto start = Clock::now();
+  auto start = Clock::now();
   auto waiting = peer_->recovering();
   while (!waiting.empty() &&
          Clock::now() - start <
@@ -219,6 +233,10 @@ std::optional<Exit> NodeRun::recover(Signals& signals) {
     if (signal == SIGINT || signal == SIGTERM) return drain(signals);
     if (signal != 0) on_signal(signal);
     waiting = peer_->recovering();
+    const auto fetches = [](const Recovering& topic) { return topic.progressing && topic.behind > 0; };
+    if (Clock::now() - start < std::chrono::seconds{1} || std::ranges::none_of(waiting, fetches)) continue;
+    start = Clock::now();
+    notifier_->send("EXTEND_TIMEOUT_USEC=60000000\nSTATUS=catching up");
   }
   for (const Recovering& topic : waiting) {
     const std::string reason = topic.topic.empty()
@@ -388,11 +406,16 @@ Exit NodeRun::drain(Signals& signals) {
   page_.reset();
   metrics_.reset();
   server_.reset();
-  if (*closed && (*closed)->unsent == 0) return Exit::done;
+  if (*closed && (*closed)->unsent == 0 && (*closed)->unfinished.empty()) return Exit::done;
   // A blocked stderr must not keep the node from ending.
   if (!log_->flush() || !takes_output(STDERR_FILENO, 100))
     return *closed ? Exit::lost : exit_for(closed->error().code);
   if (!*closed) return report_.error(closed->error());
+  if ((*closed)->unsent == 0)
+    return report_.error(
+        Error{Errc::timeout,
+              "the hand-over of " + join_texts((*closed)->unfinished, ", ") +
+                  " did not finish within node.drain: start this node again, and run 'boato leave'"});
   return report_.error(
       Exit::lost, Errc::timeout,
       std::to_string((*closed)->unsent) + " accepted events were not acknowledged by any other peer");
@@ -402,6 +425,7 @@ Exit NodeRun::run(Signals& signals) {
   if (const auto faults = find_config_faults(config_); !faults.empty()) return cannot_start(faults.front());
   if (const auto exit = await_addresses(signals)) return *exit;
   if (const auto exit = start()) return *exit;
+  if (const auto exit = await_refill(signals)) return *exit;
   if (const auto exit = join(signals)) return *exit;
   if (const auto exit = recover(signals)) return *exit;
   if (const auto exit = declare_topics(signals)) return *exit;

@@ -41,6 +41,13 @@ void check_store(const report::Store& store, const Subject& node, std::vector<Pr
                    .cause = "The store is " + store.state + ": " + store.reason,
                    .remedy = "Remove the cause, and run 'boato doctor' on the host. Restart a failed node.",
                    .may_be_brief = true});
+  else if (store.state == "damaged")
+    out.push_back({"store_damaged",
+                   "Store damaged",
+                   true,
+                   {node},
+                   store.reason,
+                   "The node refills its store when all other replicas are current. Check the disk."});
   else if (store.state == "full")
     out.push_back({"disk_full", "Disk full", true, {node}, "The store refuses new events.", remedy});
   else if (store.lacks_room)
@@ -174,6 +181,21 @@ void find_node_problems(const Overlay& overlay, std::vector<Problem>& out) {
   }
   check_grants(overlay, out);
   check_settings(overlay, out);
+}
+
+std::vector<Problem> find_risks(const Overlay& overlay) {
+  std::vector<Problem> risks;
+  if (std::ranges::count_if(overlay.peers, [](const auto& peer) { return peer.second.info.stores; }) < 3)
+    return risks;
+  for (const auto& [id, peer] : overlay.peers)
+    if (peer.report && peer.report->founds_alone)
+      risks.push_back({"founds_alone",
+                       "No seed",
+                       false,
+                       {node_subject(overlay, id)},
+                       "On a new disk, it would found a second overlay.",
+                       "Set network.join to the other nodes, or set replicas.expect."});
+  return risks;
 }
 
 std::vector<Problem> find_problems(const Overlay& overlay) {

@@ -11,6 +11,8 @@ namespace boato::health {
 // Each problem has one subject.
 [[nodiscard]] std::vector<Problem> find_problems(const Overlay& overlay);
 
+// Settings that invite a later fault. They leave the state of the overlay as it is.
+[[nodiscard]] std::vector<Problem> find_risks(const Overlay& overlay);
 [[nodiscard]] Subject node_subject(const Overlay& overlay, const PeerId& id);
 void find_node_problems(const Overlay& overlay, std::vector<Problem>& out);
 void find_topic_problems(const Overlay& overlay, std::vector<Problem>& out);

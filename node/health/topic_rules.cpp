@@ -94,15 +94,29 @@ void check_lag(const Overlay& overlay, const Subject& subject, const TopicRow& t
           "The log of " + overlay.name_of(replica.id) + " contradicts that of another replica.";
       out.back().remedy = "Restart that node with an empty data folder.";
     }
-    if (lags(replica.facts.behind, replica_lag_least, topic.events))
-      out.push_back({.kind = "replica_lagging",
-                     .title = "Replica lagging",
+    if (const report::Replica& facts = replica.facts; facts.damaged + facts.destroyed > 0)
+      out.push_back({.kind = "replica_damaged",
+                     .title = "Replica damaged",
+                     .critical = facts.destroyed > 0,
                      .subjects = {subject},
-                     .cause = overlay.name_of(replica.id) + " is " + std::to_string(replica.facts.behind) +
-                              " events behind.",
-                     .remedy = "Check the disk and the network of that node.",
-                     .related = {node_subject(overlay, replica.id)},
-                     .may_be_brief = true});
+                     .cause = overlay.name_of(replica.id) + " has " +
+                              std::to_string(facts.damaged + facts.destroyed) + " damaged events.",
+                     .remedy = facts.destroyed > 0
+                                   ? "No other replica has them, so readers get a gap. Check the disk."
+                                   : "Keep the other replicas running: they repair it. Check the disk.",
+                     .related = {node_subject(overlay, replica.id)}});
+    const std::uint64_t remaining = replica.facts.remaining_s;
+    if (lags(replica.facts.behind, replica_lag_least, remaining > 1 ? Rate{} : topic.events))
+      out.push_back(
+          {.kind = "replica_lagging",
+           .title = "Replica lagging",
+           .subjects = {subject},
+           .cause = overlay.name_of(replica.id) + " is " + std::to_string(replica.facts.behind) +
+                    " events behind" +
+                    (remaining > 0 ? ", and catches up in about " + std::to_string(remaining) + " s." : "."),
+           .remedy = "Check the disk and the network of that node.",
+           .related = {node_subject(overlay, replica.id)},
+           .may_be_brief = true});
   }
   for (const report::Cursor& cursor : topic.cursors)
     if (lags(cursor.behind, reader_lag_least, topic.events))

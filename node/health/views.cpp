@@ -3,6 +3,7 @@
 
 #include "node/format/contract_json.hpp"
 #include "node/format/queue_json.hpp"
+#include "node/health/rules.hpp"
 #include "node/util/printable.hpp"
 
 #include <algorithm>
@@ -31,10 +32,9 @@ std::string_view state_of(const PeerRow& peer) {
   return peer.answered ? "up" : peer.is_down() ? "down" : "silent";
 }
 
-Json health_view(const Snapshot& snapshot, const std::string&) {
-  const Overlay& overlay = *snapshot.overlay;
+Json problem_list(const Overlay& overlay, const std::vector<Problem>& found) {
   Json problems = Json::array();
-  for (const Problem& problem : snapshot.problems)
+  for (const Problem& problem : found)
     problems.push_back(Json{{"kind", problem.kind},
                             {"severity", severity_of(problem)},
                             {"detail", problem.text()},
@@ -44,13 +44,19 @@ Json health_view(const Snapshot& snapshot, const std::string&) {
                             {"related", subjects_json(problem.related)},
                             {"remedy", problem.remedy},
                             {"since_us", problem.since.value_or(overlay.at).time_since_epoch().count()}});
+  return problems;
+}
+
+Json health_view(const Snapshot& snapshot, const std::string&) {
+  const Overlay& overlay = *snapshot.overlay;
   Json nodes{{"up", 0U}, {"down", 0U}, {"silent", 0U}};
   for (const auto& [id, peer] : overlay.peers)
     if (peer.registered) ++nodes[std::string{state_of(peer)}].get_ref<std::uint64_t&>();
   return Json{{"state", snapshot.problems.empty() ? "ok" : severity_of(snapshot.problems.front())},
               {"surveyor", named_json(overlay, overlay.self)},
               {"nodes", std::move(nodes)},
-              {"problems", std::move(problems)}};
+              {"problems", problem_list(overlay, snapshot.problems)},
+              {"risks", problem_list(overlay, merge_alike(find_risks(overlay)))}};
 }
 
 Json node_json(const Overlay& overlay, const PeerId& id, const PeerRow& peer) {

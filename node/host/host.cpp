@@ -185,6 +185,10 @@ Result<void> Host::start() {
 
   const auto remembers_peers = open_catalog();
   if (!remembers_peers) return remembers_peers.error();
+  healing_.emplace(*core_, *log_);
+  if (store_)
+    if (auto usable = refill_.emplace(*core_, *store_, *log_, parts_.options.data_dir).start(now_); !usable)
+      return usable;
 
   access_ =
       std::make_unique<AccessKeeper>(*core_, parts_.settings, common_->rights, *log_, parts_.access_path);
@@ -215,7 +219,10 @@ Result<void> Host::start() {
                                           [this](TopicTag tag) { return lacks_room(tag); });
   inspector_ = std::make_unique<HostInspector>(*common_, *core_, *network_, topics_->subscriptions(), drops_,
                                                counts_, addresses_);
-  reporter_ = std::make_unique<NodeReporter>(*core_, *network_, *queues_, store_.get(), counts_);
+  reporter_ = std::make_unique<NodeReporter>(*core_, *network_, *queues_, store_.get(), *healing_, counts_);
+  const Settings& settings = parts_.settings;
+  reporter_->set_founds_alone(self_.role == NodeRole::storage && settings.join.empty() &&
+                              settings.core.fleet.expect < 2);
   reports_ =
       std::make_unique<ReportExchange>(*core_, std::bind_front(&NodeReporter::answer, reporter_.get()));
   requests_ = std::make_unique<LocalRequests>(common_, *core_, Rng{seed()});
@@ -233,7 +240,7 @@ Result<void> Host::open_store() {
   if (parts_.store_folder.empty()) return {};
   auto store = HostStore::open(parts_.store_folder, self_.incarnation.raw(), common_->inbox);
   if (!store) return store.error();
-  if (self_.role == NodeRole::relay && (*store)->state().empty()) return {};
+  if (self_.role == NodeRole::relay && (*store)->state().empty() && (*store)->damage().empty()) return {};
   store_ = std::move(*store);
   self_.flags |= wire::flag_storage;
   return {};
@@ -422,6 +429,12 @@ void Host::turn() {
   arm();
 }
 
+StoreStatus Host::store_status() const {
+  StoreStatus status = store_ ? store_->status() : StoreStatus{};
+  status.healing = healing_->replicas();
+  return status;
+}
+
 bool Host::lacks_room(TopicTag topic) const {
   const TopicRecord* record = core_->directory().find(topic);
   if (record && record->contract.durability == Durability::disk) return store_ && store_->lacks_room();
@@ -472,6 +485,10 @@ void Host::tick() {
   descriptors_.tick(now_, *log_);
   if (store_) store_->tick(now_, *log_);
   if (phase_ != Phase::running) return;
+  if (refill_) {
+    refill_->tick(now_);
+    healing_->tick(now_);
+  }
   const bool seeds_changed = seeds_->tick(now_);
   const wire::AddressList addresses = own_addresses_->update(now_, seeds_->addresses(), seeds_changed);
   if (addresses != self_.addresses) {

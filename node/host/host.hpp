@@ -13,6 +13,7 @@
 #include "node/host/config/secrets.hpp"
 #include "node/host/config/settings.hpp"
 #include "node/host/inspect/descriptor_watch.hpp"
+#include "node/host/inspect/healing_watch.hpp"
 #include "node/host/inspect/host_inspector.hpp"
 #include "node/host/inspect/network_monitor.hpp"
 #include "node/host/inspect/node_log.hpp"
@@ -27,6 +28,7 @@
 #include "node/host/requests/local_requests.hpp"
 #include "node/host/storage/catalog_keeper.hpp"
 #include "node/host/storage/host_store.hpp"
+#include "node/host/storage/store_refill.hpp"
 #include "node/host/topics/local_topics.hpp"
 #include "node/host/topics/peer_common.hpp"
 #include "node/loop/loop.hpp"
@@ -100,7 +102,7 @@ class Host {
   [[nodiscard]] std::optional<Error> catalog_failure() const {
     return catalog_ ? catalog_->failure() : std::nullopt;
   }
-  [[nodiscard]] StoreStatus store_status() const { return store_ ? store_->status() : StoreStatus{}; }
+  [[nodiscard]] StoreStatus store_status() const;
   [[nodiscard]] bool restarted() const { return parts_.restarted; }
   Result<void, Errc> remove_topic(std::string_view name);  // its handles are closed when this returns
 
@@ -141,7 +143,9 @@ class Host {
   std::vector<Address> addresses_;  // where we can be dialled
   std::string key_prints_;
   Self self_;
-  std::unique_ptr<HostStore> store_;        // null: this peer is no replica
+  std::unique_ptr<HostStore> store_;  // null: this peer is no replica
+  std::optional<StoreRefill> refill_;
+  std::optional<HealingWatch> healing_;
   std::unique_ptr<CatalogKeeper> catalog_;  // null without a data folder
   std::unique_ptr<RecordPool> records_;
   std::unique_ptr<KnockFilter> knocks_;

@@ -37,7 +37,10 @@ void Host::hand_over_for_close() {
   again_ = core_->has_effects() || again_;
   if (now_ < phase_by_ && std::ranges::any_of(risks, &StopRisk::may_end)) return;
   hand_over_at_ = never;
-  for (const StopRisk& risk : risks) report_.at_risk.push_back(risk.topic);
+  for (const StopRisk& risk : risks) {
+    report_.at_risk.push_back(risk.topic);
+    if (risk.is_handover) report_.unfinished.push_back(risk.topic);
+  }
   node_log_->warn_of_stop(risks);
   begin_draining();
 }

@@ -127,6 +127,19 @@ Json status_json(Hub& hub) {
   Json queues = Json::array();
   for (const QueueInfo& info : peer.queues()) queues.push_back(to_json(info));
   const StoreStatus store = store_status(peer);
+  Json problems = problems_json(network.problems), healing = Json::array();
+  for (const HealingReplica& replica : store.healing) {
+    problems.push_back({{"kind", "replica_healing"},
+                        {"severe", false},
+                        {"detail", "the replica of " + replica.topic + ": " + to_text(replica)}});
+    healing.push_back(
+        {{"topic", replica.topic},
+         {"state", replica.state},
+         {"missing", replica.missing},
+         {"damaged", replica.damaged},
+         {"destroyed", replica.destroyed},
+         {"remaining_s", replica.remaining ? Json(*replica.remaining / std::chrono::seconds{1}) : Json()}});
+  }
   return Json{{"t", "node"},
               {"name", peer.name()},
               {"id", to_text(peer.id())},
@@ -148,7 +161,8 @@ Json status_json(Hub& hub) {
               {"store", to_string(store.state)},
               {"store_reason", store.reason},
               {"interests", std::move(interests)},
-              {"problems", problems_json(network.problems)},
+              {"healing", std::move(healing)},
+              {"problems", std::move(problems)},
               {"drops", std::move(drops)},
               {"counters", std::move(counters)}};
 }

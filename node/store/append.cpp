@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // How the store takes events: what is new, what is held already, what is in conflict, what is mended.
+#include "node/store/batch_rows.hpp"
 #include "node/store/log_store.hpp"
 
 #include <algorithm>
@@ -30,11 +31,12 @@ std::optional<Refusal> LogStore::apply(const AppendBatch& op) {
   const SeqRange range{op.first, Seq{op.first.raw() + op.count - 1}};
   StreamRow* stream = book_.find_stream(topic->id, op.publisher, op.incarnation);
   if (stream != nullptr) {
+    if (op.kind != BatchKind::damaged && DamageKeeper::overlaps(*stream, range)) return repair(*stream, op);
+    if (range.last <= stream->floor && op.kind == BatchKind::last_value) return keep_last_value(*stream, op);
     if (range.last <= stream->floor) {  // retention has passed it: it does not rise from the dead
       ++counts_.duplicates;
       return std::nullopt;
     }
-    if (stream->fault_at(range) != nullptr) return repair(*stream, op);
     if (stream->touches(range)) return held_already(*stream, op);
   }
   if (full_) {
@@ -44,8 +46,9 @@ std::optional<Refusal> LogStore::apply(const AppendBatch& op) {
   if (stream == nullptr) stream = &book_.add_stream(topic->id, op.publisher, op.incarnation);
   if (!stream->account(range)) return Refusal::too_many_holes;
   // The empty key marks the last value of a topic whose events have all expired.
-  if (const auto last =
-          book_.topic(stream->topic).rows == 0 ? tables_.find_last_value(stream->topic, "") : std::nullopt)
+  if (const auto last = book_.topic(stream->topic).rows == 0 && op.kind != BatchKind::expired
+                            ? tables_.find_last_value(stream->topic, "")
+                            : std::nullopt)
     drop(book_.topic(stream->topic), last->at);
   const RowId at = ++book_.store.arrivals;
   insert(*stream, op, at);
@@ -65,73 +68,37 @@ std::optional<Refusal> LogStore::held_already(StreamRow& stream, const AppendBat
 }
 
 std::optional<Refusal> LogStore::repair(StreamRow& stream, const AppendBatch& op) {
-  const SeqRange range{op.first, Seq{op.first.raw() + op.count - 1}};
-  const auto entry = tables_.find_entry(stream.id, range);
-  // The index repeats the digest on another page: it tells what the bad row was.
-  if (!entry || !is_same(op, *entry)) {
-    ++counts_.conflicts;
-    return Refusal::conflict;
-  }
-  if (full_) {  // mending writes as much as an event
-    ++counts_.full;
-    return Refusal::disk_full;
-  }
-  const auto old = tables_.find(entry->at);
-  TopicRow& topic = book_.topic(stream.topic);
-  EventRow row;
-  if (old && old->good) {
-    row = old->row;  // only its bytes are bad
-  } else {
-    row.at = entry->at;
-    row.topic = stream.topic;
-    row.stream = stream.id;
-    row.first = op.first;
-    row.count = op.count;
-    row.time = op.time_us;
-    const auto before = tables_.newest(topic.id, entry->at);
-    const auto older = before ? tables_.find(*before) : std::nullopt;
-    row.peak = std::max(op.time_us, older && older->good ? older->row.peak : 0);
-    row.stored = book_.store.clock;
-    row.expires = op.ttl.count() > 0 ? row.stored + static_cast<std::uint64_t>(op.ttl.count()) : 0;
-    row.digest = entry->digest;
-  }
-  row.size = op.bytes.size();
-  row.state = RowState::held;
-  if (row.expires > 0) next_expiry_ = std::min(next_expiry_, row.expires);
-  tables_.drop_event(row.at);
-  tables_.insert(row, op.bytes.bytes());
-  tables_.drop_fault(stream.id, range);
-  stream.mend(range);
-  book_.touch(stream);
-  ++counts_.repaired;
+  const DamageKeeper::Repair done =
+      full_ ? DamageKeeper::Repair{Refusal::disk_full} : damage_.repair(stream, op);
+  ++(!done.refusal ? counts_.repaired : full_ ? counts_.full : counts_.conflicts);
+  if (done.new_row != 0) note_keys(stream, op, done.new_row);
+  next_expiry_ = 0;
+  return done.refusal;
+}
+
+std::optional<Refusal> LogStore::keep_last_value(StreamRow& stream, const AppendBatch& op) {
+  if (full_) return Refusal::disk_full;
+  if (tables_.find_entry(stream.id, {op.first, Seq{op.first.raw() + op.count - 1}})) return std::nullopt;
+  const RowId at = ++book_.store.arrivals;
+  insert(stream, op, at);
+  note_keys(stream, op, at);
+  if (const EventKey newest{static_cast<std::uint16_t>(op.count - 1), ""};
+      book_.topic(stream.topic).rows == 0 && op.keys.empty())
+    note_key(stream, op, newest, at);
+  unpin(at);
   return std::nullopt;
 }
 
 void LogStore::insert(StreamRow& stream, const AppendBatch& op, RowId at) {
-  TopicRow& topic = book_.topic(stream.topic);
-  topic.peak = std::max(topic.peak, op.time_us);
-  EventRow row;
-  row.at = at;
-  row.topic = topic.id;
-  row.stream = stream.id;
-  row.first = op.first;
-  row.count = op.count;
-  row.time = op.time_us;
-  row.peak = topic.peak;
-  row.stored = book_.store.clock;
-  row.expires = op.ttl.count() > 0 ? row.stored + static_cast<std::uint64_t>(op.ttl.count()) : 0;
-  row.size = op.bytes.size();
-  row.digest = event_digest(book_.name_of(stream), op.first, op.count, op.bytes.bytes());
+  const EventRow row = make_row(book_, stream, op, at);
   if (row.size < Segments::payload_bytes_least)
     tables_.insert(row, op.bytes.bytes());
   else
     tables_.insert(row, WalPosition::at(segments_.store(at, op.bytes.bytes())));
   if (row.expires > 0) next_expiry_ = std::min(next_expiry_, row.expires);
-  schedule_.set(topic.id, 0);
-  stream.add(row);
-  topic.add(row);
-  book_.touch(stream);
-  book_.touch(topic);
+  schedule_.set(stream.topic, 0);
+  count_row(book_, stream, row);
+  if (op.kind == BatchKind::damaged) damage_.add_fault(stream, {row.range(), at});
 }
 
 // The last value of a key: of one publisher, the one it published last; of several, the latest by their
@@ -154,12 +121,15 @@ void LogStore::note_keys(const StreamRow& stream, const AppendBatch& op, RowId a
   std::unordered_set<std::string_view> seen;
   for (const EventKey& key : std::views::reverse(op.keys)) {
     if (key.index >= op.count || key.key.empty() || key.key.size() > key_bytes_max) continue;
-    if (!seen.insert(key.key).second) continue;
-    const auto last = tables_.find_last_value(stream.topic, key.key);
-    if (last && !newer(stream, op, key, *last)) continue;
-    tables_.save(LastValueRow{stream.topic, key.key, at, key.index});
-    if (last && last->at != at) unpin(last->at);
+    if (seen.insert(key.key).second) note_key(stream, op, key, at);
   }
+}
+
+void LogStore::note_key(const StreamRow& stream, const AppendBatch& op, const EventKey& key, RowId at) {
+  const auto last = tables_.find_last_value(stream.topic, key.key);
+  if (last && !newer(stream, op, key, *last)) return;
+  tables_.save(LastValueRow{stream.topic, key.key, at, key.index});
+  if (last && last->at != at) unpin(last->at);
 }
 
 std::optional<Refusal> LogStore::apply(const RaiseFloor& op) {
@@ -169,8 +139,8 @@ std::optional<Refusal> LogStore::apply(const RaiseFloor& op) {
   StreamRow* stream = book_.find_stream(topic->id, op.publisher, op.incarnation);
   if (stream == nullptr) stream = &book_.add_stream(topic->id, op.publisher, op.incarnation);
   raise_floor(*stream, op.floor);
-  // A floor of 0 asks for the stream's real floor.
-  if (op.floor == Seq{} && stream->floor > Seq{}) risen_[stream->id] = stream->floor;
+  // A lower floor, such as 0, asks for the stream's real floor.
+  if (op.floor < stream->floor) risen_[stream->id] = stream->floor;
   return std::nullopt;
 }
 

@@ -3,11 +3,13 @@
 
 #include "node/store/book.hpp"
 #include "node/store/mark.hpp"
+#include "node/store/orders.hpp"
 #include "node/store/schema.hpp"
 #include "node/store/segments.hpp"
 #include "node/store/wal_tail.hpp"
 
 #include <optional>
+#include <set>
 
 namespace boato {
 namespace {
@@ -15,28 +17,33 @@ namespace {
 constexpr std::int64_t rows_at_once = 256;
 constexpr std::uint64_t unreadable_max = 1000;  // places; then the rest is not looked at
 
+constexpr std::size_t suspects_max = 65536;
+constexpr std::uint64_t checked_at_once_bytes = std::uint64_t{1} << 20;
 constexpr const char* refill =
-    "stop the peer; 'boato doctor DATA_DIR --rescue' copies the intact data into a new store, and other "
-    "replicas supply the rest";
+    "a running node replaces the store if the other replicas hold everything; otherwise stop it, and run "
+    "'boato doctor DATA_DIR --rescue'";
 
 using State = Finding::State;
 
 class Check {
  public:
   Check(const std::string& folder, const char* vfs, StoreFacts& facts,
-        const std::function<void(std::uint64_t)>& progress)
-      : folder_{folder}, vfs_{vfs}, facts_{facts}, progress_{progress} {}
+        const std::function<void(std::uint64_t)>& progress, const std::atomic<bool>* is_cancelled)
+      : folder_{folder}, vfs_{vfs}, facts_{facts}, progress_{progress}, is_cancelled_{is_cancelled} {}
 
   std::vector<Finding> run() {
     // The mark first: it is never ahead of the database, also while a peer writes.
     RawFile file{mark_path(folder_), vfs_, RawFile::Mode::read_only};
     const auto mark = read_mark(file);
+    is_unreadable_ = file.is_unreadable() || (!file.is_open() && RawFile::exists(mark_path(folder_), vfs_));
     if (open() && format() && load(mark)) rows();
     return std::move(findings_);
   }
 
  private:
   void say(State state, std::string what, std::string detail, std::string cure = {}) {
+    is_unreadable_ |= db_.trouble() != Trouble::none && db_.trouble() != Trouble::damaged;
+    if (cure == refill && !is_unreadable_ && facts_.damage.empty()) facts_.damage = what + ": " + detail;
     findings_.push_back({state, std::move(what), std::move(detail), std::move(cure)});
   }
   bool open() {
@@ -72,12 +79,14 @@ class Check {
   const char* vfs_;
   StoreFacts& facts_;
   const std::function<void(std::uint64_t)>& progress_;
+  const std::atomic<bool>* is_cancelled_;
+  bool is_unreadable_ = false;  // for a reason that may pass
+  std::set<RowId> quarantined_;
   Database db_;
   PayloadReader payloads_{{folder_, vfs_}};
   bool has_wal_ = false;
   Book book_;
   std::vector<Finding> findings_;
-  std::uint64_t unknown_ = 0;  // bad rows that are not quarantined
 };
 
 void Check::small_rows(Tables& tables) {
@@ -86,6 +95,11 @@ void Check::small_rows(Tables& tables) {
   tables.each_last_value([&](const LastValueRow&, bool good) { bad += good ? 0 : 1; });
   if (bad > 0)
     say(State::wrong, "rows", std::to_string(bad) + " rows of cursors or last values are corrupt", refill);
+  if (has_wal_ && !std::ranges::all_of(
+                      book_.logs(), [&](const auto& log) { return read_orders(db_, log.first).has_value(); }))
+    say(State::wrong, "order", "the journal of a voter is corrupt", refill);
+  tables.each_fault([&](RowId, const Fault& fault) { quarantined_.insert(fault.at); });
+  facts_.has_faults = !quarantined_.empty();
 }
 
 // Returns the number of commits, with those that only the write-ahead log has.
@@ -94,6 +108,7 @@ std::uint64_t Check::log() {
   if (!load_wal_position(db_))
     say(State::wrong, "log", "the position in the write-ahead log is corrupt", refill);
   WalTail tail = read_wal_tail({folder_, vfs_}, db_, book_.store.commits);
+  is_unreadable_ |= tail.unreadable;
   if (tail.unreadable)
     say(State::wrong, "log", "the write-ahead log cannot be read", "check the permissions of its files");
   if (tail.lost > 0)
@@ -165,10 +180,10 @@ void Check::count(const Statement& from) {
     return;
   }
   ++facts_.bad;
-  bool known = false;
-  for (const auto& [id, other] : book_.streams())
-    for (const Fault& fault : other.faults) known = known || fault.at == from.u64(0);
-  (known ? facts_.faulty : unknown_) += 1;
+  if (quarantined_.contains(from.u64(0)))
+    ++facts_.faulty;
+  else if (facts_.suspects.size() < suspects_max)
+    facts_.suspects.push_back(from.u64(0));
 }
 
 void Check::rows() {
@@ -182,16 +197,19 @@ void Check::rows() {
   std::uint64_t unreadable = 0;
   std::int64_t limit = rows_at_once;
   for (RowId at = 1; at <= book_.store.arrivals && unreadable < unreadable_max;) {
-    const std::uint64_t before = facts_.batches;
+    if (is_cancelled_ && *is_cancelled_) return;
+    const std::uint64_t before = facts_.batches, bytes_end = facts_.bytes + checked_at_once_bytes;
     const RowId from = at;
     bool any = false;
-    for (bool row = next.first(at, book_.store.arrivals, limit); row; row = next.next()) {
+    for (bool row = next.first(at, book_.store.arrivals, limit); row && facts_.bytes < bytes_end;
+         row = next.next()) {
       any = true;
-      at = next.u64(0) + 1;
+      at = std::max(at, next.u64(0)) + 1;
       count(next);
     }
     next.end();
     if (db_.trouble() != Trouble::none) {
+      is_unreadable_ |= db_.trouble() != Trouble::damaged;
       // Row by row past what cannot be read.
       next = Statement{};
       db_ = open_to_read(folder_, vfs_);
@@ -200,6 +218,7 @@ void Check::rows() {
       continue;
     }
     if (!any) break;
+    payloads_.close();
     if (progress_) progress_(facts_.batches - before);
   }
   const std::string of =
@@ -209,15 +228,15 @@ void Check::rows() {
   say(State::wrong, "events",
       of + "; " + std::to_string(facts_.bad) + " batches are corrupt, " + std::to_string(facts_.faulty) +
           " of them already quarantined",
-      "corrupt batches are never served; when the peer detects one, it fetches the batch again from another "
-      "replica");
+      "corrupt batches are never served; a running node fetches them again from another replica");
 }
 
 }  // namespace
 
 std::vector<Finding> check_store(const std::string& folder, const char* vfs, StoreFacts& facts,
-                                 const std::function<void(std::uint64_t)>& progress) {
-  return Check{folder, vfs, facts, progress}.run();
+                                 const std::function<void(std::uint64_t)>& progress,
+                                 const std::atomic<bool>* is_cancelled) {
+  return Check{folder, vfs, facts, progress, is_cancelled}.run();
 }
 
 Space usable_space(const std::string& folder) {

@@ -56,7 +56,10 @@ LogReader::Answer<TailStart> LogReader::place_of_last(const TopicPath& path, std
     if (seen >= events) break;
     EventRow event;
     if (!event_.first(at)) break;
-    static_cast<void>(boato::take(event_, event));
+    if (!boato::take(event_, event)) {  // Its count is unknown, and an earlier start omits nothing.
+      faults_.push_back(at);
+      event.count = 1;
+    }
     event_.end();
     start.at = at;
     seen += event.count;

@@ -149,19 +149,19 @@ bool LogReader::take(RowId at, RowId topic, const IndexEntry* expected, RowId st
   if (expected != nullptr) {
     if (const Place* place = place_of(stream); place != nullptr)
       slice.faulty.push_back({place->name.publisher, place->name.incarnation, expected->range(), stream, at});
-    faults_.emplace_back(stream, Fault{expected->range(), at});
+    faults_.push_back(at);
     return true;
   }
   // Rare, so without an index: the whole of by_stream is looked through.
   Statement by_place{
       db_, "SELECT at, first, count, digest, stream FROM events INDEXED BY by_stream WHERE at = ?1"};
-  if (!by_place.first(at)) return why = lost(), false;
+  if (!by_place.first(at)) return why = db_.trouble() == Trouble::none ? lost() : trouble(), false;
   const IndexEntry entry = take_entry(by_place);
   const RowId of = by_place.u64(4);
   const Place* place = place_of(of);
   if (place == nullptr || place->topic != topic || entry.count == 0) return why = lost(), false;
   slice.faulty.push_back({place->name.publisher, place->name.incarnation, entry.range(), of, at});
-  faults_.emplace_back(of, Fault{entry.range(), at});
+  faults_.push_back(at);
   return true;
 }
 
@@ -208,14 +208,19 @@ LogReader::Answer<Slice> LogReader::stream(const StreamName& name, const LogName
     bool row = entries_.first(id, begin.raw());
     for (; row; row = entries_.next()) {
       const IndexEntry entry = take_entry(entries_);
-      if (entry.range().last <= floor) continue;
+      const Seq last = entry.range().last;
+      if (last <= floor && !limits.below_floor) continue;
       // Under the frontier there are no holes: what is not there was lost.
       if (entry.first > next(end) && end < held) return lost();
-      end = entry.range().last;
-      if (end < from) continue;
+      end = std::max(end, last);
+      if (last < from) continue;
+      if (entry.first > limits.upto) {
+        slice.next = entry.first.raw();
+        break;
+      }
       if (!budget.take(slice.batches.empty() ? 0 : slice.batches.back().bytes.size())) break;
       if (!take(entry.at, *topic, &entry, id, slice, why)) return why;
-      slice.next = end.raw() + 1;
+      slice.next = last.raw() + 1;
     }
     if (!row && end < held) return db_.trouble() == Trouble::none ? lost() : trouble();
     slice.end = !row;
@@ -241,7 +246,10 @@ LogReader::Answer<LastValueSlice> LogReader::last_values(const TopicPath& path,
       LastValueRow value;
       if (!boato::take(last_values_, value)) return lost();
       if (value.key == after) continue;
-      if (!budget.take(slice.batches.empty() ? 0 : slice.batches.back().bytes.size())) break;
+      // The caller continues behind the last value, so a slice needs one.
+      if (!budget.take(slice.batches.empty() ? 0 : slice.batches.back().bytes.size()) &&
+          !values.values.empty())
+        break;
       slice.batches.clear();
       if (!take(value.at, *topic, nullptr, 0, slice, why)) return why;
       if (!slice.batches.empty()) values.values.push_back({value.key, value.index, slice.batches.back()});

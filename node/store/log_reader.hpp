@@ -25,6 +25,8 @@ struct SliceLimits {
   std::size_t rows_max = 256;
   std::size_t bytes_max = std::size_t{1} << 20;  // one batch is handed out in any case
   Duration time_max = std::chrono::milliseconds{50};
+  Seq upto = number_max;     // of a stream
+  bool below_floor = false;  // A stream includes its last values.
 };
 
 // Which topic of which log.
@@ -154,9 +156,9 @@ class LogReader {
   // While the database lacks answered commits, every call answers `internal`.
   void set_available(bool available) { available_ = available; }
 
-  // What the calls so far came upon, for the writer: rows that do not check, by their stream, and whether any
+  // What the calls so far came upon, for the writer: the places of rows that do not check, and whether any
   // call has answered conflict.
-  [[nodiscard]] std::vector<std::pair<RowId, Fault>> take_faults() { return std::exchange(faults_, {}); }
+  [[nodiscard]] std::vector<RowId> take_faults() { return std::exchange(faults_, {}); }
   [[nodiscard]] bool has_lost() const { return lost_; }
 
  private:
@@ -205,7 +207,7 @@ class LogReader {
   Statement find_topic_, find_stream_, stream_by_id_, arrived_, backwards_, before_, entries_, event_,
       last_values_;
   std::map<RowId, Place> places_;
-  std::vector<std::pair<RowId, Fault>> faults_;
+  std::vector<RowId> faults_;
   bool lost_ = false, available_ = true;
 };
 

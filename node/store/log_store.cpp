@@ -35,6 +35,14 @@ LogStore::~LogStore() {
 }
 
 Result<std::unique_ptr<LogStore>> LogStore::open(LogStoreOptions options) {
+  // SQLite would trust the cached frames of a log whose sync has failed.
+  if (const std::string path = database_path(options.folder) + "-wal"; RawFile::exists(path, options.vfs)) {
+    RawFile wal{path, options.vfs, RawFile::Mode::read_write};
+    if (!wal.rewrite() &&
+        !(wal.out_of_space() && RawFile::remove(reserve_path(options.folder), options.vfs) && wal.rewrite()))
+      return Error{Errc::internal,
+                   "the store " + options.folder + " cannot be opened: " + path + " cannot be written"};
+  }
   std::unique_ptr<LogStore> store{new LogStore{std::move(options)}};
   if (auto error = store->prepare()) {
     store->fence(error->detail);
@@ -53,6 +61,7 @@ std::optional<Error> LogStore::prepare() {
   if (!mark_.is_open())
     return unreadable(db_.trouble() == Trouble::none ? "the mark file cannot be opened" : db_.why());
   const auto mark = mark_.read();
+  if (mark_.is_unreadable()) return unreadable("the mark file cannot be read");
   const bool has_tables = db_.number("SELECT count(*) FROM sqlite_master") > 0;
   const auto trouble = [&]() -> std::optional<Error> {
     if (db_.trouble() == Trouble::none) return std::nullopt;
@@ -70,7 +79,7 @@ std::optional<Error> LogStore::prepare() {
   if (auto error = trouble()) return error;
   if (db_.number("SELECT format FROM store") == 1) migrate();
   tables_ = Tables{db_, &changes_};
-  begin();
+  if (!begin() && db_.trouble() == Trouble::full && roll_back()) begin();
   if (auto error = trouble()) return error;
   if (!mark && book_.store.commits > 1) return lost("its mark file is missing or damaged");
   if (mark && mark->commit > book_.store.commits)
@@ -80,6 +89,7 @@ std::optional<Error> LogStore::prepare() {
   if ((mark && !mark_.sync()) ||
       !mark_.write({book_.store.incarnation, book_.store.commits, book_.store.arrivals}) || !mark_.sync())
     return unreadable("the mark file cannot be written");
+  if (!RawFile::sync_folder(options_.folder, options_.vfs)) return unreadable("its folder cannot be synced");
   if (!flush()) return fenced_ ? trouble() : unreadable(why_);
   if (fits_reserve(device_space())) reserve_.take();
   look_at_space();
@@ -115,8 +125,11 @@ void LogStore::migrate() {
   attempt();
 }
 
-void LogStore::fence(const std::string& why) {
+void LogStore::fence(const std::string& why, bool is_damage) {
   if (std::exchange(fenced_, true)) return;
+  is_damaged_ = is_damage || db_.trouble() == Trouble::damaged;
+  // A checkpoint would rely on pages whose sync has failed.
+  if (db_.raw() != nullptr) sqlite3_db_config(db_.raw(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
   why_ = why;
 }
 
@@ -225,10 +238,8 @@ bool LogStore::attempt(std::span<const Persist> batches, std::vector<Persisted>&
   }
   retain();
   if (end_commit()) {
-    if (!answers.empty()) {
-      answers.back().floors = take_floors();
-      answers.back().due = due();
-    }
+    for (Persisted& answer : answers) answer.is_full = full_;
+    if (!answers.empty()) report(answers.back());
     return true;
   }
   counts_ = before;
@@ -308,8 +319,16 @@ void LogStore::evacuate() {
   const auto now = Segments::Clock::now();
   if (!segments_.wants_evacuation(now)) return;
   const bool begun = begin();
-  if (begun) segments_.evacuate(now);
+  std::vector<RowId> suspects;
+  if (begun)
+    segments_.evacuate(now, [&](RowId at, Bytes payload) {
+      const bool is_intact = damage_.matches(at, payload);
+      if (!is_intact) suspects.push_back(at);
+      return is_intact;
+    });
   if (!begun || !end_commit()) roll_back();
+  counts_.misread += suspects.size();
+  quarantine(suspects);
 }
 
 // A step needs room for its pages in the WAL.
@@ -340,28 +359,23 @@ bool LogStore::checkpoint() {
   return !fenced_;
 }
 
-void LogStore::quarantine(RowId id, const Fault& fault) {
-  if (!settle()) return;
-  if (!begin()) return static_cast<void>(roll_back());  // it is found again by the next reader
-  StreamRow* stream = book_.find_stream(id);
-  if (stream == nullptr || stream->fault_at(fault.range) != nullptr) return;
-  // The reader may have looked at an older commit: mended or let go since, it is none.
-  const auto entry = tables_.find_entry(id, fault.range);
-  if (!entry || entry->at != fault.at || fault.range.last <= stream->floor || holds(*stream, *entry)) return;
-  stream->faults.push_back(fault);
-  ++counts_.quarantined;
-  tables_.save(id, fault);
-  if (!end_commit()) roll_back();
+void LogStore::report(Persisted& answer) {
+  answer.floors = take_floors();
+  answer.due = due();
+  answer.damage = damage_.take_changes();
+  answer.is_full = full_;
 }
 
-bool LogStore::holds(const StreamRow& stream, const IndexEntry& entry) {
-  const auto found = tables_.find(entry.at);
-  if (!found || !found->good || found->row.stream != stream.id || found->row.range() != entry.range())
-    return false;
-  if (found->row.state == RowState::expired) return true;
-  PayloadReader payloads{folder_};
-  const auto bytes = tables_.bytes(found->row, payloads);
-  return !bytes || has_digest(book_.name_of(stream), entry.first, entry.count, *bytes, found->row.digest);
+// If this fails, the next reader finds the rows again.
+void LogStore::quarantine(std::span<const RowId> places, bool reviews) {
+  if ((places.empty() && !reviews) || !settle() || !flush()) return;
+  sqlite3_db_release_memory(db_.raw());  // A cached page would hide the damage.
+  if (!begin()) return static_cast<void>(roll_back());
+  const bool has_mended = reviews && damage_.review();
+  const auto found = std::ranges::count_if(places, [&](RowId at) { return damage_.examine(at); });
+  if (has_mended || found > 0) end_commit();
+  if (db_.trouble() != Trouble::none) return static_cast<void>(roll_back());
+  counts_.quarantined += static_cast<std::uint64_t>(found);
 }
 
 LogRow* LogStore::log_of(LogSlot slot) {

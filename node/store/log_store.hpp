@@ -10,6 +10,7 @@
 #include <boato/result.hpp>
 
 #include "node/store/book.hpp"
+#include "node/store/damage_keeper.hpp"
 #include "node/store/file_shrinker.hpp"
 #include "node/store/logged_database.hpp"
 #include "node/store/mark.hpp"
@@ -44,6 +45,7 @@ struct StoreCounts {
   std::uint64_t expired = 0;  // events that retention let go
   std::uint64_t full = 0;     // appends refused for want of room
   std::uint64_t commits = 0;
+  std::uint64_t misread = 0;  // batches that stayed in their segment, because a read did not give their bytes
 };
 
 class LogStore {
@@ -74,16 +76,19 @@ class LogStore {
   [[nodiscard]] bool may_shrink() const { return shrinker_.watching() || segments_.has_garbage(); }
   [[nodiscard]] bool wants_mark_sync() const { return mark_.unsynced() > 0; }
 
+  // Adds the floors and the damage that have changed since the last call, and the state of the store.
+  void report(Persisted& answer);
   // Floors that have risen since they were taken last, and when retention has work again (0: no age runs).
   [[nodiscard]] std::vector<FloorRaised> take_floors();
   [[nodiscard]] Duration due();
 
-  // A reader found that this row does not check: its numbers are faulty from now on, if it still does not.
-  void quarantine(RowId stream, const Fault& fault);
-
+  // A reader has found that these rows do not check. They are faulty from now on, if they still do not.
+  // `reviews` also examines the known faults again.
+  void quarantine(std::span<const RowId> places, bool reviews = false);
   // Somebody else found that the store is not what it should be.
-  void fence(const std::string& why);
-
+  void fence(const std::string& why, bool is_damage = false);
+  // It is fenced because of what it holds, so a restart would not help.
+  [[nodiscard]] bool is_damaged() const { return is_damaged_; }
   [[nodiscard]] bool fenced() const { return fenced_; }
   [[nodiscard]] const std::string& why() const { return why_; }  // fenced, or the last commit failed
   [[nodiscard]] bool full() const { return full_; }
@@ -125,12 +130,12 @@ class LogStore {
   void erase_dropped_logs();
   void erase_log(RowId id);
 
-  // Whether the row of an entry checks, its bytes included.
-  [[nodiscard]] bool holds(const StreamRow& stream, const IndexEntry& entry);
   [[nodiscard]] LogRow* log_of(LogSlot slot);
   [[nodiscard]] TopicRow* topic_of(LogSlot slot, const TopicId& topic);
   std::optional<Refusal> held_already(StreamRow& stream, const AppendBatch& op);
   std::optional<Refusal> repair(StreamRow& stream, const AppendBatch& op);
+  std::optional<Refusal> keep_last_value(StreamRow& stream, const AppendBatch& op);
+  void note_key(const StreamRow& stream, const AppendBatch& op, const EventKey& key, RowId at);
   void insert(StreamRow& stream, const AppendBatch& op, RowId at);
   void note_keys(const StreamRow& stream, const AppendBatch& op, RowId at);
   [[nodiscard]] bool newer(const StreamRow& stream, const AppendBatch& op, const EventKey& key,
@@ -158,6 +163,7 @@ class LogStore {
   MarkFile mark_;
   Reserve reserve_;
   Book book_;
+  DamageKeeper damage_{db_, tables_, book_, folder_};
   Agenda<RowId, std::uint64_t> schedule_;  // when retention looks at each topic, by its clock
   std::uint64_t next_expiry_ = 0;          // no row expires before this time of the retention clock
   std::map<LogSlot, RowId> slots_;
@@ -171,7 +177,7 @@ class LogStore {
   bool no_room_ = false;  // a write found none: no events until the probe and the reserve say otherwise
   bool has_dropped_logs_ = true;  // retention is still emptying them
   bool mark_due_ = false;         // of the last commit
-  bool fenced_ = false;
+  bool fenced_ = false, is_damaged_ = false;
   bool retaining_ = false;  // more to let go than one transaction took
   int log_pages_ = 0;       // in the log of SQLite since the last checkpoint
   std::string why_;

@@ -35,15 +35,23 @@ void LoggedDatabase::replay() {
   if (scanner.end() == WalScanner::End::damaged || scanner.commit() < last_commit_)
     return db_.fail(Trouble::damaged,
                     "commit " + std::to_string(scanner.commit() + 1) + " is damaged in its write-ahead log");
-  if (std::exchange(has_started_, true)) return;
-  // A killed process may have left its last record unsynced.
-  if (end != *from && !RawFile{folder_.file(end.segment), folder_.vfs, RawFile::Mode::read_write}.sync())
-    return db_.fail(Trouble::failed, "its write-ahead log cannot be synced");
+  if (has_started_) return;
+  // A killed process may have left its last record unsynced. After a failed sync, only a new write reaches
+  // the disk.
+  if (const Bytes last = scanner.last_record(); !last.empty()) {
+    RawFile file{folder_.file(end.segment), folder_.vfs, RawFile::Mode::read_write};
+    if (!file.write(end.offset - last.size(), last) || !file.sync())
+      return db_.fail(file.out_of_space() ? Trouble::full : Trouble::failed,
+                      "its write-ahead log cannot be synced");
+  }
+  has_started_ = true;
   wal_.start_segment(end.offset == 0 ? end.segment : end.segment + 1);
 }
 
 bool LoggedDatabase::commit(std::uint64_t number) {
   if (db_.trouble() != Trouble::none) return false;
+  if (!RawFile::exists(database_path(folder_.path), folder_.vfs))
+    return db_.fail(Trouble::damaged, database_path(folder_.path) + " was deleted"), false;
   const Bytes changes = changes_.unlogged();
   if (const Trouble trouble = wal_.append(number, changes); trouble != Trouble::none)
     return db_.fail(trouble, wal_.why()), false;

@@ -34,6 +34,7 @@ class MarkFile {
   bool sync();
   [[nodiscard]] unsigned unsynced() const { return unsynced_; }  // writes since the last sync
   [[nodiscard]] bool out_of_space() const { return file_.out_of_space(); }
+  [[nodiscard]] bool is_unreadable() const { return file_.is_unreadable(); }
   [[nodiscard]] bool is_open() const { return file_.is_open(); }
 
  private:

@@ -6,6 +6,7 @@
 #include <sqlite3.h>
 
 #include <fcntl.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -50,8 +51,16 @@ RawFile::RawFile(const std::string& path, const char* vfs, Mode mode) {
   file_.reset(open.release());
 }
 
-// SQLite takes an empty file for none.
+bool RawFile::sync_folder(const std::string& folder, const char* vfs) {
+  if (vfs != nullptr) return true;
+  const FileHandle handle{::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  return handle.get() >= 0 &&
+         (::fsync(handle.get()) == 0 || errno == EINVAL);  // Some file systems sync no folders.
+}
+
+// SQLite's Unix layer takes every error for an absent file.
 bool RawFile::exists(const std::string& path, const char* vfs) {
+  if (vfs == nullptr) return ::access(path.c_str(), F_OK) == 0 || errno != ENOENT;
   sqlite3_vfs* system = sqlite3_vfs_find(vfs);
   int found = 0;
   return system->xAccess(system, path.c_str(), SQLITE_ACCESS_EXISTS, &found) != SQLITE_OK || found != 0;
@@ -64,8 +73,21 @@ bool RawFile::remove(const std::string& path, const char* vfs) {
 }
 
 bool RawFile::read(std::uint64_t offset, std::span<std::byte> out) {
-  return file_ && file_->io().xRead(file_->file(), out.data(), static_cast<int>(out.size()),
-                                    static_cast<sqlite3_int64>(offset)) == SQLITE_OK;
+  if (!file_) return false;
+  const int code = file_->io().xRead(file_->file(), out.data(), static_cast<int>(out.size()),
+                                     static_cast<sqlite3_int64>(offset));
+  is_unreadable_ |= code != SQLITE_OK && code != SQLITE_IOERR_SHORT_READ;
+  return code == SQLITE_OK;
+}
+
+bool RawFile::rewrite() {
+  const std::uint64_t end = size();
+  std::vector<std::byte> buffer;
+  for (std::uint64_t at = 0; at < end; at += buffer.size()) {
+    buffer.resize(std::min<std::uint64_t>(raw_write_bytes_max, end - at));
+    if (!read(at, buffer) || !write(at, buffer)) return false;
+  }
+  return file_ && !is_unreadable_ && (end == 0 || sync());
 }
 
 bool RawFile::write(std::uint64_t offset, Bytes bytes) {
@@ -102,7 +124,11 @@ bool RawFile::sync() { return file_ && file_->io().xSync(file_->file(), SQLITE_S
 
 std::uint64_t RawFile::size() {
   sqlite3_int64 size = 0;
-  if (!file_ || file_->io().xFileSize(file_->file(), &size) != SQLITE_OK) return 0;
+  if (!file_) return 0;
+  if (file_->io().xFileSize(file_->file(), &size) != SQLITE_OK) {
+    is_unreadable_ = true;
+    return 0;
+  }
   return static_cast<std::uint64_t>(size);
 }
 

@@ -147,10 +147,7 @@ void LogStore::pass(StreamRow& stream, const IndexEntry& entry) {
   row.count = entry.count;
   row.digest = entry.digest;
   stream.remove(row);
-  if (stream.fault_at(entry.range()) != nullptr) {
-    tables_.drop_fault(stream.id, entry.range());
-    stream.mend(entry.range());
-  }
+  damage_.forget(stream, entry.range());
   const auto found = tables_.find(entry.at);
   const bool stub = found && found->good && found->row.state == RowState::expired;
   if (stub) return tables_.drop_event(entry.at);
@@ -184,6 +181,8 @@ void LogStore::drop(TopicRow& topic, RowId at) {
   const auto found = tables_.find(at);
   if (found) topic.size -= std::min(found->row.size, topic.size);
   if (found) on_freed(at, found->row.size);
+  if (StreamRow* stream = found && found->good ? book_.find_stream(found->row.stream) : nullptr)
+    damage_.forget(*stream, found->row.range());
   book_.touch(topic);
   tables_.drop_last_values(at);
   tables_.drop_event(at);

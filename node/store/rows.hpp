@@ -154,6 +154,9 @@ struct LogRow {
   [[nodiscard]] std::uint64_t check() const;
 };
 
+// A rescue stores this in LogMeta::cid. The numbers of configurations start at 1.
+inline constexpr std::uint64_t rescued_configuration = 0;
+
 // A log that is being deleted has a generation that no other log uses.
 inline constexpr std::uint64_t first_dropped_generation = std::uint64_t{1} << 62;
 [[nodiscard]] inline LogName dropped_name(const LogRow& log) {

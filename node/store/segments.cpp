@@ -21,7 +21,7 @@ std::optional<std::string> Segments::read(Database& db, const WalFolder& folder,
     if (check(all.u64(0), row) != all.u64(5)) return "rows of its write-ahead log's segments are corrupt";
     const std::string path = folder.file(all.u64(0));
     if (RawFile file{path, folder.vfs, RawFile::Mode::read_only}; row.used > 0 && file.size() < row.size) {
-      if (!file.is_open() && RawFile::exists(path, folder.vfs))
+      if (file.is_unreadable() || (!file.is_open() && RawFile::exists(path, folder.vfs)))
         db.fail(Trouble::failed, path + " cannot be read");
       return path + " is missing or has lost its end";
     }
@@ -116,41 +116,44 @@ std::optional<std::uint32_t> Segments::due(Clock::time_point now) const {
   return std::nullopt;
 }
 
-void Segments::evacuate(Clock::time_point now) {
+void Segments::evacuate(Clock::time_point now, const Verify& is_intact) {
   const auto segment = due(now);
   if (!segment) return;
   Row& row = rows_.at(*segment);
   changed_.insert(*segment);
-  const RowId first = row.first;
-  const bool done = move_batches(row);
+  const Moved moved = move_batches(row, is_intact);
   payloads_.close();
-  if (!done) {
-    if (row.first == first)
-      sparse_[*segment] = now + std::chrono::seconds{1};  // its file cannot be opened now
-    return;
-  }
+  if (moved == Moved::all_readable)
+    sparse_[*segment] = now + std::max<Clock::duration>(limits_.evacuate_after, std::chrono::seconds{1});
+  if (moved != Moved::all || db_.trouble() != Trouble::none) return;
   by_last_.erase(row.last);
   row = {};
   sparse_.erase(*segment);
   evacuated_.push_back(*segment);
 }
 
-// The table decides what is moved, so a wrong estimate loses nothing. Returns true if nothing is left.
-bool Segments::move_batches(Row& row) {
+// The table decides what is moved, so a wrong estimate loses nothing.
+Segments::Moved Segments::move_batches(Row& row, const Verify& is_intact) {
   logged_.changes().apply();
   Statement batches{
       db_, "SELECT at, size, bytes FROM events WHERE at >= ?1 AND at <= ?2 AND typeof(bytes) = 'integer'"};
-  std::uint64_t moved = 0;
-  for (bool found = batches.first(row.first, row.last); found; found = batches.next()) {
-    if (moved >= evacuated_at_once_bytes) return false;
-    const auto payload = payloads_.read(batches, 2, batches.u64(1));
-    if (!payload) return false;
-    logged_.changes().add(Change::set_event_bytes, batches.u64(0), Bytes{*payload});
-    moved += payload->size();
-    row.first = batches.u64(0) + 1;
-    row.used -= std::min<std::uint64_t>(row.used, payload->size());
+  std::vector<std::pair<RowId, std::vector<std::byte>>> copies;
+  std::uint64_t bytes = 0;
+  Moved moved = Moved::all;
+  for (bool found = batches.first(row.first, row.last); found && bytes < evacuated_at_once_bytes;
+       found = batches.next()) {
+    auto payload = payloads_.read(batches, 2, batches.u64(1));
+    if (!payload || !is_intact(batches.u64(0), *payload)) {
+      moved = Moved::all_readable;
+      continue;
+    }
+    if (moved == Moved::all) row.first = batches.u64(0) + 1;
+    bytes += copies.emplace_back(batches.u64(0), std::move(*payload)).second.size();
   }
-  return true;
+  batches.end();
+  for (const auto& [at, payload] : copies) logged_.changes().add(Change::set_event_bytes, at, Bytes{payload});
+  row.used -= std::min(row.used, bytes);
+  return bytes < evacuated_at_once_bytes ? moved : Moved::some;
 }
 
 // The row of a deleted segment goes with the next commit.

@@ -9,6 +9,7 @@
 #include "node/store/rows.hpp"
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <set>
 
@@ -43,7 +44,9 @@ class Segments {
   bool rotate();
   [[nodiscard]] bool wants_rotation() const;
   // Evacuates a part of a segment if one is due. Call it inside a commit.
-  void evacuate(Clock::time_point now);
+  // A batch that fails `is_intact` stays, and so does its segment.
+  using Verify = std::function<bool(RowId at, Bytes payload)>;
+  void evacuate(Clock::time_point now, const Verify& is_intact);
   [[nodiscard]] bool wants_evacuation(Clock::time_point now) const { return due(now).has_value(); }
   // A segment will be evacuated or deleted without another commit.
   [[nodiscard]] bool has_garbage() const { return !sparse_.empty() || !evacuated_.empty(); }
@@ -62,7 +65,8 @@ class Segments {
   [[nodiscard]] std::uint32_t current() const { return logged_.wal().end().segment; }
   [[nodiscard]] std::optional<std::uint32_t> due(Clock::time_point now) const;
   void note_use(std::uint32_t segment);
-  [[nodiscard]] bool move_batches(Row& row);
+  enum class Moved : std::uint8_t { some, all_readable, all };
+  [[nodiscard]] Moved move_batches(Row& row, const Verify& is_intact);
 
   Database& db_;
   LoggedDatabase& logged_;

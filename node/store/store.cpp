@@ -32,7 +32,7 @@ Persist copied(const Persist& batch, std::size_t bytes) {
     const auto size = static_cast<std::uint32_t>(from.size());
     copy.ops.push_back(AppendBatch{append->log, append->topic, append->publisher, append->incarnation,
                                    append->first, append->count, append->time_us, append->ttl, append->keys,
-                                   slab.slice(at, size)});
+                                   slab.slice(at, size), false, append->kind});
     at += size;
   }
   return copy;
@@ -61,6 +61,13 @@ Store::Store(std::unique_ptr<LogStore> log, std::string folder, const char* vfs,
   view_.full = log_->full();
   scarce_ = log_->scarce();
   chores_at_ = Clock::now() + config_.flush_after;
+  scrubber_.emplace(WalFolder{folder_, vfs_}, config_.scrub, [this](const Scrubber::Findings& found) {
+    const std::lock_guard lock{mutex_};
+    faults_.insert(faults_.end(), found.suspects.begin(), found.suspects.end());
+    reviews_ |= found.has_faults;
+    if (view_.damage.empty() && !view_.failed) view_.damage = found.damage;
+    write_work_.notify_one();
+  });
   writer_ = std::thread{[this] { write_loop(); }};
   reader_ = std::thread{[this] { read_loop(); }};
 }
@@ -72,6 +79,7 @@ Store::~Store() {
   }
   read_work_.notify_all();
   reader_.join();
+  scrubber_.reset();
   {
     const std::lock_guard lock{mutex_};
     ending_ = true;  // after the reader, so that what it found is kept
@@ -114,6 +122,7 @@ Store::View Store::view() const {
   const std::lock_guard lock{mutex_};
   View view = view_;
   view.waiting_bytes = waiting_bytes_;
+  if (busy_since_) view.busy_for = std::chrono::duration_cast<Duration>(Clock::now() - *busy_since_);
   return view;
 }
 
@@ -132,7 +141,7 @@ std::vector<Persist> Store::gather() {
 
 void Store::wait_for_work(std::unique_lock<std::mutex>& lock) {
   const auto has_work = [this] {
-    return !waiting_.empty() || !faults_.empty() || lost_ || reader_waits_ || ending_;
+    return !waiting_.empty() || !faults_.empty() || reviews_ || lost_ || reader_waits_ || ending_;
   };
   if (chores_at_ && !view_.failed)
     write_work_.wait_until(lock, *chores_at_, has_work);
@@ -147,8 +156,6 @@ void Store::do_chores(bool stops) {
     chores_at_.reset();
     log_->idle();
     failed_chores_ = !log_->is_flushed();
-    if (auto floors = log_->take_floors(); !floors.empty())
-      on_answer_(Persisted{PersistNumber{}, {}, std::move(floors), log_->due()});
   }
   if (stops) log_->checkpoint();
   const auto due_in = [&](Clock::duration time) {
@@ -160,11 +167,22 @@ void Store::do_chores(bool stops) {
   if (!failed_chores_ && log_->has_chores()) due_in(std::chrono::milliseconds{1});
 }
 
+void Store::tell_changes() {
+  if (log_->fenced()) return;
+  Persisted changes{};
+  log_->report(changes);
+  if (std::exchange(told_full_, changes.is_full) != changes.is_full || !changes.floors.empty() ||
+      !changes.damage.empty())
+    on_answer_(std::move(changes));
+}
+
 void Store::write_loop() {
   std::vector<Persisted> answers;
   std::unique_lock lock{mutex_};
   for (;;) {
+    busy_since_.reset();
     wait_for_work(lock);
+    busy_since_ = Clock::now();
     if (std::exchange(reader_waits_, false)) {
       lock.unlock();
       const bool flushed = log_->flush();
@@ -174,18 +192,21 @@ void Store::write_loop() {
     }
     const std::vector<Persist> group = gather();
     const auto faults = std::exchange(faults_, {});
+    const bool reviews = std::exchange(reviews_, false);
     const bool lost = std::exchange(lost_, false), stop = ending_ && waiting_.empty();
     lock.unlock();
 
-    if (lost) log_->fence("data read from the store is corrupt");
-    for (const auto& [stream, fault] : faults) log_->quarantine(stream, fault);
+    if (lost) log_->fence("data read from the store is corrupt", true);
+    log_->quarantine(faults, reviews);
     for (const Persist& batch : group) note_slots(batch);
     if (!group.empty() && commit(group, answers))
       for (Persisted& answer : answers) on_answer_(std::move(answer));
     log_->settle();
     do_chores(stop);
+    tell_changes();
 
     lock.lock();
+    if (!stopping_ && log_->counts().quarantined > view_.counts.quarantined) scrubber_->hurry();
     view_.counts = log_->counts();
     view_.full = log_->full();
     scarce_ = log_->scarce();
@@ -194,6 +215,7 @@ void Store::write_loop() {
       read_work_.notify_one();
     if (log_->fenced() && !view_.failed) {
       view_.failed = true;
+      if (log_->is_damaged()) view_.damage = log_->why();
       view_.why = log_->why();
       for (const Waiting& waiting : waiting_) note_slots(waiting.batch);
       lock.unlock();

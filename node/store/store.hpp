@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// The durable store at work: one thread writes, one reads. Group commit without a timer: while one commit
-// syncs, the next gathers what comes, up to commit_bytes_max; an idle store commits at once. What readers
-// find wrong goes to the writer by itself. Threads: submit() from one thread, the one that owns the slabs;
-// read() from any. Answers come on the store's own threads, in the order of the questions.
+// The durable store at work: one thread writes, one reads, and one scrubs. Group commit without a timer:
+// while one commit syncs, the next gathers what comes, up to commit_bytes_max; an idle store commits at once.
+// What readers find wrong goes to the writer by itself. Threads: submit() from one thread, the one that owns
+// the slabs; read() from any. Answers come on the store's own threads, in the order of the questions.
 #pragma once
 
 #include "node/store/log_reader.hpp"
 #include "node/store/log_store.hpp"
+#include "node/store/scrubber.hpp"
 #include "node/util/histogram.hpp"
 
 #include <atomic>
@@ -33,6 +34,7 @@ struct StoreConfig {
   std::size_t reads_max = 256;                            // that wait
   std::chrono::milliseconds flush_after{1000};            // then SQLite has a commit, and the mark is synced
   std::chrono::milliseconds retry_after{500};  // a blocked commit, and the free space of a full store
+  ScrubLimits scrub{};
 };
 
 class Store {
@@ -59,6 +61,8 @@ class Store {
     bool full = false, failed = false;
     bool blocked = false;  // a commit waits for a lock or for space
     std::string why;       // it has failed or is blocked
+    std::string damage;    // Not empty: single batches cannot repair the store.
+    Duration busy_for{};   // The writer has been in its present step for so long.
     std::size_t waiting_bytes = 0;
     Histogram commit_time;  // each commit ends with a sync
   };
@@ -79,6 +83,7 @@ class Store {
   bool commit(const std::vector<Persist>& group, std::vector<Persisted>& answers);
   void note_slots(const Persist& batch);
   void tell_failed();
+  void tell_changes();
 
   struct Waiting {
     Persist batch;
@@ -94,17 +99,19 @@ class Store {
   const std::string folder_;
   const char* const vfs_;
   const OnAnswer on_answer_;
-  std::unique_ptr<LogStore> log_;               // the writer's
-  std::set<LogSlot> slots_;                     // the writer's: who is told when it fails
-  std::optional<Clock::time_point> chores_at_;  // the writer's
-  bool failed_chores_ = false;                  // the writer's
+  std::unique_ptr<LogStore> log_;                   // the writer's
+  std::set<LogSlot> slots_;                         // the writer's: who is told when it fails
+  std::optional<Clock::time_point> chores_at_;      // the writer's
+  bool failed_chores_ = false, told_full_ = false;  // the writer's
 
   mutable std::mutex mutex_;
   std::condition_variable write_work_, read_work_;
   std::deque<Waiting> waiting_;  // guarded by mutex_, as all below
   std::size_t waiting_bytes_ = 0;
   std::deque<WaitingRead> reads_;
-  std::vector<std::pair<RowId, Fault>> faults_;
+  std::vector<RowId> faults_;
+  bool reviews_ = false;  // the known faults
+  std::optional<Clock::time_point> busy_since_;
   std::uint64_t answered_ = 0, visible_ = 0;  // groups; the reader sees the visible ones
   bool reader_waits_ = false;                 // for a flush
   bool lost_ = false;                         // a reader says so
@@ -112,6 +119,7 @@ class Store {
   bool ending_ = false;                       // the reader has ended, and the writer is to
   View view_;
   std::atomic<bool> scarce_{false};
+  std::optional<Scrubber> scrubber_;
   std::thread writer_, reader_;
 };
 

@@ -23,6 +23,8 @@ std::optional<Bytes> WalScanner::next() {
   }
   ++commit_;
   position_ = {record->position.segment, record->position.offset + record->size};
+  const Bytes whole = Bytes{loaded_}.subspan(record->position.offset - loaded_from_.offset, record->size);
+  last_record_.assign(whole.begin(), whole.end());
   return record->changes;
 }
 
@@ -48,7 +50,8 @@ void WalScanner::load(WalPosition from) {
   if (!RawFile::exists(path, folder_.vfs)) return;
   RawFile file{path, folder_.vfs, RawFile::Mode::read_only};
   loaded_.resize(std::max<std::uint64_t>(file.size(), from.offset) - from.offset);
-  if (!file.is_open() || (!loaded_.empty() && !file.read(from.offset, loaded_))) end_ = End::unreadable;
+  if (!file.is_open() || file.is_unreadable() || (!loaded_.empty() && !file.read(from.offset, loaded_)))
+    end_ = End::unreadable;
 }
 
 std::optional<WalScanner::Record> WalScanner::first_later_record() {

@@ -25,6 +25,7 @@ class WalScanner {
   std::uint64_t skip_damage();
 
   [[nodiscard]] WalPosition position() const { return position_; }  // behind the last record
+  [[nodiscard]] Bytes last_record() const { return last_record_; }
   [[nodiscard]] std::uint64_t commit() const { return commit_; }
 
  private:
@@ -47,6 +48,7 @@ class WalScanner {
   WalPosition loaded_from_{0, 0};
   std::vector<std::byte> loaded_;  // up to the end of that segment
   Record after_damage_;
+  std::vector<std::byte> last_record_;
 };
 
 }  // namespace boato

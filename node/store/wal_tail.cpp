@@ -7,10 +7,12 @@
 
 namespace boato {
 
-WalTail read_wal_tail(const WalFolder& folder, Database& db, std::uint64_t commits) {
+WalTail read_wal_tail(const WalFolder& folder, Database& db, std::uint64_t commits,
+                      const std::function<void(Database&)>& seed) {
   WalTail tail{{":memory:", Database::Mode::read_write, nullptr}, commits};
   make_tables(tail.rows);
   add_wal_tables(tail.rows);
+  if (seed) seed(tail.rows);
   if (db.number("SELECT count(*) FROM sqlite_master WHERE name = 'wal'") == 0) return tail;
   auto from = load_wal_position(db);
   db.read_on();
@@ -20,7 +22,11 @@ WalTail read_wal_tail(const WalFolder& folder, Database& db, std::uint64_t commi
   {
     ChangeList changes{tail.rows};
     for (;;) {
-      while (const auto record = scanner.next()) changes.replay(*record);
+      while (const auto record = scanner.next()) {
+        changes.replay(*record);
+        if (tail.rows.trouble() != Trouble::none) ++tail.lost;
+        tail.rows.read_on();
+      }
       if (scanner.end() != WalScanner::End::damaged) break;
       const bool knows_start = scanner.commit() > 0;
       const std::uint64_t skipped = scanner.skip_damage();

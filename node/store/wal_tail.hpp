@@ -6,6 +6,8 @@
 #include "node/store/sqlite.hpp"
 #include "node/store/wal_format.hpp"
 
+#include <functional>
+
 namespace boato {
 
 struct WalTail {
@@ -16,6 +18,8 @@ struct WalTail {
 };
 
 // `commits` is the count of `db`. The caller holds a read transaction, unless no peer has the store open.
-[[nodiscard]] WalTail read_wal_tail(const WalFolder& folder, Database& db, std::uint64_t commits);
+// `seed` can add the rows to which the commits apply.
+[[nodiscard]] WalTail read_wal_tail(const WalFolder& folder, Database& db, std::uint64_t commits,
+                                    const std::function<void(Database&)>& seed = {});
 
 }  // namespace boato

@@ -57,6 +57,9 @@ Trouble WalWriter::open() {
   if (!file.is_open())
     return failure(errno == ENOSPC || errno == EDQUOT ? Trouble::full : Trouble::scarce, "created");
   if (!file.truncate(0)) return failure(Trouble::failed, "emptied");
+  if (!RawFile::sync_folder(folder_.path, folder_.vfs))
+    return failure(errno == EMFILE || errno == ENFILE ? Trouble::scarce : Trouble::failed,
+                   "synced with its folder");
   file_ = std::move(file);
   file_bytes_ = 0;
   return Trouble::none;
@@ -69,6 +72,8 @@ Trouble WalWriter::write() {
   if (end > file_bytes_ && record_.size() <= small_record_bytes && !extend_with_zeros(end))
     return failure(Trouble::failed, "written");
   if (!file_->sync()) return failure(Trouble::failed, "synced");
+  // Writes to a deleted file succeed.
+  if (!RawFile::exists(folder_.file(end_.segment), folder_.vfs)) return failure(Trouble::damaged, "found");
   end_.offset = static_cast<std::uint32_t>(end);
   return Trouble::none;
 }

@@ -41,6 +41,16 @@ class FullDisk(store_lab.StoreTest):
             return surplus <= 0
         until(filled, "a full device")
 
+    def test_a_node_restarts_on_a_disk_without_a_free_block(self):
+        self.create()
+        self.publish("before")
+        self.node.kill()
+        self.fill()
+        self.node.start()
+        self.assertEqual(self.history(1), ["before"])
+        os.unlink(self.filler)
+        self.publish("after")
+
     def reserve(self):
         path = os.path.join(self.store, "events.reserve")
         return os.stat(path).st_blocks * 512 if os.path.exists(path) else 0

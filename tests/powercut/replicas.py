@@ -36,7 +36,8 @@ class Replicas:
 
     def found(self):
         await_links(self.nodes.values())
-        create_topic(list(self.nodes.values()), TOPIC, "--durability", "disk", "--retain", "30d")
+        create_topic(list(self.nodes.values()), TOPIC, "--durability", "disk", "--retain", "30d",
+                     "--order", getattr(self.options, "order", "fifo"))
 
     def cut(self):
         for disk in self.disks.values():
@@ -55,12 +56,13 @@ def publish(hosts, name, count, until, *more):
                            stdin=as_lines(range(1, count + 1)))
 
 
-def read_all(hosts, at, receipts):
+def read_all(hosts, at, receipts, as_guest=True):
     """What a reader from the beginning gets, beside what was acknowledged. It joins at the node `at`."""
     out = hosts.lab.path("read")
     with open(out, "wb") as file:
-        done = hosts.lab.run("sub", TOPIC, "--from", "beginning", "--exit-at-end", "--format", "%P %s %p\n", "--join",
-                             hosts.nodes[at].address, stdout=file, within=READ_WITHIN)
+        client, join = (hosts.lab, ("--join", hosts.nodes[at].address)) if as_guest else (hosts.nodes[at], ())
+        done = client.run("sub", TOPIC, "--from", "beginning", "--exit-at-end", "--format", "%P %s %p\n", *join,
+                          stdout=file, within=READ_WITHIN)
     if done.code != 0:
         print(f"the reader ended with {done.code}: {done.error.strip()}")
     with open(out, encoding="ascii") as lines:

@@ -33,6 +33,10 @@ def main():
     clean_up_on_signals()
     if options.cut == "power" and os.geteuid() != 0:
         sys.exit("run.py: --cut power mounts file systems: run it as root")
+    # A mount namespace that another test creates meanwhile would keep the file system that was shut down. The next mount of its image
+    # would then get that file system again, where every call fails with EIO.
+    if options.cut == "power" and "BOATO_OWN_MOUNTS" not in os.environ:
+        os.execvpe("unshare", ["unshare", "--mount", sys.executable, *sys.argv], {**os.environ, "BOATO_OWN_MOUNTS": "1"})
     rng, begun = random.Random(options.seed), time.monotonic()
     hosts = Replicas(options)
     try:

@@ -4,9 +4,9 @@
 
   spoil.py [--rounds 20] [--events 20000] [--seed S]
 
-Each round one replica has one trouble: flipped bits, files cut off or removed (while it is down), syncs or writes that fail, a
-full disk (while it runs). Then the cause is gone, its operator does what the program says, and the replica must have
-everything again before the next one is hurt. Passed (exit 0) if all receipts were true, as run.py judges them.
+Each round one replica has one trouble: flipped bits or files that are cut off or removed (while it runs or is down), syncs that hang,
+a full disk, or syncs or writes that fail (it is restarted then). Without another command, it must have everything again before the
+next one is hurt. A reader at that replica reads the history meanwhile. Passed (exit 0) if all receipts were true, as run.py judges them.
 BOATO_BIN names the folder with the programs; a C compiler is needed.
 """
 import argparse
@@ -16,11 +16,13 @@ import time
 
 import damage
 from harness import PATIENCE, clean_up_on_signals, until
+from harness.bad_disk import BadDisk
 from judge import acknowledged
 from replicas import NAMES, TOPIC, Replicas, publish, read_all
 
 DOWN = {"bits": damage.flip, "cut off": damage.truncate, "removed": damage.remove}
-RUNNING = {"syncs fail": "s", "writes fail": "w", "disk full": "f"}
+RUNNING = {"syncs fail": "s", "writes fail": "w", "disk full": "f", "syncs hang": "h"}
+LIVE = {f"{name}, running": harm for name, harm in DOWN.items()}
 
 
 def stores(hosts, at):
@@ -36,24 +38,31 @@ def whole(hosts):
             and len({s["kept"] for s in every}) == 1)
 
 
+def is_healed(hosts, name):
+    node = hosts.nodes[name]
+    return (node.run("doctor", hosts.data(name)).code == 0 and node.status()["store"] == "ok" and whole(hosts)
+            and node.run("nodes", "check", NAMES[NAMES.index(name) - 1]).code == 0)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rounds", type=int, default=20)
     parser.add_argument("--events", type=int, default=20_000, help="acknowledged in each round, about")
+    parser.add_argument("--order", default="fifo", help="of the topic")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 32))
     options = parser.parse_args()
     clean_up_on_signals()
     options.cut = "kill"
     rng, begun = random.Random(options.seed), time.monotonic()
     hosts, receipts = Replicas(options), {}
-    switches = {name: damage.Switch(hosts, name) for name in NAMES}
+    switches = {name: BadDisk(hosts.lab, name) for name in NAMES}
     try:
         for name in NAMES:
             hosts.start([name], hosts.nodes.get("a"), env=switches[name].env)
         hosts.found()
         order = []
         for number in range(1, options.rounds + 1):
-            order = order or rng.sample([*DOWN, *RUNNING], len(DOWN) + len(RUNNING))
+            order = order or rng.sample([*DOWN, *RUNNING, *LIVE], len(DOWN) + len(RUNNING) + len(LIVE))
             trouble, victim = order.pop(), rng.choice(NAMES)
             others = [name for name in NAMES if name != victim]
             publisher = publish(hosts, f"pub{number}", 50 * options.events, rng.choice(others), "--rate", str(options.events // 2))
@@ -69,26 +78,29 @@ def main():
                 more(0.3)
                 switches[victim].set()
                 what = trouble
-                if trouble != "disk full":  # it goes on by itself
+                if trouble.endswith("fail"):
                     hosts.nodes[victim].kill()
+            elif trouble in LIVE:
+                what = LIVE[trouble](hosts.data(victim), rng) + ", running"
             else:
                 hosts.nodes[victim].kill()
                 more(0.2)
                 what = DOWN[trouble](hosts.data(victim), rng)
-            said = []
             if not hosts.nodes[victim].running():
-                said = damage.start(hosts, victim, hosts.nodes[others[0]], switches[victim])
+                hosts.start([victim], hosts.nodes[others[0]], env=switches[victim].env)
+            verdict, good = read_all(hosts, victim, receipts, as_guest=False)
+            assert good, f"{what}: the reader at {victim}: {verdict}"
             more(0.2)
             publisher.kill()
             name, numbers = acknowledged(publisher.out_path)
             receipts[name] = numbers
-            until(lambda: whole(hosts), f"all of it at {victim} again: {stores(hosts, victim)}", 2 * PATIENCE)
-            print(f"{number}: {victim}, {', '.join([what, *said])}; {len(numbers)} acknowledged, {time.monotonic() - begun:.0f} s", flush=True)
+            until(lambda: is_healed(hosts, victim) or time.sleep(0.5), f"{what}: all of it at {victim} again: {stores(hosts, victim)}", 2 * PATIENCE)
+            print(f"{number}: {victim}, {what}; {len(numbers)} acknowledged, {time.monotonic() - begun:.0f} s", flush=True)
         verdict, good = read_all(hosts, rng.choice(NAMES), receipts)
         print(f"seed {options.seed}, {options.rounds} rounds, {time.monotonic() - begun:.0f} s: {verdict}")
         return 0 if good else 7
-    except (AssertionError, damage.Refused) as error:
-        print(f"seed {options.seed}: {error}")
+    except AssertionError as error:
+        print(f"seed {options.seed}: {error}", *(f"{name}: {node.err()[-2000:]}" for name, node in hosts.nodes.items()), sep="\n")
         return 7
     finally:
         hosts.lab.close()

@@ -39,7 +39,10 @@ void rescue_and_judge(Lab& lab, const Model& model) {
   const Read read = read_all(reader);
   ASSERT_TRUE(read.genuine);
   ASSERT_FALSE(read.damaged);
-  ASSERT_THAT(read.faulty, IsEmpty());
+  for (const Piece& lost : read.faulty)
+    ASSERT_TRUE(std::ranges::any_of(report.unsaved, [&](const Unsaved& each) {
+      return each.what.find(to_text(publisher(lost.stream))) != std::string::npos;
+    })) << lost;
   const std::set<Piece> seen(read.pieces.begin(), read.pieces.end());
   ASSERT_EQ(seen.size(), read.pieces.size());
   ASSERT_EQ(seen.size(), report.batches);
@@ -54,7 +57,7 @@ void repair_and_judge(Lab& lab, Model& model, const Read& read) {
   for (std::uint64_t place = 0;;) {
     const auto slice = reader.arrived(test_path, place);
     ASSERT_TRUE(slice);
-    for (const FaultyRange& f : slice->faulty) lab.store->quarantine(f.stream, {f.range, f.at});
+    for (const FaultyRange& f : slice->faulty) lab.store->quarantine({&f.at, 1});
     if (slice->end) break;
     place = slice->next;
   }
@@ -184,7 +187,7 @@ TEST(Damage, ABadRowIsQuarantinedAcrossAStartAndMendedByTheSameBytesOnly) {
   ASSERT_TRUE(slice);
   ASSERT_EQ(slice->faulty.size(), 1U);
   EXPECT_EQ(slice->faulty[0].range, (SeqRange{Seq{4}, Seq{5}}));
-  lab.store->quarantine(slice->faulty[0].stream, {slice->faulty[0].range, slice->faulty[0].at});
+  lab.store->quarantine({&slice->faulty[0].at, 1});
 
   lab.start();
   const auto held = reader.held(test_path);
@@ -225,7 +228,7 @@ TEST(Damage, ARescueCarriesAllThatChecksAndTheNewStoreOpens) {
   EXPECT_EQ(reader.held(test_path)->size(), 3U);
 }
 
-TEST(Damage, ARescueSaysWhatLeavesTooManyHoles) {
+TEST(Damage, ARescueKeepsEveryGoodBatchAndListsEveryLostOne) {
   Lab lab;
   lab.start();
   for (std::uint64_t i = 1; i <= 200; ++i) ASSERT_TRUE(lab.keep(lab.append({1, i, 1})));
@@ -237,8 +240,9 @@ TEST(Damage, ARescueSaysWhatLeavesTooManyHoles) {
   ASSERT_TRUE(lab.open());
   RescueReport report;
   ASSERT_TRUE(rescue("/d", lab.disk.vfs(), *lab.store, report));
-  EXPECT_EQ(report.batches, 1 + RangeSet::ranges_max);
-  EXPECT_EQ(report.refused, 99 - RangeSet::ranges_max);
+  EXPECT_EQ(report.batches, 100U);
+  ASSERT_EQ(report.unsaved.size(), 100U);
+  EXPECT_THAT(report.unsaved.back().what, ::testing::StartsWith("events 200..200 of "));
   EXPECT_EQ(report.bad, 100U);
 }
 
@@ -261,6 +265,34 @@ TEST(Damage, AStoreBehindItsMarkOrWithoutItIsRefused) {
   lab.store.reset();
   lab.disk.remove(lab.file("events.mark"));
   EXPECT_FALSE(lab.open());
+}
+
+TEST(Damage, ADamagedBatchIsRepairedFromOtherPieces) {
+  Lab lab;
+  lab.start();
+  AppendBatch lost = lab.append({1, 1, 6});
+  lost.bytes = {};
+  lost.kind = BatchKind::damaged;
+  ASSERT_TRUE(lab.keep(lost, lab.append({1, 3, 2})));
+  EXPECT_THAT(lab.answers[0].damage.at(0).events,
+              ElementsAre(SeqRange{Seq{1}, Seq{2}}, SeqRange{Seq{5}, Seq{6}}));
+  lab.start();
+  ASSERT_TRUE(lab.keep(lab.append({1, 1, 2}), lab.append({1, 5, 2})));
+  EXPECT_THAT(lab.answers[0].damage.at(0).events, IsEmpty());
+  lab.start();
+  LogReader reader = lab.reader();
+  EXPECT_THAT(read_all(reader).pieces,
+              ::testing::UnorderedElementsAre(Piece{1, 1, 2}, Piece{1, 3, 2}, Piece{1, 5, 2}));
+}
+
+TEST(Damage, ADeletedFileEndsTheAcknowledgements) {
+  for (const bool is_segment : {true, false}) {
+    Lab lab;
+    lab.start();
+    lab.disk.remove(is_segment ? lab.segments().back() : lab.file("events.db"));
+    EXPECT_FALSE(lab.log(lab.append({1, 1, 1})));
+    EXPECT_TRUE(lab.store->is_damaged());
+  }
 }
 
 }  // namespace

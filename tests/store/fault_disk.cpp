@@ -43,6 +43,7 @@ void FaultDisk::heal() {
   cut_fuse_.reset();
   sync_fuse_.reset();
   write_fuse_.reset();
+  call_fuse_.reset();
   failed_ = false;
   capacity_ = ~std::uint64_t{0};
 }
@@ -84,6 +85,8 @@ void FaultDisk::cut_now(Rng& rng) {
     file = std::move(fresh);
   }
 }
+
+bool FaultDisk::fails() { return burns(call_fuse_) && (failed_ = true); }
 
 bool FaultDisk::burn() {
   if (!burns(cut_fuse_)) return true;
@@ -134,6 +137,7 @@ bool FaultDisk::holds(const std::string& path, std::uint64_t at, Bytes bytes) co
 
 int FaultDisk::open(Handle& handle, const char* path, int flags, int* out_flags) {
   const std::lock_guard lock{mutex_};
+  if (fails()) return SQLITE_CANTOPEN;
   auto at = files_.find(path);
   if (at == files_.end()) {
     if ((flags & SQLITE_OPEN_CREATE) == 0) return SQLITE_CANTOPEN;
@@ -154,7 +158,7 @@ int FaultDisk::close(Handle& handle) {
 
 int FaultDisk::read(Handle& handle, void* out, int size, std::int64_t offset) {
   const std::lock_guard lock{mutex_};
-  if (handle.epoch != epoch_) return SQLITE_IOERR_READ;
+  if (handle.epoch != epoch_ || fails()) return SQLITE_IOERR_READ;
   const auto& bytes = handle.file->now;
   const auto from = static_cast<std::size_t>(offset), wanted = static_cast<std::size_t>(size);
   const std::size_t has = from < bytes.size() ? std::min(wanted, bytes.size() - from) : 0;
@@ -166,7 +170,7 @@ int FaultDisk::read(Handle& handle, void* out, int size, std::int64_t offset) {
 
 int FaultDisk::write(Handle& handle, const void* what, int size, std::int64_t offset) {
   const std::lock_guard lock{mutex_};
-  if (handle.epoch != epoch_) return SQLITE_IOERR_WRITE;
+  if (handle.epoch != epoch_ || fails()) return SQLITE_IOERR_WRITE;
   if (burns(write_fuse_)) return failed_ = true, SQLITE_IOERR_WRITE;
   File& file = *handle.file;
   const auto from = static_cast<std::size_t>(offset), n = static_cast<std::size_t>(size);
@@ -180,7 +184,7 @@ int FaultDisk::write(Handle& handle, const void* what, int size, std::int64_t of
 
 int FaultDisk::resize(Handle& handle, std::int64_t size) {
   const std::lock_guard lock{mutex_};
-  if (handle.epoch != epoch_) return SQLITE_IOERR_TRUNCATE;
+  if (handle.epoch != epoch_ || fails()) return SQLITE_IOERR_TRUNCATE;
   File& file = *handle.file;
   file.now.resize(static_cast<std::size_t>(size));
   file.unsynced.push_back({static_cast<std::size_t>(size), {}, true});
@@ -191,7 +195,7 @@ int FaultDisk::sync(Handle& handle) {
   const std::lock_guard lock{mutex_};
   if (handle.epoch != epoch_) return SQLITE_IOERR_FSYNC;
   // As some kernels do: the pages that could not be written are dropped, and the next sync says all is well.
-  if (burns(sync_fuse_)) return handle.file->unsynced.clear(), failed_ = true, SQLITE_IOERR_FSYNC;
+  if (burns(sync_fuse_) || fails()) return handle.file->unsynced.clear(), failed_ = true, SQLITE_IOERR_FSYNC;
   if (!burn()) return SQLITE_IOERR_FSYNC;
   File& file = *handle.file;
   for (const File::Change& change : file.unsynced) {
@@ -205,9 +209,9 @@ int FaultDisk::sync(Handle& handle) {
   return SQLITE_OK;
 }
 
-std::int64_t FaultDisk::file_size(Handle& handle) const {
+std::int64_t FaultDisk::file_size(Handle& handle) {
   const std::lock_guard lock{mutex_};
-  return handle.epoch == epoch_ ? static_cast<std::int64_t>(handle.file->now.size()) : -1;
+  return handle.epoch == epoch_ && !fails() ? static_cast<std::int64_t>(handle.file->now.size()) : -1;
 }
 
 int FaultDisk::lock(Handle& handle, int level) {
@@ -290,12 +294,14 @@ int FaultDisk::shm_unmap(Handle& handle) {
 
 int FaultDisk::exists(const char* path, int* out) {
   const std::lock_guard lock{mutex_};
+  if (fails()) return SQLITE_IOERR_ACCESS;
   *out = files_.contains(path) ? 1 : 0;
   return SQLITE_OK;
 }
 
 int FaultDisk::erase(const char* path) {
   const std::lock_guard lock{mutex_};
+  if (fails()) return SQLITE_IOERR_DELETE;
   return files_.erase(path) > 0 ? SQLITE_OK : SQLITE_IOERR_DELETE_NOENT;
 }
 

@@ -35,6 +35,8 @@ class FaultDisk {
 
   void fail_sync_after(std::uint64_t syncs) { sync_fuse_ = syncs; }
   void fail_write_after(std::uint64_t writes) { write_fuse_ = writes; }
+  // One call of any kind fails: open, read, write, truncate, sync, size, exists or delete.
+  void fail_call_after(std::uint64_t calls) { call_fuse_ = calls; }
   [[nodiscard]] bool failed() const { return failed_; }
   void heal();  // no fault is armed any more
 
@@ -67,11 +69,12 @@ class FaultDisk {
   int shm_unmap(Handle& handle);
   int exists(const char* path, int* out);
   int erase(const char* path);
-  [[nodiscard]] std::int64_t file_size(Handle& handle) const;
+  [[nodiscard]] std::int64_t file_size(Handle& handle);
 
  private:
   struct Vfs;
   bool burn();  // a call that changes the disk; false: the power has gone meanwhile
+  bool fails();
   void cut_now(Rng& rng);
   [[nodiscard]] std::uint64_t used_now() const;
 
@@ -81,7 +84,7 @@ class FaultDisk {
   std::map<std::string, std::shared_ptr<File>> files_;
   std::uint64_t epoch_ = 1;  // handles of an earlier one are dead
   std::uint64_t cuts_ = 0;
-  std::optional<std::uint64_t> cut_fuse_, sync_fuse_, write_fuse_;
+  std::optional<std::uint64_t> cut_fuse_, sync_fuse_, write_fuse_, call_fuse_;
   Rng cut_rng_{1};
   std::uint64_t capacity_ = ~std::uint64_t{0};
   bool failed_ = false;

@@ -62,6 +62,15 @@ bool too_few_can_vote(const Peer& peer, std::string_view topic) {
   return true;
 }
 
+// A node can have copied a topic without having become a replica, if the hand-over did not finish.
+void add_other_copies(const Peer& peer, RecoveryPlan& plan) {
+  constexpr std::size_t surveyed_max = 1024;
+  if (std::ranges::any_of(plan.replicas, is_intact)) return;
+  for (const Topology& answer : peer.survey(linking_time, surveyed_max, {.name = plan.topic}))
+    if (answer.keeps.events > 0 && std::ranges::count(plan.replicas, answer.id, &ReplicaInfo::id) == 0)
+      plan.replicas.push_back({answer.id, answer.name, true, answer.keeps});
+}
+
 std::string risk_of(const TopicInfo& info, const RecoveryPlan& plan) {
   const auto survivor = std::ranges::find(plan.replicas, plan.survivor, &ReplicaInfo::id);
   const Kept kept = survivor == plan.replicas.end() ? Kept{} : survivor->keeps;
@@ -157,6 +166,7 @@ Result<RecoveryPlan> plan_recovery(Peer& peer, std::string_view topic, std::stri
                                              : "")};
 
   RecoveryPlan plan{info->name, peer.id(), std::move(*replicas), {}};
+  if (disk) add_other_copies(peer, plan);
   const auto best = std::ranges::max_element(plan.replicas, {}, [&](const ReplicaInfo& replica) {
     return std::tuple{is_intact(replica), replica.answered, cannot_vote && replica.id == peer.id(),
                       replica.keeps.events};

@@ -114,6 +114,10 @@ Result<Peer> Peer::start(Options options) {
   sodium_memzero(seed.data(), seed.size());
   sodium_memzero(link_entropy.data(), link_entropy.size());
 
+  if (!parts.store_folder.empty())
+    if (const auto same = impl->folder.confirm_identity(parts.secrets->identity.id); !same)
+      return same.error();
+
   auto common = std::make_shared<PeerCommon>();
   common->id = parts.secrets->identity.id;
   common->incarnation = incarnation;
@@ -150,7 +154,7 @@ std::vector<Recovering> Peer::recovering() const {
         impl_->host->restarted() ? core.settled() : core.settled() || core.directory().exchanged();
     if (!informed) topics.push_back({});
     for (Recovery& r : core.recoveries())
-      topics.push_back({std::move(r.topic), r.reachable, r.replicas, r.progressing});
+      topics.push_back({std::move(r.topic), r.reachable, r.replicas, r.progressing, r.state.missing});
   });
   return topics;
 }

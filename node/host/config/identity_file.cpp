@@ -17,6 +17,7 @@
 #include <cerrno>
 #include <charconv>
 #include <cstring>
+#include <fstream>
 #include <system_error>
 
 namespace boato {
@@ -129,6 +130,11 @@ Result<Key32> DataFolder::identity(const Key32& fresh) const {
   const std::string path = path_ + "/identity";
   struct stat info {};
   if (::stat(path.c_str(), &info) != 0 && errno == ENOENT) {
+    if (::access((path_ + "/store").c_str(), F_OK) == 0 &&
+        ::access((path_ + "/identity.pub").c_str(), F_OK) == 0)
+      return Error{Errc::bad_config,
+                   path + " is missing: restore it, or start a new node with an empty data folder"};
+    ::unlink((path_ + "/identity.pub").c_str());
     const std::string_view raw{reinterpret_cast<const char*>(fresh.data()), fresh.size()};
     if (auto written = create_file(path, raw); !written) return written.error();
     return fresh;
@@ -136,19 +142,43 @@ Result<Key32> DataFolder::identity(const Key32& fresh) const {
   return read_key_file(path, "the identity file");
 }
 
+Result<void> check_identity(const std::string& folder, const PeerId& id) {
+  const std::string path = folder + "/identity.pub";
+  if (::access(path.c_str(), F_OK) != 0 && errno == ENOENT) return {};
+  std::string known;
+  if (std::ifstream{path} >> known && known == to_text(id)) return {};
+  return Error{Errc::bad_config,
+               folder + "/identity does not match " + path +
+                   ", so one of them is damaged: restore it, or start a new node with an empty data folder"};
+}
+
+Result<void> DataFolder::confirm_identity(const PeerId& id) const {
+  if (auto same = check_identity(path_, id); !same) return same;
+  // On a full disk, a later start writes the file.
+  if (const std::string path = path_ + "/identity.pub"; ::access(path.c_str(), F_OK) != 0)
+    static_cast<void>(create_file(path, to_text(id) + '\n'));
+  return {};
+}
+
 Result<Incarnation> DataFolder::next_incarnation(std::uint64_t wall_us) const {
   const std::string path = path_ + "/incarnation";
   std::uint64_t last = 0;
   struct stat info {};
-  if (::stat(path.c_str(), &info) == 0) {
+  if (::stat(path.c_str(), &info) == 0 || errno != ENOENT) {
     const auto text = read_secret(path, "the file");
     if (!text) return text.error();
     const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), last);
     if (error != std::errc{})
-      return Error{Errc::bad_config, path + " is damaged: remove " + path_ + " to start as a new peer"};
+      return Error{Errc::bad_config, path + " is damaged: check the clock, and remove that file"};
   }
   const std::uint64_t next = std::max(wall_us, last + 1);
-  if (auto written = replace_file(path, std::to_string(next) + "\n"); !written) return written.error();
+  const std::string line = std::to_string(next) + "\n";
+  if (auto written = replace_file(path, line); !written) {
+    // A full disk has no block for a new file. The device writes one sector whole or not at all.
+    const File old{errno == ENOSPC || errno == EDQUOT ? ::open(path.c_str(), O_WRONLY | O_CLOEXEC) : -1};
+    if (old.fd < 0 || ::write(old.fd, line.data(), line.size()) != std::ssize(line) || ::fsync(old.fd) != 0)
+      return written.error();
+  }
   return Incarnation{next};
 }
 

@@ -30,6 +30,8 @@ class DataFolder {
 
   // The seed of this peer's key; made from `fresh` if there is none yet.
   [[nodiscard]] Result<Key32> identity(const Key32& fresh) const;
+  // Checks the identity, and notes its id for later starts.
+  [[nodiscard]] Result<void> confirm_identity(const PeerId& id) const;
   [[nodiscard]] const std::string& path() const { return path_; }
   // Greater than every one before, and kept before it is used.
   [[nodiscard]] Result<Incarnation> next_incarnation(std::uint64_t wall_us) const;
@@ -48,5 +50,8 @@ enum class KeyReaders : std::uint8_t { owner, group };
                                           KeyReaders readers = KeyReaders::owner);
 // Makes such a file (hexadecimal, 0600). Fails if it exists.
 [[nodiscard]] Result<void> write_key_file(const std::string& path, const Key32& key);
+
+// Any 32 bytes are a seed, so only the id of an earlier start shows that the file has changed.
+[[nodiscard]] Result<void> check_identity(const std::string& folder, const PeerId& id);
 
 }  // namespace boato

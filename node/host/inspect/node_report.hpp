@@ -45,10 +45,13 @@ struct Replica {
   bool recovering = false, forked = false;
   std::optional<PeerId> leader{};
   std::vector<Cursor> cursors{};
-  bool has_surplus = false;  // It was replaced, and has events that a present replica lacks.
+  bool has_surplus = false;                  // It was replaced, and has events that a present replica lacks.
+  std::uint64_t damaged = 0, destroyed = 0;  // as in ReplicaState
+  std::uint64_t remaining_s = 0;             // of its catch-up; 0: unknown
   static constexpr auto fields =
       Fields<&Replica::events, &Replica::behind, &Replica::voters, &Replica::recovering, &Replica::forked,
-             &Replica::leader, &Replica::cursors, &Replica::has_surplus>{};
+             &Replica::leader, &Replica::cursors, &Replica::has_surplus, &Replica::damaged,
+             &Replica::destroyed, &Replica::remaining_s>{};
 };
 
 struct Topic {
@@ -132,11 +135,12 @@ struct Node {
   std::vector<PeerId> cloned{};  // identities that two running peers share
   std::vector<Sample> history{};
   std::vector<Member> members{};
-  std::string refusal{};  // why a part of the question has no answer
+  std::string refusal{};      // why a part of the question has no answer
+  bool founds_alone = false;  // With an empty data folder, it would found another overlay.
   static constexpr auto fields =
       Fields<&Node::incarnation, &Node::wall_us, &Node::monotonic_us, &Node::guest, &Node::published,
              &Node::sent_bytes, &Node::store, &Node::topics, &Node::queues, &Node::gateways, &Node::incidents,
-             &Node::cloned, &Node::history, &Node::members, &Node::refusal>{};
+             &Node::cloned, &Node::history, &Node::members, &Node::refusal, &Node::founds_alone>{};
 };
 
 [[nodiscard]] std::string encode(const Question& question);

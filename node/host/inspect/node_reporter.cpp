@@ -25,6 +25,8 @@ report::Replica report_replica(TopicView& view) {
     replica.leader = log.holder;
   }
   replica.has_surplus = view.has_surplus;
+  replica.damaged = view.replica.damaged;
+  replica.destroyed = view.replica.destroyed;
   std::ranges::sort(view.cursors, std::greater{}, &CursorView::behind);
   view.cursors.resize(std::min(view.cursors.size(), reported_cursors_max));
   for (CursorView& cursor : view.cursors)
@@ -89,7 +91,11 @@ report::Node NodeReporter::answer(Time now, const PeerId& asker, const report::Q
 
 void NodeReporter::add_summary(Time now, report::Node& node) {
   if (store_) node.store = report_store(*store_);
-  for (TopicView& view : core_.topics()) node.topics.push_back(report_topic(view));
+  node.founds_alone = founds_alone_;
+  for (TopicView& view : core_.topics())
+    if (auto& replica = node.topics.emplace_back(report_topic(view)).replica)
+      replica->remaining_s = static_cast<std::uint64_t>(healing_.remaining(view.tag).value_or(Duration{}) /
+                                                        std::chrono::seconds{1});
   for (const QueueInfo& info : queues_.list(now))
     if (info.measured) node.queues.push_back(report_queue(info));
   node.gateways = gateways_;

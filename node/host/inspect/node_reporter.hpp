@@ -3,6 +3,7 @@
 // incidents. Loop thread only.
 #pragma once
 
+#include "node/host/inspect/healing_watch.hpp"
 #include "node/host/inspect/host_inspector.hpp"
 #include "node/host/inspect/node_report.hpp"
 #include "node/host/queues/local_queues.hpp"
@@ -16,11 +17,17 @@ class NodeReporter {
  public:
   // All arguments must outlive the reporter. `store` is null if the peer has none.
   NodeReporter(PeerCore& core, Network& network, const LocalQueues& queues, const HostStore* store,
-               const HostInspector::CoreCounters& core_counters)
-      : core_{core}, network_{network}, queues_{queues}, store_{store}, core_counters_{core_counters} {}
+               const HealingWatch& healing, const HostInspector::CoreCounters& core_counters)
+      : core_{core},
+        network_{network},
+        queues_{queues},
+        store_{store},
+        healing_{healing},
+        core_counters_{core_counters} {}
 
   [[nodiscard]] report::Node answer(Time now, const PeerId& asker, const report::Question& question);
   void set_gateways(std::vector<report::Gateway> gateways) { gateways_ = std::move(gateways); }
+  void set_founds_alone(bool founds) { founds_alone_ = founds; }
   void on_notice(Time now, const TopicNotice& notice);
   void tick(Time now);
 
@@ -33,6 +40,8 @@ class NodeReporter {
   Network& network_;
   const LocalQueues& queues_;
   const HostStore* store_;
+  const HealingWatch& healing_;
+  bool founds_alone_ = false;
   const HostInspector::CoreCounters& core_counters_;
   std::vector<report::Gateway> gateways_;
   std::vector<report::Incident> incidents_;

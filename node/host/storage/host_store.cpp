@@ -6,40 +6,16 @@
 
 #include <sys/stat.h>
 
+#include <bit>
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <filesystem>
 
 namespace boato {
 namespace {
 
-// What is held and can be shown: rows that do not check count as missing, so that they are fetched from
-// another replica and mended by being kept again.
-StoredStream sound(const HeldStream& stream) {
-  std::vector<SeqRange> runs;
-  if (stream.held > stream.floor) runs.push_back({next(stream.floor), stream.held});
-  runs.insert(runs.end(), stream.above.begin(), stream.above.end());
-  for (const SeqRange& bad : stream.faulty) {
-    std::vector<SeqRange> left;
-    for (const SeqRange& run : runs) {
-      if (bad.last < run.first || run.last < bad.first) {
-        left.push_back(run);
-        continue;
-      }
-      if (run.first < bad.first) left.push_back({run.first, Seq{bad.first.raw() - 1}});
-      if (bad.last < run.last) left.push_back({next(bad.last), run.last});
-    }
-    runs = std::move(left);
-  }
-  StoredStream stored{{stream.publisher, stream.incarnation}, stream.floor, stream.floor, {}};
-  for (const SeqRange& run : runs) {
-    if (stored.above.empty() && run.first == next(stored.upto))
-      stored.upto = run.last;
-    else
-      stored.above.push_back(run);
-  }
-  return stored;
-}
+constexpr Duration disk_hangs_after = std::chrono::seconds{5};
 
 }  // namespace
 
@@ -50,18 +26,28 @@ Result<std::unique_ptr<HostStore>> HostStore::open(const std::string& folder, st
   if (::lstat(folder.c_str(), &info) != 0 && errno == ENOENT) return made;
   if (::stat(folder.c_str(), &info) != 0)  // such as a symbolic link to a volume that is not mounted
     return Error{Errc::bad_config, "the store " + folder + " cannot be reached: " + std::strerror(errno)};
-  if (auto opened = made->make(); !opened) return opened.error();
-  if (auto recovered = made->recover(); !recovered) return recovered.error();
+  auto opened = made->make();
+  if (opened) opened = made->recover();
+  if (opened) return made;
+  if (opened.error().code != Errc::conflict)
+    return Error{Errc::bad_config, opened.error().detail + "; run 'boato doctor' for repair advice"};
+  made->store_.reset();
+  made->state_.clear();
+  made->damage_ = opened.error().detail;
+  made->fail(made->damage_);
   return made;
 }
 
 Result<void> HostStore::make() {
   if (!make_folder(folder_))
     return Error{Errc::bad_config, "the store " + folder_ + " cannot be created: " + std::strerror(errno)};
-  auto store = Store::open({folder_, nullptr, incarnation_, {}, {}}, {}, [this](StoreAnswer&& answer) {
-    inbox_.post([this, answer = std::move(answer)] { on_answer(answer); });
-  });
-  if (!store) return Error{Errc::bad_config, store.error().detail + "; run 'boato doctor' for repair advice"};
+  auto store = Store::open({folder_, nullptr, incarnation_, {}, {}}, {},
+                           [this, store = incarnation_](StoreAnswer&& answer) {
+                             inbox_.post([this, store, answer = std::move(answer)] {
+                               if (store == incarnation_) on_answer(answer);
+                             });
+                           });
+  if (!store) return store.error();
   store_ = std::move(*store);
   return {};
 }
@@ -69,9 +55,8 @@ Result<void> HostStore::make() {
 Result<void> HostStore::recover() {
   LogReader reader{folder_, nullptr};
   const auto fail = [&](Errc why) {
-    return Error{Errc::bad_config, "the store " + folder_ + " cannot be read (" +
-                                       std::string{to_string(why)} +
-                                       "); run 'boato doctor' for repair advice"};
+    return Error{why,
+                 "the store " + folder_ + (why == Errc::conflict ? " has corrupt rows" : " cannot be read")};
   };
   const auto logs = reader.logs();
   if (!logs) return fail(logs.error());
@@ -88,19 +73,25 @@ Result<void> HostStore::recover() {
       stored.promised = log->meta.promised;
       stored.whole = log->meta.applied;
       stored.floor = log->meta.floor();
+      stored.is_rescued = log->meta.cid == rescued_configuration;
       stored.cursors = log->cursors;
     }
     // Records that do not check are none: the voter is then one that has lost what it remembered.
     stored.order_is_damaged = !topic.order;
     if (topic.order) stored.order = std::move(*topic.order);
-    for (const HeldStream& stream : topic.streams) stored.streams.push_back(sound(stream));
+    for (const HeldStream& stream : topic.streams)
+      stored.streams.push_back({{stream.publisher, stream.incarnation},
+                                stream.floor,
+                                stream.held,
+                                stream.above,
+                                joined_ranges(stream.faulty)});
   }
   return {};
 }
 
 // If this fails, the first write tries again and reports the cause.
 std::optional<Incarnation> HostStore::ensure_created() {
-  if (!store_ && !make()) return std::nullopt;
+  if (failed_ || (!store_ && !make())) return std::nullopt;
   return Incarnation{store_->view().incarnation};
 }
 
@@ -109,6 +100,33 @@ void HostStore::fail(std::string why) {
   why_ = std::move(why);
   waiting_.clear();
   if (calls_.failed) calls_.failed();
+}
+
+// The mark goes last, so a store that was moved in part counts as damaged.
+Result<std::string> HostStore::set_aside(std::uint64_t fresh_incarnation) {
+  namespace fs = std::filesystem;
+  fail(damage_);
+  store_.reset();
+  incarnation_ = fresh_incarnation;
+  const std::string aside = folder_ + "/damaged";
+  std::error_code error;
+  fs::remove(reserve_path(folder_), error);
+  if (!std::exchange(is_moving_, true)) fs::remove_all(aside, error);
+  bool moved = make_folder(aside);
+  std::vector<fs::path> files;
+  for (fs::directory_iterator at{folder_, error}, end; !error && at != end; at.increment(error))
+    if (at->path().filename().string().starts_with("events.")) files.push_back(at->path());
+  std::ranges::stable_partition(files, [](const fs::path& file) { return file.extension() != ".mark"; });
+  for (const fs::path& file : files)
+    moved = moved && std::rename(file.c_str(), (aside / file.filename()).c_str()) == 0;
+  if (error || !moved || !sync_parent(aside))
+    return Error{Errc::internal, "its files cannot be moved to " + aside + ": " +
+                                     (error ? error.message() : std::strerror(errno))};
+  failed_ = is_moving_ = false;
+  why_.clear();
+  damage_.clear();
+  logged_counts_ = {};
+  return aside;
 }
 
 void HostStore::persist(Persist batch) {
@@ -130,10 +148,15 @@ void HostStore::create(Time now) {
 
 StoreStatus HostStore::status() const {
   using State = StoreStatus::State;
+  if (!damage_.empty()) return {State::damaged, damage_ + obstacle_};
   if (failed_) return {State::failed, why_};
   if (!store_) return {why_.empty() ? State::none : State::blocked, why_};
   const Store::View view = store_->view();
+  if (!view.damage.empty()) return {State::damaged, view.damage};
   if (view.failed || view.blocked) return {view.failed ? State::failed : State::blocked, view.why};
+  if (view.busy_for >= disk_hangs_after)
+    return {State::blocked, "the disk of " + folder_ + " hangs: a write or sync has taken more than " +
+                                std::to_string(disk_hangs_after / std::chrono::seconds{1}) + " s"};
   if (view.full)
     return {State::full, "too little free disk space for " + folder_ + ": new events are refused"};
   return {State::ok, {}};
@@ -147,20 +170,36 @@ std::uint64_t HostStore::file_bytes() const {
   return sum;
 }
 
+void HostStore::log_damage(const Store::View& view, HostLog& log) {
+  if (damage_.empty() && !view.damage.empty())
+    damage_ = "the store " + folder_ + " is damaged (" + view.damage + ')';
+  const StoreCounts before = std::exchange(logged_counts_, view.counts);
+  if (view.counts.quarantined > before.quarantined)
+    log.write("store.quarantine",
+              {.level = "error",
+               .reason = "damaged rows were set aside, and are fetched from the other replicas",
+               .n = view.counts.quarantined - before.quarantined});
+  if (view.counts.repaired > before.repaired)
+    log.write("store.repaired", {.reason = "other replicas have supplied damaged rows",
+                                 .n = view.counts.repaired - before.repaired});
+  if (std::bit_width(view.counts.misread) > std::bit_width(before.misread))
+    log.write("store.read_failed", {.level = "warn",
+                                    .reason = "a segment is kept, because some of its batches cannot be read",
+                                    .n = view.counts.misread});
+}
+
 void HostStore::tick(Time now, HostLog& log) {
   using State = StoreStatus::State;
   if (closed_) return;
   create(now);
-  if (const std::uint64_t rows = store_ ? store_->view().counts.quarantined : 0; rows > quarantined_)
-    log.write("store.quarantine",
-              {.level = "error",
-               .reason = "damaged rows were set aside, and are fetched from the other replicas",
-               .n = rows - std::exchange(quarantined_, rows)});
+  if (store_) log_damage(store_->view(), log);
   const StoreStatus current = status();
   const State before = std::exchange(logged_, current.state);
   if (before == current.state) return;
   if (current.state == State::failed)
     log.write("store.sync_failed", {.level = "error", .reason = current.reason});
+  if (current.state == State::damaged)
+    log.write("store.damaged", {.level = "error", .reason = current.reason});
   if (current.state == State::blocked)
     log.write("store.blocked", {.level = "error", .reason = current.reason});
   if (current.state == State::full) log.write("store.full", {.level = "warn", .reason = current.reason});
@@ -185,19 +224,20 @@ void HostStore::on_answer(const StoreAnswer& answer) {
   fail(store_->view().why);
 }
 
-void HostStore::answer_read(Read read) {
-  inbox_.post([this, read = std::move(read)] {
-    if (!closed_ && calls_.read) calls_.read(read);
+void HostStore::answer_read(std::uint64_t store, Read read) {
+  inbox_.post([this, store, read = std::move(read)] {
+    if (!closed_ && store == incarnation_ && calls_.read) calls_.read(read);
   });
 }
 
 void HostStore::read(const ReadWish& wish) {
   const auto taken = !store_ ? Errc::closed : [&] {
-    const auto done =
-        store_->read([this, wish](LogReader& reader) { answer_read(read_store(reader, wish)); });
+    const auto done = store_->read([this, wish, store = incarnation_](LogReader& reader) {
+      answer_read(store, read_store(reader, wish));
+    });
     return done ? Errc{} : done.error();
   }();
-  if (taken != Errc{}) answer_read({wish, {}, {}});  // who asked asks another replica
+  if (taken != Errc{}) answer_read(incarnation_, {wish, {.failed = true}, {}});
 }
 
 void HostStore::close() {

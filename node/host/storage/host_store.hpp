@@ -37,7 +37,7 @@ class HostStore {
   };
 
   // Opens the store in `folder`, which belongs to this process, if there is one. Errors: bad_config, with
-  // what to do.
+  // what to do. A damaged store is no error, but stays closed.
   [[nodiscard]] static Result<std::unique_ptr<HostStore>> open(const std::string& folder,
                                                                std::uint64_t fresh_incarnation, Inbox& inbox);
   // Creates the store if there is none. Returns the process that created it.
@@ -50,6 +50,13 @@ class HostStore {
   void read(const ReadWish& wish);
   // Commits what was accepted; answers nothing any more.
   void close();
+
+  // Not empty: the store must be replaced or rescued.
+  [[nodiscard]] const std::string& damage() const { return damage_; }
+  // The status adds this text to the damage.
+  void set_obstacle(std::string text) { obstacle_ = std::move(text); }
+  // Moves the files of a damaged store to the returned folder. The next write creates an empty store.
+  [[nodiscard]] Result<std::string> set_aside(std::uint64_t fresh_incarnation);
 
   // Logs changes of the status, and retries a creation that has failed.
   void tick(Time now, HostLog& log);
@@ -69,19 +76,21 @@ class HostStore {
   void fail(std::string why);
   void submit();
   void on_answer(const StoreAnswer& answer);
-  void answer_read(Read read);
+  void answer_read(std::uint64_t store, Read read);
+  void log_damage(const Store::View& view, HostLog& log);
 
   const std::string folder_;
-  const std::uint64_t incarnation_;  // of a store that is made
+  std::uint64_t incarnation_;  // of a store that is made
   Inbox& inbox_;
   Calls calls_;
   std::vector<StoredTopic> state_;
   std::deque<Persist> waiting_;
-  bool failed_ = false, closed_ = false;
+  bool failed_ = false, closed_ = false, is_moving_ = false;
   std::string why_;   // it has failed, or cannot be created
   Time create_at_{};  // the next attempt
   StoreStatus::State logged_ = StoreStatus::State::none;
-  std::uint64_t quarantined_ = 0;  // rows that were logged
+  StoreCounts logged_counts_;
+  std::string damage_, obstacle_;
   std::unique_ptr<Store> store_;
 };
 

@@ -33,19 +33,31 @@ class StoreRead {
   }
 
  private:
+  // Notes a failure. A topic or stream that the store lacks is none.
+  template <class T>
+  bool has(const LogReader::Answer<T>& answer) {
+    read_.answer.failed |= !answer && answer.error() != Errc::no_such;
+    if constexpr (requires { answer->faulty; })
+      if (answer)
+        for (const FaultyRange& bad : answer->faulty)
+          read_.answer.damaged.push_back(
+              {bad.publisher, bad.incarnation, Seq{bad.range.first.raw() - 1}, bad.range.last});
+    return answer.has_value();
+  }
+
   void seek() {
     limits_.rows_max = 1;
     read_.answer = seek_number(wish_, [&](const StreamSpan& stream, Seq seq) -> std::optional<Announcement> {
       const auto slice =
           reader_.stream({wish_.id, stream.publisher, stream.incarnation}, path_.log, seq, limits_);
-      if (!slice || slice->batches.empty()) return std::nullopt;
+      if (!has(slice) || slice->batches.empty()) return std::nullopt;
       return parse_announcement(slice->batches.front().bytes, slice->batches.front().at);
     });
   }
 
   void arrived() {
     auto slice = reader_.arrived(path_, wish_.place, limits_);
-    if (!slice) {
+    if (!has(slice)) {
       read_.answer.place = wish_.place;  // nothing to be had here: by streams, of the others
       return;
     }
@@ -63,9 +75,11 @@ class StoreRead {
       }
       SliceLimits left = limits_;
       left.bytes_max -= bytes;
+      left.upto = span.upto;
+      left.below_floor = wish_.below_floor;
       auto slice =
           reader_.stream({wish_.id, span.publisher, span.incarnation}, path_.log, next(span.from), left);
-      if (!slice) continue;
+      if (!has(slice)) continue;
       for (const StoredBatch& batch : slice->batches) bytes += batch.bytes.size();
       take(*slice, &span);
       if (!slice->end && slice->next <= span.upto.raw()) {
@@ -88,7 +102,7 @@ class StoreRead {
   void values() {
     const auto& after = wish_.start.after;
     auto slice = reader_.last_values(path_, after.empty() ? std::nullopt : std::optional{after}, limits_);
-    if (!slice) return;
+    if (!has(slice)) return;
     for (LastValue& value : slice->values) {
       read_.answer.values.push_back(value.index);
       read_.batches.push_back(std::move(value.batch.bytes));
@@ -100,16 +114,16 @@ class StoreRead {
     TailStart tail;
     if (wish_.start.kind == PastKind::events) {
       const auto found = reader_.place_of_last(path_, wish_.start.value);
-      if (!found) return;
+      if (!has(found)) return;
       tail = *found;
     } else {
       const auto found = reader_.place_of_time(path_, wish_.start.value);
-      if (!found) return;
+      if (!has(found)) return;
       tail.at = *found;
     }
     read_.answer.place = std::max<RowId>(tail.at, 1);
     const auto beginnings = reader_.beginnings(path_, tail.at);
-    if (!beginnings) return;
+    if (!has(beginnings)) return;
     for (const LogReader::Beginning& b : *beginnings)
       read_.answer.starts.push_back({b.publisher, b.incarnation, Seq{b.first.raw() - 1}, b.first});
     if (tail.skip == 0) return;
@@ -117,7 +131,7 @@ class StoreRead {
     SliceLimits one = limits_;
     one.rows_max = 1;
     const auto first = reader_.arrived(path_, tail.at, one);
-    if (!first || first->batches.empty()) return;
+    if (!has(first) || first->batches.empty()) return;
     const StoredBatch& batch = first->batches.front();
     for (StreamSpan& s : read_.answer.starts)
       if (s.publisher == batch.publisher && s.incarnation == batch.incarnation && s.upto == batch.first)

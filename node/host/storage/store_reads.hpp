@@ -9,7 +9,7 @@ namespace boato {
 // A topic without order is its own log.
 [[nodiscard]] inline LogName log_of(const TopicId& topic) { return {DomainId{topic.raw}, 1}; }
 
-// Nothing is answered of what cannot be read: who asked asks another replica.
+// The answer says whether the read has failed or has met damage.
 [[nodiscard]] HostStore::Read read_store(LogReader& reader, const ReadWish& wish);
 
 }  // namespace boato

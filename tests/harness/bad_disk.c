@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Preloaded into one process, makes its disk fail while a byte in a file, $BOATO_TEST_DISK, says so:
 //   s  syncs answer EIO     w  writes answer EIO     f  no room is left, but for what the store holds in reserve
+//   h  syncs hang
 // Only what lies in a folder named `store` is concerned. The byte is mapped, so a change works at once.
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -35,8 +36,13 @@ static int fails(char with, int file) {
 
 #define NEXT(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
 
-int fsync(int file) { return fails('s', file) ? -1 : NEXT(fsync)(file); }
-int fdatasync(int file) { return fails('s', file) ? -1 : NEXT(fdatasync)(file); }
+static int sync_fails(int file) {
+  while (fails('h', file)) usleep(10000);
+  return fails('s', file);
+}
+
+int fsync(int file) { return sync_fails(file) ? -1 : NEXT(fsync)(file); }
+int fdatasync(int file) { return sync_fails(file) ? -1 : NEXT(fdatasync)(file); }
 
 ssize_t write(int file, const void *bytes, size_t size) {
   return fails('w', file) ? -1 : NEXT(write)(file, bytes, size);
