@@ -48,6 +48,8 @@ bool Database::note(int code) {
   if (code == SQLITE_OK || code == SQLITE_ROW || code == SQLITE_DONE) return true;
   if (trouble_ != Trouble::none) return false;
   why_ = db_ != nullptr && sqlite3_errcode(db_) != SQLITE_OK ? sqlite3_errmsg(db_) : sqlite3_errstr(code);
+  // A file is shorter than the index of the WAL says.
+  if (code == SQLITE_IOERR_SHORT_READ) code = SQLITE_CORRUPT;
   const bool from_system = (code & 0xff) == SQLITE_IOERR || (code & 0xff) == SQLITE_CANTOPEN;
   const int system_error = from_system && db_ != nullptr ? last_system_error(db_) : 0;
   if (system_error != 0) why_ += std::string{" ("} + std::strerror(system_error) + ')';

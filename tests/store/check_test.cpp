@@ -28,6 +28,18 @@ TEST(Check, ASoundStoreIsAllRightAlsoWhileItIsInUse) {
   ASSERT_TRUE(lab.keep(lab.append({1, 4, 3})));
 }
 
+TEST(Check, AWalThatIsCutOffWhileItIsInUseIsDamage) {
+  Lab lab;
+  lab.start();
+  ASSERT_TRUE(lab.keep(lab.append({1, 1, 3})));
+  StoreFacts facts;
+  ASSERT_THAT(check(lab, facts), Each(Field(&Finding::state, State::ok)));
+  lab.disk.truncate(lab.file("events.db-wal"), 0);
+
+  EXPECT_THAT(check(lab, facts), Contains(Field(&Finding::state, State::wrong)));
+  EXPECT_NE(facts.damage, "");
+}
+
 TEST(Check, NamesWhatDoesNotCheck) {
   Lab lab;
   lab.start();

@@ -184,7 +184,8 @@ TEST(EachCall, Rescue) {
         RescueReport report;
         for (const char* folder : {"/first", "/second"}) {
           work.lab.options.folder = folder;
-          if (work.lab.open() && rescue("/d", work.lab.disk.vfs(), *work.lab.store, report = {})) break;
+          report = {};
+          if (work.lab.open() && rescue("/d", work.lab.disk.vfs(), *work.lab.store, report)) break;
         }
         EXPECT_THAT(report.unsaved, testing::IsEmpty());
         work.lab.disk.fail_call_after(UINT64_MAX);
