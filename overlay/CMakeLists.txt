@@ -127,7 +127,6 @@ target_sources(boato PRIVATE
   stream/retired_streams.cpp
   stream/stream.cpp
   stream/stream_set.cpp
-  replica/catch_up.cpp
   replica/choice.cpp
   replica/holder.cpp
   replica/journal.cpp
@@ -136,6 +135,7 @@ target_sources(boato PRIVATE
   replica/succession.cpp
   past/asking.cpp
   past/attachment.cpp
+  past/catch_up.cpp
   past/cursor_keeper.cpp
   past/memory_reads.cpp
   past/numbered_reader.cpp

@@ -324,7 +324,7 @@ Result<void, Errc> PeerCore::forget_node(Time now, const PeerId& id) {
   const NodeEntry* node = core->peer.nodes.find(id);
   if (!node) return Errc::no_such;
   if (id == core->peer.self.id || core->peer.links.find(id)) return Errc::conflict;
-  core->peer.nodes.remark(now, *node, wire::NodeVerdict::forgotten);
+  core->peer.nodes.forget_as_ended(now, *node);
   core->finish_step(now);
   return {};
 }

@@ -4,11 +4,10 @@
 #include "node/format/progress.hpp"
 #include "node/host/base/durable_files.hpp"
 #include "node/host/config/identity_file.hpp"
+#include "node/host/storage/stored_topic_name.hpp"
 #include "node/store/check.hpp"
 #include "node/store/rescue.hpp"
 #include "node/util/text.hpp"
-#include "overlay/link/sodium.hpp"
-#include "overlay/membership/genesis.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -34,13 +33,9 @@ bool is_there(const std::string& path) {
 std::string name_of_rescued(const RescueReport& found, const std::optional<TopicId>& topic) {
   if (!topic) return "";
   const auto stored = found.records.find(*topic);
-  wire::StatementView genesis;
-  const auto record = stored != found.records.end() && wire::parse_statement(bytes(stored->second), genesis)
-                          ? decode_genesis(fast_crypto(), genesis)
-                          : nullptr;
-  return record ? record->name
-                : (stored == found.records.end() ? "topic " : "order channel ") +
-                      to_hex(view(*topic)).substr(0, 12);
+  const std::string id = to_hex(view(*topic)).substr(0, 12);
+  if (stored == found.records.end()) return "topic " + id;
+  return stored_topic_name(stored->second).value_or("order channel " + id);
 }
 
 Exit tell(const RescueReport& found, const std::string& old, Report& report) {

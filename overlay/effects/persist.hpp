@@ -6,10 +6,10 @@
 // not at all, but for the ops that the answer names as refused.
 #pragma once
 
+#include "overlay/base/seq_range.hpp"
 #include "overlay/base/slab.hpp"
 #include "overlay/base/strong.hpp"
 #include "overlay/effects/past.hpp"
-#include "overlay/stream/stream_key.hpp"
 
 #include <compare>
 #include <cstddef>

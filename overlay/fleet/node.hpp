@@ -45,6 +45,7 @@ struct NodeEntry : NodeFacts {
     Incarnation incarnation;
     std::uint64_t version = 0, seniority = 0, since_us = 0;
     std::vector<std::byte> statement;
+    bool has_ended = false;
   };
   // The record of an earlier run that the present one does not continue. It proves that the data folder is an
   // old copy.
@@ -61,6 +62,8 @@ struct NodeEntry : NodeFacts {
   [[nodiscard]] bool gone() const {
     return phase == wire::NodePhase::left || remark.verdict == wire::NodeVerdict::forgotten;
   }
+  // A node that was forgotten after a long absence may still run behind a partition.
+  [[nodiscard]] bool has_ended() const { return phase == wire::NodePhase::left || remark.has_ended; }
   [[nodiscard]] bool up() const {
     return phase < wire::NodePhase::stopped && remark.verdict == wire::NodeVerdict::none;
   }

@@ -89,6 +89,16 @@ void NodeRegister::remark(Time now, const NodeEntry& node, wire::NodeVerdict ver
                        wire::NodeRemark{node.id, verdict, node.seniority, self_.wall_us(now)}));
 }
 
+void NodeRegister::forget_as_ended(Time now, const NodeEntry& node) {
+  if (node.remark.has_ended) return;
+  // Only an earlier remark replaces one with the same verdict.
+  const std::uint64_t since_us =
+      node.remark.verdict == wire::NodeVerdict::forgotten ? node.remark.since_us - 1 : self_.wall_us(now);
+  merge(now,
+        sign_body(self_, wire::StatementType::node_remark, node.incarnation, node.version,
+                  wire::FinalNodeRemark{{node.id, wire::NodeVerdict::forgotten, node.seniority, since_us}}));
+}
+
 // A record that cannot be decoded may come from a later release, so it is skipped.
 NodeRegister::Merge NodeRegister::merge_record(Time now, const wire::StatementView& statement,
                                                const Trust& trusts) {
@@ -123,6 +133,8 @@ NodeRegister::Merge NodeRegister::merge_remark(Time now, const wire::StatementVi
   NodeEntry::Remark remark{body.verdict,      statement.incarnation,
                            statement.version, body.seniority,
                            body.since_us,     {statement.whole.begin(), statement.whole.end()}};
+  wire::FinalNodeRemark extended;
+  remark.has_ended = wire::decode_record(statement.body, extended) && extended.has_ended;
   // A remark on a record that the node has never signed could not be refuted.
   const bool is_premature =
       std::tie(remark.incarnation, remark.version) > std::tie(node.incarnation, node.version);

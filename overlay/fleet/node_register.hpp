@@ -28,6 +28,8 @@ class NodeRegister {
   Merge merge(Time now, Bytes statements, const Trust& trusts = {});
   // Signs and merges a remark on a node of the register.
   void remark(Time now, const NodeEntry& node, wire::NodeVerdict verdict);
+  // For a node that an operator gives up, or whose address another node has taken.
+  void forget_as_ended(Time now, const NodeEntry& node);
 
   [[nodiscard]] const NodeEntry* find(const PeerId& id) const;
   [[nodiscard]] const std::map<PeerId, NodeEntry>& all() const { return nodes_; }

@@ -6,9 +6,9 @@
 // more under the former one.
 #pragma once
 
+#include "overlay/past/catch_up.hpp"
 #include "overlay/past/config.hpp"
 #include "overlay/past/witnesses.hpp"
-#include "overlay/replica/catch_up.hpp"
 
 #include <map>
 

@@ -2,6 +2,7 @@
 // Names of streams and of runs of their numbers inside one peer.
 #pragma once
 
+#include "overlay/base/seq_range.hpp"
 #include "overlay/base/stream_index.hpp"
 #include "overlay/base/strong.hpp"
 
@@ -17,14 +18,6 @@ struct StreamKey {
   PeerId publisher;
   Incarnation incarnation;
   auto operator<=>(const StreamKey&) const = default;
-};
-
-// The numbers first to last, both included; first <= last.
-struct SeqRange {
-  Seq first, last;
-  auto operator<=>(const SeqRange&) const = default;
-  [[nodiscard]] std::uint64_t count() const { return last.raw() - first.raw() + 1; }
-  [[nodiscard]] bool holds(Seq seq) const { return first <= seq && seq <= last; }
 };
 
 }  // namespace boato

@@ -69,6 +69,13 @@ struct NodeRemark {
       Fields<&NodeRemark::node, &NodeRemark::verdict, &NodeRemark::seniority, &NodeRemark::since_us>{};
 };
 
+// A remark whose issuer knows that the node's process has ended. Release 0.3.0 reads it as a NodeRemark.
+struct FinalNodeRemark {
+  NodeRemark remark;
+  bool has_ended = true;
+  static constexpr auto fields = Fields<&FinalNodeRemark::remark, &FinalNodeRemark::has_ended>{};
+};
+
 // Receiver: if your digest differs, send NODE_PULL.
 struct NodeDigest {
   static constexpr Kind kind = Kind::node_digest;

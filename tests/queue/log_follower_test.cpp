@@ -80,6 +80,20 @@ TEST_F(Following, ACheckpointOfAnEarlierGenerationIsVoid) {
   EXPECT_EQ(log.state.checkpoint_version(), 0U);
 }
 
+TEST_F(Following, OnlyARequestBehindTheHoleShowsThatAKeeperHasNoState) {
+  log.add(WantCheckpoint{});
+  log.put();
+  log.put();
+  log.read(follower, 6, 6);
+  ASSERT_TRUE(follower.stuck());
+  EXPECT_FALSE(follower.is_stuck_too(log.stream.publisher));
+
+  log.add(WantCheckpoint{});
+  log.read(follower, 6, 6);
+
+  EXPECT_TRUE(follower.is_stuck_too(log.stream.publisher));
+}
+
 TEST_F(Following, AllKeepersReplayWhatFollowsASalvagedHole) {
   LogFollower whole{{}, 1};
   log.read(whole);

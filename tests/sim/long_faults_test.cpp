@@ -44,7 +44,9 @@ TEST_P(SavedWorld, BreaksNoRule) {
   EXPECT_GT(report.figures.get("deliveries"), 0);
 }
 INSTANTIATE_TEST_SUITE_P(Seeds, SavedWorld,
-                         ::testing::Values(7412, 12116, 12429, 15134, 15304, 15625, 770168));
+                         ::testing::Values(7412, 12116, 12429, 15134, 15304, 15625, 500139, 500370, 500568,
+                                           500585, 500594, 500831, 500853, 501075, 501199, 501226, 501547,
+                                           501692, 770168));
 
 }  // namespace
 }  // namespace boato::sim

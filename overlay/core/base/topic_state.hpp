@@ -13,6 +13,7 @@
 #include "overlay/core/per_topic/own_stream.hpp"
 #include "overlay/core/per_topic/owned.hpp"
 #include "overlay/core/per_topic/received_bytes.hpp"
+#include "overlay/core/per_topic/replication.hpp"
 #include "overlay/core/per_topic/retirement_schedule.hpp"
 #include "overlay/core/per_topic/stability.hpp"
 #include "overlay/core/per_topic/topic_readers.hpp"
@@ -20,7 +21,6 @@
 #include "overlay/core/per_topic/use_counts.hpp"
 #include "overlay/multicast/multicast.hpp"
 #include "overlay/order/outlets.hpp"
-#include "overlay/replica/replication.hpp"
 #include "overlay/roster/roster_machine.hpp"
 #include "overlay/wire/contract.hpp"
 

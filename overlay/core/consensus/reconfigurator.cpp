@@ -60,10 +60,12 @@ void Reconfigurator::prepare_as_nominee(Time now, const LinkInfo& from, const wi
   if (!topic->replica()) return manager_.apply_uses(now, *topic);
   topic->replication->nominated_at = now;
   bool ready = replicas_.catch_up(now, *topic, record->replicas);
-  if (ready && topic->ordering) {
-    channels_.become_voter(now, *topic, *record);
+  if (topic->ordering) {
+    // A recovery from an unfinished copy needs the sequence numbers, so they are copied beside the events.
+    if (topic->on_disk()) channels_.become_replica(now, *topic, *record);
+    if (ready) channels_.become_voter(now, *topic, *record);
     TopicState& channel = topic->channel();
-    ready = channel.replica() && replicas_.catch_up(now, channel, record->replicas);
+    ready = channel.replica() && replicas_.catch_up(now, channel, record->replicas) && ready;
   }
   if (ready)
     peer_.fx.send(from.id, Flow::control,
@@ -171,6 +173,11 @@ void Reconfigurator::on_store_replaced(Time now, Incarnation store) {
 void Reconfigurator::apply_configuration(Time now, TopicState& topic, const TopicRecord& record) {
   Replication& r = *topic.replication;
   if (r.number >= record.configuration()) return;
+  // A subscriber that has had no number of the lost log cannot tell it from the new one.
+  if (const TotalOrder* total = topic.delivery.total();
+      total && total->begun() && total->generation() == 0 &&
+      wire::recoveries_in(record.configuration()) > wire::recoveries_in(r.number) && !topic.on_disk())
+    peer_.fx.tell({TopicNotice::Kind::absent, topic.tag, {}, record.created_us, {}});
   const wire::ReplicaSet before = std::exchange(r.set, record.replicas);
   const bool named = r.set.has(peer_.self.id);
   r.number = record.configuration();

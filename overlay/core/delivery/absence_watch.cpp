@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 namespace boato {
 namespace {
@@ -33,6 +34,15 @@ void each_named_member(const TopicRecord* record, const F& f) {
     for (const TopicContact& contact : *list) f(StreamKey{contact.peer, contact.incarnation});
 }
 
+bool knows_quorum(const TopicState& topic) {
+  if (!topic.replication) return true;
+  const wire::ReplicaSet& replicas = topic.replication->set;
+  return std::cmp_greater_equal(
+      std::ranges::count_if(replicas.voters(),
+                            [&](const PeerId& id) { return topic.members().find(id) != nullptr; }),
+      replicas.quorum());
+}
+
 bool has_process(const Roster& roster, const StreamKey& process) {
   const MemberRecord* member = roster.find(process.publisher);
   return member && member->incarnation == process.incarnation;
@@ -45,7 +55,9 @@ void AbsenceWatch::on_step(Time now, Time last_step) {
 }
 
 void AbsenceWatch::on_joined_alone(Time now, const TopicState& topic) {
-  if (!needs_absence_watch(topic) || topic.replication || absences_.contains(topic.tag)) return;
+  if (!needs_absence_watch(topic) || absences_.contains(topic.tag)) return;
+  // Replicas reveal expired events, unless a filter hides them.
+  if (topic.replication && !topic.multicast.is_filtered()) return;
   Absence& absence = absence_in(topic, now);
   absence.cause = Cause::alone;
   absence.judge_at = now + absence_settles_after;
@@ -145,7 +157,7 @@ bool AbsenceWatch::may_have_missed(const TopicState& topic, const Absence& absen
   const Duration retention =
       topic.replication ? topic.contract().retain_for : wire::retention_in_caches(topic.contract());
   const bool was_away = absence.cause == Cause::own || absence.cause == Cause::silence;
-  if (was_away && retention > Duration{0} &&
+  if ((was_away || topic.replication) && retention > Duration{0} &&
       absence.judge_at - absence_settles_after - absence.since > retention)
     return true;
   if (was_away && !topic.replica() && topic.multicast.orphans_revealed_at() > absence.since) return true;
@@ -160,6 +172,7 @@ bool AbsenceWatch::judge(Time now, const TopicState& topic, Absence& absence) {
     absence.judge_at = now + absence_settles_after;
     note_return(now, absence.since);
   }
+  if (absence.cause == Cause::alone && !knows_quorum(topic)) absence.judge_at = now + absence_settles_after;
   // The verdict needs the present record of the topic.
   if (now < absence.judge_at || !peer_.bootstrapped())
     return absence.cause != Cause::own && now - absence.since >= absence_remembered_for;

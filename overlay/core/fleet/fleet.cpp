@@ -86,7 +86,7 @@ void Fleet::apply_changes(Time now, const std::set<PeerId>& changed) {
     const bool is_up = node && node->stores && node->up();
     has_other_nodes |= is_up ? storage_nodes_up_.insert(id).second : storage_nodes_up_.erase(id) > 0;
     has_other_nodes |= !node || node->gone();
-    if (node && node->gone())
+    if (node && node->has_ended())
       for (const auto& topic : topics_.all()) topics_.edit(*topic).multicast.judge().holders().on_ended(id);
   }
   changes_.advance(now);

@@ -150,8 +150,7 @@ void NodeWatch::review_entries(Time now) {
     if (link && node.by_neighbour && (link->flags & wire::flag_register) == 0) returned.push_back(id);
   }
   for (const PeerId& id : replaced)
-    if (const NodeEntry* node = peer_.nodes.find(id))
-      peer_.nodes.remark(now, *node, wire::NodeVerdict::forgotten);
+    if (const NodeEntry* node = peer_.nodes.find(id)) peer_.nodes.forget_as_ended(now, *node);
   // A node of an older release cannot refute a report itself.
   for (const PeerId& id : returned) {
     const NodeEntry* node = peer_.nodes.find(id);

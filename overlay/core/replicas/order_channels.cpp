@@ -108,18 +108,20 @@ void OrderChannels::delete_removed_log(TopicTag tag) {
   storage_.delete_recovered(channel_record(*record).id);
 }
 
-void OrderChannels::become_voter(Time now, TopicState& topic, const TopicRecord& record) {
+void OrderChannels::become_replica(Time now, TopicState& topic, const TopicRecord& record) {
   TopicState& channel = topic.channel();
-  if (!channel.replica()) {
-    replicas_.open_log(now, channel, channel_record(record), true);
-    if (!channel.replica()) return;
-    ReplicaManager::fetch_passed_events(now, channel);
-    if (channel.role.joined()) {
-      channel.multicast.start_from_store(now);
-      channel.replication->links.start(now);
-    }
-  }
-  if (!topic.voter()) start_voter(now, topic, record);
+  if (channel.replica()) return;
+  replicas_.open_log(now, channel, channel_record(record), true);
+  if (!channel.replica()) return;
+  ReplicaManager::fetch_passed_events(now, channel);
+  if (!channel.role.joined()) return;
+  channel.multicast.start_from_store(now);
+  channel.replication->links.start(now);
+}
+
+void OrderChannels::become_voter(Time now, TopicState& topic, const TopicRecord& record) {
+  become_replica(now, topic, record);
+  if (topic.channel().replica() && !topic.voter()) start_voter(now, topic, record);
 }
 
 void OrderChannels::abandon_fork(Time now, TopicState& topic, const TopicRecord& record) {

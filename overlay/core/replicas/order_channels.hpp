@@ -32,6 +32,8 @@ class OrderChannels {
   void delete_removed_log(TopicTag tag);
   // Replicates the channel too, and follows the voters' log until this peer gets a voter slot.
   void become_voter(Time now, TopicState& topic, const TopicRecord& record);
+  // Stores the order channel without voting.
+  void become_replica(Time now, TopicState& topic, const TopicRecord& record);
   // Restarts a voter whose log has lost a fork, and has the leader announce its numbers in a new generation.
   // The events of the lost branch stay in the store, and get new numbers.
   void abandon_fork(Time now, TopicState& topic, const TopicRecord& record);

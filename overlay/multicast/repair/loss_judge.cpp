@@ -72,6 +72,14 @@ bool LossJudge::knows_frontiers(Time now, std::uint64_t occasion) {
   return inquiry && inquiry->lost >= inquiry->upto;
 }
 
+bool LossJudge::is_denied_by(const PeerId& publisher, StreamTag stream, Seq last) const {
+  return std::any_of(inquiries_.lower_bound({stream, Kind::unstored}),
+                     inquiries_.upper_bound({stream, Kind::unstored, last}), [&](const auto& entry) {
+                       const auto answer = entry.second.answers.find(publisher);
+                       return answer != entry.second.answers.end() && answer->second.denied >= last;
+                     });
+}
+
 // A new reader does not know of a publisher behind a partition, so the replicas wait in its place.
 bool LossJudge::may_deny(Time now, StreamTag stream, Seq last) const {
   if (!own_state_) return true;
@@ -93,7 +101,9 @@ bool LossJudge::may_deny(Time now, StreamTag stream, Seq last) const {
   if (const Gone* gone = context_.roster.find_gone(publisher))
     return !holders_.may_run(kept->key) || now - gone->since >= holders_.horizon();
   // A running publisher fills a hole, or denies it to this replica.
-  if (context_.roster.find(publisher)) return !holders_.may_run(kept->key) || last >= kept->stored.highest();
+  if (context_.roster.find(publisher))
+    return !holders_.may_run(kept->key) || last >= kept->stored.highest() ||
+           is_denied_by(publisher, stream, last);
   // A restarted replica does not know which of its former members have ended.
   return context_.links.find(publisher) || now - std::min(now, opened_at_) >= holders_.horizon();
 }

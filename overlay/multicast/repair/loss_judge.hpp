@@ -111,6 +111,7 @@ class LossJudge {
   [[nodiscard]] HaveEntry missing(const Inquiry& inquiry, Seq after) const;
   [[nodiscard]] std::vector<PeerId> required_peers(Time now, Inquiry& inquiry) const;
   [[nodiscard]] Seq denied_by_disks(const Inquiry& inquiry) const;
+  [[nodiscard]] bool is_denied_by(const PeerId& publisher, StreamTag stream, Seq last) const;
   void advance(Time now, Inquiry& inquiry, Requests& requests, Effects& fx);
   void ask(Time now, Inquiry& inquiry, std::vector<PeerId> peers, Requests& requests, Effects& fx);
   void send(Time now, const Requests& requests, Effects& fx);

@@ -259,7 +259,8 @@ bool Puller::give_up(Time now, Hole& hole, const WarmLinks& warm, Effects& fx, s
   }
   if (verdict.upto <= s.frontier()) return hole.target <= s.frontier();
   s.each_hole({next(s.frontier()), verdict.upto}, [&](SeqRange range) {
-    lost.push_back({hole.stream, range, verdict.expired ? Lost::Why::expired : Lost::Why::in_vain, s.key()});
+    lost.push_back(
+        {hole.stream, range, verdict.expired ? Lost::Why::expired : Lost::Why::in_vain, s.key(), hole.since});
     return true;
   });
   hole.since = now;

@@ -64,6 +64,7 @@ class Puller {
       before_us,  // it was published before we began, and is no loss
     } why{};
     StreamKey key{};  // zero if nothing tells whose stream it is
+    Time missed_since{};
   };
   [[nodiscard]] Time next_deadline() const;
   // What is due has been asked for, and the answers are here and not read: it need not be asked for again.

@@ -178,7 +178,11 @@ bool VouchServer::can_vouch(StreamIndex stream, Seq asked, Seq oldest_cached) co
 Seq VouchServer::scan_start(const Request& request, Seq oldest_cached, Seq upto) const {
   Seq from = request.held.upto;
   if (context_.kept) {
-    if (const KeptStream* kept = context_.kept->find(request.held.tag)) from = std::max(from, kept->floor);
+    if (const KeptStream* kept = context_.kept->find(request.held.tag)) {
+      from = std::max(from, kept->floor);
+      for (const SeqRange& lost : kept->lost)
+        if (lost.holds(next(from))) from = lost.last;
+    }
     if (request.store)
       for (const ReadAnswer::Expired& expired : request.store->expired)
         if (expired.span.from <= from) from = std::max(from, expired.span.upto);

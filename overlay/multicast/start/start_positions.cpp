@@ -11,6 +11,9 @@
 namespace boato {
 namespace {
 
+// These only choose between an exact gap and one with a period.
+constexpr Duration omitted_streams_within = std::chrono::minutes{2},
+                   newcomer_period = std::chrono::minutes{10};
 constexpr std::size_t live_streams_max = 4096;
 
 }  // namespace
@@ -80,6 +83,16 @@ void StartPositions::classify(Time now, Puller::Lost& lost, Effects& fx) {
   if (stream.begun() || (lost.why == Puller::Lost::Why::expired && stream.named()) ||
       !may_predate_subscription(lost.stream, lost.range))
     return;
+  // Streams that the start positions have omitted become known in rounds, or when a peer returns.
+  const Time noticed = std::min(now, lost.missed_since + omitted_streams_within / 2);
+  const Time subscribed = participation_.receiving_since();
+  const Time last_round = unproven_reported_at_ == never || noticed - subscribed >= newcomer_period
+                              ? subscribed
+                              : std::max(subscribed, unproven_reported_at_);
+  const bool may_have_returned = std::ranges::any_of(context_.links.all(), [&](const LinkInfo& link) {
+    return noticed - link.since < omitted_streams_within;
+  });
+  if (!stream.named() && !may_have_returned && noticed - last_round >= omitted_streams_within) return;
   lost.why = Puller::Lost::Why::before_us;
   report_unproven(now, fx);
 }

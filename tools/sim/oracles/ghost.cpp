@@ -329,7 +329,8 @@ void Ghost::gap(Time now, std::uint32_t peer, const GapNotice& gap, bool keeps) 
     for (std::uint32_t i = 0; i < streams_.size(); ++i)
       if (streams_[i].topic == topic && gap.last.raw() <= streams_[i].events.size() &&
           !got_.contains(std::uint64_t{session} << 32 | i) &&
-          sessions_[session].opened - streams_[i].events[gap.last.raw() - 1].at <= soon)
+          (topics_[topic].contract.reliability == Reliability::unreliable ||
+           sessions_[session].opened - streams_[i].events[gap.last.raw() - 1].at <= soon))
         return;
     return bad("a gap without a publisher, and no stream has skipped events since the subscription");
   }

@@ -6,8 +6,8 @@
 #pragma once
 
 #include "overlay/past/read_window.hpp"
+#include "overlay/past/source_choice.hpp"
 #include "overlay/replica/holder.hpp"
-#include "overlay/replica/source_choice.hpp"
 
 #include <map>
 #include <optional>

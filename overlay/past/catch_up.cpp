@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "overlay/replica/catch_up.hpp"
+#include "overlay/past/catch_up.hpp"
 
 #include "overlay/past/spans.hpp"
 #include "overlay/stream/have_codec.hpp"
@@ -10,6 +10,9 @@
 
 namespace boato {
 namespace {
+
+// The caller asks the LossJudge about stubborn holes at each deadline, which keeps its inquiries open.
+constexpr Duration catch_up_review = std::chrono::seconds{10};
 
 constexpr Duration catch_up_retry = std::chrono::seconds{1},
                    catch_up_poll_least = std::chrono::milliseconds{5};
@@ -227,6 +230,7 @@ void CatchUp::on_deadline(Time now, Effects& fx) {
     due_ = answer_due();
     return;
   }
+  due_ = now + catch_up_review;
   for (const auto& [stream, need] : needs_) due_ = std::min(due_, need.due);
   // The other needs wait for the store.
   due_ = std::max(due_, now + std::clamp((now - progress_at_) / 4, catch_up_poll_least, catch_up_retry));

@@ -2,7 +2,7 @@
 // The machines of one replicated topic, side by side: composition only, peer_core passes between them.
 #pragma once
 
-#include "overlay/replica/catch_up.hpp"
+#include "overlay/past/catch_up.hpp"
 #include "overlay/replica/holder.hpp"
 #include "overlay/replica/replica_links.hpp"
 #include "overlay/replica/settling.hpp"
