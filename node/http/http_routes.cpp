@@ -27,7 +27,7 @@ HttpAnswer liveness(Hub& hub) {
   const StoreStatus store = store_status(hub.peer());
   if (std::chrono::steady_clock::now() - from >= std::chrono::seconds{1})
     return {MHD_HTTP_SERVICE_UNAVAILABLE, "the event loop took more than 1 s to respond\n"};
-  if (store.state == StoreStatus::State::failed)
+  if (store.state == StoreStatus::State::failed || store.state == StoreStatus::State::damaged)
     return {MHD_HTTP_SERVICE_UNAVAILABLE, "the store has failed: " + store.reason + '\n'};
   return {MHD_HTTP_OK, "ok\n"};
 }

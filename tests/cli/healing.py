@@ -3,6 +3,7 @@
 """A replica with a damaged, hanging or failed disk heals without a command, and no decision counts on it meanwhile."""
 import glob
 import os
+import signal
 
 from fleet_lab import NO_QUORUM, ORDERED, WAIT, FleetTest, await_admission
 from harness import kill_all, main, until
@@ -83,7 +84,7 @@ class Healing(FleetTest):
         os.unlink(f"{self.store}/events.mark")
         c.start(wait=False)
         self.assertEqual(c.wait(), 2)
-        self.assertRegex(c.err(), "boato: .* on b are down or behind: .* --rescue")
+        self.assertRegex(c.err(), "boato node: .* on b are down or behind: .* --rescue")
         self.assertFalse(os.path.exists(f"{self.store}/damaged"))
         b.start()
         c.start()
@@ -137,11 +138,15 @@ class HandOver(FleetTest):
         await_admission([a, b])
         for number, event in enumerate(EVENTS[:6]):
             self.send((a, b)[number % 2], "t", [event])
-        a.restart()
+        a.kill()
+        a.start()
         self.assertEqual(a.history("t"), EVENTS[:6])
         await_admission([a, b])
-        disk.set("s")  # a can still be read, but cannot commit the change of replicas.
-        self.assertEqual(a.stop(), 6)
+        disk.set("h")  # a can still be read, but cannot commit the change of replicas.
+        a.send(signal.SIGTERM)
+        a.need(lambda: "node.at_risk" in a.err(), "the end of the hand-over")
+        disk.set("s")
+        self.assertEqual(a.wait(), 6, a.err())
         self.assertIn("the hand-over of t did not finish", a.err())
         b.run("topic", "recover", "t", "--force").ok()
         self.assertEqual(self.send(b, "t", EVENTS[6:7])[0]["number"], 7)

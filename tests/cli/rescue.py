@@ -84,6 +84,16 @@ class Rescue(FleetTest):
         self.assertEqual((read.code, read.text.split()), (8, ["value-of-x", "value-of-z"]))
         self.assertIn("1 damaged events", self.node.run("health").text)
 
+    def test_the_public_identity_keeps_its_format(self):
+        self.node.stop()
+        folder = pathlib.Path(self.lab.path("fixture"))
+        folder.mkdir(0o700)
+        (folder / "identity").touch(0o600)
+        (folder / "identity").write_bytes(bytes(range(32)))
+        (folder / "identity.pub").write_text("aoqqpp7tzyil4hlq3umoos6atft6jvrqtosq2xy53sdgiesvgg4a\n")
+        self.lab.node("fixture", disk=True).stop()
+        self.assertEqual(pathlib.Path(self.folder, "identity.pub").read_text(), f"{self.node.id}\n")
+
     def test_a_damaged_or_missing_identity_makes_no_new_node(self):
         self.node.stop()
         identity = pathlib.Path(self.folder, "identity")

@@ -2,7 +2,7 @@
 """What was acknowledged, and whether a reader of the past got it."""
 import re
 
-RECEIPT = re.compile(rb'"id":"([0-9a-z]+):\d+:(\d+)".*"level":"stored"|"level":"stored".*"id":"([0-9a-z]+):\d+:(\d+)"')
+RECEIPT = re.compile(rb'"id":"([0-9a-z]+):\d+:(\d+)".*"level":"(?:stored|ordered)"|"level":"(?:stored|ordered)".*"id":"([0-9a-z]+):\d+:(\d+)"')
 
 
 def acknowledged(path):

@@ -88,6 +88,7 @@ def main():
                 what = DOWN[trouble](hosts.data(victim), rng)
             if not hosts.nodes[victim].running():
                 hosts.start([victim], hosts.nodes[others[0]], env=switches[victim].env)
+            receipts.update([acknowledged(publisher.out_path)])
             verdict, good = read_all(hosts, victim, receipts, as_guest=False)
             assert good, f"{what}: the reader at {victim}: {verdict}"
             more(0.2)
@@ -101,6 +102,7 @@ def main():
         return 0 if good else 7
     except AssertionError as error:
         print(f"seed {options.seed}: {error}", *(f"{name}: {node.err()[-2000:]}" for name, node in hosts.nodes.items()), sep="\n")
+        print(*(node.run("health").text for node in hosts.nodes.values() if node.running()))
         return 7
     finally:
         hosts.lab.close()

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "overlay/past/catch_up.hpp"
 #include "overlay/past/spans.hpp"
-#include "overlay/replica/catch_up.hpp"
 #include "overlay/wire/event_messages.hpp"
 #include "tests/replica/lab.hpp"
 

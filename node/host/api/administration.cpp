@@ -77,7 +77,9 @@ std::string risk_of(const TopicInfo& info, const RecoveryPlan& plan) {
   std::string text = "The topic continues with the " + std::to_string(kept.events) + " events of " +
                      (survivor == plan.replicas.end() ? "this peer" : survivor->name) + ".";
   if (survivor != plan.replicas.end() && !is_intact(*survivor))
-    text += " That replica has lost its data, or was not running when the topic was created.";
+    text +=
+        " That replica has lost its data, or was not running when the topic was created, or has not finished "
+        "its copy.";
   if (kept.behind > 0)
     text += " That replica knows of " + std::to_string(kept.behind) + " events that it lacks.";
   text += " Events that only the other replicas hold may be lost, even if they were acknowledged.";
@@ -85,6 +87,8 @@ std::string risk_of(const TopicInfo& info, const RecoveryPlan& plan) {
     text += " Durable subscriptions may receive events again.";
   if (wire::is_total(info.contract.order))
     text += " Sequence numbers above the survivor's last one are assigned again, in a new generation.";
+  if (wire::is_total(info.contract.order) && survivor != plan.replicas.end() && !is_intact(*survivor))
+    text += " Events whose numbers it lacks may change their order.";
   return text + " The unreachable replicas must not be running in another partition.";
 }
 

@@ -9,8 +9,9 @@
 namespace boato {
 namespace {
 
-constexpr Duration refill_answers_within = std::chrono::seconds{5},
-                   refill_ask_every = std::chrono::seconds{1};
+// A replica under overload is current only now and then, and seldom together with the others.
+constexpr Duration refill_answers_within = std::chrono::seconds{30},
+                   refill_ask_every = std::chrono::milliseconds{200};
 
 }  // namespace
 
