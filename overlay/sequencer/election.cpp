@@ -128,12 +128,32 @@ bool Election::lead_if_elected(Time now) {
   if (outcome == Outcome::won)
     log_.append({EntryKind::start, epoch_.promised(), {}, {}, 0, {}});
   else
-    log_.append({EntryKind::found, epoch_.promised(), {}, {}, 0, configuration_of_new_log()});
+    begin_generation(configuration_of_new_log());
   token_.acquire(now, 1);
   // A vote says where the voter's log ends. Any other voter asks if it lacks more than the new entry.
   for (Slot slot = 0; slot < places_max; ++slot)
     progress_.set_sent(slot, ballot_.matches[slot].value_or(log_.tail() - 1));
   return true;
+}
+
+// The lost voters may have committed other events in place of the uncommitted runs. These runs keep their
+// sequence numbers, but move to the new generation, so that no number of the old one names two events.
+void Election::begin_generation(const Seats& seats) {
+  std::uint64_t kept = log_.committed();
+  for (Slot slot = 0; slot < places_max; ++slot)
+    if (progress_[slot].epoch == log_.epoch()) kept = std::max(kept, progress_[slot].commit);
+  std::vector<Entry> runs;
+  for (std::uint64_t lsn = kept + 1; lsn <= log_.tail(); ++lsn)
+    if (Entry entry = log_.entry(lsn); entry.kind == EntryKind::run) runs.push_back(std::move(entry));
+  if (!runs.empty()) {
+    log_.cut(kept + 1);
+    for (std::optional<std::uint64_t>& match : ballot_.matches) match = std::min(match.value_or(kept), kept);
+  }
+  log_.append({EntryKind::found, epoch_.promised(), {}, {}, 0, seats});
+  for (Entry& run : runs) {
+    run.epoch = epoch_.promised();
+    log_.append(run);
+  }
 }
 
 // The generation rises whichever voter creates the log. Each creator of the former log either remembers its
@@ -194,8 +214,7 @@ bool Election::take_over_as_survivor(Time now) {
   const Incarnation incarnation = slots_.incarnation();
   const std::uint64_t generation =
       std::max(committer_.generation() + 1, wire::least_generation(number, incarnation));
-  const Seats alone{generation, number, {{slot, self.id, incarnation}}};
-  log_.append({EntryKind::found, epoch_.promised(), {}, {}, 0, alone});
+  begin_generation({generation, number, {{slot, self.id, incarnation}}});
   changer_.apply();
   token_.acquire(now, 1);
   return true;

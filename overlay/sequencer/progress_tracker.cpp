@@ -80,6 +80,7 @@ ProgressTracker::Report ProgressTracker::on_status(Time now, Slot slot, const wi
     voter.wants_status = true;
   }
   voter.heard_at = now;
+  voter.commit = std::max(voter.commit, status.commit);
   voter.is_unconfirmed = false;
   if (status.epoch > voter.epoch) {
     voter.epoch = status.epoch;

@@ -13,10 +13,11 @@
 namespace boato::sequencer {
 
 struct VoterProgress {
-  Incarnation incarnation;  // Identifies the voter's state.
-  Incarnation process;      // The incarnation at the other end of its link.
-  OrderEpoch epoch;         // Its latest promise.
-  std::uint64_t match = 0;  // It has acknowledged the entries up to here in that epoch.
+  Incarnation incarnation;   // Identifies the voter's state.
+  Incarnation process;       // The incarnation at the other end of its link.
+  OrderEpoch epoch;          // Its latest promise.
+  std::uint64_t match = 0;   // It has acknowledged the entries up to here in that epoch.
+  std::uint64_t commit = 0;  // The highest commit position that it has reported.
   Time heard_at{};
   bool is_unconfirmed = false;  // It has restarted, and has not yet reported what it remembers.
 

@@ -94,6 +94,32 @@ std::string a_stale_leader_meets_two_restarted_voters() {
   return v;
 }
 
+std::string the_survivor_has_given_other_numbers() {
+  VoterWorld world{fixed()};
+  const std::size_t lost = world.new_stream(), kept = world.new_stream(), stale = begin(world);
+  const std::size_t a = (stale + 1) % 3, b = (stale + 2) % 3;
+  world.spread = false;
+  world.cut(stale, a);
+  world.cut(stale, b);
+  world.publish(kept, 10, {stale});
+  world.publish(lost, 10, {a, b});
+  world.run(seconds{5});
+  world.end_stream(lost);
+  const std::uint64_t old_generation = world.voter(a).view().generation;
+  for (const std::size_t i : {a, b}) world.crash(i);
+  for (const std::size_t i : {a, b}) world.restart(i);
+  world.spread = true;
+  world.heal();
+  world.run(seconds{20});
+  Verdict v;
+  const OrderLog& log = world.voter(stale).log();
+  v.holds(world.voter(stale).view().generation > old_generation, "no new generation has started");
+  v.holds(log.number_at(log.committed() + 1) == 11, "the survivor's events have no numbers");
+  v.holds(log.number_at(log.seats(log.tail()).front().lsn) == 1,
+          "two events share a number and a generation");
+  return v;
+}
+
 std::string the_power_goes_for_all() {
   VoterWorld world{on_disk()};
   const std::size_t stream = world.new_stream();
@@ -205,6 +231,7 @@ std::vector<Schedule> loss_schedules() {
       BOATO_SCHEDULE(all_of_a_memory_topic_start_anew),
       BOATO_SCHEDULE(all_restart_and_only_the_log_outlives_them),
       BOATO_SCHEDULE(a_stale_leader_meets_two_restarted_voters),
+      BOATO_SCHEDULE(the_survivor_has_given_other_numbers),
       BOATO_SCHEDULE(the_power_goes_for_all),
       BOATO_SCHEDULE(a_promise_goes_with_the_power),
       BOATO_SCHEDULE(a_disk_has_lied_about_its_sync),
