@@ -9,6 +9,12 @@
 #include <utility>
 
 namespace boato {
+namespace {
+
+// A replica that waits for its disk or for a recovery acknowledges nothing, however often it gets the events.
+constexpr std::uint32_t eager_resends_max = 64, rounds_per_late_resend = 8;
+
+}  // namespace
 
 void Settling::published(Time now, Seq first, Seq last, const EventRef& bytes) {
   if (std::exchange(first_, false)) gone_ = Seq{first.raw() - 1};
@@ -30,6 +36,8 @@ void Settling::restart() {
 
 void Settling::reseat(const wire::ReplicaSet& former, Effects& fx) {
   const std::array<Seq, wire::voters_max> said = std::exchange(held_, {});
+  silent_rounds_ = {};
+
   for (const PeerId& replica : set_.voters())  // a smaller set may have a quorum already
     if (const auto before = former.index_of(replica)) on_held(replica, said[*before], fx);
 }
@@ -47,6 +55,8 @@ void Settling::on_held(const PeerId& replica, Seq upto, Effects& fx) {
   upto = std::min(upto, own_.back().last);
   const Seq before = std::exchange(held_[*voter], std::max(held_[*voter], upto));
   if (held_[*voter] == before) return;
+  silent_rounds_[*voter] = 0;
+
   std::size_t i = 0;
   for (std::size_t end = own_.size(); i < end;) {  // the first that it had not said
     const std::size_t middle = (i + end) / 2;
@@ -135,7 +145,11 @@ void Settling::on_deadline(Time now, Effects& fx) {
   for (std::size_t v = 0; v < set_.size(); ++v) {
     const PeerId& voter = set_.voters()[v];
     const LinkInfo* link = voter == self_ ? nullptr : links_.find(voter);
-    if (!link || link->lagging) continue;
+    std::uint32_t& rounds = silent_rounds_[v];
+    rounds = link && settled_ < own_.size() ? rounds + 1 : 0;
+    if (!link || link->lagging || (rounds > eager_resends_max && rounds % rounds_per_late_resend != 0))
+      continue;
+
     std::size_t bytes = 0;
     send_settled(now, link->id, held_[v], fx);
     for (std::size_t i = settled_; i < own_.size() && bytes < config_.push_bytes; ++i) {

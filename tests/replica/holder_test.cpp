@@ -201,10 +201,12 @@ TEST_F(Holding, NeverEndsTheSearchForWhatNobodyHas) {
   link(2);
   catch_up->want(now, tag_of_stream(9), {peer(9), Incarnation{1}}, Seq{5});
   for (int i = 0; i < 1000; ++i) wait();
-  fx.clear();
-  wait();
-  EXPECT_TRUE(pulled(2));
-  EXPECT_GE(catch_up->next_deadline(), now + std::chrono::minutes{1});
+  int requests = 0;
+  for (const Time end = now + std::chrono::hours{1}; now < end; requests += pulled(2) ? 1 : 0) {
+    fx.clear();
+    wait();
+  }
+  EXPECT_EQ(requests, 30);
 }
 
 // Events that went to those alone that want them may reach a replica before their batch does.

@@ -72,6 +72,21 @@ TEST_F(Settles, EventsOfDifferentAgesAreSentAgainTogether) {
   EXPECT_EQ(pushed.size(), 5U);
 }
 
+TEST_F(Settles, ASilentReplicaGetsFewerResendsUntilItAcknowledges) {
+  link(2);
+  publish(1);
+  publish(2);
+  const auto sent_in = [&](int rounds) {
+    for (; rounds > 0; --rounds) settling.on_deadline(now = settling.next_deadline(), fx);
+    receipts();
+    return pushed.size();
+  };
+  sent_in(100);
+  EXPECT_EQ(sent_in(16), 4U);
+  settling.on_held(peer(2), Seq{1}, fx);
+  EXPECT_EQ(sent_in(16), 16U);
+}
+
 // It would number on from there, and the others never get a number.
 TEST_F(Settles, WhatIsNotDecidedYetIsNotPastForAReplicaThatIsLate) {
   settling.set_in_memory();
