@@ -127,9 +127,11 @@ Exit run_status(const Arguments& arguments, const Config& config, Report& report
   } else if (!asked.items.empty()) {
     std::vector<std::vector<std::string>> rows;
     for (const auto& [key, value] : asked.items.front().items()) {
-      if (key == "t" || key == "drops" || key == "queues" || key == "gateways" || key == "healing") continue;
+      if (key == "t" || key == "drops" || key == "queues" || key == "gateways") continue;
       if (key == "counters") {
         for (const auto& [name, counter] : value.items()) rows.push_back({name, to_line(counter)});
+      } else if (key == "healing" && !value.empty()) {
+        for (const Json& replica : value) rows.push_back({key, printable(replica.value("topic", ""))});
       } else if (key == "problems" && !value.empty()) {
         for (const Json& problem : value) rows.push_back({key, printable(problem.value("detail", ""))});
       } else {

@@ -80,6 +80,7 @@ class Check {
   StoreFacts& facts_;
   const std::function<void(std::uint64_t)>& progress_;
   const std::atomic<bool>* is_cancelled_;
+  std::uint64_t missing_ = 0;   // events
   bool is_unreadable_ = false;  // for a reason that may pass
   std::set<RowId> quarantined_;
   Database db_;
@@ -172,6 +173,11 @@ void Check::count(const Statement& from) {
   // Of a damaged book: a stream may be there without its topic.
   if (stream != nullptr && book_.find_topic(stream->topic) == nullptr) stream = nullptr;
   if (row.state == RowState::expired && checks) return;
+  // A rescue or a partial repair has left this row in place of the events.
+  if (checks && row.size == 0 && quarantined_.contains(from.u64(0))) {
+    missing_ += row.count;
+    return;
+  }
   ++facts_.batches;
   facts_.bytes += bytes.size();
   if (checks && stream != nullptr &&
@@ -224,6 +230,9 @@ void Check::rows() {
   const std::string of =
       std::to_string(facts_.batches) + " batches, " + std::to_string(facts_.events) + " events";
   if (unreadable > 0) say(State::wrong, "pages", std::to_string(unreadable) + " rows cannot be read", refill);
+  if (missing_ > 0)
+    say(State::note, "missing", std::to_string(missing_) + " events were lost to earlier damage",
+        "a running node fetches them from another replica; if none has them, readers get a gap");
   if (facts_.bad == 0) return say(State::ok, "events", of + ": all digests match");
   say(State::wrong, "events",
       of + "; " + std::to_string(facts_.bad) + " batches are corrupt, " + std::to_string(facts_.faulty) +
