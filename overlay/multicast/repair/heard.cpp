@@ -90,6 +90,7 @@ void Puller::give_up_heard(Time now, const WarmLinks& warm, Effects& fx, std::ve
       if (!receives_subset(context_, *index)) wanted(now, *index, known, LinkId{});
       continue;
     }
+    const Time since = streams.find_heard(tag)->missed_since = std::min(now, heard.missed_since);
     const Seq plausible = std::min(heard.upto, std::max(known, Seq{context_.config.pull_numbers_max}));
     const auto verdict =
         heard.is_retired ? LossJudge::Verdict{known} : judge_.judge_holes(now, tag, plausible);
@@ -100,7 +101,8 @@ void Puller::give_up_heard(Time now, const WarmLinks& warm, Effects& fx, std::ve
       fx.drop(DropReason::unconfirmed, context_.tag, {}, heard.upto.raw() - upto.raw());
     if (upto == Seq{}) continue;
     if (const auto index = streams.start_at(now, tag, Seq{})) {
-      lost.push_back({*index, {Seq{1}, upto}, verdict.expired ? Lost::Why::expired : Lost::Why::in_vain});
+      lost.push_back(
+          {*index, {Seq{1}, upto}, verdict.expired ? Lost::Why::expired : Lost::Why::in_vain, {}, since});
       if (upto < known) wanted(now, *index, known, LinkId{});
     } else {
       fx.drop(DropReason::streams_full, context_.tag, {}, upto.raw());

@@ -58,13 +58,14 @@ std::optional<StreamIndex> StartPositions::start_late(Time now, StreamTag tag, S
   return stream;
 }
 
-void StartPositions::on_hole(StreamIndex index, bool is_live) {
+void StartPositions::on_hole(StreamIndex index, Seq first, bool is_live) {
   const Stream& stream = context_.streams[index];
   if (!is_live || stream.begun() || stream.complete()) return;
   // Members send the old events of a publisher that has ended through the tree too.
   if (!publisher_is_present(context_.roster, context_.links, stream.key())) return;
   if (first_live_.size() >= live_streams_max) first_live_.clear();
-  first_live_.try_emplace(stream.tag(), stream.above().ranges().front().first);
+  Seq& lowest = first_live_.try_emplace(stream.tag(), first).first->second;
+  lowest = std::min(lowest, first);
 }
 
 // Nothing of the stream has come below the lost events. Only a live event right above them suggests that they

@@ -36,7 +36,7 @@ class StartPositions {
   [[nodiscard]] std::optional<StreamIndex> start_late(Time now, StreamTag tag, Seq upto, Duration within);
 
   // A batch has arrived above a hole. `is_live`: it has come through the tree, and not by repair.
-  void on_hole(StreamIndex stream, bool is_live);
+  void on_hole(StreamIndex stream, Seq first, bool is_live);
   // Lost events at the start of a stream may be older than the subscription, and then get no exact gap.
   // The subscribers get a gap with a period.
   void classify(Time now, Puller::Lost& lost, Effects& fx);
