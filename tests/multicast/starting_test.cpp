@@ -56,6 +56,31 @@ TEST(Starting, WhatIsPublishedOnceTheSubscriberIsSeenReachesIt) {
   EXPECT_EQ(times(lab.at(1), "at once"), 1U);
 }
 
+TEST(Starting, ASubscriptionStartsAlthoughManyLinkedMembersDecline) {
+  CoreConfig config;
+  config.membership.active_target = config.membership.active_max = config.membership.active_seed_max = 48;
+  Lab lab{40, config};
+  lab.checks_invariants = false;
+  const TopicTag tag = lab.open(0, Use::publish);
+  lab.pass(seconds{3});
+  for (std::size_t i = 1; i < lab.size(); ++i) lab.open(i, Use::subscribe);
+  lab.pass(seconds{30});
+  ASSERT_GT(lab.at(0).core->links().size(), 33U);
+  lab.change = [&](Lab::Packet& packet, wire::Kind kind) {
+    if (kind != wire::Kind::start_tell) return;
+    packet.envelope.resize(*wire::encode(wire::HaveNot{tag, {}}, packet.envelope));
+  };
+
+  lab.open(0, Use::subscribe);
+  lab.pass(seconds{8});
+  lab.sent.clear();
+  lab.publish(1, tag, "x");
+  lab.pass(seconds{1});
+
+  EXPECT_EQ(lab.sent[wire::Kind::start_ask], 0U);
+  EXPECT_EQ(times(lab.at(0), "x"), 1U);
+}
+
 // Those who know are silent for longer than newcomers wait for each other.
 TEST(Starting, WhoHasJustComeTellsNobodyWhereToBegin) {
   Lab lab{4};

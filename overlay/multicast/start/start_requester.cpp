@@ -18,7 +18,7 @@ constexpr Duration bootstrap_wait_first = std::chrono::seconds{1};
 constexpr Duration bootstrap_wait_others = std::chrono::seconds{5};
 // From this age of the subscription, silence counts as declining. The linked peer may have left the topic.
 constexpr Duration start_silence_max = std::chrono::seconds{20};
-constexpr std::size_t start_declined_max = 32;  // Each takes 32 bytes.
+constexpr std::size_t start_declined_max = 32;  // After so many, no further member is dialled.
 constexpr int start_dial_draws = 8;
 constexpr std::size_t start_publisher_dials_max = 8;
 
@@ -159,7 +159,7 @@ bool StartRequester::accept(Time now, const LinkInfo& from, const wire::StartTel
 
 void StartRequester::on_declined(Time now, const PeerId& peer) {
   if (!participation_.starting() || has_declined(peer)) return;
-  if (declined_.size() < start_declined_max) declined_.push_back(peer);
+  declined_.push_back(peer);
   if (retry_at_ == never) return;
   // The next attempt follows as soon as no other answer is outstanding.
   if (publishers_asked_ && publishers_awaited_ > 1)
