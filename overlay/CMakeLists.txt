@@ -39,6 +39,7 @@ target_sources(boato PRIVATE
   link/send_queue.cpp
   link/sodium.cpp
   link/toy_crypto.cpp
+  link/transfer_meter.cpp
   membership/active_view.cpp
   membership/administration.cpp
   membership/amendments.cpp
@@ -251,6 +252,7 @@ target_sources(boato PRIVATE
   core/inspect/view_exchange.cpp
   core/inspect/vital_signs.cpp
   core/links/address_checks.cpp
+  core/links/congestion_watch.cpp
   core/links/direct_messages.cpp
   core/links/identity_watch.cpp
   core/links/introductions.cpp

@@ -126,6 +126,11 @@ void PeerCore::on_backlog(Time now, LinkId link, const LinkBacklog& backlog) {
   core->links.on_backlog(now, core->relays.link_of(link), backlog);
 }
 
+void PeerCore::on_transfer(Time now, LinkId link, const LinkTransfer& transfer, Time heard_at) {
+  const Step core = step(now);
+  core->links.congestion().on_transfer(now, core->relays.link_of(link), transfer, heard_at);
+}
+
 void PeerCore::on_persisted(Time now, const Persisted& answer) {
   const Step core = step(now);
   core->storage.on_persisted(now, answer);

@@ -95,6 +95,8 @@ class PeerCore {
   void on_frame(Time now, LinkId link, Flow flow, const Frame& frame);
   // Call it when a link's send queue has changed much. Once per drain is fine.
   void on_backlog(Time now, LinkId link, const LinkBacklog& backlog);
+  // Repeat it twice a second while the link receives. `heard_at`: the arrival of its last byte.
+  void on_transfer(Time now, LinkId link, const LinkTransfer& transfer, Time heard_at);
   void on_deadline(Time now);
   [[nodiscard]] Time next_deadline() const;
   // The store must answer writes in the order of the requests.

@@ -29,6 +29,7 @@ if(BOATO_BUILD_TESTS)
     link/handshake_test.cpp
     link/noise_test.cpp
     link/records_test.cpp
+    link/transfer_meter_test.cpp
   )
 
   boato_test(wire SHORT
@@ -359,6 +360,7 @@ if(BOATO_BUILD_TESTS)
     boato_network_test(direct)
     boato_network_test(distance)
     boato_network_test(relayed)
+    boato_network_test(thin)
   endif()
   if(TARGET boato_node AND TARGET boato_c)
     boato_script_test(embed cli embed/run.py)
@@ -389,7 +391,8 @@ if(BOATO_BUILD_TESTS)
     endif()
   endforeach()
   # The longest suites start first, so that none of them runs alone at the end.
-  foreach(suite IN ITEMS cli.admin cli.durable cli.fleet cli.lifecycle cli.nodes cli.queue_faults cli.queues cli.upgrade)
+  foreach(suite IN ITEMS cli.admin cli.durable cli.fleet cli.lifecycle cli.nodes cli.queue_faults cli.queues cli.upgrade
+                         cli.backup cli.healing cli.no_loss crash.disks)
     if(TEST ${suite})
       set_tests_properties(${suite} PROPERTIES COST 200)
     endif()

@@ -188,9 +188,9 @@ constexpr ConfigKey keys[] = {
      "timeout for the first byte on an incoming connection"},
     {"limits.handshake_within", Kind::duration, "5s", false, "timeout for a complete handshake"},
     {"limits.partial_record_within", Kind::duration, "10s", false,
-     "timeout for the rest of a partly received record"},
+     "timeout for the next 2 KiB of a partly received record"},
     {"limits.partial_frame_within", Kind::duration, "30s", false,
-     "timeout for the rest of a partly received frame"},
+     "timeout for the next 16 KiB of a partly received frame"},
 
     {"limits.payload_max", Kind::size, "1MiB", false,
      "maximum payload of one event, up to 16MiB; a larger event from another peer becomes a gap"},

@@ -95,7 +95,7 @@ bool CoreParts::remove_link(Time now, LinkId link, CloseReason why) {
 void CoreParts::fail_dial(Time now, const DialWish& dial) {
   links.on_dial_failed(now, dial);
   direct.on_dial_failed(dial.peer);
-  fleet.watch().on_dial_failed(now, dial.peer);
+  fleet.watch().on_dial_failed(now, dial);
 }
 
 Time CoreParts::next_deadline() const {

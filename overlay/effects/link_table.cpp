@@ -36,6 +36,19 @@ const LinkInfo* LinkTable::find(const PeerId& peer) const {
   return nullptr;
 }
 
+bool LinkTable::is_sending(TopicTag topic, const LinkInfo& to) const {
+  return std::ranges::any_of(
+      links_, [&](const LinkInfo& link) { return link.transfer.sent == topic && to.shares_way_with(link); });
+}
+
+bool LinkTable::is_receiving(TopicTag topic) const {
+  return std::ranges::any_of(links_, [&](const LinkInfo& link) { return link.transfer.brings(topic); });
+}
+
+bool LinkTable::is_congested() const {
+  return 2 * std::ranges::count_if(links_, &LinkInfo::congested) > std::ssize(links_);
+}
+
 LinkInfo& LinkTable::add(const LinkUp& up, Time now) {
   BOATO_CHECK(!find(up.peer));
   ++revision_;

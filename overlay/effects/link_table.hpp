@@ -4,6 +4,7 @@
 #pragma once
 
 #include "overlay/base/strong.hpp"
+#include "overlay/effects/link_transfer.hpp"
 #include "overlay/wire/fields.hpp"
 
 #include <array>
@@ -69,6 +70,14 @@ struct LinkInfo {
   bool other_site = false;         // the two ends named different sites in the handshake
   bool punched = false;            // as in LinkUp
   Address observed{};              // this end of the connection as the other end sees it; zero if unknown
+  std::uint32_t site = 0;          // of the other end
+  LinkTransfer transfer{};
+  bool congested = false, peer_congested = false;  // as this end and the other one see it (CongestionWatch)
+
+  // Events that go over `other` are meant for this link's peer too.
+  [[nodiscard]] bool shares_way_with(const LinkInfo& other) const {
+    return id == other.id || (other_site && site == other.site);
+  }
 };
 
 class LinkTable {
@@ -79,6 +88,12 @@ class LinkTable {
   [[nodiscard]] std::size_t size() const { return links_.size(); }
   [[nodiscard]] std::uint64_t revision() const { return revision_; }  // rises when a link comes or goes
   [[nodiscard]] std::size_t index_of(LinkId id) const;                // in all(), or where it would be
+
+  // A slow transfer takes the topic's events to that link's peer, or brings some to this peer.
+  [[nodiscard]] bool is_sending(TopicTag topic, const LinkInfo& to) const;
+  [[nodiscard]] bool is_receiving(TopicTag topic) const;
+  // Most links are congested, so this peer has a narrow way out.
+  [[nodiscard]] bool is_congested() const;
 
   // For peer_core only.
   LinkInfo& add(const LinkUp& up, Time now);  // the peer has no link yet (checked)

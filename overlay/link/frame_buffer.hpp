@@ -35,6 +35,10 @@ class FrameBuffer {
   [[nodiscard]] EventRef ref(Bytes frame) const;
 
   [[nodiscard]] std::size_t partial_bytes() const { return end_ - begin_; }
+  // What has arrived of the incomplete frame, without its length.
+  [[nodiscard]] Bytes partial_frame() const {
+    return partial_bytes() > 4 ? Bytes{slab_.data() + begin_ + 4, partial_bytes() - 4} : Bytes{};
+  }
   // Gives the slab back if nobody looks at it and no frame is partial.
   void release_if_idle();
   [[nodiscard]] std::uint64_t moved_heads() const { return moved_heads_; }

@@ -27,6 +27,9 @@ constexpr CloseReason close_reason(std::uint16_t code) {
                                                                              : CloseReason::protocol;
 }
 
+// Each whole part renews the deadline. A thin link keeps it, and a peer that trickles bytes does not.
+constexpr std::size_t record_part_bytes = 2048, frame_part_bytes = 16384;
+
 constexpr std::size_t frame_bytes_limit = std::size_t{64} << 20;  // 32-bit offsets inside slabs
 
 }  // namespace
@@ -97,6 +100,7 @@ Link::Opened Link::next_record(Bytes& wire, Time now, Flow& flow) {
   std::memcpy(partial_record_.data() + have, wire.data(), n);
   record_have_ += static_cast<std::uint32_t>(n);
   wire = wire.subspan(n);
+  if ((have + n) / record_part_bytes > have / record_part_bytes) partial_record_since_ = now;
   if (have + n < length) return Opened::nothing;
 
   const SlabRef whole = std::move(partial_record_);
@@ -160,9 +164,11 @@ Link::Opened Link::open_confirm(Bytes sealed) {
 
 void Link::note_partial_frame(Flow flow, bool frame_completed, Time now) {
   Time& since = partial_frame_since_[index(flow)];
+  const std::size_t parts = in_[index(flow)].partial_bytes() / frame_part_bytes;
+  const bool has_grown = std::exchange(partial_frame_parts_[index(flow)], parts) < parts;
   if (in_[index(flow)].partial_bytes() == 0)
     since = never;
-  else if (frame_completed || since == never)
+  else if (frame_completed || has_grown || since == never)
     since = now;
 }
 

@@ -78,7 +78,8 @@ class Link {
   void close(CloseReason reason);
   [[nodiscard]] bool closing() const { return closing_ != CloseReason::none; }
 
-  // The handshake, a record or a frame has to be complete by then; `never` when none is under way.
+  // The handshake, or the next part of a record or a frame, must arrive by then; `never` when none is under
+  // way.
   [[nodiscard]] Time next_deadline() const;
   // Returns timeout when a deadline has passed: the link is over.
   CloseReason on_deadline(Time now);
@@ -96,6 +97,7 @@ class Link {
   // short of memory.
   [[nodiscard]] std::size_t partial_bytes() const;
   [[nodiscard]] Time partial_since() const;
+  [[nodiscard]] Bytes partial_frame(Flow flow) const { return in_[index(flow)].partial_frame(); }
   // Gives memory back that an idle link does not need.
   void trim();
 
@@ -126,6 +128,7 @@ class Link {
 
   std::array<FrameBuffer, flows> in_;
   std::array<Time, flows> partial_frame_since_{never, never, never, never};
+  std::array<std::size_t, flows> partial_frame_parts_{};
   Flow last_small_ = Flow::control,
        last_large_ = Flow::reliable;  // the next record's class is guessed by its size
   SlabRef partial_record_;

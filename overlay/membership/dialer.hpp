@@ -14,6 +14,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 #include <vector>
 
 namespace boato {
@@ -54,6 +55,9 @@ class Dialer {
   void on_link_up(Time now, const LinkInfo& link);
   void on_link_down(Time now, const LinkInfo& link, CloseReason why);
   void set_mass_death(bool on);
+  void set_congested(bool on) {
+    if (std::exchange(congested_, on) != on) changed();
+  }
 
   [[nodiscard]] Time next_deadline() const { return next_; }  // when take() may have something again
   [[nodiscard]] std::size_t waiting() const { return wishes_.size(); }
@@ -88,6 +92,7 @@ class Dialer {
   [[nodiscard]] Time token_at(const Bucket& bucket, std::uint32_t rate) const;
   void expire(Time now);
   [[nodiscard]] std::size_t places() const {
+    if (congested_) return 1;
     return mass_death_ ? config_.parallel_mass_max : config_.parallel_max;
   }
   [[nodiscard]] Time soonest() const;
@@ -103,7 +108,7 @@ class Dialer {
   std::vector<std::uint64_t> known_;  // a ring
   std::size_t known_next_ = 0;
   Bucket fresh_bucket_, known_bucket_;
-  bool mass_death_ = false;
+  bool mass_death_ = false, congested_ = false;
   Time next_ = never;  // soonest(), kept: it is asked for after every handler
 };
 

@@ -22,7 +22,7 @@ constexpr std::uint32_t accuser_health_max = 3;
 }  // namespace
 
 void LinkMonitor::on(Time now, const LinkInfo& from, const wire::Ping& m, Effects& fx) {
-  fx.send(from.id, Flow::control, wire::Pong{m.token, active_.degree(), roles_of(from.id)});
+  send_pong(from.id, m.token, fx);
   compare_roles(now, from, m.degree, m.roles, fx);
 }
 
@@ -37,8 +37,14 @@ Duration LinkMonitor::on(Time now, const LinkInfo& from, const wire::Pong& m, Ef
   return rtt;
 }
 
+void LinkMonitor::send_pong(LinkId to, std::uint32_t token, Effects& fx) const {
+  fx.send(to, Flow::control, wire::Pong{token, active_.degree(), roles_of(to)});
+}
+
 std::uint32_t LinkMonitor::roles_of(LinkId link) const {
-  return (active_.find(link) ? wire::role_active : 0U) | (liveness_.busy(link) ? wire::role_used : 0U) |
+  const LinkInfo* info = context_.links.find(link);
+  return (info && info->congested ? wire::role_congested : 0U) |
+         (active_.find(link) ? wire::role_active : 0U) | (liveness_.busy(link) ? wire::role_used : 0U) |
          (context_.links.size() > context_.config.links_aim ? wire::role_crowded : 0U) |
          (accepts_no_connections(context_.self, context_.links) ? wire::role_hidden : 0U);
 }

@@ -31,6 +31,8 @@ class LinkMonitor {
   // A cut link may be only a broken connection. This peer and its helpers dial again before the peer counts
   // as dead.
   void suspect(Time now, const LinkInfo& cut, Effects& fx);
+  // The token 0 answers no PING.
+  void send_pong(LinkId to, std::uint32_t token, Effects& fx) const;
   void confirm_alive(const PeerId& peer, Effects& fx);
   void declare_dead(Time now, const PeerId& peer);
   [[nodiscard]] std::span<const PeerId> deaths() const { return deaths_; }

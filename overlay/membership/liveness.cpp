@@ -133,7 +133,7 @@ void Liveness::on_lateness(Duration late) {
 
 // A relayed link's pings wait behind the data of other circuits. Its carriers detect failures sooner.
 Duration Liveness::answer_within(const State& state, const LinkInfo& link) const {
-  if (link.relays > 0) return config_.ping_spare;
+  if (link.relays > 0 || link.congested || link.peer_congested) return config_.ping_spare;
   if (state.rtt_us == 0) return config_.answer_first * health_;
   const Duration expected{std::int64_t{state.rtt_us} + 8 * std::int64_t{state.rtt_var_us}};
   if (BOATO_MUTANT(106)) return std::max(config_.answer_least, expected) * health_;
@@ -144,7 +144,7 @@ Duration Liveness::silence_allowed(Time now, const State& state, const LinkInfo&
   if (state.doubted) return config_.answer_least;
   const bool awake = now - link.last_work < config_.quiet_after;
   Duration silence = config_.ping_spare;
-  if (link.relays > 0) {
+  if (link.relays > 0 || link.congested || link.peer_congested) {
     if ((state.active || state.watched) && awake) silence = config_.ping_quiet;
   } else if ((state.active || state.watched) && awake) {
     silence = config_.ping_active;
@@ -191,6 +191,8 @@ Time Liveness::step(Time now, State& state, const LinkInfo& link, std::vector<Li
       return now + config_.probe_within * health_;
     }
     case Stage::probed: {
+      if (now < state.sent + answer_within(state, link) && link.congested)
+        return state.sent + answer_within(state, link);
       const Time at = state.since + config_.probe_within * health_;
       if (now < at && !BOATO_MUTANT(105)) return at;
       if (state.alive_told && link.relays == 0) return ping(Stage::excused);

@@ -70,6 +70,7 @@ class Membership {
   }
   // Pings the link soon, whatever its use. Others cannot reach its peer, or the peer does not respond.
   void suspect_link(LinkId link) { liveness_.doubt(link); }
+  void show_life(LinkId link, Effects& fx) const { monitor_.send_pong(link, 0, fx); }
   // A frame with events has arrived. The link's last_work must still be that of the previous frame.
   void on_work(Time now, const LinkInfo& link) { monitor_.on_work(now, link); }
 

@@ -18,7 +18,7 @@ Multicast::Multicast(const MulticastContext& context, CastLedger& ledger, Rng rn
       mesh_{context_, rng_.fork("mesh")},
       fingers_{context_, rng_.fork("fingers")},
       puller_{context_, judge_, rng_.fork("puller")},
-      pull_server_{context_, judge_, signatures_},
+      pull_server_{context_, ledger, judge_, signatures_},
       courier_{context_, ledger, caster_.warm(), Rng{rng_}.fork("courier")},
       voucher_{context_, judge_, courier_, Rng{rng_}.fork("voucher")},
       router_{context_, participation_, send_log_, signatures_, courier_, summaries_},

@@ -37,7 +37,6 @@ void Settling::restart() {
 void Settling::reseat(const wire::ReplicaSet& former, Effects& fx) {
   const std::array<Seq, wire::voters_max> said = std::exchange(held_, {});
   silent_rounds_ = {};
-
   for (const PeerId& replica : set_.voters())  // a smaller set may have a quorum already
     if (const auto before = former.index_of(replica)) on_held(replica, said[*before], fx);
 }
@@ -56,7 +55,6 @@ void Settling::on_held(const PeerId& replica, Seq upto, Effects& fx) {
   const Seq before = std::exchange(held_[*voter], std::max(held_[*voter], upto));
   if (held_[*voter] == before) return;
   silent_rounds_[*voter] = 0;
-
   std::size_t i = 0;
   for (std::size_t end = own_.size(); i < end;) {  // the first that it had not said
     const std::size_t middle = (i + end) / 2;
@@ -149,9 +147,9 @@ void Settling::on_deadline(Time now, Effects& fx) {
     rounds = link && settled_ < own_.size() ? rounds + 1 : 0;
     if (!link || link->lagging || (rounds > eager_resends_max && rounds % rounds_per_late_resend != 0))
       continue;
-
     std::size_t bytes = 0;
     send_settled(now, link->id, held_[v], fx);
+    if (links_.is_sending(tag_, *link)) continue;
     for (std::size_t i = settled_; i < own_.size() && bytes < config_.push_bytes; ++i) {
       const Own& own = own_[i];
       if (own.last <= held_[v]) continue;

@@ -9,16 +9,18 @@
 namespace boato {
 
 void ComparisonScheduler::compare_within(Time now, Duration delay) {
+  if (ctx_.links.is_congested()) delay = std::max(delay, ctx_.config.digest_every);
   compare_at_ = std::min(compare_at_, now + ctx_.rng.jitter(delay));
 }
 
 // Under churn, rosters differ by the updates that are in transit. Comparisons are then limited in rate. The
 // limit is stricter in a burst if both rosters have about the same size.
 bool ComparisonScheduler::accept_comparison(Time now, std::uint64_t their_members) {
-  if (calm(now)) return true;
+  const bool is_congested = ctx_.links.is_congested();
+  if (calm(now) && !is_congested) return true;
   const auto [fewer, more] = std::minmax<std::uint64_t>({their_members, ctx_.roster.size()});
   const bool strict = disseminator_.in_burst(now) && more - fewer < roster_few_entries;
-  const Duration pause = strict ? ctx_.config.digest_every : ctx_.config.digest_after_news;
+  const Duration pause = strict || is_congested ? ctx_.config.digest_every : ctx_.config.digest_after_news;
   if (last_accepted_ != Time{} && now - last_accepted_ < pause) return false;
   last_accepted_ = now;
   return true;
@@ -69,7 +71,8 @@ void ComparisonScheduler::on_deadline(Time now, Effects& fx) {
   if (now >= after_burst_at_) compare_at_ = std::exchange(after_burst_at_, never);
   if (now < compare_at_) return;
   compare_at_ = unknown_.empty() ? never : now + ctx_.rng.jitter(ctx_.config.digest_every);
-  if (follows_failure(now)) compare_at_ = now + ctx_.rng.jitter(ctx_.config.digest_after_news);
+  if (follows_failure(now) && !ctx_.links.is_congested())
+    compare_at_ = now + ctx_.rng.jitter(ctx_.config.digest_after_news);
   const LinkId link = mesh_.empty() ? ctx_.random_member_link() : mesh_[ctx_.rng.below(mesh_.size())];
   if (link != LinkId{} && ctx_.links.find(link)) send_roster_digest(ctx_, link, fx);
   unknown_.probe(now, fx);

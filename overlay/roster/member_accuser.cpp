@@ -96,7 +96,7 @@ bool MemberAccuser::resolve(Time now, const PeerId& accused, std::size_t limit, 
     return true;
   }
   if (suspicions_.accused_by_self(accused)) return true;
-  if (recent_.size() >= limit) return false;
+  if (recent_.size() >= limit) return ctx_.links.is_congested() || ctx_.links.size() == 0;
   accuse(now, *member, fx);
   return true;
 }

@@ -152,7 +152,7 @@ void SuspicionTracker::expire_suspects(Time now, Effects& fx) {
 // failed unnoticed. It would otherwise travel by comparisons only, and each step waits gone_after_hearsay.
 void SuspicionTracker::begin_last_check(Time now, const Suspect& suspect, Effects& fx) {
   for (const Accusation* accusation : suspect.accusers.by)
-    if (accusation && accusation->accuser == ctx_.self.id &&
+    if (accusation && accusation->accuser == ctx_.self.id && !ctx_.links.is_congested() &&
         !BOATO_MUTANT(mutant::lone_accusation_not_repeated))
       disseminator_.repeat(now, AccusationRef{ctx_.records, accusation}, fx);
   const Time until = now + ctx_.config.second_opinion;

@@ -76,7 +76,6 @@ class Election {
   void request_votes(Time now, Effects& fx);
   bool lead_if_elected(Time now);
   void begin_generation(const Seats& seats);
-
   [[nodiscard]] Seats configuration_of_new_log() const;
   [[nodiscard]] bool has_lost_entries(Slot slot, const wire::Promise& answer) const;
   void drop_entries_without_payload();

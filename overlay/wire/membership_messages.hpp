@@ -112,10 +112,11 @@ struct SpliceAnswer {
 
 // This link as the sender sees it. Receiver: a link that the other end uses is not idle.
 enum LinkRoles : std::uint32_t {
-  role_active = 1,   // a neighbour in the overlay
-  role_used = 2,     // in another room's use
-  role_crowded = 4,  // the sender has many links: whoever can choose takes another one
-  role_hidden = 8,   // the sender seems to accept no connections
+  role_active = 1,      // a neighbour in the overlay
+  role_used = 2,        // in another room's use
+  role_crowded = 4,     // the sender has many links: whoever can choose takes another one
+  role_hidden = 8,      // the sender seems to accept no connections
+  role_congested = 16,  // the answers of the sender may be late
 };
 
 // Receiver: answer PONG at once.

@@ -67,6 +67,49 @@ TEST_F(StorageNodes, TwoNodesThatAreCutOffTogetherGiveNoReceipt) {
   EXPECT_EQ(times(lab_.at(0), "x"), 1U);
 }
 
+TEST_F(StorageNodes, ADeviceThatIsCutOffReportsNobodyAsDown) {
+  add_nodes(3);
+  const std::size_t device = add(NodeRole::relay);
+  partition(device);
+  lab_.pass(minutes{2});
+  for (std::size_t node = 0; node < device; ++node)
+    EXPECT_FALSE(lab_.at(device).core->nodes().is_absent(lab_.at(node).self.id));
+}
+
+TEST_F(StorageNodes, DevicesWithWorkingLinksReportASilentNode) {
+  add_nodes(1);
+  for (int i = 0; i < 3; ++i) add(NodeRole::relay);
+  lab_.pass(seconds{10});
+  partition(1);
+  lab_.pass(minutes{1});
+  EXPECT_TRUE(lab_.at(1).core->nodes().is_absent(lab_.at(0).self.id));
+}
+
+TEST_F(StorageNodes, ABurstOfNewNodesIsNotFlooded) {
+  constexpr std::size_t count = 60;
+  lab_.checks_invariants = false;
+  add_nodes(1);
+  for (; lab_.size() < count; lab_.pass(milliseconds{20})) lab_.add(wire::flag_register, 0, NodeRole::relay);
+  lab_.pass(seconds{30});
+  for (std::size_t node = 0; node < count; ++node) EXPECT_EQ(lab_.at(node).core->nodes().all().size(), count);
+  EXPECT_LT(lab_.sent[wire::Kind::node_push], count * count);
+}
+
+TEST_F(StorageNodes, BothEndsOfACongestedLinkWaitLongerForAnswers) {
+  lab_.other_hosts = true;
+  add_nodes(2);
+  const std::size_t device = add(NodeRole::relay);
+  lab_.pass(seconds{10});
+  PeerCore& core = *lab_.at(device).core;
+  core.on_transfer(lab_.now(), core.links().all().front().id, {.is_delayed = true}, lab_.now());
+  lab_.settle(device);
+  lab_.pass(milliseconds{10});
+  partition(device);
+  EXPECT_EQ(core.links().size(), 2U);
+  lab_.pass(minutes{1});
+  EXPECT_EQ(core.links().size(), 0U);
+}
+
 TEST_F(StorageNodes, ATopicIsNotCreatedOnNodesThatAreDown) {
   add_nodes(2);
   lab_.add(wire::flag_register | wire::flag_storage, 0, NodeRole::storage);

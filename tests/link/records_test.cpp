@@ -256,6 +256,16 @@ TEST_F(Records, PartialFrameTimesOut) {
   EXPECT_EQ(rogue.link.partial_bytes(), 0U);
 }
 
+TEST_F(Records, AFrameThatProgressesMayTakeMinutes) {
+  Rogue rogue{a, b};
+  ASSERT_EQ(rogue.deliver(rogue.frame(1'000'000, pattern(10'000)), at(1000)), CloseReason::none);
+  for (int part = 1; part < 100; ++part) {
+    ASSERT_EQ(rogue.link.on_deadline(at(5000L * part)), CloseReason::none);
+    ASSERT_EQ(rogue.deliver(rogue.record(1, pattern(10'000)), at(5000L * part)), CloseReason::none);
+  }
+  EXPECT_EQ(rogue.got.frames.size(), 1U);
+}
+
 TEST_F(Records, MemoryGrowsWithWhatHasArrivedNotWithWhatIsDeclared) {
   Rogue rogue{a, b};
   for (Flow flow : {Flow::control, Flow::reliable, Flow::unreliable, Flow::repair})

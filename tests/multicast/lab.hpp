@@ -213,6 +213,7 @@ class Lab {
   std::function<bool(const Packet&, wire::Kind)> drop;
   std::function<void(Packet&, wire::Kind)> change;
   bool checks_invariants = true;
+  bool other_hosts = false;
   std::map<wire::Kind, std::uint64_t> sent;
   std::map<std::pair<std::size_t, LinkId>, std::uint64_t> casts;  // by sender and its link
 
@@ -303,8 +304,9 @@ class Lab {
     at(i).core->on_dial_failed(now_, failed);
   }
   LinkUp up(LinkId link, std::size_t peer, bool dialed) {
-    return {link, at(peer).self.id,    at(peer).self.incarnation, dialed,
-            {},   at(peer).self.flags, at(peer).self.addresses};
+    return {link,       at(peer).self.id,    at(peer).self.incarnation, dialed,
+            {},         at(peer).self.flags, at(peer).self.addresses,   {},
+            other_hosts};
   }
   void close(std::size_t i, LinkId link, CloseReason why) {
     const auto end = ends_.find({i, link});

@@ -116,6 +116,25 @@ TEST(Multicast, AnEventThatABusyMemberHoldsDoesNotBecomeAGap) {
   EXPECT_THAT(lab.at(1).gaps, testing::IsEmpty());
 }
 
+TEST(Multicast, EventsAreNotRequestedWhileASlowTransferOfTheirTopicLasts) {
+  Lab lab{2};
+  const TopicTag tag = lab.all_subscribe(0);
+  lab.publish(0, tag, "first");
+  lab.pass(seconds{1});
+  lab.drop = [](const Lab::Packet&, wire::Kind kind) { return kind == wire::Kind::cast; };
+  const LinkId link = lab.at(1).core->links().find(lab.at(0).self.id)->id;
+  lab.at(1).core->on_transfer(lab.now(), link, {.received = tag, .is_receiving = true}, lab.now());
+  lab.sent.clear();
+
+  lab.publish(0, tag, "x");
+  lab.pass(seconds{30});
+  EXPECT_EQ(lab.sent[wire::Kind::pull], 0U);
+  lab.at(1).core->on_transfer(lab.now(), link, {.received = TopicTag{1}, .is_receiving = true}, lab.now());
+  lab.pass(seconds{1});
+
+  EXPECT_EQ(times(lab.at(1), "x"), 1U);
+}
+
 TEST(Multicast, NobodyIsAnsweredTwiceWhileTheFirstAnswerStillLeaves) {
   Lab lab{2};
   const TopicTag tag = lab.open(0, Use::publish);

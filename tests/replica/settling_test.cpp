@@ -87,6 +87,17 @@ TEST_F(Settles, ASilentReplicaGetsFewerResendsUntilItAcknowledges) {
   EXPECT_EQ(sent_in(16), 16U);
 }
 
+TEST_F(Settles, NothingIsResentBehindASlowTransfer) {
+  link(2);
+  publish(1);
+  for (const TopicTag topic : {TopicTag{7}, TopicTag{8}}) {
+    links.edit(links.all().front().id)->transfer.sent = topic;
+    settling.on_deadline(now = settling.next_deadline(), fx);
+    receipts();
+    EXPECT_EQ(pushed.size(), topic == TopicTag{7} ? 0U : 1U);
+  }
+}
+
 // It would number on from there, and the others never get a number.
 TEST_F(Settles, WhatIsNotDecidedYetIsNotPastForAReplicaThatIsLate) {
   settling.set_in_memory();

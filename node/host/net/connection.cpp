@@ -1,14 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/net/connection.hpp"
 
+#include <linux/sockios.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <cerrno>
 
 namespace boato {
+namespace {
+
+// The link orders the bytes that wait, so the kernel keeps few of them.
+constexpr int unsent_bytes_max = 64 << 10, thin_unsent_bytes_max = 8 << 10;
+
+void limit_unsent(int fd, int bytes) {
+  ::setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof bytes);
+}
+
+}  // namespace
 
 bool PolledSocket::open(uv_loop_t* loop, int fd, void* owner, Callback callback) {
   auto handle = std::make_unique<Handle>();
@@ -62,6 +74,7 @@ Connection::Sent Connection::flush(std::span<std::byte> buffer) {
     rest.clear();
     rest_at = 0;
   }
+  if (meter.transfer().sent != TopicTag{}) buffer = buffer.first(thin_unsent_bytes_max);
   while (const std::size_t size = link->fill(buffer)) {
     const Sent sent = write(Bytes{buffer}.first(size), written);
     if (sent == Sent::broken) return sent;
@@ -79,12 +92,27 @@ std::size_t Connection::backlog() const {
   return link->queued_bytes(Flow::reliable) + link->queued_bytes(Flow::repair) + (rest.size() - rest_at);
 }
 
+bool Connection::measure(Time now) {
+  const std::uint64_t sealed = link->counters().wire_bytes_out;
+  int in_kernel = 0;
+  if (sealed > meter.acknowledged() && ::ioctl(socket.fd(), SIOCOUTQ, &in_kernel) != 0) return false;
+  const std::size_t unconfirmed = static_cast<std::size_t>(in_kernel) + rest.size() - rest_at;
+  const TransferMeter::Sample sample{sealed - unconfirmed, unconfirmed + link->queued_bytes(),
+                                     link->counters().wire_bytes_in, link->partial_bytes() > 0};
+  for (const Flow flow : {Flow::reliable, Flow::unreliable, Flow::repair})
+    if (const Bytes part = link->partial_frame(flow); !part.empty())
+      meter.on_received(now, flow, topic_of_frame(part), part.size());
+  const TopicTag before = meter.transfer().sent;
+  const bool is_due = meter.on_sample(now, sample);
+  if (const TopicTag sent = meter.transfer().sent; sent != before)
+    limit_unsent(socket.fd(), sent == TopicTag{} ? unsent_bytes_max : thin_unsent_bytes_max);
+  return is_due;
+}
+
 void tune(int fd) {
   const int on = 1;
-  // Bytes that wait are ours to count and to reorder, so the kernel keeps few of them.
-  const int not_sent = 64 << 10;
   ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  ::setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &not_sent, sizeof not_sent);
+  limit_unsent(fd, unsent_bytes_max);
 }
 
 }  // namespace boato

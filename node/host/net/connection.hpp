@@ -8,6 +8,7 @@
 #include "overlay/base/strong.hpp"
 #include "overlay/effects/link_table.hpp"
 #include "overlay/link/link.hpp"
+#include "overlay/link/transfer_meter.hpp"
 
 #include <uv.h>
 
@@ -75,6 +76,7 @@ struct Connection {
   Time verified_until{};        // its signatures have used up its allowance until then
   bool paused = false;          // it is not read, because that time is too far ahead
   LinkBacklog backlog_told;
+  TransferMeter meter;
   std::vector<std::byte> rest;  // sealed, not yet taken by the socket
   std::size_t rest_at = 0;
   LinkCounters counted{};  // what metrics have seen of the link's counters
@@ -84,6 +86,8 @@ struct Connection {
   Sent flush(std::span<std::byte> buffer);
   [[nodiscard]] bool idle() const { return rest.empty() && (!link || !link->wants_to_send()); }
   [[nodiscard]] std::size_t backlog() const;
+  // Feeds the meter. True: the core must get its result.
+  [[nodiscard]] bool measure(Time now);
 };
 
 // Socket options that every connection has.

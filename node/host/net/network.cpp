@@ -17,16 +17,6 @@ namespace {
 
 constexpr std::size_t buffer_bytes = 64 << 10;
 
-// Frames of the data classes name their topic first.
-TopicTag topic_of(Flow flow, Bytes envelope) {
-  wire::Cursor in{envelope};
-  wire::Kind kind{};
-  std::uint32_t fields = 0;
-  std::uint64_t topic = 0;
-  const bool named = flow != Flow::control && wire::open_frame(in, kind, fields) && in.uint(topic);
-  return TopicTag{named ? topic : 0};
-}
-
 }  // namespace
 
 // What a link tells while it takes bytes in.
@@ -38,6 +28,7 @@ struct Network::Sink {
   void on_frame(Flow flow, Bytes frame, const EventRef& ref) const {
     if (network.frame_log_.is_open())
       network.frame_log_.write(reinterpret_cast<const char*>(frame.data()), std::ssize(frame)).flush();
+    if (flow != Flow::control) connection.meter.on_received(now, flow, topic_of_frame(frame), frame.size());
     if (connection.stage == Connection::Stage::up)
       network.parts_.core->on_frame(now, connection.id, flow, Frame{frame, ref, true});
   }
@@ -191,8 +182,10 @@ void Network::send(Time now, LinkId link, Flow flow, Bytes envelope, EventRef bo
   Connection* c = find(link);
   if (!c || c->stage != Connection::Stage::up) return;
   const std::uint64_t dropped_before = c->link->counters().dropped_oldest;
+  const TopicTag topic = flow == Flow::control ? TopicTag{} : topic_of_frame(envelope);
+  if (topic != TopicTag{}) c->meter.on_sent(topic, envelope.size() + body.size());
   const auto drop = [&](DropReason why, std::uint64_t frames = 1) {
-    parts_.dropped({why, topic_of(flow, envelope), c->peer, frames});
+    parts_.dropped({why, topic, c->peer, frames});
   };
   // A new pattern, a new link or a shutdown sends a few frames for every topic at once.
   constexpr std::size_t control_bytes_per_topic = 1024;

@@ -256,6 +256,7 @@ void Network::tick(Time now) {
       }
       if (c.retire_at == never && renewal_.take_turn(now, c)) renew(now, c);
       c.link->trim();
+      if (c.measure(now)) parts_.core->on_transfer(now, c.id, c.meter.transfer(), c.link->last_received());
       if (c.backlog_told != LinkBacklog{}) mark(c);  // tells the core when a lagging link has caught up
     }
   }

@@ -115,6 +115,7 @@ void FrameRouter::to_membership(Incoming& f) {
     // A sample can include a pause of either process, and would then delay every retry.
     if (rtt.count() > 0) link->rtt = std::min<Duration>(rtt, std::chrono::seconds{10});
     link->crowded = (m.roles & wire::role_crowded) != 0;
+    link->peer_congested = (m.roles & wire::role_congested) != 0;
     link->hidden = (m.roles & wire::role_hidden) != 0;
   }
 }

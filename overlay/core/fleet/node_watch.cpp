@@ -53,6 +53,7 @@ void NodeWatch::enter_known_replicas(Time now) {
 void NodeWatch::on_link_up(Time now, const LinkUp& up) {
   probes_.erase(up.peer);
   reported_.erase(up.peer);
+  silent_since_.erase(up.peer);
   has_new_link_ = true;
   constexpr std::uint32_t kind = wire::flag_register | wire::flag_guest | wire::flag_storage;
   const NodeEntry* known = peer_.nodes.find(up.peer);
@@ -77,6 +78,7 @@ void NodeWatch::on_link_up(Time now, const LinkUp& up) {
 
 void NodeWatch::on_link_down(Time now, const PeerId& peer, CloseReason why) {
   const NodeEntry* node = peer_.nodes.find(peer);
+  if (why == CloseReason::dead || why == CloseReason::timeout) link_broke_at_ = now;
   if (node && !is_orderly_close(why) && may_report(now)) probe(now, *node);
 }
 
@@ -86,9 +88,31 @@ bool NodeWatch::probe(Time now, const NodeEntry& node) {
   return true;
 }
 
-void NodeWatch::on_dial_failed(Time now, const PeerId& peer) {
-  probes_.erase(peer);
-  report_down(now, peer);
+void NodeWatch::on_dial_failed(Time now, const DialWish& dial) {
+  const bool was_probe = probes_.erase(dial.peer) > 0;
+  if (dial.vacant || peer_.self.role != NodeRole::relay)
+    report_down(now, dial.peer);
+  else if (was_probe)
+    on_silence(now, dial.peer);
+}
+
+void NodeWatch::on_silence(Time now, const PeerId& id) {
+  if (peer_.self.role != NodeRole::relay) return report_down(now, id);
+  Time& since = silent_since_.try_emplace(id, now).first->second;
+  if (now - since < node_probe_within) return;
+  if (link_broke_at_ <= since && !peer_.links.is_congested()) report_down(now, id);
+  since = now;
+}
+
+// A node that has kept no link was cut off itself.
+void NodeWatch::repeat_probes(Time now) {
+  std::erase_if(silent_since_, [&](const auto& entry) {
+    const NodeEntry* node = peer_.nodes.find(entry.first);
+    if (!node || std::ranges::none_of(peer_.links.all(),
+                                      [&](const LinkInfo& link) { return link.since <= entry.second; }))
+      return true;
+    return now - entry.second >= node_probe_within && !probe(now, *node);
+  });
 }
 
 void NodeWatch::report_down(Time now, const PeerId& id) {
@@ -104,10 +128,11 @@ void NodeWatch::sweep(Time now) {
                 [&](const auto& entry) { return now - entry.second > peer_.config.fleet.probe_every; });
   std::erase_if(probes_, [&](const auto& entry) {
     if (now < entry.second) return false;
-    report_down(now, entry.first);
+    on_silence(now, entry.first);
     return true;
   });
   if (!may_report(now)) return;
+  repeat_probes(now);
   watch_successor(now);
   const bool has_changed =
       std::exchange(reviewed_revision_, peer_.nodes.revision()) != peer_.nodes.revision();

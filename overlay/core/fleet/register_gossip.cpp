@@ -11,7 +11,10 @@
 namespace boato {
 namespace {
 
-constexpr std::size_t register_parts_max = 256, entries_per_part = 8;
+constexpr std::size_t register_parts_max = 256, entries_per_part = 2;
+// A small register has no budget.
+constexpr std::size_t register_small = 16, register_pushes_max = 8;
+constexpr Duration register_announce_every = std::chrono::seconds{2};
 constexpr std::size_t register_push_bytes = std::size_t{16} << 10;
 constexpr std::size_t register_answer_bytes = std::size_t{256} << 10;
 constexpr Duration register_answer_within = std::chrono::seconds{2};
@@ -39,6 +42,15 @@ bool RegisterGossip::merge(Time now, const LinkInfo& from, Bytes statements) {
 // A node sends its own entry on all its links, because its neighbours may run an older release.
 void RegisterGossip::spread(const std::set<PeerId>& changed, LinkId except) {
   const bool is_own_news = changed.contains(peer_.self.id);
+  pushed_ = std::min(pushed_ + changed.size(), 2 * register_pushes_max);
+  const bool is_limited = is_over_budget();
+  has_unannounced_ = has_unannounced_ || is_limited;
+  // Votes and hand-overs wait for the storage nodes. The end of a node must be known before its links close.
+  const auto is_urgent = [&](const NodeEntry& node) {
+    return (node.stores && peer_.self.role == NodeRole::storage &&
+            peer_.nodes.storage_nodes() <= register_small) ||
+           (node.id == peer_.self.id && !node.up());
+  };
   const Directory::Active active = peer_.active_links();
   std::vector<LinkId> links;
   for (const LinkInfo& link : peer_.links.all())
@@ -47,12 +59,30 @@ void RegisterGossip::spread(const std::set<PeerId>& changed, LinkId except) {
       links.push_back(link.id);
   std::vector<std::byte> statements;
   for (const PeerId& id : changed) {
-    peer_.nodes.find(id)->append_statements(statements);
+    if (const NodeEntry& node = *peer_.nodes.find(id); !is_limited || is_urgent(node))
+      node.append_statements(statements);
     // More would overflow the control queue, so the receivers pull it.
     if (statements.size() > register_push_bytes)
       return peer_.fx.send(links, Flow::control, wire::NodeDigest{peer_.nodes.digest()});
   }
   if (!statements.empty()) peer_.fx.send(links, Flow::control, wire::NodePush{statements});
+}
+
+bool RegisterGossip::is_over_budget() const {
+  return pushed_ > register_pushes_max &&
+         std::cmp_greater(
+             std::ranges::count_if(peer_.nodes.all(), [](const auto& entry) { return !entry.second.gone(); }),
+             register_small);
+}
+
+void RegisterGossip::announce(Time now) {
+  if (now < announce_at_ || !std::exchange(has_unannounced_, false) ||
+      (peer_.self.flags & wire::flag_guest) != 0)
+    return;
+  announce_at_ = now + rng_.jitter(register_announce_every);
+  for (const LinkId id : peer_.active_links())
+    if (const LinkInfo* link = peer_.links.find(id); link && both_keep_register(peer_.self, link->flags))
+      peer_.fx.send(id, Flow::control, wire::NodeDigest{peer_.nodes.digest()});
 }
 
 // A restarted node gets the record of its last run before any vote. It may show that its folder is an old
@@ -88,14 +118,18 @@ bool RegisterGossip::is_informed() const {
 void RegisterGossip::on(Time now, const LinkInfo& from, const wire::NodeDigest& message) {
   informed_ = informed_ || message.digest == peer_.nodes.digest();
   differing_[from.id] = message.digest;
+  if (informed_ && is_over_budget()) return;
   if (now >= pull_until_ || !peer_.links.find(pulling_)) pull_next(now);
 }
 
 void RegisterGossip::pull_next(Time now) {
   pull_until_ = {};
   while (!differing_.empty()) {
-    const auto [link, digest] = *differing_.begin();
-    differing_.erase(differing_.begin());
+    const auto at =
+        std::next(differing_.begin(),
+                  is_over_budget() ? static_cast<std::ptrdiff_t>(rng_.below(differing_.size())) : 0);
+    const auto [link, digest] = *at;
+    differing_.erase(at);
     if (digest != peer_.nodes.digest() && peer_.links.find(link)) return pull(now, link, 0);
   }
 }
@@ -109,7 +143,8 @@ void RegisterGossip::pull(Time now, LinkId link, std::uint32_t first) {
   for (const std::uint32_t hash : part_hashes(peer_.nodes, parts)) out.be(hash);
   peer_.fx.send(link, Flow::control, wire::NodePull{hashes, first});
   pulling_ = link;
-  pull_until_ = now + register_answer_within;
+  const LinkInfo* info = peer_.links.find(link);
+  pull_until_ = now + register_answer_within * (info && (info->congested || info->peer_congested) ? 10 : 1);
 }
 
 void RegisterGossip::on(const LinkInfo& from, const wire::NodePull& message) {
@@ -141,10 +176,13 @@ void RegisterGossip::on(Time now, const LinkInfo& from, const wire::NodePush& me
   if (!merge(now, from, message.statements) || !message.ends_answer || from.id != pulling_) return;
   if (message.next != 0) return pull(now, from.id, message.next);
   informed_ = true;
-  pull_next(now);
+  pull_until_ = {};
+  if (!is_over_budget()) pull_next(now);
 }
 
 void RegisterGossip::sweep(Time now) {
+  pushed_ -= std::min<std::size_t>(pushed_, 1);
+  announce(now);
   if (now >= pull_until_) pull_next(now);
   if (compare_at_ == never) compare_at_ = now + rng_.jitter(peer_.config.fleet.compare_every);
   if (informed_ && now < compare_at_) return;

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Spreads the node register. A changed entry is pushed to the neighbours. The ends of a new link compare
 // digests, and pull the parts that differ. A register that does not change sends one digest in five minutes.
+//
+// Pushes bring each entry from every neighbour, so they have a budget. Beyond it, a peer only announces its
+// digest, and pulls from one neighbour each second. A slow link then delays the next pull, and fills no
+// queue.
 #pragma once
 
 #include "overlay/core/base/peer_context.hpp"
@@ -38,12 +42,17 @@ class RegisterGossip {
  private:
   void pull(Time now, LinkId link, std::uint32_t first);
   void pull_next(Time now);
+  [[nodiscard]] bool is_over_budget() const;
+  void announce(Time now);
 
   PeerContext& peer_;
   Rng rng_;
   std::map<LinkId, std::uint64_t> differing_;  // the digests of the peers that wait for a pull
   LinkId pulling_;                             // One pull runs at a time.
   Time pull_until_{}, compare_at_ = never;
+  std::size_t pushed_ = 0;  // entries; each sweep forgives one
+  Time announce_at_{};
+  bool has_unannounced_ = false;
   bool informed_ = false;
 };
 

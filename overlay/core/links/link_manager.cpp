@@ -66,8 +66,10 @@ std::optional<LinkInfo> LinkManager::on_link_up(Time now, const LinkUp& up) {
   fx.count(Counter::links_up);
   peer_.note_link_up();
   LinkInfo& added = peer_.links.add(up, now);
-  added.other_site = wire::site_of(up.attributes) != wire::site_of(peer_.self.attributes);
+  added.site = wire::site_of(up.attributes);
+  added.other_site = added.site != wire::site_of(peer_.self.attributes);
   added.punched = up.punched;
+  added.congested = added.other_host && congestion_.affects_all(now);
   const LinkInfo link = added;
   peer_.casts.on_link_up(link.id);
   peer_.dialer.on_link_up(now, link);
@@ -158,7 +160,8 @@ void LinkManager::on_dial_failed(Time now, const DialWish& dial) {
     TopicState& topic = topics_.edit(*open);
     if (topic.replication) topic.replication->links.on_dial_failed(now, dial);
     if (!topic.role.joined()) continue;
-    if (!topic.is_channel()) topic.roster().on_dial_failed(now, dial.peer, peer_.fx);
+    if (!topic.is_channel() && is_evidence(now, dial))
+      topic.roster().on_dial_failed(now, dial.peer, peer_.fx);
     if (dial.vacant) topic.multicast.judge().holders().on_ended(dial.peer);
     topic.multicast.on_dial_failed(now, dial.peer, peer_.fx);
     rosters_.apply_roster_changes(now, topic);
@@ -221,6 +224,7 @@ void LinkManager::reassign_overdue(Time now) {
 }
 
 void LinkManager::pace_dials(Time now) {
+  peer_.dialer.set_congested(congestion_.affects_all(now));
   peer_.dialer.set_mass_death(peer_.membership.mass_failure(now));
   if (!peer_.fx.dials().empty()) {
     requested_.swap(peer_.fx.dials());
@@ -234,7 +238,10 @@ void LinkManager::pace_dials(Time now) {
     relays_.dial(now, *dial);
   }
   while (const DialWish* dial = relays_.next_search())
-    relays_.search(now, dial->peer, search_effort(now, *dial, peer_.membership, topics_));
+    relays_.search(now, dial->peer,
+                   congestion_.affects_all(now) && !dial->addresses.empty()
+                       ? SearchEffort::probe
+                       : search_effort(now, *dial, peer_.membership, topics_));
   relays_.take_direct_dials(granted_);
 }
 
@@ -253,6 +260,7 @@ void LinkManager::sweep(Time now) {
   next_sweep_ = now + peer_.rng.jitter(peer_.config.sweep_every);
   rosters_.announce_pending_attributes(now);
   relays_.sweep(now);
+  congestion_.review(now);
   uses_.clear();
   std::vector<LinkId> transit;  // carriers without another use here, oldest first
   const std::vector<const TopicState*> edited = topics_.edited_since(swept_edits_);

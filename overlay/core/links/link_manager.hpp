@@ -2,6 +2,7 @@
 // Reports link and dial events to every machine, paces dials, and closes links that no machine uses.
 #pragma once
 
+#include "overlay/core/links/congestion_watch.hpp"
 #include "overlay/core/links/stragglers.hpp"
 #include "overlay/core/links/topic_link_uses.hpp"
 #include "overlay/core/topics/roster_driver.hpp"
@@ -27,6 +28,11 @@ class LinkManager {
   bool on_link_down(Time now, LinkId id, CloseReason why);
   void on_dial_failed(Time now, const DialWish& dial);
   void on_backlog(Time now, LinkId id, const LinkBacklog& backlog);
+  // False: the dial may have failed by this peer's own congestion.
+  [[nodiscard]] bool is_evidence(Time now, const DialWish& failed) const {
+    return failed.vacant || !congestion_.affects_all(now);
+  }
+  [[nodiscard]] CongestionWatch& congestion() { return congestion_; }
   // Reports the peers that membership has declared dead to every roster.
   void report_deaths(Time now);
 
@@ -56,6 +62,7 @@ class LinkManager {
   RelayDriver& relays_;
   TopicTable& topics_;
   RosterDriver& rosters_;
+  CongestionWatch congestion_{peer_};
   Stragglers stragglers_{peer_.config.multicast, peer_.links};
   TopicLinkUses topic_uses_{topics_};
   Time next_sweep_ = never;

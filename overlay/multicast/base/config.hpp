@@ -73,6 +73,8 @@ struct MulticastConfig {
   // Who reads a topic from its beginning takes nothing that lies so far above what it has: it would have to
   // be held back, and comes in its turn.
   std::uint64_t early_window = 4096;
+  // A slow transfer may bring only other streams of the topic, so it delays a request for at most this time.
+  Duration transfer_wait_max = std::chrono::minutes{5};
   // LossJudge searches for at least this time, whatever the known peers answer.
   Duration search_least = std::chrono::seconds{55};
   Duration repair_wait_max{0};  // If it is not 0, the user prefers a gap to a longer wait.

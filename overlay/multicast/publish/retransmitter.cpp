@@ -58,6 +58,9 @@ void Retransmitter::retransmit_overdue(Time now, StreamIndex own, Effects& fx) {
     if (!cached) continue;  // The batch was evicted, and no member can get it any more.
     deadline_ = now + retransmit_interval;
     if (linked.empty() || sent == retransmit_batches_max) return;
+    if (std::ranges::any_of(context_.links.all(),
+                            [&](const LinkInfo& link) { return link.transfer.sent == context_.tag; }))
+      return;
     ++sent;
     if (by_content) {
       send_to_matching_member(now, entry.events, cached->bytes, fx);

@@ -29,13 +29,16 @@ void PullServer::on(Time now, const LinkInfo& from, const wire::Pull& pull, Effe
   };
   const auto not_cached = [&](StreamTag stream, Seq upto, std::span<const SeqRange> ranges) {
     if (ranges.empty() || leave_to_store(stream, ranges)) return;
-    if (stream == context_.own_tag && !own_read_) own_read_ = ranges.front();
+    if (stream == context_.own_tag && !own_read_ && !context_.links.is_sending(context_.tag, from))
+      own_read_ = ranges.front();
     if (!judge_.may_deny(now, stream, ranges.back().last) || missing.add(stream, upto, ranges)) return;
     flush_missing();
     static_cast<void>(missing.add(stream, upto, ranges));
   };
 
   Answer answer{from.id, 0, {}};
+  for (const LinkInfo& link : context_.links.all())
+    if (link.transfer.sent == context_.tag && from.shares_way_with(link)) answer.transfers.push_back(link.id);
   HaveReader reader{pull.streams};
   for (HaveEntry entry; reader.next(entry);) {
     const auto stream = context_.streams.find(entry.tag);
@@ -88,7 +91,10 @@ bool PullServer::answer_from_cache(StreamIndex stream, SeqRange range, Answer& a
   bool found = false;
   std::vector<CacheId> valid, invalid;  // The cache must not change while it is iterated.
   context_.cache.each(context_.slot, stream, range, [&](const CachedBatch& cached) {
-    if (answer.bytes >= context_.config.answer_bytes_max) {
+    const auto carries = [&](LinkId link) {
+      return ledger_.under_way(link, context_.tag, cached.bytes, cached.first);
+    };
+    if (answer.bytes >= context_.config.answer_bytes_max || std::ranges::any_of(answer.transfers, carries)) {
       found = true;
       return false;
     }

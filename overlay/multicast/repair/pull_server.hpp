@@ -7,6 +7,7 @@
 #include "overlay/multicast/base/batch_signatures.hpp"
 #include "overlay/multicast/base/context.hpp"
 #include "overlay/multicast/repair/loss_judge.hpp"
+#include "overlay/multicast/tree/cast_ledger.hpp"
 #include "overlay/wire/event_messages.hpp"
 
 #include <optional>
@@ -21,8 +22,9 @@ class PullServer {
     SeqRange range;
   };
 
-  PullServer(const MulticastContext& context, const LossJudge& judge, BatchSignatures& signatures)
-      : context_{context}, judge_{judge}, signatures_{signatures} {}
+  PullServer(const MulticastContext& context, const CastLedger& ledger, const LossJudge& judge,
+             BatchSignatures& signatures)
+      : context_{context}, ledger_{ledger}, judge_{judge}, signatures_{signatures} {}
 
   void on(Time now, const LinkInfo& from, const wire::Pull& pull, Effects& fx);
 
@@ -41,6 +43,7 @@ class PullServer {
     LinkId to;
     std::size_t bytes = 0;
     EventRef held_back;  // Each batch waits for the next, because the last REPAIR carries a flag.
+    std::vector<LinkId> transfers{};  // These links are taking events of the topic to the requester.
   };
 
   [[nodiscard]] bool has_capacity(const LinkInfo& to) const;
@@ -52,6 +55,7 @@ class PullServer {
   [[nodiscard]] Seq evicted_upto(StreamTag stream) const;
 
   const MulticastContext& context_;
+  const CastLedger& ledger_;
   const LossJudge& judge_;
   BatchSignatures& signatures_;
   std::optional<StoreRead> store_read_;

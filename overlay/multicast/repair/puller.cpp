@@ -237,6 +237,14 @@ void Puller::put_off(Time now) {
   }
 }
 
+// A hole below a received event is not behind it in a queue, so only an answer can bring those events.
+bool Puller::is_arriving(Time now, const Hole& hole) const {
+  if (hole.answered || now - hole.since >= context_.config.transfer_wait_max) return false;
+  if (context_.streams[hole.stream].complete()) return context_.links.is_receiving(context_.tag);
+  const LinkInfo* asked = context_.links.find(hole.asked);
+  return asked && asked->transfer.has_repairs && asked->transfer.brings(context_.tag);
+}
+
 // An unreliable topic repairs nothing, and waits only for events that are on their way.
 bool Puller::give_up(Time now, Hole& hole, const WarmLinks& warm, Effects& fx, std::vector<Lost>& lost) {
   const Stream& s = context_.streams[hole.stream];
@@ -271,7 +279,11 @@ bool Puller::give_up(Time now, Hole& hole, const WarmLinks& warm, Effects& fx, s
 
 void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effects& fx,
                          std::vector<Lost>& lost) {
+  if (heard_due_ <= now && context_.links.is_receiving(context_.tag) &&
+      now - (heard_put_off_ = std::min(heard_put_off_, now)) < context_.config.transfer_wait_max)
+    heard_due_ = now + context_.config.pull_again;
   if (heard_due_ <= now) {
+    heard_put_off_ = never;
     give_up_heard(now, warm, fx, lost);
     ask_heard(now, warm, fx);
   }
@@ -284,6 +296,8 @@ void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effe
             now, s.tag(),
             {next(s.frontier()), std::max(s.highest(), reportable(hole.hearsay, hole.target, warm))})) {
       hole.due = now + context_.config.pull_again;
+    } else if (is_arriving(now, hole)) {
+      hole.due = now + rng_.jitter(2 * context_.config.pull_again);
     } else if (give_up(now, hole, warm, fx, lost)) {
       if (hole.target <= context_.streams[hole.stream].frontier())
         holes_.erase(holes_.begin() + static_cast<std::ptrdiff_t>(i--));

@@ -98,6 +98,7 @@ class Puller {
   Hole* extend(Time now, StreamIndex stream, Seq upto, LinkId from);  // null: nothing is missing
   [[nodiscard]] static Seq reportable(const Hearsay& hearsay, Seq claimed, const WarmLinks& warm);
   void ask(Time now, Hole& hole, const Mesh& mesh, const WarmLinks& warm, Effects& fx);
+  [[nodiscard]] bool is_arriving(Time now, const Hole& hole) const;
   void consider_replicas();  // as candidates_, those that we have a link to
   void consider_warm(const WarmLinks& warm);
   [[nodiscard]] bool give_up(Time now, Hole& hole, const WarmLinks& warm, Effects& fx,
@@ -120,6 +121,7 @@ class Puller {
   std::vector<LinkId> candidates_;
   std::vector<LinkId> speakers_;  // who spoke of streams that no batch has named yet
   Duration spread_;               // from the first word of an event to its copy by the tree
+  Time heard_put_off_ = never;    // since when a transfer delays the requests for unknown streams
   Time heard_due_ = never;
 };
 

@@ -159,6 +159,7 @@ bool CastLedger::held_up(Time now, const Line& line, const LinkTable& links) con
   const LinkInfo* link = links.find(line.link);
   const Waiting& first = line.waiting[line.late];
   // Another child at that site would be behind the same long link. This one is waited for while it answers.
+  if (link && link->other_site && link->transfer.sent == first.duty.topic) return true;
   if (link && link->other_site && !first.duty.in_person && now - first.since < config_.bulky_wait_max &&
       now - std::max(first.since, link->last_heard) < config_.taken_max)
     return true;

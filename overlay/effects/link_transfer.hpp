@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+// The events that a thin link is carrying. TCP delivers them, so nobody sends or requests them again.
+#pragma once
+
+#include "overlay/base/strong.hpp"
+
+namespace boato {
+
+// Both directions are idle on a link that is fast or has stalled.
+struct LinkTransfer {
+  TopicTag sent{};          // The topic with most of the outgoing bytes. 0: this direction is idle.
+  TopicTag received{};      // The same for the incoming bytes. 0: no frame has named one yet.
+  bool is_delayed = false;  // Outgoing bytes of any kind move, but need more than a second.
+  bool is_receiving = false;
+  bool has_repairs = false;  // Answers to requests are among the incoming bytes.
+
+  [[nodiscard]] bool brings(TopicTag topic) const {
+    return is_receiving && (received == topic || received == TopicTag{});
+  }
+  bool operator==(const LinkTransfer&) const = default;
+};
+
+}  // namespace boato

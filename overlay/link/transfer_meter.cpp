@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/link/transfer_meter.hpp"
+
+#include "overlay/wire/codec.hpp"
+#include "overlay/wire/kind.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace boato {
+namespace {
+
+constexpr std::size_t transfer_bytes_least = 4096, transfer_lead_max = std::size_t{256} << 10;
+// The answer to the last bytes needs a moment.
+constexpr Duration transfer_lingers = std::chrono::seconds{1};
+// This covers several retransmissions by TCP.
+constexpr Duration transfer_stalls_after = std::chrono::seconds{30};
+constexpr Duration transfer_delay_least = std::chrono::seconds{1}, repairs_linger = std::chrono::seconds{4};
+constexpr Duration transfer_report_every = std::chrono::milliseconds{500};
+
+}  // namespace
+
+TopicTag topic_of_frame(Bytes frame) {
+  wire::Cursor in{frame};
+  wire::Kind kind{};
+  std::uint32_t fields = 0;
+  std::uint64_t topic = 0;
+  return TopicTag{wire::open_frame(in, kind, fields) && in.uint(topic) ? topic : 0};
+}
+
+// The majority vote of Boyer and Moore, weighted by bytes.
+void TransferMeter::Direction::vote(TopicTag voted, std::size_t weight) {
+  if (voted == topic) {
+    lead += weight;
+  } else if (weight > lead) {
+    topic = voted;
+    lead = weight - lead;
+  } else {
+    lead -= weight;
+  }
+  lead = std::min(lead, transfer_lead_max);
+}
+
+// From one byte per microsecond, the largest default event crosses within the timers of the protocol.
+bool TransferMeter::Direction::advance(Time now, Duration passed, std::uint64_t total, bool is_busy) {
+  const std::uint64_t moved = total - std::min(total, bytes);
+  bytes += moved;
+  const bool continues = std::exchange(was_busy, is_busy);
+  if (moved > 0 || !continues) moved_at = now;
+  // One retransmitted packet can release many bytes at once, so a single fast sample ends no transfer.
+  const bool is_fast = continues && std::cmp_greater_equal(moved, passed.count());
+  if (std::exchange(was_fast, is_fast) && is_fast)
+    slow_until = {};
+  else if (is_busy && continues && !is_fast && now - moved_at < transfer_stalls_after)
+    slow_until = now + transfer_lingers;
+  if (!is_busy && now >= slow_until) {
+    topic = {};
+    lead = 0;
+  }
+  return now < slow_until;
+}
+
+void TransferMeter::on_received(Time now, Flow flow, TopicTag topic, std::size_t bytes) {
+  in_.vote(topic, bytes);
+  if (flow == Flow::repair) repairs_until_ = now + repairs_linger;
+}
+
+bool TransferMeter::on_sample(Time now, const Sample& sample) {
+  const Duration passed = now - std::exchange(sampled_at_, now);
+  const LinkTransfer before = std::exchange(transfer_, {});
+  transfer_.is_delayed = sample.acknowledged > out_.bytes && marked_at_ < now - transfer_delay_least;
+  if (sample.acknowledged >= mark_ || sample.outstanding == 0) {
+    mark_ = sample.acknowledged + sample.outstanding;
+    marked_at_ = sample.outstanding > 0 ? now : never;
+  }
+  if (out_.advance(now, passed, sample.acknowledged, sample.outstanding >= transfer_bytes_least))
+    transfer_.sent = out_.topic;
+  if (in_.advance(now, passed, sample.received, sample.awaits_rest)) {
+    transfer_.is_receiving = true;
+    transfer_.received = in_.topic;
+    transfer_.has_repairs = now < repairs_until_ || in_.topic == TopicTag{};
+  }
+  if (transfer_ == before && (!transfer_.is_receiving || now < report_at_)) return false;
+  report_at_ = now + transfer_report_every;
+  return true;
+}
+
+}  // namespace boato

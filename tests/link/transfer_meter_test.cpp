@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/link/transfer_meter.hpp"
+
+#include <gtest/gtest.h>
+
+namespace boato {
+namespace {
+
+class Transfers : public testing::Test {
+ protected:
+  // Each sample is 100 ms later, and `bytes` have moved in both directions.
+  const LinkTransfer& pass(int samples, std::size_t bytes, std::size_t outstanding = 1 << 20) {
+    for (; samples > 0; --samples) {
+      moved_ += bytes;
+      now_ += std::chrono::milliseconds{100};
+      reports_ += meter_.on_sample(now_, {moved_, outstanding, moved_, outstanding > 0}) ? 1 : 0;
+    }
+    return meter_.transfer();
+  }
+
+  TransferMeter meter_;
+  Time now_ = Time{} + std::chrono::hours{1};
+  std::uint64_t moved_ = 0;
+  int reports_ = 0;
+};
+
+TEST_F(Transfers, ASlowOneNamesItsMainTopicUntilItEnds) {
+  meter_.on_sent(TopicTag{1}, 1 << 20);
+  meter_.on_sent(TopicTag{2}, 100);
+  meter_.on_received(now_, Flow::reliable, TopicTag{3}, 5000);
+  const LinkTransfer slow = pass(1000, 800);
+  EXPECT_EQ(slow.sent, TopicTag{1});
+  EXPECT_TRUE(slow.is_delayed);
+  EXPECT_TRUE(slow.brings(TopicTag{3}));
+  EXPECT_FALSE(slow.brings(TopicTag{2}));
+  EXPECT_EQ(pass(20, 0, 0), LinkTransfer{});
+}
+
+TEST_F(Transfers, AFastLinkReportsNothing) {
+  meter_.on_sent(TopicTag{1}, 1 << 20);
+  pass(100, 1 << 20);
+  EXPECT_EQ(reports_, 0);
+}
+
+TEST_F(Transfers, OneLargeAcknowledgementEndsNone) {
+  meter_.on_sent(TopicTag{1}, 1 << 20);
+  pass(10, 10'000);
+  EXPECT_EQ(pass(1, 200'000).sent, TopicTag{1});
+  EXPECT_EQ(pass(1, 200'000).sent, TopicTag{});
+}
+
+TEST_F(Transfers, ALinkWithoutProgressIsNotCongested) {
+  meter_.on_sent(TopicTag{1}, 1 << 20);
+  EXPECT_FALSE(pass(50, 0).is_delayed);
+  EXPECT_EQ(pass(300, 0), LinkTransfer{});
+}
+
+}  // namespace
+}  // namespace boato
