@@ -57,7 +57,8 @@ void Registry::open(Request request) {
     if (!checks_user_) return claim(request);
     return broker_.retained.after_publications([this, request] { claim(request); });
   }
-  broker_.table.refresh([this, request = std::move(request)](const Result<void>& refreshed) {
+  broker_.table.refresh([this, request = std::move(request)](const Result<void>& refreshed) mutable {
+    request.has_quorum = refreshed.has_value();
     if (refreshed) return has(request.client) ? replace_own(request) : ask_owner(request);
     request.clean_start ? claim(request) : request.wire->refuse(session_unavailable);
   });
@@ -134,6 +135,11 @@ void Registry::claim(const Request& request) {
       broker_.context.loop.defer([this, weak] { save_ahead(weak.lock()); });
     });
   if (!request.clean_start || record.expiry > 0) return finish_claim(session, request);
+  // Other gateways must know the will before the client can move, or it could follow the next connection.
+  if (record.will && request.has_quorum)
+    return save(*session, [weak = std::weak_ptr{session}, done = request.done](const Result<void>&) {
+      if (const auto saved = weak.lock(); saved && !saved->wire->client().closed()) done(saved);
+    });
   save(*session);
   request.done(session);
 }

@@ -34,6 +34,7 @@ class Registry {
     std::shared_ptr<Wire> wire;
     // It may run at once. If the session cannot be opened, the wire is refused instead.
     std::function<void(const std::shared_ptr<OpenSession>&)> done;
+    bool has_quorum = false;  // The table was refreshed for this request.
   };
 
   explicit Registry(Broker& broker);

@@ -60,7 +60,25 @@ class Wills(Case):
             self.assertEqual(self.payloads(watcher, 2), ["Offline", "Online"])
             self.assertEqual(self.retained(C, self.name), "Online")
 
-    def test_a_node_that_was_suspended_publishes_no_will_of_a_device_that_has_moved(self):
+    def test_a_will_survives_a_suspension_right_after_the_connack(self):
+        watcher = self.subscriber(B.port, self.name)
+        moved = self.connect(C.port, self.name, will=dict(name=self.name, payload="Offline", qos=1, retain=True))
+        os.kill(C.pid, signal.SIGSTOP)
+        try:
+            moved.close()
+            until(lambda: A.run("nodes").text.count("down") == 1, "the node is missed")
+            self.device(A, self.name)
+        finally:
+            os.kill(C.pid, signal.SIGCONT)
+        until(lambda: "down" not in A.run("nodes").text, "the node is back")
+        later = unique("name")
+        self.assertEqual(self.payloads(watcher, 2), ["Offline", "Online"])
+        watcher = self.subscriber(B.port, later)
+        self.connect(C.port, later, will=dict(name=later, payload="Offline", qos=1)).close()
+        self.assertEqual(self.payloads(watcher, 1), ["Offline"])
+        self.assertEqual(self.retained(B, self.name), "Online")
+
+def test_a_node_that_was_suspended_publishes_no_will_of_a_device_that_has_moved(self):
         moved = self.device(C, self.name)
         os.kill(C.pid, signal.SIGSTOP)
         try:
