@@ -409,4 +409,13 @@ elseif(TARGET boato_program_needs)
   boato_unit(boato_node node_cli config format util main.cpp commands/trace_command.cpp commands/sub_command.cpp
     commands/look_commands.cpp commands/access_command.cpp commands/top_command.cpp)
   boato_precompile(boato_node <nlohmann/json.hpp>)
+  if(BOATO_QUICK_SANITIZE)
+    # The linker keeps the first copy of an inline function.
+    add_library(boato_json_instances OBJECT util/json_instances.cpp)
+    target_include_directories(boato_json_instances PRIVATE ${PROJECT_SOURCE_DIR})
+    target_link_libraries(boato_json_instances PRIVATE nlohmann_json::nlohmann_json)
+    target_compile_options(boato_json_instances PRIVATE -O2)
+    add_dependencies(boato_node boato_json_instances)
+    target_link_options(boato_node PRIVATE $<TARGET_OBJECTS:boato_json_instances>)
+  endif()
 endif()
