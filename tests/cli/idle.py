@@ -50,7 +50,7 @@ class Idle(QueueTest):
             self.assertEqual(client.ask(do="pub", queue=name, payload=name)["t"], "receipt")
         node.restart()
         self.assertEqual(self.get(node, names[-1], "--ack")["payload"], names[-1])
-        until(lambda: sum(queue["depth"] for queue in node.status()["queues"]) == len(names) - 1, "all keepers")
+        until(lambda: sum(queue.get("depth", 0) for queue in node.status()["queues"]) == len(names) - 1, "all keepers")
 
 
 if __name__ == "__main__":
