@@ -78,7 +78,7 @@ class Wills(Case):
         self.assertEqual(self.payloads(watcher, 1), ["Offline"])
         self.assertEqual(self.retained(B, self.name), "Online")
 
-def test_a_node_that_was_suspended_publishes_no_will_of_a_device_that_has_moved(self):
+    def test_a_node_that_was_suspended_publishes_no_will_of_a_device_that_has_moved(self):
         moved = self.device(C, self.name)
         os.kill(C.pid, signal.SIGSTOP)
         try:
