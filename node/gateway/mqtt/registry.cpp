@@ -137,8 +137,11 @@ void Registry::claim(const Request& request) {
   if (!request.clean_start || record.expiry > 0) return finish_claim(session, request);
   // Other gateways must know the will before the client can move, or it could follow the next connection.
   if (record.will && request.has_quorum)
-    return save(*session, [weak = std::weak_ptr{session}, done = request.done](const Result<void>&) {
-      if (const auto saved = weak.lock(); saved && !saved->wire->client().closed()) done(saved);
+    return save(*session, [weak = std::weak_ptr{session}, done = request.done](const Result<void>& saved) {
+      const auto claimed = weak.lock();
+      if (!claimed) return;
+      claimed->was_stored = claimed->was_stored || saved.has_value();
+      if (!claimed->wire->client().closed()) done(claimed);
     });
   save(*session);
   request.done(session);
