@@ -193,8 +193,8 @@ void PastTeller::on_read(const ReadWish& wish, const ReadAnswer& answer, const K
     return;
   if (kind == PastKind::events || kind == PastKind::time || wish.seeks_number())
     return tell(wish.to, wish.reader, wish.start, answer.place, answer.starts, kept, fx);
-  const unsigned end =
-      wire::past_last | (answer.more ? wire::past_more : 0U) | (is_damaged ? wire::past_damaged : 0U);
+  const unsigned end = wire::past_last | (answer.more ? unsigned{wire::past_more} : 0U) |
+                       (is_damaged ? unsigned{wire::past_damaged} : 0U);
   if (kind == PastKind::last) {
     for (std::size_t i = 0; i < answer.batches.size(); ++i)
       give(wish, wire::past_value, answer.values[i], {}, answer.batches[i], fx);

@@ -233,13 +233,13 @@ bool Binding::has_source_in_memory() const {
 }
 
 void Binding::report(Time now, queue::Keeper& keeper) {
-  using Finding = queue::BindingWitnesses::Verdict;
+  using BindingVerdict = queue::BindingWitnesses::Verdict;
   if (live_) keeper.note_subscribed();
   if (now < report_at_ || !keeper.serving()) return;
   const bool bound = keeper.figures(now).bound;
-  const Finding verdict = bound && live_ ? keeper.judge_binding(now) : Finding::nothing;
-  if (verdict == Finding::interrupted && has_source_in_memory()) ++missed_;
-  must_report_ = must_report_ || verdict != Finding::nothing;
+  const BindingVerdict verdict = bound && live_ ? keeper.judge_binding(now) : BindingVerdict::nothing;
+  if (verdict == BindingVerdict::interrupted && has_source_in_memory()) ++missed_;
+  must_report_ = must_report_ || verdict != BindingVerdict::nothing;
   if (bound ? missed_ == 0 && !must_report_ : !ready()) return;
   if (keeper.context().publish(queue::Bound{missed_})) {
     missed_ = 0;
