@@ -27,7 +27,7 @@ class TransferMeter {
   void on_received(Time now, Flow flow, TopicTag topic, std::size_t bytes);
   [[nodiscard]] std::uint64_t acknowledged() const { return out_.bytes; }
 
-  // Call it about every 100 ms. True: the core must get transfer(), which is repeated while it is not idle.
+  // Call it about every 100 ms. True: the core must get transfer(), which is repeated while bytes arrive.
   [[nodiscard]] bool on_sample(Time now, const Sample& sample);
   [[nodiscard]] const LinkTransfer& transfer() const { return transfer_; }
 

@@ -142,6 +142,7 @@ void Election::begin_generation(const Seats& seats) {
   std::uint64_t kept = log_.committed();
   for (Slot slot = 0; slot < places_max; ++slot)
     if (progress_[slot].epoch == log_.epoch()) kept = std::max(kept, progress_[slot].commit);
+  kept = std::min(kept, log_.tail());  // A peer can report any position.
   std::vector<Entry> runs;
   for (std::uint64_t lsn = kept + 1; lsn <= log_.tail(); ++lsn)
     if (Entry entry = log_.entry(lsn); entry.kind == EntryKind::run) runs.push_back(std::move(entry));

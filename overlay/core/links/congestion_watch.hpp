@@ -16,7 +16,7 @@ class CongestionWatch {
   explicit CongestionWatch(PeerContext& peer) : peer_{peer} {}
 
   void on_transfer(Time now, LinkId id, const LinkTransfer& transfer, Time heard_at);
-  // Call it  every second.
+  // Call it every second.
   void review(Time now);
   [[nodiscard]] bool affects_all(Time now) const { return now < all_until_; }
 
