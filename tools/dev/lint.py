@@ -22,6 +22,7 @@ from source_tree import ROOT, project_files
 
 EXEMPT_LIST = "tools/dev/lint-exempt.txt"
 COMPILER = "clang++-16"
+STANDARD = "-std=c++20"  # also for a unit that is built as C++17, because it is read together with others
 CLANG_TIDY = "clang-tidy-22"  # versions before 21 also run every check on all system headers
 COMPILE_ERROR = "[clang-diagnostic-error]"
 ENTRY_POINTS = ("main", "LLVMFuzzerTestOneInput")
@@ -82,7 +83,7 @@ def compiled_units(build: Path) -> list[Unit]:
     units = []
     for entry in json.loads((build / "compile_commands.json").read_text()):
         command = re.sub(r" -isystem ", " -isystem", entry["command"])
-        flags = [word for word in shlex.split(command) if word.startswith(("-D", "-I", "-isystem", "-std="))]
+        flags = [STANDARD, *(word for word in shlex.split(command) if word.startswith(("-D", "-I", "-isystem")))]
         source = Path(entry["directory"], entry["file"])
         if source.parent.name == "Unity":
             included = re.findall(r'^#include "(.*)"', source.read_text(), re.M)
