@@ -89,7 +89,8 @@ void Holder::ask(Time now, KeptStream& kept, const wire::BatchView& batch, const
   // A stored piece that `stored` has no room to record would conflict with its whole batch for ever.
   const bool may_be_forgotten = batch.total() > batch.count && range.first > next(kept.stored.frontier()) &&
                                 kept.stored.above().size() + kept.in_flight.size() >= RangeSet::ranges_max;
-  if (may_be_forgotten || !journal.has_room()) return context_.on_unstored(now, kept.tag, range.last, false);
+  if (may_be_forgotten || !journal.has_room(log_))
+    return context_.on_unstored(now, kept.tag, range.last, false);
   kept.in_flight.push_back(range);
   kept.asked_upto = std::max(kept.asked_upto, range.last);
   if (context_.pinned)

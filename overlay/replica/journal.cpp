@@ -18,28 +18,28 @@ LogSlot Journal::open(const TopicId& topic, const Retention& retain) {
 
 void Journal::drop(LogSlot log) {
   if (failed_) return;
+  end_deferral();  // A new log of the topic must not overtake the writes of this one.
   ops_.emplace_back(DropLog{log});
   dropped_in_ = numbers_ + 1;
 }
 
 void Journal::forget_stream(LogSlot log, const TopicId& topic, const StreamKey& stream) {
-  if (!failed_) ops_.emplace_back(ForgetStream{log, topic, stream.publisher, stream.incarnation});
+  submit({log, 0, ForgetStream{log, topic, stream.publisher, stream.incarnation}});
 }
 
 void Journal::set_retention(LogSlot log, const TopicId& topic, const Retention& limits) {
-  if (!failed_) ops_.emplace_back(KeepTopic{log, topic, limits});
+  submit({log, 0, KeepTopic{log, topic, limits}});
 }
 
 void Journal::save(LogSlot log, LogMeta meta, TopicTag tag, std::uint64_t word) {
-  if (failed_) return;
-  if (word > 0)
-    next_.asked.emplace_back(static_cast<std::uint32_t>(ops_.size()), Asked{tag, {}, {}, 0, 0, word});
-  ops_.emplace_back(SaveMeta{log, std::move(meta)});
+  Write write{log, 0, SaveMeta{log, std::move(meta)}};
+  if (word > 0) write.purpose = Asked{tag, {}, {}, 0, 0, word};
+  submit(std::move(write));
 }
 
 void Journal::append(LogSlot log, const TopicId& topic, TopicTag tag, StreamTag stream,
                      const wire::BatchView& batch, const EventRef& bytes, BatchKind kind) {
-  BOATO_CHECK(has_room());
+  BOATO_CHECK(has_room(log));
   if (failed_) return;
   AppendBatch op{log, topic, batch.publisher, batch.incarnation, batch.first, batch.count, 0, {}, {}, bytes};
   wire::EventCursor events{batch.events};
@@ -82,7 +82,7 @@ void Journal::append_expired(LogSlot log, const TopicId& topic, TopicTag tag, St
 
 void Journal::append_pinned(LogSlot log, const TopicId& topic, TopicTag tag, StreamTag stream,
                             const wire::BatchView& batch, const EventRef& bytes, bool frees_room) {
-  BOATO_CHECK(has_room());
+  BOATO_CHECK(has_room(log));
   if (failed_) return;
   AppendBatch op{log, topic, batch.publisher, batch.incarnation, batch.first, batch.count, 0,
                  {},  {},    bytes,           frees_room};
@@ -92,43 +92,68 @@ void Journal::append_pinned(LogSlot log, const TopicId& topic, TopicTag tag, Str
 }
 
 void Journal::add(TopicTag tag, StreamTag stream, AppendBatch op) {
-  const Asked asked{tag, stream, {op.first, Seq{op.first.raw() + op.count - 1}}, op.bytes.size(), 0, 0};
-  waiting_bytes_ += asked.bytes;
-  next_.asked.emplace_back(static_cast<std::uint32_t>(ops_.size()), asked);
-  ops_.emplace_back(std::move(op));
+  const Asked asked{tag, stream, {op.first, Seq{op.first.raw() + op.count - 1}}, op.bytes.size(), 0,
+                    0,   op.log};
+  submit({asked.log, asked.bytes, std::move(op), asked});
+}
+
+void Journal::submit(Write write) {
+  if (failed_) return;
+  waiting_bytes_ += write.bytes;
+  const std::size_t before = ops_.size();
+  shares_.add(std::move(write), [this](Write&& due) { gather(std::move(due)); });
+  is_last_held_ = ops_.size() == before;
+}
+
+void Journal::gather(Write&& write) {
+  const auto index = static_cast<std::uint32_t>(ops_.size());
+  if (const auto* asked = std::get_if<Asked>(&write.purpose)) next_.asked.emplace_back(index, *asked);
+  if (auto* saved = std::get_if<Saved>(&write.purpose)) next_.saved.emplace_back(index, std::move(*saved));
+  ops_.push_back(std::move(write.op));
+}
+
+void Journal::release(const Waiting& done) {
+  for (const auto& [op, asked] : done.asked) {
+    waiting_bytes_ -= asked.bytes;
+    shares_.on_written(asked.log, asked.bytes, [this](Write&& due) { gather(std::move(due)); });
+  }
+}
+
+void Journal::end_deferral() {
+  deferred_ = 0;
+  shares_.release_all([this](Write&& due) { gather(std::move(due)); });
+}
+
+bool Journal::has_room(LogSlot log) const {
+  constexpr std::size_t few_bytes = std::size_t{64} << 10;
+  return has_room() ||
+         (waiting_bytes_ < config_.waiting_bytes_max + config_.waiting_bytes_max / 4 &&
+          shares_.in_flight(log) < std::min(few_bytes, waiting_bytes_ / 2) && !shares_.holds_back(log));
 }
 
 void Journal::keep_order(LogSlot log, TopicTag tag, std::uint64_t mark, bool anew,
                          std::vector<std::byte> record) {
-  if (failed_) return;
-  const Asked asked{tag, {}, {}, record.size(), mark, 0};
-  waiting_bytes_ += asked.bytes;
-  next_.asked.emplace_back(static_cast<std::uint32_t>(ops_.size()), asked);
-  ops_.emplace_back(KeepOrder{log, anew, std::move(record)});
+  const Asked asked{tag, {}, {}, record.size(), mark, 0, log};
+  submit({log, asked.bytes, KeepOrder{log, anew, std::move(record)}, asked});
 }
 
-void Journal::discard_order(LogSlot log) {
-  if (!failed_) ops_.emplace_back(KeepOrder{log, true, {std::byte{0}}});
-}
+void Journal::discard_order(LogSlot log) { submit({log, 0, KeepOrder{log, true, {std::byte{0}}}}); }
 
 void Journal::raise_floor(LogSlot log, const TopicId& topic, const StreamKey& stream, Seq floor) {
-  if (!failed_) ops_.emplace_back(RaiseFloor{log, topic, stream.publisher, stream.incarnation, floor});
+  submit({log, 0, RaiseFloor{log, topic, stream.publisher, stream.incarnation, floor}});
 }
 
 void Journal::save_cursor(LogSlot log, DurableCursor cursor, Saved what) {
-  if (failed_) return;
-  next_.saved.emplace_back(static_cast<std::uint32_t>(ops_.size()), std::move(what));
-  ops_.emplace_back(SaveCursor{log, std::move(cursor)});
+  submit({log, 0, SaveCursor{log, std::move(cursor)}, std::move(what)});
 }
 
 void Journal::drop_cursor(LogSlot log, std::string name, Saved what) {
-  if (failed_) return;
-  next_.saved.emplace_back(static_cast<std::uint32_t>(ops_.size()), std::move(what));
-  ops_.emplace_back(DropCursor{log, std::move(name)});
+  submit({log, 0, DropCursor{log, std::move(name)}, std::move(what)});
 }
 
 void Journal::hold_from(HoldFrom hold) {
-  if (!failed_) ops_.emplace_back(std::move(hold));
+  const LogSlot log = hold.log;
+  submit({log, 0, std::move(hold)});
 }
 
 void Journal::set_due(Time now, Duration due) {
@@ -138,7 +163,7 @@ void Journal::set_due(Time now, Duration due) {
 void Journal::on_deadline(Time now) {
   if (deferred_until_ <= now) {
     deferred_until_ = never;
-    end_deferral();
+    deferred_ = 0;
   }
   if (due_ > now) return;
   due_ = never;
@@ -178,6 +203,7 @@ void Journal::fail() {
   due_ = deferred_until_ = never;
   deferred_ = 0;
   ops_.clear();
+  shares_.clear();
   next_ = {};
   waiting_.clear();
   waiting_bytes_ = 0;

@@ -6,6 +6,7 @@
 
 #include "overlay/effects/effects.hpp"
 #include "overlay/replica/config.hpp"
+#include "overlay/replica/write_shares.hpp"
 #include "overlay/stream/stream_key.hpp"
 #include "overlay/wire/batch.hpp"
 #include "overlay/wire/past_messages.hpp"
@@ -31,6 +32,7 @@ class Journal {
     std::size_t bytes = 0;
     std::uint64_t order = 0;  // the mark of a record of the voters' log
     std::uint64_t word = 0;   // the mark of what a voter has said of its successors; 0: it is an append
+    LogSlot log{};
   };
 
   // What a cursor was saved or dropped for: who asked, and what is to be answered.
@@ -76,9 +78,14 @@ class Journal {
   void drop_cursor(LogSlot log, std::string name, Saved what);
   void hold_from(HoldFrom hold);
   // Nobody waits for the last op. It shares the sync of a later one, or gets its own after `defer_for`.
-  void defer_last() { deferred_ = std::min(deferred_ + 1, ops_.size()); }
-  void end_deferral() { deferred_ = 0; }
+  void defer_last() {
+    if (!is_last_held_) deferred_ = std::min(deferred_ + 1, ops_.size());
+  }
+  // Every op goes into the next persist.
+  void end_deferral();
   [[nodiscard]] bool has_room() const { return waiting_bytes_ < config_.waiting_bytes_max; }
+  // A log with few unanswered writes may exceed the bound, so that a flood does not shut it out.
+  [[nodiscard]] bool has_room(LogSlot log) const;
 
   // A catch-up leaves half of the room to live events.
   [[nodiscard]] bool has_spare_room() const {
@@ -112,11 +119,11 @@ class Journal {
     if (waiting_.empty() || waiting_.front().number != answer.batch) return;
     const Waiting done = std::move(waiting_.front());
     waiting_.pop_front();
+    release(done);
     for (const auto& [op, saved] : done.saved)
       g(saved, std::ranges::find(answer.refused, op, &RefusedOp::op) == answer.refused.end());
     std::size_t refused = 0;
     for (const auto& [op, asked] : done.asked) {
-      waiting_bytes_ -= asked.bytes;
       while (refused < answer.refused.size() && answer.refused[refused].op < op) ++refused;
       const bool no = refused < answer.refused.size() && answer.refused[refused].op == op;
       f(asked, no ? std::optional{answer.refused[refused].why} : std::nullopt);
@@ -141,10 +148,21 @@ class Journal {
     std::vector<std::pair<std::uint32_t, Asked>> asked;  // by rising op
     std::vector<std::pair<std::uint32_t, Saved>> saved;
   };
+  struct Write {
+    LogSlot log;
+    std::size_t bytes = 0;
+    PersistOp op;
+    std::variant<std::monostate, Asked, Saved> purpose{};
+  };
+  void submit(Write write);
+  void gather(Write&& write);
+  void release(const Waiting& done);
   void add(TopicTag tag, StreamTag stream, AppendBatch op);
   [[nodiscard]] bool is_urgent() const { return ops_.size() > deferred_ || idle_; }
 
   const JournalConfig config_;
+  WriteShares<Write> shares_{config_.window_bytes};
+  bool is_last_held_ = false;
   std::vector<PersistOp> ops_;
   Waiting next_;
   std::deque<Waiting> waiting_;

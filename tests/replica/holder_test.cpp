@@ -407,5 +407,23 @@ TEST_F(CatchingUp, AnExpiredEventClosesItsHoleAndLeavesEarlierEvents) {
   EXPECT_TRUE(holder->kept().any_stored(stream, {Seq{1}, Seq{1}}));
 }
 
+TEST_F(Holding, AQuietLogOvertakesAFloodThatKeepsItsOwnOrder) {
+  Journal shared{journal_config};
+  const LogSlot flood{1}, quiet{2};
+  std::uint64_t flooded = 0;
+  while (shared.has_room(flood))
+    shared.keep_order(flood, tag, ++flooded, false, std::vector<std::byte>(1 << 20));
+  ASSERT_TRUE(shared.has_room(quiet));
+  shared.keep_order(quiet, tag, 1000, false, std::vector<std::byte>(10));
+  std::vector<std::uint64_t> written;
+  while (const auto persist = shared.take(now))
+    shared.on_persisted({persist->batch},
+                        [&](const Journal::Asked& asked, auto) { written.push_back(asked.order); });
+  EXPECT_LT(std::ranges::find(written, 1000U) - written.begin(), 4);
+  std::erase(written, 1000U);
+  EXPECT_EQ(written.size(), flooded);
+  EXPECT_TRUE(std::ranges::is_sorted(written));
+}
+
 }  // namespace
 }  // namespace boato
