@@ -205,6 +205,11 @@ void Dialer::on_link_down(Time now, const LinkInfo& link, CloseReason why) {
     case CloseReason::idle:  // who has room keeps the next link for long, and an event may be waiting for it
       if (link.crowded || link.rtt == Duration{0}) back_off(now, key, config_.after_full, false);
       break;
+      // The replacing link may not be up at this end yet. A further dial would replace it in turn, without
+      // end.
+    case CloseReason::duplicate:
+      back_off(now, key, rng_.jitter(config_.retry_first + 3 * link.rtt), false);
+      break;
     case CloseReason::protocol: back_off(now, key, config_.after_protocol, false); break;
     case CloseReason::denied: back_off(now, key, config_.after_denied, false); break;
     default: return;

@@ -251,5 +251,14 @@ TEST(Dialer, TheOldestWishGoesWhenThereAreTooMany) {
   EXPECT_EQ(lab.dialer.take(lab.now)->peer, Lab::to(6).peer);
 }
 
+TEST(Dialer, WaitsForTheLinkThatReplacesADuplicate) {
+  Lab lab;
+  lab.link_down(lab.link_up(Lab::to(1), 1), CloseReason::duplicate);
+  lab.dialer.on_wish(lab.now, Lab::to(1));
+  EXPECT_EQ(lab.take_all(), 0u);
+  lab.now += 1s;
+  EXPECT_EQ(lab.take_all(), 1u);
+}
+
 }  // namespace
 }  // namespace boato
