@@ -239,6 +239,9 @@ void Directory::merge_push(Time now, const LinkInfo& from, const wire::TopicPush
   Merge worst = Merge::same;
   // Records outlive their issuers' grants, so a peer that is joining accepts those of unknown names.
   const bool joining = !compared_ && !at(m.topic);
+  // What a peer fetches to catch up is rarely news to its neighbours.
+  const bool catches_up = !at(m.topic) && fetches_.size() > config_.push_unasked_max && fetching(m.topic);
+  const std::uint64_t declarations_before = declarations_revision_;
   for (std::size_t n = 0; in.left() > 0 && worst != Merge::forged; ++n) {
     wire::StatementView statement;
     if (n == statements_max || !wire::parse_statement(in.rest(), statement)) {
@@ -285,7 +288,11 @@ void Directory::merge_push(Time now, const LinkInfo& from, const wire::TopicPush
     changed(*record);
     const bool equal = record->version == m.version;
     const std::vector<std::byte> news = std::move(packed_);
-    spread(now, *record, news, equal ? std::optional{from.id} : std::nullopt, active, fx);
+    rates_.note(now, m.topic);
+    if (catches_up || (rates_.is_busy(now, m.topic) && declarations_revision_ == declarations_before))
+      name_later(now, m.topic);
+    else
+      spread(now, *record, news, equal ? std::optional{from.id} : std::nullopt, active, fx);
     packed_ = {};
   }
   for (Spread& s : spreads_) {
@@ -377,6 +384,7 @@ void Directory::on_deadline(Time now, Active active, Effects& fx) {
   send_names(now, active, fx);
   if (now < next_compare_) return;
   expire_tombstones(now);
+  rates_.forget_calm(now);
   if (!active.empty()) compare(active[rng_.below(active.size())], fx);
   next_compare_ = now + rng_.jitter(now < young_until_ ? config_.compare_every_young : config_.compare_every);
 }

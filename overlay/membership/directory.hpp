@@ -17,6 +17,7 @@
 #include "overlay/effects/link_table.hpp"
 #include "overlay/effects/self.hpp"
 #include "overlay/membership/administration.hpp"
+#include "overlay/membership/change_rates.hpp"
 #include "overlay/membership/genesis.hpp"
 #include "overlay/membership/leases.hpp"
 #include "overlay/membership/topic_record.hpp"
@@ -41,6 +42,7 @@ struct DirectoryConfig {
   std::size_t per_creator_max = 32768;
   std::size_t push_at_once = 3;
   Duration names_after = std::chrono::milliseconds{50};
+  Duration names_late_after = std::chrono::seconds{1};  // for a record that is not pushed
   Duration compare_every = std::chrono::seconds{60};
   Duration compare_every_young = std::chrono::seconds{10};
   Duration young = std::chrono::minutes{5};
@@ -216,6 +218,7 @@ class Directory {
   // directory_spread.cpp
   void spread(Time now, const TopicRecord& record, Bytes what, std::optional<LinkId> from, Active active,
               Effects& fx);
+  void name_later(Time now, TopicTag topic);
   void push(Time now, Active to, Flow flow, const TopicRecord& record, Bytes statements, Effects& fx) const;
   void send_whole(Time now, LinkId to, const TopicRecord& record, Effects& fx);
   [[nodiscard]] bool wanted(Time now, TopicTag topic, std::uint64_t version, LinkId from);
@@ -232,6 +235,7 @@ class Directory {
   std::vector<Creator> creators_;                      // by place
   std::multimap<std::string, const TopicRecord*, std::less<>> by_name_;
   Leases leases_;
+  ChangeRates rates_;
   AdministerCheck may_administer_, may_store_;  // empty: every peer may
   std::function<bool(Bytes)> is_verified_;
   std::vector<Spread> spreads_;

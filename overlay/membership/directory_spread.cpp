@@ -26,6 +26,14 @@ void Directory::spread(Time now, const TopicRecord& record, Bytes what, std::opt
   if (spreads_.size() < config_.spreads_max) spreads_.push_back(std::move(s));
 }
 
+// One name covers all changes until then.
+void Directory::name_later(Time now, TopicTag topic) {
+  if (const auto planned = std::ranges::find(spreads_, topic, &Spread::topic); planned != spreads_.end())
+    planned->have.clear();
+  else if (spreads_.size() < config_.spreads_max)
+    spreads_.push_back({topic, now + rng_.jitter(config_.names_late_after), {}});
+}
+
 void Directory::push(Time now, Active to, Flow flow, const TopicRecord& record, Bytes statements,
                      Effects& fx) const {
   if (record.implicit && record.alive() && (self_.flags & wire::flag_lifecycle) != 0)

@@ -472,5 +472,26 @@ TEST(Directory, EqualDirectoriesAreComparedInOneClaim) {
   EXPECT_GE(world[0].received[wire::Kind::directory_ranges], 4);
 }
 
+TEST(Directory, ABurstOfContactsIsNamedInsteadOfPushed) {
+  World world{21};
+  join_all(world, 24);
+  const TopicRecord& record = **declare(world, 0, "a");
+  world.run(1s);
+  std::uint64_t version = 0;
+  const auto frames_for_ten = [&] {
+    const std::uint64_t before = world.frames;
+    for (int i = 0; i < 10; ++i) {
+      announce(world, 0, record.tag, entry(world[0], record.id, ++version));
+      world.run(100ms);
+    }
+    return world.frames - before;
+  };
+  const std::uint64_t first = frames_for_ten();
+  frames_for_ten();
+  EXPECT_LT(frames_for_ten(), first / 2);
+  world.run(8s);
+  EXPECT_EQ(versions(world, record.tag).size(), 1u);
+}
+
 }  // namespace
 }  // namespace boato
