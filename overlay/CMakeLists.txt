@@ -29,6 +29,7 @@ target_sources(boato PRIVATE
   effects/peer_record.cpp
   effects/persist.cpp
   link/blake2b.cpp
+  link/fair_queue.cpp
   link/frame_buffer.cpp
   link/handshake.cpp
   link/identity.cpp
@@ -212,6 +213,7 @@ target_sources(boato PRIVATE
   multicast/start/start_positions.cpp
   multicast/start/start_requester.cpp
   multicast/start/start_server.cpp
+  multicast/tree/cast_arrivals.cpp
   multicast/tree/cast_ledger.cpp
   multicast/tree/caster.cpp
   multicast/tree/fingers.cpp

@@ -113,6 +113,8 @@ void PeerCore::on_dial_failed(Time now, const DialWish& dial) {
   core->finish_step(now);
 }
 
+void PeerCore::on_dial_connected(const DialWish& dial) { step()->relays.on_dial_connected(dial); }
+
 void PeerCore::on_frame(Time now, LinkId link, Flow flow, const Frame& frame) {
   const Step core = step(now);
   if (core->relays.hold(now, link, flow, frame) ||
@@ -567,7 +569,9 @@ Seq PeerCore::received_upto(TopicTag tag, const StreamKey& stream) const {
   return index ? topic->streams[*index].frontier() : Seq{};
 }
 bool PeerCore::saves() const { return parts().readers.has_unsaved_cursor(); }
-bool PeerCore::has_room(TopicTag topic) const { return parts().publisher.has_room(topic); }
+bool PeerCore::has_room(TopicTag topic, bool for_little) const {
+  return parts().publisher.has_room(topic, for_little);
+}
 bool PeerCore::divides(TopicTag topic) const { return parts().publisher.divides(topic); }
 void PeerCore::hash(std::span<wire::BatchBuilder* const> batches) const {
   wire::BatchBuilder::hash(*parts().peer.self.crypto, batches);

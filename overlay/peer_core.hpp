@@ -92,6 +92,7 @@ class PeerCore {
   void on_link_up(Time now, const LinkUp& up);
   void on_link_down(Time now, LinkId link, CloseReason why);
   void on_dial_failed(Time now, const DialWish& dial);  // none of the addresses answered
+  void on_dial_connected(const DialWish& dial);         // The handshake follows.
   void on_frame(Time now, LinkId link, Flow flow, const Frame& frame);
   // Call it when a link's send queue has changed much. Once per drain is fine.
   void on_backlog(Time now, LinkId link, const LinkBacklog& backlog);
@@ -270,7 +271,8 @@ class PeerCore {
   [[nodiscard]] Seq last_published(TopicTag topic) const;
   // Backpressure: false while more than half of the topic's first-hop links are full, one is about to lag,
   // or too many events await a quorum. Ask again after the next drain.
-  [[nodiscard]] bool has_room(TopicTag topic) const;
+  // With `for_little`, the question concerns a few small events, which overtake the backlog of other topics.
+  [[nodiscard]] bool has_room(TopicTag topic, bool for_little = false) const;
   // Whether the topic's batches are signed as divisible now (wire::BatchBuilder::Stamp). A host that signs
   // ahead must do the same. Divisible batches need no hash().
   [[nodiscard]] bool divides(TopicTag topic) const;

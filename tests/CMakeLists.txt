@@ -27,6 +27,7 @@ if(BOATO_BUILD_TESTS)
     link/fast_paths_test.cpp
     link/flows_test.cpp
     link/handshake_test.cpp
+    link/interleaving_test.cpp
     link/noise_test.cpp
     link/records_test.cpp
     link/transfer_meter_test.cpp

@@ -202,7 +202,7 @@ Result<void> Host::start() {
 
   LinkSetup& setup = parts_.secrets->link;
   setup.crypto = self_.crypto;
-  setup.features = self_.crypto->aes ? feature_aes_gcm : 0;
+  setup.features = feature_interleaving | (self_.crypto->aes ? feature_aes_gcm : 0);
   setup.identity = &parts_.secrets->identity;
   setup.network = self_.network;
   setup.limits = parts_.settings.link;
@@ -395,7 +395,8 @@ void Host::turn() {
   again_ = false;
   if (core_->next_deadline() <= now_) core_->on_deadline(now_);
   carry_out();
-  if (const std::size_t links = core_->links().size() + 1; std::exchange(links_seen_, links) != links)
+  if (const std::size_t revision = core_->links().revision() + core_->nodes().revision() + 1;
+      std::exchange(links_seen_, revision) != revision)
     common_->has_older_replicas = has_older_replicas(core_->nodes(), core_->links());
   route_direct();
   if (topics_->process_pending(now_)) carry_out();
@@ -503,7 +504,6 @@ void Host::tick() {
   state_log_->tick(now_);
   node_log_->tick(now_);
   reporter_->tick(now_);
-  links_seen_ = 0;
   common_->timings.stored.trim(now_);
   common_->timings.ordered.trim(now_);
   std::lock_guard lock{mutex_};

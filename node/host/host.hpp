@@ -166,9 +166,10 @@ class Host {
   std::unique_ptr<Discovery> discovery_;  // null unless network.discover is set
   std::unique_ptr<NetworkMonitor> monitor_;
   Time now_{}, armed_ = never;
-  Time discovering_until_{};    // a peer without seeds waits so long for a neighbour before it is ready
-  std::size_t links_seen_ = 0;  // when PeerCommon::has_older_replicas was set; 0 after a tick
-  bool again_ = false;          // more to do without waiting for a socket
+  Time discovering_until_{};  // a peer without seeds waits so long for a neighbour before it is ready
+  std::size_t links_seen_ =
+      0;                // the revision of links and nodes that PeerCommon::has_older_replicas reflects
+  bool again_ = false;  // more to do without waiting for a socket
   HostInspector::CoreCounters counts_{};
   DropTable drops_;
   DescriptorWatch descriptors_;

@@ -106,6 +106,7 @@ Time CoreParts::next_deadline() const {
 }
 
 void CoreParts::on_deadline(Time now) {
+  if (expected_deadline_ != never) links.congestion().on_timer(now, now - expected_deadline_);
   if (expected_deadline_ != never && now - expected_deadline_ >= peer.config.slept_least)
     for (const auto& topic : topics.all())
       if (topic->role.joined() && !topic->is_channel()) topics.edit(*topic).roster().on_process_paused(now);

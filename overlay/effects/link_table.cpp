@@ -38,7 +38,7 @@ const LinkInfo* LinkTable::find(const PeerId& peer) const {
 
 bool LinkTable::is_sending(TopicTag topic, const LinkInfo& to) const {
   return std::ranges::any_of(
-      links_, [&](const LinkInfo& link) { return link.transfer.sent == topic && to.shares_way_with(link); });
+      links_, [&](const LinkInfo& link) { return link.carries(topic) && to.shares_way_with(link); });
 }
 
 bool LinkTable::is_receiving(TopicTag topic) const {

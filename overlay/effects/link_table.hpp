@@ -34,7 +34,8 @@ struct LinkUp {
   std::uint8_t relays = 0;             // between the two ends; 0: the link is direct
   std::string name{};                  // these two are from the peer's record
   std::vector<std::byte> attributes{};
-  bool punched = false;  // both ends have connected at once, through their NATs
+  bool punched = false;      // both ends have connected at once, through their NATs
+  bool interleaves = false;  // Frames of different topics may overtake each other.
 };
 
 // What waits at this end of a link, as its host tells it.
@@ -74,6 +75,10 @@ struct LinkInfo {
   LinkTransfer transfer{};
   bool congested = false, peer_congested = false;  // as this end and the other one see it (CongestionWatch)
 
+  bool peer_receiving = false;  // The other end of this relayed link reports a slow transfer.
+
+  // A slow transfer takes events of the topic to the other end.
+  [[nodiscard]] bool carries(TopicTag topic) const { return peer_receiving || transfer.sent.has(topic); }
   // Events that go over `other` are meant for this link's peer too.
   [[nodiscard]] bool shares_way_with(const LinkInfo& other) const {
     return id == other.id || (other_site && site == other.site);

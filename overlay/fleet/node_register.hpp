@@ -34,6 +34,7 @@ class NodeRegister {
   [[nodiscard]] const NodeEntry* find(const PeerId& id) const;
   [[nodiscard]] const std::map<PeerId, NodeEntry>& all() const { return nodes_; }
   [[nodiscard]] std::size_t storage_nodes() const { return storage_nodes_; }
+  [[nodiscard]] std::size_t present() const { return nodes_.size() - gone_; }
   [[nodiscard]] bool is_gone(const PeerId& id) const;
   // False for a peer that the register does not list.
   [[nodiscard]] bool is_absent(const PeerId& id) const;

@@ -30,6 +30,15 @@ constexpr CloseReason close_reason(std::uint16_t code) {
 // Each whole part renews the deadline. A thin link keeps it, and a peer that trickles bytes does not.
 constexpr std::size_t record_part_bytes = 2048, frame_part_bytes = 16384;
 
+constexpr std::size_t kinds_per_lane = 8;
+
+// Other frames of the repair class rely on their order across topics: TRIMMED precedes the pages of an order
+// channel.
+bool may_overtake(Flow flow, Bytes envelope) {
+  return flow != Flow::repair ||
+         (envelope.size() > 1 && envelope[1] == static_cast<std::byte>(wire::Kind::repair));
+}
+
 constexpr std::size_t frame_bytes_limit = std::size_t{64} << 20;  // 32-bit offsets inside slabs
 
 }  // namespace
@@ -68,11 +77,12 @@ void Link::start_records() {
     tx_.use(*crypto_->aes);
     rx_.use(*crypto_->aes);
   }
+  interleaves_ = (handshake_->common_features() & feature_interleaving) != 0;
   peer_id_ = handshake_->hello().id;
   up_ = confirm_waits_ = !initiator;
 }
 
-Link::Opened Link::next_record(Bytes& wire, Time now, Flow& flow) {
+Link::Opened Link::next_record(Bytes& wire, Time now, std::size_t& stream) {
   // The common case: a whole record lies there and is opened where it lies.
   if (record_have_ == 0 && wire.size() >= 2) {
     const std::size_t length = get_be<std::uint16_t>(wire.data());
@@ -81,7 +91,7 @@ Link::Opened Link::next_record(Bytes& wire, Time now, Flow& flow) {
     if (wire.size() >= 2 + length) {
       const Bytes sealed = wire.subspan(2, length);
       wire = wire.subspan(2 + length);
-      return open_record(sealed, flow);
+      return open_record(sealed, stream);
     }
   }
   // Otherwise its pieces are collected. The length is checked before anything is held for the body.
@@ -107,15 +117,15 @@ Link::Opened Link::next_record(Bytes& wire, Time now, Flow& flow) {
   partial_record_ = SlabRef{};
   record_have_ = 0;
   partial_record_since_ = never;
-  return open_record({whole.data(), length}, flow);
+  return open_record({whole.data(), length}, stream);
 }
 
-Link::Opened Link::open_record(Bytes sealed, Flow& flow) {
+Link::Opened Link::open_record(Bytes sealed, std::size_t& stream) {
   if (!up_) return open_confirm(sealed);
   // The kind is inside, so the class has to be guessed before the record is opened into its buffer.
   const bool large = sealed.size() >= large_record_bytes;
-  const Flow guess = large ? last_large_ : last_small_;
-  FrameBuffer& guessed = in_[index(guess)];
+  const std::size_t guess = large ? last_large_ : last_small_;
+  FrameBuffer& guessed = in_[guess].buffer;
   const std::size_t plain = sealed.size() - seal_tag_bytes;
   std::byte* at = guessed.begin_record(*slabs_, plain);
   if (!rx_.open(sealed, at)) {
@@ -127,16 +137,20 @@ Link::Opened Link::open_record(Bytes sealed, Flow& flow) {
 
   const auto kind = static_cast<RecordKind>(*at);
   const Bytes data{at + 1, plain - 1};
-  if (kind <= RecordKind::repair && !data.empty()) {
-    flow = static_cast<Flow>(kind);
-    if (flow == guess) {
+  const std::size_t lane = static_cast<std::size_t>(kind) / kinds_per_lane,
+                    flow = static_cast<std::size_t>(kind) % kinds_per_lane;
+  if (flow < flows && lane < (interleaves_ && flow != index(Flow::control) ? FairQueue::lanes : 1) &&
+      !data.empty()) {
+    stream = lane * flows + flow;
+    if (stream == guess) {
       guessed.commit(plain);
     } else {
       guessed.cancel();
-      in_[index(flow)].append(*slabs_, data);
+      if (stream >= in_.size()) in_.resize(stream + 1);
+      in_[stream].buffer.append(*slabs_, data);
       ++counters_.misplaced_records;
     }
-    (large ? last_large_ : last_small_) = flow;
+    (large ? last_large_ : last_small_) = stream;
     return Opened::flow;
   }
   guessed.cancel();
@@ -162,14 +176,16 @@ Link::Opened Link::open_confirm(Bytes sealed) {
   return Opened::confirmed;
 }
 
-void Link::note_partial_frame(Flow flow, bool frame_completed, Time now) {
-  Time& since = partial_frame_since_[index(flow)];
-  const std::size_t parts = in_[index(flow)].partial_bytes() / frame_part_bytes;
-  const bool has_grown = std::exchange(partial_frame_parts_[index(flow)], parts) < parts;
-  if (in_[index(flow)].partial_bytes() == 0)
-    since = never;
-  else if (frame_completed || has_grown || since == never)
-    since = now;
+void Link::note_partial_frame(Incoming& incoming, bool frame_completed, Time now) {
+  if (incoming.buffer.partial_bytes() == 0)
+    incoming.partial_since = never;
+  else if (frame_completed || incoming.partial_since == never)
+    incoming.partial_since = now;
+  // Frames share the link, so the progress of one counts for all.
+  const std::uint64_t parts = counters_.wire_bytes_in / frame_part_bytes;
+  if (std::exchange(received_parts_, parts) == parts) return;
+  for (Incoming& each : in_)
+    if (each.partial_since != never) each.partial_since = now;
 }
 
 Link::Queued Link::queue(Flow flow, Bytes envelope, EventRef body, Time now) {
@@ -180,10 +196,10 @@ Link::Queued Link::queue(Flow flow, Bytes envelope, EventRef body, Time now) {
   if (size > (flow == Flow::control ? limits_.control_frame_bytes_max : limits_.data_frame_bytes_max))
     return Queued::too_large;
 
-  SendQueue& queue = out_[index(flow)];
-  const std::size_t most = limits_.queued_bytes_max[index(flow)], cost = SendQueue::cost(size);
-  // An empty queue takes any frame, so that a budget below the largest frame stalls nothing.
-  const auto too_much = [&] { return !queue.empty() && queue.bytes() + cost > most; };
+  FairQueue& queue = out_[index(flow)];
+  const TopicTag topic = topic_of_frame(flow, envelope);
+  const TopicTag share = interleaves_ && may_overtake(flow, envelope) ? topic : TopicTag{};
+  const auto too_much = [&] { return !queue.has_room(share, size, limits_.queued_bytes_max[index(flow)]); };
   // Milliseconds of this link's life, from 1; 0 = no stamp.
   const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(now - created_).count();
   const auto stamp = now > created_ ? static_cast<std::uint32_t>(age + 1) : 0;
@@ -194,7 +210,7 @@ Link::Queued Link::queue(Flow flow, Bytes envelope, EventRef body, Time now) {
       break;
     case Flow::reliable: {
       if (wire::is_circuit_frame(envelope)) break;
-      const std::uint32_t oldest = queue.oldest_stamp();
+      const std::uint32_t oldest = queue.oldest_stamp(share);
       const bool aged =
           stamp > 0 && oldest > 0 && std::chrono::milliseconds{stamp - oldest} > limits_.queued_age_max;
       if (aged || too_much()) return ++counters_.refused_lagging, Queued::lagging;
@@ -210,7 +226,8 @@ Link::Queued Link::queue(Flow flow, Bytes envelope, EventRef body, Time now) {
       if (too_much()) return ++counters_.refused_lagging, Queued::lagging;
       break;
   }
-  queue.push(envelope, std::move(body), stamp);
+  if (flow != Flow::control) meter_.on_sent(topic);
+  queue.push(share, envelope, std::move(body), stamp);
   return result;
 }
 
@@ -237,7 +254,7 @@ std::size_t Link::queued_bytes(Flow flow) const { return out_[index(flow)].bytes
 
 std::size_t Link::queued_bytes() const {
   std::size_t sum = 0;
-  for (const SendQueue& queue : out_) sum += queue.bytes();
+  for (const FairQueue& queue : out_) sum += queue.bytes();
   return sum;
 }
 
@@ -265,13 +282,12 @@ std::size_t Link::fill(std::span<std::byte> out) {
     const auto flow = turns_.pick(waiting());
     if (!flow) break;
     const std::size_t room = std::min(record_data_bytes_max, out.size() - used - record_overhead_bytes);
-    SendQueue& queue = out_[index(*flow)];
+    FairQueue& queue = out_[index(*flow)];
     if (used > 0 && room < record_data_bytes_max && !queue.first_fits(room))
       break;  // a whole record next time
     std::byte* record = out.data() + used;
-    record[2] = static_cast<std::byte>(*flow);
-    std::uint64_t through = 0;
-    const std::size_t n = queue.take(out.subspan(used + 3, room), record_data_bytes_max, through);
+    const auto [n, lane, through] = queue.take(out.subspan(used + 3, room), record_data_bytes_max);
+    record[2] = static_cast<std::byte>(lane * kinds_per_lane + index(*flow));
     used += tx_.seal(record, 1 + n);
     turns_.charge(*flow, n);
     ++counters_.records_out;
@@ -305,8 +321,9 @@ Time Link::next_deadline() const {
   }
   Time deadline = never;
   if (partial_record_since_ != never) deadline = partial_record_since_ + limits_.partial_record_within;
-  for (Time since : partial_frame_since_)
-    if (since != never) deadline = std::min(deadline, since + limits_.partial_frame_within);
+  for (const Incoming& each : in_)
+    if (each.partial_since != never)
+      deadline = std::min(deadline, each.partial_since + limits_.partial_frame_within);
   return deadline;
 }
 
@@ -317,19 +334,28 @@ CloseReason Link::on_deadline(Time now) {
 
 std::size_t Link::partial_bytes() const {
   std::size_t sum = record_have_;
-  for (const FrameBuffer& buffer : in_) sum += buffer.partial_bytes();
+  for (const Incoming& each : in_) sum += each.buffer.partial_bytes();
   return sum;
 }
 
 Time Link::partial_since() const {
   Time since = partial_record_since_;
-  for (Time frame : partial_frame_since_) since = std::min(since, frame);
+  for (const Incoming& each : in_) since = std::min(since, each.partial_since);
   return since;
 }
 
+bool Link::measure(Time now, std::size_t unconfirmed) {
+  for (std::size_t stream = 0; stream < in_.size(); ++stream)
+    if (const Bytes part = in_[stream].buffer.partial_frame(); !part.empty())
+      meter_.on_received(now, static_cast<Flow>(stream % flows), part);
+  return meter_.on_sample(
+      now, {counters_.wire_bytes_out - unconfirmed, unconfirmed + queued_bytes(), counters_.wire_bytes_in,
+            partial_bytes() > 0, out_[index(Flow::reliable)].topics() | out_[index(Flow::repair)].topics()});
+}
+
 void Link::trim() {
-  for (FrameBuffer& buffer : in_) buffer.release_if_idle();
-  for (SendQueue& queue : out_) queue.trim();
+  for (Incoming& incoming : in_) incoming.buffer.release_if_idle();
+  for (FairQueue& queue : out_) queue.trim();
 }
 
 }  // namespace boato

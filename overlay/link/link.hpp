@@ -4,7 +4,8 @@
 // holds up control for one record at most.
 //
 //   wire     preface and messages 1-3 (handshake.hpp), then records: length u16 || sealed( kind u8 || bytes )
-//   kinds    0-3 bytes of a flow class, 4 CLOSE(code u16), 5 CONFIRM(initiator's id), 6 padding
+//   kinds    0-3 bytes of a flow class, 4 CLOSE(code u16), 5 CONFIRM(initiator's id), 6 padding;
+//            a further lane of a flow class adds 8 times its number
 //   frames   length u32 || frame, back to back in the stream of their class
 //
 // Knows keys, records, frames and budgets; does not know what a frame means, sockets, or other links.
@@ -13,12 +14,13 @@
 #pragma once
 
 #include "overlay/effects/close_reason.hpp"
+#include "overlay/link/fair_queue.hpp"
 #include "overlay/link/flow_turns.hpp"
 #include "overlay/link/frame_buffer.hpp"
 #include "overlay/link/handshake.hpp"
 #include "overlay/link/link_config.hpp"
 #include "overlay/link/record_cipher.hpp"
-#include "overlay/link/send_queue.hpp"
+#include "overlay/link/transfer_meter.hpp"
 
 #include <array>
 #include <memory>
@@ -97,21 +99,30 @@ class Link {
   // short of memory.
   [[nodiscard]] std::size_t partial_bytes() const;
   [[nodiscard]] Time partial_since() const;
-  [[nodiscard]] Bytes partial_frame(Flow flow) const { return in_[index(flow)].partial_frame(); }
+  [[nodiscard]] bool interleaves() const { return interleaves_; }
+  // Call it about every 100 ms. The other host has not confirmed so many sealed bytes. True: the core must
+  // get meter().transfer().
+  [[nodiscard]] bool measure(Time now, std::size_t unconfirmed);
+  [[nodiscard]] const TransferMeter& meter() const { return meter_; }
   // Gives memory back that an idle link does not need.
   void trim();
 
  private:
   // What a record turned out to be.
   enum class Opened : std::uint8_t { nothing, flow, confirmed, skipped, over };
+  // The byte stream of one lane of a flow class.
+  struct Incoming {
+    FrameBuffer buffer;
+    Time partial_since = never;
+  };
   static constexpr std::size_t index(Flow flow) { return static_cast<std::size_t>(flow); }
 
   CloseReason end(CloseReason reason);
   void start_records();
-  Opened next_record(Bytes& wire, Time now, Flow& flow);
-  Opened open_record(Bytes sealed, Flow& flow);
+  Opened next_record(Bytes& wire, Time now, std::size_t& stream);
+  Opened open_record(Bytes sealed, std::size_t& stream);
   Opened open_confirm(Bytes sealed);
-  void note_partial_frame(Flow flow, bool frame_completed, Time now);
+  void note_partial_frame(Incoming& incoming, bool frame_completed, Time now);
   [[nodiscard]] FlowTurns::Waiting waiting() const;
   std::size_t fill_control_record(std::span<std::byte> out, RecordKind kind, Bytes bytes);
 
@@ -120,23 +131,23 @@ class Link {
   LinkLimits limits_;
   PeerId own_id_, peer_id_{};
   Role role_;
+  bool interleaves_ = false;
   bool up_ = false, peer_closed_ = false, confirm_waits_ = false, close_waits_ = false;
   CloseReason closing_ = CloseReason::none, over_ = CloseReason::none;
   Time created_, last_received_;
   std::unique_ptr<Handshake> handshake_;  // until the link is up
   RecordCipher tx_, rx_;
 
-  std::array<FrameBuffer, flows> in_;
-  std::array<Time, flows> partial_frame_since_{never, never, never, never};
-  std::array<std::size_t, flows> partial_frame_parts_{};
-  Flow last_small_ = Flow::control,
-       last_large_ = Flow::reliable;  // the next record's class is guessed by its size
+  std::vector<Incoming> in_ = std::vector<Incoming>(flows);  // by lane * flows + flow
+  std::uint64_t received_parts_ = 0;
+  std::size_t last_small_ = 0, last_large_ = 1;  // The next record's stream is guessed by its size.
   SlabRef partial_record_;
   std::array<std::byte, 2> record_length_{};
   std::uint32_t record_have_ = 0;  // bytes of the partial record, its length included
   Time partial_record_since_ = never;
 
-  std::array<SendQueue, flows> out_;
+  std::array<FairQueue, flows> out_;
+  TransferMeter meter_;
   FlowTurns turns_;
   LinkCounters counters_;
 };
@@ -158,8 +169,8 @@ CloseReason Link::receive(Bytes wire, Time now, Sink&& sink) {
     }
   }
   while (!wire.empty() && !closing()) {
-    Flow flow{};
-    switch (next_record(wire, now, flow)) {
+    std::size_t stream = 0;
+    switch (next_record(wire, now, stream)) {
       case Opened::nothing: break;
       case Opened::skipped: break;
       case Opened::over: return over_;
@@ -169,7 +180,8 @@ CloseReason Link::receive(Bytes wire, Time now, Sink&& sink) {
         handshake_.reset();
         break;
       case Opened::flow: {
-        FrameBuffer& buffer = in_[index(flow)];
+        const auto flow = static_cast<Flow>(stream % flows);
+        FrameBuffer& buffer = in_[stream].buffer;
         const std::size_t frame_max =
             flow == Flow::control ? limits_.control_frame_bytes_max : limits_.data_frame_bytes_max;
         bool completed = false;
@@ -179,18 +191,19 @@ CloseReason Link::receive(Bytes wire, Time now, Sink&& sink) {
           completed = true;
           ++counters_.frames_in[index(flow)];
           counters_.flow_bytes_in[index(flow)] += frame.size() + SendQueue::length_bytes;
+          meter_.on_received(now, flow, frame);
           if (flow == Flow::control)
             sink.on_frame(flow, frame, EventRef{});
           else
             sink.on_frame(flow, frame, buffer.ref(frame));
         }
         if (next == FrameBuffer::Next::malformed) return end(CloseReason::protocol);
-        note_partial_frame(flow, completed, now);
+        note_partial_frame(in_[stream], completed, now);
         break;
       }
     }
   }
-  for (FrameBuffer& buffer : in_) buffer.release_if_idle();
+  for (Incoming& incoming : in_) incoming.buffer.release_if_idle();
   return CloseReason::none;
 }
 

@@ -15,6 +15,8 @@ class KnockFilter;
 
 // Bits of LinkSetup::features. Records use AES-256-GCM if both ends set this one, which needs Crypto::aes.
 inline constexpr std::uint64_t feature_aes_gcm = 1;
+// Topics overtake each other if both ends set this one (fair_queue.hpp).
+inline constexpr std::uint64_t feature_interleaving = 256;
 
 struct LinkLimits {
   std::size_t control_frame_bytes_max = std::size_t{64} << 10;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The sending end of one flow class: frames wait as a copied envelope and a counted reference to their body,
+// One topic of a FairQueue: frames wait as a copied envelope and a counted reference to their body,
 // and become bytes only when a record is filled. Knows lengths and budgets; what to do when the budget is
 // passed is the link's choice.
 #pragma once
@@ -18,6 +18,7 @@ class SendQueue {
     return length_bytes + frame_bytes + frame_cost;
   }
   [[nodiscard]] bool empty() const { return frames_.empty(); }
+  [[nodiscard]] bool has_begun() const { return sent_ > 0; }  // The first frame is partly sent.
   [[nodiscard]] std::size_t frames() const { return frames_.size(); }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }  // sum of cost()
   [[nodiscard]] std::uint32_t oldest_stamp() const { return frames_.empty() ? 0 : frames_.front().stamp; }

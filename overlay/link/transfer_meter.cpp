@@ -10,7 +10,7 @@
 namespace boato {
 namespace {
 
-constexpr std::size_t transfer_bytes_least = 4096, transfer_lead_max = std::size_t{256} << 10;
+constexpr std::size_t transfer_bytes_least = 4096, incoming_period_bytes = std::size_t{32} << 10;
 // The answer to the last bytes needs a moment.
 constexpr Duration transfer_lingers = std::chrono::seconds{1};
 // This covers several retransmissions by TCP.
@@ -20,7 +20,8 @@ constexpr Duration transfer_report_every = std::chrono::milliseconds{500};
 
 }  // namespace
 
-TopicTag topic_of_frame(Bytes frame) {
+TopicTag topic_of_frame(Flow flow, Bytes frame) {
+  if (flow == Flow::control || wire::is_circuit_frame(frame)) return {};
   wire::Cursor in{frame};
   wire::Kind kind{};
   std::uint32_t fields = 0;
@@ -28,17 +29,11 @@ TopicTag topic_of_frame(Bytes frame) {
   return TopicTag{wire::open_frame(in, kind, fields) && in.uint(topic) ? topic : 0};
 }
 
-// The majority vote of Boyer and Moore, weighted by bytes.
-void TransferMeter::Direction::vote(TopicTag voted, std::size_t weight) {
-  if (voted == topic) {
-    lead += weight;
-  } else if (weight > lead) {
-    topic = voted;
-    lead = weight - lead;
-  } else {
-    lead -= weight;
-  }
-  lead = std::min(lead, transfer_lead_max);
+void TransferMeter::Direction::review_period(Time now, std::size_t length) {
+  if (bytes < period_end || now - period_began < transfer_lingers) return;
+  earlier = std::exchange(recent, {});
+  period_end = bytes + length;
+  period_began = now;
 }
 
 // From one byte per microsecond, the largest default event crosses within the timers of the protocol.
@@ -53,15 +48,13 @@ bool TransferMeter::Direction::advance(Time now, Duration passed, std::uint64_t 
     slow_until = {};
   else if (is_busy && continues && !is_fast && now - moved_at < transfer_stalls_after)
     slow_until = now + transfer_lingers;
-  if (!is_busy && now >= slow_until) {
-    topic = {};
-    lead = 0;
-  }
+  if (!is_busy && now >= slow_until) recent = earlier = {};
   return now < slow_until;
 }
 
-void TransferMeter::on_received(Time now, Flow flow, TopicTag topic, std::size_t bytes) {
-  in_.vote(topic, bytes);
+void TransferMeter::on_received(Time now, Flow flow, Bytes frame) {
+  if (flow == Flow::control || (!in_.was_busy && !transfer_.is_receiving)) return;
+  in_.recent.add(topic_of_frame(flow, frame));
   if (flow == Flow::repair) repairs_until_ = now + repairs_linger;
 }
 
@@ -73,14 +66,18 @@ bool TransferMeter::on_sample(Time now, const Sample& sample) {
     mark_ = sample.acknowledged + sample.outstanding;
     marked_at_ = sample.outstanding > 0 ? now : never;
   }
+  out_.review_period(now, sample.outstanding);
+  out_.recent = out_.recent | sample.queued;
+  in_.review_period(now, incoming_period_bytes);
   if (out_.advance(now, passed, sample.acknowledged, sample.outstanding >= transfer_bytes_least))
-    transfer_.sent = out_.topic;
+    transfer_.sent = out_.recent | out_.earlier;
   if (in_.advance(now, passed, sample.received, sample.awaits_rest)) {
     transfer_.is_receiving = true;
-    transfer_.received = in_.topic;
-    transfer_.has_repairs = now < repairs_until_ || in_.topic == TopicTag{};
+    transfer_.received = in_.recent | in_.earlier;
+    transfer_.has_repairs = now < repairs_until_ || transfer_.received.empty();
   }
-  if (transfer_ == before && (!transfer_.is_receiving || now < report_at_)) return false;
+  if (transfer_ == before && (!(transfer_.is_receiving || transfer_.is_delayed) || now < report_at_))
+    return false;
   report_at_ = now + transfer_report_every;
   return true;
 }

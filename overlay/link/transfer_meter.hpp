@@ -10,8 +10,8 @@
 
 namespace boato {
 
-// The topic of a data frame, or of its beginning. 0: it names none.
-[[nodiscard]] TopicTag topic_of_frame(Bytes frame);
+// The topic of a frame, or of its beginning. 0: it names none.
+[[nodiscard]] TopicTag topic_of_frame(Flow flow, Bytes frame);
 
 class TransferMeter {
  public:
@@ -20,26 +20,30 @@ class TransferMeter {
     std::size_t outstanding = 0;     // These are queued or in flight.
     std::uint64_t received = 0;
     bool awaits_rest = false;  // A record or a frame is incomplete.
+    TopicMask queued{};
   };
 
-  // Data frames. An incomplete one is reported before each sample.
-  void on_sent(TopicTag topic, std::size_t bytes) { out_.vote(topic, bytes); }
-  void on_received(Time now, Flow flow, TopicTag topic, std::size_t bytes);
+  void on_sent(TopicTag topic) { out_.recent.add(topic); }
+  // An incomplete frame is reported before each sample.
+  void on_received(Time now, Flow flow, Bytes frame);
   [[nodiscard]] std::uint64_t acknowledged() const { return out_.bytes; }
 
-  // Call it about every 100 ms. True: the core must get transfer(), which is repeated while bytes arrive.
+  // Call it about every 100 ms. True: the core must get transfer(), which is repeated while bytes arrive or
+  // are delayed.
   [[nodiscard]] bool on_sample(Time now, const Sample& sample);
   [[nodiscard]] const LinkTransfer& transfer() const { return transfer_; }
 
  private:
   struct Direction {
-    TopicTag topic{};
-    std::size_t lead = 0;  // The topic has so many bytes more than all others.
+    TopicMask recent, earlier;     // The topics of this period, and those of the one before.
+    std::uint64_t period_end = 0;  // in bytes
+    Time period_began{};
     std::uint64_t bytes = 0;
     Time moved_at{}, slow_until{};
     bool was_busy = false, was_fast = false;
 
-    void vote(TopicTag voted, std::size_t weight);
+    // A period lasts until `length` further bytes have moved.
+    void review_period(Time now, std::size_t length);
     // Returns whether a slow transfer is under way.
     bool advance(Time now, Duration passed, std::uint64_t total, bool is_busy);
   };

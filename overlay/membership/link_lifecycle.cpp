@@ -52,6 +52,8 @@ void LinkLifecycle::on_link_down(Time now, const LinkInfo& link, CloseReason why
       monitor_.declare_dead(now, link.peer);
       break;
     case CloseReason::cut:
+      if (!link.dialed && link.last_heard == link.since && !was_neighbour)
+        break;  // The peer gave up a slow handshake.
       on_link_failed(now, link, was_neighbour);
       if (was_neighbour || !mass_failure_.ongoing(now)) monitor_.suspect(now, link, fx);
       restore_edge();

@@ -44,6 +44,7 @@ void LinkMonitor::send_pong(LinkId to, std::uint32_t token, Effects& fx) const {
 std::uint32_t LinkMonitor::roles_of(LinkId link) const {
   const LinkInfo* info = context_.links.find(link);
   return (info && info->congested ? wire::role_congested : 0U) |
+         (info && info->transfer.is_receiving ? wire::role_receiving : 0U) |
          (active_.find(link) ? wire::role_active : 0U) | (liveness_.busy(link) ? wire::role_used : 0U) |
          (context_.links.size() > context_.config.links_aim ? wire::role_crowded : 0U) |
          (accepts_no_connections(context_.self, context_.links) ? wire::role_hidden : 0U);
@@ -204,7 +205,7 @@ void LinkMonitor::expire_probes(Time now, Effects& fx) {
     probes_.erase(probes_.begin() + static_cast<std::ptrdiff_t>(i));
     if (!probe.own())
       fx.send(probe.requester, Flow::control, wire::ProbeResult{probe.token, false});
-    else if (liveness_.health() <= accuser_health_max)
+    else if (liveness_.health() <= accuser_health_max && !context_.links.is_congested())
       declare_dead(now, probe.target);
   }
 }

@@ -94,6 +94,8 @@ void PastReader::ask_starts(Time now, Effects& fx) {
 
 void PastReader::ask_values(Time now, Effects& fx) {
   if (start_.kind != PastKind::last || resumed_ || values_) return;
+  if (values_of_ && is_answer_arriving(context_.links, *values_of_))
+    values_until_ = now + 3 * context_.config.again_after;
   if (!values_of_ || values_until_ <= now) {
     // A replica that lags has older values. It is asked only if the furthest one does not answer.
     if (values_of_) furthest_.reset();
@@ -135,7 +137,7 @@ void PastReader::from_cache(Time now, TopicSlot slot, const StreamSet& streams, 
 }
 
 void PastReader::give_up(Time now, Effects& fx) {
-  if (open_ == 0) return;
+  if (open_ == 0 || (asked_ && is_answer_arriving(context_.links, *asked_))) return;
   // The answers of all replicas lead to a verdict sooner.
   const Duration patience = context_.config.unsure_after * (reachable() == context_.set.size() ? 3 : 1);
   for (Track& t : tracks_) {
@@ -160,6 +162,7 @@ void PastReader::give_up(Time now, Effects& fx) {
 // One question at a time: holes first, then on in the order of arrival.
 void PastReader::ask(Time now, Effects& fx) {
   if (asked_) {
+    if (is_answer_arriving(context_.links, *asked_)) asked_until_ = now + 2 * context_.config.again_after;
     if (now < asked_until_) return wake(asked_until_);
     asked_.reset();
     asks_all_until_ = now + context_.config.unsure_after;

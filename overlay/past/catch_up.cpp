@@ -221,6 +221,7 @@ void CatchUp::on_deadline(Time now, Effects& fx) {
     const LinkInfo* link = context_.links.find(request_->link);
     return link ? request_->heard_at + sources_.patience(*link) : now;
   };
+  if (request_ && is_answer_arriving(context_.links, request_->link)) request_->heard_at = now;
   if (request_ && answer_due() <= now) abandon_request(now);
   if (!context_.journal.has_spare_room())
     window_.on_backpressure();

@@ -320,6 +320,8 @@ std::optional<LinkId> NumberedReader::any_link() {
 // One question at a time, for what is due next: of each stream the numbers that lie ahead, as far as they are
 // known. While much of that waits for its turn, only for the very next.
 void NumberedReader::ask(Time now, const StreamSet& streams, Effects& fx) {
+  if (asked_ && is_answer_arriving(context_.links, *asked_))
+    asked_until_ = now + 2 * context_.config.again_after;
   if (asked_ && now < asked_until_) return wake(asked_until_);
   asks_all_ = asked_.has_value();
   asked_.reset();

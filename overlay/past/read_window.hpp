@@ -44,6 +44,12 @@ class ReadWindow {
   Duration round_trip_{0};
 };
 
+// Pages of all topics share one queue, so a slow transfer of any of them delays an answer.
+[[nodiscard]] inline bool is_answer_arriving(const LinkTable& links, LinkId from) {
+  const LinkInfo* link = links.find(from);
+  return link && link->transfer.has_repairs;
+}
+
 // Whether another reachable replica is clearly nearer than the one behind this link.
 [[nodiscard]] inline bool has_nearer_replica(const LinkInfo& link, const wire::ReplicaSet& replicas,
                                              const LinkTable& links, const PeerId& self) {

@@ -67,7 +67,13 @@ struct Context {
   }
   // Whether the wait for something that takes so many round trips has been too long.
   [[nodiscard]] bool is_overdue(Duration waited, int round_trips) const {
-    return waited > config.silence_max && waited > config.silence_max + round_trips * round_trip();
+    return waited > config.silence_max && waited > config.silence_max + round_trips * round_trip() &&
+           std::ranges::none_of(core.links().all(),
+                                [&](const LinkInfo& link) { return is_transferring(link); });
+  }
+  // Hellos and their answers wait behind a slow transfer of this queue's messages.
+  [[nodiscard]] bool is_transferring(const LinkInfo& link) const {
+    return link.carries(tag) || link.transfer.brings(tag);
   }
   // Whether a session with this peer may rest. Release 0.2.0 ends a session after a short silence.
   [[nodiscard]] bool allows_silence(const PeerId& peer) const {

@@ -109,6 +109,7 @@ bool Sessions::flush(Time now, const State& state, const Figures& figures) {
     // A restarted client numbers its sessions from 1 again, and must not take this one for its own.
     const LinkInfo* link = context_.core.links().find(client.publisher);
     const bool restarted = link && link->incarnation != client.incarnation;
+    if (link && session.told != never && context_.is_transferring(*link)) session.heard = session.told = now;
     if (declined || restarted || is_silent(now, client.publisher, session)) {
       // A resting client that has missed news would learn it only with its next hello.
       if (declined || (!restarted && link && session.told != never))

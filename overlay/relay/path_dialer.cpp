@@ -67,6 +67,13 @@ void PathDialer::take_direct_dials(std::vector<DialWish>& out) {
   direct_.clear();
 }
 
+void PathDialer::on_connected(const DialWish& dial) {
+  Attempt* attempt = find(dial.peer);
+  if (attempt && attempt->wish.attempt == dial.attempt && attempt->dialing &&
+      attempt->stage == Stage::waiting)
+    attempt->due = never;
+}
+
 bool PathDialer::on_direct_failed(Time now, const DialWish& dial) {
   if (dial.attempt == 0) return true;
   Attempt* attempt = find(dial.peer);

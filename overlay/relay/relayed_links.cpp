@@ -13,16 +13,6 @@ namespace {
 
 constexpr std::size_t handshake_room = 2048;
 
-// Frames of the data classes name their topic first.
-TopicTag topic_of_frame(Flow flow, Bytes envelope) {
-  wire::Cursor in{envelope};
-  wire::Kind kind{};
-  std::uint32_t fields = 0;
-  TopicTag topic;
-  return flow != Flow::control && wire::open_frame(in, kind, fields) && wire::get(in, topic) ? topic
-                                                                                             : TopicTag{};
-}
-
 }  // namespace
 
 struct RelayedLinks::Sink {
@@ -74,6 +64,7 @@ LinkId RelayedLinks::add(Time now, LegId leg, const wire::Path& path, Link::Role
   }
   const std::vector<std::byte> record = sign_peer_record(self, self.addresses, 1);
   setup.crypto = self.crypto;
+  setup.features |= feature_interleaving;
   if (!setup.identity) setup.identity = identity_.get();
   setup.network = self.network;
   setup.slabs = &context_.slabs;
@@ -128,6 +119,7 @@ void RelayedLinks::on_up(LinkId id, End& end, const PeerHello& hello) {
   end.tag = hello.link_tag;
   LinkUp up{id, hello.id, hello.incarnation, hello.we_dialed, hello.link_tag, record.flags, record.addresses};
   up.name = record.name;
+  up.interleaves = end.link->interleaves();
   up.attributes.assign(record.attributes.begin(), record.attributes.end());
   const LinkInfo* carrier = context_.links.find(end.leg.carrier);
   up.other_host = end.relays.size() > 1 || !carrier || carrier->other_host;

@@ -149,7 +149,12 @@ void Settling::on_deadline(Time now, Effects& fx) {
       continue;
     std::size_t bytes = 0;
     send_settled(now, link->id, held_[v], fx);
-    if (links_.is_sending(tag_, *link)) continue;
+    // The wait for an answer begins when the replica must have the events.
+    if (links_.is_sending(tag_, *link)) {
+      rounds = 0;
+      continue;
+    }
+    if (rounds % (1 + 2 * link->rtt / config_.push_after) != 0 && rounds <= eager_resends_max) continue;
     for (std::size_t i = settled_; i < own_.size() && bytes < config_.push_bytes; ++i) {
       const Own& own = own_[i];
       if (own.last <= held_[v]) continue;

@@ -45,7 +45,8 @@ void SuspicionTracker::suspect_member(Time now, const AccusationRef& accusation,
   if (enough && fresh) return reaper_.mark_failed(accusation->accused);
   check_at_ = std::min(check_at_, suspect->gone_at);
   // Accusations from a page may be old. They need a timeout or a failed dial. Only a small roster dials.
-  if (enough && suspect->entry->dialable && !ctx_.large()) fx.dial(dial_member(*suspect->entry));
+  if (enough && suspect->entry->dialable && !ctx_.large() && !ctx_.links.is_congested())
+    fx.dial(dial_member(*suspect->entry));
 }
 
 void SuspicionTracker::apply_deferred(Time now, const PeerId& member, Effects& fx) {

@@ -49,6 +49,15 @@ struct Taken {
   static constexpr auto fields = Fields<&Taken::upto, &Taken::missing>{};
 };
 
+// Replaces TAKEN on a link that interleaves topics. Receiver: these CASTs are taken. The declined one is not,
+// and neither is one that a taken CAST of its own topic has overtaken. All others may still arrive.
+struct TakenRuns {
+  static constexpr Kind kind = Kind::taken_runs;
+  List<CastRun, cast_runs_max> runs;
+  std::uint64_t declined = 0;
+  static constexpr auto fields = Fields<&TakenRuns::runs, &TakenRuns::declined>{};
+};
+
 enum class MeshVerb : std::uint8_t { ask = 0, yes = 1, no = 2, leave = 3 };
 
 // Receiver of ask: answer yes (both are mesh neighbours in the topic from now on) or no. Of leave: forget the

@@ -128,6 +128,7 @@ enum class Kind : std::uint8_t {
   // multicast: events that all members have
   received = 170,
   stable = 171,
+  taken_runs = 172,  // multicast: TAKEN on a link that interleaves topics
 };
 
 // CIRCUIT_OPEN, CIRCUIT_DATA or CIRCUIT_CLOSE. Circuits have their own flow control and cannot repair a lost

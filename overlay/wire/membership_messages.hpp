@@ -117,6 +117,7 @@ enum LinkRoles : std::uint32_t {
   role_crowded = 4,     // the sender has many links: whoever can choose takes another one
   role_hidden = 8,      // the sender seems to accept no connections
   role_congested = 16,  // the answers of the sender may be late
+  role_receiving = 32,  // A slow transfer reaches the sender on this link.
 };
 
 // Receiver: answer PONG at once.

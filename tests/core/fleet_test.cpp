@@ -159,5 +159,16 @@ TEST_F(StorageNodes, ATopicOutlivesMoreReplicaChangesThanItsRecordCanList) {
   EXPECT_LT(record(newest).changes.size(), legacy_changes_max);
 }
 
+TEST(Starvation, RepeatedLatenessMarksTheLinksOfALargeOverlay) {
+  Lab lab{0};
+  for (int i = 0; i < 32; ++i) lab.add(wire::flag_register, 0, NodeRole::relay);
+  lab.pass(std::chrono::seconds{20});
+  PeerCore& core = *lab.at(5).core;
+  core.on_deadline(lab.now() + std::chrono::seconds{2});
+  EXPECT_FALSE(core.links().is_congested()) << "one pause";
+  core.on_deadline(lab.now() + std::chrono::seconds{4});
+  EXPECT_TRUE(core.links().is_congested());
+}
+
 }  // namespace
 }  // namespace boato::lab

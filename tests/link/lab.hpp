@@ -59,7 +59,7 @@ struct Peer {
     s.network = network;
     s.network_key = network_key;
     s.previous_key = previous_key;
-    s.features = identity.incarnation.raw() * 3;
+    s.features = identity.incarnation.raw() * 3 | more_features;
     s.peer_record = record;
     s.limits = limits;
     s.slabs = &slabs;
@@ -75,6 +75,7 @@ struct Peer {
   NetworkId network;
   std::optional<Key32> network_key, previous_key;
   LinkLimits limits;
+  std::uint64_t more_features = 0;
 };
 
 struct Sink {

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/link/transfer_meter.hpp"
 
+#include "overlay/wire/codec.hpp"
+#include "overlay/wire/event_messages.hpp"
+
 #include <gtest/gtest.h>
 
 namespace boato {
@@ -24,12 +27,16 @@ class Transfers : public testing::Test {
   int reports_ = 0;
 };
 
-TEST_F(Transfers, ASlowOneNamesItsMainTopicUntilItEnds) {
-  meter_.on_sent(TopicTag{1}, 1 << 20);
-  meter_.on_sent(TopicTag{2}, 100);
-  meter_.on_received(now_, Flow::reliable, TopicTag{3}, 5000);
-  const LinkTransfer slow = pass(1000, 800);
-  EXPECT_EQ(slow.sent, TopicTag{1});
+TEST_F(Transfers, ASlowOneNamesItsTopicsUntilItEnds) {
+  meter_.on_sent(TopicTag{1});
+  meter_.on_sent(TopicTag{2});
+  pass(1000, 800);
+  std::array<std::byte, 32> frame{};
+  ASSERT_TRUE(wire::encode(wire::Repair{TopicTag{3}}, frame));
+  meter_.on_received(now_, Flow::repair, frame);
+  const LinkTransfer slow = pass(1, 800);
+  EXPECT_TRUE(slow.sent.has(TopicTag{1}) && slow.sent.has(TopicTag{2}));
+  EXPECT_FALSE(slow.sent.has(TopicTag{3}));
   EXPECT_TRUE(slow.is_delayed);
   EXPECT_TRUE(slow.brings(TopicTag{3}));
   EXPECT_FALSE(slow.brings(TopicTag{2}));
@@ -37,20 +44,20 @@ TEST_F(Transfers, ASlowOneNamesItsMainTopicUntilItEnds) {
 }
 
 TEST_F(Transfers, AFastLinkReportsNothing) {
-  meter_.on_sent(TopicTag{1}, 1 << 20);
+  meter_.on_sent(TopicTag{1});
   pass(100, 1 << 20);
   EXPECT_EQ(reports_, 0);
 }
 
 TEST_F(Transfers, OneLargeAcknowledgementEndsNone) {
-  meter_.on_sent(TopicTag{1}, 1 << 20);
+  meter_.on_sent(TopicTag{1});
   pass(10, 10'000);
-  EXPECT_EQ(pass(1, 200'000).sent, TopicTag{1});
-  EXPECT_EQ(pass(1, 200'000).sent, TopicTag{});
+  EXPECT_TRUE(pass(1, 200'000).sent.has(TopicTag{1}));
+  EXPECT_TRUE(pass(1, 200'000).sent.empty());
 }
 
 TEST_F(Transfers, ALinkWithoutProgressIsNotCongested) {
-  meter_.on_sent(TopicTag{1}, 1 << 20);
+  meter_.on_sent(TopicTag{1});
   EXPECT_FALSE(pass(50, 0).is_delayed);
   EXPECT_EQ(pass(300, 0), LinkTransfer{});
 }

@@ -19,10 +19,10 @@ struct Ledger {
   std::vector<Duty> given;
   std::uint64_t received = 0;
 
-  Ledger() {
+  explicit Ledger(bool interleaves = false) {
     link.id = LinkId{1};
     link.rtt = milliseconds{10};
-    ledger.on_link_up(link.id);
+    ledger.on_link_up(link.id, interleaves);
   }
   // So much waits on the link of the duties and on each of three others.
   void let_wait(std::size_t here, std::size_t elsewhere) {
@@ -34,8 +34,9 @@ struct Ledger {
       links.edit(up.link)->backlog = i == 1 ? here : elsewhere;
     }
   }
-  void send(std::uint8_t hops) {
+  void send(std::uint8_t hops, std::uint64_t topic = 0) {
     Duty duty;
+    duty.topic = TopicTag{topic};
     duty.hops = hops;
     ledger.sent(now, link, duty);
   }
@@ -232,6 +233,37 @@ TEST(CastLedger, SoManyOutstandingAndNoMore) {
   lab.send(0);
 
   EXPECT_FALSE(lab.ledger.may_send(lab.link.id));
+}
+
+TEST(CastLedger, OnlyItsOwnTopicShowsThatAnOvertakenCastWasDropped) {
+  Ledger sender{true}, receiver{true};
+  const auto arrives = [&](std::uint64_t number) {
+    receiver.receive(number);
+    receiver.ledger.tell_all(receiver.fx);
+    wire::TakenRuns message;
+    EXPECT_TRUE(wire::decode(receiver.fx.envelope(receiver.fx.sends().back()), message));
+    std::vector<int> taken;
+    EXPECT_TRUE(sender.ledger.on_taken(sender.link.id, message, sender.given,
+                                       [&](Duty&& duty) { taken.push_back(duty.hops); }));
+    sender.ledger.check_invariants();
+    return taken;
+  };
+  for (std::uint8_t i = 1; i <= 4; ++i) sender.send(i, i < 4 ? 7 : 8);
+
+  EXPECT_THAT(arrives(4), testing::ElementsAre(4));
+  EXPECT_THAT(arrives(1), testing::ElementsAre(1));
+  EXPECT_THAT(sender.given, testing::IsEmpty());
+  EXPECT_THAT(arrives(3), testing::ElementsAre(3));
+  EXPECT_THAT(sender.given, testing::ElementsAre(testing::Field(&Duty::hops, 2)));
+}
+
+TEST(CastLedger, AQuietTopicMayUseALinkThatAnotherHasFilled) {
+  for (const bool interleaves : {false, true}) {
+    Ledger lab{interleaves};
+    for (std::size_t i = 0; i < lab.config.outstanding_max; ++i) lab.send(0, 7);
+    EXPECT_FALSE(lab.ledger.may_send(lab.link, TopicTag{7}));
+    EXPECT_EQ(lab.ledger.may_send(lab.link, TopicTag{8}), interleaves);
+  }
 }
 
 }  // namespace

@@ -91,7 +91,8 @@ TEST_F(Settles, NothingIsResentBehindASlowTransfer) {
   link(2);
   publish(1);
   for (const TopicTag topic : {TopicTag{7}, TopicTag{8}}) {
-    links.edit(links.all().front().id)->transfer.sent = topic;
+    links.edit(links.all().front().id)->transfer.sent = {};
+    links.edit(links.all().front().id)->transfer.sent.add(topic);
     settling.on_deadline(now = settling.next_deadline(), fx);
     receipts();
     EXPECT_EQ(pushed.size(), topic == TopicTag{7} ? 0U : 1U);

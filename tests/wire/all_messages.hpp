@@ -25,7 +25,7 @@ using AllMessages =
                SpliceAnswer, Ping, Pong, Probe, ProbeResult, RosterJoin, RosterWelcome, RosterFetch,
                RosterPage, RosterRanges, RosterWant, RosterGather, RosterSpread, CastTo, News, Vouch, Vouched,
                Offer, Retired, NoRoom, ViewAsk, ViewTell, Direct, AccessDigest, AccessFetch, AccessRules,
-               NodeDigest, NodePull, NodePush, VoteRequest, VoteReply>;
+               NodeDigest, NodePull, NodePush, VoteRequest, VoteReply, TakenRuns>;
 
 // f.operator()<M>() for each.
 template <class F>

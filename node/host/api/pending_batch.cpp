@@ -63,7 +63,7 @@ std::optional<Result<void>> PendingBatch::try_reserve(Time now) {
     turn_ = now + std::chrono::ceil<Duration>(*delay);
     deadline_ = *turn_ + within_;
   }
-  if (now >= *turn_ && peer.outboxes->reserve(size_)) return Result<void>{};
+  if (now >= *turn_ && topic_->outbox->reserve(size_)) return Result<void>{};
   if (now < deadline_) return std::nullopt;
   return refuse();
 }

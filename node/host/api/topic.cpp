@@ -201,14 +201,14 @@ std::optional<Error> check_fits_cache(const PeerCommon& peer, std::size_t size) 
                    " (limits.cache_bytes_max; by default a quarter of memory_max)");
 }
 
-std::optional<Error> reserve_room(PeerCommon& peer, std::size_t size, const PublishOptions& options,
-                                  bool wait) {
+std::optional<Error> reserve_room(PeerCommon& peer, Outbox& outbox, std::size_t size,
+                                  const PublishOptions& options, bool wait) {
   if (auto error = check_fits_cache(peer, size)) return error;
   OutboxHub& hub = *peer.outboxes;
   if (hub.closed()) return Error{Errc::closed, "the peer is closed"};
   const bool in_turn =
       !peer.pace || peer.pace->wait(1, size, wait ? bounded(options.room_within) : Duration{0});
-  bool reserved = in_turn && hub.reserve(size);
+  bool reserved = in_turn && outbox.reserve(size);
   if (!reserved && wait && in_turn)
     reserved = hub.reserve_until(size, std::chrono::steady_clock::now() + bounded(options.room_within));
   if (!reserved) {
@@ -270,7 +270,8 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
   const wire::EventGroup group = group_of(options.producer, options.producer.name.empty() ? 0 : 1);
   if (auto error = encode(*handle, options, room, target, group, event)) return std::move(*error);
   const std::size_t size = wire::BatchBuilder::event_bytes(event);
-  if (auto error = reserve_room(*handle->peer, size, options, wait)) return std::move(*error);
+  if (auto error = reserve_room(*handle->peer, *handle->outbox, size, options, wait))
+    return std::move(*error);
   // An event loop publishes a window of events after each commit, and the wait between looks like a low rate.
   const bool comes_in_bursts = old || (!wait && wire::is_total(handle->contract().order));
   if (options.wait_for_slow) handle->outbox->pace();

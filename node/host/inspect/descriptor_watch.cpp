@@ -16,6 +16,7 @@ void DescriptorWatch::tick(Time now, HostLog& log) {
   const int probe = ::eventfd(0, EFD_CLOEXEC);
   if (probe >= 0) {
     ::close(probe);
+    log_at_ = now + std::chrono::milliseconds{500};
     return;
   }
   std::string reason = "the system has no file descriptors left: raise fs.file-max";

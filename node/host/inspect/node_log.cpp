@@ -22,12 +22,12 @@ void NodeLog::tick(Time now) {
                 .reason = "the data folder is an old copy: its replicas vote again when they have caught up, "
                           "and a topic with one replica may have lost events"});
   if (std::exchange(revision_, core_.nodes().revision()) == revision_) return;
-  std::map<PeerId, State> states;
+  auto known = states_.begin();
   for (const auto& [id, node] : core_.nodes().all()) {
     const State state = node.up() ? State::up : node.gone() ? State::left : State::down;
-    states.emplace_hint(states.end(), id, state);
-    const auto before = states_.find(id);
-    if (before == states_.end() || before->second == state || id == core_.self().id) continue;
+    while (known != states_.end() && known->first < id) known = states_.erase(known);
+    if (known == states_.end() || known->first != id) known = states_.emplace_hint(known, id, state);
+    if (std::exchange((known++)->second, state) == state || id == core_.self().id) continue;
     const bool has_failed = state == State::down && node.phase != wire::NodePhase::stopped;
     log_.line(now, node_lines,
               state == State::up     ? "node.up"
@@ -35,7 +35,7 @@ void NodeLog::tick(Time now) {
                                      : "node.left",
               {.level = has_failed ? "warn" : "info", .peer = &id});
   }
-  states_ = std::move(states);
+  states_.erase(known, states_.end());
 }
 
 void NodeLog::on_notice(Time now, const TopicNotice& notice) {

@@ -14,7 +14,13 @@ namespace boato {
 namespace {
 
 // The link orders the bytes that wait, so the kernel keeps few of them.
-constexpr int unsent_bytes_max = 64 << 10, thin_unsent_bytes_max = 8 << 10;
+constexpr int unsent_bytes_max = 64 << 10, thin_unsent_bytes_max = 4 << 10;
+
+// The kernel accepts bytes beyond the limit while its last segment has room.
+bool is_over_thin_limit(int fd) {
+  int unsent = 0;
+  return ::ioctl(fd, SIOCOUTQNSD, &unsent) == 0 && unsent >= thin_unsent_bytes_max;
+}
 
 void limit_unsent(int fd, int bytes) {
   ::setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof bytes);
@@ -74,8 +80,12 @@ Connection::Sent Connection::flush(std::span<std::byte> buffer) {
     rest.clear();
     rest_at = 0;
   }
-  if (meter.transfer().sent != TopicTag{}) buffer = buffer.first(thin_unsent_bytes_max);
-  while (const std::size_t size = link->fill(buffer)) {
+  const bool is_thin = !link->meter().transfer().sent.empty();
+  if (is_thin) buffer = buffer.first(thin_unsent_bytes_max);
+  while (link->wants_to_send()) {
+    if (is_thin && is_over_thin_limit(socket.fd())) return Sent::waits;
+    const std::size_t size = link->fill(buffer);
+    if (size == 0) break;
     const Sent sent = write(Bytes{buffer}.first(size), written);
     if (sent == Sent::broken) return sent;
     if (sent == Sent::waits) {
@@ -94,18 +104,13 @@ std::size_t Connection::backlog() const {
 
 bool Connection::measure(Time now) {
   const std::uint64_t sealed = link->counters().wire_bytes_out;
+  const TransferMeter& meter = link->meter();
   int in_kernel = 0;
   if (sealed > meter.acknowledged() && ::ioctl(socket.fd(), SIOCOUTQ, &in_kernel) != 0) return false;
-  const std::size_t unconfirmed = static_cast<std::size_t>(in_kernel) + rest.size() - rest_at;
-  const TransferMeter::Sample sample{sealed - unconfirmed, unconfirmed + link->queued_bytes(),
-                                     link->counters().wire_bytes_in, link->partial_bytes() > 0};
-  for (const Flow flow : {Flow::reliable, Flow::unreliable, Flow::repair})
-    if (const Bytes part = link->partial_frame(flow); !part.empty())
-      meter.on_received(now, flow, topic_of_frame(part), part.size());
-  const TopicTag before = meter.transfer().sent;
-  const bool is_due = meter.on_sample(now, sample);
-  if (const TopicTag sent = meter.transfer().sent; sent != before)
-    limit_unsent(socket.fd(), sent == TopicTag{} ? unsent_bytes_max : thin_unsent_bytes_max);
+  const bool was_idle = meter.transfer().sent.empty();
+  const bool is_due = link->measure(now, static_cast<std::size_t>(in_kernel) + rest.size() - rest_at);
+  if (meter.transfer().sent.empty() != was_idle)
+    limit_unsent(socket.fd(), was_idle ? thin_unsent_bytes_max : unsent_bytes_max);
   return is_due;
 }
 

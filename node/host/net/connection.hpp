@@ -8,7 +8,6 @@
 #include "overlay/base/strong.hpp"
 #include "overlay/effects/link_table.hpp"
 #include "overlay/link/link.hpp"
-#include "overlay/link/transfer_meter.hpp"
 
 #include <uv.h>
 
@@ -70,13 +69,13 @@ struct Connection {
   bool dirty = false;                // has something to send
   bool refused = false;              // a frame was not queued since the last flush
   bool shut = false;                 // our side is closed, we wait for the other's
+  bool is_calm = false;              // Nothing has happened or waited since its last tick.
   Time up_at{};
   std::uint64_t key_print = 0;  // of the network key of its handshake (LinkRenewal)
   Time retire_at = never;       // it is being replaced, and ends then at the latest
   Time verified_until{};        // its signatures have used up its allowance until then
   bool paused = false;          // it is not read, because that time is too far ahead
   LinkBacklog backlog_told;
-  TransferMeter meter;
   std::vector<std::byte> rest;  // sealed, not yet taken by the socket
   std::size_t rest_at = 0;
   LinkCounters counted{};  // what metrics have seen of the link's counters

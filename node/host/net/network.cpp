@@ -28,7 +28,6 @@ struct Network::Sink {
   void on_frame(Flow flow, Bytes frame, const EventRef& ref) const {
     if (network.frame_log_.is_open())
       network.frame_log_.write(reinterpret_cast<const char*>(frame.data()), std::ssize(frame)).flush();
-    if (flow != Flow::control) connection.meter.on_received(now, flow, topic_of_frame(frame), frame.size());
     if (connection.stage == Connection::Stage::up)
       network.parts_.core->on_frame(now, connection.id, flow, Frame{frame, ref, true});
   }
@@ -77,7 +76,11 @@ void Network::make_link(Time now, Connection& c, Link::Role role, std::optional<
   c.other_host = !is_loopback(c.remote) && c.local.ip != c.remote.ip;
   setup_.peer_record = record_.get(c.other_host);
   setup_.dial_with_previous = previous_key_at_.contains(c.remote);
+  // A handshake that times out has wasted the resource that is scarce.
+  const Duration usual = setup_.limits.handshake_within;
+  if (parts_.core->links().is_congested()) setup_.limits.handshake_within *= 3;
   c.link = std::make_unique<Link>(setup_, role, parts_.entropy(), now, expected);
+  setup_.limits.handshake_within = usual;
   c.stage = Connection::Stage::greeting;
   c.socket.watch(UV_READABLE);
   mark(c);
@@ -127,6 +130,7 @@ void Network::on_poll(void* owner, int status, int events) {
 
 void Network::on_readable(Time now, Connection& c) {
   const Sink sink{*this, c, now};
+  c.is_calm = false;
   for (std::size_t read = 0; read < parts_.settings->read_bytes_max;) {
     const std::size_t room = std::min(in_.size(), parts_.settings->read_bytes_max - read);
     const auto n = ::recv(c.socket.fd(), in_.data(), room, 0);
@@ -174,6 +178,7 @@ void Network::charge_verifications(Time now, Connection& c, std::uint64_t signat
 }
 
 void Network::mark(Connection& c) {
+  c.is_calm = false;
   if (std::exchange(c.dirty, true)) return;
   dirty_.push_back(&c);
 }
@@ -182,10 +187,8 @@ void Network::send(Time now, LinkId link, Flow flow, Bytes envelope, EventRef bo
   Connection* c = find(link);
   if (!c || c->stage != Connection::Stage::up) return;
   const std::uint64_t dropped_before = c->link->counters().dropped_oldest;
-  const TopicTag topic = flow == Flow::control ? TopicTag{} : topic_of_frame(envelope);
-  if (topic != TopicTag{}) c->meter.on_sent(topic, envelope.size() + body.size());
   const auto drop = [&](DropReason why, std::uint64_t frames = 1) {
-    parts_.dropped({why, topic, c->peer, frames});
+    parts_.dropped({why, topic_of_frame(flow, envelope), c->peer, frames});
   };
   // A new pattern, a new link or a shutdown sends a few frames for every topic at once.
   constexpr std::size_t control_bytes_per_topic = 1024;
@@ -265,6 +268,7 @@ void Network::on_up(Time now, Connection& c, const PeerHello& hello) {
   up.dialed = hello.we_dialed;
   up.tag = hello.link_tag;
   up.remote = c.remote;
+  up.interleaves = c.link->interleaves();
   up.other_host = c.other_host;
   if (!hello.record.empty()) {
     wire::StatementView statement;

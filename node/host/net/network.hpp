@@ -163,6 +163,7 @@ class Network {
   std::map<Address, DialFailure> dial_failures_;
   OwnPeerRecord record_;
   Time checked_until_{};  // other peers are testing this peer's addresses
+  Time visit_all_at_{};   // Ticks skip the calm connections until then.
   std::vector<std::byte> in_, out_;
   std::size_t links_up_ = 0;
   std::uint32_t last_id_ = 0;

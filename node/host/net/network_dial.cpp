@@ -128,6 +128,7 @@ void Network::on_connected(Time now, Connection& c) {
     gone(now, *other, CloseReason::duplicate);
   }
   each.next_at = c.give_up = never;
+  parts_.core->on_dial_connected(each.wish);
   std::optional<PeerId> expected;
   if (each.wish.peer != PeerId{}) {
     expected = each.wish.peer;
@@ -212,6 +213,7 @@ void Network::answer_checks(Time now) {
 
 void Network::on_keys_changed() {
   renewal_.on_keys_changed();
+  visit_all_at_ = {};
   previous_key_at_.clear();
   dial_failures_.clear();
 }
@@ -239,9 +241,11 @@ void Network::cut_from(Time now, const Address& local) {
 
 void Network::tick(Time now) {
   acceptor_.tick(now);
+  const bool visits_all = now >= visit_all_at_;
+  if (visits_all) visit_all_at_ = now + std::chrono::seconds{1};
   for (std::size_t i = 0; i < connections_.size(); ++i) {  // grows when a dial goes on to its next address
     Connection& c = *connections_[i];
-    if (c.stage == Connection::Stage::gone) continue;
+    if (c.stage == Connection::Stage::gone || (c.is_calm && !visits_all)) continue;
     if (c.give_up <= now) {
       gone(now, c, CloseReason::timeout, "no answer");
     } else if (c.link && c.stage != Connection::Stage::ending && c.link->next_deadline() <= now) {
@@ -254,9 +258,17 @@ void Network::tick(Time now) {
         c.paused = false;
         mark(c);
       }
-      if (c.retire_at == never && renewal_.take_turn(now, c)) renew(now, c);
+      if (c.retire_at == never && renewal_.take_turn(now, c)) {
+        renew(now, c);
+        visit_all_at_ = now;
+      }
+      if (c.is_calm) continue;
       c.link->trim();
-      if (c.measure(now)) parts_.core->on_transfer(now, c.id, c.meter.transfer(), c.link->last_received());
+      if (c.measure(now))
+        parts_.core->on_transfer(now, c.id, c.link->meter().transfer(), c.link->last_received());
+      c.is_calm = !c.paused && c.idle() && c.link->partial_bytes() == 0 &&
+                  c.link->meter().transfer() == LinkTransfer{} &&
+                  c.link->meter().acknowledged() == c.link->counters().wire_bytes_out;
       if (c.backlog_told != LinkBacklog{}) mark(c);  // tells the core when a lagging link has caught up
     }
   }
@@ -274,7 +286,7 @@ void Network::shed_partial_bytes(Time now) {
   std::size_t sum = 0, largest = 0;
   Connection* oldest = nullptr;
   for (const auto& c : connections_) {
-    if (!c->link || c->stage == Connection::Stage::gone) continue;
+    if (c->is_calm || !c->link || c->stage == Connection::Stage::gone) continue;
     sum += c->link->partial_bytes();
     largest = std::max(largest, c->link->partial_bytes());
     if (c->link->partial_bytes() > 0 && (!oldest || c->link->partial_since() < oldest->link->partial_since()))

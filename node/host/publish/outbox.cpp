@@ -14,9 +14,9 @@ OutboxHub::OutboxHub(Inbox& inbox, std::size_t bytes_max)
       bytes_max_{bytes_max},
       spares_{Spares{Outbox::small_slab_bytes, 2, 64}, Spares{Outbox::slab_bytes, 0, 64}} {}
 
-bool OutboxHub::reserve(std::size_t bytes) {
+bool OutboxHub::reserve(std::size_t bytes, bool may_exceed) {
   const std::size_t before = bytes_.fetch_add(bytes);
-  if (before == 0 || before + bytes <= bytes_max_) return true;
+  if (before == 0 || before + bytes <= bytes_max_ + (may_exceed ? bytes_max_ / 8 : 0)) return true;
   release(bytes);
   return false;
 }
@@ -174,6 +174,14 @@ Seq Outbox::mark_and_unlock(std::unique_lock<std::mutex>& lock) {
   lock.unlock();
   if (mark) hub_->mark(shared_from_this());
   return last;
+}
+
+bool Outbox::holds_little(std::size_t more) {
+  constexpr std::size_t events_max = 32, bytes_max = std::size_t{16} << 10;
+  const std::lock_guard lock{mutex_};
+  if (waiting_ > events_max || signing_ || !signed_.empty()) return false;
+  for (std::size_t i = 0; i < full_.size(); ++i) more += full_[i].batch.reserved;
+  return more + open_.batch.reserved <= bytes_max;
 }
 
 Seq Outbox::last() {

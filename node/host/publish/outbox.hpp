@@ -34,7 +34,7 @@ class OutboxHub {
 
   // --- any thread
   // One event larger than the bound is let in when nothing else waits.
-  [[nodiscard]] bool reserve(std::size_t bytes);
+  [[nodiscard]] bool reserve(std::size_t bytes, bool may_exceed = false);  // by an eighth
   // Waits for room until `deadline`. False: none came, or the peer was closed.
   bool reserve_until(std::size_t bytes, std::chrono::steady_clock::time_point deadline);
   // For what was let in before and goes out once more.
@@ -100,6 +100,13 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   // Adds the events of a group, in as many batches as they need. Errors: closed.
   Result<Seq, Errc> add_group(std::span<const wire::EventView> events);
   [[nodiscard]] Seq last();
+  // At most a few small events wait, also with `more` bytes.
+  [[nodiscard]] bool holds_little(std::size_t more = 0);
+  // Reserves room in the hub. A few small events may exceed its bound, so that a flood elsewhere does not
+  // block them.
+  [[nodiscard]] bool reserve(std::size_t bytes) {
+    return hub_->reserve(bytes) || (holds_little(bytes) && hub_->reserve(bytes, true));
+  }
   // The last event of the newest group. The other events of a refused group get no receipt.
   [[nodiscard]] Seq group_end() const { return Seq{group_end_.load(std::memory_order_relaxed)}; }
   // While it is on, each batch has events of one name only, because a grant may cover just that one.

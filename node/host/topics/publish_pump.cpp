@@ -39,7 +39,8 @@ bool PublishPump::pump(Time now) {
     const TopicTag tag = outbox->topic();
     // An outbox under backpressure stays active. The pump checks it again after the next network flush.
     const bool paced = outbox->is_paced(next(core_.last_published(tag)));
-    if ((!core_.has_room(tag) || (paced && !pacer_.has_room(tag))) && handles_.find(tag)) continue;
+    const bool has_room = core_.has_room(tag) || (outbox->holds_little() && core_.has_room(tag, true));
+    if ((!has_room || (paced && !pacer_.has_room(tag))) && handles_.find(tag)) continue;
     outbox->set_divisible(core_.divides(tag));
     if (take_batches(*outbox, budget)) outbox.reset();
     publish_batches(now, tag, paced);

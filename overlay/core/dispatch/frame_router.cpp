@@ -18,9 +18,9 @@ namespace {
 
 // Frames that carry, acknowledge or request events.
 bool is_event_traffic(wire::Kind kind) {
-  return kind == wire::Kind::cast || kind == wire::Kind::taken || kind == wire::Kind::pull ||
-         kind == wire::Kind::repair || kind == wire::Kind::cast_to || kind == wire::Kind::past_read ||
-         kind == wire::Kind::past_give || kind == wire::Kind::direct;
+  return kind == wire::Kind::cast || kind == wire::Kind::taken || kind == wire::Kind::taken_runs ||
+         kind == wire::Kind::pull || kind == wire::Kind::repair || kind == wire::Kind::cast_to ||
+         kind == wire::Kind::past_read || kind == wire::Kind::past_give || kind == wire::Kind::direct;
 }
 
 // Repair would fetch the event too. It leaves alone the streams that no member advertises.
@@ -116,6 +116,7 @@ void FrameRouter::to_membership(Incoming& f) {
     if (rtt.count() > 0) link->rtt = std::min<Duration>(rtt, std::chrono::seconds{10});
     link->crowded = (m.roles & wire::role_crowded) != 0;
     link->peer_congested = (m.roles & wire::role_congested) != 0;
+    link->peer_receiving = link->relays > 0 && (m.roles & wire::role_receiving) != 0;
     link->hidden = (m.roles & wire::role_hidden) != 0;
   }
 }
@@ -279,8 +280,9 @@ void FrameRouter::on_batch(Time now, const LinkInfo& from, TopicState& topic, co
   retirer_.schedule(now, topic);
 }
 
+template <class M>
 void FrameRouter::on_taken(Incoming& f) {
-  wire::Taken m;
+  M m;
   if (!peer_.decode(f.from, f.in, f.fields, m)) return;
   std::vector<Duty> lost;
   const bool valid = peer_.casts.on_taken(f.from.id, m, lost, [&](Duty&& duty) {
@@ -329,7 +331,8 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
       if (repairs_.take_now()) return on_repair(f.now, f.from, m, peer_.body_of(f.frame, f.in));
       return repairs_.add(f.now, {f.from, m, peer_.body_of(f.frame, f.in)});
     }
-    case Kind::taken: return on_taken(f);
+    case Kind::taken: return on_taken<wire::Taken>(f);
+    case Kind::taken_runs: return on_taken<wire::TakenRuns>(f);
     case Kind::vouch: return on_vouch(f);
     case Kind::reconcile: return to<wire::Reconcile>(anti_entropy_, f);
     case Kind::mesh: return to_multicast<wire::Mesh>(f);

@@ -96,6 +96,7 @@ class FrameRouter {
   void to_sequencer(Incoming& f);
   template <class M>
   void on_cast(Incoming& f);
+  template <class M>
   void on_taken(Incoming& f);
   void on_vouch(Incoming& f);
   void on_past_give(Incoming& f);

@@ -14,6 +14,15 @@ namespace {
 constexpr Duration node_probe_within = std::chrono::seconds{10};
 constexpr std::size_t entered_name_bytes_max = 64, entered_attribute_bytes_max = 256;
 
+// Among many nodes, a storage node reports at once only another storage node, and only while it is not
+// congested.
+bool trusts_one_probe(const PeerContext& peer, const PeerId& silent) {
+  constexpr std::size_t many_nodes = 32;
+  const NodeEntry* node = peer.nodes.find(silent);
+  return peer.self.role != NodeRole::relay &&
+         (peer.nodes.present() < many_nodes || (node && node->stores && !peer.links.is_congested()));
+}
+
 // These ends of a link say nothing against the peer.
 bool is_orderly_close(CloseReason why) {
   return why == CloseReason::idle || why == CloseReason::duplicate || why == CloseReason::full ||
@@ -90,14 +99,14 @@ bool NodeWatch::probe(Time now, const NodeEntry& node) {
 
 void NodeWatch::on_dial_failed(Time now, const DialWish& dial) {
   const bool was_probe = probes_.erase(dial.peer) > 0;
-  if (dial.vacant || peer_.self.role != NodeRole::relay)
+  if (dial.vacant || trusts_one_probe(peer_, dial.peer))
     report_down(now, dial.peer);
   else if (was_probe)
     on_silence(now, dial.peer);
 }
 
 void NodeWatch::on_silence(Time now, const PeerId& id) {
-  if (peer_.self.role != NodeRole::relay) return report_down(now, id);
+  if (trusts_one_probe(peer_, id)) return report_down(now, id);
   Time& since = silent_since_.try_emplace(id, now).first->second;
   if (now - since < node_probe_within) return;
   if (link_broke_at_ <= since && !peer_.links.is_congested()) report_down(now, id);

@@ -69,10 +69,7 @@ void RegisterGossip::spread(const std::set<PeerId>& changed, LinkId except) {
 }
 
 bool RegisterGossip::is_over_budget() const {
-  return pushed_ > register_pushes_max &&
-         std::cmp_greater(
-             std::ranges::count_if(peer_.nodes.all(), [](const auto& entry) { return !entry.second.gone(); }),
-             register_small);
+  return pushed_ > register_pushes_max && peer_.nodes.present() > register_small;
 }
 
 void RegisterGossip::announce(Time now) {

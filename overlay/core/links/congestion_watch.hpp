@@ -3,6 +3,7 @@
 //
 // A false report of a failure causes dials, accusations and refutations, which make the congestion worse.
 // A peer without a store is taken to have one narrow way out, so a delay on one of its links affects all.
+// So does a lack of CPU time.
 #pragma once
 
 #include "overlay/core/base/peer_context.hpp"
@@ -11,19 +12,28 @@
 
 namespace boato {
 
+class RelayDriver;
+
 class CongestionWatch {
  public:
-  explicit CongestionWatch(PeerContext& peer) : peer_{peer} {}
+  CongestionWatch(PeerContext& peer, const RelayDriver& relays) : peer_{peer}, relays_{relays} {}
 
   void on_transfer(Time now, LinkId id, const LinkTransfer& transfer, Time heard_at);
+  // A timer has run so much later than planned.
+  void on_timer(Time now, Duration late);
   // Call it every second.
   void review(Time now);
-  [[nodiscard]] bool affects_all(Time now) const { return now < all_until_; }
+  [[nodiscard]] bool affects_all(Time now) const { return now < std::max(all_until_, starved_until_); }
+  [[nodiscard]] bool affects(Time now, const LinkInfo& link) const;
 
  private:
+  void pass_to_relayed_links(const LinkInfo& carrier);
+
   PeerContext& peer_;
+  const RelayDriver& relays_;
   std::map<LinkId, Time> until_;
-  Time all_until_{};
+  Time all_until_{}, starved_until_{};
+  Time late_until_{};  // a leaky bucket of lateness
 };
 
 }  // namespace boato

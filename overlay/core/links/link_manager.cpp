@@ -69,9 +69,9 @@ std::optional<LinkInfo> LinkManager::on_link_up(Time now, const LinkUp& up) {
   added.site = wire::site_of(up.attributes);
   added.other_site = added.site != wire::site_of(peer_.self.attributes);
   added.punched = up.punched;
-  added.congested = added.other_host && congestion_.affects_all(now);
+  added.congested = congestion_.affects(now, added);
   const LinkInfo link = added;
-  peer_.casts.on_link_up(link.id);
+  peer_.casts.on_link_up(link.id, up.interleaves);
   peer_.dialer.on_link_up(now, link);
   relays_.on_link_up(now, link);
   peer_.membership.on_link_up(now, link, fx);

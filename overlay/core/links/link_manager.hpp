@@ -62,7 +62,7 @@ class LinkManager {
   RelayDriver& relays_;
   TopicTable& topics_;
   RosterDriver& rosters_;
-  CongestionWatch congestion_{peer_};
+  CongestionWatch congestion_{peer_, relays_};
   Stragglers stragglers_{peer_.config.multicast, peer_.links};
   TopicLinkUses topic_uses_{topics_};
   Time next_sweep_ = never;

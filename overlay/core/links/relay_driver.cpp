@@ -31,6 +31,8 @@ void RelayDriver::make_direct(Time now, LinkId id, const LinkUp& connection) {
   LinkInfo* link = peer_.links.edit(id);
   if (!link) return;
   link->relays = 0;
+  link->transfer = {};
+  link->peer_receiving = false;
   link->dialed = connection.dialed;
   link->addresses = connection.addresses;
   link->remote = connection.remote;

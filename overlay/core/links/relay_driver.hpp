@@ -32,6 +32,7 @@ class RelayDriver {
   [[nodiscard]] LinkId link_of(LinkId connection) const { return mover_.link_of(connection); }
   // Returns the link that has ended.
   LinkId on_connection_down(LinkId connection) { return mover_.on_connection_down(connection); }
+  void on_dial_connected(const DialWish& dial) { dialer_.on_connected(dial); }
   // True: the core is to report the failure now. Otherwise relays are tried first.
   bool on_dial_failed(Time now, const DialWish& dial) { return dialer_.on_direct_failed(now, dial); }
 

@@ -80,11 +80,11 @@ bool PublishPath::send(Time now, TopicState& topic, const EventRef& bytes, bool 
   return true;
 }
 
-bool PublishPath::has_room(TopicTag tag) const {
+bool PublishPath::has_room(TopicTag tag, bool for_little) const {
   const TopicState* topic = topics_.find(tag);
   // A batch that is signed before the roster is known cannot be divided among its members.
   if (!topic || (topic->role.publishes_much() && !topic->roster().ready())) return false;
-  return !topic->multicast.delays_sending() && topic->multicast.caster().has_room() &&
+  return !topic->multicast.delays_sending() && topic->multicast.caster().has_room(for_little) &&
          (!topic->replication || (topic->replication->settling.has_room() &&
                                   topic->replication->set.size() >= topic->contract().min_replicas));
 }

@@ -28,7 +28,7 @@ class PublishPath {
   bool send(Time now, TopicState& topic, const EventRef& bytes, bool deliver_locally = true);
 
   // PeerCore documents these functions.
-  [[nodiscard]] bool has_room(TopicTag tag) const;
+  [[nodiscard]] bool has_room(TopicTag tag, bool for_little) const;
   [[nodiscard]] bool divides(TopicTag tag) const;
   [[nodiscard]] std::uint64_t unacknowledged_events(TopicTag tag) const;
   [[nodiscard]] bool should_stay(Time now) const;

@@ -59,7 +59,7 @@ void Retransmitter::retransmit_overdue(Time now, StreamIndex own, Effects& fx) {
     deadline_ = now + retransmit_interval;
     if (linked.empty() || sent == retransmit_batches_max) return;
     if (std::ranges::any_of(context_.links.all(),
-                            [&](const LinkInfo& link) { return link.transfer.sent == context_.tag; }))
+                            [&](const LinkInfo& link) { return link.carries(context_.tag); }))
       return;
     ++sent;
     if (by_content) {

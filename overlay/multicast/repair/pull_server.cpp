@@ -38,7 +38,8 @@ void PullServer::on(Time now, const LinkInfo& from, const wire::Pull& pull, Effe
 
   Answer answer{from.id, 0, {}};
   for (const LinkInfo& link : context_.links.all())
-    if (link.transfer.sent == context_.tag && from.shares_way_with(link)) answer.transfers.push_back(link.id);
+    if (link.carries(context_.tag) && (from.shares_way_with(link) || (from.congested && link.congested)))
+      answer.transfers.push_back(link.id);
   HaveReader reader{pull.streams};
   for (HaveEntry entry; reader.next(entry);) {
     const auto stream = context_.streams.find(entry.tag);
@@ -92,7 +93,7 @@ bool PullServer::answer_from_cache(StreamIndex stream, SeqRange range, Answer& a
   std::vector<CacheId> valid, invalid;  // The cache must not change while it is iterated.
   context_.cache.each(context_.slot, stream, range, [&](const CachedBatch& cached) {
     const auto carries = [&](LinkId link) {
-      return ledger_.under_way(link, context_.tag, cached.bytes, cached.first);
+      return ledger_.under_way(link, context_.tag, cached.bytes, cached.first, true);
     };
     if (answer.bytes >= context_.config.answer_bytes_max || std::ranges::any_of(answer.transfers, carries)) {
       found = true;

@@ -16,6 +16,16 @@ namespace {
 // After so many requests, the LossJudge has asked every peer that it can reach.
 constexpr std::uint32_t eager_pulls_max = 60;
 
+// A congested peer's events and answers may wait for their turn before their first byte leaves.
+Duration congestion_wait(const LinkInfo* link) {
+  return std::chrono::seconds{link && link->other_host && (link->congested || link->peer_congested) ? 3 : 0};
+}
+
+Duration wait_for_transfer(const MulticastConfig& config) {
+  return config.repair_wait_max == Duration{0} ? config.transfer_wait_max
+                                               : std::min(config.transfer_wait_max, config.repair_wait_max);
+}
+
 }  // namespace
 
 Puller::Puller(const MulticastContext& context, LossJudge& judge, Rng rng)
@@ -34,6 +44,8 @@ Duration Puller::for_bulk(Time now) const { return bulk_.time_to_spread(now, con
 
 Duration Puller::wait_for(Time now, LinkId link) const {
   const LinkInfo* info = context_.links.find(link);
+  if (const Duration wait = congestion_wait(info); wait > Duration{0} && context_.reliable)
+    return wait + for_bulk(now);
   // What a neighbour has may have no number yet, and comes with it. Whoever has heard the number asks soon.
   if (context_.centralised && !context_.kept && info) return for_bulk(now) + context_.config.pull_after_max;
   return for_bulk(now) + std::max({context_.config.pull_after,
@@ -212,7 +224,8 @@ void Puller::ask(Time now, Hole& hole, const Mesh& mesh, const WarmLinks& warm, 
   }
   hole.snapshot = hole.target;
   hole.asked_at = s.frontier();
-  hole.due = now + rng_.jitter(3 * link->rtt / 2 + context_.config.pull_again + back_off + for_bulk(now));
+  hole.due = now + rng_.jitter(3 * link->rtt / 2 + context_.config.pull_again + back_off +
+                               congestion_wait(link) + for_bulk(now));
   if (BOATO_MUTANT(210)) hole.due = now + std::chrono::hours{1};  // a question without an answer is the last
 }
 
@@ -239,7 +252,7 @@ void Puller::put_off(Time now) {
 
 // A hole below a received event is not behind it in a queue, so only an answer can bring those events.
 bool Puller::is_arriving(Time now, const Hole& hole) const {
-  if (hole.answered || now - hole.since >= context_.config.transfer_wait_max) return false;
+  if (hole.answered || now - hole.since >= wait_for_transfer(context_.config)) return false;
   if (context_.streams[hole.stream].complete()) return context_.links.is_receiving(context_.tag);
   const LinkInfo* asked = context_.links.find(hole.asked);
   return asked && asked->transfer.has_repairs && asked->transfer.brings(context_.tag);
@@ -280,7 +293,7 @@ bool Puller::give_up(Time now, Hole& hole, const WarmLinks& warm, Effects& fx, s
 void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effects& fx,
                          std::vector<Lost>& lost) {
   if (heard_due_ <= now && context_.links.is_receiving(context_.tag) &&
-      now - (heard_put_off_ = std::min(heard_put_off_, now)) < context_.config.transfer_wait_max)
+      now - (heard_put_off_ = std::min(heard_put_off_, now)) < wait_for_transfer(context_.config))
     heard_due_ = now + context_.config.pull_again;
   if (heard_due_ <= now) {
     heard_put_off_ = never;

@@ -41,7 +41,7 @@ void Courier::see_links(const Duty& duty) {
   near_.clear();
   for (const WarmLink& warm : warm_.all()) {
     const LinkInfo* link = context_.links.find(warm.link);
-    if (!link || link->lagging || !ledger_.may_send(link->id)) continue;
+    if (!link || !ledger_.may_send(*link, context_.tag)) continue;
     bool tried = false;
     for (std::uint8_t i = 0; i < duty.takeovers && i < std::size(duty.tried); ++i)
       tried = tried || duty.tried[i] == warm.place;
@@ -230,7 +230,7 @@ void Courier::carry(Time now, std::span<const Recipient> list, const Duty& duty,
 void Courier::hand(Time now, const Recipient& to, const Duty& duty, const PeerId& publisher, Effects& fx) {
   const MemberRecord* m = member(to.name);
   const LinkInfo* link = m ? context_.links.find(m->id) : nullptr;
-  if (link && !link->lagging && ledger_.may_send(link->id)) {
+  if (link && ledger_.may_send(*link, context_.tag)) {
     parts_.assign(1, {link->id, 0});
     return send_parts(now, std::span{&to, 1}, duty, fx);
   }
@@ -280,7 +280,7 @@ void Courier::arrive(Time now, Pending pending, const LinkInfo* link, Effects& f
     if (!link) return refuse(pending.list.front(), pending.duty);
     return hand(now, pending.list.front(), pending.duty, pending.publisher, fx);
   }
-  if (link && (link->lagging || !ledger_.may_send(link->id))) link = nullptr;
+  if (link && !ledger_.may_send(*link, context_.tag)) link = nullptr;
   see_links(pending.duty);
   const std::uint64_t me = name_of(context_.own_place());
   parts_.clear();

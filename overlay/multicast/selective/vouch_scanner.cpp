@@ -132,7 +132,10 @@ bool VouchScanner::in_flight(const Scan& state, const CachedBatch& cached, Seq s
   const bool overtaken = !query.held.runs.empty() && query.held.runs.span().back().last > seq;
   const Duration transit = overtaken ? context_.config.vouch_after : context_.config.vouch_every;
   if (query.own && query.filter_was_known && state.now - cached.at < transit) return true;
-  return state.link && ledger_.under_way(state.link->id, context_.tag, cached.bytes, seq);
+  if (!state.link) return false;
+  if (context_.links.is_sending(context_.tag, *state.link) && (!overtaken || state.link->backlog > 0))
+    return true;
+  return ledger_.under_way(state.link->id, context_.tag, cached.bytes, seq);
 }
 
 // An event that is not here might match the filter, so the answer must end before it. A publisher that

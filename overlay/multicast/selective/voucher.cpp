@@ -528,7 +528,11 @@ void Voucher::on_deadline(Time now, bool asking, Mesh& mesh, Effects& fx, std::v
       again_.push_back(w.stream);
     }
     if (w.due > now) continue;
-    if (asking)
+    // The answer would repeat the events that are arriving. Rare requests remain, because a transfer may
+    // never end.
+    const bool is_arriving =
+        context_.links.is_receiving(context_.tag) && context_.streams[w.stream].complete();
+    if (asking && (!is_arriving || rng_.below(64) == 0))
       ask(now, w, fx, moved);
     else
       w.due = now + rng_.jitter(context_.config.vouch_every);

@@ -9,6 +9,20 @@
 #include <utility>
 
 namespace boato {
+namespace {
+
+// These bound what can bypass the backpressure of one link.
+constexpr std::size_t overtaking_bytes_max = std::size_t{32} << 10, overtaking_casts_max = 32;
+constexpr int overtaking_topics_max = 16;
+// An overdue duty that was overtaken for so long is forgotten. It has long been given to another member.
+constexpr Duration overtaken_duty_life = std::chrono::minutes{10};
+
+bool lists_cast(std::span<const wire::CastRun> runs, std::uint64_t number) {
+  return std::ranges::any_of(
+      runs, [&](const wire::CastRun& run) { return run.first <= number && number <= run.last; });
+}
+
+}  // namespace
 
 CastLedger::Line* CastLedger::find(LinkId link) { return const_cast<Line*>(std::as_const(*this).find(link)); }
 
@@ -17,10 +31,11 @@ const CastLedger::Line* CastLedger::find(LinkId link) const {
   return at != links_.end() && *at == link ? lines_.data() + (at - links_.begin()) : nullptr;
 }
 
-void CastLedger::on_link_up(LinkId link) {
+void CastLedger::on_link_up(LinkId link, bool interleaves) {
   const auto at = std::ranges::lower_bound(links_, link) - links_.begin();
   Line line;
   line.link = link;
+  line.arrivals = CastArrivals{interleaves};
   lines_.insert(lines_.begin() + at, std::move(line));
   links_.insert(links_.begin() + at, link);
   due_.insert(due_.begin() + at, never);
@@ -44,6 +59,23 @@ void CastLedger::on_link_down(LinkId link, std::vector<Duty>& lost) {
 bool CastLedger::may_send(LinkId link) const {
   const Line* line = find(link);
   return line && line->waiting.size() < config_.outstanding_max;
+}
+
+bool CastLedger::overtakes(LinkId link, TopicTag topic) const {
+  const Line* line = find(link);
+  if (!line || !line->arrivals.interleaves() || line->waiting.size() >= 2 * config_.outstanding_max)
+    return false;
+  std::size_t casts = 0, bytes = 0;
+  TopicMask topics;
+  for (std::size_t i = 0; i < line->waiting.size(); ++i) {
+    const Duty& duty = line->waiting[i].duty;
+    topics.add(duty.topic);
+    if (topics.size_least() > overtaking_topics_max) return false;
+    if (duty.topic != topic) continue;
+    bytes += duty.batch.size();
+    if (i < line->late || ++casts >= overtaking_casts_max || bytes >= overtaking_bytes_max) return false;
+  }
+  return casts < line->waiting.size();
 }
 
 bool CastLedger::open(LinkId link) const {
@@ -70,9 +102,10 @@ void CastLedger::sent(Time now, const LinkInfo& link, Duty duty) {
   plan(*line);
 }
 
-bool CastLedger::under_way(LinkId link, TopicTag topic, const EventRef& batch, Seq seq) const {
+bool CastLedger::under_way(LinkId link, TopicTag topic, const EventRef& batch, Seq seq,
+                           bool even_overdue) const {
   const Line* line = find(link);
-  for (std::size_t i = line ? line->late : 0; line && i < line->waiting.size(); ++i) {
+  for (std::size_t i = line && !even_overdue ? line->late : 0; line && i < line->waiting.size(); ++i) {
     const Duty& duty = line->waiting[i].duty;
     if (duty.topic == topic && wire::holds(duty.batch.bytes(), batch.bytes(), seq)) return true;
   }
@@ -85,9 +118,53 @@ void CastLedger::sent_without_duty(LinkId link) {
   ++line->sent;
 }
 
-bool CastLedger::is_missing(const wire::Taken& taken, std::uint64_t number) {
-  return std::ranges::any_of(
-      taken.missing, [&](const wire::CastRun& run) { return run.first <= number && number <= run.last; });
+bool CastLedger::judge(const Line& line, const wire::Taken& taken) {
+  fates_.clear();
+  for (std::size_t i = 0; i < line.waiting.size() && line.waiting[i].number <= taken.upto; ++i)
+    fates_.push_back(lists_cast(taken.missing.span(), line.waiting[i].number) ? Fate::lost : Fate::taken);
+  return taken.upto <= line.sent;
+}
+
+bool CastLedger::judge(const Line& line, const wire::TakenRuns& taken) {
+  std::uint64_t highest = taken.declined;
+  for (const wire::CastRun& run : taken.runs) highest = std::max(highest, run.last);
+  fates_.clear();
+  std::size_t first_open = line.waiting.size();
+  for (std::size_t i = 0; i < line.waiting.size() && line.waiting[i].number <= highest; ++i) {
+    const Waiting& cast = line.waiting[i];
+    fates_.push_back(cast.number == taken.declined                ? Fate::lost
+                     : lists_cast(taken.runs.span(), cast.number) ? Fate::taken
+                                                                  : Fate::open);
+    if (fates_[i] == Fate::open) first_open = std::min(first_open, i);
+    if (fates_[i] != Fate::taken) continue;
+    // A topic keeps its order, so its earlier CASTs found no room in the queue.
+    for (std::size_t k = i; k-- > first_open;) {
+      const Waiting& earlier = line.waiting[k];
+      const bool is_same_topic = earlier.duty.topic == cast.duty.topic;
+      if (is_same_topic && fates_[k] == Fate::taken) break;
+      const bool is_forgotten = k < line.late && cast.since - earlier.since > overtaken_duty_life;
+      if (fates_[k] == Fate::open && (is_same_topic || is_forgotten)) fates_[k] = Fate::lost;
+    }
+  }
+  return highest <= line.sent;
+}
+
+void CastLedger::settle(Line& line, std::vector<Duty>& lost) {
+  const std::size_t late = line.late;
+  const auto lost_before = std::ssize(lost);
+  std::size_t first_open = fates_.size();
+  for (std::size_t i = fates_.size(); i-- > 0;) {
+    if (fates_[i] == Fate::open) {
+      if (--first_open != i) line.waiting[first_open] = std::move(line.waiting[i]);
+      continue;
+    }
+    if (i < late) --line.late;
+    if (fates_[i] == Fate::taken || i >= late)
+      (fates_[i] == Fate::taken ? taken_ : lost).push_back(std::move(line.waiting[i].duty));
+  }
+  std::reverse(lost.begin() + lost_before, lost.end());
+  line.waiting.drop_front(first_open);
+  plan(line);
 }
 
 void CastLedger::on_lag_ended(LinkId link) {
@@ -97,46 +174,27 @@ void CastLedger::on_lag_ended(LinkId link) {
 
 void CastLedger::received(Time now, LinkId link, std::uint64_t number, Effects& fx) {
   Line* line = find(link);
-  if (!line || number <= line->told) return;  // told as missing: others see to it
-  std::vector<wire::CastRun>& missing = line->missing;
-  if (number > line->heard) {
-    if (number > line->heard + 1) missing.push_back({line->heard + 1, number - 1});
-    line->heard = number;
-  } else if (const auto run = std::ranges::find_if(
-                 missing, [&](const wire::CastRun& r) { return r.first <= number && number <= r.last; });
-             run != missing.end()) {  // another flow was faster
-    const wire::CastRun behind{number + 1, run->last};
-    run->last = number - 1;
-    if (behind.first <= behind.last) missing.insert(run + 1, behind);
-    std::erase_if(missing, [](const wire::CastRun& r) { return r.first > r.last; });
-  }
+  if (!line || !line->arrivals.expects(number)) return;
+  line->arrivals.add(number);
   ++line->untold;
   if (BOATO_MUTANT(200)) return;  // never says TAKEN: every part is taken over
   if (line->tell_at == never) line->tell_at = now + (line->flows ? config_.taken_flow : config_.taken_after);
-  if (line->untold >= config_.taken_every || missing.size() + 1 >= wire::cast_runs_max) tell(*line, fx);
+  if (line->untold >= config_.taken_every || line->arrivals.is_full()) tell(*line, fx);
   plan(*line);
 }
 
 void CastLedger::declined(LinkId link, std::uint64_t number, Effects& fx) {
   Line* line = find(link);
-  if (!line || number <= line->told) return;
-  if (number > line->heard) {  // otherwise it is listed as missing already
-    line->missing.push_back({line->heard + 1, number});
-    line->heard = number;
-  }
-  tell(*line, fx);
+  if (!line || !line->arrivals.expects(number)) return;
+  tell(*line, fx, number);
   plan(*line);
 }
 
-void CastLedger::tell(Line& line, Effects& fx) {
+void CastLedger::tell(Line& line, Effects& fx, std::uint64_t declined) {
   line.flows = line.untold > 1;
-  line.told = line.heard;
   line.untold = 0;
   line.tell_at = never;
-  wire::Taken taken{line.told, {}};
-  for (const wire::CastRun& run : line.missing) taken.missing.push_back(run);
-  line.missing.clear();
-  fx.send(line.link, Flow::control, taken);
+  line.arrivals.acknowledge(line.link, declined, fx);
 }
 
 void CastLedger::tell_all(Effects& fx) {
@@ -159,7 +217,10 @@ bool CastLedger::held_up(Time now, const Line& line, const LinkTable& links) con
   const LinkInfo* link = links.find(line.link);
   const Waiting& first = line.waiting[line.late];
   // Another child at that site would be behind the same long link. This one is waited for while it answers.
-  if (link && link->other_site && link->transfer.sent == first.duty.topic) return true;
+  const auto carries = [&](const LinkInfo& each) { return each.carries(first.duty.topic); };
+  if (link && link->other_site && carries(*link)) return true;
+  // Several slow transfers show that this peer's own way out is narrow.
+  if (link && carries(*link) && std::ranges::count_if(links.all(), carries) > 1) return true;
   if (link && link->other_site && !first.duty.in_person && now - first.since < config_.bulky_wait_max &&
       now - std::max(first.since, link->last_heard) < config_.taken_max)
     return true;
@@ -199,9 +260,8 @@ void CastLedger::check_invariants() const {
     const Line& line = lines_[i];
     BOATO_CHECK(i == 0 || lines_[i - 1].link < line.link);
     BOATO_CHECK(links_[i] == line.link && due_[i] == line.due());
-    BOATO_CHECK(line.waiting.size() <= config_.outstanding_max);
-    BOATO_CHECK(line.told <= line.heard && line.missing.size() <= wire::cast_runs_max &&
-                line.late <= line.waiting.size());
+    BOATO_CHECK(line.waiting.size() <= 2 * config_.outstanding_max);
+    BOATO_CHECK(line.late <= line.waiting.size());
     for (std::size_t k = 1; k < line.waiting.size(); ++k)
       BOATO_CHECK(line.waiting[k - 1].number < line.waiting[k].number && line.waiting[k].number <= line.sent);
   }

@@ -10,6 +10,7 @@
 #include "overlay/effects/effects.hpp"
 #include "overlay/effects/link_table.hpp"
 #include "overlay/multicast/base/config.hpp"
+#include "overlay/multicast/tree/cast_arrivals.hpp"
 #include "overlay/roster/member.hpp"
 #include "overlay/wire/event_messages.hpp"
 
@@ -63,12 +64,17 @@ class CastLedger {
  public:
   explicit CastLedger(const MulticastConfig& config) : config_{config} {}
 
-  void on_link_up(LinkId link);
+  void on_link_up(LinkId link, bool interleaves = false);
   // The link's unfinished duties go to `lost`.
   void on_link_down(LinkId link, std::vector<Duty>& lost);
 
   // False: too many are outstanding; the link counts as lagging.
   [[nodiscard]] bool may_send(LinkId link) const;
+  // The backlog of the link belongs to a few other topics, and a CAST of this one would overtake it.
+  [[nodiscard]] bool overtakes(LinkId link, TopicTag topic) const;
+  [[nodiscard]] bool may_send(const LinkInfo& link, TopicTag topic) const {
+    return (!link.lagging && may_send(link.id)) || overtakes(link.id, topic);
+  }
   // A duty was sent and is not overdue, or one was received and that is not told: closing now costs copies.
   [[nodiscard]] bool open(LinkId link) const;
   // The number that the next frame carries; sent() or sent_without_duty() follows.
@@ -76,7 +82,8 @@ class CastLedger {
   void sent(Time now, const LinkInfo& link, Duty duty);
   // This event of the batch was sent on the link, with others or alone, and it is not yet time that it was
   // taken.
-  [[nodiscard]] bool under_way(LinkId link, TopicTag topic, const EventRef& batch, Seq seq) const;
+  [[nodiscard]] bool under_way(LinkId link, TopicTag topic, const EventRef& batch, Seq seq,
+                               bool even_overdue = false) const;
   // A frame without a part: the other end counts it all the same.
   void sent_without_duty(LinkId link);
   void received(Time now, LinkId link, std::uint64_t number, Effects& fx);
@@ -84,19 +91,12 @@ class CastLedger {
   void declined(LinkId link, std::uint64_t number, Effects& fx);
   // emit(Duty&&) for each duty that the link has taken; those that did not arrive, and were not given to
   // others yet, go to `lost`. False: it claims more than was sent.
-  template <class Emit>
-  [[nodiscard]] bool on_taken(LinkId link, const wire::Taken& taken, std::vector<Duty>& lost, Emit&& emit) {
+  template <class Emit, class Message = wire::Taken>
+  [[nodiscard]] bool on_taken(LinkId link, const Message& taken, std::vector<Duty>& lost, Emit&& emit) {
     Line* line = find(link);
-    if (!line || taken.upto > line->sent) return line == nullptr;
-    while (!line->waiting.empty() && line->waiting.front().number <= taken.upto) {
-      const bool came = !is_missing(taken, line->waiting.front().number), given = line->late > 0;
-      Duty duty = line->take();
-      if (came)
-        emit(std::move(duty));
-      else if (!given)
-        lost.push_back(std::move(duty));
-    }
-    plan(*line);
+    if (!line || !judge(*line, taken)) return line == nullptr;
+    settle(*line, lost);
+    for (; !taken_.empty(); taken_.pop_back()) emit(std::move(taken_.back()));
     return true;
   }
   // Its queue has room again: whatever is late found none, and would count against it for ever.
@@ -122,10 +122,9 @@ class CastLedger {
   };
   struct Line {
     LinkId link;
+    CastArrivals arrivals{false};
     std::uint64_t sent = 0, bytes_sent = 0;
-    std::uint64_t heard = 0, told = 0;   // the highest number received, and the one that TAKEN said
-    std::uint32_t untold = 0;            // received since
-    std::vector<wire::CastRun> missing;  // between them
+    std::uint32_t untold = 0;  // received since the last TAKEN
     Time tell_at = never;
     bool flows = false;  // the last TAKEN covered several CASTs
     Ring<Waiting> waiting;
@@ -140,10 +139,15 @@ class CastLedger {
       return duty;
     }
   };
-  static bool is_missing(const wire::Taken& taken, std::uint64_t number);
+  enum class Fate : std::uint8_t { open, taken, lost };
+  // Both fill fates_. False: the message claims more than was sent.
+  bool judge(const Line& line, const wire::Taken& taken);
+  bool judge(const Line& line, const wire::TakenRuns& taken);
+  // Moves the duties with a fate to taken_, newest first, or to `lost`.
+  void settle(Line& line, std::vector<Duty>& lost);
   Line* find(LinkId link);
   [[nodiscard]] const Line* find(LinkId link) const;
-  void tell(Line& line, Effects& fx);
+  static void tell(Line& line, Effects& fx, std::uint64_t declined = 0);
   // Whether the first duty that is not late waits at this end with much else.
   [[nodiscard]] bool held_up(Time now, const Line& line, const LinkTable& links) const;
   [[nodiscard]] Time earliest() const;
@@ -154,6 +158,8 @@ class CastLedger {
   std::vector<LinkId> links_;
   std::vector<Time> due_;
   Time next_ = never;
+  std::vector<Fate> fates_;  // of the first duties of a line
+  std::vector<Duty> taken_;
 };
 
 }  // namespace boato

@@ -32,7 +32,7 @@ bool was_tried(const Duty& duty, std::uint64_t place) {
 Caster::Caster(const MulticastContext& context, CastLedger& ledger, Rng rng)
     : context_{context}, ledger_{ledger}, rng_{rng} {}
 
-bool Caster::usable(const LinkInfo& link) const { return !link.lagging && ledger_.may_send(link.id); }
+bool Caster::usable(const LinkInfo& link) const { return ledger_.may_send(link, context_.tag); }
 
 void Caster::forward(Time now, const Duty& duty, const PeerId& publisher, Effects& fx) {
   if (entry_) {
@@ -253,14 +253,19 @@ std::optional<LinkId> Caster::on_member_changed(const PeerId& peer) {
   return link->id;
 }
 
-bool Caster::has_room() const {
+bool Caster::has_room(bool for_little) const {
+  const auto overtakes = [&](const LinkInfo* link) {
+    return for_little && link && ledger_.overtakes(link->id, context_.tag);
+  };
   if (entry_) {
     const LinkInfo* link = context_.links.find(*entry_);
-    return link && link->backlog < context_.config.link_full_bytes && ledger_.may_send(*entry_);
+    return (link && link->backlog < context_.config.link_full_bytes && ledger_.may_send(*entry_)) ||
+           overtakes(link);
   }
   std::size_t full = 0, waiting = 0;
   for (const WarmLink& warm : warm_.all()) {
     const LinkInfo* link = context_.links.find(warm.link);
+    if (overtakes(link)) continue;
     if (link && link->awaited) return false;
     if (!link || link->lagging || link->backlog >= context_.config.link_full_bytes ||
         !ledger_.may_send(warm.link))

@@ -3,7 +3,7 @@
 // member. Source: k-ary broadcast, El-Ansary et al. 2003, section 3. Departs: a child that does not take its
 // part in time is replaced, twice at most; then the mesh finds whom the tree has missed. Knows rosters, links
 // and intervals; does not know order, frontiers or signatures: whoever calls has verified the batch.
-// Invariants: (1) parts are disjoint and cover the interval; (2) no part goes to a lagging link; (3) the
+// Invariants: (1) parts are disjoint and cover the interval; (2) no part waits behind a lag; (3) the
 // publisher, this peer and the excepted are never children.
 #pragma once
 
@@ -40,7 +40,7 @@ class Caster {
 
   [[nodiscard]] const WarmLinks& warm() const { return warm_; }
   // Whether less than half of the links that the first cut would use are full.
-  [[nodiscard]] bool has_room() const;
+  [[nodiscard]] bool has_room(bool for_little) const;
   [[nodiscard]] std::size_t pending() const { return pending_.size(); }
 
   [[nodiscard]] Time next_deadline() const;

@@ -113,7 +113,8 @@ bool Fingers::dial_one_of(const Part& part, Effects& fx) {
 // a limited number of times; the better link stays, the other is closed when it has been idle.
 bool Fingers::try_another(const Part& slowest, Effects& fx) {
   if (tries_ == 0 || slowest.members.empty()) return false;
-  if (context_.links.all().size() >= context_.config.finger_links_max) return false;
+  if (context_.links.all().size() >= context_.config.finger_links_max || context_.links.is_congested())
+    return false;
   --tries_;
   dial_one_of(slowest, fx);
   return true;

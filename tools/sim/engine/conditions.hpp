@@ -24,6 +24,9 @@ struct NetworkDials {
   double reset = 0;      // of frames: the link is cut instead
   Duration retransmit_after = std::chrono::milliseconds{200};
   std::uint64_t bandwidth = 0;  // bytes/s of each peer's way out; 0 = no limit
+  // With full links: peers are separate hosts, whose connections take turns by packet and report slow
+  // transfers.
+  bool metered = false;
   std::size_t queue_max = std::size_t{3}
                           << 20;  // reliable and repair bytes that wait per link before frames are refused
 };

@@ -12,6 +12,8 @@ namespace boato::sim {
 namespace {
 constexpr std::size_t socket_bytes_max = std::size_t{64}
                                          << 10;  // in one direction, before the link has to wait
+constexpr std::size_t packet_bytes = 1400, thin_socket_bytes = std::size_t{8} << 10;
+constexpr Duration measure_every = std::chrono::milliseconds{100};
 constexpr Duration look_every = std::chrono::milliseconds{20};
 }  // namespace
 
@@ -28,6 +30,8 @@ class FullTransport::Receiver {
     up.incarnation = hello.incarnation;
     up.dialed = hello.we_dialed;
     up.tag = hello.link_tag;
+    up.interleaves = ends.link[end_]->interleaves();
+    up.other_host = t_.conditions_.dials.metered;
     wire::StatementView statement;
     wire::PeerRecord record;
     if (wire::parse_statement(hello.record, statement) && statement.issuer == hello.id &&
@@ -81,6 +85,7 @@ std::shared_ptr<FullTransport::Setup> FullTransport::setup_of(std::uint32_t peer
   record.addresses = self.addresses;
   record.flags = self.flags;
   record.name = self.name;
+  if (conditions_.dials.metered) record.attributes = self.attributes;
   std::array<std::byte, 512> body;
   const auto size = wire::encode_record(record, body);
   BOATO_CHECK(size.has_value());
@@ -90,6 +95,7 @@ std::shared_ptr<FullTransport::Setup> FullTransport::setup_of(std::uint32_t peer
   const Bytes statement = wire::sign_statement(crypto_, network_, self.id, *self.secret, draft, room);
   setup->record.assign(statement.begin(), statement.end());
   setup->link.crypto = &crypto_;
+  setup->link.features = feature_interleaving;
   setup->link.identity = &setup->identity;
   setup->link.network = network_;
   setup->link.peer_record = setup->record;
@@ -114,6 +120,7 @@ void FullTransport::connected(Time now, std::uint32_t connection, std::unique_pt
                                             now, end == 0 ? expected : std::nullopt);
     heap_.plan(ends.link[end]->next_deadline(), Happening::look, connection * 2 + end);
   }
+  host_.dial_connected(c.peer[0], *wish);
   ends.wish = std::move(wish);
   pump(now, connection, 0);
 }
@@ -162,12 +169,23 @@ void FullTransport::pump(Time now, std::uint32_t connection, std::uint8_t end) {
   if (receiving_ == connection) return;
   Connection& c = connections_[connection];
   Link& link = *ends_.at(connection).link[end];
-  while (link.wants_to_send()) {
-    if (!link.closing() && waiting(connection, end).data() > socket_bytes_max) {
+  std::vector<std::byte>& unsent = ends_.at(connection).unsent[end];
+  const std::uint64_t rate = conditions_.dials.metered ? conditions_.bandwidth_of(c.peer[end]) : 0;
+  const std::size_t piece = rate == 0 ? out_.size() : std::max<std::size_t>(packet_bytes, rate / 25);
+  if (conditions_.dials.metered && link.up() &&
+      (link.partial_bytes() > 0 || unconfirmed(connection, end) + link.queued_bytes() > 0 ||
+       link.meter().transfer() != LinkTransfer{}))
+    plan_look(now, connection, end);
+  while (!unsent.empty() || link.wants_to_send()) {
+    if (!link.closing() && waiting(connection, end).data() > std::min(piece, socket_bytes_max)) {
       plan_look(now, connection, end);
       return;
     }
-    const std::size_t size = link.fill(out_);
+    if (unsent.empty())
+      unsent.assign(
+          out_.data(),
+          out_.data() + link.fill(std::span{out_}.first(rate == 0 ? out_.size() : thin_socket_bytes)));
+    const std::size_t size = std::min(piece, unsent.size());
     if (size == 0) return;
     const std::uint32_t slot = take_slot();
     Slot& s = slots_[slot];
@@ -175,7 +193,8 @@ void FullTransport::pump(Time now, std::uint32_t connection, std::uint8_t end) {
     s.connection = connection;
     s.end = static_cast<std::uint8_t>(1 - end);
     s.flow = Flow::reliable;  // one stream of bytes: one order for all flows
-    s.set(Bytes{out_}.first(size));
+    s.set(Bytes{unsent}.first(size));
+    unsent.erase(unsent.begin(), unsent.begin() + static_cast<std::ptrdiff_t>(size));
     depart(now, connection, end, slot, size);
   }
   if (c.open[end] && link.queued_bytes() > 0) plan_look(now, connection, end);
@@ -227,6 +246,26 @@ void FullTransport::on_look(Time now, std::uint32_t key) {
   if (!link.up()) return;
   if (c.refused[end]) plan_look(now, connection, end);  // The next report ends the lag.
   tell_backlog(connection, end, link.queued_bytes(Flow::reliable), link.queued_bytes(Flow::repair));
+  if (conditions_.dials.metered && c.open[end]) measure(now, connection, end);
+}
+
+std::size_t FullTransport::unconfirmed(std::uint32_t connection, std::uint8_t end) const {
+  const auto& links = ends_.at(connection).link;
+  return links[1 - end] ? links[end]->counters().wire_bytes_out - links[1 - end]->counters().wire_bytes_in
+                        : 0;
+}
+
+void FullTransport::measure(Time now, std::uint32_t connection, std::uint8_t end) {
+  Ends& ends = ends_.at(connection);
+  Link& link = *ends.link[end];
+  const std::uint32_t peer = connections_[connection].peer[end];
+  const std::size_t bytes = unconfirmed(connection, end);
+  if ((now < ends.measure_at[end] && bytes + link.partial_bytes() > 0) || host_.paused(peer)) return;
+  ends.measure_at[end] = now + measure_every;
+  if (!link.measure(now, bytes)) return;
+  plan_look(now, connection, end);
+  const LinkTransfer transfer = link.meter().transfer();
+  host_.transfer(peer, id_of(connection), transfer, now - link.last_received());
 }
 
 void FullTransport::end_soon(Time now, std::uint32_t connection, std::uint8_t end, CloseReason why) {

@@ -33,6 +33,8 @@ class FullTransport final : public Transport {
   struct Ends {
     std::array<std::unique_ptr<Link>, 2> link;
     std::array<std::shared_ptr<Setup>, 2> setup;
+    std::array<std::vector<std::byte>, 2> unsent;  // sealed, as in a socket
+    std::array<Time, 2> measure_at{};
     std::array<bool, 2> told{};      // the core knows the link
     std::unique_ptr<DialWish> wish;  // of the dialler, until it is told
   };
@@ -44,6 +46,8 @@ class FullTransport final : public Transport {
   void tell_up(std::uint32_t /*connection*/, std::uint8_t /*end*/) override {}
   std::shared_ptr<Setup> setup_of(std::uint32_t peer);
   void pump(Time now, std::uint32_t connection, std::uint8_t end);
+  [[nodiscard]] std::size_t unconfirmed(std::uint32_t connection, std::uint8_t end) const;
+  void measure(Time now, std::uint32_t connection, std::uint8_t end);
   void finish(Time now, std::uint32_t connection, std::uint8_t end);
   void end_soon(Time now, std::uint32_t connection, std::uint8_t end, CloseReason why);
 

@@ -75,6 +75,7 @@ LinkUp Transport::up_of(std::uint32_t connection, std::uint8_t end) const {
   put_be(reinterpret_cast<std::byte*>(up.tag.data()), salt_ * (connection + std::uint64_t{1}));
   put_be(reinterpret_cast<std::byte*>(up.tag.data() + 8), std::uint64_t{connection});
   up.flags = other.flags;
+  up.interleaves = true;
   up.addresses = other.addresses;
   up.name = other.name;
   up.attributes.assign(other.attributes.begin(), other.attributes.end());

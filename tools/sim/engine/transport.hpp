@@ -53,6 +53,9 @@ class TransportHost {
   virtual void dial_failed(std::uint32_t peer, const DialWish& wish) = 0;
   virtual void frame(std::uint32_t peer, LinkId link, Flow flow, const Frame& frame) = 0;
   virtual void backlog(std::uint32_t peer, LinkId link, const LinkBacklog& backlog) = 0;
+  virtual void transfer(std::uint32_t peer, LinkId link, const LinkTransfer& transfer,
+                        Duration silent_for) = 0;
+  virtual void dial_connected(std::uint32_t peer, const DialWish& wish) = 0;
 
  protected:
   ~TransportHost() = default;

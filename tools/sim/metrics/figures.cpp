@@ -86,6 +86,8 @@ const std::vector<FigureName>& figure_names() {
       {"slab_bytes", "B", "memory of event bytes in use at the end"},
       {"sends_p99", "", "p99 of payload copies sent per peer, divided by the mean"},
       {"publisher_copies", "", "payload copies of one event sent by its publisher, at most"},
+      {"body_copies", "",
+       "bytes of events sent, per published byte and other peer; a circuit counts as one hop"},
       {"notice_bytes", "B", "bytes of HAVE, TAKEN, PULL, HAVE_NOT and RECONCILE per delivery"},
       {"last_over_flood", "",
        "p99 time to an event's last delivery, divided by that of flooding (needs baselines)"},

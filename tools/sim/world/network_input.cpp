@@ -77,4 +77,11 @@ void NetworkInput::backlog(std::uint32_t index, LinkId link, const LinkBacklog& 
   stepper_.finish_step(peer);
 }
 
+void NetworkInput::transfer(std::uint32_t index, LinkId link, const LinkTransfer& moving,
+                            Duration silent_for) {
+  const SimPeer& peer = peers_[index];
+  peer.core().on_transfer(peer.now(), link, moving, peer.now() - silent_for);
+  stepper_.finish_step(peer);
+}
+
 }  // namespace boato::sim

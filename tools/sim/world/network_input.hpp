@@ -42,6 +42,10 @@ class NetworkInput final : public TransportHost {
   void dial_failed(std::uint32_t index, const DialWish& dial) override;
   void frame(std::uint32_t index, LinkId link, Flow flow, const Frame& received) override;
   void backlog(std::uint32_t index, LinkId link, const LinkBacklog& queued) override;
+  void transfer(std::uint32_t index, LinkId link, const LinkTransfer& moving, Duration silent_for) override;
+  void dial_connected(std::uint32_t index, const DialWish& dial) override {
+    peers_[index].core().on_dial_connected(dial);
+  }
 
   void defer_frame(std::uint32_t index, LinkId link, Flow flow, const Frame& received);
 
