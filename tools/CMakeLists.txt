@@ -20,6 +20,7 @@ set(sim_sources
   sim/campaign/gate_play.cpp
   sim/campaign/gate_table.cpp
   sim/campaign/long_faults.cpp
+  sim/campaign/thin_links.cpp
   sim/campaign/swarm.cpp
   sim/campaign/swarm_play.cpp
   sim/checkers/checkers.cpp

@@ -31,6 +31,19 @@ TEST_P(LongFaults, BreakNoRule) {
 }
 INSTANTIATE_TEST_SUITE_P(Seeds, LongFaults, ::testing::Range<std::uint64_t>(1, 101));
 
+class ThinLinks : public ::testing::TestWithParam<std::uint64_t> {};
+
+TEST_P(ThinLinks, CarryFewCopiesAndCalmDown) {
+  SwarmOptions options;
+  options.mixed = options.thin = true;
+  options.peers_min = 5;
+  options.peers_max = 9;
+  const Report report = run_with_seed(swarm_scenario(GetParam(), options), GetParam());
+
+  EXPECT_TRUE(report.good()) << to_text(report) << "replay: " << replay_of(options, GetParam());
+}
+INSTANTIATE_TEST_SUITE_P(Seeds, ThinLinks, ::testing::Range<std::uint64_t>(1, 21));
+
 // The name of a file is the seed that it needs.
 class SavedWorld : public ::testing::TestWithParam<std::uint64_t> {};
 

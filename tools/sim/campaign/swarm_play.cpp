@@ -3,6 +3,7 @@
 
 #include "tools/sim/campaign/crew.hpp"
 #include "tools/sim/campaign/long_faults.hpp"
+#include "tools/sim/campaign/thin_links.hpp"
 #include "tools/sim/names/name_play.hpp"
 #include "tools/sim/queues/queue_play.hpp"
 
@@ -66,6 +67,9 @@ std::string play_one(std::uint64_t seed, const SwarmOptions& options) {
   if (options.json) {
     out << to_json(report) << "\n";
   } else if (!report.good()) {
+    for (const GateResult& result : report.gates)
+      if (!result.held)
+        out << "  " << result.gate.figure << " is " << report.figures.get(result.gate.figure) << "\n";
     for (const Violation& v : report.violations)
       out << "  " << static_cast<double>(v.at.time_since_epoch().count()) / 1e6 << " s  " << v.rule << ": "
           << v.what << "\n";
@@ -87,6 +91,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   if (options.total) scenario = with_total(std::move(scenario), seed);
   if (options.uniform) scenario = with_uniform(std::move(scenario), seed);
   if (options.domains) scenario = with_domains(std::move(scenario), seed);
+  if (options.thin) scenario = with_thin_links(std::move(scenario), seed);
   if (options.long_faults) scenario = with_long_faults(std::move(scenario), seed);
   return scenario;
 }
@@ -95,9 +100,10 @@ std::string replay_of(const SwarmOptions& o, std::uint64_t seed) {
   return std::string{"boato-sim swarm"} + (o.disks ? " --disks" : "") + (o.causal ? " --causal" : "") +
          (o.total ? " --total" : "") + (o.uniform ? " --uniform" : "") + (o.targets ? " --targets" : "") +
          (o.domains ? " --domains" : "") + (o.sites ? " --sites" : "") + (o.queues ? " --queues" : "") +
-         (o.names ? " --names" : "") + (o.mixed ? " --mixed" : "") + (o.long_faults ? " --long" : "") +
-         (o.outbound ? " --outbound " + std::to_string(*o.outbound) : "") + " --seeds 1 --from " +
-         std::to_string(seed) + " --peers " + std::to_string(o.peers_min) + "-" + std::to_string(o.peers_max);
+         (o.names ? " --names" : "") + (o.thin ? " --thin" : "") + (o.mixed ? " --mixed" : "") +
+         (o.long_faults ? " --long" : "") + (o.outbound ? " --outbound " + std::to_string(*o.outbound) : "") +
+         " --seeds 1 --from " + std::to_string(seed) + " --peers " + std::to_string(o.peers_min) + "-" +
+         std::to_string(o.peers_max);
 }
 
 bool play_swarm(const SwarmOptions& o) {

@@ -21,6 +21,7 @@ struct SwarmOptions {
   bool domains = false;              // see with_domains
   bool sites = false;                // see with_sites
   bool long_faults = false;          // see with_long_faults
+  bool thin = false;                 // see with_thin_links
   bool mixed = false;                // The seed selects the kinds of topics.
   bool queues = false;               // see with_queues
   bool names = false;                // see with_names

@@ -62,8 +62,8 @@ void Run::measure_spread(Figures& f) {
 
   using wire::Kind;
   const Traffic since = collector.traffic() - at_first_publish_;
-  const std::uint64_t notices = bytes_of(
-      since, {Kind::have, Kind::taken, Kind::pull, Kind::have_not, Kind::reconcile, Kind::frontiers});
+  const std::uint64_t notices = bytes_of(since, {Kind::have, Kind::taken, Kind::taken_runs, Kind::pull,
+                                                 Kind::have_not, Kind::reconcile, Kind::frontiers});
   f.set("notice_bytes",
         over(static_cast<double>(notices), static_cast<double>(w.checkers().ghost().deliveries())));
 
@@ -89,6 +89,9 @@ void Run::measure_load(Figures& f) {
       collector.noted(Counter::events_received) + collector.noted(Counter::events_duplicate);
   f.set("received_copies", over(static_cast<double>(received), deliveries));
   f.set("wire_copies", over(sent, deliveries * payload));
+  f.set("body_copies",
+        over(static_cast<double>(collector.traffic().body_bytes - collector.noted(Counter::bytes_relayed)),
+             published * (world_->peers().size() - 1)));
   f.set("busiest_copies", over(busiest, published));
   f.set("busiest_share", over(busiest, sent));
 

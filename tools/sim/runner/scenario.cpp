@@ -222,6 +222,7 @@ class Parser {
     if (key == "idle") return range(value, s.idle_from, s.idle_until);
     if (key == "check_every") return whole(value, s.check_every);
     if (key == "full_links") return boolean(value, s.full_links);
+    if (key == "metered") return boolean(value, s.network.metered);
     if (key == "long_faults") return boolean(value, s.long_faults);
     if (key == "guarded") return boolean(value, s.guarded);
     if (key == "hasty") return boolean(value, s.hasty);

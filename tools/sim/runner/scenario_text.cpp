@@ -41,6 +41,7 @@ std::string to_text(const Scenario& s) {
       << "\njudge_rest = " << (s.judge_rest ? "true" : "false")
       << "\nwatch_deaths = " << (s.watch_deaths ? "true" : "false") << "\ngrace = " << text_of(s.grace)
       << "\nbaselines = " << (s.baselines ? "true" : "false") << "\n";
+  if (s.network.metered) out << "metered = true\n";
   if (s.long_faults) out << "long_faults = true\n";
   if (s.guarded) out << "guarded = true\n";
   if (s.sites > 0) out << "sites = " << s.sites << "\n";
