@@ -3,11 +3,13 @@
 
 usage: long_link.py PID PID SECONDS
 Each namespace gets the device `wan`. For each line of input, the program prints how many bytes it has carried.
+A line with two numbers also sets the rate in bytes/s and the share of lost packets.
 """
-import collections
 import contextlib
 import fcntl
+import heapq
 import os
+import random
 import select
 import struct
 import subprocess
@@ -15,6 +17,7 @@ import sys
 import time
 
 TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x0001, 0x1000
+QUEUE_SECONDS, QUEUE_BYTES = 0.5, 4000  # A limited link drops what exceeds their sum.
 
 
 def device_in(pid):
@@ -27,18 +30,21 @@ def device_in(pid):
 def main():
     ends = [device_in(pid) for pid in sys.argv[1:3]]
     opposite, delay = dict(zip(ends, reversed(ends))), float(sys.argv[3])
-    packets, carried = collections.deque(), 0
+    packets, carried, rate, loss, free_at = [], 0, float("inf"), 0, dict.fromkeys(ends, 0)
     while True:
         timeout = max(0, packets[0][0] - time.monotonic()) if packets else None
         for ready in select.select([0, *ends], [], [], timeout)[0]:
-            if ready in opposite:
-                packets.append((time.monotonic() + delay, opposite[ready], os.read(ready, 1 << 16)))
-            elif os.read(0, 1):
+            data, now = os.read(ready, 1 << 16), time.monotonic()
+            if ready not in opposite:
+                if not data:
+                    return
+                rate, loss = map(float, data.split() or (rate, loss))
                 print(carried, flush=True)
-            else:
-                return
+            elif free_at[ready] - now < QUEUE_SECONDS + QUEUE_BYTES / rate and random.random() >= loss:
+                free_at[ready] = max(free_at[ready], now) + len(data) / rate
+                heapq.heappush(packets, (free_at[ready] + delay, opposite[ready], data))
         while packets and packets[0][0] <= time.monotonic():
-            _, end, packet = packets.popleft()
+            _, end, packet = heapq.heappop(packets)
             with contextlib.suppress(OSError):  # The other device is not up yet.
                 carried += os.write(end, packet)
 

@@ -10,7 +10,7 @@ HOSTS_MAX = 20
 
 
 class TwoSites:
-    def __init__(self, lab, round_trip=0.04):
+    def __init__(self, lab, round_trip=0.04, mtu=60000):
         self.lab, self.seed, self.counts = lab, None, [0, 0]
         lab.use_network_key()
         self.spaces = [Namespace(lab.resources) for _ in range(2)]
@@ -20,13 +20,16 @@ class TwoSites:
             stdin=subprocess.PIPE, stdout=subprocess.PIPE))
         self.carried()
         for site, space in enumerate(self.spaces):
-            space.sh("ip link set lo up; ip link set wan mtu 60000 txqueuelen 5000 up; "
+            space.sh(f"ip link set lo up; ip link set wan mtu {mtu} txqueuelen 5000 up; "
                      + "".join(f"ip addr add 10.{site}.0.{host + 1}/24 dev wan; " for host in range(HOSTS_MAX))
                      + f"ip route add 10.{1 - site}.0.0/24 dev wan")
 
     def carried(self):
         """The bytes of all IP packets that have crossed the link, in both directions."""
-        self.link.stdin.write(b"\n")
+        return self.command("")
+
+    def command(self, line):
+        self.link.stdin.write(f"{line}\n".encode())
         self.link.stdin.flush()
         return int(self.link.stdout.readline())
 
