@@ -98,8 +98,11 @@ void DurabilityChecker::on_notice(const SimPeer& peer, const TopicNotice& notice
   if (notice.kind != TopicNotice::Kind::renumbered || notice.peer != PeerId{}) return;
   const SimTopic* topic = cluster_.topics.find(notice.topic);
   if (!topic || topic->contract.durability != Durability::disk) return;
-  const TopicRecord* record = peer.core().directory().find(topic->tag);
-  if (record && wire::recoveries_in(record->configuration()) > 0) return ghost_.refounded(notice.topic);
+  // The new log may reach a subscriber before the record of the recovery does.
+  for (const SimPeer& other : cluster_.peers) {
+    const TopicRecord* record = other.up() ? other.core().directory().find(topic->tag) : nullptr;
+    if (record && wire::recoveries_in(record->configuration()) > 0) return ghost_.refounded(notice.topic);
+  }
   reporter_.violation("total", peer.index(), "is notified that the sequence numbers of a disk topic restart");
 }
 

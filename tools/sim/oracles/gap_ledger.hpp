@@ -33,7 +33,12 @@ class GapLedger {
   [[nodiscard]] Time reported_at(const Event& event) const {
     const auto gap =
         std::find_if(gaps_.rbegin(), gaps_.rend(), [&](const Gap& each) { return each.covers(event); });
-    return gap == gaps_.rend() ? never : gap->at;
+    if (gap == gaps_.rend()) return never;
+    // Periods that overlap are one gap, which lasts until the subscriber gives up.
+    Time at = gap->at;
+    for (auto later = gap.base(); gap->kind == Kind::period && later != gaps_.end(); ++later)
+      if (later->kind == Kind::period && later->since <= at) at = later->at;
+    return at;
   }
   [[nodiscard]] bool has_gap_after(Time time) const { return !gaps_.empty() && gaps_.back().at > time; }
 
