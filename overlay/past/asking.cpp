@@ -51,7 +51,7 @@ void PastReader::on_deadline(Time now, TopicSlot slot, const StreamSet& streams,
   if (!begun_) return;
   merge_starts(now, fx);
   settle_early(now);
-  look_after_waiting(now);
+  look_after_waiting(now, fx);
   if (!bounded_) ask_starts(now, fx);
   if (room_ && gathered_.empty() && (bounded_ || answers() > 0)) {
     ask_values(now, fx);

@@ -97,6 +97,7 @@ void PastReader::pass(Time now, Track& t, Seq upto) {
 
 void PastReader::take(Time now, Track& t, const wire::BatchView& batch, const EventRef& bytes,
                       std::uint8_t hops, Effects& fx) {
+  if (std::exchange(lacks_stream_, false)) fx.tell({TopicNotice::Kind::absent, context_.tag, {}, 0, {}, id_});
   const Seq first = next(t.done), last = limited(t, batch.last());
   Delivery out{.topic = context_.tag,
                .batch = bytes,

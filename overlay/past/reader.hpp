@@ -108,7 +108,6 @@ class PastReader {
     // Causal: what the next event comes after, which has not had its turn, and since when it waits.
     std::optional<wire::Cause> after;
     Time waits_since{};
-    Seq pardoned;  // this event waits no more
   };
   [[nodiscard]] Track* find(const StreamKey& key);
   Track* make(Time now, const StreamKey& key, Seq start);
@@ -142,7 +141,8 @@ class PastReader {
   [[nodiscard]] bool had_turn(Time now, const wire::Cause& cause);
   [[nodiscard]] bool hopeless(Time now, const Track& t);
   void end_wait(Time now, Track& t);
-  void look_after_waiting(Time now);
+  [[nodiscard]] bool has_forgone(const Track& t) const;  // a cause beyond its delivered events
+  void look_after_waiting(Time now, Effects& fx);
   void hand_out_held(Time now, Track& t, Effects& fx);
   void follow_causes(Time now, Effects& fx);
 
@@ -173,13 +173,15 @@ class PastReader {
   std::size_t behind_ = 0;     // tracks whose past is not handed out
   std::size_t open_ = 0;       // tracks with a hole that is wanted
   // Causal order only, by stream.
-  std::map<StreamTag, StreamKey> names_;  // of tracks_
-  std::set<StreamTag> waiting_;           // those with an `after`
-  std::vector<StreamTag> moved_;          // whoever waits for them has to be looked at
-  std::map<StreamTag, Time> strange_;     // that only others name, and since when; never: lost
-  Time wants_ends_until_{};               // A cause lies beyond the known end of its stream.
+  std::map<StreamTag, StreamKey> names_;         // of tracks_
+  std::set<StreamTag> waiting_;                  // those with an `after`
+  std::vector<StreamTag> moved_;                 // whoever waits for them has to be looked at
+  std::set<std::pair<StreamTag, Seq>> forgone_;  // causes that are lost, or part of a cycle
+  std::map<StreamTag, Time> strange_;            // that only others name, and since when; never: lost
+  Time wants_ends_until_{};                      // A cause lies beyond the known end of its stream.
   std::map<std::pair<StreamTag, Seq>, Held> held_;
   std::size_t held_bytes_ = 0;
+  bool lacks_stream_ = false;  // A stream in strange_ is lost, and its gap is not reported yet.
   // Streams that the topic knows and no replica has named yet, by rising tag.
   struct Unnamed {
     StreamTag tag;

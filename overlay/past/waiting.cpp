@@ -19,7 +19,7 @@ void PastReader::hold(const Track& t, Seq first, const EventRef& bytes, std::uin
 
 // Whether the next batch of a stream comes after something that has not had its turn.
 bool PastReader::waits(Time now, Track& t, const EventRef& bytes) {
-  if (!context_.causal || t.pardoned == next(t.done)) return false;
+  if (!context_.causal) return false;
   if (t.after && !had_turn(now, *t.after)) return true;
   end_wait(now, t);
   wire::CausesReader reader{wire::causes_of(bytes.bytes())};
@@ -38,16 +38,23 @@ bool PastReader::had_turn(Time now, const wire::Cause& cause) {
   if (BOATO_MUTANT(416)) return true;  // hands out what comes
   if (const auto known = names_.find(cause.stream); known != names_.end()) {
     const Track& t = *find(known->second);
-    return t.done >= limited(t, cause.seq);
+    return t.done >= limited(t, cause.seq) || forgone_.contains({cause.stream, cause.seq});
   }
   if (bounded_) return true;  // the subscription has had all other streams
   // Replicas name what they keep, and what they have let go. Or it is so new that it is still on its way.
   if (strange_.size() >= context_.config.streams_max) return true;
   Time& since = strange_.try_emplace(cause.stream, now).first->second;
   if (since != never && now - since >= context_.config.unsure_after &&
-      context_.lost_upto(now, cause.stream, {cause.seq, cause.seq}) >= cause.seq)
+      context_.lost_upto(now, cause.stream, {cause.seq, cause.seq}) >= cause.seq) {
     since = never;
+    lacks_stream_ = true;
+  }
   return since == never;
+}
+
+bool PastReader::has_forgone(const Track& t) const {
+  const auto at = forgone_.upper_bound({t.tag, t.done});
+  return at != forgone_.end() && at->first == t.tag;
 }
 
 // No peer has the cause, or it waits for this event itself.
@@ -60,10 +67,11 @@ bool PastReader::hopeless(Time now, const Track& t) {
     if (cause->after && had_turn(now, *cause->after)) return false;  // it is about to go on
     if (!cause->after) {
       const wire::Cause& awaited = *at->after;
-      if (steps > 0 || cause->known >= awaited.seq || now - t.waits_since < context_.config.unsure_after)
-        return false;
+      if (steps > 0 || cause->done < cause->known || cause->known >= awaited.seq) return false;
+      const bool was_searched = has_forgone(*cause);
+      if (!was_searched && now - t.waits_since < context_.config.unsure_after) return false;
       wants_ends_until_ = now + context_.config.again_after;
-      return now - t.waits_since >= context_.config.give_up_after &&
+      return (was_searched || now - t.waits_since >= context_.config.give_up_after) &&
              context_.lost_upto(now, awaited.stream, {awaited.seq, awaited.seq}) >= awaited.seq;
     }
     if (cause == &t) return true;
@@ -81,7 +89,7 @@ void PastReader::end_wait(Time now, Track& t) {
 }
 
 // Those whose wait ends by time alone.
-void PastReader::look_after_waiting(Time now) {
+void PastReader::look_after_waiting(Time now, Effects& fx) {
   if (waiting_.empty()) return;
   for (Track& t : tracks_) {
     if (!t.after) continue;
@@ -89,7 +97,17 @@ void PastReader::look_after_waiting(Time now) {
     if (!over && !hopeless(now, t)) continue;
     moved_.push_back(t.tag);
     if (over) continue;
-    t.pardoned = next(t.done);
+    if (forgone_.size() >= context_.config.streams_max) forgone_.clear();
+    // The number may be forged, so the gap names only a period.
+    const StreamKey& publisher = names_.at(t.after->stream);
+    if (!has_forgone(*find(publisher)))
+      fx.tell({TopicNotice::Kind::absent,
+               context_.tag,
+               publisher.publisher,
+               publisher.incarnation.raw(),
+               {},
+               id_});
+    forgone_.emplace(t.after->stream, t.after->seq);
     break;  // others may have waited for this one
   }
   wake(now + look_again);

@@ -190,7 +190,8 @@ void Dispatcher::on_absence(const TopicNotice& notice) {
   // A history reader learns from the replicas what has expired, but not what another log of this name had.
   const bool had_other_log = notice.peer != PeerId{};
   for (const auto& subscriber : route->subscribers)
-    if (!subscriber.provisional && (had_other_log || subscriber.feed->reader == ReaderId{}))
+    if (!subscriber.provisional &&
+        (subscriber.feed->reader == notice.reader || (had_other_log && notice.reader == ReaderId{})))
       tell_unknown_gap(*subscriber.feed, *route->name, from);
 }
 

@@ -52,7 +52,7 @@ void DeliveryChecker::on_notice(const SimPeer& peer, const TopicNotice& notice) 
     case TopicNotice::Kind::absent: {
       const Duration age{static_cast<Duration::rep>(peer.self().wall_us(peer.now()) - notice.number)};
       // A monotonic clock may be 1 % slow.
-      return ghost_.period(now, peer.index(), notice.topic, now - age - age / 99);
+      return ghost_.period(now, peer.index(), notice.topic, now - age - age / 99, notice.reader);
     }
     case TopicNotice::Kind::fenced:
       if (const SimTopic* topic = cluster_.topics.find(notice.topic))

@@ -443,9 +443,11 @@ void Ghost::judge_condition(Time now, const NumberJudge::Event& event, const Num
                   which + " was delivered, but its publisher was notified that it was rejected");
 }
 
-void Ghost::period(Time now, std::uint32_t peer, TopicTag tag, Time since) {
+void Ghost::period(Time now, std::uint32_t peer, TopicTag tag, Time since, ReaderId reader) {
   for (const std::uint32_t session : open_[peer])
-    if (topics_[sessions_[session].topic].tag == tag) sessions_[session].gaps.add_period(now, since);
+    if (topics_[sessions_[session].topic].tag == tag &&
+        (reader == ReaderId{} || reader == sessions_[session].reader))
+      sessions_[session].gaps.add_period(now, since);
 }
 
 bool Ghost::is_aimed(std::uint32_t topic, const StreamKey& key, Seq seq) {

@@ -134,7 +134,7 @@ class Ghost {
   void not_for(Time now, std::uint32_t peer, const GapNotice& gap);  // says its peer, who leaves them out
   void ordered(Time now, std::uint32_t peer, Incarnation incarnation, const OrderedNotice& ordered);
   // A gap with a period.
-  void period(Time now, std::uint32_t peer, TopicTag tag, Time since);
+  void period(Time now, std::uint32_t peer, TopicTag tag, Time since, ReaderId reader = {});
   // The events just published, from `first` on, form a group.
   void grouped(std::uint32_t peer, TopicTag tag, Seq first);
   void acknowledged(std::uint32_t topic, const StreamKey& key, Seq upto);
