@@ -106,6 +106,10 @@ void SequencerDriver::fetch_payload(Time now, TopicState& topic, const StreamKey
   topic.multicast.expect(now, tag, upto);
   if (kept && kept->begins <= upto && kept->stored.frontier() >= upto)
     return topic.voter()->on_payload(now, stream, {kept->begins, upto}, peer_.fx);
+  // A replica that has skipped the lost first events of a stream reports nothing of it as stored.
+  if (kept && !kept->lost.empty() && kept->begins > upto)
+    return topic.voter()->on_payload(now, stream, {kept->lost.front().first, kept->stored.frontier()},
+                                     peer_.fx);
   const auto index = topic.streams.find(tag);
   if (!index || !topic.streams[*index].accounted(upto)) return;
   const Seq needed = next(holder.stored_upto(tag));
