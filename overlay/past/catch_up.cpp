@@ -20,6 +20,7 @@ constexpr std::size_t catch_up_spans_max = spans_part_bytes / span_bytes_max, ca
 constexpr std::uint64_t catch_up_pulled_max = 4096;  // events of one PULL
 // Repair closes a smaller hole with a request or two.
 constexpr std::uint64_t catch_up_hole_least = 1024;
+constexpr std::uint32_t repair_attempts_max = 8;
 
 std::uint64_t count_events(std::span<const SeqRange> runs) {
   std::uint64_t sum = 0;
@@ -88,10 +89,10 @@ void CatchUp::on_floor(Time now, StreamTag stream, Seq floor) {
   if (request_) request_->unserved.erase(stream);
 }
 
-bool CatchUp::takes_over(Time now, StreamTag stream, SeqRange events) {
+bool CatchUp::takes_over(Time now, StreamTag stream, SeqRange events, std::uint32_t attempts) {
   const KeptStream* kept = context_.log.kept().find(stream);
   if (!context_.reads_history || !kept || events.first > events.last ||
-      (!wants(stream) && events.count() < catch_up_hole_least))
+      (!wants(stream) && events.count() < catch_up_hole_least && attempts <= repair_attempts_max))
     return false;
   // Subscribers that are ahead of the store must not wait for it.
   const std::vector<SeqRange> runs = Holder::missing(*kept, {Seq{1}, events.last});

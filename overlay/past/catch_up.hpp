@@ -46,7 +46,7 @@ class CatchUp {
   // Another replica has evicted the stream up to `floor`, except for last values.
   void on_floor(Time now, StreamTag stream, Seq floor);
   // Repair misses these events. True: it should wait, because they come from here.
-  [[nodiscard]] bool takes_over(Time now, StreamTag stream, SeqRange events);
+  [[nodiscard]] bool takes_over(Time now, StreamTag stream, SeqRange events, std::uint32_t attempts);
   // Reads the next source from its beginning, so that this store gets the same order of arrival.
   void copy_in_order() {
     place_ = 1;

@@ -3,6 +3,7 @@
 
 #include "overlay/base/bytes.hpp"
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/multicast/base/common.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
 
 #include <algorithm>
@@ -77,8 +78,8 @@ void ReplicaStorage::store_received(Time now, TopicState& topic, const LinkInfo&
     return;
   // A voter must not acknowledge an event that its log has no room to number.
   const OrderVoter* voter = topic.voter();
-  const bool log_full =
-      voter && !log.kept().find(tag) && !voter->log().has_room_for(topic.streams[seen->stream].key());
+  const bool is_new = !log.kept().find(tag);
+  const bool log_full = voter && is_new && !voter->log().has_room_for(topic.streams[seen->stream].key());
   if (log_full || !log.has_room_for(tag)) {
     send_no_room(peer_.links, topic.tag, seen->batch,
                  log_full ? wire::StreamLimit::sequencer : wire::StreamLimit::replica,
@@ -86,6 +87,10 @@ void ReplicaStorage::store_received(Time now, TopicState& topic, const LinkInfo&
     return peer_.fx.drop(DropReason::streams_full, topic.tag, seen->batch.publisher, seen->batch.count);
   }
   log.keep(now, tag, seen->batch, seen->bytes, journal_of(topic), peer_.fx);
+  // Repair has given up on earlier events while their stream had no name, so no catch-up wants them yet.
+  const Stream& stream = topic.streams[seen->stream];
+  if (const Seq before = seq_before(seen->batch.first); is_new && before > Seq{} && stream.frontier() > Seq{})
+    topic.replication->catch_up->want(now, tag, stream.key(), std::min(before, stream.frontier()));
   log.tell(peer_.fx);
 }
 

@@ -307,7 +307,8 @@ void Puller::on_deadline(Time now, const Mesh& mesh, const WarmLinks& warm, Effe
     if (context_.kept && left_to_replica_ &&
         left_to_replica_(
             now, s.tag(),
-            {next(s.frontier()), std::max(s.highest(), reportable(hole.hearsay, hole.target, warm))})) {
+            {next(s.frontier()), std::max(s.highest(), reportable(hole.hearsay, hole.target, warm))},
+            hole.attempts)) {
       hole.due = now + context_.config.pull_again;
     } else if (is_arriving(now, hole)) {
       hole.due = now + rng_.jitter(2 * context_.config.pull_again);

@@ -26,7 +26,7 @@ class Puller {
   Puller(const MulticastContext& context, LossJudge& judge, Rng rng);
 
   // Repair waits while this function says that the replica's catch-up fetches the missing events.
-  using LeftToReplica = std::function<bool(Time, StreamTag, SeqRange)>;
+  using LeftToReplica = std::function<bool(Time, StreamTag, SeqRange, std::uint32_t attempts)>;
   void set_left_to_replica(LeftToReplica test) { left_to_replica_ = std::move(test); }
 
   // Someone (`from`) has the stream up to `upto`: what is missing below will be asked for.
