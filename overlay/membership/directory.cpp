@@ -237,8 +237,12 @@ void Directory::merge_push(Time now, const LinkInfo& from, const wire::TopicPush
   packed_.clear();  // what changed
   bool whole = false;
   Merge worst = Merge::same;
-  // Records outlive their issuers' grants, so a peer that is joining accepts those of unknown names.
-  const bool joining = !compared_ && !at(m.topic);
+  // Records outlive their issuers' grants. A peer accepts those of unknown names while it joins, and from a
+  // sender that could have declared them itself.
+  const bool is_new = !at(m.topic);
+  const auto is_introduced = [&](const auto& name) {
+    return is_new && (!compared_ || may_administer_(now, from.peer, name));
+  };
   // What a peer fetches to catch up is rarely news to its neighbours.
   const bool catches_up = !at(m.topic) && fetches_.size() > config_.push_unasked_max && fetching(m.topic);
   const std::uint64_t declarations_before = declarations_revision_;
@@ -256,7 +260,8 @@ void Directory::merge_push(Time now, const LinkInfo& from, const wire::TopicPush
     whole = whole || statement.type == wire::StatementType::topic_genesis;
     if (const auto name =
             may_administer_ ? administered_by(*self_.crypto, *this, record, statement) : std::nullopt;
-        name && !(joining && (record || !find(*name))) && !may_administer_(now, statement.issuer, *name) &&
+        name && !(is_introduced(*name) && (record || !find(*name))) &&
+        !may_administer_(now, statement.issuer, *name) &&
         !(statement.type == wire::StatementType::topic_history && may_store_(now, statement.issuer, *name))) {
       fx.drop(DropReason::not_allowed, m.topic, statement.issuer);
     } else if (statement.type == wire::StatementType::topic_genesis) {
