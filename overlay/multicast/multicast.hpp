@@ -69,8 +69,13 @@ class Multicast {
   std::optional<StreamIndex> start_late_stream(Time now, StreamTag tag, Seq upto, Duration within) {
     return start_positions_.start_late(now, tag, upto, within);
   }
+  void on_held_by_all(Seq upto, Effects& fx) {
+    send_log_.on_reported_held(std::array{SeqRange{Seq{1}, upto}}, fx);
+  }
   void on_joiner(Time now, const PeerId& peer) { start_server_.on_joiner(now, peer); }
-  void set_waiting_since(std::function<Time()> read) { start_server_.set_waiting_since(std::move(read)); }
+  void set_first_waiting(std::function<Seq(StreamIndex)> read) {
+    start_server_.set_first_waiting(std::move(read));
+  }
   void raise_mark(const StartMark& value) { start_server_.raise_mark(value); }
   [[nodiscard]] std::uint64_t mark() const { return start_server_.mark().number; }
   [[nodiscard]] std::uint64_t mark_generation() const { return start_server_.mark().generation; }

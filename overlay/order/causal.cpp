@@ -390,13 +390,6 @@ void CausalOrder::lose(const wire::Cause& cause, Effects& fx) {
 
 HeldBack CausalOrder::held() const { return fifo_.held(); }
 
-Time CausalOrder::waiting_since() const {
-  Time oldest = never;
-  for (const Wait& wait : waits_)
-    if (!wait.causes.empty()) oldest = std::min(oldest, wait.since);
-  return oldest;
-}
-
 void CausalOrder::explain(std::vector<Waiting>& out, std::optional<StreamIndex> only) const {
   fifo_.explain(out, only);
   for (Waiting& waiting : out) {

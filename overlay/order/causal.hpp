@@ -61,8 +61,8 @@ class CausalOrder {
   void on_deadline(Time now, Effects& fx);
   [[nodiscard]] Time next_deadline() const { return std::min(fifo_.next_deadline(), deadline_); }
   [[nodiscard]] HeldBack held() const;
-  // The arrival of the oldest batch that waits for a cause, or `never`.
-  [[nodiscard]] Time waiting_since() const;
+  // The first event of the stream that waits for a cause, or FifoOrder::unlimited.
+  [[nodiscard]] Seq first_waiting(StreamIndex stream) const { return fifo_.limit_of(stream); }
   void explain(std::vector<Waiting>& out, std::optional<StreamIndex> only = {}) const;
   [[nodiscard]] bool waits(StreamIndex stream, Seq seq) const { return fifo_.waits(stream, seq); }
   void check_invariants() const;

@@ -71,8 +71,8 @@ class Outlets {
   [[nodiscard]] std::optional<Heads> take_heads() { return std::exchange(heads_, std::nullopt); }
   void restore(Time now, Heads heads);
 
-  [[nodiscard]] Time causes_awaited_since() {
-    return queue_.causal() ? queue_.causal()->waiting_since() : never;
+  [[nodiscard]] Seq first_waiting(StreamIndex stream) {
+    return queue_.causal() ? queue_.causal()->first_waiting(stream) : FifoOrder::unlimited;
   }
   [[nodiscard]] HeldBack held() const;  // by the contract
   void explain(std::vector<Waiting>& out) const { queue_.explain(out); }

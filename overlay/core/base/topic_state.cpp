@@ -58,7 +58,7 @@ TopicState::TopicState(const World& world, const TopicRecord& record, TopicSlot 
                                  record.contract.durability == Durability::disk,
                                  record.contract.retain_for},
                 world.casts, rng.fork("multicast")} {
-  multicast.set_waiting_since([this] { return delivery.causes_awaited_since(); });
+  multicast.set_first_waiting([this](StreamIndex stream) { return delivery.first_waiting(stream); });
   if (replication)
     multicast.judge().set_own_state([this] {
       return LossJudge::OwnState{replication->is_whole(), replication->settling.unsettled()};

@@ -65,6 +65,8 @@ void CacheTrimmer::on(Time now, const LinkInfo& from, const wire::Received& mess
   }
   if (links.empty() || least <= state.stable) return;
   state.stable = least;
+  // A batch that has left the cache cannot be resent to get its receipt.
+  topic->multicast.on_held_by_all(least, peer_.fx);
   peer_.fx.send(links, Flow::control, wire::Stable{topic->tag, least.raw(), roster.digest()});
   trim(now, *topic, {peer_.self.id, peer_.self.incarnation}, least);
 }

@@ -73,7 +73,11 @@ void StartPositions::on_hole(StreamIndex index, Seq first, bool is_live) {
 // there.
 bool StartPositions::may_predate_subscription(StreamIndex stream, SeqRange lost) {
   const auto live = first_live_.extract(context_.streams[stream].tag());
-  return context_.reliable && !context_.to_all && !participation_.wants_history() &&
+  // A publisher that has ended may have been behind a partition when the topic seemed new.
+  const bool may_have_been_unseen =
+      !context_.replicas && context_.streams[stream].named() &&
+      !publisher_is_present(context_.roster, context_.links, context_.streams[stream].key());
+  return context_.reliable && !context_.to_all && (!participation_.wants_history() || may_have_been_unseen) &&
          !(context_.kept && context_.streams[stream].named()) &&
          !(live && live.mapped() == next(lost.last)) &&
          !BOATO_MUTANT(mutant::events_before_subscription_lost);
@@ -81,7 +85,8 @@ bool StartPositions::may_predate_subscription(StreamIndex stream, SeqRange lost)
 
 void StartPositions::classify(Time now, Puller::Lost& lost, Effects& fx) {
   const Stream& stream = context_.streams[lost.stream];
-  if (stream.begun() || (lost.why == Puller::Lost::Why::expired && stream.named()) ||
+  const bool has_expired = lost.why == Puller::Lost::Why::expired;
+  if ((stream.named() ? stream.begun() || has_expired : stream.begun() && has_expired) ||
       !may_predate_subscription(lost.stream, lost.range))
     return;
   // Streams that the start positions have omitted become known in rounds, or when a peer returns.
@@ -93,7 +98,9 @@ void StartPositions::classify(Time now, Puller::Lost& lost, Effects& fx) {
   const bool may_have_returned = std::ranges::any_of(context_.links.all(), [&](const LinkInfo& link) {
     return noticed - link.since < omitted_streams_within;
   });
-  if (!stream.named() && !may_have_returned && noticed - last_round >= omitted_streams_within) return;
+  // Peers also name the streams of earlier logs, and events that they never had.
+  const bool may_be_older = may_have_returned || context_.kept || !has_expired;
+  if (!stream.named() && !may_be_older && noticed - last_round >= omitted_streams_within) return;
   lost.why = Puller::Lost::Why::before_us;
   report_unproven(now, fx);
 }

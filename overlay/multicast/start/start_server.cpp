@@ -124,7 +124,7 @@ const StartServer::Snapshot* StartServer::find_snapshot(Time now, const PeerId& 
 // Every number up to the highest known one was published before the joiner came, even if it is missing here.
 std::vector<StartServer::Position> StartServer::current_positions(Time now) const {
   std::vector<Seq> by_index(context_.streams.slots());
-  Time since = std::min(now - causes_searched_least, waiting_since_ ? waiting_since_() : never);
+  Time since = now - causes_searched_least;
   context_.streams.each([&](StreamIndex index, const Stream& stream) {
     if (streams_beyond_mark_.contains(stream.tag())) return;
     by_index[index.raw()] = stream.highest();
@@ -136,7 +136,14 @@ std::vector<StartServer::Position> StartServer::current_positions(Time now) cons
     by_index[index.raw()] = stream.frontier();
     since = std::min(since, above_hole->at);
   });
-  if (context_.causal && !BOATO_MUTANT(mutant::start_ignores_causes)) lower_to_causal_cut(since, by_index);
+  if (context_.causal && !BOATO_MUTANT(mutant::start_ignores_causes)) {
+    // The delivery queue also knows the causes of filtered events, and of those that have left the cache.
+    context_.streams.each([&](StreamIndex index, const Stream&) {
+      if (first_waiting_)
+        by_index[index.raw()] = std::min(by_index[index.raw()], seq_before(first_waiting_(index)));
+    });
+    lower_to_causal_cut(since, by_index);
+  }
 
   std::vector<Position> positions;
   context_.streams.each([&](StreamIndex index, const Stream& stream) {
@@ -151,7 +158,8 @@ void StartServer::lower_to_causal_cut(Time since, std::vector<Seq>& positions) c
   const auto has_cause_above_cut = [&](const CachedBatch& batch) {
     wire::CausesReader reader{wire::causes_of(batch.bytes.bytes())};
     for (wire::Cause cause; reader.next(cause);)
-      if (const auto of = context_.streams.find(cause.stream); of && positions[of->raw()] < cause.seq)
+      if (const auto of = context_.streams.find(cause.stream);
+          of ? positions[of->raw()] < cause.seq : !context_.streams.retired().find(cause.stream))
         return true;
     return false;
   };

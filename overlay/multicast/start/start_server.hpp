@@ -29,8 +29,8 @@ class StartServer {
   StartServer(const MulticastContext& context, const Participation& participation)
       : context_{context}, participation_{participation} {}
 
-  // `read` returns the arrival of the oldest batch that waits for a cause.
-  void set_waiting_since(std::function<Time()> read) { waiting_since_ = std::move(read); }
+  // `read` returns the first event of a stream that waits for a cause.
+  void set_first_waiting(std::function<Seq(StreamIndex)> read) { first_waiting_ = std::move(read); }
 
   void on(Time now, const LinkInfo& from, const wire::StartAsk& ask, Effects& fx) const;
 
@@ -66,7 +66,7 @@ class StartServer {
   const MulticastContext& context_;
   const Participation& participation_;
   std::vector<Snapshot> snapshots_;  // The oldest comes first.
-  std::function<Time()> waiting_since_;
+  std::function<Seq(StreamIndex)> first_waiting_;
   StartMark mark_;
   std::set<StreamTag> streams_beyond_mark_;
 };
