@@ -73,10 +73,12 @@ void StartPositions::on_hole(StreamIndex index, Seq first, bool is_live) {
 // there.
 bool StartPositions::may_predate_subscription(StreamIndex stream, SeqRange lost) {
   const auto live = first_live_.extract(context_.streams[stream].tag());
-  // A publisher that has ended may have been behind a partition when the topic seemed new.
-  const bool may_have_been_unseen =
-      !context_.replicas && context_.streams[stream].named() &&
-      !publisher_is_present(context_.roster, context_.links, context_.streams[stream].key());
+  // The publisher may have been behind a partition when the topic seemed new.
+  const StreamKey& key = context_.streams[stream].key();
+  const LinkInfo* link = context_.links.find(key.publisher);
+  const bool was_linked =
+      link && link->incarnation == key.incarnation && link->since <= participation_.receiving_since();
+  const bool may_have_been_unseen = !context_.replicas && context_.streams[stream].named() && !was_linked;
   return context_.reliable && !context_.to_all && (!participation_.wants_history() || may_have_been_unseen) &&
          !(context_.kept && context_.streams[stream].named()) &&
          !(live && live.mapped() == next(lost.last)) &&
