@@ -237,12 +237,19 @@ class Effects {
   template <class Host>
   void drain(Host&& host) {
     for (Send& s : sends_) host.on_send(s.link, s.flow, envelope(s), std::move(s.body));
+    // A reader's gap precedes the events that have waited for the missing ones.
+    const auto is_gap = [](const TopicNotice& n) {
+      return n.kind == TopicNotice::Kind::absent && n.reader != ReaderId{};
+    };
+    for (const TopicNotice& n : notices_)
+      if (is_gap(n)) host.on_notice(TopicNotice{n});
     std::size_t gap = 0;
     for (std::size_t i = 0; i <= deliveries_.size(); ++i) {
       for (; gap < gaps_.size() && gaps_[gap].first <= i; ++gap) host.on_gap(gaps_[gap].second);
       if (i < deliveries_.size()) host.on_deliver(std::move(deliveries_[i]));
     }
-    for (TopicNotice& n : notices_) host.on_notice(std::move(n));
+    for (TopicNotice& n : notices_)
+      if (!is_gap(n)) host.on_notice(std::move(n));
     for (const TakenNotice& t : taken_) host.on_taken(t);
     if constexpr (requires { host.on_ordered(OrderedNotice{}); })
       for (const OrderedNotice& o : ordered_) host.on_ordered(o);

@@ -95,7 +95,7 @@ void Multicast::on_unreadable(const Duty& duty, Effects& fx) {
 void Multicast::expect(Time now, StreamTag tag, Seq upto) {
   judge_.on_committed(tag, upto);
   if (const auto stream = sparse_.expect(now, tag))
-    voucher_.hear(now, *stream, upto);
+    voucher_.expect(now, *stream, upto);
   else
     detector_.expect(now, tag, upto);
 }

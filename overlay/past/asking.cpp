@@ -142,7 +142,8 @@ void PastReader::give_up(Time now, Effects& fx) {
   const Duration patience = context_.config.unsure_after * (reachable() == context_.set.size() ? 3 : 1);
   for (Track& t : tracks_) {
     if (t.want <= t.done || t.after) continue;
-    const bool is_final = t.done < t.mark && t.absent_at.count() == context_.set.size();
+    const bool is_final =
+        t.done < t.searched || (t.done < t.mark && t.absent_at.count() == context_.set.size());
     // No event from a hole that a quorum lacks was acknowledged, so the reader need not have it to be live.
     if (!bounded_ && t.done < t.mark && t.absent_at.count() >= context_.set.quorum() &&
         now - t.since >= patience) {
@@ -153,6 +154,7 @@ void PastReader::give_up(Time now, Effects& fx) {
     const Seq upto = context_.lost_upto(
         now, t.tag, {next(t.done), limited(t, t.ahead > Seq{} ? Seq{t.ahead.raw() - 1} : t.want)});
     if (upto <= t.done) continue;
+    if (t.done >= t.searched) t.searched = t.known;
     fx.count(Counter::events_lost, upto.raw() - t.done.raw());
     fx.drop(DropReason::lost, context_.tag, t.key.publisher, upto.raw() - t.done.raw());
     tell_gap(now, t, upto, GapReason::lost, fx);

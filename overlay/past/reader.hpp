@@ -102,6 +102,7 @@ class PastReader {
     Seq known;           // published up to here, as far as was heard
     Seq mark;            // the past ends here
     Seq ahead;           // the lowest that was given beyond the hole above `done`; 0: none
+    Seq searched;        // Holes up to here are as old as one that was lost.
     Time since = never;  // the hole stands, and could be asked for
     Time due = never;    // it is asked for
     std::bitset<wire::voters_max> absent_at;  // the replicas that have answered past_absent for the hole

@@ -69,14 +69,14 @@ void Puller::ask_heard(Time now, const WarmLinks& warm, Effects& fx) {
     if (!writer.add(heard.tag, Seq{0}, std::span{&all, 1})) break;
     widen = widen && heard.in_vain >= widen_after;
   }
-  Duration pause = context_.config.pull_again * 4 + for_bulk(now);
+  Duration interval = context_.config.pull_again * 4 + for_bulk(now);
   if (!writer.empty()) {
     const LinkId asked = whom_for_heard(warm, widen);
-    pause = std::max(pause, wait_for(now, asked));
+    interval = std::max(interval, wait_for(now, asked));
     fx.send(asked, Flow::control, wire::Pull{context_.tag, writer.written()});
     fx.count(Counter::pulls_sent);
   }
-  heard_due_ = now + rng_.jitter(pause);
+  heard_due_ = now + rng_.jitter(interval);
 }
 
 // The stream stays without a name, and counts as had: so our frontiers agree with those of the others.

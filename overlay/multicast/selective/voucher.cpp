@@ -72,6 +72,12 @@ void Voucher::hear(Time now, StreamIndex stream, Seq upto) {
   if (context_.lacks_witness()) hurry(now, stream, upto);
 }
 
+// If nobody vouches for committed events, the LossJudge must search for them.
+void Voucher::expect(Time now, StreamIndex stream, Seq upto) {
+  hear(now, stream, upto);
+  if (const Watch* w = find(stream); w && w->attempts > 3) hurry(now, stream, upto);
+}
+
 Duration Voucher::news_every() const {
   return context_.lacks_witness() ? std::max(context_.config.vouch_after, apart())
                                   : context_.config.news_every;

@@ -34,6 +34,7 @@ class Voucher {
   void watch(StreamIndex stream);
   // It has numbers up to here.
   void hear(Time now, StreamIndex stream, Seq upto);
+  void expect(Time now, StreamIndex stream, Seq upto);  // The same for committed events.
   // Something below what came is missing, or may be.
   void on_hole(Time now, StreamIndex stream);
   // Delivery waits for this number, so it is asked for now.
