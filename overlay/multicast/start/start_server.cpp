@@ -132,9 +132,9 @@ std::vector<StartServer::Position> StartServer::current_positions(Time now) cons
     // In a causal topic the joiner starts below a hole, because the causes of its events are unknown.
     const CachedBatch* above_hole =
         context_.cache.find(context_.slot, index, stream.above().ranges().front().first);
-    if (!above_hole) return;  // The hole is older than the retention.
+    if (!above_hole && !stream.sparse()) return;  // The hole is older than the retention.
     by_index[index.raw()] = stream.frontier();
-    since = std::min(since, above_hole->at);
+    if (above_hole) since = std::min(since, above_hole->at);
   });
   if (context_.causal && !BOATO_MUTANT(mutant::start_ignores_causes)) {
     // The delivery queue also knows the causes of filtered events, and of those that have left the cache.
