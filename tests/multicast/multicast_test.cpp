@@ -123,13 +123,16 @@ TEST(Multicast, EventsAreNotRequestedWhileASlowTransferOfTheirTopicLasts) {
   lab.pass(seconds{1});
   lab.drop = [](const Lab::Packet&, wire::Kind kind) { return kind == wire::Kind::cast; };
   const LinkId link = lab.at(1).core->links().find(lab.at(0).self.id)->id;
-  lab.at(1).core->on_transfer(lab.now(), link, {.received = tag, .is_receiving = true}, lab.now());
+  TopicMask same, other;
+  same.add(tag);
+  other.add(TopicTag{tag.raw() + 1});
+  lab.at(1).core->on_transfer(lab.now(), link, {.received = same, .is_receiving = true}, lab.now());
   lab.sent.clear();
 
   lab.publish(0, tag, "x");
   lab.pass(seconds{30});
   EXPECT_EQ(lab.sent[wire::Kind::pull], 0U);
-  lab.at(1).core->on_transfer(lab.now(), link, {.received = TopicTag{1}, .is_receiving = true}, lab.now());
+  lab.at(1).core->on_transfer(lab.now(), link, {.received = other, .is_receiving = true}, lab.now());
   lab.pass(seconds{1});
 
   EXPECT_EQ(times(lab.at(1), "x"), 1U);
