@@ -100,8 +100,9 @@ void StartPositions::classify(Time now, Puller::Lost& lost, Effects& fx) {
   const bool may_have_returned = std::ranges::any_of(context_.links.all(), [&](const LinkInfo& link) {
     return noticed - link.since < omitted_streams_within;
   });
-  // Peers also name the streams of earlier logs, and events that they never had.
-  const bool may_be_older = may_have_returned || context_.kept || !has_expired;
+  // Replicas also name the streams of earlier logs, and events that they never stored.
+  const bool may_be_older = may_have_returned || lost.missed_since - subscribed < omitted_streams_within ||
+                            context_.kept || (context_.replicas && !has_expired);
   if (!stream.named() && !may_be_older && noticed - last_round >= omitted_streams_within) return;
   lost.why = Puller::Lost::Why::before_us;
   report_unproven(now, fx);
