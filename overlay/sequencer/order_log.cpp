@@ -327,7 +327,7 @@ void OrderLog::give_up(std::uint64_t lsn) {
 
 void OrderLog::let_go(const StreamKey& stream, Seq upto) {
   if (const auto at = streams_.find(stream); at != streams_.end())
-    change(*at, [&](Stream& s) { s.gone = std::max(s.gone, upto); });
+    at->second.gone = std::max(at->second.gone, upto);
 }
 
 bool OrderLog::gone(std::uint64_t lsn) const {

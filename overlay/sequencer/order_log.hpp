@@ -162,9 +162,8 @@ class OrderLog {
   };
   [[nodiscard]] const Slot& slot(std::uint64_t lsn) const;
   [[nodiscard]] bool follows(const Entry& entry) const;
-  // Evicted events wait for no number, because no other voter can get them.
   [[nodiscard]] static bool waits(const Stream& s) {
-    return !s.over && s.held >= s.begin && s.held > std::max(s.numbered, s.gone) && !s.awaits_group();
+    return !s.over && s.held >= s.begin && s.held > s.numbered && !s.awaits_group();
   }
   template <class F>
   void change(Named& stream, F&& f);  // keeps pending_ and queue_ true
