@@ -67,6 +67,7 @@ void Dialer::back_off(Time now, std::uint64_t key, Duration least, bool grow) {
     ++b->failures;
   }
   b->until = std::max(b->until, now + pause);
+  b->is_courtesy = false;
   for (Wish& w : wishes_)
     if (w.key == key) w.not_before = b->until;
 }
@@ -76,18 +77,19 @@ void Dialer::on_wish(Time now, const DialWish& wish) {
   if (has_peer(wish) && (wish.peer == self_.id || links_.find(wish.peer))) return;
   const std::uint64_t key = key_of(wish);
   if (std::ranges::find(flights_, key, &Wish::key) != flights_.end()) return;
+  const Backoff* b = backoff(key);
+  const bool must_wait = b && !wish.paced && !(wish.awaited && b->is_courtesy);
   if (const auto at = std::ranges::find(wishes_, key, &Wish::key); at != wishes_.end()) {
     at->until = now + config_.wish_life;
     at->dial.awaited |= wish.awaited;
-    if (wish.paced) at->not_before = Time{};
+    if (wish.paced || (b && !must_wait)) at->not_before = Time{};
     return changed();
   }
   if (wishes_.size() >= config_.wishes_max) {
     const auto idle = std::ranges::find_if(wishes_, [](const Wish& w) { return !w.dial.awaited; });
     wishes_.erase(idle != wishes_.end() ? idle : wishes_.begin());
   }
-  const Backoff* b = backoff(key);
-  wishes_.push_back({wish, key, known(key), b && !wish.paced ? b->until : Time{}, now + config_.wish_life});
+  wishes_.push_back({wish, key, known(key), must_wait ? b->until : Time{}, now + config_.wish_life});
   changed();
 }
 
@@ -203,11 +205,13 @@ void Dialer::on_link_down(Time now, const LinkInfo& link, CloseReason why) {
                false);
       break;
     case CloseReason::idle:  // who has room keeps the next link for long, and an event may be waiting for it
-      if (link.crowded || link.rtt == Duration{0}) back_off(now, key, config_.after_full, false);
+      if (link.crowded || link.rtt == Duration{0}) {
+        back_off(now, key, config_.after_full, false);
+        backoff(key)->is_courtesy = true;
+      }
       break;
-      // The replacing link may not be up at this end yet. A further dial would replace it in turn, without
-      // end.
     case CloseReason::duplicate:
+      // The replacing link may not be up at this end yet. A further dial would replace it in turn.
       back_off(now, key, rng_.jitter(config_.retry_first + 3 * link.rtt), false);
       break;
     case CloseReason::protocol: back_off(now, key, config_.after_protocol, false); break;

@@ -76,6 +76,7 @@ class Dialer {
     std::uint64_t key = 0;
     Time until{};
     std::uint32_t failures = 0;
+    bool is_courtesy = false;  // The peer has only closed an idle link, so an event need not wait.
   };
   struct Bucket {  // tokens in millionths, so that refilling is exact
     std::int64_t tokens = 0;

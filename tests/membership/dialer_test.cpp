@@ -206,6 +206,10 @@ TEST(Dialer, AfterAnIdleLinkOnlyACrowdedPeerIsLeftAlone) {
     lab.dialer.on_wish(lab.now, Lab::to(1));
 
     EXPECT_EQ(lab.take_all(), crowded ? 0u : 1u);
+    DialWish for_event = Lab::to(1);
+    for_event.awaited = true;
+    lab.dialer.on_wish(lab.now, for_event);
+    EXPECT_EQ(lab.take_all(), crowded ? 1u : 0u);
   }
 }
 
