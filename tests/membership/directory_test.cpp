@@ -472,6 +472,22 @@ TEST(Directory, EqualDirectoriesAreComparedInOneClaim) {
   EXPECT_GE(world[0].received[wire::Kind::directory_ranges], 4);
 }
 
+TEST(Directory, ARecordOfAnUnknownCreatorIsAcceptedOnlyFromAPeerThatMayDeclareIt) {
+  for (const bool may_declare : {false, true}) {
+    World world{22};
+    join_all(world, 3);
+    const auto check = [&](Time, const PeerId& peer, std::string_view) {
+      return may_declare && peer == world[1].self.id;
+    };
+    world[2].directory->restrict_to(check, check);
+
+    const TopicTag tag = (*declare(world, 0, "a"))->tag;
+    world.run(300s);
+
+    EXPECT_EQ(world[2].directory->find(tag) != nullptr, may_declare);
+  }
+}
+
 TEST(Directory, ABurstOfContactsIsNamedInsteadOfPushed) {
   World world{21};
   join_all(world, 24);
