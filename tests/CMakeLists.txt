@@ -393,7 +393,7 @@ if(BOATO_BUILD_TESTS)
   endforeach()
   # The longest suites start first, so that none of them runs alone at the end.
   foreach(suite IN ITEMS cli.admin cli.durable cli.fleet cli.lifecycle cli.nodes cli.queue_faults cli.queues cli.upgrade
-                         cli.backup cli.healing cli.no_loss crash.disks)
+                         cli.backup cli.healing cli.no_loss crash.disks networks.thin)
     if(TEST ${suite})
       set_tests_properties(${suite} PROPERTIES COST 200)
     endif()
