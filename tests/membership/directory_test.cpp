@@ -481,7 +481,7 @@ TEST(Directory, ARecordOfAnUnknownCreatorIsAcceptedOnlyFromAPeerThatMayDeclareIt
     };
     world[2].directory->restrict_to(check, check);
 
-    const TopicTag tag = (*declare(world, 0, "a"))->tag;
+    const TopicTag tag = (*declare(world, 0, "a", Contract{.order = Order::causal}))->tag;
     world.run(300s);
 
     EXPECT_EQ(world[2].directory->find(tag) != nullptr, may_declare);
