@@ -61,7 +61,7 @@ struct Host::Effects {
     host.node_log_->on_notice(host.now_, notice);
     host.reporter_->on_notice(host.now_, notice);
     // Subscribers get the events of the former contract before they are told of the new one.
-    if (notice.kind == TopicNotice::Kind::moved) dispatch_until(notice.deliveries_before);
+    if (notice.kind == TopicNotice::Kind::moved) dispatch_until(leading_gaps() + notice.deliveries_before);
     if (notice.reader != ReaderId{} || notice.kind == TopicNotice::Kind::live)
       host.deliveries_.emplace_back(std::move(notice));  // behind the events it speaks of
     else
@@ -88,6 +88,13 @@ struct Host::Effects {
   void flush() const {
     dispatch_until(host.deliveries_.size());
     host.deliveries_.clear();
+  }
+  // The gap notices of readers precede all deliveries of a drain.
+  [[nodiscard]] std::size_t leading_gaps() const {
+    return static_cast<std::size_t>(std::ranges::count_if(host.deliveries_, [](const auto& item) {
+      const auto* notice = std::get_if<TopicNotice>(&item);
+      return notice && notice->kind == TopicNotice::Kind::absent;
+    }));
   }
   void dispatch_until(std::size_t end) const {
     while (dispatched < end) {
