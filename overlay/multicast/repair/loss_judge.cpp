@@ -248,17 +248,18 @@ void LossJudge::advance(Time now, Inquiry& inquiry, Requests& requests, Effects&
     const bool has_expired = inquiry.subject.is_repair() && !context_.kept &&
                              context_.retain_for > Duration{0} && now - inquiry.since >= context_.retain_for;
     if (!has_expired) denied = std::min(denied, denied_by_disks(inquiry));
-    // A restarted replica may not know that the publisher has ended. All others together do.
+    // A restarted replica may not know that the publisher has ended. The denials of all other replicas
+    // replace its wait.
     const auto has_denied = [&](const PeerId& replica) {
       const auto answer = inquiry.answers.find(replica);
       return replica == context_.self.id ||
              (answer != inquiry.answers.end() && answer->second.denied >= inquiry.first);
     };
     const auto publisher = inquiry.publisher.value_or(std::nullopt);
-    const bool is_vouched = context_.replicas->size() > 1 &&
-                            std::ranges::all_of(context_.replicas->voters(), has_denied) &&
-                            !(publisher && holders_.may_run(*publisher));
-    if (inquiry.subject.kind == Kind::stored && is_intact() && !is_vouched &&
+    const bool others_deny = context_.replicas->size() > 1 &&
+                             std::ranges::all_of(context_.replicas->voters(), has_denied) &&
+                             !(publisher && holders_.may_run(*publisher));
+    if (inquiry.subject.kind == Kind::stored && is_intact() && !others_deny &&
         !may_deny(now, inquiry.subject.stream, inquiry.first))
       denied = {};
     std::ranges::copy_if(context_.replicas->voters(), std::back_inserter(peers),
