@@ -69,9 +69,7 @@ class Multicast {
   std::optional<StreamIndex> start_late_stream(Time now, StreamTag tag, Seq upto, Duration within) {
     return start_positions_.start_late(now, tag, upto, within);
   }
-  void on_held_by_all(Seq upto, Effects& fx) {
-    send_log_.on_reported_held(std::array{SeqRange{Seq{1}, upto}}, fx);
-  }
+  [[nodiscard]] Seq acknowledged_upto() const { return send_log_.acknowledged_upto(); }
   void on_joiner(Time now, const PeerId& peer) { start_server_.on_joiner(now, peer); }
   void set_first_waiting(std::function<Seq(StreamIndex)> read) {
     start_server_.set_first_waiting(std::move(read));

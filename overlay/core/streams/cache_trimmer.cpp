@@ -53,7 +53,8 @@ void CacheTrimmer::on(Time now, const LinkInfo& from, const wire::Received& mess
   Stability& state = topic->stability;
   std::erase_if(state.received, [&](const auto& entry) { return !roster.find(entry.first); });
   state.received[from.peer] = Seq{message.upto};
-  Seq least = topic->own_stream.last();
+  // A frontier also passes gaps, so it gives no receipt. A batch without one must stay to be resent.
+  Seq least = topic->multicast.acknowledged_upto();
   std::vector<LinkId> links;
   for (const RingMember& member : roster.receivers()) {
     if (member.record->id == peer_.self.id) continue;
@@ -65,8 +66,6 @@ void CacheTrimmer::on(Time now, const LinkInfo& from, const wire::Received& mess
   }
   if (links.empty() || least <= state.stable) return;
   state.stable = least;
-  // A batch that has left the cache cannot be resent to get its receipt.
-  topic->multicast.on_held_by_all(least, peer_.fx);
   peer_.fx.send(links, Flow::control, wire::Stable{topic->tag, least.raw(), roster.digest()});
   trim(now, *topic, {peer_.self.id, peer_.self.incarnation}, least);
 }

@@ -83,6 +83,12 @@ std::uint64_t SendLog::unacknowledged() const {
   return events;
 }
 
+Seq SendLog::acknowledged_upto() const {
+  for (std::size_t i = 0; i < entries_.size(); ++i)
+    if (entries_[i].holders == 0) return Seq{entries_[i].events.first.raw() - 1};
+  return sent_upto();
+}
+
 std::size_t SendLog::lower_bound(Seq first) const {
   std::size_t lo = 0, hi = entries_.size();
   while (lo < hi) {

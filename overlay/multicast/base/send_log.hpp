@@ -46,6 +46,8 @@ class SendLog {
 
   // The number of events that no member has acknowledged.
   [[nodiscard]] std::uint64_t unacknowledged() const;
+  // No own event up to here waits for its receipt.
+  [[nodiscard]] Seq acknowledged_upto() const;
 
  private:
   // The index of the first entry that begins at or after `first`.
