@@ -20,6 +20,9 @@ class Hearsay {
     highest_ = upto;
     witness_ = witness;
   }
+  [[nodiscard]] bool repeats(std::uint64_t witness, Seq upto) const {
+    return witness == witness_ && upto <= highest_;
+  }
   [[nodiscard]] Seq confirmed() const { return confirmed_; }
 
  private:

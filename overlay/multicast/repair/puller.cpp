@@ -62,6 +62,9 @@ void Puller::wanted(Time now, StreamIndex stream, Seq upto, LinkId from) {
 }
 
 void Puller::claimed(Time now, StreamIndex stream, Seq upto, const LinkInfo& from) {
+  if (const auto at = dismissed_.find(stream);
+      at != dismissed_.end() && at->second.repeats(ring_place(from.peer), upto))
+    return;
   if (Hole* hole = extend(now, stream, upto, from.id)) hole->hearsay.claim(ring_place(from.peer), upto);
 }
 
@@ -130,6 +133,7 @@ void Puller::on_expired(Time now, StreamIndex stream, Seq floor) {
 }
 
 void Puller::forget(StreamIndex stream) {
+  dismissed_.erase(stream);
   std::erase_if(holes_, [&](const Hole& h) { return h.stream == stream; });
 }
 
@@ -270,8 +274,10 @@ bool Puller::give_up(Time now, Hole& hole, const WarmLinks& warm, Effects& fx, s
     if (verdict.upto > known && !verdict.expired) {
       fx.drop(DropReason::unconfirmed, context_.tag, s.key().publisher, hole.target.raw() - known.raw());
       // The last events of a publisher that has ended may have reached a single member.
-      if (s.named() && !judge_.holders().may_run(s.key()))
-        report_unknown_loss(context_, std::max(Time{}, hole.since - judge_.holders().horizon()), fx);
+      if (s.named() && !judge_.holders().may_run(s.key())) {
+        fx.tell({TopicNotice::Kind::absent, context_.tag, {}, s.key().incarnation.raw(), {}});
+        dismissed_[hole.stream] = hole.hearsay;
+      }
       verdict.upto = hole.target = known;
       hole.snapshot = std::min(hole.snapshot, known);
     }

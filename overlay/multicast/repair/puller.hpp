@@ -16,6 +16,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <span>
 #include <vector>
 
@@ -118,6 +119,9 @@ class Puller {
   Bulk bulk_;
   LeftToReplica left_to_replica_;
   std::vector<Hole> holes_;
+  std::map<StreamIndex, Hearsay>
+      dismissed_;  // claims about ended streams that have led to a gap with a period
+
   std::vector<LinkId> candidates_;
   std::vector<LinkId> speakers_;  // who spoke of streams that no batch has named yet
   Duration spread_;               // from the first word of an event to its copy by the tree
