@@ -237,9 +237,9 @@ class Effects {
   template <class Host>
   void drain(Host&& host) {
     for (Send& s : sends_) host.on_send(s.link, s.flow, envelope(s), std::move(s.body));
-    // A reader's gap precedes the events that have waited for the missing ones.
+    // A gap precedes the events that have waited for the missing ones. That of another log follows `moved`.
     const auto is_gap = [](const TopicNotice& n) {
-      return n.kind == TopicNotice::Kind::absent && n.reader != ReaderId{};
+      return n.kind == TopicNotice::Kind::absent && (n.reader != ReaderId{} || n.peer == PeerId{});
     };
     for (const TopicNotice& n : notices_)
       if (is_gap(n)) host.on_notice(TopicNotice{n});

@@ -225,7 +225,10 @@ void TotalOrder::go_on_from_old_log() {
 }
 
 void TotalOrder::on_newest(std::uint64_t generation, std::uint64_t number) {
-  if (next_ != 0 && !old_ && (!heard_ || generation == generation_)) newest_ = std::max(newest_, number);
+  if (next_ == 0 || old_ || (heard_ && generation != generation_)) return;
+  newest_ = std::max(newest_, number);
+  // A gap for these numbers must not cover those of a later log.
+  if (number >= next_ && generation > 0 && !std::exchange(heard_, true)) generation_ = generation;
 }
 
 void TotalOrder::on_run(NumberedRun run, Effects& fx) {
@@ -281,6 +284,10 @@ void TotalOrder::tell_gap(std::uint64_t number, std::uint64_t count, GapReason r
 
 void TotalOrder::hand_out(StreamIndex stream, const NumberedRun& run, std::uint32_t count, const Held& item,
                           Effects& fx) {
+  // The stream's earlier events were in a log that this member has never heard of.
+  if (run.number == 1 && subscribed_at_ != never && refused_.empty() &&
+      run.first > next(queue_of(stream).passed()))
+    fx.tell({TopicNotice::Kind::absent, outlet_.topic, {}, (*streams_)[stream].key().incarnation.raw(), {}});
   first_ = false;
   if (item.bytes.empty()) return tell_gap(run.number, count, item.reason, fx, run.generation);
   // Batches have at most 256 events.
