@@ -164,6 +164,13 @@ void CatchUp::request(Time now, Effects& fx) {
     if (std::exchange(need.frontier, kept.stored.frontier()) != kept.stored.frontier()) need.tries = 0;
     need.is_refused = false;
     std::vector<SeqRange> runs = runs_of(stream, need);
+    const std::uint64_t missing = count_events(runs);
+    if (kept.in_flight.empty())
+      need.repeats = std::exchange(need.missing, missing) == missing ? need.repeats + 1 : 0;
+    if (need.is_stuck() && std::exchange(need.was_served, false)) {
+      need.postpone(now);
+      continue;
+    }
     if (runs.empty() || (place_ == 0 && take_cached(now, stream, runs, fx))) continue;
     if (!source || !context_.reads_history) {
       if (source) pull(*linked[need.tries % linked.size()], stream, runs, fx);
@@ -241,7 +248,9 @@ void CatchUp::on_deadline(Time now, Effects& fx) {
 // --- Answers.
 
 void CatchUp::note_served(Time now, StreamTag stream) {
-  progress_at_ = now;
+  Need& need = needs_.at(stream);
+  need.was_served = true;
+  if (!need.is_stuck()) progress_at_ = now;
   if (!request_) return;
   request_->unserved.erase(stream);
   request_->has_helped = true;

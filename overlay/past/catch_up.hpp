@@ -85,6 +85,11 @@ class CatchUp {
 
     [[nodiscard]] bool is_lacked_by(const PeerId& source, Seq last) const;
     void postpone(Time now);
+    // A source keeps sending events that the store does not take.
+    [[nodiscard]] bool is_stuck() const { return repeats > 8; }
+    std::uint64_t missing = 0;  // at the last request
+    std::uint32_t repeats = 0;  // requests since that number changed
+    bool was_served = false;
   };
   struct Request {
     LinkId link;

@@ -335,8 +335,10 @@ void NumberedReader::ask(Time now, const StreamSet& streams, Effects& fx) {
     return wake(waits_since_ + context_.config.hole_wait);
   std::size_t unnamed = 0;
   spans_.clear();
-  const bool only_front = asks_front_ || given_bytes_ >= context_.config.cached_bytes;
-  const std::size_t looked_at = only_front ? 1 : context_.config.runs_asked * (1 + (window_.bytes() >> 20));
+  std::size_t looked_at = context_.config.runs_asked * (1 + (window_.bytes() >> 20));
+  // One stream may have filled the buffer. The others must not need a round trip for each run then.
+  if (given_bytes_ >= context_.config.cached_bytes) looked_at = std::min<std::size_t>(looked_at, 64);
+  if (asks_front_ || given_bytes_ >= 2 * context_.config.cached_bytes + window_.bytes()) looked_at = 1;
   for (std::size_t i = 0; i < runs_.size() && i < looked_at; ++i) {
     const NumberedRun& run = runs_[i];
     Source& source = sources_[run.stream];

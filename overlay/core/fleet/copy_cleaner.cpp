@@ -81,7 +81,7 @@ bool CopyCleaner::offer_copy(TopicState& topic) {
 }
 
 void CopyCleaner::delete_copy(Time now, TopicState& topic) {
-  replicas_.delete_log(topic);
+  replicas_.release_log(topic);
   peer_.fx.tell({TopicNotice::Kind::copy_deleted, topic.tag, {}, 0, topic.name});
   const bool stays_open = topic.in_use();
   manager_.apply_uses(now, topic);

@@ -49,7 +49,7 @@ bool ReplicaManager::lost_its_copy(const TopicRecord& record) const {
            (record.replicas.has(self) ? record.replicas.size() > 1 || stored->streams.empty()
                                       : record.former().has(self));
   return record.replicas.has(self) && (disk || record.replicas.size() > 1) &&
-         record.predates(self, peer_.self.incarnation);
+         !released_.contains(record.id) && record.predates(self, peer_.self.incarnation);
 }
 
 void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& record, bool nominated) {
@@ -115,6 +115,14 @@ void ReplicaManager::delete_log(TopicState& topic) {
   r.lost = false;
 }
 
+void ReplicaManager::release_log(TopicState& topic) {
+  if (topic.on_disk() && topic.replication->began_as_nominee) {
+    released_.insert(topic.id);
+    if (topic.ordering) released_.insert(topic.channel().id);
+  }
+  delete_log(topic);
+}
+
 void ReplicaManager::delete_stored(TopicState& topic) {
   if (topic.ordering) delete_stored(topic.channel());
   if (!topic.replica() || !topic.on_disk()) return;
@@ -169,6 +177,7 @@ void ReplicaManager::start_reconfiguration_machine(Time now, TopicState& topic, 
   const StoredTopic* stored = topic.on_disk() ? storage_.recovered(record.id) : nullptr;
   const bool by_log = wire::is_decided(topic.contract());
   r.lost = lost_its_copy(record);
+  released_.erase(record.id);
   // A rescued store counts as incomplete, unless this peer is the only present and former replica.
   const bool alone = r.set.size() == 1 && r.set.has(peer_.self.id);
   const bool only_copy = alone && !r.lost && (!topic.on_disk() || (stored && record.former() == r.set));

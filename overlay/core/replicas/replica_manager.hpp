@@ -9,6 +9,7 @@
 #include "overlay/wire/past_messages.hpp"
 #include "overlay/wire/replica_messages.hpp"
 
+#include <set>
 #include <span>
 
 namespace boato {
@@ -28,6 +29,8 @@ class ReplicaManager {
   void open_log(Time now, TopicState& topic, const TopicRecord& record, bool nominated = false);
   // Ends this peer's replica and voter of the topic, and deletes their data.
   void delete_log(TopicState& topic);
+  // Deletes a copy that the replicas cover. If this peer becomes a replica later, it has lost nothing.
+  void release_log(TopicState& topic);
   [[nodiscard]] Journal& disk_journal() { return storage_.disk_journal(); }
   // Deletes what the store has of a removed topic and its order channel. The topic must be closed next.
   void delete_stored(TopicState& topic);
@@ -72,6 +75,8 @@ class ReplicaManager {
   PeerContext& peer_;
   TopicTable& topics_;
   ReplicaStorage& storage_;
+  std::set<TopicId> released_;  // A slow change may still name this former nominee.
+
   ReplicaPlacer placer_{peer_};
   Turns redials_{std::chrono::milliseconds{4}, 250};
 };
