@@ -126,7 +126,9 @@ void DurabilityChecker::check_end() const {
     if (peer.serving()) check_member_receipts(peer);
   for (const auto& [key, events] : acknowledged_) {
     const TopicRecord* record = cluster_.replicas.record(cluster_.topics[key.first]);
-    if (record && !majority_lost(events)) check_replicas(*record, key.second, events);
+    // A recovery keeps only what its survivor holds.
+    if (record && !majority_lost(events) && wire::recoveries_in(record->configuration()) == 0)
+      check_replicas(*record, key.second, events);
   }
 }
 

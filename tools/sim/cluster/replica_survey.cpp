@@ -10,10 +10,13 @@ namespace boato::sim {
 
 const TopicRecord* ReplicaSurvey::record(const SimTopic& topic) const {
   if (!topic.created) return nullptr;
+  const TopicRecord* newest = nullptr;
   for (const SimPeer& peer : peers_)
-    if (const TopicRecord* found = peer.up() ? peer.core().directory().find(topic.tag) : nullptr)
-      return found;
-  return nullptr;
+    if (const TopicRecord* found = peer.up() ? peer.core().directory().find(topic.tag) : nullptr;
+        found && (!newest || (found->genesis_hash == newest->genesis_hash &&
+                              found->configuration() > newest->configuration())))
+      newest = found;
+  return newest;
 }
 
 bool ReplicaSurvey::stores(const SimPeer& peer, const SimTopic& topic) const {
