@@ -178,6 +178,7 @@ target_sources(boato PRIVATE
   order/uniform.cpp
   multicast/base/batch_signatures.cpp
   multicast/base/send_log.cpp
+  multicast/leaves/leaf_feeder.cpp
   multicast/multicast.cpp
   multicast/publish/batch_sender.cpp
   multicast/publish/retransmitter.cpp
@@ -253,6 +254,9 @@ target_sources(boato PRIVATE
   core/inspect/readiness.cpp
   core/inspect/view_exchange.cpp
   core/inspect/vital_signs.cpp
+  core/leaves/record_feed.cpp
+  core/leaves/sponsor.cpp
+  core/leaves/uplink.cpp
   core/links/address_checks.cpp
   core/links/congestion_watch.cpp
   core/links/direct_messages.cpp
@@ -262,6 +266,8 @@ target_sources(boato PRIVATE
   core/links/relay_driver.cpp
   core/links/stragglers.cpp
   core/links/topic_link_uses.cpp
+  core/outbox/disk_outbox.cpp
+  core/outbox/outbox_log.cpp
   core/per_topic/announced_runs.cpp
   core/per_topic/own_stream.cpp
   core/per_topic/topic_readers.cpp

@@ -157,11 +157,16 @@ void PeerCore::on_store_replaced(Time now, Incarnation store) {
   const Step core = step(now);
   core->opener.open_all(now);
   core->reconfigurator.on_store_replaced(now, store);
+  core->outbox.on_store_replaced();
   core->finish_step(now);
 }
 
 void PeerCore::on_read(Time now, const ReadWish& wish, const ReadAnswer& answer) {
   const Step core = step(now);
+  if (wish.reader == OutboxLog::reader && wish.to == LinkId{}) {
+    core->outbox.on_read(now, wish, answer);
+    return core->finish_step(now);
+  }
   TopicState* topic = core->topics.edit(wish.topic);
   if (!topic || !topic->replica()) return;
   if (wish.reader == LocalReplicas::reader) return core->local_replicas.on_read(wish, answer);
@@ -229,7 +234,7 @@ std::vector<TopicTag> PeerCore::release_idle(Time now, std::span<const TopicTag>
 
 Seq PeerCore::last_published(TopicTag tag) const {
   const TopicState* topic = parts().topics.find(tag);
-  return topic ? topic->own_stream.last() : Seq{};
+  return topic ? parts().outbox.last_accepted(*topic) : Seq{};
 }
 
 Result<TopicTag, Errc> PeerCore::open_shadowed(Time now, std::string_view name, const Taking& taking) {
@@ -442,7 +447,8 @@ bool PeerCore::publish(Time now, TopicTag tag, wire::BatchBuilder& batch, Seq fi
   const Step core = step(now);
   TopicState* topic = core->topics.edit(tag);
   if (!topic || !topic->role.takes_part()) return false;
-  const bool published = core->publisher.publish(now, *topic, batch, first);
+  const bool published = core->outbox.takes(*topic) ? core->outbox.publish(now, *topic, batch, first)
+                                                    : core->publisher.publish(now, *topic, batch, first);
   core->finish_step(now);
   return published;
 }
@@ -501,6 +507,7 @@ bool PeerCore::topic_accepted(TopicTag tag) const {
 }
 
 void PeerCore::recover(Time now, std::vector<StoredTopic> stored, std::optional<Incarnation> made_by) {
+  step(now)->outbox.recover(stored);
   step(now)->storage.recover(now, std::move(stored), made_by);
 }
 void PeerCore::restore_fleet(Time now, const SavedFleet& saved) { step(now)->fleet.restore(now, saved); }
@@ -529,7 +536,12 @@ bool PeerCore::may_publish(const TopicRecord& topic, const wire::BatchView& batc
   return boato::may_publish(parts().last_step(), parts().peer, topic, batch);
 }
 bool PeerCore::supports(const Contract& contract) { return TopicManager::is_supported(contract); }
-bool PeerCore::look_up(Time now, std::string_view name) { return step(now)->names.poll(now, name); }
+bool PeerCore::look_up(Time now, std::string_view name) {
+  const Step core = step(now);
+  const bool is_done = core->names.poll(now, name);
+  if (!is_done && self().is_leaf()) core->finish_step(now);
+  return is_done;
+}
 bool PeerCore::crowded() const { return parts().topics.crowded(); }
 bool PeerCore::topics_full() const { return parts().topics.full(); }
 void PeerCore::cancel_handover(Time now) { step(now)->handover.cancel(now); }
@@ -570,6 +582,8 @@ Seq PeerCore::received_upto(TopicTag tag, const StreamKey& stream) const {
 }
 bool PeerCore::saves() const { return parts().readers.has_unsaved_cursor(); }
 bool PeerCore::has_room(TopicTag topic, bool for_little) const {
+  if (const TopicState* open = parts().topics.find(topic); open && parts().outbox.takes(*open))
+    return parts().outbox.has_room(*open, for_little);
   return parts().publisher.has_room(topic, for_little);
 }
 bool PeerCore::divides(TopicTag topic) const { return parts().publisher.divides(topic); }
@@ -584,9 +598,30 @@ std::vector<PeerId> PeerCore::pick(TopicTag topic, Pick how, std::string_view wh
   return step()->publisher.pick_recipients(topic, how, where, event);
 }
 std::uint64_t PeerCore::untaken_events(TopicTag topic) const {
+  if (const TopicState* open = parts().topics.find(topic); open && parts().outbox.takes(*open))
+    return parts().outbox.unsafe_events(topic);
   return parts().publisher.unacknowledged_events(topic);
 }
-bool PeerCore::should_stay(Time now) const { return parts().publisher.should_stay(now); }
+bool PeerCore::should_stay(Time now) const {
+  return parts().publisher.should_stay(now) || parts().outbox.is_nearly_done(now);
+}
+
+bool PeerCore::is_offline(Time now) const { return parts().peer.is_offline(now); }
+bool PeerCore::knows_all_members(Time now, TopicTag topic) {
+  if (!self().is_leaf()) return true;
+  const Step core = step(now);
+  const bool knows = core->uplink.knows_all_members(topic);
+  core->finish_step(now);
+  return knows;
+}
+std::vector<LinkId> PeerCore::leaves() const { return parts().record_feed.leaves(); }
+std::uint64_t PeerCore::outbox_bytes() const { return parts().outbox.bytes(); }
+std::vector<OutboxView> PeerCore::outbox() const { return parts().outbox.views(parts().last_step()); }
+bool PeerCore::read_outbox(TopicTag topic, Incarnation incarnation, Seq after) {
+  return step()->outbox.read_after(topic, incarnation, after);
+}
+void PeerCore::discard_outbox(TopicTag topic) { step()->outbox.discard(topic); }
+
 std::vector<DirectMessage> PeerCore::take_direct() { return step()->direct.take(); }
 bool PeerCore::has_direct() const { return parts().direct.pending(); }
 bool PeerCore::dial_failed(const PeerId& peer) const { return parts().direct.dial_failed(peer); }

@@ -18,6 +18,7 @@
 #include "overlay/core/inspect/topic_view.hpp"
 #include "overlay/core/inspect/vital_signs.hpp"
 #include "overlay/core/links/direct_message.hpp"
+#include "overlay/core/outbox/outbox_view.hpp"
 #include "overlay/core/per_topic/topic_use.hpp"
 #include "overlay/core/replicas/handover_step.hpp"
 #include "overlay/effects/effects.hpp"
@@ -289,6 +290,19 @@ class PeerCore {
   // True: the host should not leave yet. Pattern subscribers need a moment to learn of a topic that this peer
   // has just created, and to fetch its events.
   [[nodiscard]] bool should_stay(Time now) const;
+
+  // --- Devices.
+
+  // This leaf or peer with an outbox has no neighbour, and works with what it remembers.
+  [[nodiscard]] bool is_offline(Time now) const;
+  // A leaf learns of a topic's other leaves only after this call. False: they are on their way.
+  bool knows_all_members(Time now, TopicTag topic);
+  [[nodiscard]] std::vector<LinkId> leaves() const;
+  [[nodiscard]] std::uint64_t outbox_bytes() const;
+  [[nodiscard]] std::vector<OutboxView> outbox() const;
+  // Asks the store for the next events, with OutboxLog::export_reader. False: there are none.
+  bool read_outbox(TopicTag topic, Incarnation incarnation, Seq after);
+  void discard_outbox(TopicTag topic);
 
   // --- Services: queues and request/reply
 

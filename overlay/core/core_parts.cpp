@@ -22,11 +22,16 @@ void CoreParts::finish_step(Time now) {
     fleet.finish_step(now);
   } while (peer.fx.speaks_to_self());
   if (peer.membership.take_active_changed()) {
+    if (peer.self.is_leaf()) uplink.on_active_changed(now);
     peer.directory.on_active(now, peer.active_links(), peer.fx);
     leases.on_active_changed(now);
   }
+  record_feed.finish_step(now);
   follower.apply_changes(now);
   rosters.follow_grants(now);
+  outbox.finish_step(now);
+  sponsor.finish_step(now);
+  if (peer.self.is_leaf()) uplink.finish_step(now);
   links.report_deaths(now);
   links.pace_dials(now);
 }
@@ -73,8 +78,11 @@ void CoreParts::add_link(Time now, const LinkUp& up) {
     return finish_step(now);
   }
   identities.before_link_up(now, up);
+  const LinkInfo* old = peer.links.find(up.peer);
+  const LinkId replaced = old && old->leads_to_leaf() ? old->id : LinkId{};
   const auto link = links.on_link_up(now, up);
   if (!link) return;
+  if (replaced != LinkId{}) sponsor.on_link_down(now, replaced, up.peer);
   access.on_link_up(*link);
   fleet.on_link_up(now, up, *link);
   introductions.on_link_up(*link);
@@ -87,6 +95,7 @@ bool CoreParts::remove_link(Time now, LinkId link, CloseReason why) {
   const LinkInfo* ending = peer.links.find(link);
   if (!ending) return false;
   const PeerId other = ending->peer;
+  if (ending->leads_to_leaf()) sponsor.on_link_down(now, link, other);
   links.on_link_down(now, link, why);
   fleet.watch().on_link_down(now, other, why);
   return true;
@@ -130,6 +139,10 @@ void CoreParts::on_deadline(Time now) {
     absences.sweep(now);
     rosters.sweep_grants(now);
     fleet.sweep(now);
+    if (peer.self.is_leaf())
+      uplink.sweep(now);
+    else
+      sponsor.sweep(now);
     manager.stream_ends().fold_ended(peer.directory);
   }
   finish_step(now);

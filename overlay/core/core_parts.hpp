@@ -67,14 +67,18 @@ class CoreParts {
   NameLookup names{peer};
   LeaseKeeper leases{peer, topics, manager};
   IdleStreams idle_streams{peer, topics, rosters, manager};
+  Uplink uplink{peer, topics, rosters, manager};
+  RecordFeed record_feed{peer};
+  Sponsor sponsor{peer, topics, rosters, manager, record_feed};
+  DiskOutbox outbox{peer, topics, storage, delivery, manager, publisher};
   LinkManager links{peer, relays, topics, rosters};
   DirectMessages direct{peer, topics};
   LocalReplicas local_replicas{peer, topics, storage};
   AccessGossip access{peer};
-  FrameRouter router{peer,    topics,         storage, replicas, readers,       delivery,
-                     rosters, reconfigurator, survey,  views,    introductions, identities,
-                     checks,  anti_entropy,   names,   leases,   links,         relays,
-                     direct,  access,         fleet,   opener};
+  FrameRouter router{peer,           topics, storage,     replicas,      readers,    delivery, rosters,
+                     reconfigurator, survey, views,       introductions, identities, checks,   anti_entropy,
+                     names,          leases, links,       relays,        direct,     access,   fleet,
+                     opener,         uplink, record_feed, sponsor,       outbox};
   Addressee addressee;
 
  private:

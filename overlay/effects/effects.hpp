@@ -100,6 +100,7 @@ struct TopicNotice {
     // pattern. With `peer`, they were in that peer's older declaration.
     absent,
     overruled,  // this peer stored the topic under a declaration that has lost to the older one of `peer`
+    accepted,   // the outbox has synced the own events up to `number`
   };
   Kind kind{};
   TopicTag topic;

@@ -18,7 +18,8 @@ bool accepts_no_connections(const Self& self, const LinkTable& links) {
 
 wire::RelayHints home_relays(const Self& self, const LinkTable& links) {
   wire::RelayHints homes;
-  if (!accepts_no_connections(self, links)) return homes;
+  if (const LinkInfo* parent = links.parent()) homes.push_back({parent->peer, parent->addresses});
+  if (self.is_leaf() || !accepts_no_connections(self, links)) return homes;
   for (const bool crowded : {false, true})
     for (const LinkInfo& link : links.all())
       if (leads_to_relay(link) && link.crowded == crowded && !homes.full())

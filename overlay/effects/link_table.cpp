@@ -46,7 +46,8 @@ bool LinkTable::is_receiving(TopicTag topic) const {
 }
 
 bool LinkTable::is_congested() const {
-  return 2 * std::ranges::count_if(links_, &LinkInfo::congested) > std::ssize(links_);
+  const auto counts = [](const LinkInfo& link) { return link.congested && !link.leads_to_leaf(); };
+  return 2 * static_cast<std::size_t>(std::ranges::count_if(links_, counts)) > without_leaves();
 }
 
 LinkInfo& LinkTable::add(const LinkUp& up, Time now) {
@@ -60,6 +61,7 @@ LinkInfo& LinkTable::add(const LinkUp& up, Time now) {
   info.other_host = up.other_host;
   info.remote = up.remote;
   info.relays = up.relays;
+  leaves_ += info.leads_to_leaf() ? 1 : 0;
   return *links_.insert(links_.begin() + at, info);
 }
 
@@ -67,9 +69,15 @@ void LinkTable::remove(LinkId id) {
   const std::size_t at = index_of(id);
   BOATO_CHECK(at < ids_.size() && ids_[at] == id);
   ++revision_;
+  leaves_ -= links_[at].leads_to_leaf() ? 1 : 0;
   std::erase_if(by_place_, [&](const Placed& p) { return p.link == id; });
   ids_.erase(ids_.begin() + static_cast<std::ptrdiff_t>(at));
   links_.erase(links_.begin() + static_cast<std::ptrdiff_t>(at));
+}
+
+void LinkTable::set_parent(LinkId id) {
+  parent_ = id;
+  for (LinkInfo& link : links_) link.is_parent = link.id == id;
 }
 
 }  // namespace boato

@@ -6,6 +6,7 @@
 #include "overlay/base/strong.hpp"
 #include "overlay/effects/link_transfer.hpp"
 #include "overlay/wire/fields.hpp"
+#include "overlay/wire/records.hpp"
 
 #include <array>
 #include <cstdint>
@@ -76,12 +77,15 @@ struct LinkInfo {
   bool congested = false, peer_congested = false;  // as this end and the other one see it (CongestionWatch)
 
   bool peer_receiving = false;  // The other end of this relayed link reports a slow transfer.
+  bool is_parent = false;       // This peer is a leaf, and the other end is its parent.
+  Duration keep_alive{0};       // of the leaf at either end; 0: neither end is one
+  [[nodiscard]] bool leads_to_leaf() const { return (flags & wire::flag_leaf) != 0; }
 
   // A slow transfer takes events of the topic to the other end.
   [[nodiscard]] bool carries(TopicTag topic) const { return peer_receiving || transfer.sent.has(topic); }
   // Events that go over `other` are meant for this link's peer too.
   [[nodiscard]] bool shares_way_with(const LinkInfo& other) const {
-    return id == other.id || (other_site && site == other.site);
+    return id == other.id || other.is_parent || (other_site && site == other.site);
   }
 };
 
@@ -99,10 +103,15 @@ class LinkTable {
   [[nodiscard]] bool is_receiving(TopicTag topic) const;
   // Most links are congested, so this peer has a narrow way out.
   [[nodiscard]] bool is_congested() const;
+  // Links to leaves do not count as load.
+  [[nodiscard]] std::size_t without_leaves() const { return links_.size() - leaves_; }
+  // Null unless this peer is a leaf that has a parent.
+  [[nodiscard]] const LinkInfo* parent() const { return parent_ == LinkId{} ? nullptr : find(parent_); }
 
   // For peer_core only.
   LinkInfo& add(const LinkUp& up, Time now);  // the peer has no link yet (checked)
   void remove(LinkId id);
+  void set_parent(LinkId id);
   [[nodiscard]] LinkInfo* edit(LinkId id);
 
  private:
@@ -114,6 +123,8 @@ class LinkTable {
   std::vector<LinkId> ids_;       // the same ids, dense: finding touches few cache lines
   std::vector<Placed> by_place_;  // by place
   std::uint64_t revision_ = 0;
+  std::size_t leaves_ = 0;
+  LinkId parent_;
 };
 
 }  // namespace boato

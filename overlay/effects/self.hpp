@@ -4,6 +4,7 @@
 #include "overlay/base/crypto.hpp"
 #include "overlay/base/strong.hpp"
 #include "overlay/wire/fields.hpp"
+#include "overlay/wire/records.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -35,6 +36,7 @@ struct Self {
   std::string_view release, key_prints;
   std::uint64_t started_us = 0;  // wall-clock time when protocol time was zero: information only, never order
 
+  [[nodiscard]] bool is_leaf() const { return (flags & wire::flag_leaf) != 0; }
   [[nodiscard]] std::uint64_t wall_us(Time now) const {
     return started_us + static_cast<std::uint64_t>(std::max<std::int64_t>(now.time_since_epoch().count(), 0));
   }

@@ -24,6 +24,9 @@ bool ActiveView::is_full_peer(const ActivePeer& neighbour) const {
 }
 
 bool ActiveView::add(const LinkInfo& link, std::uint32_t their_degree) {
+  const bool can_be_parent =
+      (link.flags & (wire::flag_serves_leaves | wire::flag_guest)) == wire::flag_serves_leaves;
+  if (context_.self.is_leaf() && (!can_be_parent || !peers_.empty())) return false;
   // A peer that accepts no connections is never advertised, so it may have no other way into the overlay.
   const bool stranded = (link.flags & wire::flag_no_inbound) != 0 && their_degree == 0 && !below_cap();
   const bool attached = (link.flags & wire::flag_guest) != 0 || stranded;

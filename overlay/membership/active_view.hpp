@@ -48,6 +48,7 @@ class ActiveView {
 
   [[nodiscard]] std::uint32_t degree() const { return degree_; }
   [[nodiscard]] std::size_t target() const {
+    if (context_.self.is_leaf()) return 1;
     return context_.is_guest() ? context_.config.guest_target : context_.config.active_target;
   }
   [[nodiscard]] std::size_t minimum() const { return std::min(target(), context_.config.active_min); }

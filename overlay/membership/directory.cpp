@@ -4,6 +4,7 @@
 #include "overlay/base/mutant.hpp"
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/ranges_answer.hpp"
+#include "overlay/base/system_topics.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/membership/amendments.hpp"
 #include "overlay/wire/contract.hpp"
@@ -167,6 +168,8 @@ void Directory::announce_contact(Time now, TopicTag topic, Bytes bytes, Active a
   wire::StatementView statement;
   if (!record || !wire::parse_statement(bytes, statement)) return;
   if (merge_contact(*record, statement, true) != Merge::changed) return;  // the entry is from a roster
+  if (record->name.starts_with(request_topics)) tell(topic, DirectoryChange::Kind::contacts);  // for leaves
+
   changed(*record);
   spread(now, *record, statement.whole, std::nullopt, active, fx);
 }
@@ -241,7 +244,7 @@ void Directory::merge_push(Time now, const LinkInfo& from, const wire::TopicPush
   // sender that could have declared them itself.
   const bool is_new = !at(m.topic);
   const auto is_introduced = [&](const auto& name) {
-    return is_new && (!compared_ || may_administer_(now, from.peer, name));
+    return is_new && (!compared_ || from.is_parent || may_administer_(now, from.peer, name));
   };
   // What a peer fetches to catch up is rarely news to its neighbours.
   const bool catches_up = !at(m.topic) && fetches_.size() > config_.push_unasked_max && fetching(m.topic);
@@ -294,10 +297,11 @@ void Directory::merge_push(Time now, const LinkInfo& from, const wire::TopicPush
     const bool equal = record->version == m.version;
     const std::vector<std::byte> news = std::move(packed_);
     rates_.note(now, m.topic);
-    if (catches_up || (rates_.is_busy(now, m.topic) && declarations_revision_ == declarations_before))
+    if (!from.is_parent &&
+        (catches_up || (rates_.is_busy(now, m.topic) && declarations_revision_ == declarations_before)))
       name_later(now, m.topic);
     else
-      spread(now, *record, news, equal ? std::optional{from.id} : std::nullopt, active, fx);
+      spread(now, *record, news, equal || from.is_parent ? std::optional{from.id} : std::nullopt, active, fx);
     packed_ = {};
   }
   for (Spread& s : spreads_) {
@@ -308,7 +312,8 @@ void Directory::merge_push(Time now, const LinkInfo& from, const wire::TopicPush
   }
   if (whole) {
     fetched(m.topic, from.id, fx);
-  } else if (worst != Merge::forged && wanted(now, m.topic, m.version, from.id)) {
+  } else if (worst != Merge::forged && !(from.leads_to_leaf() && at(m.topic)) &&
+             wanted(now, m.topic, m.version, from.id)) {
     wire::TopicFetch fetch;
     fetch.topics.push_back(m.topic);
     fx.send(from.id, Flow::control, fetch);
@@ -339,6 +344,7 @@ void Directory::on(Time now, const LinkInfo& from, const wire::TopicFetch& m, Ac
 }
 
 void Directory::on(Time now, const LinkInfo& from, const wire::DirectoryRanges& m, Active, Effects& fx) {
+  if (self_.is_leaf()) return;
   // Peers that went down together come back together, and find their empty directories equal. So what a
   // process as young as ours says there counts only when there was time to meet others.
   const auto equal = [&] {

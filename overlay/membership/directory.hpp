@@ -162,6 +162,10 @@ class Directory {
     for (const auto& r : records_)
       if (r->alive()) f(*r);
   }
+  template <class F>
+  void each_with_removed(const F& f) const {
+    for (const auto& r : records_) f(*r);
+  }
   [[nodiscard]] std::size_t size() const { return records_.size(); }  // tombstones included
   // Whether a comparison with a neighbour has ended equal since the start: a name that is not found then
   // is most likely not in use.
@@ -169,6 +173,8 @@ class Directory {
   // The same, even if the neighbour has just started too.
   [[nodiscard]] bool exchanged() const { return exchanged_ && fetches_.empty(); }
   [[nodiscard]] bool was_exchanged() const { return exchanged_; }  // later records may be on their way
+  // A leaf does not compare. It has what it needs when its parent has answered all its watches.
+  void set_compared(bool compared) { compared_ = exchanged_ = compared; }
   [[nodiscard]] std::span<const DirectoryChange> changes() const { return changes_; }
   void clear_changes() { changes_.clear(); }
   void check_invariants() const;

@@ -94,6 +94,7 @@ void Directory::send_names(Time now, Active active, Effects& fx) {
 }
 
 void Directory::compare(LinkId with, Effects& fx) {
+  if (self_.is_leaf()) return;    // Its parent pushes what it watches.
   if (BOATO_MUTANT(123)) return;  // directory: what spreading missed is never found
   std::array<std::byte, 256> room;
   ByteWriter out{room};

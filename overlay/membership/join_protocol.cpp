@@ -102,8 +102,8 @@ void JoinProtocol::release_newcomers(Time now, Effects& fx) {
   std::erase_if(newcomers_, [&](const Newcomer& newcomer) {
     if (now - newcomer.answered_at < context_.config.served_after) return false;
     // A newcomer soon uses its first link as a finger. If the seed is crowded, it must find another one.
-    const bool needed_there =
-        liveness_.used_there(newcomer.link) && context_.links.size() <= 2 * context_.config.links_aim;
+    const bool needed_there = liveness_.used_there(newcomer.link) &&
+                              context_.links.without_leaves() <= 2 * context_.config.links_aim;
     const bool needed_here = edges_.uses(newcomer.link) || liveness_.busy(newcomer.link);
     const LinkInfo* link = context_.links.find(newcomer.link);
     if (link && !needed_here && !needed_there) edges_.disconnect(now, *link, CloseReason::full, fx);

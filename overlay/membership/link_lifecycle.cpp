@@ -21,6 +21,8 @@ void LinkLifecycle::on_link_up(Time now, const LinkInfo& link, Effects& fx) {
     if (was_lost && request->want == wire::Want::heal) passive_.shuffle(now, link.id, fx);
   } else if (arrival.seed && active_.below_minimum()) {
     join_.send_join(now, link, fx);
+  } else if (context_.self.is_leaf()) {
+    if (active_.empty()) finder_.request(now, link.peer, link.addresses, wire::Want::normal, fx);
   } else if (arrival.seed_was_down || (arrival.redialled && link.dialed)) {
     const wire::Want want = arrival.seed_was_down ? wire::Want::heal : wire::Want::normal;
     finder_.request(now, link.peer, link.addresses, want, fx);
@@ -32,6 +34,7 @@ void LinkLifecycle::on_link_down(Time now, const LinkInfo& link, CloseReason why
   splicer_.on_link_down(now, link.id, fx);
   finder_.on_link_down(link.id);
   monitor_.on_link_down(link.id);
+  if (link.leads_to_leaf()) return;  // Its parent decides whether it has failed.
   const bool was_neighbour = active_.remove(link.id);
   if (was_neighbour) finder_.on_neighbour_removed(now);
   const auto restore_edge = [&] {

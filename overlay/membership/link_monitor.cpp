@@ -46,7 +46,7 @@ std::uint32_t LinkMonitor::roles_of(LinkId link) const {
   return (info && info->congested ? wire::role_congested : 0U) |
          (info && info->transfer.is_receiving ? wire::role_receiving : 0U) |
          (active_.find(link) ? wire::role_active : 0U) | (liveness_.busy(link) ? wire::role_used : 0U) |
-         (context_.links.size() > context_.config.links_aim ? wire::role_crowded : 0U) |
+         (context_.links.without_leaves() > context_.config.links_aim ? wire::role_crowded : 0U) |
          (accepts_no_connections(context_.self, context_.links) ? wire::role_hidden : 0U);
 }
 
@@ -55,6 +55,7 @@ void LinkMonitor::compare_roles(Time now, const LinkInfo& from, std::uint32_t th
                                 std::uint32_t roles, Effects& fx) {
   if (stopped_) return;
   liveness_.set_used_there(from.id, (roles & wire::role_used) != 0);
+  if (from.keep_alive > Duration{0}) return;
   const bool neighbour_there = (roles & wire::role_active) != 0;
   const bool neighbour_here = active_.set_degree(from.id, their_degree);
   if (!neighbour_here) {
@@ -191,7 +192,9 @@ void LinkMonitor::run_liveness(Time now, Effects& fx) {
       case LivenessStep::Kind::ping:
         fx.send(step.link, Flow::control, wire::Ping{step.token, active_.degree(), roles_of(step.link)});
         break;
-      case LivenessStep::Kind::probe: request_probes(*link, step.token, fx); break;
+      case LivenessStep::Kind::probe:
+        if (link->keep_alive == Duration{0}) request_probes(*link, step.token, fx);
+        break;
       case LivenessStep::Kind::dead: fx.close(step.link, CloseReason::dead); break;
       case LivenessStep::Kind::stuck: fx.close(step.link, CloseReason::timeout); break;
     }

@@ -52,7 +52,8 @@ void Liveness::set_busy(LinkId link, bool busy, bool watched) {
   if (!std::exchange(state->watched, watched) && watched) look_at_once(*state);
   if (state->busy == busy) return;
   state->busy = busy;
-  state->tell = true;
+  const LinkInfo* info = links_.find(link);
+  state->tell = !info || info->keep_alive == Duration{0};
   look_at_once(*state);
 }
 
@@ -134,6 +135,7 @@ void Liveness::on_lateness(Duration late) {
 // A relayed link's pings wait behind the data of other circuits. Its carriers detect failures sooner.
 Duration Liveness::answer_within(const State& state, const LinkInfo& link) const {
   if (link.relays > 0 || link.congested || link.peer_congested) return config_.ping_spare;
+  if (link.keep_alive > Duration{0}) return config_.answer_first * health_ + 4 * Duration{state.rtt_us};
   if (state.rtt_us == 0) return config_.answer_first * health_;
   const Duration expected{std::int64_t{state.rtt_us} + 8 * std::int64_t{state.rtt_var_us}};
   if (BOATO_MUTANT(106)) return std::max(config_.answer_least, expected) * health_;
@@ -142,6 +144,8 @@ Duration Liveness::answer_within(const State& state, const LinkInfo& link) const
 
 Duration Liveness::silence_allowed(Time now, const State& state, const LinkInfo& link) const {
   if (state.doubted) return config_.answer_least;
+  if (link.keep_alive > Duration{0})
+    return self_.is_leaf() ? link.keep_alive : link.keep_alive + config_.ping_quiet;
   const bool awake = now - link.last_work < config_.quiet_after;
   Duration silence = config_.ping_spare;
   if (link.relays > 0 || link.congested || link.peer_congested) {

@@ -7,8 +7,10 @@ namespace boato {
 
 void Membership::on_start(Time now, std::span<const Address> seeds, Effects&) {
   started_ = true;
-  passive_.start(now);
-  healer_.start(now);
+  if (!context_.self.is_leaf()) {
+    passive_.start(now);
+    healer_.start(now);
+  }
   edges_.start(now);
   finder_.start(now);
   seeds_.start(now, seeds);

@@ -6,6 +6,13 @@
 namespace boato {
 
 void NeighbourAdmission::on(Time now, const LinkInfo& from, const wire::Neighbor& m, Effects& fx) {
+  // A leaf is no neighbour, so it gets no gossip.
+  if (from.leads_to_leaf() && !context_.is_guest()) {
+    wire::Samples others;
+    passive_.sample(now, from.peer, context_.config.active_target, others.samples);
+    fx.send(from.id, Flow::control, wire::Accept{active_.degree()});
+    return fx.send(from.id, Flow::control, others);
+  }
   passive_.observe(now, from);
   // The sender is a neighbour already, so the request is only confirmed.
   if (active_.set_degree(from.id, m.degree))
@@ -52,6 +59,9 @@ void NeighbourAdmission::on(Time now, const LinkInfo& from, const wire::Accept& 
   const bool requested =
       (request && request->link == from.id) || BOATO_MUTANT(mutant::unrequested_accept_counts);
   const bool heals = request && request->want == wire::Want::heal;
+  // A node of an earlier release cannot be a parent, but it may know one.
+  if (context_.self.is_leaf() && (from.flags & wire::flag_serves_leaves) == 0)
+    passive_.shuffle(now, from.id, fx);
   if (!requested || !edges_.add(from, m.degree)) return edges_.disconnect(now, from, CloseReason::full, fx);
   splicer_.on_edge_confirmed(now, from.peer, fx);
   if (heals) healer_.on_healed(now, from, fx);

@@ -121,7 +121,13 @@ void NeighbourFinder::fill(Time now, Effects& fx) {
   // After a mass failure, most known peers are dead.
   const bool mass_failure = mass_failure_.ongoing(now);
   if (mass_failure) wanted = 2 * missing;
-  if (active_.empty()) wanted = config.asks_lonely_max;
+  if (active_.empty()) wanted = context_.self.is_leaf() ? 2 : config.asks_lonely_max;
+  // A linked peer costs a leaf no handshake.
+  if (context_.self.is_leaf() && context_.links.size() > 0)
+    if (const LinkInfo& link = context_.links.all()[context_.rng().below(context_.links.size())];
+        may_advertise(link.flags) && !in_cooldown(now, link.peer) &&
+        request(now, link.peer, link.addresses, wire::Want::normal, fx))
+      return;
   if (wanted <= requests_.size()) return;
 
   std::size_t more = std::min(wanted, config.asks_max) - requests_.size();

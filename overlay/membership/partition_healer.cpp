@@ -15,7 +15,7 @@ void PartitionHealer::start(Time now) {
 
 void PartitionHealer::on_peer_lost(Time now, const PeerId& peer) {
   frequent_until_ = std::max(frequent_until_, now + context_.config.heal_lively);
-  next_probe_ = std::min(next_probe_, now + context_.config.heal_every);
+  if (!context_.self.is_leaf()) next_probe_ = std::min(next_probe_, now + context_.config.heal_every);
   passive_.mark_lost(now, peer);
 }
 

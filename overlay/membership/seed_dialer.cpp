@@ -86,6 +86,7 @@ SeedDialer::Arrival SeedDialer::on_link_up(const LinkInfo& link) {
 }
 
 void SeedDialer::on_departure(Time now, const LinkInfo& link, bool was_neighbour) {
+  if (context_.self.is_leaf()) return;  // It dials only while it has no parent.
   bool is_seed = false;
   for (Seed& seed : seeds_) {
     if (!seed.configured || !seed.matches(link)) continue;
@@ -113,7 +114,8 @@ void SeedDialer::on_dial_failed(Time now, const DialWish& dial) {
 void SeedDialer::mark_down(Time now, Seed& seed) {
   seed.down = true;
   const auto reaches_seed = [&](const LinkInfo& link) { return leads_to(link, seed.address); };
-  if (!seed.configured || std::ranges::any_of(context_.links.all(), reaches_seed)) return;
+  if (!seed.configured || context_.self.is_leaf() || std::ranges::any_of(context_.links.all(), reaches_seed))
+    return;
   wire::AddressList addresses;
   addresses.push_back(seed.address);
   redialer_.watch(now, Redialer::Target::seed, seed.peer, addresses);

@@ -2,6 +2,7 @@
 #include "overlay/multicast/multicast.hpp"
 
 #include "overlay/multicast/base/common.hpp"
+#include "overlay/multicast/tree/make_duty.hpp"
 #include "overlay/wire/view_messages.hpp"
 
 #include <algorithm>
@@ -36,7 +37,8 @@ Multicast::Multicast(const MulticastContext& context, CastLedger& ledger, Rng rn
       selective_sender_{context_, send_log_, signatures_, courier_, voucher_, router_, sparse_},
       retransmitter_{context_, participation_, rng_, send_log_, caster_, router_},
       sender_(context_, participation_, send_log_, caster_, mesh_, courier_, voucher_, router_, intake_,
-              selective_sender_, retransmitter_, summaries_) {
+              selective_sender_, retransmitter_, summaries_),
+      feeder_{context_, ledger, signatures_, router_, judge_, start_server_} {
   context_.own_tag = stream_tag_in(context_, {context_.self.id, context_.self.incarnation});
   set_retention(context_.retention);
 }
@@ -44,6 +46,7 @@ Multicast::Multicast(const MulticastContext& context, CastLedger& ledger, Rng rn
 void Multicast::start(Time now) {
   participation_.join();
   caster_.set_entry(std::nullopt);
+  if (context_.has_sponsor()) return;
   mesh_.start(now);
   fingers_.start(now);
 }
@@ -59,6 +62,29 @@ void Multicast::set_entry(Time now, std::optional<LinkId> entry, Effects& fx) {
   participation_.become_guest();
   caster_.set_entry(entry);
   sender_.send_pending(now, fx);
+}
+
+// The last parent may have acknowledged events, and failed before it passed them on.
+void Multicast::set_parent(Time now, LinkId parent, Effects& fx) {
+  caster_.set_entry(parent);
+  if (const Seq sent = send_log_.sent_upto(); sent > Seq{} && context_.reliable && !context_.replicas)
+    fx.send(parent, Flow::control,
+            wire::Have{context_.tag, SingleHaveEntry{context_.own_tag, sent, {}}.bytes()});
+  sender_.send_pending(now, fx);
+}
+
+void Multicast::on(Time now, const LinkInfo& from, const wire::LeafFrontiers& m, Effects& fx) {
+  if (!well_formed_have(m.streams)) return refuse_malformed(context_, from, fx);
+  if (!from.is_parent || !participation_.started()) return;
+  raise_mark({m.generation, m.mark});
+  HaveReader reader{m.streams};
+  for (HaveEntry entry; reader.next(entry);)
+    if (entry.tag != context_.own_tag && !sparse_.on_parent(now, entry, m.filter))
+      detector_.on_frontiers(now, from, SingleHaveEntry{entry.tag, entry.upto, {}}.bytes(), fx);
+}
+
+void Multicast::send_earlier(Time now, const EventRef& batch, Effects& fx) {
+  caster_.forward(now, make_duty(context_, batch), context_.self.id, fx);
 }
 
 void Multicast::set_retention(Duration retention) {
@@ -104,6 +130,7 @@ std::string Multicast::obstacle_to_routing() const {
   const Roster& roster = context_.roster;
   const std::size_t receivers = roster.receivers().size();
   if (context_.kept) return "this peer is a replica, and stores every event";
+  if (context_.has_sponsor() && context_.causal) return "a leaf gets every event of a causal topic";
   if (context_.centralised) return "the topic's sequencer is centralised";
   if (!context_.routes_by_content()) return "a member runs a release that cannot route this kind of topic";
   if (context_.lacks_witness() && context_.streams.size() > 1)
@@ -173,7 +200,7 @@ void Multicast::on_deadline(Time now, bool repairs_waiting, Effects& fx, std::ve
   courier_.on_deadline(now, fx);
   selective_sender_.drain_unreachable(now, fx);
   sparse_.on_deadline(now, fx);
-  if (!context_.reliable || !context_.routes_by_content()) voucher_.again().clear();
+  if (!context_.reliable || !context_.routes_by_content() || context_.has_sponsor()) voucher_.again().clear();
   orphans_.run_due_rounds(now, fx);
   if (summaries_.next_deadline() <= now) {
     summaries_.on_deadline(now, fx);

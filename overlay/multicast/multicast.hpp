@@ -5,6 +5,7 @@
 #pragma once
 
 #include "overlay/base/rng.hpp"
+#include "overlay/multicast/leaves/leaf_feeder.hpp"
 #include "overlay/multicast/publish/batch_sender.hpp"
 #include "overlay/multicast/receive/cast_relay.hpp"
 #include "overlay/multicast/receive/frontier_sync.hpp"
@@ -14,6 +15,7 @@
 #include "overlay/multicast/selective/vouch_server.hpp"
 #include "overlay/multicast/start/start_requester.hpp"
 #include "overlay/multicast/tree/fingers.hpp"
+#include "overlay/wire/leaf_messages.hpp"
 
 #include <optional>
 #include <span>
@@ -236,6 +238,12 @@ class Multicast {
   }
   // The flags wire::view_mesh and wire::view_finger of the link.
   [[nodiscard]] std::uint32_t roles(LinkId link) const;
+  [[nodiscard]] LeafFeeder& feeder() { return feeder_; }
+  // This leaf's parent has admitted it.
+  void set_parent(Time now, LinkId parent, Effects& fx);
+  void on(Time now, const LinkInfo& from, const wire::LeafFrontiers& m, Effects& fx);
+  // Sends a batch of an earlier incarnation of this peer to all members.
+  void send_earlier(Time now, const EventRef& batch, Effects& fx);
   [[nodiscard]] const Caster& caster() const { return caster_; }
   [[nodiscard]] const Mesh& mesh() const { return mesh_; }
   [[nodiscard]] const Fingers& fingers() const { return fingers_; }
@@ -280,6 +288,7 @@ class Multicast {
   SelectiveSender selective_sender_;
   Retransmitter retransmitter_;
   BatchSender sender_;
+  LeafFeeder feeder_;
 };
 
 }  // namespace boato

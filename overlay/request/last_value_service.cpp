@@ -24,7 +24,7 @@ std::uint64_t LastValueService::collect(Time now, TopicTag topic) {
   Query query{topic, now + last_values_within};
   std::vector<const MemberRecord*> members;
   if (const Roster* roster = core_.roster(topic))
-    for (const RingMember& member : roster->all())
+    for (const RingMember& member : roster->routers())
       if (member.record->id != core_.self().id && !roster->suspected(member.record->id))
         members.push_back(member.record);
   // A subscriber without a filter has the values of all publishers.

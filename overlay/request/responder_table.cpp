@@ -143,9 +143,9 @@ void ResponderTable::on(const LinkedPeer& from, TopicTag topic, const wire::Resp
   const Roster* roster = record && record->name.starts_with(request_topics) ? core_.roster(topic) : nullptr;
   if (roster) list.roster_digest = roster->digest();
   if (roster && list.roster_digest != query.roster_digest) {
-    const auto members = roster->receivers();
-    for (const RingMember& member : members.first(std::min(members.size(), listed_members_max)))
-      body.insert(body.end(), member.record->statement().begin(), member.record->statement().end());
+    for (const auto members : {roster->receivers(), roster->receiving_leaves()})
+      for (const RingMember& member : members.first(std::min(members.size(), listed_members_max)))
+        body.insert(body.end(), member.record->statement().begin(), member.record->statement().end());
   }
   outbox_.send(from, topic, wire::Service::requester, list, body);
 }

@@ -12,10 +12,17 @@ namespace boato {
 struct Census {
   std::int32_t filtered = 0;  // Their entry has a predicate.
   std::int32_t at_sites = 0;
+  std::int32_t leaves = 0, filtered_leaves = 0;  // The other counts omit them.
+
   std::int32_t older = 0;  // They lack wire::flag_routes.
 
   // `step` is 1 for a member that is added, and -1 for one that is removed.
-  void count(const MemberRecord& member, int step) {
+  void count(const MemberRecord& member, int step, bool is_leaf) {
+    if (is_leaf) {
+      leaves += step;
+      filtered_leaves += member.interest == Interest::predicate ? step : 0;
+      return;
+    }
     filtered += member.interest == Interest::predicate ? step : 0;
     at_sites += member.site != 0 ? step : 0;
     older += (member.flags & wire::flag_routes) == 0 ? step : 0;

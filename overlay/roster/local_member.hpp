@@ -20,6 +20,7 @@ struct OwnEntry {
   bool replica = false;  // A replica receives all events, whatever its interest.
   wire::Resumption resumption{};
   std::uint64_t after_version = 0;  // The entry gets a higher version than this.
+  bool parent = false;              // It receives all events for its leaves.
 };
 
 class LocalMember {
@@ -57,7 +58,7 @@ class LocalMember {
   RosterDisseminator& disseminator_;
   RecordRef record_;  // The record also holds the interest and the attributes.
   wire::Resumption resumption_;
-  bool replica_ = false;
+  bool replica_ = false, parent_ = false;
   std::uint64_t version_ = 0;
   Time refresh_at_ = never;
 };

@@ -81,7 +81,7 @@ Neighbours Roster::neighbours(const PeerId& peer) const {
 }
 
 std::size_t Roster::nearest(const PeerId& peer, Side side, std::span<const MemberRecord*> out) const {
-  const auto ring = all();
+  const auto ring = routers();
   bool found = false;
   const std::size_t at = locate(ring, peer, &found);
   std::size_t count = 0;
@@ -95,12 +95,24 @@ std::size_t Roster::nearest(const PeerId& peer, Side side, std::span<const Membe
 
 const MemberRecord* Roster::random(Rng& rng, const PeerId& except) const {
   bool found = false;
-  const std::size_t skip = locate(all(), except, &found);
-  const std::size_t count = all().size() - (found ? 1 : 0);
+  const std::size_t skip = locate(routers(), except, &found);
+  const std::size_t count = routers().size() - (found ? 1 : 0);
   if (count == 0) return nullptr;
   std::size_t i = rng.below(count);
   if (found && i >= skip) ++i;
-  return all()[i].record;
+  return routers()[i].record;
+}
+
+const Roster::Split& Roster::split() const {
+  if (std::exchange(split_.revision, revision_) == revision_) return split_;
+  split_.routers.clear();
+  split_.leaves.clear();
+  for (const RingMember& member : all())
+    if (!is_leaf(*member.record))
+      split_.routers.push_back(member);
+    else if (gets_events(*member.record))
+      split_.leaves.push_back(member);
+  return split_;
 }
 
 Merge Roster::merge_one(Time now, const MemberRecord* record) {
@@ -162,7 +174,7 @@ void Roster::settle() {
   others_ += fresh_others;
   for (const RingMember& m : added_) {
     digest_ += m.record->hash;
-    census_.count(*m.record, 1);
+    census_.count(*m.record, 1, is_leaf(*m.record));
   }
   std::erase_if(added_, [this](const RingMember& m) { return !receives(*m.record); });
   insert(receivers_, added_);
@@ -195,8 +207,8 @@ void Roster::replace(const MemberRecord* known, const MemberRecord* record) {
     if (--others_ == 0) all_ = {};
   }
   digest_ += record->hash - known->hash;
-  census_.count(*record, 1);
-  census_.count(*known, -1);
+  census_.count(*record, 1, is_leaf(*record));
+  census_.count(*known, -1, is_leaf(*known));
   pool_.drop(known);
   ++revision_;
 }
@@ -223,7 +235,7 @@ void Roster::take_out(std::span<const MemberRecord* const> sorted) {
   erase(receivers_, sorted);
   for (const MemberRecord* record : sorted) {
     digest_ -= record->hash;
-    census_.count(*record, -1);
+    census_.count(*record, -1, is_leaf(*record));
     if (!receives(*record) && --others_ == 0) all_ = {};
     pool_.drop(record);
   }
@@ -245,7 +257,7 @@ void Roster::set(std::span<const MemberRecord* const> records) {
   for (const MemberRecord* record : records) {
     ring.push_back(member_of(record));
     others_ += receives(*record) ? 0 : 1;
-    census_.count(*record, 1);
+    census_.count(*record, 1, is_leaf(*record));
     digest_ += record->hash;
   }
   if (!std::ranges::is_sorted(ring, ring_before)) std::ranges::sort(ring, ring_before);
@@ -360,7 +372,7 @@ void Roster::check_invariants() const {
     BOATO_CHECK(m.place == ring_place(m.record->id) && m.record->refs > 0);
     sum += m.record->hash;
     others += receives(*m.record) ? 0 : 1;
-    census.count(*m.record, 1);
+    census.count(*m.record, 1, is_leaf(*m.record));
   }
   BOATO_CHECK(sum == digest_ && others == others_ && census == census_);
   for (const Suspect& s : suspects()) {

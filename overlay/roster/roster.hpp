@@ -75,7 +75,21 @@ class Roster {
   [[nodiscard]] std::span<const RingMember> receivers() const { return receivers_; }
   [[nodiscard]] std::span<const RingMember> all() const { return others_ == 0 ? receivers_ : all_; }
   [[nodiscard]] std::size_t size() const { return receivers_.size() + others_; }
+  // A leaf gets its events from its parent. It is a router and a receiver only in its own roster.
+  void set_owner(const PeerId& owner) { owner_ = owner; }
+  [[nodiscard]] bool is_leaf(const MemberRecord& member) const {
+    return (member.flags & wire::flag_leaf) != 0 && member.id != owner_;
+  }
+  [[nodiscard]] std::span<const RingMember> routers() const {
+    return census_.leaves == 0 ? all() : split().routers;
+  }
+  [[nodiscard]] std::span<const RingMember> receiving_leaves() const {
+    return census_.leaves == 0 ? std::span<const RingMember>{} : split().leaves;
+  }
   [[nodiscard]] bool receives(const MemberRecord& member) const {
+    return gets_events(member) && !is_leaf(member);
+  }
+  [[nodiscard]] bool gets_events(const MemberRecord& member) const {
     return member.interest != Interest::nothing && !std::ranges::binary_search(barred_, member.id);
   }
   // A barred peer is no receiver, whatever its entry says. True if that is a change.
@@ -143,10 +157,18 @@ class Roster {
   [[nodiscard]] const Gone* find_gone(std::uint64_t place, std::uint64_t hash) const;  // of its last entry
   [[nodiscard]] std::span<const Gone> gone() const { return gone_.all(); }
   void forget_gone(Time limit);  // those from before it
+  void forget_gone(const PeerId& peer) {
+    if (const Gone* grave = find_gone(peer)) unbury(*grave);
+  }
 
   void check_invariants() const;
 
  private:
+  struct Split {
+    std::uint64_t revision = 0;
+    std::vector<RingMember> routers, leaves;
+  };
+  const Split& split() const;
   Merge merge_one(Time now, const MemberRecord* record);
   void settle();  // folds added_ into the vectors
   void replace(const MemberRecord* before, const MemberRecord* after);
@@ -163,6 +185,8 @@ class Roster {
   std::vector<PeerId> barred_;   // sorted
   std::size_t others_ = 0;
   Census census_;
+  PeerId owner_;
+  mutable Split split_;
   std::vector<RingMember> added_;  // by merge_one, until settle
   PlaceSet<Suspect> suspects_;
   PlaceSet<Gone> gone_;

@@ -25,7 +25,8 @@ struct BroadcastChild {
 using BroadcastChildren = wire::List<BroadcastChild, parts_max>;
 
 bool has_broadcast(const RosterContext& ctx, const wire::RosterSpread& m, const RingMember& member) {
-  return member.record->id == ctx.self.id || std::ranges::find(m.except, member.place) != m.except.end();
+  return member.record->id == ctx.self.id || ctx.roster.is_leaf(*member.record) ||
+         std::ranges::find(m.except, member.place) != m.except.end();
 }
 
 // The first updates of a mass failure are broadcast before the links to the failed members have ended. While
@@ -71,7 +72,7 @@ BroadcastChildren plan_broadcast_children(const RosterContext& ctx, const wire::
   BroadcastChildren children;
   std::optional<std::uint64_t> unassigned_from;  // Parts before the first child wait for it.
   const auto served = [&](const RingMember& member) { return has_broadcast(ctx, m, member); };
-  split(ctx.roster.all(), {m.lo, m.hi}, ctx.config.k, served, [&](const Part& part) {
+  split(ctx.roster.routers(), {m.lo, m.hi}, ctx.config.k, served, [&](const Part& part) {
     if (std::ranges::all_of(part.members, served)) return;
     if (BOATO_MUTANT(mutant::roster_broadcast_skips_last_part) && part.interval.hi == 0) return;
     const LinkId link = choose_broadcast_child(ctx, m, part, heard_since);

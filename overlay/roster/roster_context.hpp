@@ -28,6 +28,10 @@ inline constexpr std::size_t roster_few_entries = 128;
 struct RosterContext {
   [[nodiscard]] bool linked(const PeerId& peer) const { return links.find(peer) != nullptr; }
 
+  [[nodiscard]] bool routes(const PeerId& peer) const {
+    const MemberRecord* member = roster.find(peer);
+    return member && !roster.is_leaf(*member);
+  }
   // A large roster aggregates its updates. A small one can afford additional dials and comparisons.
   [[nodiscard]] bool large() const { return roster.size() >= config.rush_members; }
 
@@ -40,7 +44,7 @@ struct RosterContext {
     LinkId found;
     std::uint64_t seen = 0;
     for (const LinkInfo& link : links.all())
-      if (link.id != except && roster.find(link.peer) && rng.below(++seen) == 0) found = link.id;
+      if (link.id != except && routes(link.peer) && rng.below(++seen) == 0) found = link.id;
     return found;
   }
 

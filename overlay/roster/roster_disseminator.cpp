@@ -11,6 +11,11 @@
 namespace boato {
 
 void RosterDisseminator::enqueue(Time now, RecordRef entry, Effects& fx) {
+  if (ctx_.status.has_sponsor()) {
+    if (const LinkInfo* parent = ctx_.links.parent())
+      fx.send(parent->id, Flow::control, wire::RosterGather{ctx_.tag}, ctx_.slabs.copy(entry->statement()));
+    return;
+  }
   const auto same = std::ranges::find_if(entries_, [&](const RecordRef& e) { return e->id == entry->id; });
   if (same == entries_.end())
     entries_.push_back(std::move(entry));

@@ -14,6 +14,8 @@ RosterMachine::RosterMachine(const RosterConfig& config, const TopicId& topic, c
     : rng_{rng}, roster_{records, config}, ctx_{config,  topic,   tag_of(topic), self, links,
                                                 roster_, records, slabs,         rng_, status_} {
   BOATO_CHECK(config.accusers <= Accusers{}.by.size() && config.k >= 2 && config.k <= parts_max);
+  roster_.set_owner(self.id);
+  status_.set_sponsor(self.is_leaf());
 }
 
 UpdateReceiver RosterMachine::receiver() {
@@ -22,6 +24,34 @@ UpdateReceiver RosterMachine::receiver() {
 
 void RosterMachine::start(Time now, const OwnEntry& own, std::span<const Bytes> contacts, Effects& fx) {
   BOATO_CHECK(status_.idle());
+  if (!has_sponsor()) return joiner_.start(now, own, contacts, fx);
+  status_.become_joining();
+  local_.set(now, own);
+}
+
+Bytes RosterMachine::sign_for_parent(Time now) {
+  view_.restart();
+  local_.renew(now);
+  return local_.statement();
+}
+
+void RosterMachine::on(Time now, const LinkInfo& from, const wire::LeafRoster& m, Bytes body, Effects& fx) {
+  view_.note_entries(m, body);
+  if (!merge_entry(now, from, body, fx)) return;
+  view_.remove_failed(now, m);
+  if (m.answer != wire::LeafAnswer::last_page || !status_.joining()) return;
+  status_.become_ready();
+  status_.report(RosterChange::Kind::ready, ctx_.self.id, from.id);
+}
+
+void RosterMachine::go_on_without_parent() {
+  status_.become_ready();
+  status_.report(RosterChange::Kind::ready, ctx_.self.id);
+}
+
+void RosterMachine::end_sponsorship(Time now, const OwnEntry& own, std::span<const Bytes> contacts,
+                                    Effects& fx) {
+  status_.set_sponsor(false);
   joiner_.start(now, own, contacts, fx);
 }
 
@@ -41,7 +71,7 @@ Bytes RosterMachine::leave(Time now, Effects& fx) {
 }
 
 void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterJoin&, Bytes body, Effects& fx) {
-  if (status_.active() && receiver().on_join(now, from, body, fx)) joiner_.on_join(from, fx);
+  if (gossips() && receiver().on_join(now, from, body, fx)) joiner_.on_join(from, fx);
 }
 
 void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterWelcome& m, Bytes body,
@@ -51,28 +81,29 @@ void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterWelcome
 }
 
 void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterFetch& m, Bytes, Effects& fx) {
-  if (ready()) server_.on_fetch(now, from, m, fx);
+  if (ready() && gossips()) server_.on_fetch(now, from, m, fx);
 }
 
 void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterPage& m, Bytes body, Effects& fx) {
-  if (status_.active() && receiver().on_page(now, from, body, fx)) joiner_.on_page(now, from, m, fx);
+  if (status_.active() && receiver().on_page(now, from, body, fx) && gossips())
+    joiner_.on_page(now, from, m, fx);
 }
 
 void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterRanges& m, Bytes, Effects& fx) {
-  if (ready()) RosterComparer{ctx_, scheduler_, server_, fetcher_}.on_ranges(now, from, m, fx);
+  if (ready() && gossips()) RosterComparer{ctx_, scheduler_, server_, fetcher_}.on_ranges(now, from, m, fx);
 }
 
 void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterWant& m, Bytes, Effects& fx) {
-  if (ready()) server_.on_want(now, from, m, fx);
+  if (ready() && gossips()) server_.on_want(now, from, m, fx);
 }
 
 void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterGather&, Bytes body, Effects& fx) {
-  if (status_.active()) receiver().on_gather(now, from, body, fx);
+  if (gossips()) receiver().on_gather(now, from, body, fx);
 }
 
 void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterSpread& m, const EventRef& body,
                        Effects& fx) {
-  if (status_.active()) receiver().on_broadcast(now, from, m, body, fx);
+  if (gossips()) receiver().on_broadcast(now, from, m, body, fx);
 }
 
 bool RosterMachine::merge_entry(Time now, const LinkInfo& from, Bytes body, Effects& fx) {
@@ -80,7 +111,7 @@ bool RosterMachine::merge_entry(Time now, const LinkInfo& from, Bytes body, Effe
 }
 
 void RosterMachine::on_link_up(Time now, const LinkInfo& link, Effects& fx) {
-  if (!status_.active()) return;
+  if (!gossips()) return;
   suspicions_.on_link_up(link.peer);
   accuser_.on_link_up(link.peer);
   reaper_.on_link_up(link, fx);
@@ -89,7 +120,7 @@ void RosterMachine::on_link_up(Time now, const LinkInfo& link, Effects& fx) {
 }
 
 void RosterMachine::on_link_down(Time now, const LinkInfo& link, CloseReason why, Effects& fx) {
-  if (!status_.active()) return;
+  if (!gossips()) return;
   scheduler_.on_mesh_down(link.id);
   refuter_.on_link_down(link.id);
   disseminator_.on_link_down(now, link.id, fx);
@@ -98,16 +129,16 @@ void RosterMachine::on_link_down(Time now, const LinkInfo& link, CloseReason why
 }
 
 void RosterMachine::on_dial_failed(Time now, const PeerId& peer, Effects& fx) {
-  if (ready()) accuser_.on_dial_failed(now, peer, fx);
-  if (status_.active()) joiner_.on_dial_failed(now, peer, fx);
+  if (ready() && gossips()) accuser_.on_dial_failed(now, peer, fx);
+  if (gossips()) joiner_.on_dial_failed(now, peer, fx);
 }
 
 void RosterMachine::on_unreachable(Time now, const PeerId& peer, Effects& fx) {
-  if (ready()) accuser_.on_unreachable(now, peer, fx);
+  if (ready() && gossips()) accuser_.on_unreachable(now, peer, fx);
 }
 
 void RosterMachine::on_contact(Time now, Bytes statement, Effects& fx) {
-  if (!status_.active()) return;
+  if (!gossips()) return;
   const RecordRef contact = parse_roster_contact(ctx_, now, statement);
   if (!contact) return;
   if (ready())
@@ -117,7 +148,7 @@ void RosterMachine::on_contact(Time now, Bytes statement, Effects& fx) {
 }
 
 void RosterMachine::compare(LinkId with, Effects& fx) {
-  if (ready()) send_roster_digest(ctx_, with, fx);
+  if (ready() && gossips()) send_roster_digest(ctx_, with, fx);
 }
 
 void RosterMachine::on_process_paused(Time now) {
@@ -126,7 +157,11 @@ void RosterMachine::on_process_paused(Time now) {
 }
 
 void RosterMachine::on_deadline(Time now, Effects& fx) {
-  if (!status_.active()) return;
+  if (status_.active() && has_sponsor()) {
+    refuter_.on_deadline(now, fx);
+    local_.on_deadline(now, fx);
+  }
+  if (!gossips()) return;
   joiner_.on_deadline(now, fx);
   accuser_.on_deadline(now, fx);
   suspicions_.on_deadline(now, fx);
@@ -139,6 +174,7 @@ void RosterMachine::on_deadline(Time now, Effects& fx) {
 
 Time RosterMachine::next_deadline() const {
   if (!status_.active()) return never;
+  if (has_sponsor()) return std::min(refuter_.next_deadline(), local_.next_deadline());
   return std::min({joiner_.next_deadline(), accuser_.next_deadline(), suspicions_.next_deadline(),
                    refuter_.next_deadline(), local_.next_deadline(), disseminator_.next_deadline(),
                    scheduler_.next_deadline(), reaper_.next_deadline()});
@@ -164,7 +200,7 @@ void RosterMachine::check_invariants() const {
   reaper_.check_invariants();
   suspicions_.check_invariants();
   accuser_.check_invariants();
-  joiner_.check_invariants();
+  if (!has_sponsor()) joiner_.check_invariants();
 }
 
 }  // namespace boato

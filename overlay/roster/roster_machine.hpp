@@ -8,6 +8,7 @@
 
 #include "overlay/roster/comparison_scheduler.hpp"
 #include "overlay/roster/deferred_accusations.hpp"
+#include "overlay/roster/leaf_view.hpp"
 #include "overlay/roster/local_member.hpp"
 #include "overlay/roster/member_accuser.hpp"
 #include "overlay/roster/refuter.hpp"
@@ -93,10 +94,21 @@ class RosterMachine {
   // the pool. The own entry stays, whether or not it is among them.
   void set_members(Time now, std::span<const MemberRecord* const> records, Effects& fx);
 
+  // --- The roster of a leaf.
+
+  [[nodiscard]] bool has_sponsor() const { return status_.has_sponsor(); }
+  // Signs an entry that names the present parent.
+  Bytes sign_for_parent(Time now);
+  void on(Time now, const LinkInfo& from, const wire::LeafRoster& m, Bytes body, Effects& fx);
+  void go_on_without_parent();
+  // The parent cannot serve the topic, so the leaf becomes an ordinary member.
+  void end_sponsorship(Time now, const OwnEntry& own, std::span<const Bytes> contacts, Effects& fx);
+
   void check_invariants() const;
 
  private:
   [[nodiscard]] UpdateReceiver receiver();
+  [[nodiscard]] bool gossips() const { return status_.active() && !has_sponsor(); }
 
   // Each member refers only to members above it.
   Rng rng_;
@@ -115,6 +127,7 @@ class RosterMachine {
   SuspicionTracker suspicions_{ctx_, roster_, deferred_, disseminator_, scheduler_, reaper_};
   MemberAccuser accuser_{ctx_, disseminator_, reaper_, suspicions_};
   RosterJoiner joiner_{ctx_, local_, scheduler_, fetcher_, reaper_};
+  LeafView view_{ctx_, roster_};
 };
 
 }  // namespace boato

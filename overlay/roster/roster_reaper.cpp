@@ -49,7 +49,8 @@ void RosterReaper::probe_tombstone(Time now, Effects& fx) {
   const std::size_t probers = ctx_.config.ghost_share;
   if (roster_.size() > probers && ctx_.rng.below(roster_.size()) >= probers) return;
   const Gone& gone = tombstones[ctx_.rng.below(tombstones.size())];
-  if (gone.accusers.size() > 0 && !ctx_.linked(gone.last->id)) fx.dial(dial_member(*gone.last));
+  if (gone.accusers.size() > 0 && !roster_.is_leaf(*gone.last) && !ctx_.linked(gone.last->id))
+    fx.dial(dial_member(*gone.last));
 }
 
 void RosterReaper::expire(Time now) {

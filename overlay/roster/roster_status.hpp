@@ -36,6 +36,10 @@ class RosterStatus {
   [[nodiscard]] bool ready() const { return phase_ == Phase::ready; }
   [[nodiscard]] bool active() const { return joining() || ready(); }
 
+  // This peer is a leaf, and its parent keeps the roster current.
+  [[nodiscard]] bool has_sponsor() const { return has_sponsor_; }
+  void set_sponsor(bool has_one) { has_sponsor_ = has_one; }
+
   void become_joining() { phase_ = Phase::joining; }
   void become_ready() { phase_ = Phase::ready; }
   void become_left() {
@@ -60,6 +64,7 @@ class RosterStatus {
   static constexpr std::size_t kept_capacity_ = 64;
 
   Phase phase_ = Phase::idle;
+  bool has_sponsor_ = false;
   std::vector<RosterChange> changes_;
 };
 

@@ -165,7 +165,7 @@ void SuspicionTracker::begin_last_check(Time now, const Suspect& suspect, Effect
 void SuspicionTracker::request_entries(std::span<const PeerId> suspects, Effects& fx) {
   std::vector<LinkId> witnesses;
   for (const LinkInfo& link : ctx_.links.all())
-    if (roster_.find(link.peer) && !roster_.suspected(link.peer)) witnesses.push_back(link.id);
+    if (ctx_.routes(link.peer) && !roster_.suspected(link.peer)) witnesses.push_back(link.id);
   ctx_.rng.shuffle(std::span{witnesses});
   if (witnesses.size() > ctx_.config.second_opinions) witnesses.resize(ctx_.config.second_opinions);
   wire::RosterWant want{ctx_.tag, {}};

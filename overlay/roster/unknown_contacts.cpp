@@ -41,7 +41,7 @@ bool UnknownContacts::known(const MemberRecord& contact) const {
 }
 
 bool UnknownContacts::ring_neighbour_of(const PeerId& peer) const {
-  const auto ring = ctx_.roster.all();
+  const auto ring = ctx_.roster.routers();
   const std::size_t two_before = rank_of(ring, ring_place(peer)) + 2 * ring.size() - 2;
   for (std::size_t i = two_before; i < two_before + 4; ++i)
     if (ring[i % ring.size()].record->id == ctx_.self.id) return true;

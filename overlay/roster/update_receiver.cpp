@@ -134,7 +134,7 @@ void UpdateReceiver::apply_accusation(Time now, const AccusationRef& accusation,
                                       LinkId from, Effects& fx) {
   if (accusation->accused == ctx_.self.id)
     refuter_.on_accused(now, *accusation, source, from, fx);
-  else
+  else if (!ctx_.status.has_sponsor())
     suspicions_.on_accusation(now, accusation, source, from, fx);
 }
 

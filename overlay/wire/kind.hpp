@@ -129,6 +129,12 @@ enum class Kind : std::uint8_t {
   received = 170,
   stable = 171,
   taken_runs = 172,  // multicast: TAKEN on a link that interleaves topics
+  // leaves and their parents
+  leaf_hello = 176,
+  leaf_watch = 177,
+  leaf_join = 178,
+  leaf_roster = 179,
+  leaf_frontiers = 180,
 };
 
 // CIRCUIT_OPEN, CIRCUIT_DATA or CIRCUIT_CLOSE. Circuits have their own flow control and cannot repair a lost

@@ -29,11 +29,16 @@ enum PeerFlags : std::uint32_t {
   flag_reports = 32768,    // answers the queries of report_messages.hpp
   flag_groups = 65536,     // as a voter, understands event_group.hpp
   flag_denials = 131072,   // as a publisher, does not deny events that it still sends to the replicas
+  flag_leaf = 262144,      // a guest with one parent; in a roster entry: the parent serves it in this topic
+  flag_serves_leaves = 524288,  // understands leaf_messages.hpp
+  flag_parent = 1048576,        // roster entry, with flag_replica: it receives every event for its leaves
+  flag_outbox = 2097152,        // may send the events of its earlier incarnations
 };
 // The flags that every peer of this release has.
 inline constexpr std::uint32_t release_flags = flag_lifecycle | flag_circuits | flag_introduces |
                                                flag_access | flag_register | flag_routes | flag_reports |
-                                               flag_groups | flag_denials;
+                                               flag_groups | flag_denials | flag_serves_leaves;
+inline constexpr std::uint32_t leaf_flags = flag_leaf | flag_guest | flag_weak | flag_no_inbound;
 
 // Statement type 1. Travels in the handshake's identity payload.
 struct PeerRecord {

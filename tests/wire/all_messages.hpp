@@ -8,6 +8,7 @@
 #include "overlay/wire/direct_message.hpp"
 #include "overlay/wire/directory_messages.hpp"
 #include "overlay/wire/event_messages.hpp"
+#include "overlay/wire/leaf_messages.hpp"
 #include "overlay/wire/membership_messages.hpp"
 #include "overlay/wire/node_messages.hpp"
 #include "overlay/wire/roster_messages.hpp"
@@ -25,7 +26,8 @@ using AllMessages =
                SpliceAnswer, Ping, Pong, Probe, ProbeResult, RosterJoin, RosterWelcome, RosterFetch,
                RosterPage, RosterRanges, RosterWant, RosterGather, RosterSpread, CastTo, News, Vouch, Vouched,
                Offer, Retired, NoRoom, ViewAsk, ViewTell, Direct, AccessDigest, AccessFetch, AccessRules,
-               NodeDigest, NodePull, NodePush, VoteRequest, VoteReply, TakenRuns>;
+               NodeDigest, NodePull, NodePush, VoteRequest, VoteReply, TakenRuns, LeafHello, LeafWatch,
+               LeafJoin, LeafRoster, LeafFrontiers>;
 
 // f.operator()<M>() for each.
 template <class F>

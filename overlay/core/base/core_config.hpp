@@ -50,6 +50,8 @@ struct CoreConfig {
   Duration expect_neighbours_for =
       std::chrono::minutes{10};  // after a restart, before a peer counts as alone
   Duration expect_guests_for{};  // after start-up; peers that cannot be dialled return within this time
+  std::uint64_t outbox_bytes_max = std::uint64_t{1} << 30;  // of the outbox on disk
+  bool outbox_drops_oldest = false;
   Duration name_lookup_within = std::chrono::seconds{1};
   Duration slept_least = std::chrono::seconds{1};  // so late comes no deadline in a process that runs
   LinkBudgetConfig links;

@@ -107,7 +107,7 @@ StreamTag PeerContext::stream_tag(const TopicId& topic, const StreamKey& stream)
 }
 
 bool PeerContext::bootstrapped() const {
-  const bool knows_no_peer = links.size() == 0 && neighbours_expected_until_ == Time{};
+  const bool knows_no_peer = links.without_leaves() == 0 && neighbours_expected_until_ == Time{};
   return membership.joined() && (directory.compared() || knows_no_peer);
 }
 
@@ -127,7 +127,13 @@ void PeerContext::count_nodes() {
   if (std::exchange(in_minority_, up < failed) && !in_minority_) has_silent_nodes_ = false;
 }
 
+bool PeerContext::is_offline(Time now) const {
+  return (self.flags & (wire::flag_leaf | wire::flag_outbox)) != 0 && !membership.joined() &&
+         (has_joined_ || now - started >= bootstrap_timeout());
+}
+
 void PeerContext::update_isolation() {
+  has_joined_ = has_joined_ || membership.joined();
   if (!membership.active().empty()) neighbours_expected_until_ = Time{};
   cut_off_ = last_link_was_silent_ && membership.active().empty();
   if (std::exchange(counted_nodes_, nodes.revision()) != nodes.revision()) count_nodes();

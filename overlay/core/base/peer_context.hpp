@@ -4,6 +4,7 @@
 
 #include "overlay/core/base/core_config.hpp"
 #include "overlay/core/base/frame.hpp"
+#include "overlay/core/base/watch_list.hpp"
 #include "overlay/effects/effects.hpp"
 #include "overlay/effects/link_table.hpp"
 #include "overlay/effects/self.hpp"
@@ -70,6 +71,8 @@ class PeerContext {
   [[nodiscard]] const bool& cut_off() const { return cut_off_; }
   // When a link to a node last ended by silence, as in a partition. A crashed process closes its links.
   [[nodiscard]] Time last_silence() const { return last_silence_; }
+  // A device that has no neighbour works with what it remembers.
+  [[nodiscard]] bool is_offline(Time now) const;
   void update_isolation();
   // The peer had neighbours before its restart. It counts as cut off for a while, unless it finds one.
   void expect_neighbours(Time now);
@@ -98,6 +101,8 @@ class PeerContext {
   NodeRegister nodes{config.fleet, self};
   std::set<TopicTag> replicas_opened;  // until LocalReplicas takes them
   std::set<TopicTag> unopened;         // replicas that wait for ReplicaOpener
+  WatchList watches;                   // of a leaf
+  std::set<TopicTag> sponsor_due;      // topics in which Sponsor has work
   Time started{};
   bool leaving = false;
   bool handing_over = false;  // the peer gives up its replicas, and takes no new ones
@@ -113,6 +118,7 @@ class PeerContext {
   Time guests_expected_until_{};
   Time isolated_until_{};
   Time last_silence_ = never;
+  bool has_joined_ = false;
   bool last_link_was_silent_ = false, cut_off_ = false;
   bool turned_away_ = false;  // a busy seed refused this peer during bootstrap
 };

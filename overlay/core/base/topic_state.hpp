@@ -15,6 +15,7 @@
 #include "overlay/core/per_topic/received_bytes.hpp"
 #include "overlay/core/per_topic/replication.hpp"
 #include "overlay/core/per_topic/retirement_schedule.hpp"
+#include "overlay/core/per_topic/sponsorship.hpp"
 #include "overlay/core/per_topic/stability.hpp"
 #include "overlay/core/per_topic/topic_readers.hpp"
 #include "overlay/core/per_topic/topic_role.hpp"
@@ -95,8 +96,10 @@ class TopicState {
   // The highest log generation that this peer has heard of. The topic must have voters.
   [[nodiscard]] std::uint64_t known_generation() const;
 
-  [[nodiscard]] bool in_use() const { return uses.any() || !readers.empty() || replica(); }
-  [[nodiscard]] bool wants_events() const { return uses.delivers() || replica() || is_channel(); }
+  [[nodiscard]] bool in_use() const { return uses.any() || !readers.empty() || takes_all(); }
+  // It receives every event, whatever the application wants.
+  [[nodiscard]] bool takes_all() const { return replica() || leaves; }
+  [[nodiscard]] bool wants_events() const { return uses.delivers() || takes_all() || is_channel(); }
   // A total order is delivered from its first number, so this peer's own earlier events are delivered too.
   [[nodiscard]] bool replays() const { return delivery.total() && multicast.wants_history(); }
   // An order channel has everything that was announced before this peer joined.
@@ -133,6 +136,8 @@ class TopicState {
   RetirementSchedule retirement;
   ReceivedBytes received;
   Stability stability;
+  SponsorRequest sponsor;
+  Owned<SponsoredLeaves> leaves;  // null unless this peer is a parent in the topic
 
   StreamSet streams;
   Outlets delivery;

@@ -62,6 +62,9 @@ TopicState& TopicTable::insert(Time now, const TopicRecord& record, TopicState* 
 void TopicTable::erase(TopicState& topic) {
   peer_.cache.forget(topic.slot);
   peer_.replicas_opened.erase(topic.tag);
+  if (topic.leaves)
+    for (const auto& [id, leaf] : topic.leaves->all)
+      peer_.fx.send(leaf.link, Flow::control, wire::LeafRoster{topic.tag, wire::LeafAnswer::closed});
   ++erased_;
   if (!topic.is_channel()) edited_.erase(schedule_of(topic).edit);
   schedule_of(topic) = {};

@@ -79,7 +79,8 @@ void AbsenceWatch::note_lost(Absence& absence, const MemberRecord& member) const
   const StreamKey process{member.id, member.incarnation};
   if (member.id != peer_.self.id && absence.lost.size() < lost_members_max &&
       std::ranges::count(absence.lost, process, &Lost::process) == 0)
-    absence.lost.push_back({process, member.interest == Interest::everything});
+    absence.lost.push_back(
+        {process, member.interest == Interest::everything && (member.flags & wire::flag_leaf) == 0});
 }
 
 // A member that died while no link was silent has crashed. It may be alive only behind a partition.
@@ -190,7 +191,8 @@ void AbsenceWatch::sweep(Time now) {
   if (silence != never && now - silence < silence_noticed_within)
     note_silent_members(silence - silence_noticed_within);
   if (peer_.cut_off()) {
-    if (away_since_ == never) begin_own_absence(silence - silence_noticed_within);
+    const Duration unnoticed = peer_.self.is_leaf() ? peer_.config.membership.leaf_keep_alive : Duration{0};
+    if (away_since_ == never) begin_own_absence(silence - silence_noticed_within - unnoticed);
     return;
   }
   if (away_since_ != never) end_own_absence(now);

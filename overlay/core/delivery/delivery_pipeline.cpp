@@ -43,6 +43,7 @@ void DeliveryPipeline::resume_revived(TopicState& topic) {
 
 void DeliveryPipeline::on_batch(Time now, TopicState& topic, const Arrived& arrived) {
   resume_revived(topic);
+  topic.multicast.feeder().on_batch(now, arrived.stream, peer_.fx);
   if (topic.is_channel()) return on_channel_batch(now, topic, arrived);
   const Stream& stream = topic.streams[arrived.stream];
   const bool may_skip = stream.sparse() && !topic.replica() && topic.contract().order != Order::causal;
@@ -184,7 +185,9 @@ void DeliveryPipeline::on(Time now, const LinkInfo& from, const wire::Decided& m
   if (!well_formed_have(message.streams)) return peer_.reject_malformed(from);
   if (message.asks) return queries_.answer_commit_state(from, *topic, message);
   UniformGate* const gate = topic->delivery.gate();
-  if (!gate || !topic->replication->set.has(from.peer)) return peer_.drop_unknown_topic(from, message.topic);
+  if (!topic->replication->set.has(from.peer)) return peer_.drop_unknown_topic(from, message.topic);
+  if (!gate) return;  // The outbox has asked.
+
   HaveReader reader{message.streams};
   for (HaveEntry entry; reader.next(entry);) gate->decide(entry.tag, entry.upto);
   release(now, *topic);

@@ -79,7 +79,12 @@ void VoterQueries::answer_commit_state(const LinkInfo& from, const TopicState& t
   HaveWriter writer{buffer};
   HaveReader reader{request.streams};
   for (HaveEntry entry; reader.next(entry);) {
-    const Seq upto = committed_upto(topic, entry.tag);
+    Seq upto = committed_upto(topic, entry.tag);
+    // The log forgets a stream that has expired. Its publisher may still wait for this answer.
+    if (const KeptStream* kept =
+            topic.replica() ? topic.replication->holder->kept().find(entry.tag) : nullptr;
+        kept && kept->key.publisher == from.peer && kept->key.incarnation != from.incarnation)
+      upto = std::max(upto, kept->floor);
     if (upto > Seq{} && !writer.add(entry.tag, upto, {})) break;
   }
   if (!writer.empty())

@@ -49,6 +49,8 @@ bool LeaseKeeper::enabled() const { return (peer_.self.flags & wire::flag_lifecy
 
 // Retained events give way when the table is crowded, as they do when the cache is full.
 bool LeaseKeeper::is_used(Time now, const TopicState& topic) const {
+  // The parent decides when a leaf's topic ends.
+  if (topic.roster().has_sponsor() || (topic.leaves && topic.leaves->name_topic())) return true;
   if (topic.uses.named() || topic.multicast.puller().missing() > 0) return true;
   return !topics_.crowded() && (caches_events(topic, peer_.cache) || awaits_lost_member(now, topic));
 }
@@ -63,7 +65,7 @@ bool LeaseKeeper::renew(Time now, const TopicState& topic) {
   Leases& leases = peer_.directory.leases();
   if (3 * leases.remaining(now, topic.tag) > 2 * length || !is_used(now, topic)) return false;
   leases.grant(now, topic.tag, length);
-  return true;
+  return !topic.roster().has_sponsor();
 }
 
 void LeaseKeeper::on_opened(Time now, TopicTag tag) {
@@ -72,7 +74,7 @@ void LeaseKeeper::on_opened(Time now, TopicTag tag) {
 }
 
 void LeaseKeeper::on_active_changed(Time now) {
-  if (!enabled()) return;
+  if (!enabled() || peer_.self.is_leaf()) return;
   const auto active = peer_.active_links();
   std::vector<LinkId> added{active.begin(), active.end()};
   const std::vector<LinkId> before = std::exchange(neighbours_, added);

@@ -28,6 +28,8 @@ NameLookup::Lookup NameLookup::start(Time now, std::string_view name) {
 }
 
 bool NameLookup::poll(Time now, std::string_view name) {
+  if (peer_.self.is_leaf())
+    return peer_.watches.want(now, name) || peer_.is_offline(now) || !peer_.membership.has_seeds();
   auto at = lookups_.find(name);
   if (at == lookups_.end()) at = lookups_.emplace(name, start(now, name)).first;
   const Lookup& lookup = at->second;

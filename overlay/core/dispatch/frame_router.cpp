@@ -92,6 +92,7 @@ template <class M, class Handler>
 void FrameRouter::to(Handler& handler, Incoming& f) {
   M m;
   if (!peer_.decode(f.from, f.in, f.fields, m)) return;
+  if constexpr (requires { outbox_.on(f.now, f.from, m); }) outbox_.on(f.now, f.from, m);
   if constexpr (requires { handler.on(f.from, m); })
     handler.on(f.from, m);
   else if constexpr (requires { handler.on(f.now, f.from, m); })
@@ -433,6 +434,12 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::pong: return to_membership<wire::Pong>(f);
     case Kind::probe: return to_membership<wire::Probe>(f);
     case Kind::probe_result: return to_membership<wire::ProbeResult>(f);
+
+    case Kind::leaf_hello: return to<wire::LeafHello>(sponsor_, f);
+    case Kind::leaf_watch: return to<wire::LeafWatch>(records_, f);
+    case Kind::leaf_join: return to<wire::LeafJoin>(sponsor_, f);
+    case Kind::leaf_roster: return to<wire::LeafRoster>(uplink_, f);
+    case Kind::leaf_frontiers: return to_multicast<wire::LeafFrontiers>(f);
 
     case Kind::direct: return to<wire::Direct>(direct_, f);
     case Kind::view_ask: return to<wire::ViewAsk>(views_, f);

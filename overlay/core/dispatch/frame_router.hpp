@@ -11,10 +11,13 @@
 #include "overlay/core/dispatch/history_router.hpp"
 #include "overlay/core/fleet/fleet.hpp"
 #include "overlay/core/inspect/view_exchange.hpp"
+#include "overlay/core/leaves/sponsor.hpp"
+#include "overlay/core/leaves/uplink.hpp"
 #include "overlay/core/links/address_checks.hpp"
 #include "overlay/core/links/direct_messages.hpp"
 #include "overlay/core/links/identity_watch.hpp"
 #include "overlay/core/links/link_manager.hpp"
+#include "overlay/core/outbox/disk_outbox.hpp"
 #include "overlay/core/streams/anti_entropy.hpp"
 #include "overlay/core/streams/cache_trimmer.hpp"
 #include "overlay/core/streams/stream_refusals.hpp"
@@ -32,7 +35,8 @@ class FrameRouter {
               Introductions& introductions, IdentityWatch& identities, AddressChecks& checks,
               AntiEntropy& anti_entropy, NameLookup& names, LeaseKeeper& leases, LinkManager& links,
               RelayDriver& relays, DirectMessages& direct, AccessGossip& access, Fleet& fleet,
-              ReplicaOpener& opener)
+              ReplicaOpener& opener, Uplink& uplink, RecordFeed& records, Sponsor& sponsor,
+              DiskOutbox& outbox)
       : peer_{peer},
         topics_{topics},
         storage_{storage},
@@ -54,6 +58,10 @@ class FrameRouter {
         access_{access},
         fleet_{fleet},
         opener_{opener},
+        uplink_{uplink},
+        records_{records},
+        sponsor_{sponsor},
+        outbox_{outbox},
         history_{peer, topics, storage, readers},
         farewell_{peer.self, peer.slabs} {}
 
@@ -132,6 +140,10 @@ class FrameRouter {
   AccessGossip& access_;
   Fleet& fleet_;
   ReplicaOpener& opener_;
+  Uplink& uplink_;
+  RecordFeed& records_;
+  Sponsor& sponsor_;
+  DiskOutbox& outbox_;
   HistoryRouter history_;
   Farewell farewell_;
   WaitingRepairs repairs_;

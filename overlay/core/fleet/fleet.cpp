@@ -64,11 +64,12 @@ void Fleet::on(Time now, const LinkInfo& from, const wire::VoteReply& message) {
 
 // The source has sent an older entry if the merge has changed this node's own, so it gets the result too.
 void Fleet::finish_step(Time now, LinkId source) {
+  if (peer_.self.is_leaf()) gossip_.fetch_if_wanted(now);
   for (std::set<PeerId> changed; !(changed = peer_.nodes.take_changed()).empty(); source = {}) {
     const LinkInfo* link = peer_.links.find(source);
     const NodeEntry* sender = link ? peer_.nodes.find(link->peer) : nullptr;
     const bool informs_sender = sender && changed.contains(sender->id) && (sender->missed || !sender->up());
-    gossip_.spread(changed, informs_sender ? LinkId{} : source);
+    if (!peer_.self.is_leaf()) gossip_.spread(changed, informs_sender ? LinkId{} : source);
     apply_changes(now, changed);
   }
   if (std::exchange(own_revision_, own_.revision()) != own_.revision()) own_record_stored_at_ = revision();
@@ -100,6 +101,7 @@ void Fleet::apply_changes(Time now, const std::set<PeerId>& changed) {
 void Fleet::sweep(Time now) {
   if (peer_.leaving) return;
   gossip_.sweep(now);
+  if (peer_.self.is_leaf()) return survey_.expire(now);
   own_.sweep(now);
   const Journal& disk = replicas_.disk_journal();
   own_.set_store_usable(

@@ -54,7 +54,7 @@ void RegisterGossip::spread(const std::set<PeerId>& changed, LinkId except) {
   const Directory::Active active = peer_.active_links();
   std::vector<LinkId> links;
   for (const LinkInfo& link : peer_.links.all())
-    if (link.id != except && both_keep_register(peer_.self, link.flags) &&
+    if (link.id != except && !link.leads_to_leaf() && both_keep_register(peer_.self, link.flags) &&
         (is_own_news || changed.contains(link.peer) || std::ranges::count(active, link.id) > 0))
       links.push_back(link.id);
   std::vector<std::byte> statements;
@@ -85,7 +85,7 @@ void RegisterGossip::announce(Time now) {
 // A restarted node gets the record of its last run before any vote. It may show that its folder is an old
 // copy.
 void RegisterGossip::on_link_up(const LinkInfo& link) {
-  if (!both_keep_register(peer_.self, link.flags)) return;
+  if (!both_keep_register(peer_.self, link.flags) || link.keep_alive > Duration{0}) return;
   if (!informed_ || has_only_joining_nodes(peer_.nodes))
     if ((link.flags & wire::flag_guest) == 0) differing_[link.id] = ~peer_.nodes.digest();
   if (const NodeEntry* node = peer_.nodes.find(link.peer);
@@ -105,6 +105,10 @@ void RegisterGossip::compare(Time now, const LinkInfo& link) {
 
 // Joining nodes that know no other kind would admit each other, so they first hear every neighbour.
 bool RegisterGossip::is_informed() const {
+  if (peer_.self.is_leaf()) {
+    is_wanted_ = true;
+    return informed_;
+  }
   const bool is_comparing = !differing_.empty() || pull_until_ != Time{};
   return (informed_ && !(is_comparing && has_only_joining_nodes(peer_.nodes))) ||
          std::ranges::none_of(peer_.links.all(), [&](const LinkInfo& link) {
@@ -177,7 +181,20 @@ void RegisterGossip::on(Time now, const LinkInfo& from, const wire::NodePush& me
   if (!is_over_budget()) pull_next(now);
 }
 
+// A leaf gets no changes. It fetches the register while something asks for it, such as a topic's creation.
+void RegisterGossip::fetch_if_wanted(Time now) {
+  if (std::exchange(is_wanted_, false)) wanted_until_ = now + register_answer_within;
+  const LinkInfo* parent = peer_.links.parent();
+  if (now >= wanted_until_ || !parent) {
+    informed_ = false;
+  } else if (now >= pull_until_ && (!informed_ || now >= compare_at_)) {
+    compare_at_ = now + register_answer_within;
+    pull(now, parent->id, 0);
+  }
+}
+
 void RegisterGossip::sweep(Time now) {
+  if (peer_.self.is_leaf()) return;
   pushed_ -= std::min<std::size_t>(pushed_, 1);
   announce(now);
   if (now >= pull_until_) pull_next(now);

@@ -38,6 +38,7 @@ class RegisterGossip {
   void on(Time now, const LinkInfo& from, const wire::NodePush& message);
   // Call it every second.
   void sweep(Time now);
+  void fetch_if_wanted(Time now);
 
  private:
   void pull(Time now, LinkId link, std::uint32_t first);
@@ -46,6 +47,8 @@ class RegisterGossip {
   void announce(Time now);
 
   PeerContext& peer_;
+  mutable bool is_wanted_ = false;
+  Time wanted_until_{};
   Rng rng_;
   std::map<LinkId, std::uint64_t> differing_;  // the digests of the peers that wait for a pull
   LinkId pulling_;                             // One pull runs at a time.

@@ -125,6 +125,7 @@ const PeerView& Inspector::own_view(const ViewQuestion& question) {
   view_.topics = static_cast<std::uint32_t>(topics_.count());
   view_.passive = static_cast<std::uint32_t>(peer_.membership.passive().size());
   for (const LinkInfo& link : peer_.links.all()) {
+    if (link.leads_to_leaf()) continue;  // A survey would ask it.
     std::uint32_t roles = link.relays > 0 ? wire::view_relayed : 0U;
     for (const ActivePeer& active : peer_.membership.active())
       if (active.link == link.id) roles |= wire::view_active;
@@ -202,7 +203,7 @@ std::optional<TopicView> Inspector::topic(TopicTag tag) const {
   view.ready = topics_.ready(tag);
   view.subscribed = topic->uses.delivers();
   view.members = roster.size();
-  view.receivers = roster.receivers().size();
+  view.receivers = roster.receivers().size() + roster.receiving_leaves().size();
   view.filtered = roster.filtered();
   view.mesh = topic->multicast.mesh().links().size();
   view.fingers = topic->multicast.fingers().size();

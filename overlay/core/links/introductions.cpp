@@ -7,7 +7,7 @@
 namespace boato {
 
 void Introductions::introduce(const LinkInfo& link) {
-  if (!both_introduce(peer_.self, link.flags)) return;
+  if (!both_introduce(peer_.self, link.flags) || peer_.self.is_leaf()) return;
   wire::Introduction message;
   message.addresses = link.other_host ? without_loopback(peer_.self.addresses) : peer_.self.addresses;
   if (link.remote != Address{}) message.observed.push_back(link.remote);

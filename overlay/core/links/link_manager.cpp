@@ -69,6 +69,11 @@ std::optional<LinkInfo> LinkManager::on_link_up(Time now, const LinkUp& up) {
   added.site = wire::site_of(up.attributes);
   added.other_site = added.site != wire::site_of(peer_.self.attributes);
   added.punched = up.punched;
+  if (peer_.self.is_leaf() || added.leads_to_leaf())
+    added.keep_alive = peer_.config.membership.leaf_keep_alive;
+  if (peer_.self.is_leaf() && (up.flags & wire::flag_serves_leaves) != 0)
+    fx.send(up.link, Flow::control,
+            wire::LeafHello{static_cast<std::uint32_t>(added.keep_alive / std::chrono::milliseconds{1})});
   added.congested = congestion_.affects(now, added);
   const LinkInfo link = added;
   peer_.casts.on_link_up(link.id, up.interleaves);
@@ -265,6 +270,7 @@ void LinkManager::sweep(Time now) {
   std::vector<LinkId> transit;  // carriers without another use here, oldest first
   const std::vector<const TopicState*> edited = topics_.edited_since(swept_edits_);
   for (const LinkInfo& link : peer_.links.all()) {
+    if (link.leads_to_leaf() && !peer_.self.is_leaf()) continue;  // A leaf closes its own links.
     auto [used, watched] = topic_uses_.of(link, edited);
     if (!used && !peer_.membership.uses(link.id) && relays_.relays_for_others_only(link.id))
       transit.push_back(link.id);

@@ -131,7 +131,8 @@ void RelayDriver::sweep(Time now) {
   dialer_.sweep(now);
   if (in_use_) puncher_.sweep(now);
   homes_ = home_relays(peer_.self, peer_.links);
-  if (!relayed_.empty() && accepts_no_connections(peer_.self, peer_.links)) look_for_home_relay(now);
+  if (!relayed_.empty() && !peer_.self.is_leaf() && accepts_no_connections(peer_.self, peer_.links))
+    look_for_home_relay(now);
 }
 
 // A peer with one relay is cut off when that relay dies. Only a dial tells which known peers accept

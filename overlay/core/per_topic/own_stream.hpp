@@ -27,7 +27,12 @@ class OwnStream {
   // The highest number that at least `peers` peers have refused. `peers` must not be 0.
   [[nodiscard]] std::optional<Seq> refused_by(std::size_t peers) const;
 
+  // Local subscribers have had the events up to here, which wait in the outbox.
+  [[nodiscard]] Seq held_back() const { return held_back_; }
+  void note_held_back(Seq last) { held_back_ = last; }
+
  private:
+  Seq held_back_;
   struct Refused {
     PeerId peer;
     Seq upto;

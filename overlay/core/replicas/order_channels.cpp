@@ -252,7 +252,7 @@ void OrderChannels::report_stored(Time now, TopicState& topic) {
     // A retired stream has had its numbers. Only a running publisher continues it, behind the expired
     // events.
     if (topic.voter()->log().may_be_retired(stream)) {
-      if (!publisher_is_present(topic.members(), peer_.links, stream)) return;
+      if (!publisher_may_send(topic.members(), peer_.links, stream)) return;
       const KeptStream* kept = topic.replication->holder->kept().find(peer_.stream_tag(topic.id, stream));
       held.first = std::max(held.first, next(kept->floor));
       if (held.first > held.last) return;

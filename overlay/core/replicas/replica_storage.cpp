@@ -191,6 +191,8 @@ void ReplicaStorage::on_deadline(Time now) {
 void ReplicaStorage::apply(Time now, Journal& journal, const Persisted& answer) {
   std::vector<TopicState*> advanced;
   const auto on_write = [&](const Journal::Asked& write, std::optional<Refusal> refused) {
+    if (write.stream == StreamTag{} && write.order == 0 && write.word == 0)
+      return outbox_written_(now, write, refused.has_value());
     const TopicState* found = topics_.find(write.topic);
     if (!found || !found->replica()) return;
     if (write.order != 0) {  // the voter may acknowledge a record of its log once it is on disk

@@ -8,6 +8,7 @@
 #include "overlay/replica/ram_store.hpp"
 #include "overlay/replica/stored.hpp"
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -64,12 +65,16 @@ class ReplicaStorage {
   [[nodiscard]] Time next_deadline() const;
   void on_deadline(Time now);
 
+  using OutboxWritten = std::function<void(Time, const Journal::Asked&, bool is_refused)>;
+  void set_outbox(OutboxWritten written) { outbox_written_ = std::move(written); }
+
  private:
   void apply(Time now, Journal& journal, const Persisted& answer);
   void apply_retention(Time now, const Persisted& answer);
 
   PeerContext& peer_;
   TopicTable& topics_;
+  OutboxWritten outbox_written_;
   Journal disk_journal_;
   Journal memory_journal_;
   RamStore memory_;

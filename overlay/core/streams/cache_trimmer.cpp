@@ -22,8 +22,8 @@ bool understands_stability(const LinkInfo* link) { return link && (link->flags &
 bool CacheTrimmer::applies_to(const TopicState& topic) const {
   const Contract& contract = topic.contract();
   return !topic.replication && contract.reliability != Reliability::unreliable &&
-         contract.order <= Order::fifo && topic.role.joined() &&
-         topic.members().receivers().size() <= reporting_members_max;
+         contract.order <= Order::fifo && topic.role.joined() && topic.members().census().leaves == 0 &&
+         !topic.roster().has_sponsor() && topic.members().receivers().size() <= reporting_members_max;
 }
 
 void CacheTrimmer::on_batch(TopicState& topic, const Arrived& arrived) {

@@ -10,7 +10,7 @@ namespace boato {
 std::optional<CommonTopic> SharedTopics::describe(const TopicState& topic, const PeerId& peer) {
   if (!topic.role.joined() || !topic.roster().ready()) return std::nullopt;
   const MemberRecord* member = topic.members().find(peer);
-  if (!member) return std::nullopt;
+  if (!member || topic.members().is_leaf(*member) || topic.roster().has_sponsor()) return std::nullopt;
   const bool streams =
       topic.multicast.comparable() && (topic.is_channel() || member->interest != Interest::nothing);
   return CommonTopic{topic.tag, streams ? topic.streams.digest(topic.multicast.shared_with(peer)) : 0,

@@ -19,7 +19,7 @@ Time last_use(const TopicState& topic) {
 
 std::vector<TopicTag> IdleStreams::release(Time now, std::span<const TopicTag> unused) {
   // A guest outside the roster could not announce where its stream resumes.
-  if ((peer_.self.flags & wire::flag_guest) != 0 || peer_.leaving) return {};
+  if (((peer_.self.flags & wire::flag_guest) != 0 && !peer_.self.is_leaf()) || peer_.leaving) return {};
   std::vector<std::pair<Time, TopicTag>> idle;
   for (const TopicTag tag : unused) {
     const TopicState* topic = topics_.find(tag);

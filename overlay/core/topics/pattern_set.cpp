@@ -22,12 +22,14 @@ Result<bool, Errc> PatternSet::add(Time now, std::string_view text, std::optiona
   }
   if (patterns_.size() >= peer_.config.patterns_max) return Errc::too_large;
   patterns_.push_back({std::string{text}, order, 1, peer_.bootstrapped(), now});
+  if (peer_.self.is_leaf()) peer_.watches.pin(text, 1);
   return true;
 }
 
 bool PatternSet::remove(std::string_view text, std::optional<Order> order) {
   const auto at = find(text, order);
   if (at == patterns_.end() || --at->uses > 0) return false;
+  if (peer_.self.is_leaf()) peer_.watches.pin(text, -1);
   patterns_.erase(at);
   return true;
 }
@@ -43,8 +45,9 @@ PatternSet::Match PatternSet::match(Time now, const TopicRecord& named, Order of
     }
     result.wanted = true;
     // The records that arrive while the peer bootstraps are older than the subscription.
-    const bool was_ready = pattern.began_ready || peer_.directory.was_exchanged() ||
-                           now - pattern.since >= peer_.bootstrap_timeout();
+    const bool was_ready = peer_.self.is_leaf() ? peer_.watches.was_answered(pattern.text)
+                                                : pattern.began_ready || peer_.directory.was_exchanged() ||
+                                                      now - pattern.since >= peer_.bootstrap_timeout();
     if (arrived && pattern.since <= *arrived && was_ready)
       result.owed_since = std::min(result.owed_since, pattern.since);
   }

@@ -23,7 +23,7 @@ class PatternSet {
     bool order_too_weak = false;  // a pattern matches the name but requests a stronger order
   };
 
-  explicit PatternSet(const PeerContext& peer) : peer_{peer} {}
+  explicit PatternSet(PeerContext& peer) : peer_{peer} {}
 
   // True: the entry is new. Errors: bad_name, too_large.
   Result<bool, Errc> add(Time now, std::string_view text, std::optional<Order> order);
@@ -52,7 +52,7 @@ class PatternSet {
   [[nodiscard]] std::vector<Pattern>::iterator find(std::string_view text, std::optional<Order> order);
   [[nodiscard]] bool matches(const Pattern& pattern, const TopicState& topic) const;
 
-  const PeerContext& peer_;
+  PeerContext& peer_;
   std::vector<Pattern> patterns_;
 };
 

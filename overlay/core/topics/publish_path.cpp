@@ -39,22 +39,25 @@ AnycastAttributes anycast_attributes(Bytes encoded) {
 
 }  // namespace
 
-bool PublishPath::publish(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first) {
-  BOATO_CHECK(first == next(topic.own_stream.last()));
+EventRef PublishPath::sign(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first) {
   const Self& self = peer_.self;
   Effects& fx = peer_.fx;
-  const std::uint16_t count = batch.count();
+  if (!topic.is_channel()) fx.count(Counter::events_published, batch.count());
   if (const auto causes = topic.delivery.causes(now, topic.multicast.own_tag()); !causes.empty()) {
     const std::size_t before = batch.size();
     batch = namer_.name(batch, causes);
     fx.count(Counter::cause_bytes, batch.size() - before);
   }
-  const EventRef bytes = batch.finish({self.crypto, self.secret, &self.network, &topic.id, self.id,
-                                       self.incarnation, first, topic.multicast.needs_divisible_batch()});
+  return batch.finish({self.crypto, self.secret, &self.network, &topic.id, self.id, self.incarnation, first,
+                       topic.multicast.needs_divisible_batch()});
+}
+
+bool PublishPath::publish(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first) {
+  BOATO_CHECK(first == next(topic.own_stream.last()));
+  const EventRef bytes = sign(now, topic, batch, first);
   if (!send(now, topic, bytes)) return false;
-  if (!topic.is_channel()) fx.count(Counter::events_published, count);
   if (topic.role.note_published_outside(bytes.size())) {
-    topic.multicast.set_entry(now, std::nullopt, fx);
+    topic.multicast.set_entry(now, std::nullopt, peer_.fx);
     manager_.apply_uses(now, topic);
   }
   return true;
@@ -73,10 +76,13 @@ bool PublishPath::send(Time now, TopicState& topic, const EventRef& bytes, bool 
   }
   topic.own_stream.continue_after(view.last());
 
-  topic.delivery.published(now, own, view.last());
+  if (view.last() > topic.own_stream.held_back()) topic.delivery.published(now, own, view.last());
   if (topic.replication) topic.replication->settling.published(now, view.first, view.last(), bytes);
   if (topic.replica()) topic.replication->holder->keep(now, own, view, bytes, storage_.journal_of(topic), fx);
-  if (deliver_locally) delivery_.on_batch(now, topic, *arrived);
+  if (deliver_locally)
+    delivery_.on_batch(now, topic, *arrived);
+  else
+    topic.multicast.feeder().on_batch(now, arrived->stream, fx);
   return true;
 }
 
@@ -144,6 +150,10 @@ std::vector<PeerId> PublishPath::pick_recipients(TopicTag tag, Pick how, std::st
   // Fallback recipients need an acknowledgement, which only selective topics send. Local delivery cannot
   // fail.
   if (!keys.empty() && (keys.front() == self || !topic->multicast.routes_targets())) keys.resize(1);
+  // A parent acknowledges for its leaf, so nobody can follow one.
+  const auto leaf = std::ranges::find_if(
+      keys, [&](const PeerId& key) { return topic->members().is_leaf(*topic->members().find(key)); });
+  if (leaf != keys.end()) keys.erase(std::next(leaf), keys.end());
   if (keys.size() > 1) std::erase(keys, self);
   return keys;
 }

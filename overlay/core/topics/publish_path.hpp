@@ -37,6 +37,9 @@ class PublishPath {
   [[nodiscard]] std::vector<PeerId> pick_recipients(TopicTag tag, Pick how, std::string_view where,
                                                     const wire::EventView& event);
 
+  // Adds the causes, and signs.
+  [[nodiscard]] EventRef sign(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first);
+
  private:
   PeerContext& peer_;
   TopicTable& topics_;

@@ -52,8 +52,12 @@ OwnEntry RosterDriver::own_entry(const TopicState& topic) const {
       peer_.config.interest_routed &&
       (announced == interest_nothing || may_filter(peer_, peer_.self.id, topic.name, announced));
   const std::string_view shown = is_routed ? std::string_view{announced} : interest_everything;
-  return {topic.uses.delivers() ? shown : interest_nothing, peer_.self.attributes, topic.replica(),
-          topic.own_stream.resumption(), left_version_};
+  return {topic.uses.delivers() ? shown : interest_nothing,
+          peer_.self.attributes,
+          topic.replica(),
+          topic.own_stream.resumption(),
+          left_version_,
+          static_cast<bool>(topic.leaves)};
 }
 
 std::vector<RecordRef> RosterDriver::keep_verified_contacts(Time now, const TopicRecord& record) const {
@@ -232,7 +236,9 @@ void RosterDriver::announce_contact(Time now, const TopicState& topic) {
 void RosterDriver::replace_lost_contacts(Time now, const TopicState& topic) {
   const TopicRecord* record = peer_.directory.find(topic.tag);
   const Roster& roster = topic.members();
-  if (!record || roster.all().empty() || roster.all().front().record->id != peer_.self.id) return;
+  if (!record || topic.roster().has_sponsor() || roster.routers().empty() ||
+      roster.routers().front().record->id != peer_.self.id)
+    return;
   if (std::ranges::none_of(record->contacts, [&](const TopicContact& c) { return roster.find(c.peer); }))
     announce_contact(now, topic);
 }
@@ -260,6 +266,12 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
   if (peer_.access.has_authority())
     for (const RosterChange& change : changes) apply_grant(now, topic, change.peer);
   for (const RosterChange& change : changes) {
+    if (topic.leaves &&
+        (change.kind == RosterChange::Kind::joined || change.kind == RosterChange::Kind::updated ||
+         change.kind == RosterChange::Kind::left)) {
+      topic.leaves->changed.insert(change.peer);
+      peer_.sponsor_due.insert(topic.tag);
+    }
     if (const MemberRecord* member = topic.members().find(change.peer))
       delivery_.start_resumed_stream(now, topic, *member);
     switch (change.kind) {
@@ -312,7 +324,8 @@ void RosterDriver::sweep_grants(Time now) {
     std::vector<PeerId> changed;
     for (const RingMember& member : open->members().all())
       if (member.record->interest != Interest::nothing &&
-          open->members().receives(*member.record) != may_be_receiver(now, peer_, *member.record, open->name))
+          open->members().gets_events(*member.record) !=
+              may_be_receiver(now, peer_, *member.record, open->name))
         changed.push_back(member.record->id);
     for (const PeerId& id : changed)
       if (TopicState& topic = topics_.edit(*open); apply_grant(now, topic, id))
@@ -323,6 +336,7 @@ void RosterDriver::sweep_grants(Time now) {
 void RosterDriver::on_member_updated(Time now, TopicState& topic, const PeerId& id) {
   with_channel(topic, [&](TopicState& t) { t.multicast.on_member_changed(now, id, peer_.fx); });
   topic.multicast.on_member_left(now, peer_.fx);  // it may have stopped receiving
+  if (topic.leaves && topic.leaves->changed.insert(id).second) peer_.sponsor_due.insert(topic.tag);
   // The host compares the new entry with the former one.
   if (id != peer_.self.id) peer_.fx.tell({TopicNotice::Kind::member_joined, topic.tag, id, 0, {}});
 }

@@ -175,8 +175,8 @@ void TopicManager::apply_uses(Time now, TopicState& topic) {
   update_orders(topic);
   // A guest must be in the roster to receive events or sequence numbers, or to address a group.
   const bool guest = (peer_.self.flags & wire::flag_guest) != 0;
-  topic.role.set_outside(guest && !topic.wants_events() && !topic.ordering && !is_group_topic(topic.name) &&
-                         !topic.role.publishes_much());
+  topic.role.set_outside(guest && !peer_.self.is_leaf() && !topic.wants_events() && !topic.ordering &&
+                         !is_group_topic(topic.name) && !topic.role.publishes_much());
   if (topic.replication) {
     if (topic.uses.publishes() || topic.replica() || topic.multicast.wants_history() ||
         !topic.readers.empty())
@@ -192,7 +192,7 @@ void TopicManager::apply_uses(Time now, TopicState& topic) {
     rosters_.join(now, topic);
   else if (topic.wants_events() != topic.multicast.receiving())
     update_role(now, topic);
-  else if (topic.replica() && !topic.is_channel())
+  else if (topic.takes_all() && !topic.is_channel())
     rosters_.announce_interest(now, topic);  // a replica gets every event, but targeting needs its interest
   delivery_.notify_ready(now, topic);
 }
@@ -211,13 +211,17 @@ void TopicManager::update_orders(TopicState& topic) {
 // first subscriber starts behind the newest one.
 void TopicManager::update_delivery(TopicState& topic) {
   const bool was_subscribed = topic.progress.set_subscribed(topic.uses.delivers());
-  if (topic.role.joined() && topic.uses.delivers() != was_subscribed && (topic.replica() || was_subscribed)) {
+  if (topic.role.joined() && topic.uses.delivers() != was_subscribed &&
+      (topic.takes_all() || was_subscribed)) {
     topic.streams.each([&](StreamIndex index, const Stream&) { topic.delivery.forget(index); });
     if (!topic.replays())
       topic.streams.each(
           [&](StreamIndex index, const Stream& s) { topic.delivery.start_at(index, s.highest(), peer_.fx); });
     topic.progress.repeat_ready();
   }
+  if (topic.uses.delivers() && !was_subscribed && topic.own_stream.held_back() > topic.own_stream.last())
+    if (const auto own = topic.streams.find(topic.multicast.own_tag()))
+      topic.delivery.start_at(*own, topic.own_stream.held_back(), peer_.fx);
   if (TotalOrder* total = topic.delivery.total(); total && !topic.uses.delivers()) {
     total->end();
     if (topic.role.joined()) topic.multicast.want_history(false);

@@ -82,9 +82,16 @@ struct MulticastContext {
   }
   [[nodiscard]] std::uint64_t own_place() const { return ring_place(self.id); }
   [[nodiscard]] std::span<const RingMember> receivers() const {
-    return to_all ? roster.all() : roster.receivers();
+    return to_all ? roster.routers() : roster.receivers();
   }
-  [[nodiscard]] bool receives(const MemberRecord& member) const { return to_all || roster.receives(member); }
+  [[nodiscard]] bool receives(const MemberRecord& member) const {
+    return to_all ? !roster.is_leaf(member) : roster.receives(member);
+  }
+  // This peer is a leaf, and all its events of the topic pass through its parent.
+  [[nodiscard]] bool has_sponsor() const {
+    const MemberRecord* own = self.is_leaf() ? roster.find(self.id) : nullptr;
+    return own && (own->flags & wire::flag_leaf) != 0;
+  }
 };
 
 }  // namespace boato

@@ -23,7 +23,8 @@ const Arrived* BatchSender::publish(Time now, const wire::BatchView& batch, cons
 }
 
 void BatchSender::send_pending(Time now, Effects& fx) {
-  const bool has_route = participation_.guest() ? caster_.entry().has_value() : participation_.joined();
+  const bool has_route = participation_.guest() || context_.has_sponsor() ? caster_.entry().has_value()
+                                                                          : participation_.joined();
   if (!has_route) return;
   const auto own = context_.streams.find(context_.own_tag);
   if (!own) return;
@@ -45,8 +46,14 @@ void BatchSender::send_pending(Time now, Effects& fx) {
 
 void BatchSender::reroute(Time now, Duty duty, Effects& fx) {
   const auto batch = parse_in(context_, duty.batch);
-  if (!batch) return;
+  if (!batch || duty.is_for_leaf) return;
   mesh_.on_trouble(now);
+  if (context_.has_sponsor()) {
+    // TCP delivers what a live parent has not acknowledged yet. The outbox resends earlier incarnations.
+    if (!caster_.entry() && batch->incarnation == context_.self.incarnation)
+      log_.set_sent_upto(std::min(log_.sent_upto(), seq_before(batch->first)));
+    return;
+  }
   if (participation_.guest())
     // The entry has failed. The next entry gets this batch and all later ones.
     log_.set_sent_upto(std::min(log_.sent_upto(), seq_before(batch->first)));

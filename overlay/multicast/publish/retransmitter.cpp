@@ -23,7 +23,8 @@ void Retransmitter::on_published(Time now) {
 }
 
 bool Retransmitter::is_alone() const {
-  return !participation_.guest() && context_.receivers().size() <= (participation_.receiving() ? 1U : 0U);
+  return !participation_.guest() && !context_.has_sponsor() && context_.roster.receiving_leaves().empty() &&
+         context_.receivers().size() <= (participation_.receiving() ? 1U : 0U);
 }
 
 void Retransmitter::complete_if_alone(Time now, Effects& fx) {
@@ -66,7 +67,10 @@ void Retransmitter::retransmit_overdue(Time now, StreamIndex own, Effects& fx) {
       send_to_matching_member(now, entry.events, cached->bytes, fx);
     } else {
       const std::uint64_t place = linked[rng_.below(linked.size())].place;
-      caster_.forward(now, make_duty_for(context_, cached->bytes, place), context_.self.id, fx);
+      caster_.forward(now,
+                      context_.has_sponsor() ? make_duty(context_, cached->bytes)
+                                             : make_duty_for(context_, cached->bytes, place),
+                      context_.self.id, fx);
     }
   }
 }

@@ -148,7 +148,8 @@ bool BatchIntake::may_be_retired() {
   StreamSet& streams = context_.streams;
   const StreamKey key{current_.batch.publisher, current_.batch.incarnation};
   if (key.incarnation > streams.retired().horizon() || streams.find(key) ||
-      publisher_is_present(context_.roster, context_.links, key))
+      publisher_is_present(context_.roster, context_.links, key) ||
+      (context_.kept && publisher_may_send(context_.roster, context_.links, key)))
     return false;
   const StreamTag tag = stream_tag_in(context_, key);
   const KeptStream* kept = context_.kept ? context_.kept->find(tag) : nullptr;

@@ -27,7 +27,7 @@ const Arrived* CastRelay::on(Time now, const LinkInfo& from, const wire::Cast& c
   }
   const Outcome outcome = intake_.receive(now, from, bytes, static_cast<std::uint8_t>(cast.hops + 1), fx);
   if (outcome == Outcome::invalid) return nullptr;
-  forward_interval(now, from, cast, outcome, flood, fx);
+  if (!context_.has_sponsor()) forward_interval(now, from, cast, outcome, flood, fx);
   // A batch that its publisher's link attests is delivered even if a bad signature stopped the forwarding.
   return outcome == Outcome::fresh ? &intake_.current() : nullptr;
 }
@@ -63,7 +63,7 @@ const Arrived* CastRelay::on(Time now, const LinkInfo& from, const wire::CastTo&
     fx.count(Counter::events_carried, batch.count);
   }
   if (outcome == Outcome::invalid) return nullptr;
-  if (!recipients_.empty() && intake_.verify_for_forwarding(from, outcome, fx)) {
+  if (!recipients_.empty() && !context_.has_sponsor() && intake_.verify_for_forwarding(from, outcome, fx)) {
     courier_.bring(now, recipients_, make_duty(context_, bytes, hops), batch.publisher, fx);
     fx.count(Counter::events_forwarded, batch.count);
   }
@@ -99,7 +99,8 @@ void CastRelay::acknowledge(Time now, const LinkInfo& from, std::uint64_t cast, 
   const auto header = wire::parse_header(bytes.bytes());
   const bool cannot_forward =
       header && wire::is_placeholder(*header) && (has_duty || !context_.roster.find(from.peer));
-  if (cannot_forward || must_decline(from, bytes))
+  // Only a member of an earlier release asks a leaf to forward.
+  if (cannot_forward || (has_duty && context_.has_sponsor()) || must_decline(from, bytes))
     ledger_.declined(from.id, cast, fx);
   else
     ledger_.received(now, from.id, cast, fx);

@@ -77,6 +77,7 @@ StreamSet::Among FrontierSync::shared_with(const PeerId& peer) const {
 // Rounds alternate between mesh neighbours and all linked receivers. Every fourth round also dials a random
 // member, because each half of a split mesh agrees with itself.
 std::optional<LinkId> FrontierSync::pick_partner(std::uint64_t round, Effects& fx) {
+  if (context_.has_sponsor()) return std::nullopt;
   // A replica can compare its sparse streams only with another replica.
   if (context_.kept && round % 4 == 3)
     if (const auto replica = random_replica_link(context_, rng_)) return replica;
@@ -179,7 +180,7 @@ void FrontierSync::on_new_receiver(Time now, LinkId link, Effects& fx) {
 }
 
 void FrontierSync::on_lag_ended(Time now, LinkId link, Effects& fx) {
-  if (receivers_.has(link)) compare(now, link, fx);
+  if (receivers_.has(link) && !context_.has_sponsor()) compare(now, link, fx);
 }
 
 // A change of a stream that is not compared must not count, or two members would exchange empty lists in a

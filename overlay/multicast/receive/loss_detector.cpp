@@ -97,7 +97,7 @@ void LossDetector::on_known_stream(Time now, const LinkInfo& from, StreamIndex i
   if (receives_subset(context_, index) || !participation_.started() || highest == Seq{} ||
       stream.accounted(SeqRange{Seq{1}, highest}))
     return;
-  if (is_replica(from.peer) || stream.key().publisher == from.peer)
+  if (is_replica(from.peer) || from.is_parent || stream.key().publisher == from.peer)
     puller_.wanted(now, index, highest, from.id);
   else
     puller_.claimed(now, index, highest, from);
@@ -107,7 +107,8 @@ bool LossDetector::on_unknown_stream(const LinkInfo& from, StreamTag tag, Seq hi
   if (!participation_.started() || highest == Seq{} || !context_.streams.hear(tag, highest)) return false;
   Hearsay& hearsay = context_.streams.find_heard(tag)->hearsay;
   hearsay.claim(ring_place(from.peer), highest);
-  if (is_replica(from.peer) || tag == stream_tag_in(context_, {from.peer, from.incarnation}))
+  if (is_replica(from.peer) || from.is_parent ||
+      tag == stream_tag_in(context_, {from.peer, from.incarnation}))
     hearsay.prove(highest);
   return true;
 }

@@ -169,6 +169,12 @@ std::vector<PeerId> LossJudge::required_peers(Time now, Inquiry& inquiry) const 
   std::vector<PeerId> peers;
   if (!context_.replicas) {
     if (!has_expired) peers = holders_.members();
+    // A leaf holds events for others only if it has published them.
+    if (!inquiry.publisher) inquiry.publisher = holders_.publisher_of(inquiry.subject.stream);
+    if (const auto key = *inquiry.publisher; key && !has_expired && holders_.may_run(*key))
+      if (const MemberRecord* entry = holders_.entry_of(key->publisher);
+          entry && context_.roster.is_leaf(*entry))
+        peers.push_back(key->publisher);
   } else {
     if (!context_.on_disk)
       std::ranges::copy_if(context_.replicas->voters(), std::back_inserter(peers),
@@ -292,7 +298,8 @@ void LossJudge::ask(Time now, Inquiry& inquiry, std::vector<PeerId> peers, Reque
     const LinkInfo* link = context_.links.find(peer);
     if (!link) {
       if (now - inquiry.since >= inquiry_stall) requests.awaited.insert(peer);
-      if (context_.replicas || context_.roster.size() <= dialled_members_max) requests.dials.insert(peer);
+      if (context_.replicas || context_.roster.routers().size() <= dialled_members_max)
+        requests.dials.insert(peer);
       continue;
     }
     if (room == 0) continue;

@@ -70,7 +70,8 @@ void Mesh::on(Time now, const LinkInfo& from, const wire::Mesh& message, Effects
   };
   switch (message.verb) {
     case wire::MeshVerb::ask: {
-      const bool room = confirmed_.size() < context_.config.mesh_max || is_ring_neighbour(from.peer);
+      const bool room = !context_.has_sponsor() &&
+                        (confirmed_.size() < context_.config.mesh_max || is_ring_neighbour(from.peer));
       if (!n && (!room || neighbours_.size() >= 4 * context_.config.mesh_max))
         return answer(wire::MeshVerb::no);
       if (!n) {
@@ -274,7 +275,7 @@ const MemberRecord* Mesh::random_linked() {
   for (int attempt = 0; attempt < (relayed ? 16 : 4) && !links.empty(); ++attempt) {
     const LinkInfo& link = links[rng_.below(links.size())];
     const MemberRecord* member = context_.roster.find(link.peer);
-    if (!member || link.crowded || find(link.id)) continue;
+    if (!member || context_.roster.is_leaf(*member) || link.crowded || find(link.id)) continue;
     if (link.relays == 0) return member;
     relayed = member;
   }
@@ -289,7 +290,7 @@ void Mesh::care(Time now, Effects& fx) {
     return !n.confirmed && n.asked + context_.config.mesh_ask_timeout < now;
   });
   const Roster& roster = context_.roster;
-  if (roster.size() < 2) {
+  if (roster.routers().size() < 2) {
     if (neighbours_.empty()) next_care_ = never;  // until somebody joins
     return;
   }
@@ -297,10 +298,10 @@ void Mesh::care(Time now, Effects& fx) {
   for (const MemberRecord* neighbour : {ring.before, ring.after})
     if (neighbour && !backs_off(now, neighbour->id)) ask(now, *neighbour, fx);
 
-  const std::size_t random = roster.size() <= context_.config.mesh_small_members
+  const std::size_t random = roster.routers().size() <= context_.config.mesh_small_members
                                  ? context_.config.mesh_small
                                  : context_.config.mesh_random;
-  const std::size_t aim = std::min(random + 2, roster.size() - 1);
+  const std::size_t aim = std::min(random + 2, roster.routers().size() - 1);
   std::erase_if(wished_, [&](const Wished& w) { return w.until <= now; });
   for (int attempt = 0; attempt < 4 && neighbours_.size() + wished_.size() < aim; ++attempt) {
     // Half of them over links that exist, the others uniformly: a mesh of fingers alone would fall apart with

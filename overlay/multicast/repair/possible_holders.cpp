@@ -17,9 +17,9 @@ Duration PossibleHolders::horizon() const {
 
 std::vector<PeerId> PossibleHolders::members() const {
   std::vector<PeerId> peers;
-  for (const RingMember& member : context_.roster.all()) peers.push_back(member.record->id);
+  for (const RingMember& member : context_.roster.routers()) peers.push_back(member.record->id);
   for (const Gone& gone : context_.roster.gone())
-    if (!has_ended(gone.last->id)) peers.push_back(gone.last->id);
+    if (!context_.roster.is_leaf(*gone.last) && !has_ended(gone.last->id)) peers.push_back(gone.last->id);
   std::erase(peers, context_.self.id);
   return peers;
 }

@@ -15,6 +15,15 @@ bool publisher_is_present(const Roster& roster, const LinkTable& links, const St
          (link && link->incarnation == stream.incarnation);
 }
 
+bool publisher_may_send(const Roster& roster, const LinkTable& links, const StreamKey& stream) {
+  const MemberRecord* member = roster.find(stream.publisher);
+  const LinkInfo* link = links.find(stream.publisher);
+  return publisher_is_present(roster, links, stream) || ((member ? member->flags
+                                                          : link ? link->flags
+                                                                 : 0) &
+                                                         wire::flag_outbox) != 0;
+}
+
 bool send_retired(const LinkInfo& to, TopicTag topic, std::span<const Tombstone> tombstones, Effects& fx) {
   if ((to.flags & wire::flag_lifecycle) == 0) return false;
   std::array<std::byte, std::size_t{16} << 10> room;

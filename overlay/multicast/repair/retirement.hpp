@@ -24,4 +24,7 @@ bool send_retired(const LinkInfo& to, TopicTag topic, std::span<const Tombstone>
 void send_no_room(const LinkTable& links, TopicTag topic, const wire::BatchView& batch,
                   wire::StreamLimit limit, std::size_t streams, Effects& fx);
 
+// The publisher is present, or a later incarnation of it may send the stream from its outbox.
+[[nodiscard]] bool publisher_may_send(const Roster& roster, const LinkTable& links, const StreamKey& stream);
+
 }  // namespace boato

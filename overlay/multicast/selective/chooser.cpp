@@ -69,6 +69,9 @@ void Chooser::remember(const wire::BatchView& batch) {
 }
 
 bool Chooser::wants(std::uint64_t place, const wire::BatchView& batch) {
+  if (const auto found = members_in(roster_.receivers(), {place, place + 1});
+      !found.empty() && (found.front().record->flags & wire::flag_parent) != 0)
+    return true;
   const Aimed* aimed = find_aimed(batch.first);
   if (aimed && std::ranges::binary_search(aimed->places, place))
     return interests().interested(reader_, place, batch);

@@ -13,6 +13,10 @@
 namespace boato {
 
 bool ContentRouter::needs_divisible_batch() const {
+  // A parent cuts a batch for its leaves. A leaf does not know the filters of the other leaves.
+  if ((context_.roster.census().filtered_leaves > 0 || context_.has_sponsor()) &&
+      context_.routes_by_content() && !context_.causal)
+    return true;
   if (!enabled() || BOATO_MUTANT(mutant::batches_not_divisible)) return false;
   // Only a batch's first event has causes, and an unreliable topic cannot wait to learn them.
   if (context_.causal && !context_.reliable) return false;
@@ -51,13 +55,19 @@ const std::vector<const MemberRecord*>& ContentRouter::matching_members(const wi
                                                                         std::string_view where) {
   const Subject subject = chooser().reader().read(context_.self.id, next(log_.sent_upto()).raw(), event);
   chooser().interests().wanting(subject, where, matching_);
+  if (context_.roster.census().leaves > 0) {
+    std::vector<const MemberRecord*> more;
+    leaves().interests.wanting(subject, where, more);
+    matching_.insert(matching_.end(), more.begin(), more.end());
+  }
   return matching_;
 }
 
 bool ContentRouter::append_matching_runs(std::uint64_t place, const wire::BatchView& batch, bool own,
                                          std::vector<SeqRange>& runs) {
-  if (own) return chooser().wanted(place, batch, runs);
-  const RosterInterests& interests = chooser().interests();
+  const bool is_leaf = has_place(context_.roster.receiving_leaves(), place);
+  if (own && !is_leaf) return chooser().wanted(place, batch, runs);
+  const RosterInterests& interests = is_leaf ? leaves().interests : chooser().interests();
   if (batch.divisible())
     interests.wanted(chooser().reader(), place, batch, runs);
   else if (interests.wants(chooser().reader(), place, batch))
@@ -75,8 +85,8 @@ bool ContentRouter::matches_self(Bytes bytes, Seq seq) {
   return std::ranges::any_of(runs_, [&](const SeqRange& run) { return run.holds(seq); });
 }
 
-std::vector<Audience> ContentRouter::audiences(const wire::BatchView& batch) {
-  RosterInterests& interests = chooser().interests();
+std::vector<Audience> ContentRouter::audiences(RosterInterests& interests, BatchReader& reader,
+                                               const wire::BatchView& batch) const {
   std::vector<Audience> result;
   std::vector<RosterInterests::Chosen> chosen;
   const auto add_chosen = [&](SeqRange events) {
@@ -86,8 +96,8 @@ std::vector<Audience> ContentRouter::audiences(const wire::BatchView& batch) {
     if (!audience.places.empty()) result.push_back(std::move(audience));
   };
   // An indivisible batch, or one with a target, goes as a whole to every member that wants any of it.
-  if (!batch.divisible() || !interests.match_each(chooser().reader(), batch)) {
-    static_cast<void>(interests.match(chooser().reader(), batch));
+  if (!batch.divisible() || !interests.match_each(reader, batch)) {
+    static_cast<void>(interests.match(reader, batch));
     interests.gather(chosen);
     add_chosen({batch.first, batch.last()});
     return result;
@@ -123,6 +133,18 @@ Chooser& ContentRouter::chooser(Seq broadcast_upto) {
     if (!context_.basic()) chooser_->reader().ignore_targets();
   }
   return *chooser_;
+}
+
+ContentRouter::Leaves::Leaves(const MulticastContext& context)
+    : interests{context.roster, mix(context.own_tag.raw())}, reader{context.name} {
+  interests.cover_leaves();
+  if (!context.basic()) reader.ignore_targets();
+}
+
+ContentRouter::Leaves& ContentRouter::leaves() {
+  if (!leaves_) leaves_ = std::make_unique<Leaves>(context_);
+  leaves_->interests.sync([](std::uint64_t) {});
+  return *leaves_;
 }
 
 // Once the Chooser exists, it must see every own batch.

@@ -38,7 +38,9 @@ class ContentRouter {
   // --- The own stream.
 
   // Whether own events may be sent only to the members that they are for, and to replicas.
-  [[nodiscard]] bool enabled() const { return context_.routes_by_content() && !participation_.guest(); }
+  [[nodiscard]] bool enabled() const {
+    return context_.routes_by_content() && !participation_.guest() && !context_.has_sponsor();
+  }
   // Whether the target of an event narrows its route too.
   [[nodiscard]] bool routes_targets() const { return enabled() && context_.basic(); }
   // Whether so few members want the own events that they are routed by content.
@@ -71,7 +73,13 @@ class ContentRouter {
   // Whether event `seq` of the batch is for this member.
   [[nodiscard]] bool matches_self(Bytes bytes, Seq seq);
   // The audiences according to the current roster. They may differ from the original recipients.
-  [[nodiscard]] std::vector<Audience> audiences(const wire::BatchView& batch);
+  [[nodiscard]] std::vector<Audience> audiences(const wire::BatchView& batch) {
+    return audiences(chooser().interests(), chooser().reader(), batch);
+  }
+  // The same among the leaves.
+  [[nodiscard]] std::vector<Audience> leaf_audiences(const wire::BatchView& batch) {
+    return audiences(leaves().interests, leaves().reader, batch);
+  }
   // Sends each audience its events again.
   void resend(Time now, const wire::BatchView& batch, const EventRef& bytes,
               std::span<const Audience> recipients, Effects& fx);
@@ -81,6 +89,15 @@ class ContentRouter {
   }
 
  private:
+  struct Leaves {
+    explicit Leaves(const MulticastContext& context);
+    RosterInterests interests;
+    BatchReader reader;
+  };
+  [[nodiscard]] Leaves& leaves();
+  [[nodiscard]] std::vector<Audience> audiences(RosterInterests& interests, BatchReader& reader,
+                                                const wire::BatchView& batch) const;
+
   // `broadcast_upto`: if the Chooser is new, all own events up to this number went to everybody.
   [[nodiscard]] Chooser& chooser(Seq broadcast_upto);
   [[nodiscard]] Chooser& chooser() { return chooser(log_.sent_upto()); }
@@ -94,6 +111,7 @@ class ContentRouter {
   Courier& courier_;
   const SummaryExchange& summaries_;
   std::unique_ptr<Chooser> chooser_;
+  std::unique_ptr<Leaves> leaves_;
   std::vector<const MemberRecord*> matching_;  // The result of matching_members().
   std::vector<SeqRange> runs_;                 // Scratch space of matches_self().
 };

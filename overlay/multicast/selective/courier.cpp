@@ -368,7 +368,8 @@ std::optional<LinkId> Courier::toward(std::uint64_t place, Effects& fx) const {
   for (const LinkInfo& l : context_.links.all()) {
     if (ring_place(l.peer) == place && context_.roster.find(l.peer)) return l.id;
     const std::uint64_t d = apart(name_of(ring_place(l.peer)), to);
-    if (d >= best || !context_.roster.find(l.peer)) continue;
+    // A leaf forwards nothing, and gets an answer only over a direct link.
+    if (d >= best || l.leads_to_leaf() || context_.has_sponsor() || !context_.roster.find(l.peer)) continue;
     best = d;
     link = l.id;
   }

@@ -38,10 +38,12 @@ RosterInterests::RosterInterests(const Roster& roster, std::uint64_t seed, const
 // Walks both side by side: what is equal costs a comparison.
 void RosterInterests::rebuild() {
   next_.clear();
-  next_.reserve(roster_.receivers().size());
+  next_.reserve(ring().size());
   twins_ = false;
+  parents_.clear();
   std::size_t old = 0;
-  for (const RingMember& m : roster_.receivers()) {
+  for (const RingMember& m : ring()) {
+    if ((m.record->flags & wire::flag_parent) != 0) parents_.push_back(m.place);
     for (; old < entries_.size() && entries_[old].place < m.place; ++old) leave(entries_[old]);
     const bool known = old < entries_.size() && entries_[old].place == m.place;
     if (known &&
@@ -251,7 +253,7 @@ void RosterInterests::match_target(Bytes bytes) {
     if (entry && marked(*entry)) meant_.push_back(entry->place);
     return;
   }
-  for (const std::uint64_t place : targets_.places(target.where, roster_.receivers()))
+  for (const std::uint64_t place : targets_.places(target.where, ring()))
     if (marked(*find(place))) meant_.push_back(place);
 }
 
@@ -268,7 +270,7 @@ void RosterInterests::wanting(const Subject& event, std::string_view where,
     for (const Entry& entry : entries_) offer(entry);
     return;
   }
-  for (const std::uint64_t place : targets_.places(where, roster_.receivers())) offer(*find(place));
+  for (const std::uint64_t place : targets_.places(where, ring())) offer(*find(place));
 }
 
 void RosterInterests::gather(std::vector<Chosen>& out) const {
@@ -329,7 +331,7 @@ void RosterInterests::meant(Bytes bytes, std::vector<std::uint64_t>& out) {
   wire::Target target;
   if (!wire::parse_target(bytes, target)) return;
   if (target.where.empty()) return out.assign(1, ring_place(target.key(0)));
-  const auto places = targets_.places(target.where, roster_.receivers());
+  const auto places = targets_.places(target.where, ring());
   out.assign(places.begin(), places.end());
 }
 
@@ -372,7 +374,7 @@ void RosterInterests::wanted(BatchReader& reader, std::uint64_t place, const wir
 
 bool RosterInterests::is_meant(Bytes bytes, const Entry& entry) const {
   wire::Target target;
-  if (bytes.empty()) return true;
+  if (bytes.empty() || is_parent(entry.place)) return true;
   if (keepers_ && std::ranges::find(keepers_->voters(), entry.place, ring_place) != keepers_->voters().end())
     return true;
   if (!wire::parse_target(bytes, target)) return false;

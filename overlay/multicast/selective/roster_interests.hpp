@@ -17,6 +17,7 @@
 #include "overlay/roster/roster.hpp"
 #include "overlay/wire/replica_set.hpp"
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <optional>
@@ -30,6 +31,8 @@ class RosterInterests {
  public:
   // Roster and keepers outlive this. `keepers`: replicas, who get every event; null: the topic has none.
   RosterInterests(const Roster& roster, std::uint64_t seed, const wire::ReplicaSet* keepers = nullptr);
+  // Before the first sync(): the index covers the leaves instead of the receivers.
+  void cover_leaves() { covers_leaves_ = true; }
 
   // `summaries` outlives this. Without it, a member that names a summary gets every event.
   void use(const SummaryExchange& summaries) { summaries_ = &summaries; }
@@ -134,7 +137,7 @@ class RosterInterests {
   void leave(const Entry& entry);
   [[nodiscard]] const Entry* find(std::uint64_t place) const;
   [[nodiscard]] const RingMember& member(const Entry& entry) const {
-    return roster_.receivers()[static_cast<std::size_t>(&entry - entries_.data())];
+    return ring()[static_cast<std::size_t>(&entry - entries_.data())];
   }
   void mark(const Subject& event);  // the groups that take it
   [[nodiscard]] bool marked(const Entry& entry) const {
@@ -146,12 +149,21 @@ class RosterInterests {
   void each_keeper(F&& f) const {
     if (keepers_)
       for (const PeerId& id : keepers_->voters())
-        if (const Entry* entry = find(ring_place(id))) f(*entry);
+        if (const Entry* entry = find(ring_place(id)); entry && !is_parent(entry->place)) f(*entry);
+    for (const std::uint64_t place : parents_) f(*find(place));
+  }
+  [[nodiscard]] bool is_parent(std::uint64_t place) const {
+    return std::ranges::binary_search(parents_, place);
+  }
+  [[nodiscard]] std::span<const RingMember> ring() const {
+    return covers_leaves_ ? roster_.receiving_leaves() : roster_.receivers();
   }
   [[nodiscard]] bool is_meant(Bytes target, const Entry& entry) const;
 
   const Roster& roster_;
   const wire::ReplicaSet* keepers_;
+  std::vector<std::uint64_t> parents_;  // They get every event too, for their leaves.
+  bool covers_leaves_ = false;
   const SummaryExchange* summaries_ = nullptr;
   std::uint64_t summaries_seen_ = 0;
   RosterTargets targets_;

@@ -88,6 +88,29 @@ void SparseStreams::hear(Time now, StreamIndex stream, Seq upto, LinkId from) {
     puller_.wanted(now, stream, upto, from);
 }
 
+bool SparseStreams::on_parent(Time now, const HaveEntry& entry, std::uint16_t filter) {
+  auto stream = context_.streams.find(entry.tag);
+  if (entry.runs.empty() && !is_filtered() && !(stream && context_.streams[*stream].sparse())) return false;
+  const Seq upto = entry.runs.empty() ? entry.upto : entry.runs[0].last;
+  if (const Tombstone* retired = context_.streams.retired().find(entry.tag);
+      retired && retired->frontier >= upto)
+    return true;
+  if (!stream) stream = context_.streams.start_at(now, entry.tag, Seq{});
+  if (!stream) return true;
+  if (context_.to_all) {
+    Fresh unused;
+    context_.streams.account(now, *stream, entry.runs[0], unused);
+    puller_.wanted(now, *stream, upto, LinkId{});
+    puller_.on_progress(now, *stream);
+    return true;
+  }
+  make_sparse(*stream);
+  if (!entry.runs.empty() && filter == filter_tag_) voucher_.pass(now, *stream, entry.runs[0]);
+  voucher_.on_parent(now, *stream, upto);
+  note_moved(*stream);
+  return true;
+}
+
 void SparseStreams::keep_early(const wire::StreamNews& item) {
   constexpr std::size_t early_news_max = 64;
   const auto known = std::ranges::find_if(early_news_, [&](const wire::StreamNews& each) {

@@ -10,6 +10,7 @@
 #include "overlay/multicast/repair/mesh.hpp"
 #include "overlay/multicast/repair/puller.hpp"
 #include "overlay/multicast/selective/voucher.hpp"
+#include "overlay/stream/have_codec.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -40,6 +41,8 @@ class SparseStreams {
   // Delivery needs events of this stream. Returns it if the Voucher is the one to find them.
   [[nodiscard]] std::optional<StreamIndex> expect(Time now, StreamTag tag);
   void forget(StreamIndex stream);
+  // Takes an entry of LEAF_FRONTIERS. False: this leaf gets the whole stream, so repair applies.
+  [[nodiscard]] bool on_parent(Time now, const HaveEntry& entry, std::uint16_t filter);
   // Applies the NEWS that came before this member's roster entry.
   void on_member(Time now, const PeerId& peer);
 

@@ -66,7 +66,8 @@ void VouchServer::answer(Time now, const Request& request, Effects& fx) {
   if (vouches && !own) {
     vouch_limit = stream.frontier();
     // The requester may have an event that was lost on its way here when the publisher crashed.
-    if (std::ranges::any_of(held.runs, [&](const SeqRange& run) { return !stream.accounted(run); }))
+    if (!context_.roster.is_leaf(*requester) &&
+        std::ranges::any_of(held.runs, [&](const SeqRange& run) { return !stream.accounted(run); }))
       voucher_.on_holder(now, *index, vouch.asker, fx);
   }
   // A full list may omit further runs that the requester holds, so the request ends with the list.
@@ -88,6 +89,11 @@ void VouchServer::answer(Time now, const Request& request, Effects& fx) {
 
   if (!findings.missing.empty()) voucher_.on_lacked(now, *index);
   const Recipient recipient{name_of(vouch.asker), 0, 0};
+  if (context_.roster.is_leaf(*requester) || context_.has_sponsor()) {
+    const LinkInfo* link = context_.links.find(requester->id);
+    for (const EventRef& batch : std::exchange(findings.missing, {}))
+      if (link) fx.send(link->id, Flow::repair, wire::Repair{context_.tag, false}, batch);
+  }
   for (EventRef& batch : findings.missing)
     courier_.bring(now, std::span{&recipient, 1}, make_duty(context_, std::move(batch)),
                    stream.key().publisher, fx);
@@ -107,8 +113,10 @@ void VouchServer::answer(Time now, const Request& request, Effects& fx) {
 // ignored, and the requester repeats it with its entry attached.
 const MemberRecord* VouchServer::find_requester(const wire::Vouch& vouch) const {
   if (vouch.asker == context_.own_place()) return nullptr;
-  const auto found = members_in(context_.roster.receivers(), {vouch.asker, vouch.asker + 1});
-  if (found.empty() || found.front().record->hash != vouch.entry) return nullptr;
+  const auto found = members_in(context_.roster.all(), {vouch.asker, vouch.asker + 1});
+  if (found.empty() || !context_.roster.gets_events(*found.front().record) ||
+      found.front().record->hash != vouch.entry)
+    return nullptr;
   return &*found.front().record;
 }
 

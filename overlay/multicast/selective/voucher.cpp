@@ -147,6 +147,17 @@ bool Voucher::give_up_unreliable(Time now, Watch& w, std::vector<Moved>& moved) 
   return settled(w);
 }
 
+void Voucher::on_parent(Time now, StreamIndex stream, Seq upto) {
+  hear(now, stream, upto);
+  if (context_.streams[stream].frontier() < upto) return on_hole(now, stream);
+  Watch& w = *find(stream);
+  w.whole_at = now;
+  w.doubt_since = never;
+  w.untold = false;
+  w.urgent = w.urgent && upto < w.hurried;
+  if (upto >= w.exists) w.attempts = 0;
+}
+
 void Voucher::on_refused(Time now, StreamIndex stream, Seq upto) {
   if (Watch* w = find(stream)) w->refused = std::max(w->refused, upto);
   on_hole(now, stream);
@@ -231,6 +242,9 @@ void Voucher::look_for_publisher(Time now, Watch& w) {
   }
   if (w.orphan_since != never) return;
   w.orphan_since = now;
+  if (context_.has_sponsor())
+    return;  // The publisher may be another leaf, and the parent has all that this one has.
+
   context_.streams.widen(w.stream);
   const Time soon = now + context_.config.again_after +
                     Duration{static_cast<std::int64_t>(
@@ -295,6 +309,11 @@ bool Voucher::was_again(StreamIndex stream, Seq first) const {
 // The publisher while its start of this stream is a member; then one that takes everything.
 const MemberRecord* Voucher::whom(Time now, Watch& w) {
   look_for_publisher(now, w);
+  if (const LinkInfo* parent = context_.has_sponsor() ? context_.links.parent() : nullptr) {
+    if (w.attempts == 0 && (!context_.replicas || context_.replicas->has(parent->peer)))
+      return context_.roster.find(parent->peer);
+    if (context_.replicas && w.attempts < 4) return one_that_has_all();
+  }
   // The roster may still list a publisher that is out of reach, and the events of others wait for this
   // answer.
   if ((w.urgent || (context_.ordered() && w.attempts > 1)) && w.attempts % 2 == 1)
@@ -305,6 +324,7 @@ const MemberRecord* Voucher::whom(Time now, Watch& w) {
 
 void Voucher::ask(Time now, Watch& w, Effects& fx, std::vector<Moved>& moved) {
   w.due = never;
+  if (context_.has_sponsor()) w.vouched = context_.streams[w.stream].frontier();  // A leaf trusts its parent.
   if (context_.reliable ? settled(w) : give_up_unreliable(now, w, moved)) return;
   // All that was heard of is here. While a stream goes on a question only brings copies of what is on its
   // way, so what relays claim is looked after ever more seldom.

@@ -37,6 +37,8 @@ class Voucher {
   void expect(Time now, StreamIndex stream, Seq upto);  // The same for committed events.
   // Something below what came is missing, or may be.
   void on_hole(Time now, StreamIndex stream);
+  // This leaf's parent has handled the stream up to here.
+  void on_parent(Time now, StreamIndex stream, Seq upto);
   // Delivery waits for this number, so it is asked for now.
   void hurry(Time now, StreamIndex stream, Seq awaited);
   // Accounts for numbers that are not for this member. `causes` are those of the first.

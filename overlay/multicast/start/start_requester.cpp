@@ -27,6 +27,9 @@ constexpr std::size_t start_publisher_dials_max = 8;
 void StartRequester::request(Time now, std::optional<LinkId> preferred, Effects& fx) {
   participation_.begin_receiving(now);
   if (participation_.started()) return;
+  // The parent forwards everything above the positions that it names.
+  if (const LinkInfo* parent = context_.links.parent(); parent && context_.has_sponsor())
+    preferred = parent->id;
   const bool waits = ask_replica(now, fx) || ask_receiver(now, preferred, fx) || dial_receiver(now, fx) ||
                      ask_publishers(now, fx) || wait_for_others(now);
   if (!waits) finish(now);
@@ -87,7 +90,7 @@ bool StartRequester::ask_publishers(Time now, Effects& fx) {
   if (std::exchange(publishers_asked_, true)) return false;
   publishers_awaited_ = 0;
   std::size_t dials = 0;
-  for (const RingMember& entry : context_.roster.all()) {
+  for (const RingMember& entry : context_.roster.routers()) {
     const MemberRecord& member = *entry.record;
     if (member.id == context_.self.id || context_.receives(member) || has_declined(member.id)) continue;
     if (const LinkInfo* link = context_.links.find(member.id)) {
@@ -171,7 +174,7 @@ void StartRequester::on_declined(Time now, const PeerId& peer) {
 void StartRequester::on_link_up(const LinkInfo& link, Effects& fx) const {
   if (!participation_.starting() || !publishers_asked_) return;
   const MemberRecord* member = context_.roster.find(link.peer);
-  if (member && !context_.receives(*member)) send_request(link.id, fx);
+  if (member && !context_.roster.is_leaf(*member) && !context_.receives(*member)) send_request(link.id, fx);
 }
 
 void StartRequester::on_link_down(Time now, LinkId link) {

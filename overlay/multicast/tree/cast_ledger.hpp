@@ -50,8 +50,9 @@ struct Duty {
   std::uint8_t takeovers = 0;
   std::uint8_t hops = 0;  // of the frame that carries it
   std::uint8_t flags = 0;
-  bool in_person = false;  // its only recipient is to take it itself, from us
-  wire::Site site = 0;     // of the members in the interval, if the flags have wire::cast_in_site
+  bool in_person = false;    // its only recipient is to take it itself, from us
+  wire::Site site = 0;       // of the members in the interval, if the flags have wire::cast_in_site
+  bool is_for_leaf = false;  // No other member can take it over.
 };
 
 // A duty that nobody has taken in time, and who should have.

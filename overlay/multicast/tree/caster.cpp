@@ -39,6 +39,7 @@ void Caster::forward(Time now, const Duty& duty, const PeerId& publisher, Effect
     if (const LinkInfo* link = context_.links.find(*entry_)) send(now, *link, duty, fx);
     return;
   }
+  if (context_.has_sponsor()) return;
   if ((duty.flags & wire::cast_in_site) == 0 && duty.interval == Interval{} && context_.sites().in_use())
     return forward_to_sites(now, duty, publisher, fx);
   const auto ring = ring_of(context_, duty);

@@ -11,6 +11,7 @@ namespace boato {
 bool Fingers::uses(LinkId link) const { return std::ranges::binary_search(links_, link); }
 
 void Fingers::on_deadline(Time now, const WarmLinks& warm, Effects& fx) {
+  if (context_.has_sponsor()) next_care_ = never;
   if (next_care_ > now) return;
   const std::size_t members = context_.receivers().size();
   cut_for_ = members;

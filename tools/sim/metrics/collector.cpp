@@ -103,6 +103,11 @@ std::string_view name_of(wire::Kind kind) {
     case Kind::cast: return "cast";
     case Kind::taken_runs:
     case Kind::taken: return "taken";
+    case Kind::leaf_hello: return "leaf_hello";
+    case Kind::leaf_watch: return "leaf_watch";
+    case Kind::leaf_join: return "leaf_join";
+    case Kind::leaf_roster: return "leaf_roster";
+    case Kind::leaf_frontiers: return "leaf_frontiers";
     case Kind::mesh: return "mesh";
     case Kind::have: return "have";
     case Kind::pull: return "pull";

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+// A parent joins the topics of its leaves, keeps their rosters current, and answers for their liveness.
+#pragma once
+
+#include "overlay/core/leaves/record_feed.hpp"
+#include "overlay/core/topics/topic_manager.hpp"
+
+#include <set>
+
+namespace boato {
+
+class Sponsor {
+ public:
+  Sponsor(PeerContext& peer, TopicTable& topics, RosterDriver& rosters, TopicManager& manager,
+          RecordFeed& records)
+      : peer_{peer}, topics_{topics}, rosters_{rosters}, manager_{manager}, records_{records} {}
+
+  void on(const LinkInfo& from, const wire::LeafHello& message);
+  void on(Time now, const LinkInfo& from, const wire::LeafJoin& message, const EventRef& body);
+  // Call it when a link to a leaf has ended.
+  void on_link_down(Time now, LinkId link, const PeerId& leaf);
+  void finish_step(Time now);
+  void sweep(Time now);
+
+ private:
+  void refuse(Time now, LinkId leaf, const TopicRecord& record);
+  void admit(Time now, TopicState& topic, const LinkInfo& link);
+  void attach(TopicState& topic, const LinkInfo& link, const MemberRecord& entry, bool resumes);
+  static void detach(TopicState& topic, const PeerId& leaf, Time stay_until);
+  void send_roster(const TopicState& topic, LinkId leaf, std::uint8_t wishes);
+  void on_member_changed(Time now, TopicState& topic, const PeerId& id);
+  // False: this peer is no parent in the topic any more.
+  bool review(Time now, TopicState& topic);
+  void accuse_orphans(Time now, const TopicState& topic);
+
+  PeerContext& peer_;
+  TopicTable& topics_;
+  RosterDriver& rosters_;
+  TopicManager& manager_;
+  RecordFeed& records_;
+  std::set<TopicTag> sponsored_;
+  Time orphans_at_{};
+};
+
+}  // namespace boato

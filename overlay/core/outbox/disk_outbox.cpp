@@ -1,0 +1,329 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/outbox/disk_outbox.hpp"
+
+#include "overlay/core/base/topic_state.hpp"
+#include "overlay/multicast/base/common.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace boato {
+namespace {
+
+constexpr std::size_t outbox_unsynced_max = std::size_t{4} << 20;
+// A link that ends wastes what is in flight.
+constexpr std::uint64_t outbox_window = std::uint64_t{512} << 10,
+                        outbox_window_congested = std::uint64_t{64} << 10;
+constexpr Duration outbox_resend_after = std::chrono::seconds{3},
+                   outbox_ask_every = std::chrono::milliseconds{250};
+
+bool reaches_replica_quorum(const TopicState& topic) {
+  return topic.replication->links.reachable() >= topic.replication->set.quorum();
+}
+
+}  // namespace
+
+DiskOutbox::DiskOutbox(PeerContext& peer, TopicTable& topics, ReplicaStorage& storage,
+                       DeliveryPipeline& delivery, TopicManager& manager, PublishPath& publisher)
+    : peer_{peer},
+      topics_{topics},
+      journal_{storage.disk_journal()},
+      delivery_{delivery},
+      manager_{manager},
+      publisher_{publisher} {
+  storage.set_outbox([this](Time now, const Journal::Asked& write, bool is_refused) {
+    if (const auto at = entries_.find(write.topic); at != entries_.end())
+      at->second.log.on_written(now, write.range, is_refused);
+  });
+}
+
+void DiskOutbox::recover(std::vector<StoredTopic>& stored) {
+  std::erase_if(stored, [&](const StoredTopic& topic) {
+    std::optional<OutboxLog> log = OutboxLog::recover(journal_, peer_.self, topic);
+    if (!log) return false;
+    const TopicTag tag = tag_of(log->topic());
+    active_.insert(tag);
+    entries_.emplace(tag, Entry{std::move(*log)});
+    return true;
+  });
+}
+
+void DiskOutbox::on_store_replaced() {
+  for (auto& [tag, entry] : entries_) entry.log.on_store_replaced();
+}
+
+void DiskOutbox::on_read(Time now, const ReadWish& wish, const ReadAnswer& answer) {
+  if (const auto at = entries_.find(wish.topic); at != entries_.end())
+    at->second.log.on_read(now, wish, answer, peer_.slabs);
+}
+
+// --- Accepting.
+
+// A peer whose outbox was switched off still keeps the order of what it holds.
+bool DiskOutbox::takes(const TopicState& topic) const {
+  return topic.on_disk() && ((peer_.self.flags & wire::flag_outbox) != 0 || active_.contains(topic.tag));
+}
+
+bool DiskOutbox::holds_back(const TopicState& topic) const {
+  const auto at = entries_.find(topic.tag);
+  if (at != entries_.end() && at->second.log.has_unsent()) return true;
+  if (topic.roster().has_sponsor() && !topic.multicast.caster().entry()) return true;
+  // The members on this side of a partition go on getting events, as far as memory allows.
+  return !reaches_replica_quorum(topic) &&
+         (peer_.links.size() == 0 || !topic.replication->settling.has_room());
+}
+
+bool DiskOutbox::has_room(const TopicState& topic, bool for_little) const {
+  const auto at = entries_.find(topic.tag);
+  return (at == entries_.end() || at->second.log.unsynced_bytes() < outbox_unsynced_max) &&
+         (holds_back(topic) || publisher_.has_room(topic.tag, for_little));
+}
+
+bool DiskOutbox::publish(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first) {
+  BOATO_CHECK(first == next(last_accepted(topic)));
+  const bool waits = holds_back(topic);
+  if (!entries_.contains(topic.tag))
+    entries_.emplace(topic.tag, Entry{OutboxLog{journal_, peer_.self, topic.id, topic.name}});
+  OutboxLog& log = entries_.at(topic.tag).log;
+  const EventRef bytes = publisher_.sign(now, topic, batch, first);
+  log.append(bytes);
+  active_.insert(topic.tag);
+  if (!waits) return publisher_.send(now, topic, log.take_next(peer_.slabs));
+  deliver_locally(now, topic, bytes);
+  return true;
+}
+
+// Multicast does not get the batch yet. Other members would learn of it, and fetch it before its turn.
+void DiskOutbox::deliver_locally(Time now, TopicState& topic, const EventRef& bytes) {
+  if (topic.ordering) return;
+  const wire::BatchView batch = wire::view_of(bytes.bytes());
+  topic.delivery.published(now, topic.multicast.own_tag(), batch.last());
+  const auto own =
+      topic.streams.find_or_add(now, {batch.publisher, batch.incarnation}, StreamSet::Room::reserved);
+  if (own.found == StreamSet::Found::full) return;
+  topic.own_stream.note_held_back(batch.last());
+  if (topic.uses.delivers())
+    topic.delivery.on_batch(now, {own.index, &batch, &bytes, 0},
+                            std::array{SeqRange{batch.first, batch.last()}}, peer_.fx);
+}
+
+Seq DiskOutbox::last_accepted(const TopicState& topic) const {
+  const auto at = entries_.find(topic.tag);
+  const OutboxLog::Backlog* current =
+      at != entries_.end() && takes(topic) ? at->second.log.current() : nullptr;
+  return std::max(topic.own_stream.last(), current ? current->last : Seq{});
+}
+
+std::uint64_t DiskOutbox::unsafe_events(TopicTag tag) const {
+  const auto at = entries_.find(tag);
+  const OutboxLog::Backlog* current = at != entries_.end() ? at->second.log.current() : nullptr;
+  return current ? current->last.raw() - std::max(current->synced, current->released).raw() : 0;
+}
+
+// An expired event in an ordered log could split a group, or be no operation of a queue.
+void DiskOutbox::make_room() {
+  while (peer_.config.outbox_drops_oldest && bytes() > peer_.config.outbox_bytes_max) {
+    OutboxLog* oldest = nullptr;
+    for (const TopicTag tag : active_) {
+      OutboxLog& log = entries_.at(tag).log;
+      const TopicState* topic = topics_.find(tag);
+      if (topic && !topic->ordering && log.bytes() > 0 &&
+          (!oldest || log.view().oldest_us < oldest->view().oldest_us))
+        oldest = &log;
+    }
+    if (!oldest || !oldest->drop_oldest()) return;
+  }
+}
+
+// --- Sending.
+
+void DiskOutbox::finish_step(Time now) {
+  if (active_.empty()) return;
+  make_room();
+  std::erase_if(active_, [&](TopicTag tag) { return !advance(now, tag, entries_.at(tag)); });
+}
+
+std::string DiskOutbox::obstacle(Time now, TopicTag tag, const Entry& entry) const {
+  const TopicRecord* record = peer_.directory.find(tag);
+  if (!record)
+    return peer_.directory.find_removed(tag) || peer_.bootstrapped() ? "the topic was removed" : "";
+  if (record->contract.durability != Durability::disk)
+    return "an older declaration has made it a memory topic";
+  const Rights* rights = peer_.access.valid_grant(now, peer_.self.id);
+  const bool is_allowed =
+      peer_.access.allows(now, peer_.self.id, Right::publish, record->name) ||
+      (rights && (peer_.domains.has(record->name) || record->contract.hold == Hold::checkpoint));
+  if (!is_allowed) return "this peer has no grant to publish in the topic";
+  const TopicState* topic = topics_.find(tag);
+  if (const OutboxLog::Backlog* current = entry.log.current();
+      current && current->sent != (topic ? topic->own_stream.last() : Seq{}))
+    return "the topic was closed: restart this peer";
+  return {};
+}
+
+bool DiskOutbox::advance(Time now, TopicTag tag, Entry& entry) {
+  OutboxLog& log = entry.log;
+  const TopicRecord* record = peer_.directory.find(tag);
+  if (!record && peer_.self.is_leaf() && !log.empty()) peer_.watches.want(now, log.name());
+  entry.holds_topic = entry.holds_topic && topics_.find(tag);
+  if (record && !log.empty() && !peer_.leaving && obstacle(now, tag, entry).empty()) {
+    if (TopicState* opened =
+            entry.holds_topic ? nullptr : manager_.ensure_open(now, *record, peer_.self.id)) {
+      entry.holds_topic = true;
+      opened->uses.add(Use::publish, std::nullopt);
+      manager_.apply_uses(now, *opened);
+    }
+    if (const TopicState* topic = topics_.find(tag); topic && topic->on_disk()) {
+      if (log.front() == log.current())
+        log.release(Seq{topic->own_stream.last().raw() - topic->replication->settling.unsettled()});
+      else
+        settle_earlier(now, *topic, entry);
+      send_backlog(now, *topic, entry);
+    }
+  }
+  log.run(now, peer_.fx);
+  if (const OutboxLog::Backlog* current = log.current();
+      current && entry.reported < std::max(current->synced, current->released)) {
+    entry.reported = std::max(current->synced, current->released);
+    peer_.fx.tell({TopicNotice::Kind::accepted, tag, {}, entry.reported.raw(), {}});
+  }
+  if (!log.empty()) return true;
+  if (std::exchange(entry.holds_topic, false)) manager_.close(now, tag, Use::publish, std::nullopt);
+  return false;
+}
+
+void DiskOutbox::send_backlog(Time now, const TopicState& open, Entry& entry) {
+  OutboxLog& log = entry.log;
+  if (!log.has_unsent() || !topics_.ready(open.tag) || !reaches_replica_quorum(open) ||
+      (open.roster().has_sponsor() && !open.multicast.caster().entry()))
+    return;
+  const bool is_congested = std::ranges::any_of(peer_.links.all(), &LinkInfo::congested);
+  while (log.bytes_in_flight() < (is_congested ? outbox_window_congested : outbox_window) &&
+         publisher_.has_room(open.tag, false)) {
+    const EventRef batch = log.take_next(peer_.slabs);
+    if (!batch) return;
+    TopicState& topic = topics_.edit(open);
+    entry.resend_at = now + peer_.rng.jitter(outbox_resend_after * (1 << std::min(entry.resends, 4U)));
+    if (log.front() != log.current())
+      send_earlier(now, topic, batch);
+    else if (!publisher_.send(now, topic, batch, static_cast<bool>(topic.ordering)))
+      return;
+    else
+      for (auto& reading : topic.readers.plain())
+        if (reading->takes()) reading->reader.on_live(now, wire::view_of(batch.bytes()), batch, 0, peer_.fx);
+  }
+}
+
+// The local subscribers would otherwise fetch the batch from the other members.
+void DiskOutbox::send_earlier(Time now, TopicState& topic, const EventRef& batch) {
+  topic.multicast.send_earlier(now, batch, peer_.fx);
+  if (!topic.wants_events()) return;
+  LinkInfo self;
+  self.peer = peer_.self.id;
+  if (const Arrived* arrived = topic.multicast.on(now, self, wire::Repair{topic.tag}, batch, peer_.fx))
+    delivery_.on_batch(now, topic, *arrived);
+}
+
+void DiskOutbox::on(Time now, const LinkInfo& from, const wire::Held& message) {
+  const TopicRecord* record = active_.contains(message.topic) ? peer_.directory.find(message.topic) : nullptr;
+  if (!record || !record->replicas.has(from.peer) || message.configuration > record->configuration()) return;
+  Entry& entry = entries_.at(message.topic);
+  if (entry.log.front() == entry.log.current()) return;
+  std::erase_if(entry.held, [&](const auto& word) { return !peer_.links.find(word.first.second); });
+  HaveReader reader{message.streams};
+  for (HaveEntry stream; reader.next(stream);) {
+    if (std::exchange(entry.held[{stream.tag, from.id}], stream.upto) >= stream.upto) continue;
+    entry.resends = 0;
+    entry.resend_at = now + outbox_resend_after;
+  }
+}
+
+void DiskOutbox::on(Time, const LinkInfo& from, const wire::Decided& message) {
+  const TopicRecord* record = active_.contains(message.topic) ? peer_.directory.find(message.topic) : nullptr;
+  if (!record || message.asks || !record->replicas.has(from.peer)) return;
+  HaveReader reader{message.streams};
+  for (HaveEntry stream; reader.next(stream);) {
+    Seq& decided = entries_.at(message.topic).decided[stream.tag];
+    decided = std::max(decided, stream.upto);
+  }
+}
+
+void DiskOutbox::settle_earlier(Time now, const TopicState& topic, Entry& entry) {
+  const OutboxLog::Backlog& stream = *entry.log.front();
+  const StreamTag tag = peer_.stream_tag(topic.id, {peer_.self.id, stream.incarnation});
+  const wire::ReplicaSet& replicas = topic.replication->set;
+  std::vector<Seq> held;
+  std::vector<LinkId> links;
+  for (const PeerId& replica : replicas.voters()) {
+    const LinkInfo* link = peer_.links.find(replica);
+    held.push_back(link ? entry.held[{tag, links.emplace_back(link->id)}] : Seq{});
+    if (link && peer_.links.is_sending(topic.tag, *link))
+      entry.resend_at = std::max(entry.resend_at, now + outbox_resend_after);
+  }
+  std::ranges::sort(held, std::greater{});
+  Seq stored = held[replicas.quorum() - 1];
+  if (stored < stream.sent && now >= entry.resend_at && links.size() >= replicas.quorum()) {
+    ++entry.resends;
+    entry.resend_at = never;
+    entry.log.rewind(stored);
+  }
+  // A leader that lags could number the next stream first.
+  if (topic.ordering && stored >= stream.last && entry.decided[tag] < stream.last) {
+    stored = seq_before(stream.last);
+    if (now >= entry.ask_at && !links.empty()) {
+      entry.ask_at = now + outbox_ask_every;
+      peer_.fx.send(links[peer_.rng.below(links.size())], Flow::control,
+                    wire::Decided{topic.tag, true, SingleHaveEntry{tag, {}, {}}.bytes()});
+    }
+  }
+  entry.log.release(stored);
+}
+
+// --- Inspection.
+
+bool DiskOutbox::is_nearly_done(Time now) const {
+  return std::ranges::any_of(active_, [&](TopicTag tag) {
+    const TopicState* topic = topics_.find(tag);
+    const Entry& entry = entries_.at(tag);
+    return topic && topic->on_disk() && !entry.log.has_unsent() && reaches_replica_quorum(*topic) &&
+           obstacle(now, tag, entry).empty();
+  });
+}
+
+std::uint64_t DiskOutbox::bytes() const {
+  std::uint64_t sum = 0;
+  for (const TopicTag tag : active_) sum += entries_.at(tag).log.bytes();
+  return sum;
+}
+
+std::vector<OutboxView> DiskOutbox::views(Time now) const {
+  std::vector<OutboxView> all;
+  for (const auto& [tag, entry] : entries_) {
+    OutboxView view = entry.log.view();
+    if (view.events > 0) view.obstacle = obstacle(now, tag, entry);
+    if (view.events > 0 || view.dropped > 0) all.push_back(std::move(view));
+  }
+  return all;
+}
+
+bool DiskOutbox::read_after(TopicTag tag, Incarnation incarnation, Seq seq) {
+  const auto at = entries_.find(tag);
+  auto wish = at != entries_.end() ? at->second.log.read_after(incarnation, seq) : std::nullopt;
+  if (wish) peer_.fx.read(std::move(*wish));
+  return wish.has_value();
+}
+
+void DiskOutbox::discard(TopicTag tag) {
+  const auto at = entries_.find(tag);
+  if (at == entries_.end()) return;
+  if (peer_.directory.find(tag)) {
+    while (at->second.log.drop_oldest()) {
+    }
+    return;
+  }
+  at->second.log.erase();
+  entries_.erase(at);
+  active_.erase(tag);
+}
+
+}  // namespace boato

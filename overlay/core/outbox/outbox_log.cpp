@@ -1,0 +1,332 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/outbox/outbox_log.hpp"
+
+#include "overlay/base/bytes.hpp"
+#include "overlay/base/text.hpp"
+#include "overlay/multicast/base/common.hpp"
+#include "overlay/wire/condition.hpp"
+
+#include <algorithm>
+#include <array>
+#include <map>
+
+namespace boato {
+namespace {
+
+constexpr std::string_view outbox_format = "boato-outbox-1";
+constexpr std::uint64_t outbox_chunk_bytes = std::uint64_t{8} << 10;
+constexpr Duration outbox_store_retry = std::chrono::seconds{1};
+
+}  // namespace
+
+OutboxLog::OutboxLog(Journal& journal, const Self& self, const TopicId& topic, std::string name)
+    : journal_{journal},
+      self_{self},
+      topic_{topic},
+      store_id_{self.crypto->hash(personal("boato/1 outbox"), std::array{boato::view(topic)}).raw},
+      name_{std::move(name)},
+      slot_{journal.open(store_id_, {.pinned = true})} {}
+
+bool OutboxLog::is_one(const StoredTopic& stored) { return stored.genesis.starts_with(outbox_format); }
+
+std::optional<OutboxLog> OutboxLog::recover(Journal& journal, const Self& self, const StoredTopic& stored) {
+  if (!is_one(stored)) return std::nullopt;
+  ByteReader in{boato::bytes(stored.genesis).subspan(outbox_format.size())};
+  TopicId topic;
+  for (auto& part : topic.raw) part = in.be<std::uint8_t>();
+  OutboxLog log{journal, self, topic, std::string{text(in.bytes(in.be<std::uint16_t>()))}};
+  std::map<Incarnation, Seq> acknowledged;
+  while (in.ok() && in.left() > 0) {
+    const Incarnation incarnation{in.be<std::uint64_t>()};
+    acknowledged[incarnation] = Seq{in.be<std::uint64_t>()};
+  }
+  // Events above a hole have had no receipt.
+  for (const StoredStream& stream : stored.streams) {
+    const Seq last = std::max(stream.floor, stream.upto);
+    const Seq released = acknowledged.try_emplace(stream.key.incarnation, stream.floor).first->second;
+    if (released < last)
+      log.streams_.push_back(
+          {stream.key.incarnation, released, stream.floor, stream.floor, last, last, released});
+  }
+  std::ranges::sort(log.streams_, {}, &Backlog::incarnation);
+  return log;
+}
+
+void OutboxLog::save_record() {
+  std::vector<std::byte> buffer(outbox_format.size() + sizeof topic_ + 2 + name_.size() +
+                                16 * streams_.size());
+  ByteWriter out{buffer};
+  out.bytes(boato::bytes(outbox_format));
+  out.bytes(boato::view(topic_));
+  out.be(static_cast<std::uint16_t>(name_.size()));
+  out.bytes(boato::bytes(name_));
+  for (const Backlog& stream : streams_) {
+    if (stream.floor <= stream.released) continue;
+    out.be(stream.incarnation.raw());
+    out.be(stream.released.raw());
+  }
+  LogMeta meta;
+  meta.config = text(out.written());
+  journal_.save(slot_, std::move(meta), {}, 0);
+}
+
+// --- State.
+
+OutboxLog::Backlog* OutboxLog::front() { return empty() ? nullptr : &streams_.front(); }
+
+bool OutboxLog::empty() const {
+  return streams_.empty() || streams_.front().released >= streams_.front().last;
+}
+
+const OutboxLog::Backlog* OutboxLog::current() const {
+  return !streams_.empty() && streams_.back().incarnation == self_.incarnation ? &streams_.back() : nullptr;
+}
+
+bool OutboxLog::has_unsent() const {
+  return !empty() && (&streams_.front() != current() || current()->sent < current()->last);
+}
+
+OutboxView OutboxLog::view() const {
+  OutboxView result{tag_of(topic_), name_, 0, bytes_, 0, dropped_};
+  for (const Backlog& stream : streams_) {
+    result.events += stream.last.raw() - std::max(stream.released, stream.floor).raw();
+    if (result.oldest_us == 0 && !stream.chunks.empty()) result.oldest_us = stream.chunks.front().time_us;
+  }
+  return result;
+}
+
+std::uint64_t OutboxLog::bytes_in_flight() {
+  const Backlog& stream = *front();
+  const Seq expired = std::max(stream.released, std::min(stream.sent, stream.floor));
+  std::uint64_t sum = (expired.raw() - stream.released.raw()) * wire::event_header_bytes;
+  for (auto chunk = stream.chunks.begin(); chunk != stream.chunks.end() && chunk->last <= stream.sent;
+       ++chunk)
+    sum += chunk->bytes;
+  return sum;
+}
+
+// --- Writing.
+
+void OutboxLog::index(Backlog& stream, const wire::BatchView& batch, std::size_t size) {
+  if (stream.chunks.empty() || stream.chunks.back().bytes >= outbox_chunk_bytes) {
+    wire::EventView first;
+    static_cast<void>(wire::EventCursor{batch.events}.next(first));
+    stream.chunks.push_back({{}, 0, first.time_us});
+  }
+  stream.indexed = stream.chunks.back().last = batch.last();
+  stream.chunks.back().bytes += size;
+  bytes_ += size;
+}
+
+void OutboxLog::append(const EventRef& bytes) {
+  const wire::BatchView batch = wire::view_of(bytes.bytes());
+  const Seq before = seq_before(batch.first);
+  // The stream has had other events if its topic was in memory for a while.
+  if (current() && empty() && current()->last != before) streams_.clear();
+  if (!current()) {
+    streams_.push_back({self_.incarnation, before, {}, before, before, before, before});
+    save_record();
+    if (before > Seq{}) raise_floor(streams_.back(), before);
+  }
+  streams_.back().last = batch.last();
+  index(streams_.back(), batch, bytes.size());
+  unsynced_.push_back({bytes, {batch.first, batch.last()}});
+  unsynced_bytes_ += bytes.size();
+  ++unsubmitted_;
+}
+
+void OutboxLog::run(Time now, Effects& fx) {
+  if (now < retry_at_) return;
+  for (auto at = unsynced_.begin(); unsubmitted_ > 0 && journal_.has_room(slot_); ++at) {
+    if (at->state != Unsynced::State::waiting) continue;
+    at->state = Unsynced::State::writing;
+    --unsubmitted_;
+    // No stream has the tag 0, so it marks the answers for an outbox.
+    journal_.append_pinned(slot_, store_id_, tag_of(topic_), StreamTag{}, wire::view_of(at->bytes.bytes()),
+                           at->bytes, false);
+  }
+  if (is_reading_) return;
+  const auto unread =
+      std::ranges::find_if(streams_, [](const Backlog& stream) { return stream.indexed < stream.last; });
+  is_reading_ = unread != streams_.end() ||
+                (std::exchange(wants_batches_, false) && front() && front()->sent < front()->synced);
+  if (is_reading_)
+    fx.read(unread != streams_.end() ? read_of(*unread, unread->indexed) : read_of(*front(), front()->sent));
+}
+
+void OutboxLog::on_written(Time now, SeqRange events, bool is_refused) {
+  const auto at = std::ranges::find(unsynced_, events, &Unsynced::events);
+  if (at == unsynced_.end() || at->state != Unsynced::State::writing) return;
+  at->state = is_refused ? Unsynced::State::waiting : Unsynced::State::written;
+  unsubmitted_ += is_refused ? 1 : 0;
+  if (is_refused) retry_at_ = now + outbox_store_retry;
+  pop_synced();
+}
+
+void OutboxLog::pop_synced() {
+  for (; !unsynced_.empty(); unsynced_.pop_front()) {
+    const Unsynced& first = unsynced_.front();
+    if (first.state != Unsynced::State::written && first.events.last > streams_.back().floor) return;
+    streams_.back().synced = first.events.last;
+    unsynced_bytes_ -= first.bytes.size();
+    unsubmitted_ -= first.state == Unsynced::State::waiting ? 1 : 0;
+  }
+}
+
+void OutboxLog::on_store_replaced() {
+  slot_ = journal_.open(store_id_, {.pinned = true});
+  is_reading_ = false;
+  for (Backlog& stream : streams_) {
+    dropped_ += stream.synced.raw() - std::min(stream.synced, std::max(stream.floor, stream.released)).raw();
+    if (stream.synced > Seq{}) raise_floor(stream, stream.synced);
+  }
+  save_record();
+  for (Unsynced& batch : unsynced_) batch.state = Unsynced::State::waiting;
+  unsubmitted_ = unsynced_.size();
+}
+
+// --- Reading.
+
+ReadWish OutboxLog::read_of(const Backlog& stream, Seq after) const {
+  return {{}, tag_of(topic_), store_id_, reader, {{self_.id, stream.incarnation, after, stream.synced}}};
+}
+
+std::optional<ReadWish> OutboxLog::read_after(Incarnation incarnation, Seq seq) const {
+  for (const Backlog& stream : streams_) {
+    const Seq after =
+        std::max({stream.floor, stream.released, stream.incarnation == incarnation ? seq : Seq{}});
+    if (stream.incarnation < incarnation || after >= stream.synced) continue;
+    ReadWish wish = read_of(stream, after);
+    wish.reader = export_reader;
+    return wish;
+  }
+  return std::nullopt;
+}
+
+// A kill can leave the beginning of a group. It has had no receipt, and would never get its numbers.
+void OutboxLog::on_scanned(Backlog& stream, const ReadAnswer& answer) {
+  const Seq before = stream.indexed;
+  for (const EventRef& bytes : answer.batches) {
+    const wire::BatchView batch = wire::view_of(bytes.bytes());
+    wire::each_condition(batch, [&](const wire::Condition& condition) {
+      if (condition.seq.raw() + condition.group.count > stream.last.raw() + 1)
+        stream.last = std::min(stream.last, seq_before(condition.seq));
+    });
+    if (batch.first > stream.indexed && batch.last() <= stream.last) index(stream, batch, bytes.size());
+  }
+  if (!answer.more)
+    stream.indexed = stream.last;
+  else if (stream.indexed == before && !answer.damaged.empty())
+    stream.indexed = answer.damaged.back().upto;
+  std::erase_if(streams_, [&](const Backlog& each) {
+    return each.released >= each.last && each.incarnation != self_.incarnation;
+  });
+}
+
+void OutboxLog::on_read(Time now, const ReadWish& wish, const ReadAnswer& answer, SlabPool& slabs) {
+  is_reading_ = false;
+  if (answer.failed) retry_at_ = now + outbox_store_retry;
+  const StreamSpan& span = wish.ranges.front();
+  const auto stream = std::ranges::find(streams_, span.incarnation, &Backlog::incarnation);
+  if (answer.failed || stream == streams_.end() || span.from < stream->floor) return;
+  if (stream->indexed < stream->last) return on_scanned(*stream, answer);
+  if (&*stream != front() || span.from != stream->sent || !loaded_.empty()) return;
+  Seq upto = span.from;
+  for (const EventRef& bytes : answer.batches) {
+    if (wire::first_of(bytes.bytes()) > next(upto)) break;
+    upto = wire::view_of(loaded_.emplace_back(bytes).bytes()).last();
+  }
+  if (!loaded_.empty()) return;
+  // The store has lost these events.
+  upto = !answer.batches.empty()  ? seq_before(wire::first_of(answer.batches.front().bytes()))
+         : answer.damaged.empty() ? span.upto
+                                  : std::clamp(answer.damaged.front().upto, next(span.from), span.upto);
+  dropped_ +=
+      wire::view_of(loaded_.emplace_back(sign_expired(*stream, {next(span.from), upto}, slabs)).bytes())
+          .count;
+}
+
+// --- Sending.
+
+// Empty events that have expired take the numbers of dropped ones. Subscribers report them as a gap.
+EventRef OutboxLog::sign_expired(const Backlog& stream, SeqRange events, SlabPool& slabs) const {
+  wire::EventView event;
+  event.time_us = 1;
+  event.expiry_us = 2;
+  const std::size_t count = std::min<std::uint64_t>(events.count(), wire::batch_events_max);
+  wire::BatchBuilder batch{
+      slabs.take(wire::batch_header_bytes + count * wire::BatchBuilder::event_bytes(event))};
+  while (batch.count() < count) BOATO_CHECK(batch.add(event));
+  return batch.finish({self_.crypto, self_.secret, &self_.network, &topic_, self_.id, stream.incarnation,
+                       events.first, true});
+}
+
+EventRef OutboxLog::take_next(SlabPool& slabs) {
+  Backlog* stream = front();
+  if (!stream || stream->sent >= stream->last || stream->indexed < stream->last) return {};
+  EventRef batch;
+  if (stream->sent < stream->floor) {
+    loaded_.clear();
+    batch = sign_expired(*stream, {next(stream->sent), stream->floor}, slabs);
+  } else if (!loaded_.empty()) {
+    batch = std::move(loaded_.front());
+    loaded_.pop_front();
+  } else if (stream->sent >= stream->synced) {
+    batch = std::ranges::upper_bound(unsynced_, stream->sent, {}, [](const Unsynced& each) {
+              return each.events.last;
+            })->bytes;
+  }
+  wants_batches_ = !batch;
+  if (batch) stream->sent = wire::view_of(batch.bytes()).last();
+  return batch;
+}
+
+void OutboxLog::rewind(Seq upto) {
+  front()->sent = std::clamp(upto, front()->released, front()->last);
+  loaded_.clear();
+}
+
+// --- Deleting.
+
+void OutboxLog::raise_floor(Backlog& stream, Seq floor) {
+  stream.floor = floor;
+  stream.indexed = std::max(stream.indexed, floor);
+  for (; !stream.chunks.empty() && stream.chunks.front().last <= floor; stream.chunks.pop_front())
+    bytes_ -= stream.chunks.front().bytes;
+  journal_.raise_floor(slot_, store_id_, {self_.id, stream.incarnation}, floor);
+  pop_synced();
+}
+
+void OutboxLog::release(Seq upto) {
+  Backlog& stream = *front();
+  upto = std::min(upto, stream.last);
+  if (upto <= stream.released) return;
+  const bool had_dropped = stream.floor > std::exchange(stream.released, upto);
+  if (stream.sent < upto) rewind(upto);
+  Seq floor = upto == stream.last ? std::max(upto, stream.synced) : stream.floor;
+  for (auto chunk = stream.chunks.begin(); chunk != stream.chunks.end() && chunk->last <= upto; ++chunk)
+    floor = std::max(floor, chunk->last);
+  if (had_dropped) save_record();
+  if (floor > stream.floor) {
+    raise_floor(stream, floor);
+    journal_.defer_last();
+  }
+  if (upto < stream.last || &stream == current()) return;
+  journal_.forget_stream(slot_, store_id_, {self_.id, stream.incarnation});
+  streams_.pop_front();
+  loaded_.clear();
+}
+
+bool OutboxLog::drop_oldest() {
+  const auto stream =
+      std::ranges::find_if(streams_, [](const Backlog& each) { return !each.chunks.empty(); });
+  if (stream == streams_.end()) return false;
+  const Seq last = stream->chunks.front().last;
+  dropped_ += last.raw() - std::max(stream->floor, stream->released).raw();
+  // The record goes first. A floor without it would mean that a quorum holds the events.
+  if (std::exchange(stream->floor, last) <= stream->released) save_record();
+  raise_floor(*stream, last);
+  return true;
+}
+
+}  // namespace boato

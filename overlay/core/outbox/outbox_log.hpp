@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+// The own events of one topic that no quorum holds yet, as a log in this peer's store.
+//
+// The log has one stream for each incarnation. Its floor rises as the replicas acknowledge. Its record has
+// the format boato-outbox-1: that name, the topic's id, the length of its name in two bytes, the name, and
+// for each stream with dropped events its incarnation and its last acknowledged number.
+#pragma once
+
+#include "overlay/core/outbox/outbox_view.hpp"
+#include "overlay/effects/self.hpp"
+#include "overlay/replica/journal.hpp"
+#include "overlay/replica/stored.hpp"
+
+#include <deque>
+#include <optional>
+
+namespace boato {
+
+class OutboxLog {
+ public:
+  static constexpr ReaderId reader{0xfffffff9}, export_reader{0xfffffff8};
+
+  // Whole batches that are counted and deleted together.
+  struct Chunk {
+    Seq last;
+    std::uint64_t bytes = 0, time_us = 0;
+  };
+  struct Backlog {
+    Incarnation incarnation;
+    Seq released;  // A quorum holds the events up to here.
+    Seq floor;     // The store has deleted them up to here. Those above `released` were dropped.
+    Seq indexed;   // The chunks reach up to here.
+    Seq synced, last;
+    Seq sent;
+    std::deque<Chunk> chunks{};
+  };
+
+  OutboxLog(Journal& journal, const Self& self, const TopicId& topic, std::string name);
+  // Nothing if the store's topic is no outbox.
+  [[nodiscard]] static std::optional<OutboxLog> recover(Journal& journal, const Self& self,
+                                                        const StoredTopic& stored);
+  [[nodiscard]] static bool is_one(const StoredTopic& stored);
+
+  [[nodiscard]] const TopicId& topic() const { return topic_; }
+  [[nodiscard]] const std::string& name() const { return name_; }
+  // The oldest stream that has events, or null.
+  [[nodiscard]] Backlog* front();
+  // The stream of this incarnation, or null.
+  [[nodiscard]] const Backlog* current() const;
+  [[nodiscard]] bool empty() const;
+  // A new event would overtake others if it were sent at once.
+  [[nodiscard]] bool has_unsent() const;
+  [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
+  [[nodiscard]] std::size_t unsynced_bytes() const { return unsynced_bytes_; }
+  [[nodiscard]] OutboxView view() const;
+
+  void append(const EventRef& batch);
+  // Submits the writes and the read that are due.
+  void run(Time now, Effects& fx);
+  void on_written(Time now, SeqRange events, bool is_refused);
+  void on_read(Time now, const ReadWish& wish, const ReadAnswer& answer, SlabPool& slabs);
+  void on_store_replaced();
+
+  // The next batch of the oldest stream, which then counts as sent. Empty while it is being read.
+  [[nodiscard]] EventRef take_next(SlabPool& slabs);
+  [[nodiscard]] std::uint64_t bytes_in_flight();
+  // The oldest stream is sent again behind this event.
+  void rewind(Seq upto);
+  // A quorum holds the oldest stream up to here.
+  void release(Seq upto);
+  // False if nothing is left to drop.
+  bool drop_oldest();
+  // Nothing if no event follows.
+  [[nodiscard]] std::optional<ReadWish> read_after(Incarnation incarnation, Seq seq) const;
+  void erase() { journal_.drop(slot_); }
+
+ private:
+  struct Unsynced {
+    enum class State : std::uint8_t { waiting, writing, written };
+    EventRef bytes;
+    SeqRange events;
+    State state = State::waiting;
+  };
+
+  void save_record();
+  void index(Backlog& stream, const wire::BatchView& batch, std::size_t size);
+  void on_scanned(Backlog& stream, const ReadAnswer& answer);
+  void raise_floor(Backlog& stream, Seq floor);
+  void pop_synced();
+  [[nodiscard]] ReadWish read_of(const Backlog& stream, Seq after) const;
+  [[nodiscard]] EventRef sign_expired(const Backlog& stream, SeqRange events, SlabPool& slabs) const;
+
+  Journal& journal_;
+  const Self& self_;
+  TopicId topic_, store_id_;
+  std::string name_;
+  LogSlot slot_;
+  std::deque<Backlog> streams_;  // by incarnation
+  std::deque<Unsynced> unsynced_;
+  std::deque<EventRef> loaded_;  // the next batches of the oldest stream
+  std::uint64_t bytes_ = 0, dropped_ = 0;
+  std::size_t unsynced_bytes_ = 0, unsubmitted_ = 0;
+  bool is_reading_ = false, wants_batches_ = false;
+  Time retry_at_{};
+};
+
+}  // namespace boato
