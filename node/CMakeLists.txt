@@ -13,6 +13,7 @@ set(host_sources
   host/access/own_rights.cpp
   host/api/access.cpp
   host/api/administration.cpp
+  host/api/device.cpp
   host/api/nodes.cpp
   host/api/aiming.cpp
   host/api/compactor.cpp
@@ -80,6 +81,7 @@ set(host_sources
   host/host_attributes.cpp
   host/host_close.cpp
   host/inspect/descriptor_watch.cpp
+  host/inspect/device_watch.cpp
   host/inspect/event_tree.cpp
   host/inspect/healing_watch.cpp
   host/inspect/health_metrics.cpp
@@ -199,6 +201,7 @@ set(control_sources
   server/client_connection.cpp
   server/client_scheduler.cpp
   server/declaration.cpp
+  server/device_requests.cpp
   server/domain_contract.cpp
   server/frame_publisher.cpp
   server/group_memberships.cpp
@@ -261,6 +264,7 @@ set(program_sources
   commands/look_commands.cpp
   commands/node_command.cpp
   commands/nodes_command.cpp
+  commands/outbox_command.cpp
   commands/pub_command.cpp
   commands/queue_command.cpp
   commands/queue_consumer.cpp

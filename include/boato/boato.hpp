@@ -7,6 +7,7 @@
 #include <boato/backup.hpp>
 #include <boato/compaction.hpp>
 #include <boato/completion.hpp>
+#include <boato/device.hpp>
 #include <boato/event.hpp>
 #include <boato/group.hpp>
 #include <boato/key_value.hpp>

@@ -47,6 +47,8 @@ struct Options {
   std::function<void(std::string_view json_line)> log{};  // default: none; the library never writes to stderr
   std::vector<std::pair<std::string, std::string>>
       set{};  // node.storage, node.site, or a key of the tables [limits], [network], [replicas] and [access]
+  // A leaf routes and stores nothing for others, and does not listen. See docs/guide/devices.md.
+  bool leaf = false;
 };
 
 // What was accepted and nobody else holds. Unreliable events count only if they never left this peer.

@@ -286,6 +286,7 @@ std::optional<Exit> ArgumentParser::finish() {
   if (!name_.empty()) flags.push_back({"node.name", {{name_}, "--name"}});
   if (!listen_.empty()) flags.push_back({"network.listen", {listen_, "--listen"}});
   if (!join_.empty()) flags.push_back({"network.join", {join_, "--join"}});
+  if (leaf_) flags.push_back({"node.leaf", {{"true"}, "--leaf"}});
   if (!data_dir_.empty()) flags.push_back({"node.data_dir", {{data_dir_}, "--data-dir"}});
   if (!node_attributes_.empty()) flags.push_back({"node.attributes", {node_attributes_, "--attr"}});
   if (!http_.empty()) flags.push_back({"http.listen", {{http_}, "--http"}});

@@ -32,6 +32,7 @@ class ArgumentParser {
   void add_messaging();
   void add_looking();
   void add_nodes();
+  void add_outbox();
   void add_tools();
   void join_option(CLI::App* app);
 
@@ -55,6 +56,7 @@ class ArgumentParser {
   std::vector<std::string> listen_{}, join_{}, node_attributes_{}, pub_attributes_{}, set_attributes_{},
       retain_{};
   std::vector<std::string> mqtt_topics_{};
+  bool leaf_ = false;
   std::map<std::string, std::string> gateways_{};  // addresses by protocol
   std::string reliability_{}, order_{}, durability_{}, replicas_{}, min_replicas_{}, hold_{}, note_{},
       sequencer_{}, domain_{};

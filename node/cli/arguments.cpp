@@ -90,6 +90,7 @@ ArgumentParser::ArgumentParser() {
   add_messaging();
   add_looking();
   add_nodes();
+  add_outbox();
   for (CLI::App* app : {command("backup"), command("restore")}) {
     app->add_option("DIR", args_.topic.file, "the folder of the backup")->required();
     join_option(app);
@@ -113,6 +114,7 @@ void ArgumentParser::add_node() {
   app->add_option("--data-dir", data_dir_,
                   "folder for the identity and the store; without it each start has a new identity")
       ->type_name("DIR");
+  app->add_flag("--leaf", leaf_, "be a device that pays only for its own traffic");
   app->add_option("--attr", node_attributes_, "attribute of this peer")
       ->type_name("name[:type]=value")
       ->allow_extra_args(false);
@@ -368,6 +370,15 @@ void ArgumentParser::add_nodes() {
     sub->add_option("NAME", args_.nodes.name, "the node's name, its id or a prefix of that")->required();
     join_option(sub);
   }
+}
+
+void ArgumentParser::add_outbox() {
+  CLI::App* app = command("outbox");
+  app->require_subcommand(1);
+  app->add_subcommand("ls", "show the size and age of each topic's waiting events");
+  for (const auto& [action, what] : {std::pair{"export", "print a topic's waiting events as JSON lines"},
+                                     std::pair{"discard", "delete a topic's waiting events"}})
+    app->add_subcommand(action, what)->add_option("NAME", args_.topic.name, "the topic")->required();
 }
 
 void ArgumentParser::add_tools() {

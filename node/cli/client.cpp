@@ -52,6 +52,7 @@ Result<void> Client::become_guest(const Config& config, const std::vector<std::s
   options.listen.clear();
   options.join = join;
   options.role = Role::guest;
+  options.leaf = false;
   state_ = GuestState::claim();
   options.data_dir = state_ ? state_->data_dir() : "";  // the node's identity is not ours
   auto peer = Peer::start(options);

@@ -121,6 +121,10 @@ constexpr CommandText texts[] = {
      "The members of the node's topics see the change after about a second ('boato peers --topic NAME').\n"
      "'boato pub --where-members' selects subscribers by these attributes. 'boato node --attr' sets them at "
      "startup."},
+    {"outbox", "show the events that wait on this device's disk",
+     "  boato outbox ls\n"
+     "  boato outbox export readings > readings.jsonl\n"
+     "  boato outbox discard readings"},
     {"leave", "hand this node's replicas to other nodes, then stop it",
      "  boato leave\n\n"
      "Use it to retire a node for good. For a restart, stop the node with SIGTERM.\n"

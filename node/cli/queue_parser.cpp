@@ -73,6 +73,9 @@ void QueueParser::add_put() {
   option(app, "--type", "MIME", "content type");
   option(app, "--delay", "TIME", "deliver the message no earlier than this from now");
   option(app, "--ttl", "TIME", "the message is dead if it still waits after this time");
+  app->add_option("--receipt", args_.pub.receipt,
+                  "ordered (default), all, or accepted: in this node's outbox")
+      ->type_name("LEVEL");
   option(app, "--once", "KEY", "for ten minutes, another put with this key adds no message");
   option(app, "--ack-lease", "LEASE", "also acknowledge this lease: both or neither");
   option(app, "--ack-queue", "QUEUE", "the queue of that lease");

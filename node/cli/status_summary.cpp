@@ -29,6 +29,7 @@ constexpr Symptom symptoms[] = {
     {"boato_gaps_total{reason=refused}", "invalid or oversized events not delivered"},
     {"boato_events_dropped_total{reason=refused}", "events refused outside the receive window"},
     {"boato_publish_refused_total{code=would_block}", "publishes refused by backpressure"},
+    {"boato_outbox_dropped_total", "events dropped from the outbox"},
     {"boato_lagging_subscriptions", "subscriptions lagging now"},
     {"boato_handshakes_refused_total", "handshakes refused"},
     {"boato_limit_hits_total{limit=strangers}", "unauthenticated connections over the limit"},
@@ -102,9 +103,30 @@ Rows overview(const Json& status, const Json& counters) {
   };
 }
 
+void add_device_rows(const Json& status, const Json& counters, Rows& rows) {
+  constexpr std::size_t named_max = 8;
+  if (status.value("leaf", false))
+    rows.push_back({"leaf of", printable(status.value("parent", Json::object()).value("name", "-"))});
+  if (const Json leaves = status.value("leaves", Json::array()); !leaves.empty()) {
+    std::string names = std::to_string(leaves.size()) + ':';
+    for (std::size_t i = 0; i < std::min(leaves.size(), named_max); ++i)
+      names += ' ' + printable(leaves[i].value("name", ""));
+    rows.push_back({"leaves", names + (leaves.size() > named_max ? " ..." : "")});
+  }
+  if (const std::uint64_t events = total(counters, "boato_outbox_events"); status.contains("outbox"))
+    rows.push_back({"outbox", events == 0
+                                  ? "empty"
+                                  : std::to_string(events) + " events, " +
+                                        rounded_size(total(counters, "boato_outbox_bytes")) + ", oldest " +
+                                        rounded_duration(total(counters, "boato_outbox_age_seconds"))});
+}
+
 Rows warnings(const Json& status, const Json& counters) {
   Rows rows;
-  if (!status.value("joined", false)) rows.push_back({"warning", "this node has not joined an overlay"});
+  if (status.value("offline", false))
+    rows.push_back({"warning", "this node is offline, and serves only its local clients"});
+  else if (!status.value("joined", false))
+    rows.push_back({"warning", "this node has not joined an overlay"});
   for (const Json& problem : status.value("problems", Json::array()))
     rows.push_back({"warning", printable(problem.value("detail", ""))});
   if (const std::string reason = status.value("store_reason", ""); !reason.empty())
@@ -131,8 +153,9 @@ std::string aligned(const Rows& rows) {
 std::string status_summary(const Json& status) {
   const Json counters = status.value("counters", Json::object());
   const Rows problems = warnings(status, counters);
-  return aligned(overview(status, counters)) + '\n' +
-         (problems.empty() ? "no warnings\n" : aligned(problems));
+  Rows rows = overview(status, counters);
+  add_device_rows(status, counters, rows);
+  return aligned(rows) + '\n' + (problems.empty() ? "no warnings\n" : aligned(problems));
 }
 
 std::vector<std::vector<std::string>> gateway_rows(const Json& gateways) {

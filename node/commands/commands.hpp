@@ -22,6 +22,7 @@ Exit run_status(const Arguments& arguments, const Config& config, Report& report
 Exit run_set(const Arguments& arguments, const Config& config, Report& report);
 Exit run_transfer(const Arguments& arguments, const Config& config, Report& report);
 Exit run_nodes(const Arguments& arguments, const Config& config, Report& report);
+Exit run_outbox(const Arguments& arguments, const Config& config, Report& report);
 Exit run_leave(const Arguments& arguments, const Config& config, Report& report);
 Exit run_peers(const Arguments& arguments, const Config& config, Report& report);
 Exit run_trace(const Arguments& arguments, const Config& config, Report& report);

@@ -2,6 +2,7 @@
 // `boato node`: one peer, its control socket, its log and its signals.
 #include <boato/access.hpp>
 #include <boato/admin.hpp>
+#include <boato/device.hpp>
 #include <boato/nodes.hpp>
 #include <boato/storage.hpp>
 #include <boato/version.hpp>
@@ -95,6 +96,7 @@ class NodeRun {
   Config config_;
   Report& report_;
   std::shared_ptr<Log> log_;  // shared with the library's log thread
+  bool was_started_before_ = false;
   std::optional<Peer> peer_;
   Gateways gateways_;
   std::unique_ptr<Hub> hub_;
@@ -142,6 +144,8 @@ std::optional<Exit> NodeRun::start() {
   Options options = config_.options(attributes);
   options.log = [log = log_](std::string_view line) { log->library_line(line); };
   if (options.name.empty() && !config_.text("node.socket_group").empty()) options.name = system_node_name();
+  was_started_before_ =
+      !options.data_dir.empty() && ::access((options.data_dir + "/catalog").c_str(), F_OK) == 0;
   auto peer = Peer::start(std::move(options));
   if (!peer) return cannot_start(peer.error());
   peer_.emplace(std::move(*peer));
@@ -198,7 +202,8 @@ std::optional<Exit> NodeRun::join(Signals& signals) {
   auto warn_at = Clock::now() + std::chrono::seconds{5};
   while (true) {
     const auto ready = peer_->ready(std::chrono::milliseconds{100});
-    if (ready) break;
+    // A device works offline with the contracts that it remembers.
+    if (ready || (is_offline(*peer_) && (config_.flag("node.leaf") || was_started_before_))) break;
     if (ready.error().code != Errc::timeout && ready.error().code != Errc::unreachable)
       return report_.error(ready.error());
     if (const int signal = signals.take(); signal != 0) {
@@ -221,6 +226,7 @@ std::optional<Exit> NodeRun::join(Signals& signals) {
 // A rolling restart stops the next node when this one is ready. This node must vote again by then, and have
 // all events.
 std::optional<Exit> NodeRun::recover(Signals& signals) {
+  if (is_offline(*peer_)) return std::nullopt;
   constexpr auto dial_within = std::chrono::seconds{2}, recover_within = std::chrono::seconds{15};
   auto start = Clock::now();
   auto waiting = peer_->recovering();
@@ -281,7 +287,7 @@ std::optional<Exit> NodeRun::declare_topics(Signals& signals) {
 
 bool NodeRun::awaits_other_nodes() const {
   const auto nodes = list_nodes(*peer_, Duration{0});
-  return config_.number("replicas.expect") > 0 ||
+  return config_.number("replicas.expect") > 0 || is_offline(*peer_) ||
          (nodes && std::ranges::any_of(*nodes, [](const NodeInfo& node) {
             return node.stores && node.state == NodeInfo::State::down;
           }));
@@ -289,7 +295,8 @@ bool NodeRun::awaits_other_nodes() const {
 
 // A word to every host, as operators have at times: `boato pub boato/all "maintenance at nine"`.
 std::optional<Exit> NodeRun::hear_all() {
-  if (!config_.flag("node.broadcast")) return std::nullopt;
+  if (!config_.flag("node.broadcast") || (config_.flag("node.leaf") && config_.is_default("node.broadcast")))
+    return std::nullopt;
   const auto declared = hub_->topic(topic_of_all, Contract{});
   if (!declared) return report_.error(declared.error());
   auto heard = peer_->subscribe(topic_of_all, {}, [log = log_](const Item& item) {
@@ -432,7 +439,7 @@ Exit NodeRun::run(Signals& signals) {
   if (const auto exit = hear_all()) return *exit;
   if (const auto served = gateways_.serve(); !served) return report_.error(served.error());
   hub_->set_joined();
-  notifier_->send("READY=1\nSTATUS=joined");
+  notifier_->send(is_offline(*peer_) ? "READY=1\nSTATUS=started offline" : "READY=1\nSTATUS=joined");
   log_->flush();
   // The ready line waits until stdout takes it, so that signals are handled meanwhile.
   pollfd polled[2] = {{signals.fd(), POLLIN, 0}, {STDOUT_FILENO, POLLOUT, 0}};

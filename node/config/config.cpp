@@ -242,6 +242,7 @@ Options Config::options(AttributeSet& memory) const {
   options.listen = list("network.listen");
   options.join = list("network.join");
   options.data_dir = text("node.data_dir");
+  options.leaf = flag("node.leaf");
   options.network = text("network.name");
   options.network_key_file = text("network.key_file");
   options.memory_max = static_cast<std::size_t>(number("node.memory_max"));
@@ -251,7 +252,8 @@ Options Config::options(AttributeSet& memory) const {
   for (const ConfigKey& spec : config_keys()) {
     const bool passed = spec.key.substr(0, 7) == "limits." || spec.key.substr(0, 9) == "replicas." ||
                         spec.key.starts_with("access.") || spec.key == "interest.routed" ||
-                        spec.key == "node.site" || spec.key == "network.open" ||
+                        spec.key == "node.site" || spec.key == "node.keep_alive" ||
+                        spec.key.starts_with("outbox.") || spec.key == "network.open" ||
                         spec.key == "network.advertise" || spec.key == "network.relay" ||
                         spec.key == "network.punch" || spec.key == "network.discover";
     if (!passed || is_default(spec.key)) continue;
@@ -260,7 +262,8 @@ Options Config::options(AttributeSet& memory) const {
     if (!joined.empty()) options.set.emplace_back(spec.key, joined);
   }
   // A node stores even without a data folder, unlike a program.
-  options.set.emplace_back("node.storage", flag("node.storage") ? "true" : "false");
+  if (!options.leaf || !is_default("node.storage"))
+    options.set.emplace_back("node.storage", flag("node.storage") ? "true" : "false");
   return options;
 }
 

@@ -15,6 +15,9 @@ constexpr ConfigKey keys[] = {
      "folder for the identity and the store; empty: a new identity at each start"},
     {"node.storage", Kind::flag, "true", false,
      "keep replicas, and vote on creations and removals; false: for devices and gateways"},
+    {"node.leaf", Kind::flag, "false", false,
+     "a device that carries no traffic for others, stores no replicas and does not listen"},
+    {"node.keep_alive", Kind::duration, "2m", false, "a leaf probes a link after this much silence"},
     {"node.site", Kind::text, "", false,
      "the place of this node, which sets the attribute site; replicas go to distinct sites first"},
     {"node.memory_max", Kind::size, "256MiB", false, "memory limit for all queues and caches together"},
@@ -130,6 +133,12 @@ constexpr ConfigKey keys[] = {
     {"mqtt.keep_alive_max", Kind::duration, "0s", false,
      "longest keep alive of an MQTT 5 client; 0s: as the client asks"},
 
+    {"outbox.enabled", Kind::flag, "true", false,
+     "with a data folder and without replicas: keep own events of disk topics until a quorum has them"},
+    {"outbox.bytes_max", Kind::size, "1GiB", false, "size of the outbox on disk"},
+    {"outbox.drop_oldest", Kind::flag, "false", false,
+     "a full outbox drops its oldest events, which subscribers see as a gap; false: it refuses new ones"},
+
     {"log.level", Kind::level, "info", true, "trace, debug, info, warn or error"},
     {"log.format", Kind::format, "text", true, "text or json"},
 
@@ -151,7 +160,8 @@ constexpr ConfigKey keys[] = {
      "next leader of a total order: the busiest publisher (by-load), round robin (by-time) or no change "
      "(sticky)"},
 
-    {"limits.links_max", Kind::count, "512", false, "maximum number of links to other peers"},
+    {"limits.links_max", Kind::count, "512", false, "maximum number of links to other peers, except leaves"},
+    {"limits.leaves_max", Kind::count, "10000", false, "maximum number of links to leaves"},
     {"limits.active_target", Kind::count, "8", false, "target number of neighbours in the overlay"},
     {"limits.active_min", Kind::count, "5", false,
      "with fewer neighbours than this, the peer looks for more urgently"},

@@ -74,6 +74,16 @@ void check_report(const Overlay& overlay, const report::Node& report, const Subj
                     .subjects = {node},
                     .remedy = "Replace gateway.tls_cert_file, and send HUP to the node."},
                    WallTime{Duration{static_cast<Duration::rep>(us)}}, out);
+  for (const report::OutboxTopic& each : report.outbox)
+    if (!each.obstacle.empty())
+      out.push_back(
+          {.kind = "outbox_stuck",
+           .title = "Outbox stuck",
+           .subjects = {node},
+           .cause = std::to_string(each.events) + " events of " + each.topic +
+                    " cannot be delivered, because " + each.obstacle + '.',
+           .remedy = "Remove the cause, or run 'boato outbox export' and 'boato outbox discard' on the host.",
+           .may_be_brief = true});
   for (const PeerId& clone : report.cloned)
     out.push_back({"shared_identity",
                    "Shared identity",

@@ -59,10 +59,23 @@ Json health_view(const Snapshot& snapshot, const std::string&) {
               {"risks", problem_list(overlay, merge_alike(find_risks(overlay)))}};
 }
 
+void add_device(const report::Node& report, Json& node) {
+  if (report.is_leaf) node["kind"] = "leaf";
+  node["leaves"] = report.leaves.size();
+  Json& outbox = node["outbox"] = Json::array();
+  for (const report::OutboxTopic& each : report.outbox)
+    outbox.push_back({{"topic", each.topic},
+                      {"events", each.events},
+                      {"bytes", each.bytes},
+                      {"age_us", each.age_us},
+                      {"obstacle", each.obstacle}});
+}
+
 Json node_json(const Overlay& overlay, const PeerId& id, const PeerRow& peer) {
   const NodeInfo& info = peer.info;
   Json node = named_json(overlay, id);
   node["kind"] = !peer.registered ? "program" : info.stores ? "storage" : "device";
+  if (peer.report) add_device(*peer.report, node);
   node["state"] = state_of(peer);
   node["since_us"] = info.since.time_since_epoch().count();
   node["site"] = info.site;
@@ -95,6 +108,9 @@ void add_node_details(const Overlay& overlay, const PeerRow& peer, Json& node) {
   if (peer.report)
     for (const report::Topic& topic : peer.report->topics)
       if (!topic.replica) open.push_back(topic.name);
+  if (peer.report)
+    for (const report::Leaf& leaf : peer.report->leaves)
+      node["leaf_list"].push_back({{"id", to_text(leaf.id)}, {"name", leaf.name}});
   node.update(Json{{"tags", std::move(tags)},
                    {"authority", peer.info.authority ? to_text(*peer.info.authority) : ""},
                    {"key_prints", peer.info.key_prints},

@@ -11,6 +11,7 @@
 #include "node/host/topics/older_replicas.hpp"
 #include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/core/outbox/outbox_log.hpp"
 #include "overlay/fleet/node_register.hpp"
 #include "overlay/link/sodium.hpp"
 #include "overlay/wire/records.hpp"
@@ -33,7 +34,7 @@ Key32 entropy() {
 }
 
 NodeRole role_of(const HostParts& parts) {
-  if (parts.options.role == Role::guest) return NodeRole::program;
+  if (parts.options.role == Role::guest || parts.settings.leaf) return NodeRole::program;
   if (parts.settings.storage) return *parts.settings.storage ? NodeRole::storage : NodeRole::relay;
   return parts.store_folder.empty() ? NodeRole::program : NodeRole::storage;
 }
@@ -144,6 +145,8 @@ Host::Host(HostParts parts) : parts_{std::move(parts)}, common_{parts_.common} {
   now_ = monotonic_now();
   follow_wall_clock();
   if (parts_.options.role == Role::guest) self_.flags |= wire::flag_guest;
+  if (parts_.settings.leaf) self_.flags |= wire::leaf_flags;
+  common_->is_leaf = self_.is_leaf();
   if (parts_.options.listen.empty()) self_.flags |= wire::flag_no_inbound;
   if (parts_.settings.core.relay.enabled && parts_.options.role != Role::guest)
     self_.flags |= wire::flag_relay;
@@ -182,14 +185,8 @@ Result<void> Host::start() {
                      store_->tick(now_, *log_);
                      core_->on_store_failed(monotonic_now());
                    },
-                   [this](const HostStore::Read& read) {
-                     ReadAnswer answer = read.answer;
-                     for (const auto& bytes : read.batches)
-                       answer.batches.push_back(common_->home->slabs().copy(bytes));
-                     core_->on_read(monotonic_now(), read.wish, answer);
-                   }});
+                   std::bind_front(&Host::on_read, this)});
   }
-
   const auto remembers_peers = open_catalog();
   if (!remembers_peers) return remembers_peers.error();
   healing_.emplace(*core_, *log_);
@@ -226,7 +223,9 @@ Result<void> Host::start() {
                                           [this](TopicTag tag) { return lacks_room(tag); });
   inspector_ = std::make_unique<HostInspector>(*common_, *core_, *network_, topics_->subscriptions(), drops_,
                                                counts_, addresses_);
-  reporter_ = std::make_unique<NodeReporter>(*core_, *network_, *queues_, store_.get(), *healing_, counts_);
+  device_.emplace(*common_, *core_, *network_, *log_);
+  reporter_ =
+      std::make_unique<NodeReporter>(*core_, *device_, *network_, *queues_, store_.get(), *healing_, counts_);
   const Settings& settings = parts_.settings;
   reporter_->set_founds_alone(self_.role == NodeRole::storage && settings.join.empty() &&
                               settings.core.fleet.expect < 2);
@@ -242,15 +241,40 @@ Result<void> Host::start() {
   return {};
 }
 
-// A node that does not store opens its store only to hand over what that still holds.
+// A node that does not store opens its store for its outbox, or to hand over what that still holds.
 Result<void> Host::open_store() {
   if (parts_.store_folder.empty()) return {};
   auto store = HostStore::open(parts_.store_folder, self_.incarnation.raw(), common_->inbox);
   if (!store) return store.error();
-  if (self_.role == NodeRole::relay && (*store)->state().empty() && (*store)->damage().empty()) return {};
-  store_ = std::move(*store);
-  self_.flags |= wire::flag_storage;
+  const Settings& settings = parts_.settings;
+  const bool stores = self_.role == NodeRole::storage, is_damaged = !(*store)->damage().empty();
+  const bool has_replicas = !std::ranges::all_of((*store)->state(), OutboxLog::is_one);
+  if (settings.leaf && has_replicas)
+    return Error{Errc::bad_config, parts_.store_folder +
+                                       " holds replicas, which a leaf cannot keep: run this node with "
+                                       "node.storage = false until it has handed them over"};
+  if (stores || has_replicas || (is_damaged && !settings.leaf)) self_.flags |= wire::flag_storage;
+  if (!stores && !has_replicas && settings.outbox) {
+    self_.flags |= wire::flag_outbox;
+    common_->disk_outbox.enable(settings.core.outbox_bytes_max, settings.core.outbox_drops_oldest);
+  }
+  if (stores || settings.outbox || is_damaged || !(*store)->state().empty()) store_ = std::move(*store);
   return {};
+}
+
+void Host::on_read(const HostStore::Read& read) {
+  if (read.wish.reader == OutboxLog::export_reader && read.wish.to == LinkId{}) {
+    *exports_.front() = read;
+    return exports_.pop_front();
+  }
+  ReadAnswer answer = read.answer;
+  for (const auto& bytes : read.batches) answer.batches.push_back(common_->home->slabs().copy(bytes));
+  core_->on_read(monotonic_now(), read.wish, answer);
+}
+
+std::shared_ptr<std::optional<HostStore::Read>> Host::read_outbox(TopicTag topic, const EventId& after) {
+  if (!core_->read_outbox(topic, Incarnation{after.incarnation}, Seq{after.seq})) return nullptr;
+  return exports_.emplace_back(std::make_shared<std::optional<HostStore::Read>>());
 }
 
 Result<bool> Host::open_catalog() {
@@ -335,6 +359,7 @@ Result<bool> Host::reload_network_keys() {
 std::vector<Metric> Host::metrics() {
   std::vector<Metric> all = inspector_->metrics();
   std::vector<TopicView> topics = core_->topics();
+  device_->add_metrics(now_, all);
   add_routing_metrics(topics, topics_->subscriptions(), all);
   add_health_metrics(*core_, common_->timings, store_.get(), std::move(topics), all);
   return all;
@@ -428,12 +453,15 @@ void Host::turn() {
     if (!core_->has_effects() && !network_->report(now_)) break;
     carry_out();
   }
+  device_->update(now_);
   topics_->wake();
   if (calls_.resume_due(now_)) again_ = true;
   common_->home->collect();
   note_joined();
   step_close();
-  if (again_ || core_->has_direct() || queues_->next_deadline() <= now_) common_->inbox.wake();
+  if (again_ || (self_.is_leaf() && core_->has_effects()) || core_->has_direct() ||
+      queues_->next_deadline() <= now_)
+    common_->inbox.wake();
   arm();
 }
 
@@ -492,6 +520,8 @@ void Host::tick() {
   inspector_->on_tick(now_);
   descriptors_.tick(now_, *log_);
   if (store_) store_->tick(now_, *log_);
+  if ((self_.flags & wire::flag_outbox) != 0)
+    common_->disk_outbox.set_writable(store_->status().reason.empty());
   if (phase_ != Phase::running) return;
   if (refill_) {
     refill_->tick(now_);

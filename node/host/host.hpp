@@ -13,6 +13,7 @@
 #include "node/host/config/secrets.hpp"
 #include "node/host/config/settings.hpp"
 #include "node/host/inspect/descriptor_watch.hpp"
+#include "node/host/inspect/device_watch.hpp"
 #include "node/host/inspect/healing_watch.hpp"
 #include "node/host/inspect/host_inspector.hpp"
 #include "node/host/inspect/network_monitor.hpp"
@@ -93,6 +94,10 @@ class Host {
   [[nodiscard]] const Settings& settings() const { return parts_.settings; }
   [[nodiscard]] std::vector<Metric> metrics();
   Result<bool> reload_network_keys();
+  [[nodiscard]] const DeviceWatch& device() const { return *device_; }
+  // The store fills the result later. Null: no event follows.
+  [[nodiscard]] std::shared_ptr<std::optional<HostStore::Read>> read_outbox(TopicTag topic,
+                                                                            const EventId& after);
   void start_address_check();
   Result<void> set_attribute(const Attribute& attribute);
   // Whether the data folder has the core's state of this revision, or cannot be written.
@@ -113,6 +118,7 @@ class Host {
   void run();
   Result<void> open_store();
   Result<bool> open_catalog();  // true: it names former neighbours
+  void on_read(const HostStore::Read& read);
   void store_state();
   void print_keys();
   void note_drop(const Drop& drop);
@@ -146,6 +152,9 @@ class Host {
   std::unique_ptr<HostStore> store_;  // null: this peer is no replica
   std::optional<StoreRefill> refill_;
   std::optional<HealingWatch> healing_;
+  std::optional<DeviceWatch> device_;
+  std::deque<std::shared_ptr<std::optional<HostStore::Read>>>
+      exports_;                             // the reads that read_outbox() has started
   std::unique_ptr<CatalogKeeper> catalog_;  // null without a data folder
   std::unique_ptr<RecordPool> records_;
   std::unique_ptr<KnockFilter> knocks_;

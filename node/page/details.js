@@ -11,6 +11,13 @@ import { PagedTable, figureColumn, table, textColumn } from "./table.js";
 
 const TOPIC_NAMES_MAX = 40;
 
+/** @type {Column<OutboxTopic>[]} */
+const outboxColumns = [
+  textColumn("Topic", (waiting) => waiting.topic), figureColumn("Events", (waiting) => waiting.events),
+  figureColumn("Size", (waiting) => waiting.bytes, bytes), figureColumn("Oldest", (waiting) => waiting.age_us, duration),
+  textColumn("Obstacle", (waiting) => waiting.obstacle),
+];
+
 /** @type {Column<Replica>[]} */
 const replicaColumns = [
   { head: "Node", cell: (replica) => element("span", "", nodeLink(replica), " ", replica.leader && badge("leader", "accent")) },
@@ -59,9 +66,13 @@ export function nodeView(id) {
     textColumn("Link", (other) => (other.relayed ? "relayed" : "direct")),
     figureColumn("Round trip", (other) => other.rtt_us || null, duration),
   ], "No links are known.");
+  /** @type {PagedTable<Named>} */
+  const leaves = new PagedTable([textColumn("Leaf", (leaf) => leaf.name), textColumn("Id", (leaf) => leaf.id, true)], "");
+  const outbox = element("div"), leavesCard = element("div", "", card("Leaves", leaves.root));
+  leavesCard.hidden = true;
   return {
     title: "Node",
-    root: element("div", "", top, element("div", "columns", about, card("Links", links.root)), gateways),
+    root: element("div", "", top, element("div", "columns", about, card("Links", links.root)), outbox, leavesCard, gateways),
     async refresh(health) {
       const [{ nodes: [node] }, served] = await Promise.all([get("nodes", { id }), get("gateways")]);
       this.title = node.name;
@@ -75,6 +86,9 @@ export function nodeView(id) {
         ["Id", element("code", "", node.id)], ["Network keys", node.key_prints.join(", ")], ["Authority", node.authority],
         ["Store", node.store?.state], ["Replica of", topicLinks(node.stores)], ["Member of", topicLinks(node.member_of)]]));
       links.show(node.links);
+      leaves.show(node.leaf_list ?? []);
+      leavesCard.hidden = !node.leaves;
+      patch(outbox, !!node.outbox?.length && card("Outbox", table(outboxColumns, node.outbox, "")));
       const own = served.gateways.filter((gateway) => gateway.node.id === id);
       patch(gateways, own.length > 0 && card("Gateways", table(gatewayColumns, own, "")));
     },

@@ -17,6 +17,7 @@ const nodeColumns = [
   textColumn("Site", (node) => node.site, true),
   textColumn("Version", (node) => node.version, true),
   figureColumn("Replicas", (node) => node.replicas, count, true),
+  figureColumn("Leaves", (node) => node.leaves ?? null, count, true),
   figureColumn("Published/s", (node) => node.published_per_s),
   figureColumn("Sent", (node) => node.sent_bytes_per_s, byteRate, true),
   figureColumn("Store", (node) => node.store?.bytes ?? null, bytes, true),

@@ -25,14 +25,16 @@ interface Health {
 }
 
 interface Store { state: string; bytes: number; disk_free: number; disk_total: number }
+interface OutboxTopic { topic: string; events: number; bytes: number; age_us: number; obstacle: string }
 interface NodeRow extends Named {
   kind: string; state: string; since_us: number; site: string; version: string; addresses: string[];
   replicas: number; published_per_s: Figure; sent_bytes_per_s: Figure; store?: Store;
+  leaves?: number; outbox?: OutboxTopic[];
 }
 interface NodeLink extends Named { neighbour: boolean; relayed: boolean; rtt_us: number }
 interface NodeDetails extends NodeRow {
   tags: Record<string, unknown>; authority: string; key_prints: string[]; links: NodeLink[];
-  stores: string[]; member_of: string[];
+  stores: string[]; member_of: string[]; leaf_list?: Named[];
 }
 
 interface Replica extends Named { state: string; leader: boolean; events: number; behind: number }

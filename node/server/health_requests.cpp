@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/server/health_requests.hpp"
 
+#include <boato/device.hpp>
+
 #include "node/health/views.hpp"
 #include "node/server/request_fields.hpp"
 #include "node/util/printable.hpp"
@@ -34,6 +36,8 @@ Result<Json> answer_health_request(Hub& hub, const Json& request) {
   if (text_in(request, "do") == "overlay")
     return health::view_json(*hub.health().recent(), text_in(request, "view"), text_in(request, "name"));
   // Such a node knows only itself, and would find no problem.
+  if (is_offline(hub.peer()))
+    return Error{Errc::unreachable, "this node is offline: 'boato status' shows the cause and its outbox"};
   if (!hub.peer().ready(Duration{0}))
     return Error{Errc::unreachable, "this node has not joined an overlay yet: run 'boato doctor net'"};
   if (request.contains("resolve"))

@@ -6,6 +6,7 @@
 #include <boato/version.hpp>
 
 #include "node/format/queue_json.hpp"
+#include "node/server/device_requests.hpp"
 
 #include <unistd.h>
 
@@ -140,7 +141,7 @@ Json status_json(Hub& hub) {
          {"destroyed", replica.destroyed},
          {"remaining_s", replica.remaining ? Json(*replica.remaining / std::chrono::seconds{1}) : Json()}});
   }
-  return Json{{"t", "node"},
+  Json status{{"t", "node"},
               {"name", peer.name()},
               {"id", to_text(peer.id())},
               {"pid", ::getpid()},
@@ -148,7 +149,7 @@ Json status_json(Hub& hub) {
               {"uptime_s", hub.uptime().count()},
               {"network", hub.network()},
               {"closed", hub.closed_network()},
-              {"joined", hub.joined()},
+              {"joined", hub.joined() && peer.ready(Duration{0})},
               {"listen", peer.addresses()},
               {"advertised", network.advertised},
               {"links", view.links.size()},
@@ -165,6 +166,8 @@ Json status_json(Hub& hub) {
               {"problems", std::move(problems)},
               {"drops", std::move(drops)},
               {"counters", std::move(counters)}};
+  add_device_status(peer, status);
+  return status;
 }
 
 }  // namespace boato

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/server/peer_names.hpp"
 
+#include <boato/device.hpp>
 #include <boato/nodes.hpp>
 
 #include "node/host/api/lookup.hpp"
+#include "node/host/api/reports.hpp"
 #include "node/server/request_fields.hpp"
 #include "node/util/printable.hpp"
 
@@ -22,6 +24,7 @@ void PeerNames::learn_links() {
   const auto now = Clock::now();
   learn(peer_.id(), peer_.name(), now);
   for (const Topology::Link& link : peer_.topology().links) learn(link.peer, link.name, now);
+  for (const NamedPeer& leaf : device_state(peer_).leaves) learn(leaf.id, leaf.name, now);
   const std::lock_guard lock{mutex_};
   linked_ = now;
 }
@@ -33,6 +36,15 @@ std::vector<Topology> PeerNames::survey(Duration within) {
   const std::lock_guard lock{mutex_};
   surveyed_ = now;
   return views;
+}
+
+// A survey does not reach leaves, so their parents name them.
+void PeerNames::learn_leaves(const std::vector<Topology>& views) {
+  std::map<PeerId, report::Question> questions;
+  for (const Topology& view : views) questions[view.id].leaves = true;
+  const Reports reports = collect_reports(peer_, questions, std::chrono::seconds{1});
+  for (const auto& [id, node] : reports.by_peer)
+    for (const report::Leaf& leaf : node.leaves) learn(leaf.id, leaf.name, Clock::now());
 }
 
 std::string PeerNames::name_of(const PeerId& id) {
@@ -74,7 +86,8 @@ Result<PeerId> PeerNames::resolve(const std::string& text) {
   std::vector<PeerId> ids = fitting(text, surveyed());
   if (ids.size() != 1 || Clock::now() - surveyed() > std::chrono::seconds{2}) {
     learn_links();
-    static_cast<void>(survey(std::chrono::seconds{1}));
+    const std::vector<Topology> views = survey(std::chrono::seconds{1});
+    if (fitting(text, surveyed()).empty()) learn_leaves(views);
     ids = fitting(text, surveyed());
   }
   if (ids.empty()) {

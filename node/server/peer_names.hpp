@@ -16,7 +16,7 @@ namespace boato {
 
 class PeerNames {
  public:
-  explicit PeerNames(const Peer& peer) : peer_{peer} {}
+  explicit PeerNames(Peer& peer) : peer_{peer} {}
 
   void learn_links();
   // Peer::survey, which also learns the names.
@@ -37,10 +37,11 @@ class PeerNames {
     Clock::time_point seen{};
   };
 
+  void learn_leaves(const std::vector<Topology>& views);
   void learn(const PeerId& id, const std::string& name, Clock::time_point now);
   [[nodiscard]] std::vector<PeerId> fitting(const std::string& text, Clock::time_point since);
 
-  const Peer& peer_;
+  Peer& peer_;
   std::mutex mutex_;
   std::map<PeerId, Known> known_;  // guarded by mutex_, as are the times
   Clock::time_point surveyed_{}, linked_{};

@@ -6,6 +6,7 @@
 #include "node/host/api/system_topics.hpp"
 #include "node/server/access_requests.hpp"
 #include "node/server/admin_requests.hpp"
+#include "node/server/device_requests.hpp"
 #include "node/server/health_requests.hpp"
 #include "node/server/key_value_requests.hpp"
 #include "node/server/node_requests.hpp"
@@ -94,8 +95,8 @@ void Session::on_request(Id id, const Json& request) {
         verb == "access" ? administer_access(hub_, request) : answer_health_request(hub_, request);
     return item ? answer(id, *item, true) : refuse(id, item.error());
   }
-  if (verb == "nodes") {
-    const auto items = answer_nodes_request(hub_, request);
+  if (verb == "nodes" || verb == "outbox") {
+    const auto items = (verb == "nodes" ? answer_nodes_request : answer_outbox_request)(hub_, request);
     if (!items) return refuse(id, items.error());
     for (const Json& item : *items) answer(id, item, false);
     return answer_done(id);

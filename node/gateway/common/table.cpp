@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/common/table.hpp"
 
+#include <boato/device.hpp>
+
 #include <algorithm>
 
 namespace boato::gateway {
@@ -139,6 +141,10 @@ void Table::write(const std::vector<TableChange>& changes, Done done, Visible vi
 }
 
 void Table::send(Write write) {
+  if (is_offline(context_.peer))
+    return context_.loop.defer([done = std::move(write.done)] {
+      if (done) done(Error{Errc::no_quorum, "this node is offline"});
+    });
   if (!machine_) {
     unsent_.push_back(std::move(write));
     return connect();

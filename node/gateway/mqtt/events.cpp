@@ -89,10 +89,11 @@ std::string properties_of(const Event& event) {
 
 }  // namespace
 
-Result<EventId> publish_event(Topic& topic, const Message& message,
+Result<EventId> publish_event(Topic& topic, const Message& message, ReceiptLevel level,
                               std::function<void(const Result<Receipt>&)> on_receipt) {
   AttributeList list;
-  list.add("mqtt.client", std::string_view{message.client});
+  if (!message.client.empty() || is_gateway_topic(topic.name()))
+    list.add("mqtt.client", std::string_view{message.client});
   if (message.qos != usual_qos(topic.name())) list.add("mqtt.qos", std::int64_t{message.qos});
   if (message.retain) list.add("mqtt.retain", true);
   if (message.expiry) list.add("mqtt.expiry", std::int64_t{*message.expiry});
@@ -116,7 +117,7 @@ Result<EventId> publish_event(Topic& topic, const Message& message,
                          .content_type = properties.content_type.value_or("")};
   // A message that was sent once is sent again even if it has expired, so mqtt/kept must not hide it.
   if (message.expiry && topic.name() != kept_topic) options.ttl = message.expires_at() - message.time;
-  if (!on_receipt) options.receipt = ReceiptLevel::accepted;
+  options.receipt = on_receipt ? level : ReceiptLevel::accepted;
   options.on_receipt = std::move(on_receipt);
   std::string type, wrapped;
   if (!fits || options.key.size() < message.name.size()) {

@@ -14,9 +14,9 @@ constexpr std::string_view live_topic = "mqtt/live", kept_topic = "mqtt/kept";
   return topic == live_topic || topic == kept_topic;
 }
 
-// It does not wait. The receipt is the contract's if there is a callback. Errors: those of
+// It does not wait. `level` applies if there is a callback. Errors: those of
 // Topic::try_publish.
-[[nodiscard]] Result<EventId> publish_event(Topic& topic, const Message& message,
+[[nodiscard]] Result<EventId> publish_event(Topic& topic, const Message& message, ReceiptLevel level,
                                             std::function<void(const Result<Receipt>&)> on_receipt);
 
 // 0 if the event has no such attribute with a positive integer.

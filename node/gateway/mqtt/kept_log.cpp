@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/mqtt/kept_log.hpp"
 
+#include <boato/device.hpp>
+
 #include "node/gateway/mqtt/events.hpp"
 
 namespace boato::gateway::mqtt {
@@ -25,6 +27,7 @@ Async<Result<KeptLog::Opened>> KeptLog::open_topic(AsyncPeer& peer, Contract con
 
 void KeptLog::open(Done done) {
   if (feed_) return done ? done({}) : void();
+  if (is_offline(context_.peer)) return done ? done(Error{Errc::no_quorum, "this node is offline"}) : void();
   if (done) waiting_.push_back(std::move(done));
   if (std::exchange(opening_, true)) return;
   const Settings& settings = context_.settings;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/mqtt/outlets.hpp"
 
+#include <boato/device.hpp>
+
 #include "node/gateway/mqtt/events.hpp"
 #include "node/gateway/mqtt/names.hpp"
 
@@ -30,7 +32,10 @@ const std::string* Outlets::pattern_of(std::string_view name) const {
 }
 
 Outlets::Way Outlets::way_of(const Message& message) const {
-  if (is_native(pattern_of(message.name))) return Way::native;
+  // An offline node cannot use mqtt/kept, so a message under mqtt.topics becomes a native event.
+  if (const std::string* pattern = pattern_of(message.name);
+      is_native(pattern) || (pattern != nullptr && message.qos > 0 && is_offline(context_.peer)))
+    return Way::native;
   return message.qos == 0 && !message.retain ? Way::live : Way::kept;
 }
 
@@ -41,6 +46,7 @@ Result<void> Outlets::publish(Message& message, Way way,
   if (way == Way::live) message.after = kept_.latest();
   if (way == Way::kept && last.name_hash == hash) message.follows = last.seq;
   const std::string_view name = way == Way::live ? live_topic : way == Way::kept ? kept_topic : message.name;
+  if (way == Way::native && !is_native(pattern_of(name))) message.client.clear();
   const Result<EventId> published = publish_in(name, message, std::move(on_receipt));
   if (!published) return published.error();
   if (way == Way::live) {
@@ -70,7 +76,14 @@ Result<EventId> Outlets::publish_in(std::string_view name, const Message& messag
                                     std::function<void(const Result<Receipt>&)> on_receipt) {
   const Result<Topic*> topic = name == kept_topic ? kept() : named(name);
   if (!topic) return topic.error();
-  Result<EventId> published = publish_event(**topic, message, std::move(on_receipt));
+  // A leaf notices an outage late, so its clients' acknowledgements always come from the outbox.
+  const bool is_cut_off = is_offline(context_.peer);
+  const bool uses_outbox = device_.has_outbox && (device_.is_leaf || is_cut_off) && name != kept_topic &&
+                           (*topic)->contract().durability == Durability::disk;
+  if (on_receipt && is_cut_off && !uses_outbox) return Error{Errc::no_quorum, "this node is offline"};
+  Result<EventId> published =
+      publish_event(**topic, message, uses_outbox ? ReceiptLevel::accepted : ReceiptLevel::by_contract,
+                    std::move(on_receipt));
   // The topic was removed. The next message opens it again.
   if (!published && (published.error().code == Errc::closed || published.error().code == Errc::no_such))
     topics_.erase(std::string{name});

@@ -2,6 +2,8 @@
 // Publishes each message in its boato topic: mqtt/live, mqtt/kept, or the topic of its name.
 #pragma once
 
+#include <boato/device.hpp>
+
 #include "node/gateway/mqtt/fences.hpp"
 #include "node/gateway/mqtt/kept_log.hpp"
 #include "node/gateway/mqtt/message.hpp"
@@ -46,6 +48,7 @@ class Outlets {
   [[nodiscard]] Result<Topic*> named(std::string_view name);
 
   Context& context_;
+  const DeviceState device_ = device_state(context_.peer);  // at the start
   KeptLog& kept_;
   Fences& fences_;
   std::vector<std::string> patterns_;

@@ -11,6 +11,7 @@ constexpr std::size_t pending_max = 1024, pending_bytes_max = std::size_t{4} << 
 Fault fault_of(const Error& error) {
   switch (error.code) {
     case Errc::too_large: return {Reason::quota_exceeded, "the message exceeds a limit of the node"};
+    case Errc::queue_full: return {Reason::quota_exceeded, "the outbox of the node is full"};
     case Errc::bad_name: return {Reason::bad_name, "the name is not valid for a native topic"};
     case Errc::not_allowed: return {Reason::not_authorized, "the node may not publish this message"};
     case Errc::no_quorum: return {Reason::busy, "too few nodes are reachable; send the message again"};
@@ -82,7 +83,7 @@ bool Publisher::awaits_earlier(const Pending& item) {
 }
 
 bool Publisher::send(Pending& item, std::uint64_t serial) {
-  item.copied = item.copied || broker_.outlets.copy(*item.message);
+  item.copied = item.copied || item.way == Outlets::Way::native || broker_.outlets.copy(*item.message);
   if (!item.copied) return false;
   std::function<void(const Result<Receipt>&)> on_receipt;
   const bool awaits_receipt = item.way == Outlets::Way::kept || item.message->qos > 0;

@@ -65,7 +65,7 @@ void AccessKeeper::share_own_rights() {
   const bool lacks_setting = !table.has_authority() && !settings_.drops_authority && foreign.id();
   const Rights* grant = lacks_setting ? foreign.own_grant() : table.grant_of(self);
   // While an authority is being introduced, a node's applications go on until the node has its grant.
-  const bool is_guest = (core_.self().flags & wire::flag_guest) != 0;
+  const bool is_guest = (core_.self().flags & wire::flag_guest) != 0 && !core_.self().is_leaf();
   own_.set({self, table.denied(self), table.has_authority() || lacks_setting,
             grant ? std::optional{*grant} : std::nullopt, lacks_setting && !is_guest});
 }

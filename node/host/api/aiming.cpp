@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/api/aiming.hpp"
 
+#include "node/host/api/topic_calls.hpp"
 #include "node/host/host.hpp"
 #include "node/host/topics/peer_common.hpp"
 #include "overlay/interest/predicate.hpp"
@@ -30,6 +31,9 @@ Result<Bytes> aim(const TopicHandle& topic, const Target& to, const wire::EventV
                                         " bytes in canonical form, at most " +
                                         std::to_string(wire::target_where_bytes_max) + " are allowed"};
   }
+  if (topic.peer->is_leaf)
+    if (const auto known = await_call(*topic.peer, learn_all_members(*topic.peer, topic.tag)); !known)
+      return known.error();
   std::vector<PeerId> keys;
   const auto found = topic.peer->inbox.call([&] {
     PeerCore& core = topic.peer->host->core();

@@ -129,6 +129,8 @@ ApiCall<std::vector<TopicAtRisk>> check_node_call(PeerCommon& peer, std::string 
   Host& host = *peer.host;
   const Time deadline = deadline_after(peer, within);
   co_await await_register(peer, deadline);
+  if (peer.is_leaf)
+    co_return Error{Errc::not_allowed, "a leaf knows only its own topics: run this at another node"};
   // Topics that this peer has not heard of yet would look safe.
   const bool is_settled = co_await host.calls().until([&] { return host.core().settled(); }, deadline);
   if (!is_settled) co_return Error{Errc::timeout, "this peer has not learned the overlay's topics yet"};

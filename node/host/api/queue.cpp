@@ -100,7 +100,8 @@ Result<Publication> put_message(const std::shared_ptr<QueueHandle>& queue, Bytes
   const bool wrapped = options.delay > Duration{0} || options.publish.ttl > Duration{0} ||
                        !options.once.empty() || options.publish.content_type == queue::operation_type;
   const bool has_limit = queue->options().depth_max > 0 || queue->options().bytes_max > 0;
-  const bool refusable = !options.once.empty() || (has_limit && !queue->options().drop_oldest);
+  const bool refusable = options.publish.receipt != ReceiptLevel::accepted &&
+                         (!options.once.empty() || (has_limit && !queue->options().drop_oldest));
   const auto publish = [&](Bytes content, const PublishOptions& how) -> Result<Publication> {
     auto sent = TopicAccess::put(queue->topic(), content, how, wait,
                                  content.size() - (options.oversize ? 0 : payload.size()),

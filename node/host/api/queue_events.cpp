@@ -37,6 +37,11 @@ Result<void> check_message(const QueueHandle& queue, Bytes payload, const Publis
   if (options.expect || options.keep_from > 0 || !options.producer.name.empty() ||
       options.to.kind() != Target::Kind::everyone)
     return Error{Errc::not_allowed, "a message in a queue has no target, expect, producer or keep_from"};
+  if (queue.peer().disk_outbox.answers(queue.topic()->contract(), options.receipt)) {
+    const QueueOptions& limits = queue.options();
+    if (limits.drop_oldest || (limits.depth_max == 0 && limits.bytes_max == 0)) return {};
+    return Error{Errc::not_allowed, "a queue with a limit may refuse a message later: use receipt 'ordered'"};
+  }
   if (options.receipt == ReceiptLevel::accepted || options.receipt == ReceiptLevel::stored ||
       options.copies > 0)
     return Error{Errc::not_allowed,

@@ -166,6 +166,7 @@ ApiCall<Queue> open_queue(PeerCommon& peer, const std::string& name,
   }
   const auto handle = peer.host->queues().open(std::move(*topic));
   if (!handle) co_return Error{Errc::no_such, "the queue " + name + " was removed"};
+  if (peer.is_offline) co_return QueueAccess::make(handle);
   const auto served = co_await await_keeper(*handle, deadline);
   if (!served) co_return served.error();
   co_return QueueAccess::make(handle);

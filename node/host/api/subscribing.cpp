@@ -148,6 +148,9 @@ ApiCall<Subscription> subscribe_call(PeerCommon& peer, std::string pattern, Subs
               pattern};
   }
   if (const auto valid = check_subscribe_options(pattern, options); !valid) co_return valid.error();
+  // A pattern is ready when its known topics are, and a leaf knows none before it has asked.
+  if (Host& host = *peer.host; peer.is_leaf && has_wildcard(pattern))
+    co_await host.calls().until([&] { return host.core().look_up(host.now(), pattern); });
   auto audit = co_await hold_audit_topic(peer, pattern);
   co_return start_subscription(peer, pattern, std::move(options), std::move(handler), std::move(filter),
                                std::move(audit));

@@ -5,6 +5,7 @@
 #include "node/host/api/aiming.hpp"
 #include "node/host/api/calls.hpp"
 #include "node/host/api/pending_batch.hpp"
+#include "node/host/api/topic_calls.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/host.hpp"
 #include "node/host/publish/lone_events.hpp"
@@ -164,10 +165,26 @@ std::optional<Error> encode(const TopicHandle& topic, const PublishOptions& opti
   return std::nullopt;
 }
 
+// An event that is refused here does not exist, so its outcome is known.
+std::optional<Error> check_quorum(const TopicHandle& topic, const PublishOptions& options) {
+  const PeerCommon& peer = *topic.peer;
+  const Contract& contract = topic.contract();
+  if (peer.disk_outbox.answers(contract, options.receipt)) return std::nullopt;
+  const bool refuses = wire::is_decided(contract) && options.on_minority == OnMinority::refuse;
+  if (!peer.is_offline || (!refuses && !options.expect))
+    return refuses ? topic.receipts->minority() : std::nullopt;
+  const bool can_wait = peer.disk_outbox.takes(contract) && !options.expect;
+  Error error{Errc::no_quorum,
+              "this peer is offline, and " + topic.name + " needs a quorum" +
+                  (can_wait ? ": with the receipt 'accepted', the event waits in the outbox" : "")};
+  error.needed = topic.replicas / 2 + 1;
+  return error;
+}
+
 std::optional<Error> check_publishing(const std::shared_ptr<TopicHandle>& handle, std::size_t payload_bytes,
                                       const PublishOptions& options, std::size_t envelope_bytes = 0) {
   if (!handle) return Error{Errc::closed, "this topic handle is empty"};
-  const PeerCommon& peer = *handle->peer;
+  PeerCommon& peer = *handle->peer;
   if (handle->gone) return Error{Errc::closed, handle->name + " is closed for publishing"};
   if (handle->name.ends_with('#'))
     return Error{Errc::bad_name, handle->name + " is a prefix topic: publish to a name under it"};
@@ -178,11 +195,9 @@ std::optional<Error> check_publishing(const std::shared_ptr<TopicHandle>& handle
   if (auto error = not_offered(options, handle->contract(), handle->replicas)) return error;
   if (!options.producer.name.empty())
     if (auto error = check_producer(options, *handle)) return error;
-  const bool decided = wire::is_decided(handle->contract());
-  // Known beforehand, so the event need not exist: nobody could say what became of it.
-  if (decided && options.on_minority == OnMinority::refuse)
-    if (auto minority = handle->receipts->minority()) return minority;
-  return std::nullopt;
+  if (auto error = check_quorum(*handle, options)) return error;
+  return peer.disk_outbox.admit(handle->contract(), options.receipt,
+                                payload_bytes + wire::event_header_bytes);
 }
 
 wire::EventView event_with(Bytes payload, const PublishOptions& options) {
@@ -232,9 +247,10 @@ Publication publication_of(const std::shared_ptr<TopicHandle>& handle, Seq seq,
   if (level == ReceiptLevel::all) copies = total ? ReceiptBook::all_ordered : ReceiptBook::all;
   if (level == ReceiptLevel::ordered)
     copies = options.producer.name.empty() ? ReceiptBook::ordered : ReceiptBook::once;
+  if (peer.disk_outbox.answers(handle->contract(), level)) copies = ReceiptBook::in_outbox;
   Publication publication = TopicAccess::publication(handle, seq, level, copies);
   if (options.on_receipt) {
-    if (level == ReceiptLevel::accepted) {
+    if (level == ReceiptLevel::accepted && copies != ReceiptBook::in_outbox) {
       Receipt receipt;
       receipt.id = publication.id();
       receipt.reached = level;
@@ -381,6 +397,7 @@ ApiCall<void> condition_call(PeerCommon& peer, std::function<bool()> condition, 
 ApiCall<std::vector<Member>> members_call(std::shared_ptr<TopicHandle> opened) {
   std::vector<Member> out;
   const TopicHandle& handle = *current(opened);
+  std::ignore = co_await learn_all_members(*handle.peer, handle.tag);
   const Roster* roster = handle.peer->host->core().roster(handle.tag);
   if (!roster) co_return out;
   const bool shared = !handle.own_name().empty() || handle.peer->host->core().domains().has(handle.name);
@@ -415,7 +432,7 @@ ApiCall<void> wait_members_call(std::shared_ptr<TopicHandle> handle, std::size_t
 
 Result<Receipt> Publication::wait(Duration within) const {
   if (!topic_) return Error{Errc::closed, "this publication is empty"};
-  if (level_ == ReceiptLevel::accepted) {
+  if (level_ == ReceiptLevel::accepted && copies_ != ReceiptBook::in_outbox) {
     Receipt receipt;
     receipt.id = id_;
     receipt.reached = ReceiptLevel::accepted;
@@ -433,7 +450,7 @@ Result<Receipt> Publication::wait(Duration within) const {
 void Publication::wait_async(Duration within, Completion<Receipt> done) const {
   if (!topic_ || !done) return complete_at_once(done, wait(Duration{0}));
   const auto answered = [self = *this] {
-    if (self.level_ == ReceiptLevel::accepted) return true;
+    if (self.level_ == ReceiptLevel::accepted && self.copies_ != ReceiptBook::in_outbox) return true;
     ReceiptBook& receipts = *self.topic_->receipts;
     const Seq seq{self.id_.seq};
     return receipts.answered(seq, self.copies_) &&

@@ -134,4 +134,14 @@ ApiCall<void> remove_topic_call(PeerCommon& peer, std::string name) {
   co_return co_await store_catalog(peer);
 }
 
+ApiCall<void> learn_all_members(PeerCommon& peer, TopicTag topic) {
+  Host& host = *peer.host;
+  const auto knows = [&] { return host.core().knows_all_members(host.now(), topic); };
+  if (knows()) co_return {};
+  const bool has_learned = co_await host.calls().until(knows, deadline_after(peer, std::chrono::seconds{10}));
+  if (!has_learned)
+    co_return Error{Errc::timeout, "the parent of this leaf has not sent the topic's members in time"};
+  co_return {};
+}
+
 }  // namespace boato

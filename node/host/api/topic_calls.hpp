@@ -25,4 +25,7 @@ ApiCall<Topic> open_any_topic_call(PeerCommon& peer, std::string name, std::opti
 ApiCall<Topic> find_topic_call(PeerCommon& peer, std::string name, Duration within);
 ApiCall<void> remove_topic_call(PeerCommon& peer, std::string name);
 
+// A leaf asks its parent for the other leaves of a topic only when it needs them. Errors: timeout.
+ApiCall<void> learn_all_members(PeerCommon& peer, TopicTag topic);
+
 }  // namespace boato

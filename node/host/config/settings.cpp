@@ -158,6 +158,18 @@ constexpr Key keys[]{
     key(
         "node.storage", [](Settings& s) -> auto& { return s.storage; }),
     key(
+        "node.leaf", [](Settings& s) -> auto& { return s.leaf; }),
+    key(
+        "node.keep_alive", [](Settings& s) -> auto& { return s.core.membership.leaf_keep_alive; }),
+    key(
+        "outbox.enabled", [](Settings& s) -> auto& { return s.outbox; }),
+    key(
+        "outbox.bytes_max", [](Settings& s) -> auto& { return s.core.outbox_bytes_max; }),
+    key(
+        "outbox.drop_oldest", [](Settings& s) -> auto& { return s.core.outbox_drops_oldest; }),
+    key(
+        "limits.leaves_max", [](Settings& s) -> auto& { return s.leaf_links_max; }),
+    key(
         "replicas.rotation", [](Settings& s) -> auto& { return s.core.sequencer.rotation; }),
     key(
         "interest.routed", [](Settings& s) -> auto& { return s.core.interest_routed; }),
@@ -271,6 +283,7 @@ Result<void> check_positive(const Settings& settings) {
       {"limits.verifications_per_s", settings.verifications_per_s},
       {"limits.link_age_max", static_cast<std::size_t>(settings.link_age_max.count())},
       {"limits.link_bytes_max", settings.link_bytes_max},
+      {"outbox.bytes_max", settings.core.outbox_bytes_max},
       {"limits.read_bytes_max", settings.read_bytes_max}};
   for (const auto& [name, value] : limits)
     if (value == 0) return Error{Errc::bad_config, std::string{name} + " must not be 0"};
@@ -286,6 +299,19 @@ void derive_limits(Settings& settings) {
   membership.active_seed_max = membership.active_max + membership.active_max / 3;
   membership.active_target = std::min(membership.active_target, membership.active_max);
   settings.core.relay.relayed_links_max = settings.links_max;
+}
+
+Result<void> apply_leaf(Settings& settings, Options& options) {
+  if (const Duration every = settings.core.membership.leaf_keep_alive;
+      every < std::chrono::seconds{1} || every > std::chrono::hours{24})
+    return Error{Errc::bad_config, "node.keep_alive must be from 1s to 24h"};
+  if (!settings.leaf) return {};
+  if (settings.storage.value_or(false))
+    return Error{Errc::bad_config, "a leaf stores no replicas: omit node.storage, or node.leaf"};
+  settings.core.relay.enabled = false;
+  options.listen.clear();
+  settings.advertise.clear();
+  return {};
 }
 
 // The operating system would end a path at its first NUL.
@@ -305,6 +331,7 @@ std::vector<std::string> setting_names() {
 
 Result<Settings> read_settings(Options& options) {
   Settings settings;
+  settings.leaf = options.leaf;
   const std::size_t part = options.memory_max / 4;
   settings.core.cache.bytes_max = part;
   settings.core.hold_bytes_max = part;
@@ -321,6 +348,7 @@ Result<Settings> read_settings(Options& options) {
   if (settings.core.payload_max > wire::payload_setting_max)
     return Error{Errc::bad_config, "limits.payload_max must be at most 16MiB"};
   if (auto checked = check_positive(settings); !checked) return checked.error();
+  if (auto applied = apply_leaf(settings, options); !applied) return applied.error();
   if (auto checked = check_paths(options); !checked) return checked.error();
   SuccessionConfig& succession = settings.core.replication.succession;
   succession.look_every = std::min(

@@ -21,12 +21,15 @@ struct Settings {
   AdmissionLimits admission;
   std::vector<Endpoint> listen, join, advertise;
   std::optional<bool> storage;  // node.storage; empty: a peer stores if it has a data folder
+  bool leaf = false;
+  bool outbox = true;  // applies to a peer that has a data folder and stores no replicas
   bool discover = false;
   bool open = false;             // listen beyond the loopback without a network key
   bool check_own_rights = true;  // false: only the other peers refuse what this one may not do
   bool drops_authority = false;  // access.authority is "none"
   std::string frame_log;         // a file for all received frames; empty: none
   std::size_t links_max = 512;
+  std::size_t leaf_links_max = 10000;
   std::size_t outbox_bytes_max = std::size_t{8} << 20;
   std::size_t partial_bytes_max = std::size_t{64} << 20;
   std::size_t subscriptions_max = 10000;

@@ -28,8 +28,9 @@ struct Question {
   std::string members_of{};                  // a topic
   bool clients = false;                      // of the gateways
   std::string resolve{};                     // the peer forgets the incidents of this topic
+  bool leaves = false;                       // which the summary includes
   static constexpr auto fields = Fields<&Question::summary, &Question::history_after, &Question::members_of,
-                                        &Question::clients, &Question::resolve>{};
+                                        &Question::clients, &Question::resolve, &Question::leaves>{};
 };
 
 struct Cursor {
@@ -123,6 +124,20 @@ struct Member {
   static constexpr auto fields = Fields<&Member::id, &Member::receives, &Member::filter>{};
 };
 
+struct Leaf {
+  PeerId id;
+  std::string name;
+  static constexpr auto fields = Fields<&Leaf::id, &Leaf::name>{};
+};
+
+struct OutboxTopic {
+  std::string topic;
+  std::uint64_t events = 0, bytes = 0, age_us = 0;
+  std::string obstacle;
+  static constexpr auto fields = Fields<&OutboxTopic::topic, &OutboxTopic::events, &OutboxTopic::bytes,
+                                        &OutboxTopic::age_us, &OutboxTopic::obstacle>{};
+};
+
 struct Node {
   std::uint64_t incarnation = 0, wall_us = 0, monotonic_us = 0;
   bool guest = false;
@@ -137,10 +152,14 @@ struct Node {
   std::vector<Member> members{};
   std::string refusal{};      // why a part of the question has no answer
   bool founds_alone = false;  // With an empty data folder, it would found another overlay.
+  bool is_leaf = false;
+  std::vector<Leaf> leaves{};
+  std::vector<OutboxTopic> outbox{};
   static constexpr auto fields =
       Fields<&Node::incarnation, &Node::wall_us, &Node::monotonic_us, &Node::guest, &Node::published,
              &Node::sent_bytes, &Node::store, &Node::topics, &Node::queues, &Node::gateways, &Node::incidents,
-             &Node::cloned, &Node::history, &Node::members, &Node::refusal, &Node::founds_alone>{};
+             &Node::cloned, &Node::history, &Node::members, &Node::refusal, &Node::founds_alone,
+             &Node::is_leaf, &Node::leaves, &Node::outbox>{};
 };
 
 [[nodiscard]] std::string encode(const Question& question);

@@ -49,6 +49,14 @@ report::Queue report_queue(const QueueInfo& info) {
           info.dead};
 }
 
+void report_device(const DeviceState& device, report::Node& node) {
+  node.is_leaf = device.is_leaf;
+  for (const NamedPeer& leaf : device.leaves) node.leaves.push_back({leaf.id, leaf.name});
+  for (const OutboxTopic& each : device.outbox)
+    node.outbox.push_back(
+        {each.topic, each.events, each.bytes, static_cast<std::uint64_t>(each.age.count()), each.obstacle});
+}
+
 report::Store report_store(const HostStore& store) {
   const StoreStatus status = store.status();
   const Space space = store.space();
@@ -71,7 +79,7 @@ report::Node NodeReporter::answer(Time now, const PeerId& asker, const report::Q
   report::Node node{self.incarnation.raw(),
                     self.wall_us(now),
                     static_cast<std::uint64_t>(now.time_since_epoch().count()),
-                    (self.flags & wire::flag_guest) != 0,
+                    (self.flags & wire::flag_guest) != 0 && !self.is_leaf(),
                     published(),
                     network_.counts().wire_out};
   const auto administers = [&](const std::string& name) {
@@ -82,6 +90,7 @@ report::Node NodeReporter::answer(Time now, const PeerId& asker, const report::Q
   if (!question.resolve.empty() && administers(question.resolve))
     std::erase_if(incidents_, [&](const report::Incident& each) { return each.topic == question.resolve; });
   if (question.summary) add_summary(now, node);
+  if (question.summary || question.leaves) report_device(device_.state(now), node);
   if (question.clients && administers("#")) node.gateways = gateways_;
   if (!question.members_of.empty()) add_members(question.members_of, node);
   std::ranges::copy_if(history_, std::back_inserter(node.history),

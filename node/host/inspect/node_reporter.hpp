@@ -3,6 +3,7 @@
 // incidents. Loop thread only.
 #pragma once
 
+#include "node/host/inspect/device_watch.hpp"
 #include "node/host/inspect/healing_watch.hpp"
 #include "node/host/inspect/host_inspector.hpp"
 #include "node/host/inspect/node_report.hpp"
@@ -16,9 +17,11 @@ namespace boato {
 class NodeReporter {
  public:
   // All arguments must outlive the reporter. `store` is null if the peer has none.
-  NodeReporter(PeerCore& core, Network& network, const LocalQueues& queues, const HostStore* store,
-               const HealingWatch& healing, const HostInspector::CoreCounters& core_counters)
+  NodeReporter(PeerCore& core, const DeviceWatch& device, Network& network, const LocalQueues& queues,
+               const HostStore* store, const HealingWatch& healing,
+               const HostInspector::CoreCounters& core_counters)
       : core_{core},
+        device_{device},
         network_{network},
         queues_{queues},
         store_{store},
@@ -37,6 +40,7 @@ class NodeReporter {
   void add_members(const std::string& topic, report::Node& node) const;
 
   PeerCore& core_;
+  const DeviceWatch& device_;
   Network& network_;
   const LocalQueues& queues_;
   const HostStore* store_;

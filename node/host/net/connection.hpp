@@ -69,7 +69,8 @@ struct Connection {
   bool dirty = false;                // has something to send
   bool refused = false;              // a frame was not queued since the last flush
   bool shut = false;                 // our side is closed, we wait for the other's
-  bool is_calm = false;              // Nothing has happened or waited since its last tick.
+  bool is_leaf = false;
+  bool is_calm = false;  // Nothing has happened or waited since its last tick.
   Time up_at{};
   std::uint64_t key_print = 0;  // of the network key of its handshake (LinkRenewal)
   Time retire_at = never;       // it is being replaced, and ends then at the latest

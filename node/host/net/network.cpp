@@ -56,6 +56,11 @@ std::string Network::name_of(const PeerId& peer) const {
   return at == connections_.end() ? std::string{} : (*at)->name;
 }
 
+std::string Network::name_at(LinkId id) const {
+  const auto at = std::ranges::lower_bound(connections_, id, {}, [](const auto& c) { return c->id; });
+  return at != connections_.end() && (*at)->id == id ? (*at)->name : std::string{};
+}
+
 Connection& Network::add(int fd, const Address& remote) {
   auto c = std::make_unique<Connection>();
   c->id = LinkId{++last_id_};
@@ -190,11 +195,12 @@ void Network::send(Time now, LinkId link, Flow flow, Bytes envelope, EventRef bo
   const auto drop = [&](DropReason why, std::uint64_t frames = 1) {
     parts_.dropped({why, topic_of_frame(flow, envelope), c->peer, frames});
   };
-  // A new pattern, a new link or a shutdown sends a few frames for every topic at once.
+  // A new pattern, a new link or a shutdown sends a few frames for every topic and every leaf at once.
   constexpr std::size_t control_bytes_per_topic = 1024;
   if (flow == Flow::control)
     c->link->allow_control_bytes(parts_.settings->link.queued_bytes_max[0] +
-                                 control_bytes_per_topic * parts_.core->directory().size());
+                                 control_bytes_per_topic *
+                                     (parts_.core->directory().size() + 4 * leaf_links_));
   switch (c->link->queue(flow, envelope, std::move(body), now)) {
     case Link::Queued::ok: break;
     case Link::Queued::dropped_oldest:
@@ -218,6 +224,7 @@ void Network::close(Time now, LinkId link, CloseReason why) {
 void Network::end(Time now, Connection& c, CloseReason why) {
   if (c.stage != Connection::Stage::up) return gone(now, c, why);
   --links_up_;
+  leaf_links_ -= c.is_leaf ? 1 : 0;
   count(c);
   parts_.log->line(now, c.id, "link.down", {.peer = &c.peer, .reason = to_string(why)});
   downs_.push_back({c.id, why});
@@ -237,6 +244,7 @@ void Network::gone(Time now, Connection& c, CloseReason why, const std::string& 
   const bool greeting = c.stage == Connection::Stage::greeting;
   if (was_up) {
     --links_up_;
+    leaf_links_ -= c.is_leaf ? 1 : 0;
     count(c);
     downs_.push_back({c.id, why});
     parts_.log->line(now, c.id, "link.down", {.peer = &c.peer, .reason = to_string(why)});
@@ -286,6 +294,8 @@ void Network::on_up(Time now, Connection& c, const PeerHello& hello) {
   c.up_at = now;
   c.key_print = renewal_.key_print(hello.previous_key);
   ++links_up_;
+  c.is_leaf = (up.flags & wire::flag_leaf) != 0;
+  leaf_links_ += c.is_leaf ? 1 : 0;
   if (c.dial != 0) {
     if (const auto dial = dials_.find(c.dial); dial != dials_.end())
       up.punched = dial->second.wish.punch_port != 0;
@@ -293,7 +303,8 @@ void Network::on_up(Time now, Connection& c, const PeerHello& hello) {
     dials_.erase(std::exchange(c.dial, 0));
   }
   parts_.log->line(now, c.id, "link.up", {.peer = &c.peer, .address = to_text(c.remote)});
-  if (links_up_ > parts_.settings->links_max) {
+  if (c.is_leaf ? leaf_links_ > parts_.settings->leaf_links_max
+                : links_up_ - leaf_links_ > parts_.settings->links_max) {
     ++counts_.links_refused;
     return end(now, c, CloseReason::full);
   }

@@ -89,7 +89,8 @@ class Network {
 
   // --- looking
   [[nodiscard]] std::size_t links() const { return links_up_; }
-  [[nodiscard]] std::string name_of(const PeerId& peer) const;  // empty without a connection
+  [[nodiscard]] std::string name_of(const PeerId& peer) const;
+  [[nodiscard]] std::string name_at(LinkId id) const;  // empty without a connection
   [[nodiscard]] NetworkCounts counts();
   [[nodiscard]] std::size_t queued_bytes(Flow flow) const;
   [[nodiscard]] const std::map<Address, DialFailure>& dial_failures() const { return dial_failures_; }
@@ -165,7 +166,7 @@ class Network {
   Time checked_until_{};  // other peers are testing this peer's addresses
   Time visit_all_at_{};   // Ticks skip the calm connections until then.
   std::vector<std::byte> in_, out_;
-  std::size_t links_up_ = 0;
+  std::size_t links_up_ = 0, leaf_links_ = 0;
   std::uint32_t last_id_ = 0;
   std::uint64_t last_dial_ = 0;
   bool any_gone_ = false;

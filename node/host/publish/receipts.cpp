@@ -80,6 +80,10 @@ std::optional<Result<Receipt>> ReceiptBook::answer(Seq seq, std::uint32_t copies
     if (stopped_ && seq <= stopped_->first) return Result<Receipt>{stopped_->second};
     return std::nullopt;
   };
+  if (copies == in_outbox) {
+    receipt.reached = ReceiptLevel::accepted;
+    return seq <= in_outbox_ || stored_.holds(seq) ? std::optional<Result<Receipt>>{receipt} : std::nullopt;
+  }
   if (copies == once) {
     receipt.reached = ReceiptLevel::ordered;
     receipt.duplicate = place && place->refused;
@@ -166,6 +170,11 @@ void ReceiptBook::on_ordered(const OrderedNotice& place) {
   answer_callbacks(place.first, place.last);
 }
 
+void ReceiptBook::on_in_outbox(Seq upto) {
+  std::lock_guard lock{mutex_};
+  answer_callbacks(next(std::exchange(in_outbox_, upto)), upto);
+}
+
 void ReceiptBook::answer_callbacks(Seq first, Seq last) {
   if (waiting_ > 0) changed_.notify_all();
   auto at = callbacks_.lower_bound(first.raw());
@@ -192,11 +201,11 @@ void ReceiptBook::set_minority(std::optional<Error> why) {
   in_minority_.store(minority_.has_value(), std::memory_order_relaxed);
   if (!minority_) return;
   changed_.notify_all();
-  for (auto& [seq, pending] : callbacks_) {
-    run_(
-        [callback = std::move(pending.callback), result = Result<Receipt>{*minority_}] { callback(result); });
-  }
-  callbacks_.clear();
+  std::erase_if(callbacks_, [&](const auto& entry) {
+    if (entry.second.copies == in_outbox) return false;
+    run_([callback = entry.second.callback, result = Result<Receipt>{*minority_}] { callback(result); });
+    return true;
+  });
 }
 
 std::optional<Error> ReceiptBook::minority() const {
@@ -223,26 +232,26 @@ Result<Receipt> ReceiptBook::wait(Seq seq, std::uint32_t copies, Duration within
     ++waiting_;
     changed_.wait_for(lock, bounded(within), [&] {
       receipt = answer(seq, copies);
-      return receipt || closed_ || minority_;
+      return receipt || closed_ || lacks_quorum_for(copies);
     });
     --waiting_;
   }
   if (receipt) return *receipt;
-  if (minority_) return *minority_;
+  if (lacks_quorum_for(copies)) return *minority_;
   if (closed_) return *closed_;
   return Error{Errc::timeout, "the event is not acknowledged yet; this peer keeps retrying"};
 }
 
 bool ReceiptBook::answered(Seq seq, std::uint32_t copies) const {
   std::lock_guard lock{mutex_};
-  return closed_ || minority_ || answer(seq, copies);
+  return closed_ || lacks_quorum_for(copies) || answer(seq, copies);
 }
 
 void ReceiptBook::when(Seq seq, std::uint32_t copies, Callback callback) {
   std::lock_guard lock{mutex_};
   if (auto receipt = answer(seq, copies)) {
     run_([callback = std::move(callback), result = *std::move(receipt)] { callback(result); });
-  } else if (minority_) {
+  } else if (lacks_quorum_for(copies)) {
     run_([callback = std::move(callback), result = Result<Receipt>{*minority_}] { callback(result); });
   } else if (closed_) {
     run_([callback = std::move(callback), error = *closed_] { callback(error); });

@@ -56,6 +56,7 @@ class ReceiptBook {
   static constexpr std::uint32_t stored = copies_max + 1, all = copies_max + 2;
   static constexpr std::uint32_t all_ordered = copies_max + 3;  // both `all` and `ordered`
   static constexpr std::uint32_t once = copies_max + 4;         // `ordered`, or refused as a duplicate
+  static constexpr std::uint32_t in_outbox = copies_max + 5;    // on this peer's disk, or `stored`
   using Callback = std::function<void(const Result<Receipt>&)>;
   using Run = std::function<void(std::function<void()>)>;  // on the delivery thread
 
@@ -65,6 +66,7 @@ class ReceiptBook {
   // Loop thread.
   void on_taken(const TakenNotice& taken);
   void on_ordered(const OrderedNotice& ordered);
+  void on_in_outbox(Seq upto);
   // The events up to `last` that are not stored yet were sent again.
   void on_resent(Seq last);
   // Too few replicas are reachable: who waits is told so. Nothing: enough are again.
@@ -92,6 +94,7 @@ class ReceiptBook {
     Callback callback;
   };
   [[nodiscard]] std::optional<Result<Receipt>> answer(Seq seq, std::uint32_t copies) const;
+  [[nodiscard]] bool lacks_quorum_for(std::uint32_t copies) const { return minority_ && copies != in_outbox; }
   void note_taken(const TakenNotice& taken);
   void answer_callbacks(Seq first, Seq last);
 
@@ -105,6 +108,7 @@ class ReceiptBook {
   SeqSet alone_;               // there was nobody else to take these
   std::vector<SeqSet> taken_;  // [k - 1]: by at least k others
   SeqSet stored_, on_all_replicas_, resent_;
+  Seq in_outbox_;
   PlaceBook places_;
   std::multimap<std::uint64_t, Pending> callbacks_;  // by seq
   std::map<Seq, Seq> again_;                         // the event that each repeats

@@ -27,9 +27,11 @@ namespace boato {
 [[nodiscard]] inline std::size_t other_receivers(const Roster* roster, const PeerId& self,
                                                  std::string_view one_of) {
   if (!roster) return 0;
-  return static_cast<std::size_t>(std::ranges::count_if(roster->receivers(), [&](const RingMember& m) {
+  const auto receives = [&](const RingMember& m) {
     return m.record->id != self && may_receive(*m.record, one_of);
-  }));
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(roster->receivers(), receives) +
+                                  std::ranges::count_if(roster->receiving_leaves(), receives));
 }
 
 }  // namespace boato

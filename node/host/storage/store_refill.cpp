@@ -52,6 +52,10 @@ void StoreRefill::tick(Time now) {
              {.level = "warn",
               .reason = "the other replicas refill the store; the damaged files are in " + *aside +
                         ", and can be deleted when 'boato health' reports no problem"});
+  if ((core_.self().flags & wire::flag_outbox) != 0)
+    log_.write(
+        "outbox.dropped",
+        {.level = "error", .reason = "the events of the outbox are in the damaged files, and are not sent"});
   core_.on_store_replaced(now, Incarnation{incarnation_});
 }
 

@@ -120,6 +120,10 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
           handle && !handle->name.starts_with(queue::topic_prefix))
         handle->receipts->on_resent(Seq{notice.number});
       break;
+    case Kind::accepted:
+      if (const TopicHandle* handle = handles_.find(notice.topic))
+        handle->receipts->on_in_outbox(Seq{notice.number});
+      break;
     case Kind::no_room: pump_.on_no_room(notice); break;
     case Kind::untaken: pump_.schedule_retry(notice.topic, Seq{notice.number}); break;
     case Kind::ready:

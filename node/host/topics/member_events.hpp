@@ -30,7 +30,7 @@ class MemberEvents {
   };
 
   explicit MemberEvents(const Roster& roster) {
-    for (const RingMember& member : roster.receivers()) update(roster, member.record->id);
+    for (const RingMember& member : roster.all()) update(roster, member.record->id);
   }
 
   Change update(const Roster& roster, const PeerId& peer) {

@@ -40,6 +40,7 @@ bool MemberWaiter::try_answer(Time now, const Wait& wait) {
                                                  " other members that subscribe, expected at least " +
                                                  std::to_string(request.count)});
   } else {
+    core_.knows_all_members(now, request.topic);
     return false;
   }
   return true;

@@ -11,6 +11,7 @@
 #include "node/host/delivery/delivery_thread.hpp"
 #include "node/host/delivery/shared_batch.hpp"
 #include "node/host/publish/outbox.hpp"
+#include "node/host/publish/outbox_gate.hpp"
 #include "node/host/publish/publish_pace.hpp"
 #include "node/host/publish/receipts.hpp"
 #include "node/host/publish/refusal_log.hpp"
@@ -35,12 +36,15 @@ struct PeerCommon : std::enable_shared_from_this<PeerCommon> {
   std::size_t payload_max = wire::payload_bytes_max;
   std::size_t cache_bytes_max = SIZE_MAX;
   std::size_t subscriptions_max = SIZE_MAX;
+  bool is_leaf = false;
   Inbox inbox;
   LoopLender loop;
   RefusalLog refusals{inbox};
   OwnRights rights;
   std::unique_ptr<PublishPace> pace;  // null unless a publisher's rate is limited below the default
   Timings timings;
+  OutboxGate disk_outbox;
+  std::atomic<bool> is_offline{false};
   std::shared_ptr<OutboxHub> outboxes;
   std::shared_ptr<DeliveryThread> delivery;
   std::shared_ptr<BatchHome> home = std::make_shared<BatchHome>();

@@ -153,6 +153,13 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
       request.answer.give(Error{Errc::no_such, "there is no topic " + pending.name + ": see boato topic ls"});
       return true;
     }
+    if (!request.contract && lacks_contract(pending.name)) {
+      if (!core_.is_offline(now) && now < pending.deadline) return false;
+      request.answer.give(Error{Errc::no_quorum, "this leaf is offline, and does not know the contract of " +
+                                                     pending.name +
+                                                     ": use the topic once while it is online"});
+      return true;
+    }
     const TopicRecord* known = core_.directory().find(pending.name);
     pending.declares = pending.declares || (request.contract && (!known || known->implicit));
     request.declared = pending.declares;
@@ -257,7 +264,7 @@ bool TopicOpener::advance_feed(Time now, PendingOpen& pending) {
 }
 
 bool TopicOpener::awaits_discovery(Time now, PendingOpen& pending, const TopicRecord* carrier) {
-  if (now >= pending.discovery_deadline) return false;
+  if (now >= pending.discovery_deadline || core_.is_offline(now)) return false;
   // A record from the data folder names no members until the peer has met a neighbour.
   const bool usable = carrier && (!carrier->contacts.empty() || !carrier->replicas.empty());
   const bool certain = carrier && !may_have_other_carrier(pending, *carrier);
@@ -289,6 +296,16 @@ bool TopicOpener::may_have_other_carrier(const PendingOpen& pending, const Topic
   // A live subscription to an implicit topic moves later without a loss.
   if (carrier.implicit) return pending.feed->subscription().reads_past();
   return !subscriptions_.find_route(carrier.tag);
+}
+
+// The name may be a disk topic, whose publisher relies on the outbox. A topic in memory would lose its
+// events.
+bool TopicOpener::lacks_contract(const std::string& name) const {
+  return core_.self().is_leaf() && (core_.self().flags & wire::flag_outbox) != 0 && !core_.links().parent() &&
+         !core_.domains().carrier(name) && !name.starts_with("boato/") && !name.starts_with("mqtt/") &&
+         std::ranges::none_of(subscriptions_.feeds(), [&](const auto& feed) {
+           return pattern_takes(feed->subscription().pattern(), name);
+         });
 }
 
 bool TopicOpener::is_missing_group(const PendingOpen& pending) const {
