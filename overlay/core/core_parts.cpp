@@ -16,7 +16,7 @@ CoreParts::CoreParts(const CoreConfig& config, const Self& self, SlabPool& slabs
 
 void CoreParts::finish_step(Time now) {
   last_step_ = now;
-  peer.update_isolation();
+  peer.update_isolation(now);
   do {
     router.route_loopback(now);
     fleet.finish_step(now);

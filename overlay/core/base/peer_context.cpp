@@ -129,11 +129,12 @@ void PeerContext::count_nodes() {
 
 bool PeerContext::is_offline(Time now) const {
   return (self.flags & (wire::flag_leaf | wire::flag_outbox)) != 0 && !membership.joined() &&
-         (has_joined_ || now - started >= bootstrap_timeout());
+         now >= (offline_from_ == Time{} ? started + bootstrap_timeout() : offline_from_);
 }
 
-void PeerContext::update_isolation() {
-  has_joined_ = has_joined_ || membership.joined();
+void PeerContext::update_isolation(Time now) {
+  constexpr Duration parent_change_within = std::chrono::seconds{2};
+  offline_from_ = membership.joined() ? never : std::min(offline_from_, now + parent_change_within);
   if (!membership.active().empty()) neighbours_expected_until_ = Time{};
   cut_off_ = last_link_was_silent_ && membership.active().empty();
   if (std::exchange(counted_nodes_, nodes.revision()) != nodes.revision()) count_nodes();

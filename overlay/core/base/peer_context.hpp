@@ -73,7 +73,7 @@ class PeerContext {
   [[nodiscard]] Time last_silence() const { return last_silence_; }
   // A device that has no neighbour works with what it remembers.
   [[nodiscard]] bool is_offline(Time now) const;
-  void update_isolation();
+  void update_isolation(Time now);
   // The peer had neighbours before its restart. It counts as cut off for a while, unless it finds one.
   void expect_neighbours(Time now);
   // A restarted node cannot dial its former guests. It counts as cut off until they have had time to return.
@@ -118,7 +118,7 @@ class PeerContext {
   Time guests_expected_until_{};
   Time isolated_until_{};
   Time last_silence_ = never;
-  bool has_joined_ = false;
+  Time offline_from_{};  // never: the peer has a neighbour; Time{}: it has not had one
   bool last_link_was_silent_ = false, cut_off_ = false;
   bool turned_away_ = false;  // a busy seed refused this peer during bootstrap
 };

@@ -184,10 +184,15 @@ void Sponsor::accuse_orphans(Time now, const TopicState& topic) {
   const Roster& roster = topic.members();
   std::vector<PeerId> orphans;
   for (const RingMember& member : roster.all()) {
-    if (!roster.is_leaf(*member.record) || peer_.links.find(member.record->id)) continue;
+    const PeerId& id = member.record->id;
+    if (!roster.is_leaf(*member.record) || (topic.leaves && topic.leaves->all.contains(id))) continue;
     const wire::RelayHints parents = dial_member(*member.record).relays;
-    if (parents.empty() || parents[0].id == peer_.self.id || !roster.find(parents[0].id))
-      orphans.push_back(member.record->id);
+    if (!parents.empty() && parents[0].id != peer_.self.id && roster.find(parents[0].id)) continue;
+    // A leaf that has closed the topic without a parent answers with its farewell.
+    if (const LinkInfo* link = peer_.links.find(id))
+      peer_.fx.send(link->id, Flow::control, wire::Mesh{topic.tag, wire::MeshVerb::ask});
+    else
+      orphans.push_back(id);
   }
   for (const PeerId& orphan : orphans) topics_.edit(topic).roster().on_unreachable(now, orphan, peer_.fx);
   if (!orphans.empty()) rosters_.apply_roster_changes(now, topics_.edit(topic));

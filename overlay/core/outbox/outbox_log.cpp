@@ -301,8 +301,8 @@ void OutboxLog::release(Seq upto) {
   Backlog& stream = *front();
   upto = std::min(upto, stream.last);
   if (upto <= stream.released) return;
-  const bool had_dropped = stream.floor > std::exchange(stream.released, upto);
   if (stream.sent < upto) rewind(upto);
+  const bool had_dropped = stream.floor > std::exchange(stream.released, upto);
   Seq floor = upto == stream.last ? std::max(upto, stream.synced) : stream.floor;
   for (auto chunk = stream.chunks.begin(); chunk != stream.chunks.end() && chunk->last <= upto; ++chunk)
     floor = std::max(floor, chunk->last);

@@ -37,7 +37,9 @@ void BatchSender::send_pending(Time now, Effects& fx) {
     log_.set_sent_upto(cached.last);
     voucher_.hear(now, cached.stream, cached.last);
     if (alone) router_.on_published_alone(cached.last);
-    if (alone || !selective_.send(now, cached, fx)) send_unfiltered(now, cached.bytes, fx);
+    if (!alone && selective_.send(now, cached, fx)) return true;
+    send_unfiltered(now, cached.bytes, fx);
+    retransmitter_.complete_if_no_leaf_matches(cached.bytes, fx);
     return true;
   });
   retransmitter_.complete_if_alone(now, fx);

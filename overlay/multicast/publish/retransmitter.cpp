@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/multicast/publish/retransmitter.hpp"
 
+#include "overlay/multicast/base/common.hpp"
 #include "overlay/multicast/base/isolation.hpp"
 #include "overlay/multicast/base/mutants.hpp"
 #include "overlay/multicast/tree/make_duty.hpp"
@@ -22,9 +23,47 @@ void Retransmitter::on_published(Time now) {
   if (!context_.replicas && context_.reliable) deadline_ = std::min(deadline_, now + retransmit_interval);
 }
 
-bool Retransmitter::is_alone() const {
-  return !participation_.guest() && !context_.has_sponsor() && context_.roster.receiving_leaves().empty() &&
+bool Retransmitter::has_no_router() const {
+  return !participation_.guest() && !context_.has_sponsor() &&
          context_.receivers().size() <= (participation_.receiving() ? 1U : 0U);
+}
+
+bool Retransmitter::is_alone() const { return has_no_router() && context_.roster.receiving_leaves().empty(); }
+
+void Retransmitter::complete_if_no_leaf_matches(const EventRef& bytes, Effects& fx) {
+  if (context_.roster.census().filtered_leaves == 0 || !has_no_router() || context_.causal ||
+      !context_.routes_by_content())
+    return;
+  const wire::BatchView batch = wire::view_of(bytes.bytes());
+  std::vector<SeqRange> runs, unwanted;
+  Seq from = batch.first;
+  for (const Audience& audience : router_.leaf_audiences(batch)) {
+    if (from < audience.events.first)
+      runs.push_back(unwanted.emplace_back(SeqRange{from, seq_before(audience.events.first)}));
+    runs.push_back(audience.events);
+    from = next(audience.events.last);
+  }
+  if (from <= batch.last()) runs.push_back(unwanted.emplace_back(SeqRange{from, batch.last()}));
+  log_.split(runs);
+  for (const SeqRange& run : unwanted) log_.complete_unwanted(run, fx);
+}
+
+// A leaf that has fetched the events by repair has not acknowledged them.
+void Retransmitter::send_to_leaf(Time now, SeqRange events, const EventRef& bytes, Effects& fx) {
+  bool is_wanted = false;
+  for (const Audience& audience : router_.leaf_audiences(wire::view_of(bytes.bytes()))) {
+    if (audience.events.last < events.first || audience.events.first > events.last) continue;
+    is_wanted = true;
+    const std::uint64_t place = audience.places[rng_.below(audience.places.size())];
+    const auto leaf =
+        std::ranges::lower_bound(context_.roster.receiving_leaves(), place, {}, &RingMember::place);
+    const LinkInfo* link = context_.links.find(leaf->record->id);
+    if (!link) continue;
+    Duty duty = make_duty_for(context_, bytes, place);
+    duty.is_for_leaf = true;
+    return caster_.send(now, *link, std::move(duty), fx);
+  }
+  if (!is_wanted) log_.complete_unwanted(events, fx);
 }
 
 void Retransmitter::complete_if_alone(Time now, Effects& fx) {
@@ -58,12 +97,15 @@ void Retransmitter::retransmit_overdue(Time now, StreamIndex own, Effects& fx) {
     const CachedBatch* cached = context_.cache.find(context_.slot, own, entry.events.first);
     if (!cached) continue;  // The batch was evicted, and no member can get it any more.
     deadline_ = now + retransmit_interval;
-    if (linked.empty() || sent == retransmit_batches_max) return;
+    if (sent == retransmit_batches_max && has_no_router()) deadline_ = now + retransmit_interval / 10;
+    if ((linked.empty() && !has_no_router()) || sent == retransmit_batches_max) return;
     if (std::ranges::any_of(context_.links.all(),
                             [&](const LinkInfo& link) { return link.carries(context_.tag); }))
       return;
     ++sent;
-    if (by_content) {
+    if (linked.empty()) {
+      send_to_leaf(now, entry.events, cached->bytes, fx);
+    } else if (by_content) {
       send_to_matching_member(now, entry.events, cached->bytes, fx);
     } else {
       const std::uint64_t place = linked[rng_.below(linked.size())].place;

@@ -32,7 +32,12 @@ class Retransmitter {
   [[nodiscard]] Time next_deadline() const { return deadline_; }
   void on_deadline(Time now, Effects& fx);
 
+  // If only leaves receive the topic, no member acknowledges the events that their filters skip.
+  void complete_if_no_leaf_matches(const EventRef& bytes, Effects& fx);
+
  private:
+  [[nodiscard]] bool has_no_router() const;
+  void send_to_leaf(Time now, SeqRange events, const EventRef& bytes, Effects& fx);
   void retransmit_overdue(Time now, StreamIndex own, Effects& fx);
   void send_to_matching_member(Time now, SeqRange events, const EventRef& bytes, Effects& fx);
 

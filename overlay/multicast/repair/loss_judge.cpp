@@ -108,6 +108,14 @@ bool LossJudge::may_deny(Time now, StreamTag stream, Seq last) const {
   return context_.links.find(publisher) || now - std::min(now, opened_at_) >= holders_.horizon();
 }
 
+bool LossJudge::awaits_leaf(StreamTag stream, Seq last) const {
+  const auto publisher = holders_.publisher_of(stream);
+  const MemberRecord* entry = publisher ? holders_.entry_of(publisher->publisher) : nullptr;
+  if (!entry || !context_.roster.is_leaf(*entry) || !holders_.may_run(*publisher)) return false;
+  const auto index = context_.streams.find(stream);
+  return index ? context_.streams[*index].frontier() < last : context_.kept != nullptr;
+}
+
 HaveEntry LossJudge::missing(const Inquiry& inquiry, Seq after) const {
   const Subject& subject = inquiry.subject;
   HaveEntry entry{subject.stream,

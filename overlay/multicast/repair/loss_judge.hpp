@@ -55,6 +55,8 @@ class LossJudge {
   [[nodiscard]] bool knows_frontiers(Time now, std::uint64_t occasion);
   // Whether another peer may take this one's lack of the events as evidence.
   [[nodiscard]] bool may_deny(Time now, StreamTag stream, Seq last) const;
+  // A leaf does not know the other leaves. It gets no denial while this peer waits for such a publisher.
+  [[nodiscard]] bool awaits_leaf(StreamTag stream, Seq last) const;
   [[nodiscard]] bool is_intact() const { return !own_state_ || own_state_().is_intact; }
   // The unreachable peers for which a verdict waits.
   [[nodiscard]] const std::vector<PeerId>& awaited() const { return awaited_; }

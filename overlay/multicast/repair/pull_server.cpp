@@ -31,6 +31,7 @@ void PullServer::on(Time now, const LinkInfo& from, const wire::Pull& pull, Effe
     if (ranges.empty() || leave_to_store(stream, ranges)) return;
     if (stream == context_.own_tag && !own_read_ && !context_.links.is_sending(context_.tag, from))
       own_read_ = ranges.front();
+    if (from.leads_to_leaf() && judge_.awaits_leaf(stream, ranges.back().last)) return;
     if (!judge_.may_deny(now, stream, ranges.back().last) || missing.add(stream, upto, ranges)) return;
     flush_missing();
     static_cast<void>(missing.add(stream, upto, ranges));

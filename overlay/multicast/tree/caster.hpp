@@ -47,6 +47,8 @@ class Caster {
   void on_deadline(Time now, Effects& fx);
   void check_invariants() const;
 
+  void send(Time now, const LinkInfo& link, Duty part, Effects& fx);
+
  private:
   struct Pending {  // a part that waits for a link
     PeerId child;
@@ -62,7 +64,6 @@ class Caster {
   [[nodiscard]] bool usable(const LinkInfo& link) const;
   [[nodiscard]] Choice choose(const Part& part, const Duty& duty, std::uint64_t publisher, std::size_t todo);
   void give(Time now, const Choice& choice, Duty part, const PeerId& publisher, Effects& fx);
-  void send(Time now, const LinkInfo& link, Duty part, Effects& fx);
 
   const MulticastContext& context_;
   CastLedger& ledger_;
