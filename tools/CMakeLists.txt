@@ -28,6 +28,7 @@ set(sim_sources
   sim/checkers/durability_checker.cpp
   sim/checkers/fencing_checker.cpp
   sim/checkers/history_checker.cpp
+  sim/checkers/outbox_checker.cpp
   sim/checkers/overlay_checker.cpp
   sim/checkers/quorum_checker.cpp
   sim/checkers/roster_checker.cpp
@@ -212,6 +213,8 @@ if(TARGET boato_host)
   add_executable(boato-bench-order ${bench_order_sources})
   target_include_directories(boato-bench-order PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(boato-bench-order PRIVATE boato::host boato_warnings)
+  add_executable(boato-bench-leaves bench/leaves.cpp)
+  target_link_libraries(boato-bench-leaves PRIVATE boato::host boato_warnings)
   # boato-bench-names: the memory that many topic names take.
   add_executable(boato-bench-names bench/names.cpp)
   target_link_libraries(boato-bench-names PRIVATE boato::host boato_warnings)

@@ -39,7 +39,7 @@ class Node(Process):
     def ready(self):
         """Waits for the ready line, and returns its fields."""
         fields = dict(field.split("=", 1) for field in self.need(self.lines, "its ready line")[0].split()[1:])
-        self.address, self.id = fields["listen"].split(",")[0], fields["id"]
+        self.address, self.id = fields["listen"].split(",")[0] or self.address, fields["id"]
         return fields
 
     def restart(self):

@@ -44,6 +44,19 @@ TEST_P(ThinLinks, CarryFewCopiesAndCalmDown) {
 }
 INSTANTIATE_TEST_SUITE_P(Seeds, ThinLinks, ::testing::Range<std::uint64_t>(1, 21));
 
+class Devices : public ::testing::TestWithParam<std::uint64_t> {};
+
+TEST_P(Devices, BreakNoRule) {
+  SwarmOptions options;
+  options.mixed = options.long_faults = options.devices = true;
+  options.peers_min = 5;
+  options.peers_max = 8;
+  const Report report = run_with_seed(swarm_scenario(GetParam(), options), GetParam());
+  EXPECT_TRUE(report.good()) << to_text(report) << "replay: " << replay_of(options, GetParam());
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, Devices, ::testing::Range<std::uint64_t>(1, 21));
+
 // The name of a file is the seed that it needs.
 class SavedWorld : public ::testing::TestWithParam<std::uint64_t> {};
 

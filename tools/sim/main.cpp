@@ -90,8 +90,8 @@ struct Options {
   std::string range = "8-24";
   bool json = false, trace = false, quiet = false, show = false, baselines = false, disks = false,
        causal = false, total = false, uniform = false, targets = false, domains = false, sites = false,
-       long_faults = false, thin = false, mixed = false, introduced = false, large = false, queues = false,
-       names = false;
+       long_faults = false, thin = false, devices = false, mixed = false, introduced = false, large = false,
+       queues = false, names = false;
   std::string at = "20s", format = "svg", topic, journal;
   std::vector<std::string> rows;
   int only = 0;
@@ -181,6 +181,7 @@ int swarm(const Options& o) {
   s.sites = o.sites;
   s.long_faults = o.long_faults;
   s.thin = o.thin;
+  s.devices = o.devices;
   s.mixed = o.mixed;
   s.targets = o.targets;
   s.queues = o.queues;
@@ -375,6 +376,7 @@ int main(int argc, char** argv) {
   swarm_command->add_flag("--disks", o.disks, "Reliable topics are stored by replicas, with disk faults");
   swarm_command->add_flag("--targets", o.targets, "Many events are addressed to a subset of the members");
   swarm_command->add_flag("--total", o.total, "Reliable topics have a total order");
+  swarm_command->add_flag("--devices", o.devices, "Leaves, and peers with an outbox");
   swarm_command->add_flag("--thin", o.thin, "Thin and long links, large events and slow processors");
   swarm_command->add_flag("--long", o.long_faults, "Faults last up to 30 minutes, and overlap");
   swarm_command->add_flag("--mixed", o.mixed, "Each seed selects its own kinds of topics");

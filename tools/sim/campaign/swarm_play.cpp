@@ -26,6 +26,17 @@ unsigned draw_outbound(std::uint64_t seed) {
   return rng.chance(0.25) ? shares[rng.below(shares.size())] : 0;
 }
 
+// Leaves are added to the peers, so the world keeps its routers and stores.
+Scenario with_devices(Scenario scenario, std::uint64_t seed) {
+  Rng rng = Rng{seed}.fork("devices");
+  scenario.leaves = 1 + static_cast<std::uint32_t>(rng.below(scenario.peers));
+  scenario.outboxes = static_cast<std::uint32_t>(rng.below(std::uint64_t{2} * scenario.peers));
+  scenario.peers += scenario.leaves;
+  // A leaf notices a silent parent only at its next keep-alive.
+  scenario.quiet += 2 * MembershipConfig{}.leaf_keep_alive;
+  return scenario;
+}
+
 SwarmOptions draw_kinds(std::uint64_t seed, SwarmOptions options) {
   Rng rng = Rng{seed}.fork("kinds");
   const std::uint64_t order = rng.below(5);
@@ -93,6 +104,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   if (options.domains) scenario = with_domains(std::move(scenario), seed);
   if (options.thin) scenario = with_thin_links(std::move(scenario), seed);
   if (options.long_faults) scenario = with_long_faults(std::move(scenario), seed);
+  if (options.devices) scenario = with_devices(std::move(scenario), seed);
   return scenario;
 }
 
@@ -100,10 +112,10 @@ std::string replay_of(const SwarmOptions& o, std::uint64_t seed) {
   return std::string{"boato-sim swarm"} + (o.disks ? " --disks" : "") + (o.causal ? " --causal" : "") +
          (o.total ? " --total" : "") + (o.uniform ? " --uniform" : "") + (o.targets ? " --targets" : "") +
          (o.domains ? " --domains" : "") + (o.sites ? " --sites" : "") + (o.queues ? " --queues" : "") +
-         (o.names ? " --names" : "") + (o.thin ? " --thin" : "") + (o.mixed ? " --mixed" : "") +
-         (o.long_faults ? " --long" : "") + (o.outbound ? " --outbound " + std::to_string(*o.outbound) : "") +
-         " --seeds 1 --from " + std::to_string(seed) + " --peers " + std::to_string(o.peers_min) + "-" +
-         std::to_string(o.peers_max);
+         (o.names ? " --names" : "") + (o.thin ? " --thin" : "") + (o.devices ? " --devices" : "") +
+         (o.mixed ? " --mixed" : "") + (o.long_faults ? " --long" : "") +
+         (o.outbound ? " --outbound " + std::to_string(*o.outbound) : "") + " --seeds 1 --from " +
+         std::to_string(seed) + " --peers " + std::to_string(o.peers_min) + "-" + std::to_string(o.peers_max);
 }
 
 bool play_swarm(const SwarmOptions& o) {

@@ -22,6 +22,7 @@ struct SwarmOptions {
   bool sites = false;                // see with_sites
   bool long_faults = false;          // see with_long_faults
   bool thin = false;                 // see with_thin_links
+  bool devices = false;              // leaves, and peers with an outbox
   bool mixed = false;                // The seed selects the kinds of topics.
   bool queues = false;               // see with_queues
   bool names = false;                // see with_names

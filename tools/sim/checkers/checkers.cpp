@@ -46,6 +46,7 @@ bool Checkers::on_gap(const SimPeer& peer, const GapNotice& gap) {
 void Checkers::on_notice(const SimPeer& peer, const TopicNotice& notice) {
   delivery_.on_notice(peer, notice);
   durability_.on_notice(peer, notice);
+  outboxes_.on_notice(peer, notice);
   quorum_.on_notice(notice);
   history_.on_notice(peer, notice);
   fencing_.on_notice(peer, notice);
@@ -67,6 +68,7 @@ void Checkers::check_end() {
   if (cluster_.options.long_faults_end) quorum_.check_progress();
   ghost_.judge(cluster_.now());
   durability_.check_end();
+  outboxes_.check_end();
   history_.check_end();
   overlay_.check_limits();
 }

@@ -7,6 +7,7 @@
 #include "tools/sim/checkers/durability_checker.hpp"
 #include "tools/sim/checkers/fencing_checker.hpp"
 #include "tools/sim/checkers/history_checker.hpp"
+#include "tools/sim/checkers/outbox_checker.hpp"
 #include "tools/sim/checkers/overlay_checker.hpp"
 #include "tools/sim/checkers/quorum_checker.hpp"
 #include "tools/sim/checkers/roster_checker.hpp"
@@ -37,7 +38,10 @@ class Checkers {
   void on_leave(const SimPeer& peer) { ghost_.ended(cluster_.now(), peer.index()); }
   // The peer's core still exists.
   void on_process_end(const SimPeer& peer);
-  void on_disk_wiped() { delivery_.on_disk_wiped(); }
+  void on_disk_wiped(const SimPeer& peer) {
+    outboxes_.on_disk_wiped(peer);
+    delivery_.on_disk_wiped();
+  }
   void on_reader_opened(const SimReader& reader);
 
   // --- The input and the effects of a core
@@ -70,6 +74,7 @@ class Checkers {
   QuorumChecker quorum_{cluster_, reporter_, ghost_};
   DurabilityChecker durability_{cluster_, reporter_, ghost_};
   HistoryChecker history_{cluster_, reporter_, ghost_, durability_};
+  OutboxChecker outboxes_{cluster_, reporter_};
   FencingChecker fencing_{cluster_, reporter_};
   TrafficChecker traffic_{cluster_, reporter_};
   OverlayChecker overlay_{cluster_, reporter_};

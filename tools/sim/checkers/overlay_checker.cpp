@@ -25,7 +25,7 @@ constexpr std::uint32_t cores_checked_max = 2000;
 OverlayChecker::LinkRoles OverlayChecker::one_sided_links() const {
   LinkRoles claims, one_sided;
   for (const SimPeer& peer : cluster_.peers) {
-    if (!peer.up()) continue;
+    if (!peer.up() || peer.self().is_leaf()) continue;
     for (const PeerView::Link& link : peer.core().own_view().links)
       claims.emplace(peer.index(), cluster_.peers.index_of(link.peer),
                      link.roles & (wire::view_active | wire::view_mesh));
@@ -78,7 +78,7 @@ void OverlayChecker::check_directories() const {
   using Versions = std::vector<std::pair<TopicTag, std::uint64_t>>;
   std::map<Versions, std::vector<std::uint32_t>> groups;
   for (const SimPeer& peer : cluster_.peers) {
-    if (!peer.staying()) continue;
+    if (!peer.staying() || peer.self().is_leaf()) continue;
     Versions versions;
     peer.core().directory().each(
         [&](const TopicRecord& record) { versions.emplace_back(record.tag, record.version); });

@@ -36,7 +36,10 @@ std::optional<bool> RosterChecker::expected_role(const SimPeer& peer, const SimT
   std::optional<bool> receives;
   for (const TopicUse& use : cluster_.subscriptions.topics(peer.index()))
     if (shares_roster(cluster_.topics[use.topic])) receives = receives.value_or(false) || use.subscribe;
-  return receives;
+  // A parent stays for the leaves that may return.
+  const Roster* roster = peer.core().roster(topic.tag);
+  const MemberRecord* own = roster ? roster->find(peer.id()) : nullptr;
+  return own && (own->flags & wire::flag_parent) != 0 ? std::optional{true} : receives;
 }
 
 void RosterChecker::check_topic(const SimTopic& topic) const {
@@ -57,9 +60,12 @@ void RosterChecker::check_topic(const SimTopic& topic) const {
       check_member(*members[i], topic, expected);
 }
 
-void RosterChecker::check_member(const SimPeer& member, const SimTopic& topic,
-                                 const Members& expected) const {
+void RosterChecker::check_member(const SimPeer& member, const SimTopic& topic, Members expected) const {
   const PeerTable& peers = cluster_.peers;
+  if (member.self().is_leaf())
+    std::erase_if(expected, [&](const auto& entry) {
+      return entry.first != member.id() && peers[peers.index_of(entry.first)].self().is_leaf();
+    });
   const Roster* roster = member.core().roster(topic.tag);
   if (roster)
     for (const RingMember& entry : roster->all()) {

@@ -26,7 +26,7 @@ class RosterChecker {
   // Empty if the peer is not a member. Otherwise it says whether the member receives events.
   [[nodiscard]] std::optional<bool> expected_role(const SimPeer& peer, const SimTopic& topic) const;
   void check_topic(const SimTopic& topic) const;
-  void check_member(const SimPeer& member, const SimTopic& topic, const Members& expected) const;
+  void check_member(const SimPeer& member, const SimTopic& topic, Members expected) const;
 
   const Cluster& cluster_;
   Reporter reporter_;

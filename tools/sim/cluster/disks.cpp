@@ -20,6 +20,11 @@ void Disks::add(std::uint32_t peer) {
   peers_[peer].make_storage_node();
 }
 
+void Disks::add_outbox(std::uint32_t peer) {
+  disks_.try_emplace(peer);
+  peers_[peer].add_outbox();
+}
+
 const Disk* Disks::find(std::uint32_t peer) const {
   const auto it = disks_.find(peer);
   return it == disks_.end() ? nullptr : &it->second;

@@ -18,6 +18,7 @@ class Disks {
 
   // Call it before the peer starts.
   void add(std::uint32_t peer);
+  void add_outbox(std::uint32_t peer);
   // Null if the peer has no store.
   [[nodiscard]] const Disk* find(std::uint32_t peer) const;
   // The disks by peer.

@@ -35,6 +35,16 @@ void SimPeer::make_storage_node() {
   self_.has_folder = true;
 }
 
+void SimPeer::make_leaf() {
+  self_.flags = (self_.flags | wire::leaf_flags) & ~wire::flag_relay;
+  self_.addresses = {};
+}
+
+void SimPeer::add_outbox() {
+  self_.flags |= wire::flag_outbox;
+  self_.has_folder = true;
+}
+
 void SimPeer::set_attribute(const Attribute& attribute) {
   std::vector<Attribute> list;
   if (!attributes_.empty()) BOATO_CHECK(wire::decode_attributes(attributes_, list));

@@ -66,6 +66,8 @@ class SimPeer {
 
   void generate_key(Rng rng);
   void make_storage_node();
+  void make_leaf();
+  void add_outbox();
   void set_attribute(const Attribute& attribute);
 
   // Creates the core of a new process. The caller starts it.

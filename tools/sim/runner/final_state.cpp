@@ -41,10 +41,15 @@ std::string describe(const Cluster& cluster, const TopicView& view) {
 
 void trace_final_state(const Cluster& cluster) {
   if (!cluster.trace.logs()) return;
-  for (const SimPeer& peer : cluster.peers)
-    if (peer.up())
-      for (const TopicView& view : peer.core().topics())
-        cluster.trace.log(peer.index(), describe(cluster, view));
+  for (const SimPeer& peer : cluster.peers) {
+    if (!peer.up()) continue;
+    const LinkInfo* parent = peer.core().links().parent();
+    for (const TopicView& view : peer.core().topics())
+      cluster.trace.log(
+          peer.index(),
+          describe(cluster, view) +
+              (parent ? ", parent " + std::to_string(cluster.peers.index_of(parent->peer)) : ""));
+  }
 }
 
 }  // namespace boato::sim

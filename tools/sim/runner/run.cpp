@@ -97,6 +97,10 @@ void Run::set_up() {
     all_started_ = std::max(all_started_, when);
   }
   for (std::uint32_t i = 0; i < s.stores.of(s.peers); ++i) world_->disks().add(i);
+  for (std::uint32_t i = std::max(s.seeds, s.stores.of(s.peers)); i < s.peers; ++i) {
+    if (i + s.outboxes >= s.peers) world_->disks().add_outbox(i);
+    if (i + s.leaves >= s.peers) world_->lifecycle().make_leaf(i);
+  }
   for (std::uint32_t p = 0; p < s.topics.size(); ++p) {
     const TopicPlan& plan = s.topics[p];
     Contract contract;
@@ -142,7 +146,7 @@ void Run::set_up() {
   if (!opening_) begin_timeline();
   world_->at(all_started_, [this] { watch_joining(); });
   watch_whole();
-  if (s.reach.restricted()) world_->at(at_time(tick), [this] { watch_relays(Duration{0}); });
+  if (s.reach.restricted() || s.leaves > 0) world_->at(at_time(tick), [this] { watch_relays(Duration{0}); });
 }
 
 void Run::add_publishers(const TopicOf& t) {
@@ -219,7 +223,8 @@ bool Run::split() const {
   const auto running = [this](std::uint32_t peer) {
     return world_->peer(peer).up() && !world_->peer(peer).departed();
   };
-  return scenario_.reach.restricted() && !world_->network().reach().connects(running, scenario_.peers);
+  return (scenario_.reach.restricted() || scenario_.leaves > 0) &&
+         !world_->network().reach().connects(running, scenario_.peers - scenario_.leaves);
 }
 
 void Run::restart_seeds() {

@@ -224,6 +224,8 @@ class Parser {
     if (key == "full_links") return boolean(value, s.full_links);
     if (key == "metered") return boolean(value, s.network.metered);
     if (key == "long_faults") return boolean(value, s.long_faults);
+    if (key == "leaves") return whole(value, s.leaves);
+    if (key == "outboxes") return whole(value, s.outboxes);
     if (key == "guarded") return boolean(value, s.guarded);
     if (key == "hasty") return boolean(value, s.hasty);
     if (key == "introduced") return boolean(value, s.introduced);
@@ -388,6 +390,8 @@ class Parser {
         a.among = Action::Among::holders;
       } else if (word == "among-replicas") {
         a.among = Action::Among::replicas;
+      } else if (word == "among-leaves") {
+        a.among = Action::Among::leaves;
       } else if (word == "among-stores") {
         a.among = Action::Among::stores;
       } else if (word == "spare-seeds") {

@@ -95,7 +95,7 @@ struct Action {
   Share who;
   Duration lasting{0}, lasting_max{0};  // 0 = until healed; drawn from the range, if it is one
   // stores: who has a disk; holders: who numbers events; replicas: of the first topic that has some
-  enum class Among : std::uint8_t { all, seeds, others, stores, holders, replicas } among{};
+  enum class Among : std::uint8_t { all, seeds, others, stores, holders, replicas, leaves } among{};
   Duration by{0};  // slow, skew
   std::uint64_t bandwidth = 0;
   std::int64_t ppm = 0;
@@ -137,6 +137,7 @@ struct Scenario {
   bool guarded = false;      // The overlay has an authority, and each peer brings its own grant.
   bool baselines = false;    // flood and Plumtree spread the same events beside ours
   Share stores{0, 0};        // peers with a store: the first of them
+  std::uint32_t leaves = 0, outboxes = 0;             // the last of the peers
   Duration replace_after = std::chrono::minutes{10};  // a replica that is away so long is replaced
   std::uint32_t expect = 0;                           // FleetConfig::expect; scenario files cannot set it
   NetworkDials network;

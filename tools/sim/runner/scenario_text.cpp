@@ -43,6 +43,7 @@ std::string to_text(const Scenario& s) {
       << "\nbaselines = " << (s.baselines ? "true" : "false") << "\n";
   if (s.network.metered) out << "metered = true\n";
   if (s.long_faults) out << "long_faults = true\n";
+  if (s.leaves + s.outboxes > 0) out << "leaves = " << s.leaves << "\noutboxes = " << s.outboxes << "\n";
   if (s.guarded) out << "guarded = true\n";
   if (s.sites > 0) out << "sites = " << s.sites << "\n";
   if (s.idle_until.count() > 0)
@@ -98,6 +99,7 @@ std::string to_text(const Scenario& s) {
     if (a.one_way) out << " one-way";
     if (a.spare_publishers) out << " spare-publishers";
     if (a.among == Action::Among::seeds) out << " among-seeds";
+    if (a.among == Action::Among::leaves) out << " among-leaves";
     if (a.among == Action::Among::stores) out << " among-stores";
     if (a.among == Action::Among::replicas) out << " among-replicas";
     if (a.among == Action::Among::holders) out << " among-holders";

@@ -99,6 +99,7 @@ void Run::act(const Action& a) {
       case Action::Among::stores: return i < scenario_.stores.of(scenario_.peers);
       case Action::Among::holders: return numbers_events(w, i);
       case Action::Among::replicas: return is_replica(w, i);
+      case Action::Among::leaves: return w.peer(i).self().is_leaf();
       case Action::Among::all: break;
     }
     return true;

@@ -31,7 +31,7 @@ void Lifecycle::wipe_disk(std::uint32_t index) {
   if (cluster_.peers[index].up() || !cluster_.disks.find(index)) return;
   cluster_.disks.wipe(index);
   cluster_.folders.wipe(index);
-  checkers_.on_disk_wiped();
+  checkers_.on_disk_wiped(cluster_.peers[index]);
 }
 
 void Lifecycle::start(std::uint32_t index) {

@@ -33,6 +33,7 @@ class Lifecycle {
 
   // The new peer is down.
   std::uint32_t add_peer();
+  void make_leaf(std::uint32_t index) { cluster_.peers[index].make_leaf(); }
   void start(std::uint32_t index);
   // After a power loss, no machine resets the connections of the process.
   void crash(std::uint32_t index, bool power_loss);

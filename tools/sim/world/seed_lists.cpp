@@ -25,7 +25,7 @@ bool SeedLists::replenish(const SimPeer& peer) {
     return false;
   const std::size_t limit = seeds.size() + 2;
   for (std::uint32_t other = 0; other < peers.size() && seeds.size() < limit; ++other)
-    if (other != peer.index() && peers[other].serving() &&
+    if (other != peer.index() && peers[other].serving() && !peers[other].self().is_leaf() &&
         cluster_.network.reach().can_dial(peer.index(), other))
       seeds.push_back(address_of(other));
   return true;

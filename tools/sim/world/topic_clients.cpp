@@ -59,12 +59,15 @@ bool TopicClients::may_create(const SimPeer& peer, const SimTopic& topic) const 
     return false;
   for (std::uint32_t earlier = 0; earlier < peer.index(); ++earlier)
     if (cluster_.peers[earlier].serving() && cluster_.subscriptions.uses(earlier, topic.index)) return false;
-  return peer.core().links().size() >= std::min(creator_links_min, cluster_.peers.size() - 1);
+  return peer.self().is_leaf()
+             ? peer.core().joined()
+             : peer.core().links().size() >= std::min(creator_links_min, cluster_.peers.size() - 1);
 }
 
 bool TopicClients::may_open(const SimPeer& peer, const SimTopic& topic, Time requested) const {
-  const PeerCore& core = peer.core();
+  PeerCore& core = peer.core();
   const std::string& domain = topic.contract.domain;
+  if (peer.self().is_leaf() && (peer.paused() || !core.look_up(peer.now(), topic.name))) return false;
   const bool known = core.directory().find(domain.empty() ? topic.name : domain) != nullptr;
   if (!known && !domain.empty()) return false;
   // Two creation records of a topic with voters would start two logs, and one of them would be discarded.
