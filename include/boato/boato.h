@@ -77,7 +77,7 @@ typedef struct boato_message {
 #define BOATO_MESSAGE_INIT \
   { sizeof(boato_message), {NULL, 0}, {NULL, 0}, NULL, NULL, 0, 0 }
 
-enum boato_kind { BOATO_EVENT, BOATO_GAP, BOATO_STATUS };
+enum boato_kind { BOATO_EVENT, BOATO_GAP, BOATO_STATUS, BOATO_EVENTS };
 
 /* What a subscription, a queue or a request returns. Only the library makes items, and later releases append
  * fields. All pointers are valid until boato_item_free. */
@@ -96,6 +96,20 @@ typedef struct boato_item {
   const boato_message* message; /* empty unless it is an event */
 } boato_item;
 
+/* Several items. They are valid until boato_page_free. */
+typedef struct boato_page {
+  const boato_item* const* items;
+  size_t count;
+  uint64_t next; /* of boato_read: the first number of the next page */
+  int end;       /* of boato_read: the page reaches every event that was committed before the call */
+} boato_page;
+
+typedef struct boato_log_bounds {
+  uint64_t first, last; /* the retained numbers; `first` is last + 1 if there is none */
+  uint64_t checkpoint;  /* 0: none is known */
+  uint64_t at_time;     /* the first retained event at the given time or later, or last + 1 */
+} boato_log_bounds;
+
 const char* boato_version(void);
 /* Such as "no_quorum". */
 const char* boato_error_name(int error);
@@ -103,7 +117,8 @@ const char* boato_error_name(int error);
 const char* boato_error_detail(void);
 
 /* Starts a peer, and waits until it has joined. The options are node.name, node.data_dir, node.memory_max,
- * guest (true or false), log.level (info or debug), and the configuration keys of [network], [limits], [replicas] and [access]. */
+ * invitation (a file of `boato invite`, or its line), guest (true or false), log.level (info or debug),
+ * and the configuration keys of [network], [limits], [replicas] and [access]. */
 int boato_peer_start(boato_options options, int64_t timeout_ms, boato_peer** peer);
 /* The same in two steps, for a peer that may start before the peers that it joins. It keeps dialling them. */
 int boato_peer_launch(boato_options options, boato_peer** peer);
@@ -116,8 +131,8 @@ const char* boato_peer_address(const boato_peer* peer);
 int boato_peer_close(boato_peer* peer, int64_t timeout_ms);
 void boato_peer_free(boato_peer* peer);
 
-/* With options, it declares the topic: reliability, order, durability, replicas, min_replicas, place, retain_for,
- * retain_bytes and retain_count, with the values and the defaults of the configuration file. */
+/* With options, it declares the topic. They are partitions, compact, and the keys of a [topics] table in the
+ * configuration file, such as order, durability and retain_for. */
 int boato_topic_open(boato_peer* peer, const char* name, boato_options options, int64_t timeout_ms,
                      boato_topic** topic);
 /* Waits until so many other peers subscribe. */
@@ -134,9 +149,26 @@ int boato_publish_with(boato_topic* topic, const boato_message* message, boato_o
                        int64_t timeout_ms, boato_publication** publication);
 /* Publishes a payload without metadata. It does not wait for room, and fails with BOATO_WOULD_BLOCK instead. */
 int boato_try_publish(boato_topic* topic, const void* payload, size_t size, boato_publication** publication);
+/* The same for `count` payloads that follow each other in `data`. It stops at the first failure, and returns it.
+ * `*accepted` counts the published ones. Unless that is 0, `*publication` stands for the last of them. */
+int boato_try_publish_many(boato_topic* topic, const void* data, const uint32_t* sizes, size_t count,
+                           size_t* accepted, boato_publication** publication);
+/* The publication of one payload of that call. */
+int boato_publication_at(const boato_publication* many, size_t index, boato_publication** publication);
+/* Publishes 1 to 65,536 messages with one time to live in a totally ordered topic. They get adjacent numbers, or
+ * none does. The receipt is that of the last one. The options are receipt, producer and sequence. */
+int boato_publish_all(boato_topic* topic, const boato_message* messages, size_t count, boato_options options,
+                      int64_t timeout_ms, boato_publication** publication);
 /* Waits for the receipt. `number` may be NULL; it gets the place in the total order, or 0. */
 int boato_publication_wait(boato_publication* publication, int64_t timeout_ms, uint64_t* number);
 void boato_publication_free(boato_publication* publication);
+
+/* Reads a totally ordered topic from a number on, until the payloads reach `bytes_max`. The page has the gaps, and
+ * then the events. It does not wait for new events. */
+int boato_read(boato_topic* topic, uint64_t first, size_t bytes_max, int64_t timeout_ms, boato_page** page);
+void boato_page_free(boato_page* page);
+/* `time_us` is 0, or the time for `at_time`. */
+int boato_bounds(boato_topic* topic, int64_t time_us, int64_t timeout_ms, boato_log_bounds* bounds);
 
 /* The options are where, durable, group, commit (after or manual) and from (now, beginning, last, last:10,
  * a number, 5m-ago or a UTC time). For a name without wildcards it waits until no later event is missed, and
@@ -146,17 +178,22 @@ int boato_subscribe(boato_peer* peer, const char* pattern, boato_options options
                     boato_subscription** subscription);
 /* Errors: BOATO_TIMEOUT (there is no item), BOATO_CLOSED. */
 int boato_next(boato_subscription* subscription, int64_t timeout_ms, boato_item** item);
+/* For language bindings: like boato_next, but waiting events come as one item of the kind BOATO_EVENTS. Its payload
+ * is frame 5 of the manual's page control.md. Commit with boato_commit_event. */
+int boato_next_events(boato_subscription* subscription, int64_t timeout_ms, boato_item** item);
 /* For event loops. After boato_next has returned BOATO_TIMEOUT, it becomes readable when there is an item. */
 int boato_subscription_fd(const boato_subscription* subscription);
 /* For durable subscriptions and groups: all items so far are processed. */
 int boato_commit(boato_subscription* subscription, int64_t timeout_ms);
+/* The same up to one event, whose id is "PUBLISHER:INCARNATION:SEQ". With the timeout 0 it does not wait. */
+int boato_commit_event(boato_subscription* subscription, const char* topic, const char* id, int64_t timeout_ms);
 /* Continues at a position, which is written as for the option from. */
 int boato_seek(boato_subscription* subscription, const char* to, int64_t timeout_ms);
 void boato_subscription_free(boato_subscription* subscription);
 /* It gives back a queue's message that was not settled, and declines a request that was not answered. */
 void boato_item_free(boato_item* item);
 
-/* With options, it creates the queue unless it exists: durability, replicas, lease, tries, dead_letter,
+/* With options, it creates the queue unless it exists: durable, durability, replicas, lease, tries, dead_letter,
  * discard, depth, keyed, place, priority, priority_max, single_consumer, bytes, drop_oldest, and for a
  * binding: bind, where, from. */
 int boato_queue_open(boato_peer* peer, const char* name, boato_options options, int64_t timeout_ms,
@@ -167,17 +204,25 @@ int boato_queue_put(boato_queue* queue, const boato_message* message, int64_t ti
 /* The options are delay (such as 5s) and once (for ten minutes, a put with the same text adds no message). */
 int boato_queue_put_with(boato_queue* queue, const boato_message* message, boato_options options,
                          int64_t timeout_ms, boato_publication** publication);
+/* The peer extends the lease until the item is settled or freed. */
 int boato_queue_get(boato_queue* queue, int64_t timeout_ms, boato_item** item);
+/* The subscription's items are messages, like those of boato_queue_get. Up to `prefetch` are unsettled at a time. */
+int boato_queue_consume(boato_queue* queue, uint32_t prefetch, boato_subscription** messages);
 void boato_queue_free(boato_queue* queue);
 /* For an item of boato_queue_get. BOATO_FENCED: its lease had expired. */
 int boato_ack(boato_item* item, int64_t timeout_ms);
 int boato_nack(boato_item* item, int64_t delay_ms, int64_t timeout_ms);
 int boato_extend(boato_item* item, int64_t by_ms, int64_t timeout_ms);
+/* The peer stops extending the lease. */
+int boato_let_expire(boato_item* item);
 /* Gives back a message on which no work has begun. That is no try. It does not wait. */
 int boato_release(boato_item* item);
 
 int boato_request(boato_peer* peer, const char* name, const boato_message* message, int64_t timeout_ms,
                   boato_item** reply);
+/* Waits for so many replies, or with 0 for those of all responders. If only some come, it returns those. */
+int boato_request_all(boato_peer* peer, const char* name, const boato_message* message, size_t replies,
+                      int64_t timeout_ms, boato_page** page);
 /* The subscription's items are requests. Responders with the same group share them; `group` may be NULL. */
 int boato_respond(boato_peer* peer, const char* pattern, const char* group, boato_subscription** requests);
 int boato_reply(boato_item* request, boato_bytes payload);

@@ -47,6 +47,9 @@ struct Options {
   std::function<void(std::string_view json_line)> log{};  // default: none; the library never writes to stderr
   std::vector<std::pair<std::string, std::string>>
       set{};  // node.storage, node.site, or a key of the tables [limits], [network], [replicas] and [access]
+  // A file of `boato invite`, or its line. It supplies the identity, the network with its key, the authority
+  // and the grant, and also `name` and `join` if they are empty. One peer at a time may use it.
+  std::string invitation{};
 };
 
 // What was accepted and nobody else holds. Unreliable events count only if they never left this peer.
@@ -270,13 +273,21 @@ class Peer {
   // match that topic. A subscriber of that topic receives the events of every topic in the domain.
   // A name that ends in "/#" declares a prefix topic: the domain of every name under it that is not declared
   // already. These names need no declaration and have no state. Events are published to them, not to the
-  // prefix.
+  // prefix. The name of a partitioned topic stands for all its partitions, also in subscribe(), forget() and
+  // remove_topic().
   Result<Topic> topic(std::string_view name, std::optional<Contract> contract = {},
                       Duration within = std::chrono::seconds{5});
   void topic_async(std::string_view name, std::optional<Contract> contract, Duration within,
                    Completion<Topic> done);
+  // Declares NAME/0 to NAME/count-1, and opens them as one topic. `within` applies to each. Errors: those of
+  // topic(), bad_config (the count is not 1 to 1,024), conflict (the name has another count, or none).
+  Result<Topic> partitioned_topic(std::string_view name, std::uint32_t count, Contract contract = {},
+                                  Duration within = std::chrono::seconds{5});
+  void partitioned_topic_async(std::string_view name, std::uint32_t count, Contract contract, Duration within,
+                               Completion<Topic> done);
   // Opens an existing topic, and never creates one. It asks the neighbours about a name that it does not
   // know. Errors: no_such, bad_name, not_allowed (a reserved name), timeout, closed.
+  // If a Kafka client has added partitions to a plain topic, this call opens only that first one.
   Result<Topic> find_topic(std::string_view name, Duration within = std::chrono::seconds{5});
   void find_topic(std::string_view name, Completion<Topic> found, Duration within = std::chrono::seconds{5});
   // Removes the topic everywhere, whichever peer created it. Errors: no_such, conflict (it names a domain),

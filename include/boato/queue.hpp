@@ -81,18 +81,20 @@ struct PutOptions {
 };
 
 struct NotifyOptions {
-  // The most unsettled leases. A lease's time also runs while it waits for the handler.
+  // The most unsettled leases.
   std::uint32_t at_once = 1;
   std::uint64_t count = 0;  // the most messages in all; 0: no limit
   // Gets ready, no_quorum, quorum_back and closed, on the delivery thread. It gets topic_refused if the queue
   // has lost its state; the handler goes on.
   std::function<void(const Status&)> on_status{};
+  bool extend = true;  // false: as if Lease::let_expire() were called for each message when it arrives
 };
 
 class Queue;
 
 // One message, reserved for this consumer until it is settled or its lease expires. Destroying an unsettled
 // Lease gives the message back at once, which counts as a try. One thread at a time may use it.
+// The peer extends the lease for as long as this object is unsettled.
 //
 // The calls that wait return when a quorum has decided. Errors: fenced (the lease had ended, so the message
 // may be with another consumer), timeout and no_quorum (the outcome is unknown), closed.
@@ -130,6 +132,8 @@ class Lease {
   // The lease lasts at least `by` from now.
   Result<void> extend(Duration by, Duration within = default_within);
   void extend(Duration by, Done done);
+  // The peer stops extending the lease, so work that hangs loses its message.
+  void let_expire();
   // The lease outlives this object and this peer, until it is settled through its ID or expires.
   Result<void> detach(Duration within = default_within);
   void detach(Done done);

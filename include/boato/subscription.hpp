@@ -102,6 +102,9 @@ struct SubscribeOptions {
   // the peer's work, so it may call whatever a handler may. Peer::close waits until it has returned. Needs a
   // handler, and no group.
   bool on_loop = false;
+  // False: reads only the topic of exactly this name, even if the name has partitions. `also_for_others` has
+  // the same effect if such a topic is declared.
+  bool all_partitions = true;
 };
 
 // A handle: destruction cancels. It may outlive its Peer.
@@ -125,6 +128,8 @@ class Subscription {
   // (not durable), timeout, fenced, closed.
   Result<void> commit(Duration within = std::chrono::seconds{5});
   Result<void> commit(const EventId& upto, Duration within = std::chrono::seconds{5});
+  // A partitioned topic needs this form, because an id is unique only within Event::topic().
+  Result<void> commit(std::string_view topic, const EventId& upto, Duration within = std::chrono::seconds{5});
 
   // Discards what is queued and continues from `to`, as a new subscription would. It needs an exact name
   // whose topic has history. It may be called from the handler. A durable subscription also moves its cursor,

@@ -113,6 +113,8 @@ struct PublishOptions {
 class Publication {
  public:
   [[nodiscard]] const EventId& id() const { return id_; }
+  // The topic that has the event. For a partitioned topic, it is the partition.
+  [[nodiscard]] std::string_view topic() const;
   // Waits for the receipt. Errc::expect_failed means that the event is refused (see PublishOptions::expect).
   // After any other error (timeout, no_quorum, closed) the outcome is unknown: the event may still be
   // delivered under the same id, so publishing the content again can duplicate it.
@@ -160,6 +162,9 @@ struct LogBounds {
   std::uint64_t at_time = 0;
 };
 
+// In a partitioned topic, the key chooses an event's partition. Without a key the producer's name does, or
+// else this peer's id. publish_all() needs events of one partition. read() and bounds() need a partition's
+// own name.
 class Topic {
  public:
   // The payload is copied before return. Waits for room only (at most options.room_within), never for
@@ -195,6 +200,7 @@ class Topic {
   // no_quorum, and publish_all() takes only 256 events, which together are as large as one payload.
   [[nodiscard]] bool deduplicates() const;
   [[nodiscard]] const std::string& name() const;
+  [[nodiscard]] std::uint32_t partitions() const;  // 0: it is a plain topic
   [[nodiscard]] const Contract& contract() const;
   // This peer's copy of the roster; O(members).
   [[nodiscard]] std::vector<Member> members() const;
@@ -206,6 +212,7 @@ class Topic {
  private:
   friend struct TopicAccess;
   std::shared_ptr<struct TopicHandle> handle_;
+  std::shared_ptr<class PartitionRouter> router_;
 };
 
 }  // namespace boato

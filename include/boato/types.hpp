@@ -10,6 +10,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <variant>
 
 namespace boato {
@@ -58,6 +59,9 @@ enum class Pick : std::uint8_t { random, nearest, least_loaded };
 
 // What a topic promises. Two declarations of one topic must be equal, else the later one gets Errc::conflict.
 struct Contract {
+  // The value of `retain_for` until the program sets it. It differs from an explicit ten minutes.
+  static constexpr Duration default_age = std::chrono::minutes{10} - Duration{1};
+
   Reliability reliability = Reliability::reliable;
   Order order = Order::fifo;
   Durability durability = Durability::memory;  // disk: fsynced by a replica before it counts as stored
@@ -65,7 +69,8 @@ struct Contract {
   // Replicas let go at whichever of the three limits is met first; 0 = no such limit. A reliable topic in
   // memory without a total order has none: its members keep events for retain_for (a day at most) for those
   // that are cut off, as far as their caches have room.
-  Duration retain_for = std::chrono::minutes{10};
+  // A topic that is declared without any limit retains 10 GiB on disk, and ten minutes in memory.
+  Duration retain_for = default_age;
   std::uint64_t retain_bytes = 0;
   std::uint64_t retain_count = 0;
   // cursors: what a live durable cursor has not passed outlives age and count. checkpoint: the three limits
@@ -80,7 +85,18 @@ struct Contract {
   // A predicate on the attributes of nodes, such as "site = 'eu'". Only the nodes that match are replicas.
   // Empty: any storage node, or what `replicas.place` says. At most 1 KiB.
   std::string place{};
-  bool operator==(const Contract&) const = default;
+
+  // `retain_for`, with default_age as ten minutes.
+  [[nodiscard]] Duration age_limit() const {
+    return retain_for == default_age ? std::chrono::minutes{10} : retain_for;
+  }
+  bool operator==(const Contract& other) const {
+    const auto rest = [](const Contract& c) {
+      return std::tie(c.reliability, c.order, c.durability, c.replicas, c.retain_bytes, c.retain_count,
+                      c.hold, c.sequencer, c.domain, c.min_replicas, c.note, c.place);
+    };
+    return age_limit() == other.age_limit() && rest(*this) == rest(other);
+  }
 };
 
 // The k-th part of a topic for a key: "orders" -> "orders/3". k topics, k orders. k = 0 counts as 1.

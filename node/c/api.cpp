@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The functions of boato.h, except those for ports, groups and the control protocol.
+// The functions of boato.h, except those for ports, batches, groups and the control protocol.
 #include <boato/admin.hpp>
 #include <boato/version.hpp>
 
@@ -38,6 +38,49 @@ Result<boato::Item> next_item(boato::Subscription& subscription, std::int64_t ti
   if (!items) return items.error();
   if (items->empty()) return Error{Errc::timeout, "no item came in time"};
   return std::move(items->front());
+}
+
+// With `events_max` above 1, the events at the front become one item.
+int take_next(boato_subscription& from, std::int64_t timeout_ms, std::size_t events_max, boato_item** item) {
+  if (from.inbox) {
+    if (from.peer_closed && *from.peer_closed) return fail({Errc::closed, "the peer is closed"});
+    auto taken = from.inbox->take(from_milliseconds(timeout_ms));
+    if (!taken) return fail(taken.error());
+    *item = taken->release();
+    return 0;
+  }
+  std::unique_lock lock{from.mutex};
+  if (from.ahead.empty()) {
+    lock.unlock();
+    auto items = from.subscription.poll(from_milliseconds(timeout_ms), events_max);
+    if (!items) return fail(items.error());
+    if (items->empty()) return fail({Errc::timeout, "no item came in time"});
+    lock.lock();
+    std::ranges::move(*items, std::back_inserter(from.ahead));
+  }
+  const auto is_event = [](const boato::Item& held) { return std::holds_alternative<boato::Event>(held); };
+  const bool packs = events_max > 1 && is_event(from.ahead.front());
+  const auto end = packs ? std::ranges::find_if_not(from.ahead, is_event) : from.ahead.begin() + 1;
+  if (item != nullptr)
+    *item = packs ? new OwnedItem{std::span<const boato::Item>{from.ahead.begin(), end}}
+                  : new OwnedItem{from.ahead.front()};
+  from.ahead.erase(from.ahead.begin(), end);
+  return 0;
+}
+
+// `start` gets the inbox, and returns the subscription that fills it.
+template <class Start>
+int with_inbox(boato_subscription** made, const std::shared_ptr<std::atomic<bool>>& peer_closed,
+               const Start& start) {
+  return guarded([&] {
+    const auto inbox = std::make_shared<boato::c::ItemInbox>();
+    if (inbox->fd() < 0)
+      return fail({Errc::too_large, "the process has run out of file descriptors (ulimit -n)"});
+    auto started = start(inbox);
+    if (!started) return fail(started.error());
+    *made = new boato_subscription{std::move(*started), inbox, peer_closed};
+    return 0;
+  });
 }
 
 }  // namespace
@@ -111,9 +154,10 @@ int boato_topic_open(boato_peer* peer, const char* name, boato_options options, 
   return guarded([&] {
     const auto declared = boato::c::contract_options(options);
     if (!declared) return fail(declared.error());
-    auto opened = peer->peer.topic(or_empty(name), declared->contract, from_milliseconds(timeout_ms));
-    if (declared->may_exist_as_before(opened))
-      opened = peer->peer.topic(or_empty(name), declared->as_before, from_milliseconds(timeout_ms));
+    const boato::Duration within = from_milliseconds(timeout_ms);
+    auto opened = declared->partitions ? peer->peer.partitioned_topic(or_empty(name), *declared->partitions,
+                                                                      *declared->contract, within)
+                                       : peer->peer.topic(or_empty(name), declared->contract, within);
     return hand_out<boato_topic>(std::move(opened), topic);
   });
 }
@@ -167,7 +211,7 @@ int boato_subscribe(boato_peer* peer, const char* pattern, boato_options options
     const bool reads_the_past = !read->durable.empty() || read->from.kind() != boato::Start::Kind::now;
     auto subscribed = peer->peer.subscribe(or_empty(pattern), std::move(*read));
     if (!subscribed) return fail(subscribed.error());
-    OwnedItem* first = nullptr;
+    std::vector<boato::Item> first;
     if (or_empty(pattern).find_first_of("+#") == std::string_view::npos) {
       const auto item = next_item(*subscribed, timeout_ms);
       if (!item)
@@ -177,37 +221,39 @@ int boato_subscribe(boato_peer* peer, const char* pattern, boato_options options
       if (const auto* status = std::get_if<boato::Status>(&*item);
           reads_the_past && status && status->kind == boato::Status::Kind::topic_refused)
         return fail({Errc::not_allowed, status->detail});
-      first = new OwnedItem{*item};
+      first.push_back(*item);
     }
-    *subscription = new boato_subscription{std::move(*subscribed), first};
+    *subscription = new boato_subscription{.subscription = std::move(*subscribed), .ahead = std::move(first)};
     return 0;
   });
 }
 
 int boato_next(boato_subscription* subscription, int64_t timeout_ms, boato_item** item) {
-  return guarded([&] {
-    if (OwnedItem* first = subscription->first.exchange(nullptr)) {
-      *item = first;
-      return 0;
-    }
-    if (!subscription->requests)
-      return hand_out<OwnedItem>(next_item(subscription->subscription, timeout_ms), item);
-    if (*subscription->peer_closed) return fail({Errc::closed, "the peer is closed"});
-    auto request = subscription->requests->take(from_milliseconds(timeout_ms));
-    if (!request) return fail({Errc::timeout, "no request came in time"});
-    *item = new OwnedItem{std::move(*request)};
-    return 0;
-  });
+  return guarded([&] { return take_next(*subscription, timeout_ms, 1, item); });
+}
+
+int boato_next_events(boato_subscription* subscription, int64_t timeout_ms, boato_item** item) {
+  return guarded([&] { return take_next(*subscription, timeout_ms, 256, item); });
 }
 
 int boato_subscription_fd(const boato_subscription* subscription) {
-  return subscription->requests ? subscription->requests->fd() : subscription->subscription.poll_fd();
+  return subscription->inbox ? subscription->inbox->fd() : subscription->subscription.poll_fd();
 }
 
 int boato_commit(boato_subscription* subscription, int64_t timeout_ms) {
   return guarded([&] {
-    if (subscription->first != nullptr) return 0;  // the application has taken nothing yet
+    if (const std::lock_guard lock{subscription->mutex}; !subscription->ahead.empty())
+      return 0;  // the application has not seen them
     return code_of(subscription->subscription.commit(from_milliseconds(timeout_ms)));
+  });
+}
+
+int boato_commit_event(boato_subscription* subscription, const char* topic, const char* id,
+                       int64_t timeout_ms) {
+  return guarded([&] {
+    const auto event = boato::parse_event_id(or_empty(id));
+    if (!event) return fail({Errc::bad_config, "an event's id is PUBLISHER:INCARNATION:SEQ"});
+    return code_of(subscription->subscription.commit(or_empty(topic), *event, from_milliseconds(timeout_ms)));
   });
 }
 
@@ -216,15 +262,12 @@ int boato_seek(boato_subscription* subscription, const char* to, int64_t timeout
     const auto start = boato::parse_start(or_empty(to));
     const auto moved =
         start ? subscription->subscription.seek(*start, from_milliseconds(timeout_ms)) : start.error();
-    if (moved) delete subscription->first.exchange(nullptr);
+    if (const std::lock_guard lock{subscription->mutex}; moved) subscription->ahead.clear();
     return code_of(moved);
   });
 }
 
-void boato_subscription_free(boato_subscription* subscription) {
-  if (subscription != nullptr) delete subscription->first;
-  delete subscription;
-}
+void boato_subscription_free(boato_subscription* subscription) { delete subscription; }
 
 void boato_item_free(boato_item* item) { delete static_cast<OwnedItem*>(item); }
 
@@ -260,6 +303,18 @@ int boato_queue_get(boato_queue* queue, int64_t timeout_ms, boato_item** item) {
   return guarded([&] { return hand_out<OwnedItem>(queue->queue.get(from_milliseconds(timeout_ms)), item); });
 }
 
+int boato_queue_consume(boato_queue* queue, uint32_t prefetch, boato_subscription** messages) {
+  return with_inbox(messages, nullptr, [&](const auto& inbox) {
+    const auto on_status = [inbox](const boato::Status& status) {
+      if (status.kind == boato::Status::Kind::closed)
+        inbox->end({static_cast<Errc>(status.number), status.detail});
+    };
+    return queue->queue.notify(
+        [inbox](boato::Lease lease) { inbox->put(std::make_unique<OwnedItem>(std::move(lease))); },
+        {.at_once = prefetch, .on_status = on_status});
+  });
+}
+
 void boato_queue_free(boato_queue* queue) { delete queue; }
 
 int boato_ack(boato_item* item, int64_t timeout_ms) {
@@ -275,6 +330,13 @@ int boato_nack(boato_item* item, int64_t delay_ms, int64_t timeout_ms) {
 int boato_release(boato_item* item) {
   return on_lease(item, [](boato::Lease& lease) {
     lease.release();
+    return Result<void>{};
+  });
+}
+
+int boato_let_expire(boato_item* item) {
+  return on_lease(item, [](boato::Lease& lease) {
+    lease.let_expire();
     return Result<void>{};
   });
 }
@@ -299,16 +361,11 @@ int boato_request(boato_peer* peer, const char* name, const boato_message* messa
 }
 
 int boato_respond(boato_peer* peer, const char* pattern, const char* group, boato_subscription** requests) {
-  return guarded([&] {
-    const auto inbox = std::make_shared<boato::c::RequestInbox>();
-    if (inbox->fd() < 0)
-      return fail({Errc::too_large, "the process has run out of file descriptors (ulimit -n)"});
-    auto responder = peer->peer.respond(
-        or_empty(pattern), [inbox](boato::Request request) { inbox->put(std::move(request)); },
-        std::string{or_empty(group)});
-    if (!responder) return fail(responder.error());
-    *requests = new boato_subscription{std::move(*responder), nullptr, inbox, peer->closed};
-    return 0;
+  return with_inbox(requests, peer->closed, [&](const auto& inbox) {
+    return peer->peer.respond(
+        or_empty(pattern),
+        [inbox](boato::Request request) { inbox->put(std::make_unique<OwnedItem>(std::move(request))); },
+        std::string{or_empty(group)}, [inbox](const Error& why) { inbox->end(why); });
   });
 }
 

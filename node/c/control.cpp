@@ -85,6 +85,7 @@ Control::Control(Peer& peer, HubOwner owner) : hub_{peer, closing(peer, std::mov
 
 HubOwner Control::owner_for(Options& options) {
   HubOwner owner;
+  owner.closed_network = !options.invitation.empty();
   for (const auto& [key, value] : options.set) {
     if (key == "network.name") owner.network = value;
     if (key == "network.key_file") owner.closed_network = !value.empty();

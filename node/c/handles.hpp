@@ -6,8 +6,8 @@
 #include <boato/peer.hpp>
 
 #include "node/c/control.hpp"
+#include "node/c/item_inbox.hpp"
 #include "node/c/items.hpp"
-#include "node/c/request_inbox.hpp"
 
 #include <atomic>
 #include <exception>
@@ -36,12 +36,14 @@ struct boato_group {
 };
 struct boato_publication {
   boato::Publication publication;
+  std::vector<boato::Publication> many{};  // of boato_try_publish_many
 };
 struct boato_subscription {
   boato::Subscription subscription;
-  std::atomic<boato::c::OwnedItem*> first{};           // it came while boato_subscribe waited
-  std::shared_ptr<boato::c::RequestInbox> requests{};  // of a responder
-  std::shared_ptr<std::atomic<bool>> peer_closed{};    // the same
+  std::shared_ptr<boato::c::ItemInbox> inbox{};      // of a responder or a consumer
+  std::shared_ptr<std::atomic<bool>> peer_closed{};  // of a responder
+  std::mutex mutex{};
+  std::vector<boato::Item> ahead{};  // polled, but not handed out yet; guarded by mutex
 };
 // NOLINTEND(readability-identifier-naming)
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/c/items.hpp"
 
+#include "node/host/api/control_frames.hpp"
 #include "node/util/units.hpp"
 
 namespace boato::c {
@@ -44,10 +45,13 @@ Result<PublishOptions> publish_options(const boato_message* message) {
   return options;
 }
 
-OwnedItem::OwnedItem(const Item& item) : boato_item{} {
+OwnedItem::OwnedItem() : boato_item{} {
   message = &message_;
   message_.size = sizeof message_;
   topic = publisher = state = detail = message_.content_type = "";
+}
+
+OwnedItem::OwnedItem(const Item& item) : OwnedItem{} {
   if (const auto* event = std::get_if<Event>(&item)) {
     describe(*event);
   } else if (const auto* gap = std::get_if<Gap>(&item)) {
@@ -74,6 +78,12 @@ OwnedItem::OwnedItem(Lease leased) : OwnedItem{Item{leased.event()}} {
 }
 
 OwnedItem::OwnedItem(Request asked) : OwnedItem{Item{asked.event()}} { request = std::move(asked); }
+
+OwnedItem::OwnedItem(std::span<const Item> events) : OwnedItem{} {
+  kind = BOATO_EVENTS;
+  FrameWriter{texts_.emplace_back()}.write_tables(1, events);
+  message_.payload = c_bytes(bytes(texts_.back()));
+}
 
 void OwnedItem::name_stream(const EventId& id) {
   publisher = keep(to_text(id.publisher));

@@ -16,6 +16,8 @@ class OwnedItem : public boato_item {
   explicit OwnedItem(const Item& item);
   explicit OwnedItem(Lease leased);
   explicit OwnedItem(Request asked);
+  // The kind BOATO_EVENTS.
+  explicit OwnedItem(std::span<const Item> events);
   OwnedItem(const OwnedItem&) = delete;
   OwnedItem& operator=(const OwnedItem&) = delete;
 
@@ -23,6 +25,7 @@ class OwnedItem : public boato_item {
   std::optional<Request> request;
 
  private:
+  OwnedItem();
   void describe(const Event& event);
   void name_stream(const EventId& id);
   const char* keep(std::string_view text) { return texts_.emplace_back(text).c_str(); }

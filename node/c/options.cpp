@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/c/options.hpp"
 
-#include <boato/compaction.hpp>
-
-#include "node/util/default_retention.hpp"
+#include "node/format/contract_json.hpp"
+#include "node/format/queue_json.hpp"
 #include "node/util/printable.hpp"
 #include "node/util/start_text.hpp"
 #include "node/util/units.hpp"
@@ -86,6 +85,7 @@ Result<PeerOptions> peer_options(boato_options given) {
   OptionReader reader{given};
   Options options;
   reader.read("node.name", options.name);
+  reader.read("invitation", options.invitation);
   reader.read("node.data_dir", options.data_dir);
   reader.read_number("node.memory_max", options.memory_max);
   reader.read_word("guest", options.role, {"false", "true"});
@@ -99,23 +99,13 @@ Result<PeerOptions> peer_options(boato_options given) {
 Result<Declaration> contract_options(boato_options given) {
   OptionReader reader{given};
   if (reader.empty()) return Declaration{};
-  const bool aged = reader.has("retain_for"),
-             limited = reader.has("retain_bytes") || reader.has("retain_count");
-  Contract contract;
-  bool compact = false;
-  reader.read_word("compact", compact, {"false", "true"});
-  if (compact) contract.durability = Durability::disk;
-  reader.read_word("reliability", contract.reliability, {"unreliable", "reliable", "uniform"});
-  reader.read_word("order", contract.order, {"none", "fifo", "causal", "total", "total-causal"});
-  reader.read_word("durability", contract.durability, {"memory", "disk"});
-  reader.read_number("replicas", contract.replicas);
-  reader.read("retain_for", contract.retain_for, parse_duration);
-  reader.read_number("retain_bytes", contract.retain_bytes);
-  reader.read_number("retain_count", contract.retain_count);
-  reader.read_number("min_replicas", contract.min_replicas);
-  reader.read("place", contract.place);
-  if (compact) contract = compacted(contract);
-  return reader.finish(Declaration{aged ? contract : without_default_age(contract, limited), contract});
+  Declaration declaration;
+  if (reader.has("partitions")) reader.read_number("partitions", declaration.partitions.emplace());
+  const Json fields = reader.take_rest();
+  const auto contract = contract_from(fields);
+  if (!contract) return contract.error();
+  declaration.contract = declared_by(*contract, fields);
+  return reader.finish(std::move(declaration));
 }
 
 Result<PublishOptions> delivery_options(PublishOptions options, boato_options given) {
@@ -154,25 +144,9 @@ Result<PutOptions> put_options(PublishOptions publish, boato_options given) {
 Result<std::optional<QueueOptions>> queue_options(boato_options given) {
   OptionReader reader{given};
   if (reader.empty()) return std::optional<QueueOptions>{};
-  QueueOptions options;
-  reader.read_word("durability", options.durability, {"memory", "disk"});
-  reader.read_number("replicas", options.replicas);
-  reader.read("lease", options.lease, parse_duration);
-  reader.read_number("tries", options.tries_max);
-  reader.read("dead_letter", options.dead_letter);
-  reader.read_word("discard", options.discard, {"false", "true"});
-  reader.read_number("depth", options.depth_max);
-  reader.read("bind", options.pattern);
-  reader.read("where", options.where);
-  reader.read("from", options.from, parse_start_option);
-  reader.read_word("keyed", options.keyed, {"false", "true"});
-  reader.read("priority", options.priority);
-  reader.read_number("priority_max", options.priority_max);
-  reader.read_word("single_consumer", options.single_consumer, {"false", "true"});
-  reader.read_number("bytes", options.bytes_max);
-  reader.read_word("drop_oldest", options.drop_oldest, {"false", "true"});
-  reader.read("place", options.place);
-  return reader.finish(std::optional{options});
+  const auto options = queue_options_from(reader.take_rest());
+  if (!options) return options.error();
+  return reader.finish(std::optional{*options});
 }
 
 Result<SubscribeOptions> subscribe_options(boato_options given) {

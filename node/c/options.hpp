@@ -15,12 +15,8 @@ struct PeerOptions {
 };
 
 struct Declaration {
-  std::optional<Contract> contract{};   // with the default retention of `boato topic create`
-  std::optional<Contract> as_before{};  // what release 0.2.0 made of the same options
-
-  [[nodiscard]] bool may_exist_as_before(const Result<Topic>& opened) const {
-    return !opened && opened.error().code == Errc::conflict && contract != as_before;
-  }
+  std::optional<Contract> contract{};
+  std::optional<std::uint32_t> partitions{};
 };
 
 [[nodiscard]] Result<PeerOptions> peer_options(boato_options given);

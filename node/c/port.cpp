@@ -122,14 +122,11 @@ int boato_topic_open_async(boato_peer* peer, const char* name, boato_options opt
     if (!declared) return fail(declared.error());
     const Reporter<boato_topic> report{port->shared(), tag};
     const boato::Duration within = from_milliseconds(timeout_ms);
-    peer->peer.topic_async(or_empty(name), declared->contract, within,
-                           [peer, name = std::string{or_empty(name)}, declared = *declared, within,
-                            report](Result<boato::Topic> topic) {
-                             if (declared.may_exist_as_before(topic))
-                               peer->peer.topic_async(name, declared.as_before, within, report);
-                             else
-                               report(std::move(topic));
-                           });
+    if (declared->partitions)
+      peer->peer.partitioned_topic_async(or_empty(name), *declared->partitions, *declared->contract, within,
+                                         report);
+    else
+      peer->peer.topic_async(or_empty(name), declared->contract, within, report);
     return 0;
   });
 }

@@ -33,8 +33,8 @@ std::optional<Json> ask_local_health(const Config& config) {
   return items && !items->empty() ? std::optional{items->front()} : std::nullopt;
 }
 
-std::uint32_t count_partitions(Client& client, const std::string& name) {
-  if (name.find_first_of("+#") != std::string::npos) return 0;
+Partitions ask_partitions(Client& client, const std::string& name) {
+  if (name.find_first_of("+#") != std::string::npos) return {};
   // A guest has only just joined, and must first learn which topics there are.
   const Duration within = std::chrono::seconds{client.is_guest() ? 10 : 2};
   const auto items = client.ask(Json{{"do", "topic"},
@@ -42,7 +42,8 @@ std::uint32_t count_partitions(Client& client, const std::string& name) {
                                      {"find_partitions", true},
                                      {"within_us", static_cast<std::uint64_t>(within.count())}},
                                 within);
-  return items && !items->empty() ? items->front().value("partitions", std::uint32_t{0}) : 0;
+  if (!items || items->empty()) return {};
+  return {items->front().value("partitions", std::uint32_t{0}), items->front().value("resolved", false)};
 }
 
 std::string awaited_words(const Json& waiting) {

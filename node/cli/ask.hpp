@@ -31,8 +31,10 @@ inline constexpr Duration health_answer_within = std::chrono::minutes{2};
 // What events that are held back wait for: "q3f...:1764...:4, which comes before".
 [[nodiscard]] std::string awaited_words(const Json& waiting);
 
-// The number of partitions of a name. It is 0 for a plain topic, a pattern, or a node that knows no
-// partitions.
-[[nodiscard]] std::uint32_t count_partitions(Client& client, const std::string& name);
+struct Partitions {
+  std::uint32_t count = 0;  // from NAME/0 on; 0 for a plain topic or a pattern
+  bool resolved = false;    // the node takes the name for all of them, which an older one does not
+};
+[[nodiscard]] Partitions ask_partitions(Client& client, const std::string& name);
 
 }  // namespace boato

@@ -15,6 +15,7 @@
 
 #include <array>
 #include <cerrno>
+#include <csignal>
 
 namespace boato {
 namespace {
@@ -167,7 +168,54 @@ std::optional<Reply> Client::take() {
   answer.id = json.value("id", std::int64_t{0});
   answer.done = json.value("done", false);
   if (const auto item = json.find("item"); item != json.end()) answer.item = std::move(*item);
-  return answer;
+  if (!is_outage(answer.item)) return answer;
+  ended_ = true;
+  taken_ = input_.size();
+  return std::nullopt;
+}
+
+bool Client::is_outage(const Json& item) const {
+  if (!finder_ || !item.is_object() || !item.contains("code")) return false;
+  const Errc cause = error_of(item).code;
+  return cause == Errc::closed || (has_reconnected_ && item.value("t", "") == "error" &&
+                                   (cause == Errc::no_quorum || cause == Errc::timeout));
+}
+
+void Client::allow_reconnecting(const Config& config) {
+  if (is_guest() || !config.flag("node.reconnect")) return;
+  const auto status = ask(Json{{"do", "status"}}, join_within);
+  finder_.emplace(config,
+                  status && !status->empty() &&
+                      status->front().value("name", "") == status->front().value("id", "").substr(0, 8));
+}
+
+std::optional<Exit> Client::reconnect(const Report& report, ClientTime until) {
+  constexpr int pause_ms = 100;
+  if (finder_) report.say("the node has stopped; waiting for it");
+  // A node that has started but cannot join is used as it is.
+  ClientTime patient_until = ClientTime::max();
+  while (finder_ && std::chrono::steady_clock::now() < until) {
+    socket_.close();
+    frame_.end();
+    output_.clear();
+    input_.clear();
+    sent_ = taken_ = 0;
+    ended_ = true;
+    pollfd polled{signals_.fd(), POLLIN, 0};
+    ::poll(&polled, 1, pause_ms);
+    if (const int signal = signals_.take(); signal == SIGINT || signal == SIGTERM) return exit_after(signal);
+    socket_ = finder_->connect();
+    ended_ = !socket_;
+    const auto status = ask(Json{{"do", "status"}}, join_within);
+    const ClientTime now = std::chrono::steady_clock::now();
+    patient_until = status ? std::min(patient_until, now + 2 * join_within) : ClientTime::max();
+    if (!status || status->empty() || (!status->front().value("joined", true) && now < patient_until))
+      continue;
+    has_reconnected_ = true;
+    report.say("reconnected");
+    return std::nullopt;
+  }
+  return report.error(Error{Errc::closed, "the node has stopped"});
 }
 
 Result<std::vector<Json>> Client::ask(const Json& what, Duration within,
@@ -187,7 +235,8 @@ Result<std::vector<Json>> Client::ask(const Json& what, Duration within,
       case Wake::time_over: return Error{Errc::timeout, "the node did not answer in time"};
       case Wake::closed: return Error{Errc::closed, "the node has stopped"};
       case Wake::signal:
-        if (const int signal = signals_.take(); signal != 0) ::_exit(code(exit_after(signal)));
+        if (const int signal = signals_.take(); signal != 0 && signal != SIGCHLD)
+          ::_exit(code(exit_after(signal)));
         break;
       case Wake::answers:
       case Wake::input:

@@ -9,6 +9,7 @@
 #include "node/config/config.hpp"
 #include "node/format/report.hpp"
 #include "node/host/api/control_frames.hpp"
+#include "node/server/control_path.hpp"
 #include "node/server/hub.hpp"
 #include "node/util/exit_code.hpp"
 #include "node/util/file_handle.hpp"
@@ -72,6 +73,13 @@ class Client {
   Result<std::vector<Json>> ask(const Json& request, Duration within,
                                 const std::function<bool(const Json&)>& consumes = {});
 
+  // For a long-running command. With node.reconnect, the errors of a node that stops or starts end the
+  // connection.
+  void allow_reconnecting(const Config& config);
+  [[nodiscard]] bool reconnects() const { return finder_.has_value(); }
+  // Call it after Wake::closed. No result: there is a new connection, without any of the earlier requests.
+  [[nodiscard]] std::optional<Exit> reconnect(const Report& report, ClientTime until = ClientTime::max());
+
   // A guest leaves the overlay: exit 8 if what it has published was taken by nobody.
   Exit leave(const Report& report, Duration within = std::chrono::seconds{5});
 
@@ -79,6 +87,7 @@ class Client {
   explicit Client(Signals& signals) : signals_{signals} {}
   Result<void> become_guest(const Config& config, const std::vector<std::string>& join);
 
+  [[nodiscard]] bool is_outage(const Json& item) const;
   Result<CloseReport> close_guest(Duration within);
   [[nodiscard]] std::size_t answer_size() const;  // of the next line or frame; 0: it is incomplete
 
@@ -88,7 +97,8 @@ class Client {
   FrameWriter frame_{output_};
   std::size_t sent_ = 0, taken_ = 0;
   std::int64_t last_id_ = 0;
-  bool ended_ = false;
+  bool ended_ = false, has_reconnected_ = false;
+  std::optional<NodeFinder> finder_;
   // A guest's:
   std::optional<GuestState> state_;
   std::optional<Peer> peer_;

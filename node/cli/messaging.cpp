@@ -35,10 +35,18 @@ std::string payload_in(const Json& item) {
   return from_base64(item.value("payload_b64", "")).value_or("");
 }
 
+Json outage_gap(const std::string& topic, WallTime since) {
+  return to_json(
+      Gap::unknown(topic, {since, std::chrono::floor<Duration>(std::chrono::system_clock::now())}));
+}
+
 std::optional<Exit> wait_or_end(Client& client, Signals& signals, const Report& report, ClientTime until,
-                                int input_fd) {
+                                const std::function<void()>& resume, int input_fd) {
   const Client::Wake wake = client.wait(until, input_fd, input_fd < 0);
-  if (wake == Client::Wake::closed) return report.error(Error{Errc::closed, "the node has stopped"});
+  if (wake == Client::Wake::closed) {
+    if (const auto end = client.reconnect(report, until)) return end;
+    resume();
+  }
   if (wake == Client::Wake::reader_gone) return Exit::done;
   const int signal = wake == Client::Wake::signal ? signals.take() : 0;
   if (signal == SIGINT || signal == SIGTERM) return exit_after(signal);

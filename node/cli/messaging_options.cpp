@@ -4,6 +4,7 @@
 #include <boato/group.hpp>
 #include <boato/request.hpp>
 
+#include "node/cli/reconnect_option.hpp"
 #include "node/format/item_json.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
@@ -107,6 +108,7 @@ void MessagingOptions::add_reply(CLI::App* reply) {
   reply->add_option("--jobs", jobs_, "run at most N programs at once (default 64)")->type_name("N");
   add_count(reply, "exit after COUNT requests");
   add_ready(reply);
+  add_reconnect_options(*reply->get_parent(), args_);  // the other long-running commands exist by now
 }
 
 Result<void> MessagingOptions::finish_numbers(const CLI::App& command) {

@@ -58,7 +58,7 @@ void QueueParser::add_create() {
   option(app, "--priority", "ATTRIBUTE", "lease the messages with a higher value, from 0 to 255, first");
   app->add_flag("--single-consumer", single_consumer_,
                 "serve one consumer; the next takes over when it ends");
-  option(app, "--bytes", "N", "refuse puts while the unsettled payloads have so many bytes");
+  option(app, "--bytes", "SIZE", "refuse puts while the unsettled payloads have so many bytes");
   app->add_flag("--drop-oldest", drop_oldest_, "at a limit, the oldest waiting message dies instead");
 }
 
@@ -161,15 +161,17 @@ Result<void> QueueParser::finish_create() {
   if (keyed_) options["keyed"] = true;
   if (single_consumer_) options["single_consumer"] = true;
   if (drop_oldest_) options["drop_oldest"] = true;
-  for (const std::string key : {"replicas", "tries", "depth", "bytes"}) {
+  for (const std::string key : {"replicas", "tries", "depth"}) {
     std::uint64_t number = 0;
     if (auto valid = read("--" + key, number); !valid) return valid;
     if (given("--" + key)) options[key] = number;
   }
+  if (given("--bytes")) options["bytes"] = texts_.at("--bytes");
   for (const std::string key : {"lease", "bind", "where", "from", "place", "priority"})
     if (given("--" + key)) options[key] = texts_.at("--" + key);
   if (given("--dead-letter")) options["dead_letter"] = texts_.at("--dead-letter");
   const auto checked = queue_options_from(options);
+  if (checked && given("--bytes")) options["bytes"] = checked->bytes_max;  // an older node takes no unit
   return checked ? Result<void>{} : checked.error();
 }
 

@@ -75,8 +75,9 @@ std::optional<Exit> GroupReader::on_answer(const Reply& answer) {
   if (t == "gap") {
     lost_ |= item.value("reason", "") == "lost" && item.value("reliability", "") != "unreliable";
     if (!report_.json())
-      report_.say(std::to_string(item.value("count", std::uint64_t{0})) + " messages will not come (" +
-                  item.value("reason", "") + ")");
+      report_.say((item.contains("between_us") ? "an unknown number of"
+                                               : std::to_string(item.value("count", std::uint64_t{0}))) +
+                  " messages will not come (" + item.value("reason", "") + ")");
   }
   if (t == "event" && !report_.json()) {
     std::string text;
@@ -92,6 +93,11 @@ std::optional<Exit> GroupReader::on_answer(const Reply& answer) {
 }
 
 Exit GroupReader::run(Signals& signals) {
+  const WallTime began = std::chrono::floor<Duration>(std::chrono::system_clock::now());
+  const auto resume = [&] {
+    on_answer({.item = outage_gap(group_topic(arguments_.group.name), began)});
+    ask();
+  };
   ask();
   std::optional<Exit> end;
   while (!end) {
@@ -100,7 +106,7 @@ Exit GroupReader::run(Signals& signals) {
     if (!end && report_.out.reader_gone()) end = Exit::done;
     if (!end && joins() && std::chrono::steady_clock::now() >= until_)
       end = exit_at_time_limit(arguments_.sub, messages_, "messages", report_);
-    if (!end) end = wait_or_end(client_, signals, report_, joins() ? until_ : ClientTime::max());
+    if (!end) end = wait_or_end(client_, signals, report_, joins() ? until_ : ClientTime::max(), resume);
   }
   if (*end != Exit::done || !lost_) return *end;
   return report_.error(Exit::lost, Errc::closed,
@@ -113,6 +119,7 @@ Exit read_group(const Arguments& arguments, const Config& config, Report& report
   Signals signals{SIGINT, SIGTERM};
   auto client = Client::open(config, arguments.join_given, signals);
   if (!client) return report.error(client.error());
+  if (arguments.group.action == "join") (*client)->allow_reconnecting(config);
   return GroupReader{arguments, std::move(*format), **client, report}.run(signals);
 }
 

@@ -47,6 +47,10 @@ class Publisher {
   }
   [[nodiscard]] Exit exit() const { return exit_; }
   void give_up();  // nothing more will be heard
+  // The client has a new connection.
+  void resume() {
+    if (!framed_.empty() && !client_.use_frames()) framed_.clear();
+  }
   void end() { progress_.end(); }
 
  private:
@@ -122,7 +126,8 @@ void Publisher::send(std::int64_t id, std::string_view payload) {
 void Publisher::refuse(const Error& error, Json item) {
   worsen(exit_for(error.code));
   // Another event may be smaller; nothing else would be answered otherwise.
-  if (error.code != Errc::too_large) stopped_ = true;
+  if (error.code != Errc::too_large && !(client_.reconnects() && error.code == Errc::no_quorum))
+    stopped_ = true;
   if (!report_.json()) return static_cast<void>(report_.error(error));
   if (item.is_null()) item = to_json(error, "refused");
   item["t"] = "refused";
@@ -142,7 +147,7 @@ void Publisher::on_answer(const Reply& answer) {
   if (t == "accepted") found->event = parse_event_id(answer.item.value("id", ""));
   if (t == "unknown") {
     unknown(found->event, error_of(answer.item));
-    stopped_ = true;
+    stopped_ = stopped_ || !client_.reconnects();
   }
   if (t == "refused" || t == "error") {
     Json item = answer.item;
@@ -296,7 +301,9 @@ Exit publish_all(const PubArguments& pub, Client& client, Signals& signals, Repo
       case Client::Wake::closed:
         publisher.give_up();
         publisher.end();
-        return report.error(Error{Errc::closed, "the node has stopped"});
+        if (const auto end = client.reconnect(report, source.ended() ? now : ClientTime::max())) return *end;
+        publisher.resume();
+        break;
       case Client::Wake::signal:
         if (const int signal = signals.take(); signal != 0) {
           if (stopped_by != Exit::done) return stopped_by;
@@ -321,16 +328,18 @@ Exit run_pub(const Arguments& arguments, const Config& config, Report& report) {
   auto client = Client::open(config, arguments.join_given, signals);
   if (!client) return report.error(client.error());
   PubArguments pub = arguments.pub;
-  // Without a key, all events of this run go to one partition, so that they keep their order.
-  const std::uint32_t partitions = pub.queue.is_null() ? count_partitions(**client, pub.topic) : 0;
-  if (partitions > 0)
+  (*client)->allow_reconnecting(config);
+  const bool needs_roster =
+      pub.wait_subs > 0 || pub.wait_for_slow || !(pub.to.empty() && pub.any.empty() && pub.members.empty());
+  // A run needs only one partition, and without a key it takes a random one. A long run with a key leaves the
+  // choice to the peer, which follows added partitions.
+  const Partitions partitions = pub.queue.is_null() ? ask_partitions(**client, pub.topic) : Partitions{};
+  if (partitions.count > 0 && !(partitions.resolved && pub.lines && !pub.key.empty() && !needs_roster))
     pub.topic = boato::partition(pub.topic,
                                  !pub.key.empty()        ? pub.key
                                  : !pub.producer.empty() ? pub.producer
                                                          : std::to_string(std::random_device{}()),
-                                 partitions);
-  const bool needs_roster =
-      pub.wait_subs > 0 || pub.wait_for_slow || !(pub.to.empty() && pub.any.empty() && pub.members.empty());
+                                 partitions.count);
   if ((*client)->is_guest() && needs_roster) {
     if (const Exit member = become_member(pub, **client, report); member != Exit::done) {
       static_cast<void>((*client)->leave(report));

@@ -18,6 +18,7 @@ Exit run_consumer(const Arguments& arguments, const Config& config, Report& repo
   Signals signals{SIGINT, SIGTERM};
   auto client = Client::open(config, arguments.join_given, signals);
   if (!client) return report.error(client.error());
+  (*client)->allow_reconnecting(config);
   const Exit exit = QueueConsumer{arguments.queue, std::move(*format), **client, signals, report}.run();
   static_cast<void>((*client)->leave(report, std::chrono::seconds{2}));
   return exit;

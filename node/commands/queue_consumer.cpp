@@ -122,6 +122,17 @@ void QueueConsumer::on_time_over() {
                              std::to_string(queue_.count) + " messages of " + printable(queue_.name));
 }
 
+// The unsettled messages of the old connection come again.
+void QueueConsumer::reconnect() {
+  end_ = client_.reconnect(report_, until_);
+  if (end_) return;
+  held_.clear();
+  probes_.clear();
+  settling_ = 0;
+  take_ = request("take",
+                  {{"at_once", queue_.at_once}, {"count", queue_.count == 0 ? 0 : queue_.count - messages_}});
+}
+
 void QueueConsumer::take_messages() {
   while (true) {
     while (const auto answer = client_.take()) on_answer(*answer);
@@ -134,7 +145,7 @@ void QueueConsumer::take_messages() {
     }
     const Client::Wake wake = client_.wait(std::min(until_, probe_held(now)), -1, true);
     if (wake == Client::Wake::reader_gone) end_ = Exit::done;
-    if (wake == Client::Wake::closed) end_ = report_.error(Error{Errc::closed, "the node has stopped"});
+    if (wake == Client::Wake::closed) reconnect();
     if (wake == Client::Wake::signal)
       if (const int signal = signals_.take(); signal != 0) end_ = exit_after(signal);
   }

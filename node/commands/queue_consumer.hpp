@@ -33,6 +33,7 @@ class QueueConsumer {
   ClientTime probe_held(ClientTime now);
   [[nodiscard]] bool complete() const { return queue_.count > 0 && messages_ >= queue_.count; }
   void on_time_over();
+  void reconnect();
   void take_messages();
   void finish();
 

@@ -32,6 +32,7 @@ class Replier {
 
   // Returns the exit code if the responder was refused.
   std::optional<Exit> on_answer(Reply answer);
+  void respond();
   void start_jobs();
   void answer(std::int64_t request, const Result<std::string>& output);
   [[nodiscard]] bool at_count(std::uint64_t requests) const {
@@ -46,6 +47,9 @@ class Replier {
   std::deque<Waiting> waiting_;
   std::set<std::int64_t> unconfirmed_;  // replies that the node has not taken yet
   std::uint64_t started_ = 0, answered_ = 0;
+  // A job's id is this plus its request's number, which starts again with each connection.
+  std::int64_t job_base_ = 0;
+  bool announced_ = false;
 };
 
 std::optional<Exit> Replier::on_answer(Reply answer) {
@@ -56,7 +60,8 @@ std::optional<Exit> Replier::on_answer(Reply answer) {
   }
   if (t == "error") return report_.error(error_of(answer.item));
   if (report_.json() && !t.empty()) report_.out.line(to_line(answer.item));
-  if (t == "status") announce_ready(arguments_.sub, "ready pattern=" + arguments_.request.name);
+  if (t == "status" && !std::exchange(announced_, true))
+    announce_ready(arguments_.sub, "ready pattern=" + arguments_.request.name);
   if (t == "request") {
     const Duration within = bounded(Duration{answer.item.value("within_us", Duration::rep{0})});
     waiting_.push_back({std::move(answer.item), std::chrono::steady_clock::now() + within});
@@ -74,7 +79,7 @@ void Replier::start_jobs() {
     }
     if (at_count(++started_)) client_.request(Json{{"do", "unsub"}, {"sub", responder_}});
     const auto started =
-        jobs_.start(number, payload_in(request),
+        jobs_.start(job_base_ + number, payload_in(request),
                     {"REQUEST_TOPIC=" + request.value("topic", ""), "REQUEST_ID=" + request.value("id", ""),
                      "REQUEST_KEY=" + request.value("key", "")});
     if (!started) answer(number, started.error());
@@ -93,22 +98,34 @@ void Replier::answer(std::int64_t request, const Result<std::string>& output) {
   unconfirmed_.insert(client_.request(std::move(reply)));
 }
 
+// The requests of an earlier connection have gone to other responders.
+void Replier::respond() {
+  job_base_ += std::int64_t{1} << 40;
+  started_ = answered_;
+  waiting_.clear();
+  unconfirmed_.clear();
+  responder_ = client_.request(
+      Json{{"do", "respond"}, {"pattern", arguments_.request.name}, {"group", arguments_.request.group}});
+}
+
 Exit Replier::run(Signals& signals) {
   const SubArguments& limits = arguments_.sub;
   const ClientTime until =
       limits.within ? std::chrono::steady_clock::now() + *limits.within : ClientTime::max();
-  responder_ = client_.request(
-      Json{{"do", "respond"}, {"pattern", arguments_.request.name}, {"group", arguments_.request.group}});
+  respond();
   while (true) {
     while (auto reply = client_.take())
       if (const auto end = on_answer(std::move(*reply))) return *end;
-    for (const JobPool::Finished& job : jobs_.collect()) answer(job.id, job.output);
+    for (const JobPool::Finished& job : jobs_.collect())
+      if (job.id > job_base_) answer(job.id - job_base_, job.output);
     start_jobs();
     report_.out.flush();
     if (at_count(answered_) && unconfirmed_.empty()) return client_.leave(report_, std::chrono::seconds{30});
     if (std::chrono::steady_clock::now() >= until)
       return exit_at_time_limit(limits, answered_, "requests", report_);
-    if (const auto end = wait_or_end(client_, signals, report_, until, jobs_.fd())) return *end;
+    if (const auto end = wait_or_end(
+            client_, signals, report_, until, [this] { respond(); }, jobs_.fd()))
+      return *end;
   }
 }
 
@@ -122,6 +139,7 @@ Exit run_reply(const Arguments& arguments, const Config& config, Report& report)
   if (const auto found = jobs.check_command(); !found) return report.error(found.error());
   auto client = Client::open(config, arguments.join_given, signals);
   if (!client) return report.error(client.error());
+  (*client)->allow_reconnecting(config);
   return Replier{arguments, jobs, **client, report}.run(signals);
 }
 

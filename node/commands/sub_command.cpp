@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/ask.hpp"
 #include "node/cli/client.hpp"
+#include "node/cli/messaging.hpp"
 #include "node/commands/commands.hpp"
 #include "node/format/event_format.hpp"
 #include "node/format/item_json.hpp"
 #include "node/util/text.hpp"
+#include "node/util/units.hpp"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -17,6 +19,16 @@
 namespace boato {
 namespace {
 
+struct Subscribed {
+  std::string pattern;
+  bool resolved = false;     // the name may stand for several partitions, so a commit names its topic
+  std::uint64_t number = 0;  // of the last event in a total order
+  WallTime heard =
+      std::chrono::floor<Duration>(std::chrono::system_clock::now());  // the time of the last event
+  bool has_events = false;
+};
+using CommitTarget = std::pair<std::int64_t, std::string>;  // a subscription, and a topic if it needs one
+
 // One run of `boato sub`.
 class Printer {
  public:
@@ -26,14 +38,24 @@ class Printer {
         report_{report},
         terminal_{::isatty(STDOUT_FILENO) == 1} {}
 
-  void expect(std::int64_t id, const std::string& pattern) { patterns_[id] = pattern; }
+  void expect(std::int64_t id, Subscribed subscribed) { patterns_[id] = std::move(subscribed); }
+  // Forgets the subscriptions of a connection that has ended, and returns them.
+  [[nodiscard]] std::map<std::int64_t, Subscribed> disconnect() {
+    ready_.clear();
+    live_.clear();
+    printed_.clear();
+    last_printed_.clear();
+    group_printed_.clear();
+    return std::exchange(patterns_, {});
+  }
+  void on_gap(std::int64_t id, const Json& item);
   void on_answer(const Reply& answer);
   [[nodiscard]] bool complete() const {
     return (arguments_.sub.count > 0 && decided() >= arguments_.sub.count) ||
            (arguments_.sub.exit_at_end && live_.size() == patterns_.size());
   }
   // Of durable ones, what was printed since the last call; at the end at least the last of it.
-  [[nodiscard]] std::map<std::int64_t, Json> take_printed(bool last);
+  [[nodiscard]] std::map<CommitTarget, Json> take_printed(bool last);
   // Of consumer groups, how many events were printed since the last call.
   [[nodiscard]] std::map<std::int64_t, std::uint64_t>& group_printed() { return group_printed_; }
   [[nodiscard]] const std::optional<Exit>& failed() const { return failed_; }
@@ -48,9 +70,9 @@ class Printer {
  private:
   void on_event(std::int64_t id, const Json& item);
   void on_events(std::string_view frame);
-  void count_event(std::int64_t id, std::uint64_t number);
+  void count_event(std::int64_t id, std::uint64_t number, std::uint64_t time_us);
   void write(const std::string& text);
-  void on_gap(std::int64_t id, const Json& item);
+  [[nodiscard]] CommitTarget target_of(std::int64_t id, std::string_view topic) const;
   void on_rollback(std::int64_t id, const Json& item);
   [[nodiscard]] std::uint64_t decided() const {
     std::uint64_t events = events_;
@@ -66,12 +88,12 @@ class Printer {
   EventFormat format_;
   Report& report_;
   bool terminal_;
-  std::map<std::int64_t, std::string> patterns_;
+  std::map<std::int64_t, Subscribed> patterns_;
   std::set<std::int64_t> ready_, live_;
   std::set<std::string> ready_topics_;
   std::map<std::string, std::string> refusals_;                            // by topic
-  std::map<std::pair<std::int64_t, std::string>, std::uint64_t> printed_;  // by subscription and stream
-  std::map<std::int64_t, std::string> last_printed_;
+  std::map<std::pair<CommitTarget, std::string>, std::uint64_t> printed_;  // by subscription and stream
+  std::map<CommitTarget, std::string> last_printed_;
   std::map<std::int64_t, std::uint64_t> group_printed_;
   std::uint64_t events_ = 0;
   std::map<std::int64_t, std::uint64_t> undecided_;  // of them, by subscription; --optimistic
@@ -91,15 +113,20 @@ void Printer::on_answer(const Reply& answer) {
   if (t == "error") failed_ = report_.error(error_of(answer.item));
 }
 
+CommitTarget Printer::target_of(std::int64_t id, std::string_view topic) const {
+  const auto found = patterns_.find(id);
+  return {id, std::string{found != patterns_.end() && found->second.resolved ? topic : ""}};
+}
+
 void Printer::note(std::int64_t id, const Json& item, const char* upto) {
   if (arguments_.sub.durable.empty() || !item.contains("publisher")) return;
   const std::string stream =
       item.value("publisher", "") + ':' + std::to_string(item.value("incarnation", std::uint64_t{0}));
-  printed_[{id, stream}] = item.value(upto, std::uint64_t{0});
+  printed_[{target_of(id, item.value("topic", "")), stream}] = item.value(upto, std::uint64_t{0});
 }
 
-std::map<std::int64_t, Json> Printer::take_printed(bool last) {
-  std::map<std::int64_t, Json> taken;
+std::map<CommitTarget, Json> Printer::take_printed(bool last) {
+  std::map<CommitTarget, Json> taken;
   if (last)
     for (const auto& [id, event] : last_printed_) taken[id].push_back(event);
   for (const auto& [stream, seq] : std::exchange(printed_, {}))
@@ -107,8 +134,13 @@ std::map<std::int64_t, Json> Printer::take_printed(bool last) {
   return taken;
 }
 
-void Printer::count_event(std::int64_t id, std::uint64_t number) {
+void Printer::count_event(std::int64_t id, std::uint64_t number, std::uint64_t time_us) {
   ++events_;
+  if (const auto found = patterns_.find(id); found != patterns_.end()) {
+    found->second.number = number;
+    found->second.heard = WallTime{Duration{static_cast<Duration::rep>(time_us)}};
+    found->second.has_events = true;
+  }
   if (arguments_.sub.optimistic && number == 0) ++undecided_[id];
   if (!arguments_.sub.group.empty()) ++group_printed_[id];
 }
@@ -119,7 +151,7 @@ void Printer::write(const std::string& text) {
 }
 
 void Printer::on_event(std::int64_t id, const Json& item) {
-  count_event(id, item.value("number", std::uint64_t{0}));
+  count_event(id, item.value("number", std::uint64_t{0}), item.value("time_us", std::uint64_t{0}));
   note(id, item, "seq");
   if (report_.json()) return report_.out.line(to_line(item));
   std::string text;
@@ -136,9 +168,9 @@ void Printer::on_events(std::string_view frame) {
   std::string text;
   for (const FramedEvent& event : read->events) {
     if (complete()) break;
-    count_event(read->subscription, event.number);
+    count_event(read->subscription, event.number, event.time_us);
     if (!arguments_.sub.durable.empty())
-      printed_[{read->subscription,
+      printed_[{target_of(read->subscription, event.topic),
                 to_text(event.id.publisher) + ':' + std::to_string(event.id.incarnation)}] = event.id.seq;
     format_.print(event, text);
   }
@@ -175,7 +207,7 @@ void Printer::on_status(std::int64_t id, const Json& item) {
   if (state == "decided") undecided_[id] = item.value("behind", std::uint64_t{0});
   // Of a wildcard, single topics become ready too.
   if (const auto found = patterns_.find(id); state == "ready" && found != patterns_.end()) {
-    if (found->second == item.value("topic", "")) on_ready(id);
+    if (found->second.pattern == item.value("topic", "")) on_ready(id);
   }
   const std::string topic = item.value("topic", "");
   if (state == "ready") {
@@ -224,7 +256,8 @@ void Printer::on_ready(std::int64_t id) {
 void commit_printed(Printer& printer, Client& client, bool last) {
   constexpr Duration within = std::chrono::seconds{6};
   for (auto& [sub, upto] : printer.take_printed(last)) {
-    Json request{{"do", "commit"}, {"sub", sub}, {"upto", std::move(upto)}, {"wait", last}};
+    Json request{{"do", "commit"}, {"sub", sub.first}, {"upto", std::move(upto)}, {"wait", last}};
+    if (!sub.second.empty()) request["topic"] = sub.second;
     if (last)
       static_cast<void>(client.ask(request, within));
     else
@@ -255,15 +288,57 @@ void await_refusals(Printer& printer, Client& client) {
     }
 }
 
-// Replaces each partitioned name by its partitions.
-std::vector<std::string> with_partitions(Client& client, const std::vector<std::string>& patterns) {
-  std::vector<std::string> names;
+// For an older node, it replaces each partitioned name by its partitions.
+std::vector<Subscribed> with_partitions(Client& client, const std::vector<std::string>& patterns) {
+  std::vector<Subscribed> names;
   for (const std::string& pattern : patterns) {
-    const std::uint32_t count = count_partitions(client, pattern);
-    if (count == 0) names.push_back(pattern);
-    for (std::uint32_t i = 0; i < count; ++i) names.push_back(pattern + '/' + std::to_string(i));
+    const Partitions partitions = ask_partitions(client, pattern);
+    const std::uint32_t count = partitions.resolved ? 0 : partitions.count;
+    if (count == 0) names.push_back({pattern, partitions.resolved});
+    for (std::uint32_t i = 0; i < count; ++i) names.push_back({pattern + '/' + std::to_string(i)});
   }
   return names;
+}
+
+Json sub_request(const SubArguments& sub, const std::string& pattern, const std::string& from) {
+  Json request{{"do", "sub"}, {"pattern", pattern}};
+  if (!sub.where.empty()) request["where"] = sub.where;
+  if (from != "now") request["from"] = from;
+  if (!sub.durable.empty()) request["durable"] = sub.durable;
+  if (!sub.group.empty()) request["group"] = sub.group;
+  if (sub.show_filtered) request["show_filtered"] = true;
+  if (sub.optimistic) request["optimistic"] = true;
+  if (!sub.order.empty()) request["order"] = sub.order;
+  return request;
+}
+
+// Where a subscription continues after an outage of its node. Empty: it may have missed events. Only one log
+// on disk keeps its numbers through every restart.
+Result<std::string> resume_position(const SubArguments& sub, const Subscribed& subscribed, Client& client) {
+  if (!sub.durable.empty() || !sub.group.empty()) return sub.from;
+  const auto info = client.ask(Json{{"do", "topic"}, {"topic", subscribed.pattern}}, Client::join_within);
+  if (!info && info.error().code == Errc::closed) return info.error();
+  if (!info || info->empty() ||
+      info->front().value("contract", Json::object()).value("durability", "") != "disk")
+    return std::string{};
+  if (!subscribed.has_events && (sub.from == "beginning" || parse_count(sub.from))) return sub.from;
+  const bool has_number =
+      subscribed.number > 0 && !sub.optimistic && sub.order.empty() && !info->front().contains("partitions");
+  return has_number ? std::to_string(subscribed.number + 1) : std::string{};
+}
+
+void resubscribe(const SubArguments& sub, Printer& printer, Client& client) {
+  std::vector<std::pair<Subscribed, Result<std::string>>> all;
+  for (const auto& [id, each] : printer.disconnect())
+    all.emplace_back(each, resume_position(sub, each, client));
+  for (const auto& [each, position] : all) {
+    std::string from = position ? *position : "now";  // after an error, the connection has ended again
+    if (from.empty()) {
+      printer.on_gap(0, outage_gap(each.pattern, each.heard));
+      from = sub.from == "last" || sub.exit_at_end ? sub.from : "now";
+    }
+    printer.expect(client.request(sub_request(sub, each.pattern, from)), each);
+  }
 }
 
 }  // namespace
@@ -280,19 +355,12 @@ Exit run_sub(const Arguments& arguments, const Config& config, Report& report) {
   auto client = Client::open(config, arguments.join_given, signals);
   if (!client) return report.error(client.error());
 
-  if (!report.json() && format->prints_frames()) static_cast<void>((*client)->use_frames());
+  (*client)->allow_reconnecting(config);
+  const bool uses_frames = !report.json() && format->prints_frames();
+  if (uses_frames) static_cast<void>((*client)->use_frames());
   Printer printer{arguments, std::move(*format), report};
-  for (const std::string& pattern : with_partitions(**client, arguments.sub.patterns)) {
-    Json request{{"do", "sub"}, {"pattern", pattern}};
-    if (!arguments.sub.where.empty()) request["where"] = arguments.sub.where;
-    if (arguments.sub.from != "now") request["from"] = arguments.sub.from;
-    if (!arguments.sub.durable.empty()) request["durable"] = arguments.sub.durable;
-    if (!arguments.sub.group.empty()) request["group"] = arguments.sub.group;
-    if (arguments.sub.show_filtered) request["show_filtered"] = true;
-    if (arguments.sub.optimistic) request["optimistic"] = true;
-    if (!arguments.sub.order.empty()) request["order"] = arguments.sub.order;
-    printer.expect((*client)->request(std::move(request)), pattern);
-  }
+  for (const Subscribed& each : with_partitions(**client, arguments.sub.patterns))
+    printer.expect((*client)->request(sub_request(arguments.sub, each.pattern, arguments.sub.from)), each);
   const ClientTime until =
       arguments.sub.within ? std::chrono::steady_clock::now() + *arguments.sub.within : ClientTime::max();
   constexpr std::size_t write_at = 65536;
@@ -311,7 +379,11 @@ Exit run_sub(const Arguments& arguments, const Config& config, Report& report) {
     if (report.out.reader_gone() || printer.complete()) break;
     switch ((*client)->wait(until, -1, true)) {
       case Client::Wake::reader_gone: end = Exit::done; break;
-      case Client::Wake::closed: end = report.error(Error{Errc::closed, "the node has stopped"}); break;
+      case Client::Wake::closed:
+        end = (*client)->reconnect(report, until);
+        if (!end && uses_frames) static_cast<void>((*client)->use_frames());
+        if (!end) resubscribe(arguments.sub, printer, **client);
+        break;
       case Client::Wake::time_over:
         if (arguments.sub.exit_at_end) {
           end = report.error(Exit::time_over, Errc::timeout, "timed out before the end of the stored events");

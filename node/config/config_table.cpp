@@ -28,6 +28,8 @@ constexpr ConfigKey keys[] = {
      "missing events become a gap after this time, except at their replicas; 0s: only when they are lost"},
     {"node.socket_group", Kind::text, "", false,
      "makes this a system node, which the members of this group may use; empty: only this user and root"},
+    {"node.reconnect", Kind::flag, "false", false,
+     "long-running commands wait for a node that has stopped, and then go on (--reconnect)"},
     {"node.system_dir", Kind::file, "/run/boato", false, "folder for the control sockets of system nodes"},
 
     {"network.name", Kind::text, "default", false,

@@ -126,7 +126,7 @@ Json to_json(const Contract& contract) {
             {"order", word(orders, contract.order)},
             {"durability", word(durabilities, contract.durability)},
             {"replicas", contract.replicas},
-            {"retain_us", contract.retain_for.count()},
+            {"retain_us", contract.age_limit().count()},
             {"retain_bytes", contract.retain_bytes},
             {"retain_count", contract.retain_count},
             {"hold", word(hold_words, contract.hold)},
@@ -156,11 +156,17 @@ Result<Contract> contract_from(const Json& fields, Contract start) {
   return compacted(std::move(start));
 }
 
+Contract declared_by(Contract contract, const Json& fields) {
+  const bool unlimited = (fields.contains("retain_bytes") || fields.contains("retain_count")) &&
+                         contract.retain_bytes == 0 && contract.retain_count == 0;
+  if (contract.retain_for == Contract::default_age && contract.domain.empty() &&
+      (unlimited || contract.hold == Hold::checkpoint))
+    contract.retain_for = Duration{0};
+  return contract;
+}
+
 Contract with_default_retention(Contract contract, const Json& fields) {
-  if (!contract.domain.empty() || fields.contains("retain_for") || fields.contains("retain_us"))
-    return contract;
-  return without_default_age(std::move(contract),
-                             fields.contains("retain_bytes") || fields.contains("retain_count"));
+  return with_default_retention(declared_by(std::move(contract), fields));
 }
 
 std::string in_words(const Contract& contract) {
@@ -170,7 +176,7 @@ std::string in_words(const Contract& contract) {
   text += ", " + std::to_string(contract.replicas) + (contract.replicas == 1 ? " replica" : " replicas");
   if (contract.min_replicas > 0) text += " (at least " + std::to_string(contract.min_replicas) + ")";
   if (contract.hold != Hold::checkpoint) {
-    if (contract.retain_for.count() > 0) text += ", retain " + to_text(contract.retain_for);
+    if (contract.retain_for.count() > 0) text += ", retain " + to_text(contract.age_limit());
     if (contract.retain_bytes > 0) text += ", retain " + size_text(contract.retain_bytes);
     if (contract.retain_count > 0) text += ", retain " + std::to_string(contract.retain_count) + " events";
   }

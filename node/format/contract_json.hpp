@@ -20,7 +20,10 @@ namespace boato {
 // "reliable, fifo, memory, 3 replicas, retain 10m"
 [[nodiscard]] std::string in_words(const Contract& contract);
 
-// The contract of a new topic: `fields` are those that the user gave, and `contract` has their values.
+// The argument for Peer::topic: `fields` are those that the user gave, and `contract` has their values. A
+// limit that is given as 0 drops the default limits, which a Contract can only say through its age.
+[[nodiscard]] Contract declared_by(Contract contract, const Json& fields);
+// The contract that a new topic then gets.
 [[nodiscard]] Contract with_default_retention(Contract contract, const Json& fields);
 
 }  // namespace boato

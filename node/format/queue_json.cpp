@@ -46,17 +46,19 @@ Json options_json(const QueueOptions& options) {
 // Each returns what the value must be, or nothing if it was read.
 template <class Number>
 std::string_view read_option(const Json& value, Number& into) {
-  if (!value.is_number_unsigned() || value.get<std::uint64_t>() > std::numeric_limits<Number>::max())
+  const std::string text = value.is_string() ? value.get<std::string>() : to_line(value);
+  const auto number = parse_count(text) ? parse_count(text) : parse_size(text);
+  if (!number || *number > std::numeric_limits<Number>::max())
     return sizeof(Number) == 1   ? "a whole number from 0 to 255"
            : sizeof(Number) == 4 ? "a whole number from 0 to 4294967295"
                                  : "a whole number from 0";
-  into = value.get<Number>();
+  into = static_cast<Number>(*number);
   return {};
 }
 
 std::string_view read_option(const Json& value, bool& into) {
-  if (!value.is_boolean()) return "true or false";
-  into = value.get<bool>();
+  if (!value.is_boolean() && value != "true" && value != "false") return "true or false";
+  into = value == true || value == "true";
   return {};
 }
 
@@ -74,14 +76,21 @@ std::string_view read_queue_option(const std::string& key, const Json& value, Qu
   if (key == "priority") return read_option(value, options.priority);
   if (key == "priority_max") return read_option(value, options.priority_max);
   if (key == "single_consumer") return read_option(value, options.single_consumer);
-  if (key == "bytes") return read_option(value, options.bytes_max);
+  if (key == "bytes")
+    return read_option(value, options.bytes_max).empty() ? "" : "a whole number or a size, such as 64MiB";
+  if (key == "durable") {
+    bool durable = false;
+    const std::string_view needed = read_option(value, durable);
+    options.durability = durable ? Durability::disk : Durability::memory;
+    return needed;
+  }
   if (key == "drop_oldest") return read_option(value, options.drop_oldest);
   if (key == "discard") return read_option(value, options.discard);
   if (key == "dead_letter") return read_option(value, options.dead_letter);
   if (key == "bind") return read_option(value, options.pattern);
   if (key == "place") return read_option(value, options.place);
   if (key == "where") return read_option(value, options.where);
-  const std::string text = value.is_string() ? value.get<std::string>() : "?";
+  const std::string text = value.is_string() ? value.get<std::string>() : to_line(value);
   if (key == "durability") {
     options.durability = text == "disk" ? Durability::disk : Durability::memory;
     return text == "disk" || text == "memory" ? "" : "memory or disk";
@@ -92,9 +101,10 @@ std::string_view read_queue_option(const std::string& key, const Json& value, Qu
     return lease ? "" : "a duration with a unit, such as 30s";
   }
   if (key != "from")
-    return "one of durability, replicas, lease, tries, dead_letter, discard, depth, bind, where, from, "
+    return "one of durable, durability, replicas, lease, tries, dead_letter, discard, depth, bind, where, "
+           "from, "
            "keyed, place, priority, priority_max, single_consumer, bytes, drop_oldest";
-  const auto from = parse_start(text);
+  const auto from = text == "0" ? Start::number(0) : parse_start(text);
   if (from) options.from = *from;
   return from ? "" : "now, beginning, last, last:N, N, 5m-ago or a UTC time";
 }
@@ -148,6 +158,8 @@ Json to_json(const Lease& lease, const std::string& queue) {
 
 Result<QueueOptions> queue_options_from(const Json& object) {
   QueueOptions options;
+  if (object.contains("durable") && object.contains("durability"))
+    return Error{Errc::bad_config, "the queue options 'durable' and 'durability' exclude each other"};
   for (const auto& [key, value] : object.items())
     if (const std::string_view needed = read_queue_option(key, value, options); !needed.empty())
       return Error{Errc::bad_config,

@@ -316,6 +316,7 @@ void Host::start_discovery() {
 }
 
 Result<bool> Host::reload_network_keys() {
+  if (parts_.options.network_key_file.empty()) return false;  // the key of an invitation stays
   auto fresh = Secrets::make();
   if (!fresh) return fresh.error();
   if (const auto read = (*fresh)->read_network_keys(parts_.options.network_key_file); !read)

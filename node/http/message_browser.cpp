@@ -62,8 +62,8 @@ std::optional<HttpAnswer> refusal_to_browse(const Peer& peer, const std::string&
 }
 
 // A subscription would create an unknown topic, and a pattern would join all that match.
-Result<Subscription> subscribe_to_existing(Peer& peer, const std::string& topic,
-                                           const SubscribeOptions& options) {
+Result<Subscription> subscribe_to_existing(Peer& peer, const std::string& topic, SubscribeOptions options) {
+  options.all_partitions = false;  // the reader's rights were checked for this name
   const bool is_pattern = topic.find_first_of("+#") != std::string::npos;
   if (is_pattern ? !find_topic(peer, topic) : !is_known_name(peer, topic))
     return Error{Errc::no_such, "there is no topic " + printable(topic)};

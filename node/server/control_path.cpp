@@ -59,6 +59,14 @@ void add_sockets(const std::string& folder, const std::string& name, std::vector
   std::sort(paths.begin() + before, paths.end());
 }
 
+std::vector<std::string> control_sockets(const Config& config) {
+  if (const std::string path = variable("BOATO_SOCKET"); !path.empty()) return {path};
+  std::vector<std::string> paths;
+  if (const auto own = control_folder(false)) add_sockets(*own, config.text("node.name"), paths);
+  add_sockets(config.text("node.system_dir"), config.text("node.name"), paths);
+  return paths;
+}
+
 }  // namespace
 
 bool is_node_name(std::string_view name) {
@@ -109,14 +117,8 @@ Result<std::string> control_path(const Config& config, std::string_view name) {
 
 Result<FileHandle> connect_control(const Config& config) {
   const std::string& name = config.text("node.name");
-  std::vector<std::string> paths{variable("BOATO_SOCKET")};
-  if (paths.front().empty()) {
-    paths.clear();
-    if (const auto own = control_folder(false)) add_sockets(*own, name, paths);
-    add_sockets(config.text("node.system_dir"), name, paths);
-  }
   std::string forbidden;
-  for (const std::string& path : paths) {
+  for (const std::string& path : control_sockets(config)) {
     if (FileHandle handle = connect_socket(path)) return handle;
     if (::access(path.c_str(), W_OK) != 0 && errno == EACCES) forbidden = path;
   }
@@ -127,6 +129,20 @@ Result<FileHandle> connect_control(const Config& config) {
       Errc::closed,
       (name.empty() ? "no node of this user" : "no node named " + printable(name)) +
           " answers on this host: start one with 'boato node', or join an overlay with --join HOST:PORT"};
+}
+
+NodeFinder::NodeFinder(const Config& config, bool unnamed)
+    : config_{config}, known_{control_sockets(config)}, unnamed_{unnamed} {
+  const auto first = std::ranges::find_if(
+      known_, [](const std::string& path) { return static_cast<bool>(connect_socket(path)); });
+  if (first != known_.end()) path_ = *first;
+}
+
+FileHandle NodeFinder::connect() const {
+  for (const std::string& path : control_sockets(config_))
+    if (path == path_ || (unnamed_ && std::ranges::count(known_, path) == 0))
+      if (FileHandle handle = connect_socket(path)) return handle;
+  return {};
 }
 
 }  // namespace boato

@@ -27,4 +27,19 @@ namespace boato {
 // user's nodes go before system nodes. Errors: closed (the detail says why no node answers).
 [[nodiscard]] Result<FileHandle> connect_control(const Config& config);
 
+// Finds the node of connect_control() again after its restart, and never one of the other nodes that ran
+// beside it.
+class NodeFinder {
+ public:
+  // `unnamed`: the node is named after its id, which a restart may change.
+  NodeFinder(const Config& config, bool unnamed);
+  [[nodiscard]] FileHandle connect() const;
+
+ private:
+  const Config& config_;
+  std::string path_;
+  std::vector<std::string> known_;
+  bool unnamed_;
+};
+
 }  // namespace boato

@@ -16,10 +16,12 @@ Result<std::shared_ptr<Topic>> declare_topic(Hub& hub, const std::string& name, 
   const auto domain = domain_name.empty() ? std::nullopt : find_topic(hub.peer(), domain_name);
   const auto literal = contract_for(name, fields, domain ? std::optional{domain->contract} : std::nullopt);
   if (!literal) return literal.error();
-  const Contract contract = with_default_retention(*literal, fields);
+  const Contract contract = declared_by(*literal, fields);
   auto topic = hub.topic(name, contract);
   if (topic || topic.error().code != Errc::conflict || contract == *literal) return topic;
-  auto existing = hub.topic(name, *literal);
+  Contract earlier = *literal;
+  earlier.retain_for = literal->age_limit();
+  auto existing = hub.topic(name, earlier);
   return existing ? existing : topic;
 }
 

@@ -10,8 +10,7 @@
 
 namespace boato {
 
-// Naming any retention limit drops the default ones. A disk topic without one gets a size limit and no age
-// limit. A topic that already has the contract that release 0.1.0 made of these fields is accepted as well.
+// A topic that already has the contract that release 0.1.0 made of these fields is accepted as well.
 [[nodiscard]] Result<std::shared_ptr<Topic>> declare_topic(Hub& hub, const std::string& name,
                                                            const Json& fields);
 

@@ -17,7 +17,7 @@ Result<std::unique_ptr<PublishRequest>> request_of_frame(Hub& hub, std::string_v
   auto request = parse_json(text, request_depth_max, request_members_max);
   if (!request) return request.error();
   if (!request->is_object()) return Error{Errc::bad_config, "the request in a frame must be a JSON object"};
-  for (const std::string field : {"id", "do", "payload", "payload_b64", "more", "queue"})
+  for (const std::string field : {"id", "do", "payload", "payload_b64", "more", "queue", "stage", "staged"})
     if (request->contains(field))
       return Error{Errc::bad_config, "the request in a frame cannot have the field '" + field + "'"};
   (*request)["do"] = "pub";
@@ -78,7 +78,7 @@ bool FramePublisher::report_receipts(Unanswered& part, bool search) {
     if (blocked) return false;
     const auto receipt = event.publication.wait(Duration{0});
     if (receipt) {
-      extend_run(FrameKind::receipts, event.id, receipt->id, receipt->reached);
+      extend_run(FrameKind::receipts, event.id, receipt->id, receipt->reached, receipt->number);
     } else if (receipt.error().code != Errc::timeout) {
       answer(event.id, outcome_json(receipt, part.topic, {}));
     } else {
@@ -103,13 +103,15 @@ void FramePublisher::turn() {
   if (current_) publish_some();
 }
 
-void FramePublisher::extend_run(FrameKind kind, std::int64_t id, const EventId& event, ReceiptLevel level) {
+void FramePublisher::extend_run(FrameKind kind, std::int64_t id, const EventId& event, ReceiptLevel level,
+                                std::uint64_t number) {
   const EventId expected{run_.first.publisher, run_.first.incarnation, run_.first.seq + run_.count};
   if (kind != run_kind_ || id != run_.id + static_cast<std::int64_t>(run_.count) || event != expected ||
-      level != run_.level) {
+      level != run_.level || (run_.number && number != (*run_.number == 0 ? 0 : *run_.number + run_.count))) {
     end_run();
     run_kind_ = kind;
     run_ = {id, 0, event, level};
+    if (reports_numbers_) run_.number = number;
   }
   ++run_.count;
 }

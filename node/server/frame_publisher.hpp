@@ -24,6 +24,7 @@ class FramePublisher {
 
   // After an error the connection must end, because the frame's ids are unknown.
   Result<void> on_frame(std::string_view frame);
+  void report_numbers() { reports_numbers_ = true; }
   // Continues a frame that waits for room, and reports receipts.
   void turn();
   [[nodiscard]] bool stalled() const { return current_.has_value(); }
@@ -43,7 +44,8 @@ class FramePublisher {
 
   void publish_some();
   bool report_receipts(Unanswered& part, bool search);
-  void extend_run(FrameKind kind, std::int64_t id, const EventId& event, ReceiptLevel level);
+  void extend_run(FrameKind kind, std::int64_t id, const EventId& event, ReceiptLevel level,
+                  std::uint64_t number = 0);
   void end_run();
   void answer(std::int64_t id, const Json& item);
 
@@ -58,6 +60,7 @@ class FramePublisher {
   std::size_t unanswered_events_ = 0;
   FrameKind run_kind_ = FrameKind::none;
   AnswerRun run_;
+  bool reports_numbers_ = false;
 };
 
 }  // namespace boato

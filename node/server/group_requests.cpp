@@ -54,7 +54,7 @@ Result<void> GroupRequests::create(std::int64_t id, const std::string& name, con
   const Json fields = request.value("contract", Json::object());
   const auto contract = contract_from(fields);
   if (!contract) return contract.error();
-  const GroupOptions options{with_default_retention(*contract, fields), flag_in(request, "hidden")};
+  const GroupOptions options{declared_by(*contract, fields), flag_in(request, "hidden")};
   if (const auto created = hub_.peer().create_group(name, options); !created) return created.error();
   send_(id,
         Json{{"t", "group"},

@@ -4,8 +4,8 @@
 #include "node/format/contract_json.hpp"
 #include "node/host/api/lookup.hpp"
 #include "node/server/request_fields.hpp"
+#include "node/server/topic_lookup.hpp"
 #include "node/util/text.hpp"
-#include "node/util/units.hpp"
 
 #include <algorithm>
 #include <string>
@@ -13,101 +13,72 @@
 namespace boato {
 namespace {
 
-constexpr std::uint64_t partitions_max = 1024;
-constexpr std::string_view partitions_label = "partitions=";
-
-std::string partition_name(const std::string& name, std::uint64_t index) {
-  return name + '/' + std::to_string(index);
-}
-
-// 0 unless the first partition is known.
-std::uint64_t known_partitions(const Peer& peer, const std::string& name) {
-  const auto first = find_topic(peer, partition_name(name, 0));
-  if (!first || !first->contract.note.starts_with(partitions_label)) return 0;
-  const std::string_view note = std::string_view{first->contract.note}.substr(partitions_label.size());
-  const std::uint64_t count = parse_count(note.substr(0, note.find('\n'))).value_or(0);
-  return count <= partitions_max ? count : 0;
-}
-
-// The neighbours are asked only about a name that is not a known topic.
-std::uint64_t find_partitions(const Peer& peer, const std::string& name, Duration within) {
-  if (const std::uint64_t count = known_partitions(peer, name); count > 0 || is_known_name(peer, name))
-    return count;
-  fetch_record(peer, partition_name(name, 0), within);
-  return known_partitions(peer, name);
-}
-
 // The first partition comes last, because it makes the others count as partitions.
-Result<Json> for_each_partition(Json request, std::uint64_t count, const TopicAction& action) {
+Result<Json> for_each_partition(Json request, const PartitionLayout& layout, const TopicAction& action) {
   const std::string name = text_in(request, "topic");
   Json parts = Json::array();
   std::optional<Error> unknown;
   std::uint64_t found = 0;
-  for (std::uint64_t index = count; index-- > 0;) {
-    request["topic"] = partition_name(name, index);
+  for (std::uint32_t index = layout.count; index-- > 0;) {
+    request["topic"] = layout.name_of(name, index);
     const auto item = action(request);
-    if (!item && (item.error().code != Errc::no_such || flag_in(request, "create"))) return item.error();
+    if (!item && item.error().code != Errc::no_such) return item.error();
     if (!item) unknown = item.error();
     if (item) ++found;
     if (item && !item->is_null()) parts.insert(parts.begin(), *item);
   }
   if (found == 0 && unknown) return *unknown;
   if (parts.empty()) return Json{};
-  return Json{{"t", "topic"},
-              {"topic", name},
-              {"contract", parts.front()["contract"]},
-              {"partitions", count},
-              {"parts", parts}};
+  // A plain topic that has got partitions keeps its own description.
+  Json whole = layout.split ? Json::object() : parts.front();
+  whole.update(Json{{"t", "topic"},
+                    {"topic", name},
+                    {"contract", parts.front()["contract"]},
+                    {"partitions", layout.count},
+                    {"parts", parts}});
+  return whole;
 }
 
-Result<Json> create_partitions(const Peer& peer, Json request, std::uint64_t existing,
-                               const TopicAction& action) {
+Result<Json> create_partitions(Peer& peer, const Json& request, const TopicAction& action) {
   const std::string name = text_in(request, "topic");
-  const std::uint64_t count = number_in(request, "partitions");
-  if (existing > 0 && existing != count)
-    return Error{Errc::conflict,
-                 printable(name) + " already exists with " + std::to_string(existing) + " partitions"};
-  if (count == 0 || count > partitions_max)
-    return Error{Errc::bad_config, "a topic has 1 to 1024 partitions"};
-  Json fields = request.value("contract", Json::object());
+  if (const auto checked = check_composed(peer, name + "/0"); !checked) return checked.error();
+  const Json fields = request.value("contract", Json::object());
   const auto contract = contract_from(fields);
   if (!contract) return contract.error();
-  if (!contract->domain.empty() || name.ends_with('#'))
-    return Error{Errc::not_allowed, "a prefix topic or a topic in a domain cannot have partitions"};
-  if (existing == 0 && is_known_name(peer, name))
-    return Error{
-        Errc::conflict,
-        printable(name) + " already exists without partitions: remove it first, or choose another name"};
-  fields.erase("note");
-  fields["note_b64"] = to_base64(std::string{partitions_label} + std::to_string(count) +
-                                 (contract->note.empty() ? "" : '\n' + contract->note));
-  request["contract"] = std::move(fields);
-  return for_each_partition(std::move(request), count, action);
+  const auto count =
+      static_cast<std::uint32_t>(std::min<std::uint64_t>(number_in(request, "partitions"), UINT32_MAX));
+  const auto topic = peer.partitioned_topic(name, count, declared_by(*contract, fields));
+  if (!topic) return topic.error();
+  return for_each_partition(Json{{"topic", name}}, find_partitions(peer, name), action);
 }
 
 }  // namespace
 
 std::optional<Result<Json>> administer_partitions(Hub& hub, const Json& request, const TopicAction& action) {
-  const Peer& peer = hub.peer();
+  Peer& peer = hub.peer();
   const std::string name = text_in(request, "topic");
   if (flag_in(request, "find_partitions")) {
     const Duration within{
         static_cast<Duration::rep>(std::min<std::uint64_t>(number_in(request, "within_us"), 60'000'000))};
-    return Result<Json>{
-        Json{{"t", "partitions"}, {"topic", name}, {"partitions", find_partitions(peer, name, within)}}};
+    const PartitionLayout layout =
+        find_partitions(peer, name, is_known_name(peer, name) ? Duration{0} : within);
+    return Result<Json>{Json{{"t", "partitions"},
+                             {"topic", name},
+                             {"partitions", layout.split ? layout.count : 0},
+                             {"resolved", true}}};
   }
   if (flag_in(request, "members") || number_in(request, "wait_subs") > 0) return std::nullopt;
-  const bool asks = request.contains("partitions") || flag_in(request, "remove");
-  const std::uint64_t count =
-      asks ? find_partitions(peer, name, std::chrono::seconds{5}) : known_partitions(peer, name);
-  if (flag_in(request, "create") && (count > 0 || request.contains("partitions")))
-    return create_partitions(peer, request, count, action);
-  if (count == 0) return std::nullopt;
-  if (flag_in(request, "recover") || request.contains("file"))
+  if (flag_in(request, "create"))
+    return request.contains("partitions") ? std::optional{create_partitions(peer, request, action)}
+                                          : std::nullopt;
+  const PartitionLayout layout = find_partitions(peer, name);
+  const bool needs_one_log = flag_in(request, "recover") || request.contains("file");
+  if (layout.count == 0 || (needs_one_log && !layout.split)) return std::nullopt;
+  if (needs_one_log)
     return Result<Json>{Error{Errc::not_allowed, printable(name) +
                                                      " has partitions: run this command for each, from " +
-                                                     printable(partition_name(name, 0)) + " on"}};
-  return for_each_partition(request, count, action);
+                                                     printable(layout.name_of(name, 0)) + " on"}};
+  return for_each_partition(request, layout, action);
 }
 
 }  // namespace boato

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A partitioned topic NAME is the topics NAME/0 to NAME/K-1. The note of each starts with "partitions=K".
+// The `topic` requests about a partitioned name, whose answers describe each partition.
 #pragma once
 
 #include "node/server/hub.hpp"

@@ -118,16 +118,28 @@ Result<void> PublishRequest::open() {
   return {};
 }
 
+Result<Publication> PublishRequest::try_once(std::string_view payload) {
+  if (staged_.empty()) return topic_->try_publish(bytes(payload), options_);
+  std::vector<BatchEvent> events;
+  events.reserve(staged_.size());
+  for (const Staged& event : staged_) {
+    const PublishOptions& own = event.request->options();
+    events.push_back({bytes(event.payload), own.key, own.content_type, own.attributes});
+  }
+  options_.room_within = std::chrono::seconds{1};
+  return topic_->publish_all(events, options_);
+}
+
 Result<Publication> PublishRequest::try_publish(std::string_view payload, OnReceipt on_receipt) {
   if (!topic_)
     if (const auto opened = open(); !opened) return opened.error();
   options_.on_receipt = std::move(on_receipt);
-  auto sent = topic_->try_publish(bytes(payload), options_);
+  auto sent = try_once(payload);
   if (sent || sent.error().code != Errc::closed) return sent;
   // The topic was removed meanwhile. Publishing creates it anew.
   hub_.forget(name_);
   if (const auto opened = open(); !opened) return opened.error();
-  return topic_->try_publish(bytes(payload), options_);
+  return try_once(payload);
 }
 
 }  // namespace boato

@@ -22,6 +22,11 @@ class PublishRequest {
  public:
   using OnReceipt = std::function<void(const Result<Receipt>&)>;
 
+  struct Staged {
+    std::unique_ptr<PublishRequest> request;
+    std::string payload;
+  };
+
   static Result<std::unique_ptr<PublishRequest>> parse(Hub& hub, const Json& request);
   explicit PublishRequest(Hub& hub) : hub_{hub} {}
   PublishRequest(const PublishRequest&) = delete;
@@ -29,17 +34,21 @@ class PublishRequest {
 
   [[nodiscard]] const std::string& topic() const { return name_; }
   [[nodiscard]] const PublishOptions& options() const { return options_; }  // they view this object
+  // try_publish() then publishes these events together, instead of its payload.
+  void set_staged(std::vector<Staged> events) { staged_ = std::move(events); }
   // Opens the topic if necessary. After would_block, the same payload can be tried again.
   Result<Publication> try_publish(std::string_view payload, OnReceipt on_receipt = {});
 
  private:
   Result<void> open();
+  Result<Publication> try_once(std::string_view payload);
 
   Hub& hub_;
   std::string name_, key_, type_, to_, any_, members_;
   AttributeSet attributes_;
   PublishOptions options_;
   std::shared_ptr<Topic> topic_;
+  std::vector<Staged> staged_;
 };
 
 }  // namespace boato

@@ -165,7 +165,8 @@ Result<void> QueueRequests::take(Id id, Queue& queue, const Json& request) {
         closed ? to_json(Error{static_cast<Errc>(status.number), status.detail}, "error") : to_json(status);
     mailbox->put(envelope(id, to_line(item), closed));
   };
-  auto taking = queue.notify(on_lease, {static_cast<std::uint32_t>(at_once), count, on_status});
+  auto taking = queue.notify(
+      on_lease, {static_cast<std::uint32_t>(at_once), count, on_status, flag_in(request, "extend")});
   if (!taking) return taking.error();
   takes_.emplace(id, std::move(*taking));
   return {};
@@ -227,7 +228,7 @@ void QueueRequests::on_request(Id id, const Json& request) {
     answer(id, to_json(begun.error(), "error"), true);
 }
 
-Result<void> commit_group(Subscription& subscription, std::optional<std::deque<EventId>>& uncommitted,
+Result<void> commit_group(Subscription& subscription, std::optional<Uncommitted>& uncommitted,
                           const Json& request, Duration within) {
   if (!uncommitted || request.contains("upto"))
     return Error{Errc::bad_config, "a consumer group commits 'events', and a durable subscription 'upto'"};
@@ -235,7 +236,10 @@ Result<void> commit_group(Subscription& subscription, std::optional<std::deque<E
   if (count > uncommitted->size())
     return Error{Errc::bad_config, "only " + std::to_string(uncommitted->size()) + " events are uncommitted"};
   for (; count > 0; --count, uncommitted->pop_front())
-    if (auto taken = subscription.commit(uncommitted->front(), Duration{0}); !taken) return taken;
+    if (auto taken =
+            subscription.commit(uncommitted->front().first, uncommitted->front().second, Duration{0});
+        !taken)
+      return taken;
   // No event has the empty ID, so this only waits.
   return flag_in(request, "wait") ? subscription.commit(EventId{}, within) : Result<void>{};
 }

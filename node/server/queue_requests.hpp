@@ -64,9 +64,10 @@ class QueueRequests {
   std::map<Id, Subscription> takes_;  // last, so that no handler adds to `held_` while it goes
 };
 
-// A `commit` request for a consumer group. `uncommitted` has the events that the client was sent.
-[[nodiscard]] Result<void> commit_group(Subscription& subscription,
-                                        std::optional<std::deque<EventId>>& uncommitted, const Json& request,
-                                        Duration within);
+// The events that a member of a consumer group was sent, each with its topic.
+using Uncommitted = std::deque<std::pair<std::string, EventId>>;
+// A `commit` request for a consumer group.
+[[nodiscard]] Result<void> commit_group(Subscription& subscription, std::optional<Uncommitted>& uncommitted,
+                                        const Json& request, Duration within);
 
 }  // namespace boato

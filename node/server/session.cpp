@@ -8,6 +8,7 @@
 #include "node/server/admin_requests.hpp"
 #include "node/server/health_requests.hpp"
 #include "node/server/key_value_requests.hpp"
+#include "node/server/log_requests.hpp"
 #include "node/server/node_requests.hpp"
 #include "node/server/node_status.hpp"
 #include "node/server/request_fields.hpp"
@@ -85,8 +86,9 @@ void Session::on_request(Id id, const Json& request) {
   if (verb == "group") return groups_.on_request(id, request);
   if (verb == "respond") return replies_.on_respond(id, request);
   if (verb == "frames") {
-    frames_ = true;
-    return answer(id, Json{{"t", "frames"}, {"version", 1}}, true);
+    frames_ = std::clamp<std::uint64_t>(std::max(frames_, number_in(request, "version")), 1, 2);
+    if (frames_ == 2) frame_publisher_.report_numbers();
+    return answer(id, Json{{"t", "frames"}, {"version", frames_}}, true);
   }
   if (verb == "status") return answer(id, status_json(hub_), true);
   if (verb == "access" || verb == "health" || verb == "overlay") {
@@ -94,8 +96,9 @@ void Session::on_request(Id id, const Json& request) {
         verb == "access" ? administer_access(hub_, request) : answer_health_request(hub_, request);
     return item ? answer(id, *item, true) : refuse(id, item.error());
   }
-  if (verb == "nodes") {
-    const auto items = answer_nodes_request(hub_, request);
+  if (verb == "nodes" || verb == "read" || verb == "bounds") {
+    const auto items =
+        verb == "nodes" ? answer_nodes_request(hub_, request) : answer_log_request(hub_.peer(), request);
     if (!items) return refuse(id, items.error());
     for (const Json& item : *items) answer(id, item, false);
     return answer_done(id);
@@ -223,27 +226,48 @@ void Session::on_pub(Id id, const Json& request, const Result<void>& checked) {
     return item ? answer(id, *item, true) : refuse(id, item.error());
   }
   if (text_in(request, "do") != "pub") return replies_.on_payload(id, request, *payload);
+  if (flag_in(request, "stage")) return stage(id, request, std::move(*payload));
+  auto staged =
+      request.contains("staged") ? staged_.take(number_in(request, "staged")) : StagedEvents::Events{};
+  if (!staged) return refuse(id, staged.error(), "refused");
+  if (!staged->empty() && *payload && !(*payload)->empty())
+    return refuse(id, Error{Errc::bad_config, "a request with 'staged' has no payload"}, "refused");
   if (!*payload) audit_refusal(hub_.peer(), text_in(request, "topic"), payload->error());
   if (!*payload) return refuse(id, payload->error(), "refused");
   auto parsed = PublishRequest::parse(hub_, request);
   if (!parsed) return answer(id, refusal_json(parsed.error(), text_in(request, "topic")), true);
+  (*parsed)->set_staged(std::move(*staged));
   Publish what{id, std::move(*parsed), std::move(**payload)};
   if (request.contains("queue")) what.put = QueueRequests::put_in(request);
   if (!publish(what)) stalled_ = std::move(what);
 }
 
+void Session::stage(Id id, const Json& request, Result<std::string> payload) {
+  auto parsed = payload ? PublishRequest::parse(hub_, request) : payload.error();
+  if (parsed)
+    staged_.add(PublishRequest::Staged{std::move(*parsed), std::move(*payload)}, to_line(request).size());
+  else
+    staged_.add(parsed.error(), 0);
+  answer_done(id);
+}
+
 bool Session::publish(Publish& what) {
   if (what.put) return queues_.put(what.id, *what.put, what.payload, what.request->options());
   const std::string& topic = what.request->topic();
+  // The receipt waits for this lock, because the event's partition is known only after the call.
+  const auto chosen = std::make_shared<std::pair<std::mutex, std::string>>();
+  const std::lock_guard choosing{chosen->first};
   const auto sent = what.request->try_publish(
-      what.payload, [mailbox = mailbox_, id = what.id, topic,
+      what.payload, [mailbox = mailbox_, id = what.id, chosen,
                      from = std::chrono::steady_clock::now()](const Result<Receipt>& receipt) {
         const auto took = std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - from);
-        mailbox->put(envelope(id, to_line(outcome_json(receipt, topic, took)), true));
+        const std::lock_guard lock{chosen->first};
+        mailbox->put(envelope(id, to_line(outcome_json(receipt, chosen->second, took)), true));
       });
   if (!sent && sent.error().code == Errc::would_block) return false;
   if (!sent) return answer(what.id, refusal_json(sent.error(), topic), true), true;
-  answer(what.id, Json{{"t", "accepted"}, {"id", to_text(sent->id())}, {"topic", topic}}, false);
+  chosen->second = sent->topic();
+  answer(what.id, Json{{"t", "accepted"}, {"id", to_text(sent->id())}, {"topic", chosen->second}}, false);
   return true;
 }
 
@@ -288,13 +312,16 @@ void Session::on_commit(Id id, const Json& request, Subscribed& subscribed) {
     return committed ? answer_done(id) : refuse(id, committed.error());
   }
   std::optional<EventId> event;
+  const std::string topic = text_in(request, "topic");
   for (const Json& text : request.value("upto", Json::array())) {
     event = text.is_string() ? parse_event_id(text.get<std::string>()) : std::nullopt;
     if (!event) return refuse(id, Error{Errc::bad_config, "'upto' must be a list of event ids"});
-    if (const auto taken = subscription.commit(*event, Duration{0}); !taken) return refuse(id, taken.error());
+    if (const auto taken = subscription.commit(topic, *event, Duration{0}); !taken)
+      return refuse(id, taken.error());
   }
   if (event && flag_in(request, "wait"))
-    if (const auto saved = subscription.commit(*event, within); !saved) return refuse(id, saved.error());
+    if (const auto saved = subscription.commit(topic, *event, within); !saved)
+      return refuse(id, saved.error());
   answer_done(id);
 }
 
@@ -357,7 +384,10 @@ bool Session::answered(Waiting& waiting) {
     if (!topic) return refuse(waiting.id, topic.error()), true;
     waiting.topic = *topic;
   }
-  std::size_t count = hub_.subscriptions(waiting.name, waiting.topic->contract().domain);
+  const Contract& contract = waiting.topic->contract();
+  const bool is_partition = waiting.topic->partitions() == 0 && PartitionLayout::count_in(contract) > 0;
+  std::size_t count = hub_.subscriptions(
+      waiting.name, is_partition ? waiting.name.substr(0, waiting.name.rfind('/')) : contract.domain);
   for (const Member& member : waiting.topic->members()) {
     if (member.receives && member.id != hub_.peer().id()) ++count;
   }
@@ -381,6 +411,14 @@ void Session::hand_out(Id id, const Item& item) {
     json["received_us"] = std::chrono::duration_cast<Duration>(now).count();
   }
   answer(id, json, false);
+}
+
+void Session::hand_out_events(Id id, std::span<const Item> events) {
+  FrameWriter frame{output_};
+  if (frames_ == 2) return frame.write_tables(id, events);
+  frame.begin_events(id);
+  for (const Item& item : events) frame.add_event(std::get<Event>(item));
+  frame.end();
 }
 
 void Session::turn() {
@@ -416,26 +454,24 @@ void Session::turn() {
 
 void Session::poll_subscription(Id id) {
   Subscribed& subscribed = subscriptions_.at(id);
-  const std::size_t items_per_poll = frames_ && !subscribed.uncommitted ? 64 : 16;
+  const std::size_t items_per_poll = takes_frames() && !subscribed.uncommitted ? 64 : 16;
   while (!full()) {
     const auto items = subscribed.subscription.poll(Duration{0}, items_per_poll);
     if (!items) {
       refuse(id, items.error());
       return end_subscription(id);
     }
-    FrameWriter frame{output_};
-    for (const Item& item : *items) {
-      const auto* event = std::get_if<Event>(&item);
-      if (event && subscribed.uncommitted) subscribed.uncommitted->push_back(event->id());
-      if (event && frames_) {
-        if (frame.size() == 0) frame.begin_events(id);
-        frame.add_event(*event);
-      } else {
-        frame.end();
-        hand_out(id, item);
-      }
+    const auto is_event = [](const Item& item) { return std::holds_alternative<Event>(item); };
+    for (const Item& item : *items)
+      if (const auto* event = std::get_if<Event>(&item); event && subscribed.uncommitted)
+        subscribed.uncommitted->emplace_back(event->topic(), event->id());
+    for (auto at = items->begin(); at != items->end();) {
+      const auto end = takes_frames() ? std::find_if_not(at, items->end(), is_event) : at;
+      if (end == at)
+        hand_out(id, *at++);
+      else
+        hand_out_events(id, {std::exchange(at, end), end});
     }
-    frame.end();
     if (items->size() < items_per_poll) return;
   }
 }

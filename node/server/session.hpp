@@ -16,6 +16,7 @@
 #include "node/server/queue_requests.hpp"
 #include "node/server/ready_set.hpp"
 #include "node/server/reply_requests.hpp"
+#include "node/server/staged_events.hpp"
 #include "node/server/transfer_requests.hpp"
 #include "node/util/file_handle.hpp"
 #include "node/util/json.hpp"
@@ -46,7 +47,7 @@ class Session {
   Session& operator=(const Session&) = delete;
 
   void on_line(std::string_view line);
-  [[nodiscard]] bool takes_frames() const { return frames_; }
+  [[nodiscard]] bool takes_frames() const { return frames_ > 0; }
   [[nodiscard]] Result<void> on_frame(std::string_view frame) { return frame_publisher_.on_frame(frame); }
   // Receipts into the output, items of subscriptions as far as there is room, and what waits tried again.
   void turn();
@@ -75,7 +76,7 @@ class Session {
     Subscription subscription;
     std::string pattern{};
     std::uint64_t token = 0;
-    std::optional<std::deque<EventId>> uncommitted{};  // of a consumer group
+    std::optional<Uncommitted> uncommitted{};  // of a consumer group
   };
   struct Waiting {
     Id id = 0;
@@ -93,6 +94,7 @@ class Session {
   void on_set(Id id, const Json& request);
   void on_trace(Id id, const Json& request);
   void on_pub(Id id, const Json& request, const Result<void>& checked);
+  void stage(Id id, const Json& request, Result<std::string> payload);
   void on_sub(Id id, const Json& request);
   void on_commit(Id id, const Json& request, Subscribed& subscribed);
   void on_topic(Id id, const Json& request);
@@ -101,6 +103,7 @@ class Session {
   void on_subscription_request(Id id, const Json& request);
   void end_subscription(Id id);
   void poll_subscription(Id id);
+  void hand_out_events(Id id, std::span<const Item> events);
   void hand_out(Id id, const Item& item);
   bool answered(Waiting& waiting);
 
@@ -111,7 +114,8 @@ class Session {
   PayloadParts parts_;
   QueueRequests queues_{hub_.peer(), mailbox_};
   std::optional<Publish> stalled_;
-  bool frames_ = false;
+  StagedEvents staged_;
+  std::uint64_t frames_ = 0;  // their version
   FramePublisher frame_publisher_{hub_, mailbox_, output_};
   std::map<Id, Subscribed> subscriptions_;
   std::set<Id> unready_;  // wildcards that have not been told `ready` as a whole

@@ -5,17 +5,33 @@
 #include <boato/types.hpp>
 
 #include <cstdint>
+#include <optional>
 
 namespace boato {
 
 inline constexpr std::uint64_t default_disk_retention_bytes = std::uint64_t{10} << 30;
 
-// For a contract whose user gave no age limit. `limited`: the user gave a limit on its size or its count.
-[[nodiscard]] inline Contract without_default_age(Contract contract, bool limited) {
-  const bool disk = contract.durability == Durability::disk, held = contract.hold == Hold::checkpoint;
-  if (limited || disk || held) contract.retain_for = Duration{0};
-  if (!limited && disk && !held) contract.retain_bytes = default_disk_retention_bytes;
+// The contract that a declaration gives a new topic. Naming any limit drops the default ones.
+[[nodiscard]] inline Contract with_default_retention(Contract contract) {
+  const bool has_default = contract.retain_for == Contract::default_age && contract.domain.empty() &&
+                           contract.hold != Hold::checkpoint;
+  const bool limited = contract.retain_bytes > 0 || contract.retain_count > 0;
+  contract.retain_for = contract.age_limit();
+  if (!has_default || (!limited && contract.durability == Durability::memory)) return contract;
+  contract.retain_for = Duration{0};
+  if (!limited) contract.retain_bytes = default_disk_retention_bytes;
   return contract;
+}
+
+// A second contract with which the declaration opens an existing topic. Earlier releases made ten minutes of
+// an unset age. With checkpoints the age has no effect.
+[[nodiscard]] inline std::optional<Contract> as_declared_earlier(Contract declared,
+                                                                 const Contract& existing) {
+  const bool was_default =
+      declared.retain_for == Contract::default_age && existing.retain_for == declared.age_limit();
+  if (!was_default && declared.hold != Hold::checkpoint) return std::nullopt;
+  declared.retain_for = existing.retain_for;
+  return declared;
 }
 
 }  // namespace boato

@@ -13,9 +13,10 @@ bool inherits(const Contract& said, const Contract& domain) {
     return said.*field == unsaid.*field || said.*field == domain.*field;
   };
   return agrees(&Contract::reliability) && agrees(&Contract::order) && agrees(&Contract::durability) &&
-         agrees(&Contract::replicas) && agrees(&Contract::retain_for) && agrees(&Contract::retain_bytes) &&
-         agrees(&Contract::retain_count) && agrees(&Contract::hold) && agrees(&Contract::sequencer) &&
-         agrees(&Contract::min_replicas) && agrees(&Contract::note);
+         agrees(&Contract::replicas) &&
+         (said.age_limit() == unsaid.age_limit() || said.age_limit() == domain.age_limit()) &&
+         agrees(&Contract::retain_bytes) && agrees(&Contract::retain_count) && agrees(&Contract::hold) &&
+         agrees(&Contract::sequencer) && agrees(&Contract::min_replicas) && agrees(&Contract::note);
 }
 
 // A name under a prefix topic can be declared only with the contract that it has already.

@@ -32,7 +32,7 @@ Bytes encode_contract(const Contract& c, std::span<std::byte> room) {
   put(pk, c.order);
   put(pk, c.durability);
   put(pk, c.replicas);
-  put(pk, static_cast<std::uint64_t>(c.retain_for.count()));
+  put(pk, static_cast<std::uint64_t>(c.age_limit().count()));
   put(pk, c.retain_bytes);
   put(pk, c.retain_count);
   put(pk, std::min(c.hold, Hold::cursors));

@@ -172,7 +172,7 @@ std::shared_ptr<Tap> ReplicatedQueue::tap(const TapOptions& options) {
   const auto on_status = [on_closed](const Status& status) {
     if (status.kind == Status::Kind::closed) on_closed();
   };
-  auto subscription = queue_.notify(on_lease, {.count = 1, .on_status = on_status});
+  auto subscription = queue_.notify(on_lease, {.count = 1, .on_status = on_status, .extend = false});
   if (subscription) {
     tap->subscription = std::move(*subscription);
     tap->set_limits(options.limits);

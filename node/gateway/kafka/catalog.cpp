@@ -3,29 +3,26 @@
 
 #include <boato/compaction.hpp>
 
-#include "node/util/units.hpp"
+#include "node/util/partition_layout.hpp"
 
 #include <algorithm>
 
 namespace boato::gateway::kafka {
 namespace {
 
-constexpr std::string_view partitions_note = "partitions=";
 constexpr std::size_t topic_bytes_max = 249;
 
 bool is_log(const Contract& contract) { return contract.order >= Order::total && contract.domain.empty(); }
 
 // 0 unless this is the contract of a partition.
 std::int32_t partitions_in(const Contract& contract) {
-  if (!is_log(contract) || !contract.note.starts_with(partitions_note)) return 0;
-  const std::string_view note = std::string_view{contract.note}.substr(partitions_note.size());
-  const std::uint64_t count = parse_count(note.substr(0, note.find('\n'))).value_or(0);
-  return count <= partitions_max ? static_cast<std::int32_t>(count) : 0;
+  return is_log(contract) ? static_cast<std::int32_t>(PartitionLayout::count_in(contract)) : 0;
 }
 
 // An implicit topic counts as absent, because a declaration replaces it.
 Async<Result<Topic>> find_declared(AsyncPeer& peer, std::string name) {
   const auto found = co_await peer.find_topic(std::move(name));
+  if (found && found->partitions() > 0) co_return Errc::no_such;  // no log has this name
   if (found ? found->contract() == Contract{} : found.error().code == Errc::closed) co_return Errc::no_such;
   co_return found;
 }
@@ -100,7 +97,8 @@ std::set<std::string> list_topics(const std::vector<TopicInfo>& known) {
 Async<Result<void>> create_partitions(AsyncPeer& peer, std::string topic, TopicLayout layout,
                                       std::int32_t first) {
   Contract contract = layout.contract;
-  if (layout.partitions > 1) contract.note = std::string{partitions_note} + std::to_string(layout.partitions);
+  if (layout.partitions > 1)
+    contract.note = std::string{PartitionLayout::label} + std::to_string(layout.partitions);
   if (is_compacted(layout.contract)) contract = compacted(std::move(contract));
   for (std::int32_t index = layout.partitions; index-- > first;) {
     const auto made = co_await peer.topic(layout.log_name(topic, index), contract);

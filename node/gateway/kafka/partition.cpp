@@ -59,7 +59,8 @@ Async<Result<Partition::Following>> Partition::subscribe_to_tail() {
   std::function<void(const Item&)> handler = [filled = following.tail, wake](const Item& item) {
     if (filled->add(item)) wake();
   };
-  SubscribeOptions options{.from = Start::number(bounds->last + 1), .show_filtered = true};
+  SubscribeOptions options{
+      .from = Start::number(bounds->last + 1), .show_filtered = true, .all_partitions = false};
   auto subscription = co_await log_->peer().subscribe(topic->name(), std::move(options), std::move(handler));
   if (!subscription) co_return subscription.error();
   following.subscription = std::move(*subscription);

@@ -54,7 +54,9 @@ Async<> ReadAhead::start(const std::vector<Event>& page) {
   if (!has_budget()) co_return;
   const auto topic = co_await log_->open();
   if (!topic) co_return;
-  SubscribeOptions options{.from = Start::number(page.back().number() + 1), .queue_bytes_max = ahead_bytes};
+  SubscribeOptions options{.from = Start::number(page.back().number() + 1),
+                           .queue_bytes_max = ahead_bytes,
+                           .all_partitions = false};
   auto subscription = co_await log_->peer().subscribe(topic->name(), std::move(options), nullptr);
   if (!subscription || !has_budget()) co_return;  // other readers may have started meanwhile
   subscription_ = std::move(*subscription);

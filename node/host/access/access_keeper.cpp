@@ -2,6 +2,7 @@
 #include "node/host/access/access_keeper.hpp"
 
 #include "node/host/config/identity_file.hpp"
+#include "overlay/membership/membership.hpp"
 
 #include <filesystem>
 #include <fstream>
@@ -33,6 +34,9 @@ Result<void> AccessKeeper::load() {
     }
   }
   digest_ = core_.access().digest();
+  if (!settings_.own_grant.empty() &&
+      core_.add_rule(bytes(settings_.own_grant)) >= AccessTable::Merge::malformed)
+    return Error{Errc::bad_config, "the invitation's grant was signed for another network"};
   denied_ = denied_peers();
   share_own_rights();
   return {};
@@ -64,10 +68,19 @@ void AccessKeeper::share_own_rights() {
   const ForeignAuthority& foreign = core_.foreign_authority();
   const bool lacks_setting = !table.has_authority() && !settings_.drops_authority && foreign.id();
   const Rights* grant = lacks_setting ? foreign.own_grant() : table.grant_of(self);
-  // While an authority is being introduced, a node's applications go on until the node has its grant.
+  // While an authority is being introduced, the applications of a peer that had joined before go on.
   const bool is_guest = (core_.self().flags & wire::flag_guest) != 0;
   own_.set({self, table.denied(self), table.has_authority() || lacks_setting,
-            grant ? std::optional{*grant} : std::nullopt, lacks_setting && !is_guest});
+            grant ? std::optional{*grant} : std::nullopt,
+            lacks_setting && !is_guest && !joined_guarded_.value_or(false)});
+}
+
+// The first neighbour has sent its rules by now.
+void AccessKeeper::note_first_neighbour() {
+  if (core_.membership().active().empty()) return;
+  joined_guarded_ = !settings_.join.empty() && core_.foreign_authority().id().has_value();
+  share_own_rights();
+  if (*joined_guarded_) grants_.note_loss();
 }
 
 // Rules change rarely, so the loop waits for the disk.

@@ -25,6 +25,7 @@ class AccessKeeper {
   // Call it before the core starts. Errors: bad_config.
   [[nodiscard]] Result<void> load();
   void update(Time now) {
+    if (!joined_guarded_.has_value()) note_first_neighbour();
     if (core_.access().digest() != digest_ || (failure_ && now >= retry_at_)) follow(now);
     if (const std::uint64_t foreign = core_.foreign_authority().digest();
         std::exchange(foreign_digest_, foreign) != foreign)
@@ -36,6 +37,7 @@ class AccessKeeper {
 
  private:
   [[nodiscard]] Result<void> check_authority(const wire::StatementView& statement) const;
+  void note_first_neighbour();
   void follow(Time now);
   void share_own_rights();
   [[nodiscard]] std::set<PeerId> denied_peers() const;
@@ -49,6 +51,7 @@ class AccessKeeper {
   std::uint64_t digest_ = 0, foreign_digest_ = 0;
   std::set<PeerId> denied_;  // as last logged
   std::optional<Error> failure_;
+  std::optional<bool> joined_guarded_;  // the overlay had an authority that this peer does not follow
   Time retry_at_{};
 };
 

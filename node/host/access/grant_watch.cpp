@@ -15,7 +15,7 @@ constexpr Duration expiry_warning = std::chrono::hours{24 * 30},
 }  // namespace
 
 bool GrantWatch::step(Time now) {
-  if (!access_.has_authority()) return false;
+  if (!access_.has_authority()) return std::exchange(has_lost_, false);
   const bool changed = std::exchange(digest_, access_.digest()) != access_.digest();
   if (changed || now >= warn_at_) {
     warn_at_ = now + warning_repeats_after;

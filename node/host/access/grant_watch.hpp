@@ -14,6 +14,7 @@ class GrantWatch {
 
   // Call it in every loop iteration. True: this peer may have lost rights since the last call.
   [[nodiscard]] bool step(Time now);
+  void note_loss() { has_lost_ = true; }
 
  private:
   void warn_of_expiry(Time now) const;
@@ -22,7 +23,7 @@ class GrantWatch {
   const Self& self_;
   HostLog& log_;
   std::uint64_t digest_ = 0;
-  bool was_valid_ = false;
+  bool was_valid_ = false, has_lost_ = false;
   Time warn_at_{};
 };
 

@@ -122,6 +122,10 @@ Result<std::vector<ReplicaInfo>> poll_replicas(const Peer& peer, std::string_vie
 }
 
 Result<Contract> update_topic(Peer& peer, std::string_view topic, const ContractChange& change) {
+  const PartitionLayout layout = find_partitions(peer, std::string{topic});
+  for (std::uint32_t index = 1; index < layout.count; ++index)
+    if (auto updated = update_topic(peer, layout.name_of(topic, index), change); !updated) return updated;
+  if (layout.split) return update_topic(peer, layout.name_of(topic, 0), change);
   const PeerImpl& impl = PeerAccess::impl(peer);
   const auto info = find_topic(peer, topic);
   if (!info) return unknown_topic(topic);

@@ -69,6 +69,14 @@ void pack_head(wire::Packer& packer, std::size_t fields, FrameKind kind, std::in
   packer.uint(static_cast<std::uint64_t>(id));
 }
 
+// The attributes travel as their publisher encoded them.
+std::array<Bytes, 4> framed_parts(const Event& event) {
+  const Bytes attributes = event.attributes().empty()
+                               ? Bytes{}
+                               : EventAccess::batch(event)->view(EventAccess::index(event)).attributes;
+  return {bytes(event.key()), bytes(event.content_type()), attributes, event.payload()};
+}
+
 }  // namespace
 
 std::size_t frame_size(std::string_view input) {
@@ -81,7 +89,7 @@ FrameKind frame_kind(std::string_view frame) {
   std::uint32_t fields = 0;
   std::uint64_t kind = 0;
   const bool known =
-      in.array(fields) && in.uint(kind) && kind <= static_cast<std::uint64_t>(FrameKind::events);
+      in.array(fields) && in.uint(kind) && kind <= static_cast<std::uint64_t>(FrameKind::tables);
   return known ? static_cast<FrameKind>(kind) : FrameKind::none;
 }
 
@@ -126,12 +134,7 @@ void FrameWriter::begin_events(std::int64_t subscription) {
 }
 
 void FrameWriter::add_event(const Event& event) {
-  // The attributes travel as their publisher encoded them.
-  const Bytes attributes = event.attributes().empty()
-                               ? Bytes{}
-                               : EventAccess::batch(event)->view(EventAccess::index(event)).attributes;
-  const std::array<Bytes, 4> parts{bytes(event.key()), bytes(event.content_type()), attributes,
-                                   event.payload()};
+  const std::array<Bytes, 4> parts = framed_parts(event);
   std::size_t size = 100 + event.topic().size();
   for (const Bytes part : parts) size += part.size();
   pack(size, [&](wire::Packer& packer) {
@@ -144,13 +147,57 @@ void FrameWriter::add_event(const Event& event) {
   });
 }
 
+void FrameWriter::write_tables(std::int64_t subscription, std::span<const Item> events) {
+  begin();
+  pack(16, [&](wire::Packer& packer) { pack_head(packer, events_fields, FrameKind::tables, subscription); });
+  while (!events.empty()) {
+    const std::string_view topic = std::get<Event>(events.front()).topic();
+    const EventId first = std::get<Event>(events.front()).id();
+    const auto other = std::ranges::find_if(events, [&](const Item& item) {
+      const EventId id = std::get<Event>(item).id();
+      return id.incarnation != first.incarnation || id.publisher != first.publisher ||
+             std::get<Event>(item).topic() != topic;
+    });
+    add_table({events.begin(), other});
+    events = {other, events.end()};
+  }
+  end();
+}
+
+void FrameWriter::add_table(std::span<const Item> events) {
+  constexpr std::size_t row_bytes = 40, table_fields = 5;
+  std::vector<std::byte> rows(row_bytes * events.size());
+  std::string data;
+  std::byte* at = rows.data();
+  const auto put = [&](auto number) { put_be(std::exchange(at, at + sizeof number), number); };
+  for (const Item& item : events) {
+    const auto& event = std::get<Event>(item);
+    put(event.id().seq);
+    put(event.number());
+    put(static_cast<std::uint64_t>(event.time().time_since_epoch().count()));
+    for (const Bytes part : framed_parts(event))
+      put(static_cast<std::uint32_t>(data.append(text(part)).size()));
+  }
+  const auto& first = std::get<Event>(events.front());
+  const EventId id = first.id();
+  pack(100 + first.topic().size() + rows.size() + data.size(), [&](wire::Packer& packer) {
+    packer.array(table_fields);
+    packer.bin(bytes(first.topic()));
+    packer.bin(std::as_bytes(std::span{id.publisher.raw}));
+    packer.uint(id.incarnation);
+    packer.bin(rows);
+    packer.bin(bytes(data));
+  });
+}
+
 void FrameWriter::write_run(FrameKind kind, const AnswerRun& run) {
   begin();
-  pack(80, [&](wire::Packer& packer) {
-    pack_head(packer, run_fields, kind, run.id);
+  pack(96, [&](wire::Packer& packer) {
+    pack_head(packer, run_fields + (run.number ? 1 : 0), kind, run.id);
     packer.uint(run.count);
     pack_event_id(packer, run.first);
     packer.uint(static_cast<std::uint64_t>(run.level));
+    if (run.number) packer.uint(*run.number);
   });
   end();
 }

@@ -14,7 +14,7 @@
 
 namespace boato {
 
-enum class FrameKind : std::uint8_t { none, publish, accepted, receipts, events };
+enum class FrameKind : std::uint8_t { none, publish, accepted, receipts, events, tables };
 
 inline constexpr char frame_marker = '\xc1';  // no UTF-8 text has this byte
 inline constexpr std::size_t frame_head_bytes = 5;
@@ -36,6 +36,7 @@ struct AnswerRun {
   std::uint64_t count = 0;
   EventId first{};
   ReceiptLevel level = ReceiptLevel::accepted;
+  std::optional<std::uint64_t> number{};  // of the first event; only version 2 has it
 };
 
 struct FramedEvent {
@@ -59,12 +60,15 @@ class FrameWriter {
   void add_payload(std::string_view payload);
   void begin_events(std::int64_t subscription);
   void add_event(const Event& event);
+  // One whole frame, which an interpreted language decodes quickly. All items are events.
+  void write_tables(std::int64_t subscription, std::span<const Item> events);
   void write_run(FrameKind kind, const AnswerRun& run);
   [[nodiscard]] std::size_t size() const { return begin_ ? out_.size() - *begin_ : 0; }  // 0: none is open
   void end();
 
  private:
   void begin();
+  void add_table(std::span<const Item> events);
   template <class Write>
   void pack(std::size_t bytes_max, const Write& write);
 

@@ -2,6 +2,7 @@
 #include <boato/key_value.hpp>
 
 #include "node/host/api/history_scan.hpp"
+#include "node/host/api/lookup.hpp"
 #include "node/util/printable.hpp"
 #include "node/util/units.hpp"
 
@@ -18,7 +19,9 @@ Duration time_until(KeyClock::time_point deadline) {
 class KeyReader {
  public:
   KeyReader(Peer& peer, const std::string& topic, std::string_view key)
-      : key_{key}, history_{peer.subscribe(topic, {.from = Start::beginning(), .show_filtered = true})} {}
+      : key_{key},
+        history_{peer.subscribe(
+            topic, {.from = Start::beginning(), .show_filtered = true, .all_partitions = false})} {}
 
   // Reads at least the events that existed at the start, and those up to `number`.
   Result<void> read_upto(std::uint64_t number, KeyClock::time_point deadline) {
@@ -65,6 +68,8 @@ Result<KeyValue> KeyValue::open(Peer& peer, std::string_view topic, bool create,
   const bool is_missing = found ? found->contract() == Contract{} : found.error().code == Errc::no_such;
   if (is_missing && create) found = peer.topic(topic, compacted({.durability = Durability::disk}), within);
   if (!found) return found.error();
+  if (find_partitions(peer, std::string{topic}).count > 0)
+    return Error{Errc::not_allowed, std::string{topic} + " has partitions: keys and values need one log"};
   if (!is_compacted(found->contract()) || !found->contract().domain.empty())
     return Error{Errc::not_allowed,
                  std::string{topic} + " is not compacted: keys and values need 'topic create --compact'"};

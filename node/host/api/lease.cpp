@@ -14,6 +14,7 @@ Error empty_lease() { return {Errc::closed, "this lease was moved from, or never
 void mark_settled(LeaseState& lease) {
   lease.settled = true;
   lease.on_drop.reset();
+  if (lease.renewed) *lease.renewed = false;
   if (const auto open = std::exchange(lease.open_leases, nullptr)) open->fetch_sub(1);
 }
 
@@ -138,6 +139,10 @@ Result<void> Lease::extend(Duration by, Duration within) {
 
 void Lease::extend(Duration by, Done done) {
   settle_later(state_.get(), queue::Action::extend, by, std::move(done));
+}
+
+void Lease::let_expire() {
+  if (state_ && state_->renewed) *state_->renewed = false;
 }
 
 Result<void> Lease::detach(Duration within) {

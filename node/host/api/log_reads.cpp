@@ -15,6 +15,14 @@ namespace {
 
 Error closed_for_reading() { return {Errc::closed, "this topic handle is closed"}; }
 
+std::optional<Error> check_one_log(const Topic& topic) {
+  const auto& handle = TopicAccess::handle(topic);
+  if (!handle) return closed_for_reading();
+  if (handle->name == topic.name()) return std::nullopt;
+  return Error{Errc::not_allowed, topic.name() + " has partitions with their own numbers: open each, from " +
+                                      topic.name() + "/0 on"};
+}
+
 // The history is read by number, so a start at 1 also reports the numbers that are gone.
 void add_to_page(LogPage& page, const std::string& topic, const Item& item) {
   const auto* event = std::get_if<Event>(&item);
@@ -118,23 +126,23 @@ ApiCall<LogBounds> bounds_call(std::shared_ptr<TopicHandle> handle, std::optiona
 }  // namespace
 
 Result<LogPage> Topic::read(std::uint64_t first, std::size_t bytes_max, Duration within) const {
-  if (!handle_) return closed_for_reading();
+  if (auto error = check_one_log(*this)) return *error;
   return await_call(*handle_->peer, read_call(handle_, first, bytes_max, within));
 }
 
 void Topic::read_async(std::uint64_t first, std::size_t bytes_max, Duration within,
                        Completion<LogPage> done) const {
-  if (!handle_) return complete_at_once(done, closed_for_reading());
+  if (auto error = check_one_log(*this)) return complete_at_once(done, *error);
   start_call(*handle_->peer, read_call(handle_, first, bytes_max, within), std::move(done));
 }
 
 Result<LogBounds> Topic::bounds(std::optional<WallTime> time, Duration within) const {
-  if (!handle_) return closed_for_reading();
+  if (auto error = check_one_log(*this)) return *error;
   return await_call(*handle_->peer, bounds_call(handle_, time, within));
 }
 
 void Topic::bounds_async(std::optional<WallTime> time, Duration within, Completion<LogBounds> done) const {
-  if (!handle_) return complete_at_once(done, closed_for_reading());
+  if (auto error = check_one_log(*this)) return complete_at_once(done, *error);
   start_call(*handle_->peer, bounds_call(handle_, time, within), std::move(done));
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/api/lookup.hpp"
 
+#include "node/host/api/name_calls.hpp"
 #include "node/host/api/peer_impl.hpp"
-#include "node/host/api/topic_calls.hpp"
 #include "node/util/unicode.hpp"
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/text.hpp"
@@ -42,10 +42,10 @@ std::string registered_name(const Peer& peer, const PeerId& id) {
   return name.value_or("");
 }
 
-void fetch_record(const Peer& peer, std::string_view name, Duration within) {
-  if (!is_topic_name(name)) return;
+PartitionLayout find_partitions(const Peer& peer, const std::string& name, Duration within) {
   PeerCommon& common = *PeerAccess::impl(peer).common;
-  static_cast<void>(await_call(common, look_up_topic(common, std::string{name}, within)));
+  const auto layout = await_call(common, look_up_partitions(common, name, within));
+  return layout ? *layout : PartitionLayout{};
 }
 
 Result<void> check_no_lookalike(const PeerCore& core, std::string_view pattern) {

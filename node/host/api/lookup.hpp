@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Questions about one name in a peer's topic directory. They do not ask other peers.
+// Questions about one name in a peer's topic directory.
 #pragma once
 
 #include <boato/peer.hpp>
+
+#include "node/util/partition_layout.hpp"
 
 #include <optional>
 #include <string_view>
@@ -20,8 +22,9 @@ class PeerCore;
 
 // Whether this peer knows a topic of this name, or a prefix topic above it.
 [[nodiscard]] bool is_known_name(const Peer& peer, std::string_view name);
-// Asks the neighbours for a topic's record, and opens nothing.
-void fetch_record(const Peer& peer, std::string_view name, Duration within);
+// The partitions of a name. With a time above 0, it may ask the neighbours.
+[[nodiscard]] PartitionLayout find_partitions(const Peer& peer, const std::string& name,
+                                              Duration within = {});
 // The name of a node in the register, whether it is up or not. Empty for other peers.
 [[nodiscard]] std::string registered_name(const Peer& peer, const PeerId& id);
 

@@ -9,6 +9,7 @@
 #include "node/host/api/topic_calls.hpp"
 #include "node/host/base/answer.hpp"
 #include "node/host/base/process.hpp"
+#include "node/host/topics/known_partitions.hpp"
 #include "node/util/units.hpp"
 
 #include <algorithm>
@@ -107,6 +108,8 @@ ApiCall<Topic> Machine::State::open_topic(PeerCommon& peer, std::string name, Du
       (!options.snapshot || !options.restore || !options.contract.domain.empty()))
     co_return Error{Errc::not_allowed,
                     "a machine with checkpoints needs snapshot(), restore() and a topic outside any domain"};
+  if (known_partitions(peer.host->core(), name).split)
+    co_return Error{Errc::not_allowed, name + " has partitions: a machine needs one log"};
   std::optional<Contract> contract = options.contract;
   co_return co_await open_topic_call(peer, std::move(name), std::move(contract), within);
 }

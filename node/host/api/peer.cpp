@@ -2,13 +2,13 @@
 #include <boato/peer.hpp>
 
 #include "node/host/api/compactor.hpp"
+#include "node/host/api/name_calls.hpp"
 #include "node/host/api/peer_impl.hpp"
-#include "node/host/api/subscribing.hpp"
 #include "node/host/api/system_topics.hpp"
-#include "node/host/api/topic_calls.hpp"
 #include "node/host/api/validation.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/base/process.hpp"
+#include "node/host/config/invited_peer.hpp"
 #include "node/host/config/placement.hpp"
 #include "node/host/queues/descriptions.hpp"
 #include "node/host/topics/topic_errors.hpp"
@@ -18,6 +18,8 @@
 #include "overlay/wire/attributes.hpp"
 
 #include <sodium.h>
+
+#include <unistd.h>
 
 namespace boato {
 
@@ -34,13 +36,19 @@ ApiCall<std::vector<TopicInfo>> describe_call(PeerCommon& peer, std::vector<std:
   co_return std::move(known);
 }
 
-Result<void> read_options(Options& options, HostParts& parts) {
+Result<void> read_options(Options& options, HostParts& parts, std::optional<InvitedPeer>& invited) {
+  if (!options.invitation.empty())
+    if (auto read = invited.emplace().read(options); !read) return read;
   auto secrets = Secrets::make();
   if (!secrets) return secrets.error();
   parts.secrets = std::move(*secrets);
   auto settings = read_settings(options);
   if (!settings) return settings.error();
   parts.settings = std::move(*settings);
+  if (invited) {
+    parts.secrets->link.network_key = invited->network_key;
+    parts.settings.own_grant = invited->grant;
+  }
   if (auto read = parts.secrets->read_network_keys(options.network_key_file); !read) return read.error();
   if (auto encoded = encode_own(options.attributes, parts.attributes); !encoded)
     return Error{Errc::bad_config, encoded.error().detail};
@@ -51,7 +59,8 @@ Result<void> read_options(Options& options, HostParts& parts) {
 
 Result<void> check_options(Options options) {
   HostParts parts;
-  return read_options(options, parts);
+  std::optional<InvitedPeer> invited;
+  return read_options(options, parts, invited);
 }
 
 Result<void> check_declaration(const std::string& name, const Contract& contract) {
@@ -86,19 +95,24 @@ Result<Peer> Peer::start(Options options) {
   occupy_standard_descriptors();
   auto impl = std::make_unique<PeerImpl>();
   HostParts parts;
-  if (const auto read = read_options(options, parts); !read) return read.error();
+  std::optional<InvitedPeer> invited;
+  if (const auto read = read_options(options, parts, invited); !read) return read.error();
 
   Key32 seed{}, link_entropy{};
   randombytes_buf(seed.data(), seed.size());
   randombytes_buf(link_entropy.data(), link_entropy.size());
+  if (invited) seed = invited->identity;
   Incarnation incarnation{wall_now_us()};
   if (!options.data_dir.empty()) {
     auto folder = DataFolder::open(options.data_dir);
     if (!folder) return folder.error();
     impl->folder = std::move(*folder);
+    parts.restarted = ::access((impl->folder.path() + "/identity").c_str(), F_OK) == 0;
     const auto kept = impl->folder.identity(seed);
     if (!kept) return kept.error();
-    parts.restarted = *kept != seed;
+    if (invited && *kept != seed)
+      return Error{Errc::bad_config, "the data folder " + options.data_dir +
+                                         " has another identity than the invitation: use an empty folder"};
     seed = *kept;
     const auto next = impl->folder.next_incarnation(incarnation.raw());
     if (!next) return next.error();
@@ -170,29 +184,42 @@ Result<void> Peer::set_attribute(const Attribute& attribute) {
 
 Result<Topic> Peer::topic(std::string_view name, std::optional<Contract> contract, Duration within) {
   return await_call(*impl_->common,
-                    open_topic_call(*impl_->common, std::string{name}, std::move(contract), within));
+                    open_name_call(*impl_->common, std::string{name}, std::move(contract), within));
 }
 
 void Peer::topic_async(std::string_view name, std::optional<Contract> contract, Duration within,
                        Completion<Topic> done) {
-  start_call(*impl_->common, open_topic_call(*impl_->common, std::string{name}, std::move(contract), within),
+  start_call(*impl_->common, open_name_call(*impl_->common, std::string{name}, std::move(contract), within),
+             std::move(done));
+}
+
+Result<Topic> Peer::partitioned_topic(std::string_view name, std::uint32_t count, Contract contract,
+                                      Duration within) {
+  return await_call(*impl_->common, declare_partitions_call(*impl_->common, std::string{name}, count,
+                                                            std::move(contract), within));
+}
+
+void Peer::partitioned_topic_async(std::string_view name, std::uint32_t count, Contract contract,
+                                   Duration within, Completion<Topic> done) {
+  start_call(*impl_->common,
+             declare_partitions_call(*impl_->common, std::string{name}, count, std::move(contract), within),
              std::move(done));
 }
 
 Result<Topic> Peer::find_topic(std::string_view name, Duration within) {
-  return await_call(*impl_->common, find_topic_call(*impl_->common, std::string{name}, within));
+  return await_call(*impl_->common, find_name_call(*impl_->common, std::string{name}, within));
 }
 
 void Peer::find_topic(std::string_view name, Completion<Topic> found, Duration within) {
-  start_call(*impl_->common, find_topic_call(*impl_->common, std::string{name}, within), std::move(found));
+  start_call(*impl_->common, find_name_call(*impl_->common, std::string{name}, within), std::move(found));
 }
 
 Result<void> Peer::remove_topic(std::string_view name) {
-  return await_call(*impl_->common, remove_topic_call(*impl_->common, std::string{name}));
+  return await_call(*impl_->common, remove_name_call(*impl_->common, std::string{name}));
 }
 
 void Peer::remove_topic_async(std::string_view name, Completion<void> done) {
-  start_call(*impl_->common, remove_topic_call(*impl_->common, std::string{name}), std::move(done));
+  start_call(*impl_->common, remove_name_call(*impl_->common, std::string{name}), std::move(done));
 }
 
 std::vector<TopicInfo> Peer::topics() const {
@@ -213,25 +240,27 @@ Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions 
 
 Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions options,
                                      std::function<void(const Item&)> handler) {
-  return await_call(*impl_->common, subscribe_call(*impl_->common, std::string{pattern}, std::move(options),
-                                                   std::move(handler)));
+  return await_call(*impl_->common, subscribe_name_call(*impl_->common, std::string{pattern},
+                                                        std::move(options), std::move(handler)));
 }
 
 void Peer::subscribe_async(std::string_view pattern, SubscribeOptions options,
                            std::function<void(const Item&)> handler, Completion<Subscription> done) {
-  start_call(*impl_->common,
-             subscribe_call(*impl_->common, std::string{pattern}, std::move(options), std::move(handler)),
-             std::move(done));
+  start_call(
+      *impl_->common,
+      subscribe_name_call(*impl_->common, std::string{pattern}, std::move(options), std::move(handler)),
+      std::move(done));
 }
 
 Result<void> Peer::forget(std::string_view topic, std::string_view durable, Duration within) {
   return await_call(*impl_->common,
-                    forget_call(*impl_->common, std::string{topic}, std::string{durable}, within));
+                    forget_name_call(*impl_->common, std::string{topic}, std::string{durable}, within));
 }
 
 void Peer::forget_async(std::string_view topic, std::string_view durable, Duration within,
                         Completion<void> done) {
-  start_call(*impl_->common, forget_call(*impl_->common, std::string{topic}, std::string{durable}, within),
+  start_call(*impl_->common,
+             forget_name_call(*impl_->common, std::string{topic}, std::string{durable}, within),
              std::move(done));
 }
 

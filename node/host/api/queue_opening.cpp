@@ -3,6 +3,7 @@
 
 #include <boato/compaction.hpp>
 
+#include "node/host/api/name_calls.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/queue_events.hpp"
 #include "node/host/api/subscribing.hpp"
@@ -237,6 +238,20 @@ ApiCall<void> remove_queue_call(PeerCommon& peer, std::string name) {
   co_return {};
 }
 
+// A binding to a partitioned name becomes a pattern, which also matches partitions that are added later.
+ApiCall<Queue> queue_by_name_call(PeerCommon& peer, std::string name, std::optional<QueueOptions> options,
+                                  Duration within) {
+  if (options && !options->pattern.empty() && check_queue_name(name)) {
+    const auto layout = co_await look_up_partitions(peer, options->pattern, within);
+    if (layout->count > 0 && !name.starts_with("group/")) {
+      const auto existing = co_await find_queue(peer, name, Duration{0}, within);
+      if (!existing || existing->options.pattern != options->pattern)
+        options->pattern += layout->split ? "/+" : "/#";
+    }
+  }
+  co_return co_await queue_call(peer, std::move(name), std::move(options), within);
+}
+
 ApiCall<std::vector<QueueInfo>> list_queues_call(PeerCommon& peer) {
   co_return peer.host->queues().list(peer.host->now());
 }
@@ -245,12 +260,13 @@ ApiCall<std::vector<QueueInfo>> list_queues_call(PeerCommon& peer) {
 
 Result<Queue> Peer::queue(std::string_view name, std::optional<QueueOptions> options, Duration within) {
   return await_call(*impl_->common,
-                    queue_call(*impl_->common, std::string{name}, std::move(options), within));
+                    queue_by_name_call(*impl_->common, std::string{name}, std::move(options), within));
 }
 
 void Peer::queue_async(std::string_view name, std::optional<QueueOptions> options, Duration within,
                        Completion<Queue> done) {
-  start_call(*impl_->common, queue_call(*impl_->common, std::string{name}, std::move(options), within),
+  start_call(*impl_->common,
+             queue_by_name_call(*impl_->common, std::string{name}, std::move(options), within),
              std::move(done));
 }
 

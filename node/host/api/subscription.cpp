@@ -44,6 +44,10 @@ Result<void> Subscription::commit(const EventId& upto, Duration within) {
   return state_->commit(upto, within);
 }
 
+Result<void> Subscription::commit(std::string_view topic, const EventId& upto, Duration within) {
+  return state_ ? state_->commit_in(topic, upto, within) : commit(upto, within);
+}
+
 Result<void> Subscription::seek(Start to, Duration within) {
   if (!state_) return Error{Errc::closed, "this subscription was moved from, or never initialised"};
   return state_->seek(to, within);

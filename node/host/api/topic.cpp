@@ -4,6 +4,7 @@
 
 #include "node/host/api/aiming.hpp"
 #include "node/host/api/calls.hpp"
+#include "node/host/api/partition_router.hpp"
 #include "node/host/api/pending_batch.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/host.hpp"
@@ -411,7 +412,52 @@ ApiCall<void> wait_members_call(std::shared_ptr<TopicHandle> handle, std::size_t
   co_return request->answer.take();
 }
 
+using TopicParts = std::vector<PartitionRouter::Part>;
+
+TopicParts parts_of(const std::shared_ptr<TopicHandle>& plain,
+                    const std::shared_ptr<PartitionRouter>& router) {
+  return router && router->count() > 0 ? router->parts() : TopicParts{plain};
+}
+
+// A member receives a partitioned topic if it receives every partition.
+ApiCall<std::vector<Member>> common_members_call(TopicParts parts) {
+  std::optional<std::vector<Member>> common;
+  for (const PartitionRouter::Part& part : parts) {
+    if (!part) continue;
+    auto members = co_await members_call(*part);
+    if (!common) {
+      common = std::move(*members);
+      continue;
+    }
+    for (Member& member : *common) {
+      const auto same = std::ranges::find(*members, member.id, &Member::id);
+      member.receives = member.receives && same != members->end() && same->receives;
+    }
+  }
+  co_return std::move(common).value_or(std::vector<Member>{});
+}
+
+ApiCall<void> wait_common_members_call(PeerCommon& peer, TopicParts parts, std::size_t count,
+                                       Duration within) {
+  const Time deadline = deadline_after(peer, within);
+  for (const PartitionRouter::Part& part : parts) {
+    if (!part) co_return part.error();
+    const auto waited = co_await wait_members_call(*part, count, bounded(deadline - peer.host->now()));
+    if (!waited) co_return waited;
+  }
+  co_return {};
+}
+
+Result<Publication> publish_routed(const PartitionRouter& router, Bytes payload,
+                                   const PublishOptions& options, bool wait) {
+  const PartitionRouter::Part part = router.route(options.key, options);
+  if (!part) return part.error();
+  return audited(*part, publish(current(*part), payload, options, wait));
+}
+
 }  // namespace
+
+std::string_view Publication::topic() const { return topic_ ? std::string_view{topic_->name} : ""; }
 
 Result<Receipt> Publication::wait(Duration within) const {
   if (!topic_) return Error{Errc::closed, "this publication is empty"};
@@ -474,23 +520,29 @@ Result<Publication> TopicAccess::republish(const Topic& topic, const wire::Event
 }
 
 Result<Publication> Topic::publish(Bytes payload, const PublishOptions& options) {
+  if (partitions() > 0) return publish_routed(*router_, payload, options, true);
   return audited(handle_, boato::publish(current(handle_), payload, options, true));
 }
 
 Result<Publication> Topic::try_publish(Bytes payload, const PublishOptions& options) {
+  if (partitions() > 0) return publish_routed(*router_, payload, options, false);
   return audited(handle_, boato::publish(current(handle_), payload, options, false));
 }
 
 Result<Publication> Topic::publish_all(std::span<const BatchEvent> events, const PublishOptions& options) {
   std::unique_ptr<PendingBatch> waiting;
-  if (auto result = begin_batch(current(handle_), events, options, waiting)) return std::move(*result);
+  const PartitionRouter::Part part = partitions() > 0 ? router_->route(events, options) : handle_;
+  if (!part) return part.error();
+  if (auto result = begin_batch(current(*part), events, options, waiting)) return std::move(*result);
   return await_call(*handle_->peer, finish_batch(std::move(waiting), options));
 }
 
 void Topic::publish_all_async(std::span<const BatchEvent> events, const PublishOptions& options,
                               Completion<Publication> done) {
   std::unique_ptr<PendingBatch> waiting;
-  if (auto result = begin_batch(current(handle_), events, options, waiting))
+  const PartitionRouter::Part part = partitions() > 0 ? router_->route(events, options) : handle_;
+  if (!part) return complete_at_once(done, part.error());
+  if (auto result = begin_batch(current(*part), events, options, waiting))
     return complete_at_once(done, std::move(*result));
   waiting->copy_payloads();
   start_call(*handle_->peer, finish_batch(std::move(waiting), options), std::move(done));
@@ -498,8 +550,11 @@ void Topic::publish_all_async(std::span<const BatchEvent> events, const PublishO
 
 const std::string& Topic::name() const {
   static const std::string none;
+  if (router_) return router_->name();
   return handle_ ? handle_->name : none;
 }
+
+std::uint32_t Topic::partitions() const { return router_ ? router_->count() : 0; }
 
 const Contract& Topic::contract() const {
   static const Contract none;
@@ -508,22 +563,25 @@ const Contract& Topic::contract() const {
 
 std::vector<Member> Topic::members() const {
   if (!handle_) return {};
-  return await_list(*handle_->peer, members_call(handle_));
+  return await_list(*handle_->peer, common_members_call(parts_of(handle_, router_)));
 }
 
 void Topic::members_async(Completion<std::vector<Member>> done) const {
   if (!handle_) return complete_at_once(done, peer_closed_error());
-  start_call(*handle_->peer, members_call(handle_), std::move(done));
+  start_call(*handle_->peer, common_members_call(parts_of(handle_, router_)), std::move(done));
 }
 
 Result<void> Topic::wait_members(std::size_t count, Duration within) {
   if (!handle_) return peer_closed_error();
-  return await_call(*handle_->peer, wait_members_call(handle_, count, within));
+  return await_call(*handle_->peer,
+                    wait_common_members_call(*handle_->peer, parts_of(handle_, router_), count, within));
 }
 
 void Topic::wait_members_async(std::size_t count, Duration within, Completion<void> done) {
   if (!handle_) return complete_at_once(done, peer_closed_error());
-  start_call(*handle_->peer, wait_members_call(handle_, count, within), std::move(done));
+  start_call(*handle_->peer,
+             wait_common_members_call(*handle_->peer, parts_of(handle_, router_), count, within),
+             std::move(done));
 }
 
 }  // namespace boato

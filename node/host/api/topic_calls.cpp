@@ -5,6 +5,7 @@
 #include "node/host/api/system_topics.hpp"
 #include "node/host/config/placement.hpp"
 #include "node/host/topics/topic_errors.hpp"
+#include "node/util/default_retention.hpp"
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/wire/contract.hpp"
@@ -13,13 +14,6 @@ namespace boato {
 namespace {
 
 constexpr Duration removal_within = std::chrono::seconds{5};
-
-std::shared_ptr<TopicRequest> topic_request(std::string name, Duration within) {
-  auto request = std::make_shared<TopicRequest>();
-  request->name = std::move(name);
-  request->within = within;
-  return request;
-}
 
 // Declaring a topic again as it is needs no right.
 ApiCall<void> check_may_declare(PeerCommon& peer, const std::string& name, Duration within) {
@@ -44,6 +38,13 @@ Error topic_removal_error(const PeerCore& core, const std::string& name, Errc co
 }
 
 }  // namespace
+
+std::shared_ptr<TopicRequest> topic_request(std::string name, Duration within) {
+  auto request = std::make_shared<TopicRequest>();
+  request->name = std::move(name);
+  request->within = within;
+  return request;
+}
 
 ApiCall<std::shared_ptr<TopicHandle>> ask_opener(PeerCommon& peer, std::shared_ptr<TopicRequest> request) {
   peer.host->topics().open(peer.host->now(), request, peer.shared_from_this());
@@ -73,7 +74,14 @@ ApiCall<void> store_catalog(PeerCommon& peer) {
 ApiCall<Topic> open_topic_call(PeerCommon& peer, std::string name, std::optional<Contract> contract,
                                Duration within) {
   if (const auto allowed = check_not_reserved(name); !allowed) co_return allowed.error();
-  co_return co_await open_any_topic_call(peer, std::move(name), std::move(contract), within);
+  if (!contract) co_return co_await open_any_topic_call(peer, std::move(name), std::nullopt, within);
+  const std::optional<Contract> resolved = with_default_retention(*contract);
+  const auto opened = co_await open_any_topic_call(peer, name, resolved, within);
+  const TopicRecord* existing =
+      !opened && opened.error().code == Errc::conflict ? peer.host->core().domains().carrier(name) : nullptr;
+  const auto earlier = existing ? as_declared_earlier(*contract, existing->contract) : std::nullopt;
+  if (!earlier || earlier == resolved) co_return opened;
+  co_return co_await open_any_topic_call(peer, name, earlier, within);
 }
 
 ApiCall<Topic> open_any_topic_call(PeerCommon& peer, std::string name, std::optional<Contract> contract,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The calls that open, find and remove topics. Peer documents their errors.
+// The calls that open, find and remove one topic, without regard to partitions. Peer documents their errors.
 #pragma once
 
 #include "node/host/api/calls.hpp"
@@ -10,6 +10,7 @@
 
 namespace boato {
 
+[[nodiscard]] std::shared_ptr<TopicRequest> topic_request(std::string name, Duration within);
 // The result is null if the request only finds a topic.
 ApiCall<std::shared_ptr<TopicHandle>> ask_opener(PeerCommon& peer, std::shared_ptr<TopicRequest> request);
 // Asks the neighbours about a name that this peer does not know, and opens nothing. Errors: no_such.
@@ -19,7 +20,7 @@ ApiCall<void> store_catalog(PeerCommon& peer);
 
 ApiCall<Topic> open_topic_call(PeerCommon& peer, std::string name, std::optional<Contract> contract,
                                Duration within);
-// The same without check_not_reserved().
+// The same without check_not_reserved() and without the default retention.
 ApiCall<Topic> open_any_topic_call(PeerCommon& peer, std::string name, std::optional<Contract> contract,
                                    Duration within);
 ApiCall<Topic> find_topic_call(PeerCommon& peer, std::string name, Duration within);

@@ -343,7 +343,8 @@ Result<Settings> read_settings(Options& options) {
       return Error{
           Errc::bad_config,
           "listen: '" + text + "' must be an IP address and a port, e.g. 127.0.0.1:7470 or 0.0.0.0:7470"};
-    if (options.network_key_file.empty() && !settings.open && !is_loopback(*endpoint->address))
+    if (options.network_key_file.empty() && options.invitation.empty() && !settings.open &&
+        !is_loopback(*endpoint->address))
       return Error{Errc::not_allowed, "listening on " + text +
                                           " without a network key would let anyone join: give a key file "
                                           "(boato key new), or set network.open = true"};

@@ -25,6 +25,7 @@ struct Settings {
   bool open = false;             // listen beyond the loopback without a network key
   bool check_own_rights = true;  // false: only the other peers refuse what this one may not do
   bool drops_authority = false;  // access.authority is "none"
+  std::string own_grant;         // from an invitation; may be empty
   std::string frame_log;         // a file for all received frames; empty: none
   std::size_t links_max = 512;
   std::size_t outbox_bytes_max = std::size_t{8} << 20;

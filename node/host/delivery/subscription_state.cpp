@@ -3,6 +3,7 @@
 
 #include "node/util/units.hpp"
 
+#include <fcntl.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -42,9 +43,16 @@ SubscriptionState::SubscriptionState(std::string pattern, SubscribeOptions optio
 
 int SubscriptionState::poll_fd() const {
   std::lock_guard lock{mutex_};
-  if (!handler_ && event_fd_ < 0) event_fd_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+  if (!handler_ && event_fd_ < 0) event_fd_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK | EFD_SEMAPHORE);
   show();
   return event_fd_;
+}
+
+void SubscriptionState::share_poll_fd(int other) {
+  const std::lock_guard lock{mutex_};
+  ::dup3(other, event_fd_, O_CLOEXEC);
+  shown_ = false;
+  show();
 }
 
 SubscriptionState::~SubscriptionState() {
@@ -192,10 +200,10 @@ Result<void> SubscriptionState::commit(const std::optional<EventId>& upto, Durat
     return Error{Errc::not_allowed, "this subscription is not durable: set SubscribeOptions::durable"};
   {
     std::lock_guard lock{mutex_};
-    if (upto)
-      taken_.take(*upto);
-    else
+    if (!upto)
       taken_.take_all();
+    else if (*upto != EventId{})  // the empty id only waits
+      taken_.take(*upto);
   }
   return within.count() > 0 ? owner_.save(within, false) : Result<void>{};
 }

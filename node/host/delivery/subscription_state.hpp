@@ -91,6 +91,7 @@ class SubscriptionState final : public ItemSource {
   // --- any thread
   Result<std::vector<Item>> poll(Duration within, std::size_t items_max) override;
   [[nodiscard]] int poll_fd() const override;
+  void share_poll_fd(int other) override;
   Result<void> commit(const std::optional<EventId>& upto, Duration within) override;
   Result<void> forget(Duration within) { return owner_.save(within, true); }
   Result<void> seek(Start to, Duration within) override;

@@ -3,6 +3,7 @@
 
 #include "node/util/units.hpp"
 
+#include <fcntl.h>
 #include <sys/eventfd.h>
 
 namespace boato {
@@ -23,7 +24,7 @@ GroupFeed::GroupFeed(std::shared_ptr<QueueHandle> queue, std::string pattern, co
       handler_{std::move(handler)},
       commit_{options.commit},
       handed_bytes_max_{options.queue_bytes_max} {
-  if (!handler_) readable_ = FileHandle{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+  if (!handler_) readable_ = FileHandle{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK | EFD_SEMAPHORE)};
 }
 
 std::uint64_t GroupFeed::room() const {
@@ -39,6 +40,13 @@ void GroupFeed::on_changed() {
     ::eventfd_write(readable_.get(), count);
   else
     ::eventfd_read(readable_.get(), &count);
+}
+
+void GroupFeed::share_poll_fd(int other) {
+  const Lock lock{mutex_};
+  ::dup3(other, readable_.get(), O_CLOEXEC);
+  shown_ = false;
+  on_changed();
 }
 
 void GroupFeed::drop_handed() {

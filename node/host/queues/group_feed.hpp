@@ -17,8 +17,10 @@ class GroupFeed final : public LeaseFeed {
 
   Result<std::vector<Item>> poll(Duration within, std::size_t items_max) override;
   [[nodiscard]] int poll_fd() const override { return readable_.get(); }
+  void share_poll_fd(int other) override;
   Result<void> commit(const std::optional<EventId>& upto, Duration within) override;
 
+  [[nodiscard]] bool extends() const override { return false; }
   void take(std::vector<Lease>& leases) override;
   void on_news(Time now, const QueueNews& news) override;
   [[nodiscard]] Time next_deadline() override;

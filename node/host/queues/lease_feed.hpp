@@ -16,6 +16,7 @@ class LeaseFeed : public ItemSource, public Taker, public std::enable_shared_fro
   void pause() override;
   void resume() override;
   void cancel() override;
+  void tell(Item item);
 
   [[nodiscard]] std::optional<std::uint64_t> demand() final;
   void take(std::vector<Lease>& leases) override;
@@ -52,7 +53,6 @@ class LeaseFeed : public ItemSource, public Taker, public std::enable_shared_fro
 
  private:
   void tell(Status::Kind kind, std::string detail = {});
-  void tell(Item item);
   void publish_change(Lock& lock);
   void release_buffered();
   void run_handler();
@@ -72,9 +72,11 @@ class NotifyFeed final : public LeaseFeed {
       : LeaseFeed{queue, *queue->name(), true},
         handler_{std::move(handler)},
         on_status_{std::move(options.on_status)},
+        extends_{options.extend},
         at_once_{options.at_once},
         count_{options.count == 0 ? UINT64_MAX : options.count} {}
 
+  [[nodiscard]] bool extends() const override { return extends_; }
   void set_limits(std::uint32_t at_once, std::optional<std::uint64_t> count);
 
  private:
@@ -83,6 +85,7 @@ class NotifyFeed final : public LeaseFeed {
 
   const std::function<void(Lease)> handler_;
   const std::function<void(const Status&)> on_status_;
+  const bool extends_;
   std::uint64_t at_once_, count_;  // guarded by mutex_
 };
 

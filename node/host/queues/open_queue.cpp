@@ -57,10 +57,15 @@ Time OpenQueue::run(Time now, queue::Client& client) {
   requests_.clear();
   answer_infos(now, client);
   if (!takers_.empty()) tell_takers(now, client);
-  client.set_demand(share_grants(client));
+  client.set_demand(share_grants(now, client));
   client.set_in_line(handle_->options().single_consumer && !takers_.empty());
   if (handing_over_) client.watch(now);
-  Time due = never;
+  Time due = renewer_.run(now, [&](queue::LeaseId lease, const LeaseRenewer::Flag& wanted) {
+    const auto done = [wanted](const Result<void>& result) {
+      if (!result && result.error().code == Errc::fenced) *wanted = false;
+    };
+    client.settle(queue::Action::extend, lease, handle_->options().lease, remember(done));
+  });
   for (const auto& taker : takers_) due = std::min(due, taker->next_deadline());
   return due;
 }
@@ -173,7 +178,7 @@ Lease OpenQueue::lease_of(const queue::Client::Delivered& delivered) {
 }
 
 // Grants go to the takers in turn. One that nobody wants any more is released.
-std::uint64_t OpenQueue::share_grants(queue::Client& client) {
+std::uint64_t OpenQueue::share_grants(Time now, queue::Client& client) {
   demands_.clear();
   std::uint64_t wanted = 0;
   std::erase_if(takers_, [&](const auto& taker) {
@@ -200,6 +205,8 @@ std::uint64_t OpenQueue::share_grants(queue::Client& client) {
     --demands_[turn_];
     --wanted;
     shares[turn_].push_back(lease_of(delivered));
+    if (takers_[turn_]->extends())
+      QueueAccess::state(shares[turn_].back()).renewed = renewer_.add(now, delivered.grant.lease);
   }
   grants.clear();
   for (std::size_t i = 0; i < takers_.size(); ++i)

@@ -3,6 +3,7 @@
 // shares the grants among the local takers. Loop thread only.
 #pragma once
 
+#include "node/host/queues/lease_renewer.hpp"
 #include "node/host/queues/queue_handle.hpp"
 #include "overlay/queue/client.hpp"
 
@@ -28,10 +29,11 @@ class OpenQueue {
   void tell_takers(Time now, const queue::Client& client);
   void note_loss(const queue::Client& client);
   // Returns how many more messages the takers want.
-  std::uint64_t share_grants(queue::Client& client);
+  std::uint64_t share_grants(Time now, queue::Client& client);
   Lease lease_of(const queue::Client::Delivered& delivered);
 
   const std::shared_ptr<QueueHandle> handle_;
+  LeaseRenewer renewer_{handle_->options().lease};
   std::vector<QueueRequest> requests_;
   std::map<queue::Ticket, Lease::Done> waiting_;
   queue::Ticket last_ticket_ = 0;

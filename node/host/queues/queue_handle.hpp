@@ -38,6 +38,8 @@ class Taker {
   virtual void take(std::vector<Lease>& leases) = 0;
   // Leases that it has taken for a handler, which has not returned from them yet.
   [[nodiscard]] virtual std::uint64_t unhandled() { return 0; }
+  // Whether the peer extends its leases until they are settled.
+  [[nodiscard]] virtual bool extends() const { return true; }
   virtual void on_news(Time /*now*/, const QueueNews& /*news*/) {}
   // on_news() is due by then, even without news.
   [[nodiscard]] virtual Time next_deadline() { return never; }
@@ -119,6 +121,7 @@ struct LeaseState {
   std::optional<queue::Action> on_drop{};
   bool settled = false;
   std::shared_ptr<std::atomic<std::uint64_t>> open_leases{};  // of its taker; counts it until it is settled
+  std::shared_ptr<std::atomic<bool>> renewed{};               // see LeaseRenewer; may be null
 };
 
 struct QueueAccess {

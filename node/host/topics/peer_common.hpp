@@ -26,6 +26,7 @@
 namespace boato {
 
 class Host;
+class PartitionWatch;
 
 struct PeerCommon : std::enable_shared_from_this<PeerCommon> {
   PeerId id;
@@ -48,6 +49,7 @@ struct PeerCommon : std::enable_shared_from_this<PeerCommon> {
   std::atomic<std::uint64_t> last_request{0};   // numbers requests and responders
   std::atomic<bool> has_older_replicas{false};  // see older_replicas.hpp
   Host* host = nullptr;                         // for tasks on the loop thread only
+  std::shared_ptr<PartitionWatch> partitions;   // the same; null until it is needed
 };
 
 // One topic that is open for publishing; what Topic and Publication point to. Topics of one domain share tag,
@@ -98,11 +100,13 @@ struct TopicAccess {
   static Result<Publication> put(const std::shared_ptr<TopicHandle>& queue, Bytes payload,
                                  const PublishOptions& options, bool wait, std::size_t envelope_bytes,
                                  std::shared_ptr<VerdictBook> verdicts);
-  static Topic make(std::shared_ptr<TopicHandle> handle) {
+  static Topic make(std::shared_ptr<TopicHandle> handle, std::shared_ptr<PartitionRouter> router = {}) {
     Topic topic;
+    topic.router_ = std::move(router);
     topic.handle_ = std::move(handle);
     return topic;
   }
+  static const std::shared_ptr<TopicHandle>& handle(const Topic& topic) { return topic.handle_; }
   static Publication publication(const std::shared_ptr<TopicHandle>& handle, Seq seq, ReceiptLevel level,
                                  std::uint32_t copies) {
     Publication p;
@@ -117,7 +121,11 @@ struct TopicAccess {
 struct SubscriptionAccess {
   static Subscription make(std::shared_ptr<ItemSource> source);
   static ItemSource* source(const Subscription& subscription);
-  // Only for a subscription to topics, without a consumer group.
+  // The caller must cancel the source.
+  static std::shared_ptr<ItemSource> release(Subscription subscription) {
+    return std::move(subscription.state_);
+  }
+  // Only for a result of start_subscription().
   static SubscriptionState& state(const Subscription& subscription);
 };
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/topics/topic_opener.hpp"
 
+#include "node/host/topics/known_partitions.hpp"
 #include "node/host/topics/topic_errors.hpp"
 #include "node/util/units.hpp"
 #include "overlay/base/prefix.hpp"
@@ -137,6 +138,10 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
   }
   if (!pending.tag) {
     if (awaits_discovery(now, pending, core_.domains().carrier(pending.name))) return false;
+    if (request.resolves && known_partitions(core_, pending.name).split) {
+      request.answer.give(std::shared_ptr<TopicHandle>{});
+      return true;
+    }
     if (!request.contract && !request.removes && is_missing_group(pending)) {
       if (awaits_group(now, pending)) return false;
       request.answer.give(no_group_error(pending.name));
@@ -223,6 +228,10 @@ bool TopicOpener::advance_feed(Time now, PendingOpen& pending) {
   Feed& feed = *pending.feed;
   const TopicRecord* carrier = core_.domains().carrier(pending.name);
   if ((pending.creates_no_topic && !carrier) || awaits_discovery(now, pending, carrier)) return false;
+  if (!carrier && resolves_partitions(pending) && known_partitions(core_, pending.name).split) {
+    pending.creates_no_topic = true;  // other feeds read the partitions
+    return false;
+  }
   if (is_missing_group(pending)) {
     if (awaits_group(now, pending)) return false;
     reject_feed(feed, no_group_error(pending.name));
@@ -261,10 +270,7 @@ bool TopicOpener::awaits_discovery(Time now, PendingOpen& pending, const TopicRe
   // A record from the data folder names no members until the peer has met a neighbour.
   const bool usable = carrier && (!carrier->contacts.empty() || !carrier->replicas.empty());
   const bool certain = carrier && !may_have_other_carrier(pending, *carrier);
-  const auto awaits_lookup = [&] {
-    pending.looked_up = pending.looked_up || core_.look_up(now, pending.name);
-    return !pending.looked_up;
-  };
+  const auto awaits_lookup = [&] { return awaits_neighbours(now, pending, carrier); };
   // A declaration or a removal must not rest on a record that a neighbour has already removed.
   const bool changes =
       certain && pending.request &&
@@ -278,6 +284,20 @@ bool TopicOpener::awaits_discovery(Time now, PendingOpen& pending, const TopicRe
   // A known topic without a carrier is in a domain whose record has not arrived yet.
   if (!carrier && core_.directory().find(pending.name)) return true;
   return awaits_lookup();
+}
+
+bool TopicOpener::resolves_partitions(const PendingOpen& pending) {
+  return pending.request ? pending.request->resolves : pending.feed->subscription().options().all_partitions;
+}
+
+// The two questions travel together.
+bool TopicOpener::awaits_neighbours(Time now, PendingOpen& pending, const TopicRecord* carrier) {
+  const std::string first = pending.name + "/0";
+  pending.looked_up = pending.looked_up || core_.look_up(now, pending.name);
+  pending.looked_up_partition = pending.looked_up_partition || (carrier && !carrier->implicit) ||
+                                !resolves_partitions(pending) || !is_topic_name(first) ||
+                                core_.look_up(now, first);
+  return !pending.looked_up || !pending.looked_up_partition;
 }
 
 // A name that is not declared itself gives way to a record that may still be on its way. The peer asks before

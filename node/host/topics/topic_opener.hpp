@@ -31,6 +31,7 @@ struct TopicRequest {
   bool find_only = false;  // opens nothing: the answer is null if the name has a carrier, and else an error
   bool removes = false;    // with find_only: a removal follows
   bool existing = false;   // an unknown name is an error
+  bool resolves = false;   // the answer is null if the name stands for the partitions from NAME/0 on
   bool declared = false;   // set before the answer: this request has created the declaration
   Answer<Result<std::shared_ptr<TopicHandle>>> answer;
 };
@@ -85,6 +86,7 @@ class TopicOpener {
     std::optional<TopicTag> tag;          // set once the topic of a request is open
     std::shared_ptr<TopicHandle> handle;  // keeps that topic from being released
     bool looked_up = false;               // the neighbours were asked about the name
+    bool looked_up_partition = false;     // and about its first partition
     bool declares = false;                // the request creates the topic, so it waits for the replicas
     bool from_first_event = false;  // the feed waited in an implicit topic when its carrier was declared
     bool creates_no_topic = false;  // the feed reads history, and its topic was removed or refused
@@ -94,6 +96,8 @@ class TopicOpener {
   bool advance_request(Time now, PendingOpen& pending);
   bool advance_feed(Time now, PendingOpen& pending);
   [[nodiscard]] bool awaits_discovery(Time now, PendingOpen& pending, const TopicRecord* carrier);
+  [[nodiscard]] bool awaits_neighbours(Time now, PendingOpen& pending, const TopicRecord* carrier);
+  [[nodiscard]] static bool resolves_partitions(const PendingOpen& pending);
   [[nodiscard]] bool may_have_other_carrier(const PendingOpen& pending, const TopicRecord& carrier) const;
   [[nodiscard]] Error request_error(Errc code, const TopicRequest& request) const;
   [[nodiscard]] bool awaits_room(Time now, const PendingOpen& pending, Errc code) const;
