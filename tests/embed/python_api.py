@@ -113,6 +113,55 @@ class Shared:
             self.assertRaises(boato.Error, topic.publish, {"n": 2}, any="random", members="site = 'nowhere'")
         self.assertIn("KeyError", logs.output[0])
 
+    def test_each_send_of_a_burst_has_its_number_and_keeps_its_place(self):
+        log = self.one.topic(self.name, order="total")
+        sent = [log.send(bytes(number % 300)) for number in range(1000)]
+        self.assertEqual(log.publish("last", key="k", timeout=LONG), 1001)
+        self.assertEqual([each.wait(LONG) for each in sent[::37]], list(range(1, 1001, 37)))
+
+    def test_publish_all_is_atomic(self):
+        log = self.one.topic(self.name, order="total")
+        self.assertRaisesRegex(boato.Error, "key", log.publish_all, ["a", boato.Message("b", key=bytes(300))])
+        self.assertEqual(log.publish_all([{"n": 1}, boato.Message("b", attributes={"n": -200})]), 2)
+        self.assertEqual([event.attributes for event in log.read().events], [{}, {"n": -200}])
+        split = self.one.topic(self.name + "/split", order="total", partitions=2)
+        self.assertRaisesRegex(boato.Error, "one partition", split.publish_all,
+                               [boato.Message("x", key=str(number)) for number in range(20)])
+        self.assertRaisesRegex(boato.Error, "partitions", split.read)
+
+    def test_a_durable_block_commits_only_what_was_processed(self):
+        log = self.one.topic(self.name, durability="disk", order="total")
+        log.publish_all(list("abcd"))
+        with self.two.subscribe(self.name, durable="d", start="beginning") as events:
+            self.assertEqual(events.get(LONG).text, "a")
+        with self.assertRaisesRegex(KeyError, "b"), self.two.subscribe(self.name, durable="d") as events:
+            raise KeyError(events.get(LONG).text)
+        got, failures = queue.SimpleQueue(), collections.Counter(b=2, c=10**6)
+
+        def handle(event):
+            got.put(event.text)
+            failures[event.text] -= 1
+            assert failures[event.text] < 0
+        with self.assertLogs("boato"), self.two.subscribe(self.name, durable="d").each(handle, retry=True):
+            self.assertEqual([got.get(timeout=LONG) for _ in range(5)], list("bbbcc"))
+        with self.two.subscribe(self.name, durable="d") as events:
+            self.assertEqual(events.get(LONG).text, "c")
+
+    def test_a_lease_expires_if_the_program_wants_that(self):
+        jobs = self.one.queue(self.name, lease=0.2, extend=False)
+        jobs.put("job")
+        held = jobs.get(LONG)
+        self.assertEqual(jobs.get(LONG).tries, held.tries + 1)
+
+    def test_prefetched_messages_go_back_without_a_try(self):
+        jobs, ahead = self.one.queue(self.name, create=True), self.two.queue(self.name, prefetch=3)
+        for text in "abcd":
+            jobs.put(text)
+        with ahead.get(LONG) as first, jobs.get(LONG) as rest:
+            self.assertEqual((first.event.text, rest.event.text), ("a", "d"))
+        self.two.close()
+        self.assertEqual(jobs.get(LONG).tries, 1)
+
     def test_a_failed_job_comes_again(self):
         self.one.queue(self.name, create=True).put("job")
         jobs = self.two.queue(self.name)

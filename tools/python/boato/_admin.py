@@ -2,6 +2,7 @@
 """Administration and inspection. Both kinds of peer answer these as requests of docs/control.md."""
 from __future__ import annotations
 
+import datetime
 import os
 from typing import Any, Callable, Mapping
 
@@ -10,6 +11,18 @@ from ._steps import Steps, deadline_in, microseconds
 
 Json = dict[str, Any]
 Path = str | os.PathLike[str]
+Setting = str | int | float | datetime.timedelta | None
+
+
+def with_units(settings: Mapping[str, Setting]) -> Json:
+    """Gives durations their unit, because a number means seconds in this package. It leaves out None."""
+    fields: Json = {name: value for name, value in settings.items() if value is not None}
+    for name in ("lease", "retain_for"):
+        value = fields.get(name)
+        seconds = value.total_seconds() if isinstance(value, datetime.timedelta) else value
+        if isinstance(seconds, (int, float)) and not isinstance(seconds, bool):
+            fields[name] = f"{seconds * 1e6:.0f}us"
+    return fields
 
 
 class Admin:
@@ -72,9 +85,9 @@ class Admin:
         """The peers that have the topic open, with their filters and attributes."""
         return self.call({"do": "topic", "topic": topic, "members": True})
 
-    def update_topic(self, /, name: str, **contract: str | int) -> Steps[Json]:
+    def update_topic(self, /, name: str, **contract: Setting) -> Steps[Json]:
         """Changes a topic's retention, its number of replicas or their place."""
-        return self._last({"do": "topic", "topic": name, "update": True, "contract": contract})
+        return self._last({"do": "topic", "topic": name, "update": True, "contract": with_units(contract)})
 
     def remove_topic(self, /, name: str) -> Steps[None]:
         """Removes a topic with its events everywhere."""

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import base64
 import contextlib
-import functools
 import glob
 import itertools
 import json
@@ -12,14 +11,16 @@ import os
 import socket
 import stat
 import struct
-import weakref
 from typing import Any, Callable, Mapping
 
+from . import _frames
 from ._errors import Error, error_of
-from ._steps import Call, Channel, Process, Steps, deadline_in, require_own, seconds_until
+from ._messages import Event
+from ._steps import Call, Channel, Process, Steps, deadline_in, require_own, seconds_until, when_dropped
 
 Json = dict[str, Any]
 PART_BYTES = 512 * 1024  # a request has at most 1 MiB
+BATCH_IDS = 1024  # the ids of a batch start at a multiple of this
 FAILURES = ("error", "refused", "unknown")
 
 
@@ -48,35 +49,72 @@ def dial(path: str) -> socket.socket:
             raise PermissionError("its folder does not belong to the node's user alone")
     except OSError as error:
         link.close()
-        raise Error("closed", f"cannot use the node at {path}: {error.strerror or error}") from None
+        raise Error("unreachable", f"cannot use the node at {path}: {error.strerror or error}") from None
     return link
 
 
-def find_node(name: str | None) -> Callable[[], socket.socket]:
-    """Returns a function that connects to the node that the commands would use without a configuration file."""
-    name = name or os.environ.get("BOATO_NODE_NAME")
-    cause = ""
-    for path in _socket_paths(name):
+class NodeFinder:
+    """Finds the node that the commands would use without a configuration file, and finds it again after a restart."""
+
+    def __init__(self, name: str | None) -> None:
+        self._name = name = name or os.environ.get("BOATO_NODE_NAME")
+        self._known = _socket_paths(name)
+        self.is_unnamed = False  # it is named after its id, which a restart may change
+        cause = ""
+        for path in self._known:
+            try:
+                dial(path).close()
+                self._path = path
+                return
+            except Error as error:
+                cause = f" ({error})"
+        raise Error("closed", f"no node {f'named {name} ' if name else ''}answers on this host{cause}: "
+                    "start one with 'boato node', or embed a peer with boato.Peer(join=...)")
+
+    def dial(self) -> socket.socket:
+        """It never takes one of the nodes that ran beside the first one."""
         try:
-            dial(path).close()
-            return functools.partial(dial, path)
-        except Error as error:
-            cause = f" ({error})"
-    raise Error("closed", f"no node {f'named {name} ' if name else ''}answers on this host{cause}: "
-                "start one with 'boato node', or embed a peer with boato.Peer(join=...)")
+            return dial(self._path)
+        except Error:
+            for path in _socket_paths(self._name) if self.is_unnamed else ():
+                if path not in self._known:
+                    with contextlib.suppress(Error):
+                        link, self._path = dial(path), path
+                        return link
+            raise
+
+
+# Gets the outcome of payloads of a batch: the first index, their count, and the first number or their error.
+OnOutcome = Callable[[int, int, "int | Error"], None]
 
 
 class Connection(Channel):
-    def __init__(self, link: socket.socket) -> None:
+    """`lost` is the error code of the calls in flight when the other side stops. It is "closed" in an embedded peer."""
+
+    def __init__(self, link: socket.socket, lost: str) -> None:
         super().__init__()
         link.setblocking(False)
-        self._socket = link
-        weakref.finalize(self, self._socket.close)
-        self._ids = itertools.count(1)
+        self._socket, self._lost = link, lost
+        when_dropped(self, link.close)
+        self._ids, self._batch_ids = itertools.count(1), itertools.count(1 << 40, BATCH_IDS)
         self._unsent, self._unread = bytearray(), bytearray()
         self._is_flushing = False
         self._listeners: dict[int, Callable[[Json], None]] = {}
+        self._batches: dict[int, OnOutcome] = {}
+        self._greeting: Call | None = None
+        self.on_events: Callable[[list[Event]], None] | None = None
         self.failure: Error | None = None
+
+    def greet(self) -> Call:
+        """Asks for frames. A node of an older release refuses this version."""
+        with self.lock:
+            self._greeting = self._greeting or self.ask({"do": "frames", "version": 2})
+            return self._greeting
+
+    @property
+    def is_current(self) -> bool:
+        """Whether the node has accepted the greeting, and so knows all requests of this release."""
+        return bool(self._greeting and self._greeting.done and not self._greeting.error)
 
     def fileno(self) -> int:
         return self._socket.fileno()
@@ -86,7 +124,7 @@ class Connection(Channel):
         require_own(self.pid)
         with self.lock:
             if self.failure:
-                raise Error(self.failure.code, str(self.failure))
+                raise Error("closed" if self.failure.code == "closed" else "unreachable", str(self.failure))
             number = next(self._ids)
             fields: Json = {name: value for name, value in request.items() if value is not None}
             fields["id"] = number
@@ -107,20 +145,31 @@ class Connection(Channel):
                 self._listeners[number] = on_item
             return Call(self, number)
 
-    def try_ask(self, fields: bytes) -> Call | None:
-        """Sends a short request, given as the members of its JSON object. None: the socket has no room now."""
-        require_own(self.pid)
+    def try_publish(self, topic: str, payloads: list[bytes], on_outcome: OnOutcome) -> Call | None:
+        """Sends short payloads. The caller finishes the call. None: the socket has no room now."""
         with self.lock:
+            self._flush()
             if self._unsent or self.failure:
                 return None
-            number = next(self._ids)
-            line = b'{"id":%d,%s}\n' % (number, fields)
-            try:
-                # Linux takes a short write to a Unix socket whole or not at all.
-                self._unsent += line[self._socket.send(line, socket.MSG_NOSIGNAL):]
-            except OSError:
-                return None
-            return Call(self, number)
+            first = next(self._batch_ids)
+            self._batches[first], call = on_outcome, Call(self, first)
+            call.on_done.append(lambda: self._forget_batch(first))
+            if self.is_current:
+                self._unsent += _frames.publish_frame(first, b'{"topic":%s}' % json.dumps(topic).encode(), payloads)
+            else:
+                for number, payload in enumerate(payloads, first):
+                    self._unsent += b'{"id":%d,"do":"pub","topic":%s,"payload_b64":"%s"}\n' % (
+                        number, json.dumps(topic).encode(), base64.b64encode(payload))
+            self._flush()
+            return call
+
+    def refresh(self) -> None:
+        super().refresh()
+        with self.lock:
+            self._flush()
+
+    def _forget_batch(self, first: int) -> None:
+        del self._batches[first]
 
     def drain(self, deadline: float) -> Steps[None]:
         """Waits until the node has taken all requests. It reads meanwhile, or the node would stop reading."""
@@ -128,6 +177,14 @@ class Connection(Channel):
             self.pump()
             if self._unsent:
                 yield None, deadline_in(0.001)
+
+    def answer(self, request: Json, deadline: float, payload: bytes | None = None,
+               on_item: Callable[[Json], None] | None = None) -> Steps[Json]:
+        """Like ask(), but waits for the last answer."""
+        call = self.ask(request, payload, on_item)
+        yield from self.drain(deadline)
+        item: Json = yield from call.outcome(deadline, "the node's answer")
+        return item
 
     def close(self) -> None:
         if self.pid == Process.current:
@@ -157,19 +214,47 @@ class Connection(Channel):
         except OSError:
             data = b""
         if not data:
-            self._fail(Error("unreachable", "the node has ended the connection"))
+            self._fail(Error(self._lost, "the node has ended the connection"))
         self._unread += data
-        if b"\n" in data:
-            *lines, self._unread = self._unread.split(b"\n")
-            for answer in json.loads(b"[%s]" % b",".join(lines)):
-                self._on_answer(answer)
+        while size := self._answer_size():
+            answer = bytes(self._unread[:size])
+            del self._unread[:size]
+            if answer[0] == _frames.MARKER:
+                self._on_frame(answer)
+            else:
+                self._on_answer(json.loads(answer.decode()))
         return True
+
+    def _answer_size(self) -> int:
+        """0: the next line or frame is incomplete."""
+        if not self._unread or self._unread[0] != _frames.MARKER:
+            return self._unread.find(b"\n") + 1
+        size = _frames.HEAD_BYTES + int.from_bytes(self._unread[1:_frames.HEAD_BYTES], "big")
+        return size if size <= len(self._unread) else 0
+
+    def _on_frame(self, frame: bytes) -> None:
+        values = _frames.values_in(frame)
+        kind, number, *run = next(values)
+        if kind == _frames.TABLES and self.on_events:
+            self.on_events(_frames.events_in(values))
+        elif kind == _frames.RECEIPTS and (batch := self._batches.get(number - number % BATCH_IDS)):
+            batch(number % BATCH_IDS, run[0], run[5])
+
+    def _error_in(self, item: Json) -> Error:
+        """The code "closed" would end the application's loops in silence, so a node that stops must not cause it."""
+        code = item["code"]
+        if code == "closed" and self._lost != "closed":
+            code = "unreachable" if item["t"] == "refused" else self._lost
+        return error_of(code, item.get("detail") or code)
 
     def _on_answer(self, answer: Json) -> None:
         number, item = answer["id"], answer.get("item", {})
-        error = error_of(item["code"], item.get("detail") or item["code"]) if item.get("t") in FAILURES else None
+        error = self._error_in(item) if item.get("t") in FAILURES else None
         if number == 0 and error:
             self._fail(error)
+        elif batch := self._batches.get(number - number % BATCH_IDS):
+            if answer.get("done"):
+                batch(number % BATCH_IDS, 1, error or item["number"])
         elif answer.get("done"):
             self._listeners.pop(number, None)
             if call := self.calls.get(number):
@@ -185,6 +270,7 @@ class Connection(Channel):
             with contextlib.suppress(OSError):
                 self._socket.shutdown(socket.SHUT_RDWR)
             self._listeners.clear()
+            self.on_events = None
             for call in list(self.calls.values()):
                 call.finish(error=self.failure)
             self.wake_watchers()

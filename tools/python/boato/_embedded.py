@@ -9,16 +9,18 @@ import itertools
 import os
 import socket
 import weakref
-from typing import Any, Callable, TypeVar
+from typing import Any, Callable, Sequence, TypeVar
 
 from . import _operations as ops
-from . import _remote
+from . import _remote, _sender
 from ._admin import Json
+from ._cursor import Cursor
 from ._errors import Error, Timeout
-from ._library import (Handle, MessageStruct, c_options, c_text, functions, last_error, make, milliseconds, read_event,
-                       read_item)
-from ._messages import Event, Item, Message, Payload
-from ._steps import Call, Channel, Process, Steps, at_once, deadline_in, seconds_until
+from ._library import (CMessage, Handle, MessageStruct, c_options, c_text, functions, last_error, make, milliseconds,
+                       read_event, read_items)
+from ._messages import Attributes, Event, Item, Message, Payload
+from ._node import Node
+from ._steps import Call, Channel, Process, Steps, at_once, deadline_in, seconds_until, when_dropped
 
 T = TypeVar("T")
 RETRY_SECONDS = 0.002
@@ -65,9 +67,9 @@ class Publication(ops.Publication):
         return number
 
 
-def _send(port: Port, handle: Handle, function: str, message: Message, options: ops.Options,
+def _send(port: Port, handle: Handle, function: str, messages: tuple[Any, ...], options: ops.Options,
           deadline: float) -> Steps[ops.Publication]:
-    arguments = MessageStruct(message), c_options(options), 0
+    arguments = *messages, c_options(options), 0
     while True:
         try:
             return Publication(port, handle.make("publication", function, *arguments))
@@ -77,19 +79,72 @@ def _send(port: Port, handle: Handle, function: str, message: Message, options: 
         yield None, deadline_in(RETRY_SECONDS)
 
 
+class Sender(_sender.Sender):
+    def __init__(self, peer: Peer) -> None:
+        super().__init__()
+        self._peer = weakref.ref(peer)
+
+    def leave(self) -> Steps[None]:
+        if peer := self._peer():
+            yield from peer.close()
+
+
+class Batch(_sender.Batch):
+    outlet: Topic
+
+    def __init__(self, topic: Topic) -> None:
+        super().__init__(topic.sender, topic)
+        self._sent = 0
+        self._publications: list[tuple[int, Handle]] = []  # each with its first index
+
+    def transmit(self) -> bool:
+        while self._sent < len(self.payloads):
+            accepted, publication, error = self.outlet.handle.try_publish_many(self.payloads[self._sent:])
+            if publication:
+                self._publications.append((self._sent, publication))
+            self._sent += accepted
+            if error and error.code == "would_block":
+                return False
+            if error:
+                self.fail([self._sent], error)
+                self._sent += 1
+        self.payloads = []
+        return True
+
+    def receipt(self, index: int, deadline: float) -> Steps[int]:
+        first, many = next(each for each in reversed(self._publications) if each[0] <= index)
+        one = many.make("publication", "publication_at", index - first)
+        return Publication(self.outlet.port, one).wait(seconds_until(deadline))
+
+
 class Topic(ops.Topic):
-    def __init__(self, port: Port, handle: Handle) -> None:
-        self._port, self._handle = port, handle
+    port: Port
+    handle: Handle
+
+    def __init__(self, peer: Peer, name: str, handle: Handle) -> None:
+        super().__init__(name, peer.sender)
+        self._peer, self.port, self.handle = peer, peer.port, handle
 
     def _send(self, message: Message, options: ops.Options, deadline: float) -> Steps[ops.Publication]:
-        return _send(self._port, self._handle, "publish_with", message, options, deadline)
+        return _send(self.port, self.handle, "publish_with", (MessageStruct(message),), options, deadline)
 
-    def try_send(self, payload: bytes) -> ops.Publication | None:
-        handle = self._handle.try_publish(payload)
-        return Publication(self._port, handle) if handle else None
+    def _send_all(self, messages: list[Message], options: ops.Options, deadline: float) -> Steps[ops.Publication]:
+        owners = [MessageStruct(message) for message in messages]
+        structs = (CMessage * len(owners))(*(owner.struct for owner in owners))
+        return (yield from _send(self.port, self.handle, "publish_all", (structs, len(owners)), options, deadline))
+
+    def _ask(self, request: Json, timeout: float) -> Steps[list[Json]]:
+        return self._peer.ask(request, deadline_in(timeout))
+
+    def new_batch(self) -> Batch:
+        return Batch(self)
+
+    def send_alone(self, payload: bytes) -> ops.Publication | None:
+        handle = self.handle.try_publish(payload)
+        return Publication(self.port, handle) if handle else None
 
     def wait_subscribers(self, count: int = 1, timeout: float = 10) -> Steps[None]:
-        yield from self._port.start(self._handle, "topic_wait_subscribers", count, milliseconds(timeout)).outcome()
+        yield from self.port.start(self.handle, "topic_wait_subscribers", count, milliseconds(timeout)).outcome()
 
 
 class Lease(ops.Lease):
@@ -110,21 +165,29 @@ class Lease(ops.Lease):
 
 
 class Queue(ops.Queue):
-    def __init__(self, port: Port, handle: Handle) -> None:
-        self._port, self._handle = port, handle
+    def __init__(self, peer: Peer, handle: Handle, prefetching: ops.Queue | None, extend: bool) -> None:
+        self._port, self._sender, self._handle = peer.port, peer.sender, handle
+        self._prefetching, self._extend = prefetching, extend
         # The unfinished gets of cancelled callers. The next caller continues one.
         self._abandoned: set[Call] = set()
 
     def _put(self, message: Message, delay: float, once: str | None, deadline: float) -> Steps[ops.Publication]:
         options = {"delay": f"{milliseconds(delay)}ms" if delay else None, "once": once}
-        return _send(self._port, self._handle, "queue_put_with", message, options, deadline)
+        yield from self._sender.flush(deadline)
+        messages = MessageStruct(message),
+        return (yield from _send(self._port, self._handle, "queue_put_with", messages, options, deadline))
 
     def get(self, timeout: float | None = None) -> Steps[ops.Lease]:
+        if self._prefetching:
+            return (yield from self._prefetching.get(timeout))
         deadline = deadline_in(timeout)
         while True:
             call = self._next_get(seconds_until(deadline))
             try:
-                return Lease(self._port, (yield from call.outcome()))
+                handle = yield from call.outcome()
+                if not self._extend:
+                    handle.call("let_expire")
+                return Lease(self._port, handle)
             except Timeout:
                 if seconds_until(deadline) == 0:
                     raise Timeout("timeout", f"the queue had no message within {timeout} s") from None
@@ -159,17 +222,17 @@ class Feed(Channel):
     def __init__(self, handle: Handle) -> None:
         super().__init__()
         self._descriptor = os.dup(functions["subscription_fd"](handle))
-        weakref.finalize(self, os.close, self._descriptor)
+        when_dropped(self, functools.partial(os.close, self._descriptor))
 
     def fileno(self) -> int:
         return self._descriptor
 
 
 class Source(ops.Source[T]):
-    def __init__(self, handle: Handle, read: Callable[[Handle], T]) -> None:
+    def __init__(self, handle: Handle, read: Callable[[Handle], Sequence[T]], function: str = "next") -> None:
         super().__init__()
         self._open: tuple[Handle, Feed] | None = handle, Feed(handle)
-        self._read = read
+        self._read, self._function = read, function
 
     def _parts(self) -> tuple[Handle, Feed]:
         if (parts := self._open) is None:
@@ -179,27 +242,54 @@ class Source(ops.Source[T]):
     def channel(self) -> Feed:
         return self._parts()[1]
 
-    def _take(self) -> T | None:
-        handle = self._parts()[0].next_item()
-        return self._read(handle) if handle else None
+    def _fill(self) -> None:
+        handle, feed = self._parts()
+        with feed.lock:
+            if not self.arrived and (item := handle.next_item(self._function)):
+                self.arrived.extend(self._read(item))
+                feed.wake_watchers()
 
     def close(self) -> None:
         parts, self._open = self._open, None
+        self.arrived.clear()
         if parts and parts[1].pid == Process.current:
             parts[1].wake_watchers()
 
 
 class Subscription(Source[Item], ops.Subscription):
-    def commit(self, timeout: float = 10) -> Steps[None]:
-        deadline, handle = deadline_in(timeout), self._parts()[0]
-        if self.ahead:
-            return  # the application has taken nothing yet
+    """The library commits a batch when the next one is fetched. The cursor commits within a batch."""
+
+    def __init__(self, handle: Handle, options: ops.Options) -> None:
+        # A member of a group must leave the other events to the other members.
+        in_batches = not options["group"] and options["commit"] != "before"
+        super().__init__(handle, read_items, "next_events" if in_batches else "next")
+        if in_batches and options["durable"]:
+            self.cursor, self.is_durable = Cursor(options["commit"] == "after"), True
+
+    def _commit_events(self, positions: dict[str, list[str]], within_ms: int) -> None:
+        for topic, ids in positions.items():
+            for event in ids:
+                self._parts()[0].call("commit_event", c_text(topic), c_text(event), within_ms * (event == ids[-1]))
+
+    def _tell_processed(self, cursor: Cursor) -> None:
+        self._commit_events(cursor.take(to_wait=False)[1], 0)
+
+    def _save_processed(self, deadline: float) -> Steps[None]:
+        handle, positions = self._parts()[0], {}
+        if self.cursor:
+            with self.cursor.lock:
+                positions = self.cursor.take(to_wait=True)[1]
+        # Committing everything also moves the cursor past the events that the filter has left out.
+        commits_all = not self.arrived and not (self.cursor and self.cursor.commits_itself)
 
         def attempt() -> bool:
+            within_ms = milliseconds(min(seconds_until(deadline), SLICE_SECONDS))
             try:
-                handle.call("commit", milliseconds(min(timeout, SLICE_SECONDS)))
+                self._commit_events(positions, within_ms)
+                if commits_all:
+                    handle.call("commit", within_ms)
             except Timeout:
-                if seconds_until(deadline) == 0:
+                if seconds_until(deadline) < 0.01:
                     raise
                 return False
             return True
@@ -208,6 +298,13 @@ class Subscription(Source[Item], ops.Subscription):
 
     def _seek(self, to: str, deadline: float) -> Steps[None]:
         yield functools.partial(self._parts()[0].call, "seek", c_text(to), milliseconds(seconds_until(deadline)))
+        self.arrived.clear()
+        if self.cursor:
+            self.cursor.forget()
+
+    def close(self) -> None:
+        self.report_processed(asks_for_next=False)
+        super().close()
 
 
 class Request(ops.Request):
@@ -230,16 +327,21 @@ def _control_socket(peer: Handle) -> socket.socket:
 
 class Peer(ops.Peer):
     def __init__(self, options: ops.Options) -> None:
-        self._handle, self._port = make("peer", "peer_launch", c_options(options)), Port()
-        self.id = functions["peer_id"](self._handle).decode()
-        self.address = functions["peer_address"](self._handle).decode()
+        self._handle, self.port = make("peer", "peer_launch", c_options(options)), Port()
+        self._identity = functions["peer_id"](self._handle).decode(), functions["peer_address"](self._handle).decode()
+        self.sender = Sender(self)
+        self._subscriptions: weakref.WeakSet[Subscription] = weakref.WeakSet()
         self._responders: weakref.WeakSet[Source[ops.Request]] = weakref.WeakSet()
         self._client: _remote.Peer | None = None
 
+    def identity(self) -> tuple[str, str]:
+        return self._identity
+
     def _control(self) -> _remote.Peer:
-        """Administration and groups use the control protocol, which the library serves in this process."""
-        with self._port.lock:
-            self._client = self._client or _remote.Peer(functools.partial(_control_socket, self._handle))
+        """The less frequent calls use the control protocol, which the library serves in this process."""
+        with self.port.lock:
+            if not self._client:
+                self._client = _remote.Peer(Node(functools.partial(_control_socket, self._handle), "closed"))
             return self._client
 
     def ask(self, request: Json, deadline: float) -> Steps[list[Json]]:
@@ -261,28 +363,35 @@ class Peer(ops.Peer):
                     raise
             yield None, deadline_in(5 * RETRY_SECONDS)
 
-    def topic(self, name: str, *, timeout: float = 10, **contract: str | int) -> Steps[ops.Topic]:
-        call = self._port.start(self._handle, "topic_open", c_text(name), c_options(contract), milliseconds(timeout),
-                                makes="topic")
-        return Topic(self._port, (yield from call.outcome()))
+    def _topic(self, name: str, contract: Json, deadline: float) -> Steps[ops.Topic]:
+        call = self.port.start(self._handle, "topic_open", c_text(name), c_options(contract),
+                               milliseconds(seconds_until(deadline)), makes="topic")
+        return Topic(self, name, (yield from call.outcome()))
 
     def _subscribe(self, pattern: str, options: ops.Options, deadline: float) -> Steps[ops.Subscription]:
-        call = self._port.start(self._handle, "subscribe", c_text(pattern), c_options(options), makes="subscription")
-        return Subscription((yield from call.outcome()), read_item)
+        call = self.port.start(self._handle, "subscribe", c_text(pattern), c_options(options), makes="subscription")
+        self._subscriptions.add(subscription := Subscription((yield from call.outcome()), options))
+        return subscription
 
-    def _queue(self, name: str, options: ops.Options, deadline: float) -> Steps[ops.Queue]:
-        call = self._port.start(self._handle, "queue_open", c_text(name), c_options(options),
-                                milliseconds(seconds_until(deadline)), makes="queue")
-        return Queue(self._port, (yield from call.outcome()))
+    def _queue(self, name: str, options: ops.Options, prefetch: int, extend: bool, deadline: float) -> Steps[ops.Queue]:
+        call = self.port.start(self._handle, "queue_open", c_text(name), c_options(options),
+                               milliseconds(seconds_until(deadline)), makes="queue")
+        prefetching = _remote.Queue(self._control(), name, prefetch, extend) if prefetch else None
+        return Queue(self, (yield from call.outcome()), prefetching, extend)
 
     def _request(self, name: str, message: Message, timeout: float) -> Steps[Event]:
-        call = self._port.start(self._handle, "request", c_text(name), MessageStruct(message), milliseconds(timeout),
-                                makes="item")
+        yield from self.sender.flush(deadline_in(timeout))
+        call = self.port.start(self._handle, "request", c_text(name), MessageStruct(message), milliseconds(timeout),
+                               makes="item")
         return read_event((yield from call.outcome()))
+
+    def request_all(self, name: str, payload: Payload, *, replies: int | None = None,
+                    attributes: Attributes | None = None, timeout: float = 2) -> Steps[list[Event]]:
+        return self._control().request_all(name, payload, replies=replies, attributes=attributes, timeout=timeout)
 
     def respond(self, pattern: str, group: str = "") -> Steps[ops.Source[ops.Request]]:
         responder: Source[ops.Request] = Source(
-            self._handle.make("subscription", "respond", c_text(pattern), c_text(group)), Request)
+            self._handle.make("subscription", "respond", c_text(pattern), c_text(group)), lambda item: [Request(item)])
         self._responders.add(responder)
         return at_once(responder)
 
@@ -291,14 +400,17 @@ class Peer(ops.Peer):
         del self._handle
 
     def close(self, timeout: float = 10) -> Steps[None]:
-        if self._port.pid != Process.current:
+        if self.port.pid != Process.current:
             return
         for responder in list(self._responders):
             responder.close()
+        for subscription in list(self._subscriptions):
+            if subscription.cursor:  # it could commit no further event
+                subscription.close()
         failure = None
-        if self._client:
+        for steps in self.sender.close(deadline_in(timeout)), self._client.close(timeout) if self._client else ():
             try:
-                yield from self._client.close(timeout)
+                yield from steps
             except Error as error:
                 failure = error
         yield functools.partial(self._handle.call, "peer_close", milliseconds(timeout))

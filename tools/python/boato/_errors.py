@@ -2,11 +2,14 @@
 """The exceptions of the package."""
 from __future__ import annotations
 
+import logging
 from typing import Any
+
+log = logging.getLogger("boato")
 
 
 class Error(Exception):
-    """A call has failed. `code` names the kind, such as "no_quorum"."""
+    """A call has failed. `code` names the kind, such as "no_quorum". After "unknown" it may have taken effect."""
 
     def __init__(self, code: str, detail: str) -> None:
         super().__init__(detail)

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import inspect
-from typing import Any, Callable, Generic, TypeVar
+from typing import Any, Callable, Generic, Iterator, TypeVar
 
-from ._operations import Publication
+from . import _operations as ops
+from ._errors import Error
 
 T = TypeVar("T")
 Method = TypeVar("Method", bound=Callable[..., Any])
@@ -18,13 +19,40 @@ class Facade(Generic[T]):
         self._inner = inner
 
 
-def send_at_once(topic: Any, arguments: tuple[Any, ...], options: dict[str, Any]) -> Publication | None:
+class PeerFacade(Facade[ops.Peer]):
+    @property
+    def id(self) -> str:
+        return self._inner.identity()[0]
+
+    @property
+    def address(self) -> str:
+        return self._inner.identity()[1]
+
+
+def send_at_once(topic: Any, payload: object) -> ops.Publication | None:
     """Publishes a payload without options if that needs no wait, and avoids the cost of an operation."""
-    payload = arguments[0] if len(arguments) == 1 and not options else None
-    if isinstance(payload, str):
+    if type(payload) is not bytes:
+        if not isinstance(payload, str):
+            return None
         payload = payload.encode()
-    sent: Publication | None = topic.try_send(payload) if isinstance(payload, bytes) else None
+    sent: ops.Publication | None = topic.sender.offer(topic, payload)
     return sent
+
+
+def retry_pauses() -> Iterator[float]:
+    """The seconds between the calls of a callback that fails."""
+    pause = 0.1
+    while True:
+        yield pause
+        pause = min(2 * pause, 10)
+
+
+def is_open(source: ops.Source[Any]) -> bool:
+    try:
+        source.channel()
+    except Error:
+        return False
+    return True
 
 
 def described_by(operation: Callable[..., Any], method: Method) -> Method:

@@ -2,13 +2,15 @@
 """The C API through ctypes: its structs, its signatures and the lifetime of its handles."""
 from __future__ import annotations
 
+import array
 import ctypes
 import os
 from ctypes import POINTER, c_char_p, c_double, c_int, c_int64, c_size_t, c_uint32, c_uint64, c_void_p
-from typing import Any, Mapping
+from typing import Any, Mapping, Sequence
 
+from . import _frames
 from ._errors import Error, error_of
-from ._messages import VALUE_TYPES, Event, Gap, Item, Message, Status, Value, bytes_of, checked_text, new_event
+from ._messages import VALUE_TYPES, Event, Item, Message, Status, Value, bytes_of, checked_text, new_event, new_gap
 from ._steps import Process, require_own
 
 
@@ -69,9 +71,14 @@ def _signatures() -> dict[str, tuple[Any, ...]]:
         "topic_wait_subscribers_async": (c_int, handle, c_size_t, ms, *port),
         "publish_with": (c_int, handle, message, options, ms, made),
         "try_publish": (c_int, handle, text, c_size_t, made),
+        "try_publish_many": (c_int, handle, text, text, c_size_t, POINTER(c_size_t), made),
+        "publish_all": (c_int, handle, message, c_size_t, options, ms, made),
+        "publication_at": (c_int, handle, c_size_t, made),
         "publication_wait_async": (c_int, handle, ms, *port),
         "subscribe_async": (c_int, handle, text, options, *port),
         "next": (c_int, handle, ms, made),
+        "next_events": (c_int, handle, ms, made),
+        "commit_event": (c_int, handle, text, text, ms),
         "subscription_fd": (c_int, handle),
         "commit": (c_int, handle, ms),
         "seek": (c_int, handle, text, ms),
@@ -81,6 +88,7 @@ def _signatures() -> dict[str, tuple[Any, ...]]:
         "ack_async": (c_int, handle, *port),
         "nack_async": (c_int, handle, ms, *port),
         "extend_async": (c_int, handle, ms, *port),
+        "let_expire": (c_int, handle),
         "release": (c_int, handle),
         "request_async": (c_int, handle, text, message, ms, *port),
         "respond": (c_int, handle, text, text, made),
@@ -99,12 +107,12 @@ def _load() -> dict[str, Any]:
         return {function: ctypes.CFUNCTYPE(*types)((f"boato_{function}", loaded))
                 for function, types in _signatures().items()}
     except (OSError, AttributeError) as error:
-        raise ImportError(f"{error}: install the boato package of this release, or set BOATO_LIBRARY to the path of "
-                          f"its {name}") from None
+        raise ImportError(f"boato.Peer needs the C library of this release ({error}): install the boato package, set "
+                          f"BOATO_LIBRARY to the path of its {name}, or use boato.connect()") from None
 
 
 functions = _load()
-_try_publish, _next = functions["try_publish"], functions["next"]
+_try_publish = functions["try_publish"]
 TIMEOUT = 2  # BOATO_TIMEOUT
 
 
@@ -141,10 +149,17 @@ class Handle:
             return None
         return Handle("publication", made.value)
 
-    def next_item(self) -> Handle | None:
+    def try_publish_many(self, payloads: list[bytes]) -> tuple[int, Handle | None, Error | None]:
+        """Returns how many were accepted, their publication, and why the next one was not."""
+        made, accepted = c_void_p(), c_size_t()
+        sizes = array.array("I", map(len, payloads)).tobytes()
+        code = functions["try_publish_many"](self, b"".join(payloads), sizes, len(payloads), accepted, made)
+        return accepted.value, Handle("publication", made.value) if made else None, last_error(code) if code else None
+
+    def next_item(self, function: str) -> Handle | None:
         require_own(self._pid)
         made = c_void_p()
-        if (code := _next(self._as_parameter_, 0, made)) not in (0, TIMEOUT):
+        if (code := functions[function](self._as_parameter_, 0, made)) not in (0, TIMEOUT):
             raise last_error(code)
         return None if code else Handle("item", made.value)
 
@@ -230,10 +245,15 @@ def read_event(handle: Handle) -> Event:
     return _event_in(handle.item)
 
 
-def read_item(handle: Handle) -> Item:
+def read_items(handle: Handle) -> Sequence[Item]:
     item = handle.item
     if item.kind == 0:
-        return _event_in(item)
+        return [_event_in(item)]
     if item.kind == 1:
-        return Gap(item.topic.decode(), item.state.decode(), item.missing)
-    return Status(item.topic.decode(), item.state.decode(), item.detail.decode(errors="replace"))
+        last = (item.publisher.decode(), item.incarnation, item.seq + item.missing - 1) if item.publisher else None
+        return [new_gap(item.topic.decode(), item.state.decode(), item.missing, last)]
+    if item.kind == 2:
+        return [Status(item.topic.decode(), item.state.decode(), item.detail.decode(errors="replace"))]
+    tables = _frames.values_in(_bytes_at(item.message[0].payload))
+    next(tables)
+    return _frames.events_in(tables)

@@ -60,11 +60,38 @@ def new_event(topic: str, payload: bytes, key: bytes, content_type: str, attribu
 
 @dataclass(frozen=True)
 class Gap:
-    """So many events will not come."""
+    """So many events will not come. If `missing` is 0, their number is unknown."""
 
     topic: str
     reason: str
     missing: int
+
+
+def new_gap(topic: str, reason: str, missing: int, last: tuple[str, int, int] | None) -> Gap:
+    """`last` is the publisher, the incarnation and the seq of its last event, which a cursor needs."""
+    gap = Gap(topic, reason, missing)
+    object.__setattr__(gap, "_last", last)
+    return gap
+
+
+@dataclass(frozen=True)
+class Page:
+    """A part of a log. `next` starts the next page. With `end`, it has all that was committed before the call."""
+
+    events: list[Event]
+    gaps: list[Gap]
+    next: int
+    end: bool
+
+
+@dataclass(frozen=True)
+class Bounds:
+    """The retained numbers of a log. `first` is last + 1 if there is none."""
+
+    first: int
+    last: int
+    checkpoint: int
+    at_time: int
 
 
 @dataclass(frozen=True)
@@ -97,7 +124,7 @@ def json_attributes(attributes: Attributes) -> dict[str, object]:
 
 
 class Message:
-    """What a caller wants to send, after its checks. A dict or a list becomes JSON."""
+    """`Message(payload, key, content_type, attributes)` is an event with metadata, for `Topic.publish_all`."""
 
     def __init__(self, payload: Payload, key: Data = b"", content_type: str = "",
                  attributes: Attributes | None = None, ttl: float = 0) -> None:

@@ -6,15 +6,20 @@ methods and coroutines.
 """
 from __future__ import annotations
 
+import contextlib
 import datetime
 from abc import ABC, abstractmethod
 from collections import deque
-from typing import Generic, Literal, Mapping, TypeVar, Union
+from typing import Generic, Iterable, Literal, Mapping, TypeVar, Union
 
-from ._admin import Admin, Json
-from ._errors import Error, MissedEvents, Timeout
-from ._messages import Attributes, Data, Event, Gap, Item, Message, Payload, Status, checked_text
-from ._steps import Channel, Steps, deadline_in, seconds_until
+from ._admin import Admin, Json, Setting, with_units
+from ._cursor import Cursor
+from ._errors import Error, MissedEvents, Timeout, log
+from ._items import event_of, gap_of
+from ._messages import Attributes, Bounds, Data, Event, Gap, Item, Message, Page, Payload, Status, checked_text
+from ._sender import SHORT_BYTES_MAX, Outlet, Sender
+from ._sender import Publication as Publication
+from ._steps import Channel, Process, Steps, at_once, deadline_in, microseconds, require_own, seconds_until
 
 T = TypeVar("T")
 Options = Mapping[str, object]
@@ -31,20 +36,27 @@ def position_text(position: Position) -> str:
     return str(position)
 
 
-class Publication(ABC):
-    @abstractmethod
-    def wait(self, /, timeout: float = 10) -> Steps[int]:
-        """Waits for the receipt. Returns the message's number in the total order, or 0."""
+class Topic(Outlet):
+    def __init__(self, name: str, sender: Sender) -> None:
+        self.name, self.sender = name, sender
 
-
-class Topic(ABC):
     @abstractmethod
     def _send(self, message: Message, options: Options, deadline: float) -> Steps[Publication]:
         pass
 
     @abstractmethod
-    def try_send(self, payload: bytes) -> Publication | None:
-        """The shortcut for a payload without options. None: nothing was sent, and send() must take over."""
+    def _send_all(self, messages: list[Message], options: Options, deadline: float) -> Steps[Publication]:
+        pass
+
+    @abstractmethod
+    def _ask(self, request: Json, timeout: float) -> Steps[list[Json]]:
+        """A request of the control socket that changes nothing."""
+
+    def _accepted(self, message: Message, options: Options, deadline: float) -> Steps[Publication]:
+        yield from self.sender.flush(deadline)
+        sent = yield from self._send(message, options, deadline)
+        self.accepted_bytes = min(max(self.accepted_bytes, 2 * len(message.payload)), SHORT_BYTES_MAX)
+        return sent
 
     def send(self, /, payload: Payload, *, key: Data = b"", content_type: str = "",
              attributes: Attributes | None = None, ttl: float = 0, to: str | None = None, members: str | None = None,
@@ -58,17 +70,52 @@ class Topic(ABC):
         """
         options = {"to": to, "members": members, "any": any, "expect": expect, "receipt": receipt,
                    "producer": producer, "sequence": sequence}
-        return self._send(Message(payload, key, content_type, attributes, ttl), options, deadline_in(timeout))
+        message = Message(payload, key, content_type, attributes, ttl)
+        sent = yield from self._accepted(message, options, deadline_in(timeout))
+        self.sender.flush_at_exit()
+        sent.track()
+        return sent
 
     def publish(self, /, payload: Payload, *, key: Data = b"", content_type: str = "",
                 attributes: Attributes | None = None, ttl: float = 0, to: str | None = None, members: str | None = None,
                 any: Pick | None = None, expect: int | None = None, receipt: Receipt | None = None,
                 producer: str | None = None, sequence: int | None = None, timeout: float = 10) -> Steps[int]:
         """Like send(), but waits for the receipt. Returns the event's number in the total order, or 0."""
-        sent = yield from self.send(payload, key=key, content_type=content_type, attributes=attributes, ttl=ttl, to=to,
-                                    members=members, any=any, expect=expect, receipt=receipt, producer=producer,
-                                    sequence=sequence, timeout=timeout)
+        options = {"to": to, "members": members, "any": any, "expect": expect, "receipt": receipt,
+                   "producer": producer, "sequence": sequence}
+        message = Message(payload, key, content_type, attributes, ttl)
+        sent = yield from self._accepted(message, options, deadline_in(timeout))
         return (yield from sent.wait(timeout))
+
+    def publish_all(self, /, events: Iterable[Payload | Message], *, receipt: Receipt | None = None,
+                    producer: str | None = None, sequence: int | None = None, timeout: float = 10) -> Steps[int]:
+        """Publishes up to 65,536 events in a total order. They get adjacent numbers, or none does.
+
+        It waits for the receipt, and returns the number of the last event.
+        """
+        if isinstance(events, (str, bytes, dict)):
+            raise TypeError("publish_all takes a list of events, not one payload")
+        messages = [event if isinstance(event, Message) else Message(event) for event in events]
+        if len({message.ttl for message in messages}) != 1:
+            raise Error("not_allowed", "publish_all takes 1 to 65536 events with the same time to live")
+        options, deadline = {"receipt": receipt, "producer": producer, "sequence": sequence}, deadline_in(timeout)
+        yield from self.sender.flush(deadline)
+        sent = yield from self._send_all(messages, options, deadline)
+        return (yield from sent.wait(timeout))
+
+    def read(self, /, first: int = 1, bytes_max: int = 1 << 20, timeout: float = 10) -> Steps[Page]:
+        """Reads a total order from a number on, until the payloads reach `bytes_max`. It waits for no new event."""
+        request = {"do": "read", "topic": self.name, "first": first, "bytes": bytes_max}
+        *items, page = yield from self._ask({**request, "within_us": microseconds(timeout)}, timeout)
+        return Page([event_of(item) for item in items if item["t"] == "event"],
+                    [gap_of(item) for item in items if item["t"] == "gap"], page["next"], page["end"])
+
+    def bounds(self, /, time: datetime.datetime | None = None, timeout: float = 10) -> Steps[Bounds]:
+        """Which numbers a total order has. With `time`, `at_time` is the first that was committed then or later."""
+        request = {"do": "bounds", "topic": self.name, "within_us": microseconds(timeout),
+                   "time_us": max(round(time.timestamp() * 1e6), 0) if time else None}
+        item, = yield from self._ask(request, timeout)
+        return Bounds(item["first"], item["last"], item["checkpoint"], item["at_time"])
 
     @abstractmethod
     def wait_subscribers(self, /, count: int = 1, timeout: float = 10) -> Steps[None]:
@@ -114,7 +161,13 @@ class Lease(ABC):
     def leave(self, failed: bool) -> Steps[None]:
         """Ends a `with` block."""
         if not self.is_settled and not failed:
-            yield from self.ack()
+            try:
+                yield from self.ack()
+            except Error as error:
+                if error.code != "unknown":
+                    raise
+                self.is_settled = True
+                log.warning("%s", error)
         elif not self.is_settled:
             self.is_settled = True
             self.give_back(counts_as_try=True)
@@ -158,44 +211,124 @@ class Source(ABC, Generic[T]):
     """Items that arrive on a channel of their own."""
 
     def __init__(self) -> None:
-        self.ahead: deque[T] = deque()
+        self.pid = Process.current
+        self.arrived: deque[T] = deque()
 
     @abstractmethod
     def channel(self) -> Channel:
         """Raises the error "closed" after close()."""
 
+    def fileno(self) -> int:
+        return self.channel().fileno()
+
     @abstractmethod
-    def _take(self) -> T | None:
-        pass
+    def _fill(self) -> None:
+        """Adds to `arrived` without waiting. Raises if no item has come and none will."""
+
+    def _recover(self, error: Error, deadline: float) -> Steps[None]:
+        """Runs after _fill() has raised."""
+        raise error
 
     @abstractmethod
     def close(self) -> None:
         pass
 
-    def item(self, /, timeout: float | None = None) -> Steps[T]:
-        deadline, channel = deadline_in(timeout), self.channel()
-        item = self.ahead.popleft() if self.ahead else self._take()
-        while item is None:
-            with channel.watching() as arrival:
-                if (item := self._take()) is None:
+    def leave(self, failed: bool) -> Steps[None]:
+        """Ends a `with` block."""
+        self.close()
+        return at_once(None)
+
+    def await_item(self, deadline: float) -> Steps[None]:
+        require_own(self.pid)
+        while not self.arrived:
+            with self.channel().watching() as arrival:
+                try:
+                    self._fill()
+                except Error as error:
+                    yield from self._recover(error, deadline)
+                    continue
+                if not self.arrived:
                     if seconds_until(deadline) == 0:
                         raise Timeout("timeout", "no item came in time")
                     yield arrival, deadline
-        return item
+
+    def _pop(self) -> T:
+        """Raises IndexError if another thread was faster."""
+        return self.arrived.popleft()
+
+    def item(self, /, timeout: float | None = None) -> Steps[T]:
+        deadline = deadline_in(timeout)
+        while True:
+            yield from self.await_item(deadline)
+            with contextlib.suppress(IndexError):
+                return self._pop()
 
 
 class Subscription(Source[Item]):
+    cursor: Cursor | None = None
+    is_durable = False
+
+    @abstractmethod
+    def _tell_processed(self, cursor: Cursor) -> None:
+        """Commits without waiting."""
+
+    @abstractmethod
+    def _save_processed(self, deadline: float) -> Steps[None]:
+        """Commits, and waits for the replicas."""
+
+    def report_processed(self, asks_for_next: bool) -> None:
+        if (cursor := self.cursor) and self.pid == Process.current:
+            with cursor.lock, contextlib.suppress(Error):
+                if asks_for_next:
+                    cursor.finish()
+                if cursor.is_due(at_once=not (asks_for_next and self.arrived)):
+                    self._tell_processed(cursor)
+
+    def __del__(self) -> None:
+        self.report_processed(asks_for_next=False)
+
+    def _pop(self) -> Item:
+        if not self.cursor:
+            return self.arrived.popleft()
+        with self.cursor.lock:
+            self.cursor.hand_out(item := self.arrived.popleft())
+            return item
+
     def item(self, /, timeout: float | None = None) -> Steps[Item]:
         """Waits for the next event, gap or status."""
+        self.report_processed(asks_for_next=True)
         return super().item(timeout)
 
     def try_get(self) -> Event | None:
         """The shortcut for an event that has arrived. None: get() must take over."""
-        item = None if self.ahead else self._take()
+        if self.pid != Process.current:
+            return None
+        try:
+            if self.cursor:
+                with self.cursor.lock:
+                    self.report_processed(asks_for_next=True)
+                    item = self._pop() if isinstance(self.arrived[0], Event) else None
+            else:
+                item = self.arrived.popleft()
+        except IndexError:
+            return None
         if item is None or isinstance(item, Event):
             return item
-        self.ahead.append(item)
+        self.arrived.appendleft(item)
         return None
+
+    def leave(self, failed: bool) -> Steps[None]:
+        try:
+            if self.cursor and self.cursor.commits_itself and self.is_durable and self.pid == Process.current:
+                with self.cursor.lock:
+                    if not failed:
+                        self.cursor.finish_own()
+                yield from self._save_processed(deadline_in(1 if failed else 10))
+        except Error as error:
+            if error.code != "closed":
+                log.warning("the last events may come again: %s", error)
+        finally:
+            self.close()
 
     def get(self, /, timeout: float | None = None) -> Steps[Event]:
         """Waits for the next event. Raises MissedEvents at a gap."""
@@ -206,11 +339,17 @@ class Subscription(Source[Item]):
                 raise MissedEvents(item.reason, f"{count} events of {item.topic} will not come: {item.reason}")
             if item.state == "fenced":
                 raise Error("fenced", f"another subscriber has taken over the cursor of {item.topic}")
+            if item.state == "topic_refused":
+                log.warning("%s: %s", item.topic, item.detail)
         return item
 
-    @abstractmethod
     def commit(self, /, timeout: float = 10) -> Steps[None]:
         """For a durable subscription or a group: all events so far are processed."""
+        require_own(self.pid)
+        if self.cursor:
+            with self.cursor.lock:
+                self.cursor.finish()
+        return self._save_processed(deadline_in(timeout))
 
     @abstractmethod
     def _seek(self, to: str, deadline: float) -> Steps[None]:
@@ -218,8 +357,7 @@ class Subscription(Source[Item]):
 
     def seek(self, /, to: Position, timeout: float = 10) -> Steps[None]:
         """Continues at a position, which is given as `start` is."""
-        yield from self._seek(position_text(to), deadline_in(timeout))
-        self.ahead.clear()
+        return self._seek(position_text(to), deadline_in(timeout))
 
 
 class Group(Topic):
@@ -254,8 +392,13 @@ class KeyValue(ABC):
 
 
 class Peer(ABC):
-    id: str
-    address: str
+    @abstractmethod
+    def identity(self) -> tuple[str, str]:
+        """The id and the address."""
+
+    def declare(self, kind: str, name: str, request: Json, deadline: float) -> Steps[list[Json]]:
+        """A request that creates or opens something, and may be repeated."""
+        return self.ask(request, deadline)
 
     @abstractmethod
     def ask(self, request: Json, deadline: float) -> Steps[list[Json]]:
@@ -270,12 +413,12 @@ class Peer(ABC):
         pass
 
     def group(self, /, name: str, *, create: bool = False, hidden: bool = False, timeout: float = 10,
-              **contract: str | int) -> Steps[Group]:
+              **contract: Setting) -> Steps[Group]:
         """Opens a named set of peers. With `create`, `hidden` or a contract, it creates a missing one."""
         request: Json = {"do": "topic", "topic": f"boato/group/{name}"}
         if create or hidden or contract:
-            request = {"do": "group", "group": name, "create": True, "hidden": hidden, "contract": contract}
-        yield from self.ask(request, deadline_in(timeout))
+            request = {"do": "group", "group": name, "create": True, "hidden": hidden, "contract": with_units(contract)}
+        yield from self.declare("group", name, request, deadline_in(timeout))
         return self._group(name)
 
     @abstractmethod
@@ -292,8 +435,15 @@ class Peer(ABC):
         """Waits until the peer has joined the overlay."""
 
     @abstractmethod
-    def topic(self, /, name: str, *, timeout: float = 10, **contract: str | int) -> Steps[Topic]:
-        """With a contract, such as order="total", durability="disk" or retain_for="7d", it declares the topic."""
+    def _topic(self, name: str, contract: Json, deadline: float) -> Steps[Topic]:
+        pass
+
+    def topic(self, /, name: str, *, timeout: float = 10, **contract: Setting) -> Steps[Topic]:
+        """With a contract, such as order="total", durability="disk", retain_for="7d" or partitions=4, it declares it.
+
+        The name of a partitioned topic stands for all its partitions. An event's key chooses one.
+        """
+        return self._topic(checked_text(name), with_units(contract), deadline_in(timeout))
 
     @abstractmethod
     def _subscribe(self, pattern: str, options: Options, deadline: float) -> Steps[Subscription]:
@@ -306,7 +456,8 @@ class Peer(ABC):
 
         `start` is "now", "beginning", "last", "last:10", a number, a datetime, or a timedelta before now. The call
         raises if the topic has no such history, or cannot keep the cursor `durable`. With commit="after", an event
-        counts as processed when the next one is asked for.
+        counts as processed when the next one is asked for. The clean end of a `with` block also commits the last
+        event of a durable subscription.
         """
         deadline = deadline_in(timeout)
         options = {"where": where, "from": position_text(start), "durable": durable, "group": group, "commit": commit}
@@ -315,7 +466,8 @@ class Peer(ABC):
         if not reads_the_past and ("+" in pattern or "#" in pattern):
             return subscription
         try:
-            first = yield from subscription.item(seconds_until(deadline))
+            yield from subscription.await_item(deadline)
+            first = subscription.arrived[0]
             if reads_the_past and isinstance(first, Status) and first.state == "topic_refused":
                 raise Error("not_allowed", first.detail)
         except BaseException as error:
@@ -323,19 +475,22 @@ class Peer(ABC):
             if isinstance(error, Timeout):
                 raise Timeout("timeout", "the subscription was not ready in time") from None
             raise
-        subscription.ahead.append(first)
         return subscription
 
     @abstractmethod
-    def _queue(self, name: str, options: Options, deadline: float) -> Steps[Queue]:
+    def _queue(self, name: str, options: Options, prefetch: int, extend: bool, deadline: float) -> Steps[Queue]:
         pass
 
-    def queue(self, /, name: str, *, create: bool = False, timeout: float = 10, **options: str | int) -> Steps[Queue]:
+    def queue(self, /, name: str, *, create: bool = False, prefetch: int = 0, extend: bool = True, timeout: float = 10,
+              **options: Setting) -> Steps[Queue]:
         """With `create` or options, it creates a missing queue.
 
-        The options are those of `boato queue create`, such as durability="disk", lease="30s", tries=5 or bind="logs/#".
+        The options are those of `boato queue create`, such as durable=True, lease=60, bytes="1MiB" or bind="logs/#".
+        With `prefetch`, messages are fetched ahead from the first get() on, until so many are unsettled. A lease is
+        extended until it is settled or dropped, unless `extend` is false.
         """
-        return self._queue(checked_text(name), {**({"replicas": 3} if create else {}), **options}, deadline_in(timeout))
+        declared = {**({"replicas": 3} if create else {}), **with_units(options)}
+        return self._queue(checked_text(name), declared, prefetch, extend, deadline_in(timeout))
 
     @abstractmethod
     def _request(self, name: str, message: Message, timeout: float) -> Steps[Event]:
@@ -345,6 +500,11 @@ class Peer(ABC):
                 timeout: float = 2) -> Steps[Event]:
         """Asks one responder, and returns its reply."""
         return self._request(checked_text(name), Message(payload, attributes=attributes), timeout)
+
+    @abstractmethod
+    def request_all(self, /, name: str, payload: Payload, *, replies: int | None = None,
+                    attributes: Attributes | None = None, timeout: float = 2) -> Steps[list[Event]]:
+        """Asks all responders, and waits for all replies or so many. If only some come in time, it returns those."""
 
     @abstractmethod
     def respond(self, /, pattern: str, group: str = "") -> Steps[Source[Request]]:

@@ -2,16 +2,15 @@
 """The blocking API. _operations.py has the signatures and the descriptions of its methods."""
 from __future__ import annotations
 
-import logging
 import os
 import threading
+import time
 from typing import Any, Callable, Concatenate, Generic, Iterator, Mapping, ParamSpec, Sequence, TypeVar
 
-from . import _admin, _embedded, _remote
+from . import _admin, _remote
 from . import _operations as ops
-from ._connection import find_node
-from ._errors import Error, MissedEvents
-from ._facade import Facade, described_by, send_at_once
+from ._errors import Error, MissedEvents, log
+from ._facade import Facade, PeerFacade, described_by, is_open, retry_pauses, send_at_once
 from ._messages import Event
 from ._steps import Steps, run
 
@@ -41,8 +40,8 @@ def _blocking(
 def _sending(operation: Callable[Concatenate[Inner, P], Steps[ops.Publication]]
              ) -> Callable[Concatenate[Facade[Inner], P], Publication]:
     def method(self: Facade[Inner], /, *arguments: P.args, **options: P.kwargs) -> Publication:
-        return Publication(send_at_once(self._inner, arguments, options) or run(
-            operation(self._inner, *arguments, **options)))
+        sent = send_at_once(self._inner, arguments[0]) if len(arguments) == 1 and not options else None
+        return Publication(sent or run(operation(self._inner, *arguments, **options)))
     return described_by(operation, method)
 
 
@@ -67,13 +66,17 @@ class Topic(Facade[ops.Topic]):
 
     send = _sending(ops.Topic.send)
     publish = _blocking(ops.Topic.publish)
+    publish_all = _blocking(ops.Topic.publish_all)
+    read = _blocking(ops.Topic.read)
+    bounds = _blocking(ops.Topic.bounds)
     wait_subscribers = _blocking(ops.Topic.wait_subscribers)
 
 
 class Lease(Facade[ops.Lease]):
     """A queue's message, with its `event` and its `tries`.
 
-    As a context manager it is acknowledged at the end, or given back after an exception.
+    As a context manager it is acknowledged at the end, or given back after an exception. It is extended
+    until then.
     """
 
     def __init__(self, inner: ops.Lease) -> None:
@@ -107,31 +110,42 @@ class _Stream(Generic[R]):
 
     def fileno(self) -> int:
         """After get(0) has raised Timeout, this descriptor becomes readable when there is an item."""
-        return int(self._inner.channel().fileno())
+        return int(self._inner.fileno())
 
     def close(self) -> None:
         """Ends the iteration and the callback."""
         self._inner.close()
 
-    def each(self: Self, callback: Callable[[Any], object]) -> Self:
-        """Calls `callback` for each one, in a thread of its own. The logger "boato" gets gaps and exceptions."""
-        threading.Thread(target=self._serve, args=(callback,), daemon=True, name="boato callback").start()
+    def each(self: Self, callback: Callable[[Any], object], *, retry: bool = False) -> Self:
+        """Calls `callback` for each one, in a thread of its own. The logger "boato" gets gaps and exceptions.
+
+        With `retry`, a callback that raises gets the same event again, after pauses from 0.1 to 10 seconds. Later
+        events wait, and the event is not committed. Without it, the event counts as processed.
+        """
+        threading.Thread(target=self._serve, args=(callback, retry), daemon=True, name="boato callback").start()
         return self
 
-    def _serve(self, callback: Callable[[R], object]) -> None:
+    def _serve(self, callback: Callable[[R], object], retry: bool) -> None:
         while True:
             try:
                 item = self.get()
             except Error as error:
                 if error.code != "closed":
-                    logging.getLogger("boato").error("%s", error)
+                    log.error("%s", error)
                 if isinstance(error, MissedEvents):
                     continue
                 return
-            try:
-                callback(item)
-            except Exception:
-                logging.getLogger("boato").exception("a callback has failed")
+            for pause in retry_pauses():
+                try:
+                    callback(item)
+                    break
+                except Exception:
+                    log.exception("a callback has failed")
+                if not retry:
+                    break
+                time.sleep(pause)
+                if not is_open(self._inner):
+                    return
             del item  # an unanswered request goes to another responder
 
     def __iter__(self) -> Iterator[R]:
@@ -140,8 +154,8 @@ class _Stream(Generic[R]):
     def __enter__(self: Self) -> Self:
         return self
 
-    def __exit__(self, *_: Any) -> None:
-        self.close()
+    def __exit__(self, failure: type[BaseException] | None = None, *_: Any) -> None:
+        run(self._inner.leave(failure is not None))
 
 
 class Subscription(Facade[ops.Subscription], _Stream[Event]):
@@ -216,13 +230,14 @@ class Admin(Facade[_admin.Admin]):
     restore = _blocking(_admin.Admin.restore)
 
 
-class Peer(Facade[ops.Peer]):
+class Peer(PeerFacade):
     """A peer in this process, with its `id` and its `address`. connect() gives one that uses the local node."""
 
     def __init__(
         self,
         join: Addresses = (),
         *,
+        invitation: str | os.PathLike[str] | None = None,
         listen: Addresses | None = None,
         name: str | None = None,
         network: str | None = None,
@@ -235,14 +250,17 @@ class Peer(Facade[ops.Peer]):
     ) -> None:
         """Returns when the peer has joined the overlay. With wait=False it returns at once, and keeps dialling.
 
+        `invitation` is a file of `boato invite`, or its line. It has all that a guarded overlay needs.
         `settings` has further configuration keys, such as "log.level". A guest is never a replica.
         """
+        from . import _embedded  # only this class needs the C library
         lists = {
             f"network.{key}": value if value is None or isinstance(value, str) else ",".join(value)
-            for key, value in (("join", join), ("listen", listen))
+            for key, value in (("join", join or None), ("listen", listen))
         }
         inner = _embedded.Peer({**lists, "node.name": name, "network.name": network, "network.key_file": key_file,
-                                "node.data_dir": data_dir, "guest": guest, **(settings or {})})
+                                "node.data_dir": data_dir, "guest": guest, "invitation": invitation,
+                                **(settings or {})})
         if wait:
             try:
                 run(inner.wait_joined(timeout))
@@ -252,7 +270,7 @@ class Peer(Facade[ops.Peer]):
         self._adopt(inner)
 
     def _adopt(self, inner: ops.Peer) -> Peer:
-        self._inner, self.id, self.address = inner, inner.id, inner.address
+        self._inner = inner
         return self
 
     @property
@@ -266,6 +284,7 @@ class Peer(Facade[ops.Peer]):
     group = _wrapping(ops.Peer.group, Group)
     key_value = _wrapping(ops.Peer.key_value, KeyValue)
     request = _blocking(ops.Peer.request)
+    request_all = _blocking(ops.Peer.request_all)
     respond = _wrapping(ops.Peer.respond, Responder)
     close = _blocking(ops.Peer.close)
 
@@ -276,9 +295,11 @@ class Peer(Facade[ops.Peer]):
         self.close()
 
 
-def connect(name: str | None = None, *, timeout: float = 10) -> Peer:
+def connect(name: str | None = None, *, reconnect: bool = True, timeout: float = 10) -> Peer:
     """Uses the node on this host through its control socket. That needs no network key.
 
     `name` selects one of several nodes, as $BOATO_NODE_NAME does. $BOATO_SOCKET names a socket.
+    If the node stops, calls wait for it, and subscriptions, workers and responders resume. With reconnect=False they
+    raise the error "unreachable".
     """
-    return Peer.__new__(Peer)._adopt(run(_remote.Peer(find_node(name)).identify(timeout)))
+    return Peer.__new__(Peer)._adopt(run(_remote.connect(name, reconnect, timeout)))

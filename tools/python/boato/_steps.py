@@ -13,6 +13,7 @@ import os
 import select
 import threading
 import time
+import weakref
 from abc import ABC, abstractmethod
 from typing import Any, Callable, Generator, Iterator, Optional, TypeVar, Union
 
@@ -38,6 +39,11 @@ os.register_at_fork(after_in_child=lambda: setattr(Process, "current", os.getpid
 def require_own(pid: int) -> None:
     if pid != Process.current:
         raise Error("closed", "a peer does not survive fork(): create one in the child")
+
+
+def when_dropped(owner: object, release: Callable[[], object]) -> None:
+    """It does not run at exit, where the last events still have to be sent."""
+    weakref.finalize(owner, release).atexit = False
 
 
 def deadline_in(seconds: float | None) -> float:
@@ -110,6 +116,13 @@ class Channel(ABC):
             if self._receive():
                 self.wake_watchers()
 
+    def refresh(self) -> None:
+        """Like pump(), but leaves the input to a thread that is polling, which would otherwise sleep on."""
+        require_own(self.pid)
+        with self.lock:
+            if not self._is_polled:
+                self.pump()
+
     def wake_watchers(self) -> None:
         with self.lock:
             while self._watchers:
@@ -163,9 +176,10 @@ class Channel(ABC):
             loop.add_reader(self.fileno(), self._on_readable, loop)
 
     def detach_if_idle(self, loop: asyncio.AbstractEventLoop) -> None:
-        if loop in self._loops and all(call in self.endless for call in self.calls.values()):
-            self._loops.remove(loop)
-            loop.remove_reader(self.fileno())
+        with self.lock:
+            if loop in self._loops and all(call in self.endless for call in self.calls.values()):
+                self._loops.remove(loop)
+                loop.remove_reader(self.fileno())
 
     def _on_readable(self, loop: asyncio.AbstractEventLoop) -> None:
         self.pump()

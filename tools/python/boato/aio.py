@@ -13,14 +13,12 @@ from __future__ import annotations
 import asyncio
 import inspect
 import itertools
-import logging
 from typing import Any, Callable, Concatenate, Coroutine, Generic, ParamSpec, TypeVar
 
 from . import _operations as ops
 from . import _admin, _peer, _remote
-from ._connection import find_node
-from ._errors import Error, MissedEvents
-from ._facade import Facade, described_by, send_at_once
+from ._errors import Error, MissedEvents, log
+from ._facade import Facade, PeerFacade, described_by, is_open, retry_pauses, send_at_once
 from ._messages import Event
 from ._steps import Steps, run_async
 
@@ -56,7 +54,7 @@ def _sending(operation: Callable[Concatenate[Inner, P], Steps[ops.Publication]]
     async def method(self: Facade[Inner], /, *arguments: P.args, **options: P.kwargs) -> Publication:
         if next(_yields):
             await asyncio.sleep(0)
-        if sent := send_at_once(self._inner, arguments, options):
+        if len(arguments) == 1 and not options and (sent := send_at_once(self._inner, arguments[0])):
             return Publication(sent)
         return Publication(await run_async(operation(self._inner, *arguments, **options)))
     return described_by(operation, method)
@@ -83,34 +81,41 @@ class _Stream(_Iterable[R]):
     def close(self) -> None:
         self._inner.close()
 
-    def each(self: Self, callback: Callable[[Any], object]) -> Self:
+    def each(self: Self, callback: Callable[[Any], object], *, retry: bool = False) -> Self:
         """Calls `callback` for each one, in a task of its own. It may be a coroutine function."""
-        _callbacks.add(task := asyncio.create_task(self._serve(callback)))
+        _callbacks.add(task := asyncio.create_task(self._serve(callback, retry)))
         task.add_done_callback(_callbacks.discard)
         return self
 
-    async def _serve(self, callback: Callable[[R], object]) -> None:
+    async def _serve(self, callback: Callable[[R], object], retry: bool) -> None:
         while True:
             try:
                 item = await self.get()
             except Error as error:
                 if error.code != "closed":
-                    logging.getLogger("boato").error("%s", error)
+                    log.error("%s", error)
                 if isinstance(error, MissedEvents):
                     continue
                 return
-            try:
-                if inspect.isawaitable(result := callback(item)):
-                    await result
-            except Exception:
-                logging.getLogger("boato").exception("a callback has failed")
+            for pause in retry_pauses():
+                try:
+                    if inspect.isawaitable(result := callback(item)):
+                        await result
+                    break
+                except Exception:
+                    log.exception("a callback has failed")
+                if not retry:
+                    break
+                await asyncio.sleep(pause)
+                if not is_open(self._inner):
+                    return
             del item  # an unanswered request goes to another responder
 
     async def __aenter__(self: Self) -> Self:
         return self
 
-    async def __aexit__(self, *_: Any) -> None:
-        self.close()
+    async def __aexit__(self, failure: type[BaseException] | None = None, *_: Any) -> None:
+        await run_async(self._inner.leave(failure is not None))
 
 
 class Subscription(Facade[ops.Subscription], _Stream[Event]):
@@ -139,6 +144,9 @@ class Publication(Facade[ops.Publication]):
 class Topic(Facade[ops.Topic]):
     send = _sending(ops.Topic.send)
     publish = _coroutine(ops.Topic.publish)
+    publish_all = _coroutine(ops.Topic.publish_all)
+    read = _coroutine(ops.Topic.read)
+    bounds = _coroutine(ops.Topic.bounds)
     wait_subscribers = _coroutine(ops.Topic.wait_subscribers)
 
 
@@ -215,10 +223,9 @@ class Admin(Facade[_admin.Admin]):
     restore = _coroutine(_admin.Admin.restore)
 
 
-class Peer(Facade[ops.Peer]):
+class Peer(PeerFacade):
     def __init__(self, blocking: _peer.Peer | ops.Peer) -> None:
         super().__init__(blocking._inner if isinstance(blocking, _peer.Peer) else blocking)
-        self.id, self.address = blocking.id, blocking.address
 
     @staticmethod
     async def start(*arguments: Any, **options: Any) -> Peer:
@@ -236,6 +243,7 @@ class Peer(Facade[ops.Peer]):
     group = _wrapping(ops.Peer.group, Group)
     key_value = _wrapping(ops.Peer.key_value, KeyValue)
     request = _coroutine(ops.Peer.request)
+    request_all = _coroutine(ops.Peer.request_all)
     respond = _wrapping(ops.Peer.respond, Responder)
     close = _coroutine(ops.Peer.close)
 
@@ -246,6 +254,6 @@ class Peer(Facade[ops.Peer]):
         await self.close()
 
 
-async def connect(name: str | None = None, *, timeout: float = 10) -> Peer:
+async def connect(name: str | None = None, *, reconnect: bool = True, timeout: float = 10) -> Peer:
     """Uses the node on this host, as boato.connect() does."""
-    return Peer(await run_async(_remote.Peer(find_node(name)).identify(timeout)))
+    return Peer(await run_async(_remote.connect(name, reconnect, timeout)))
