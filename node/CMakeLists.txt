@@ -14,6 +14,7 @@ set(host_sources
   host/api/access.cpp
   host/api/administration.cpp
   host/api/device.cpp
+  host/api/name_calls.cpp
   host/api/nodes.cpp
   host/api/aiming.cpp
   host/api/compactor.cpp
@@ -28,6 +29,9 @@ set(host_sources
   host/api/machine.cpp
   host/api/machine_checkpoints.cpp
   host/api/network_state.cpp
+  host/api/partition_router.cpp
+  host/api/partition_watch.cpp
+  host/api/partitioned_source.cpp
   host/api/peer.cpp
   host/api/pending_batch.cpp
   host/api/queue.cpp
@@ -61,6 +65,7 @@ set(host_sources
   host/base/stand_in.cpp
   host/config/admission.cpp
   host/config/identity_file.cpp
+  host/config/invited_peer.cpp
   host/config/key_print.cpp
   host/config/secrets.cpp
   host/config/settings.cpp
@@ -209,6 +214,7 @@ set(control_sources
   server/health_requests.cpp
   server/hub.cpp
   server/key_value_requests.cpp
+  server/log_requests.cpp
   server/node_requests.cpp
   server/node_status.cpp
   server/partitions.cpp
@@ -351,7 +357,7 @@ endif()
 
 if(BOATO_BUILD_C)
   # Not named libboato: -lboato must keep finding the static C++ library.
-  add_library(boato_c SHARED c/api.cpp c/control.cpp c/groups.cpp c/items.cpp c/options.cpp c/port.cpp)
+  add_library(boato_c SHARED c/api.cpp c/batches.cpp c/control.cpp c/groups.cpp c/items.cpp c/options.cpp c/port.cpp)
   add_library(boato::c ALIAS boato_c)
   set_target_properties(boato boato_control boato_host boato_store PROPERTIES POSITION_INDEPENDENT_CODE ON)
   set_target_properties(boato_c PROPERTIES EXPORT_NAME c SOVERSION 1 VERSION 1.0.0)

@@ -117,8 +117,8 @@ const char* boato_error_name(int error);
 const char* boato_error_detail(void);
 
 /* Starts a peer, and waits until it has joined. The options are node.name, node.data_dir, node.memory_max,
- * invitation (a file of `boato invite`, or its line), guest (true or false), log.level (info or debug),
- * and the configuration keys of [network], [limits], [replicas] and [access]. */
+ * invitation (a file of `boato invite`, or its line), guest and node.leaf (true or false), log.level (info or
+ * debug), and the configuration keys of [network], [limits], [replicas], [outbox] and [access]. */
 int boato_peer_start(boato_options options, int64_t timeout_ms, boato_peer** peer);
 /* The same in two steps, for a peer that may start before the peers that it joins. It keeps dialling them. */
 int boato_peer_launch(boato_options options, boato_peer** peer);
@@ -147,24 +147,26 @@ int boato_publish(boato_topic* topic, const boato_message* message, int64_t time
  * ordered or all), and producer with sequence (a duplicate is dropped, and its receipt has the number 0). */
 int boato_publish_with(boato_topic* topic, const boato_message* message, boato_options options,
                        int64_t timeout_ms, boato_publication** publication);
-/* Publishes a payload without metadata. It does not wait for room, and fails with BOATO_WOULD_BLOCK instead. */
+/* Publishes a payload without metadata. It does not wait for room, and fails with BOATO_WOULD_BLOCK instead.
+ */
 int boato_try_publish(boato_topic* topic, const void* payload, size_t size, boato_publication** publication);
-/* The same for `count` payloads that follow each other in `data`. It stops at the first failure, and returns it.
+/* The same for `count` payloads that follow each other in `data`. It stops at the first failure, and returns
+ * it.
  * `*accepted` counts the published ones. Unless that is 0, `*publication` stands for the last of them. */
 int boato_try_publish_many(boato_topic* topic, const void* data, const uint32_t* sizes, size_t count,
                            size_t* accepted, boato_publication** publication);
 /* The publication of one payload of that call. */
 int boato_publication_at(const boato_publication* many, size_t index, boato_publication** publication);
-/* Publishes 1 to 65,536 messages with one time to live in a totally ordered topic. They get adjacent numbers, or
- * none does. The receipt is that of the last one. The options are receipt, producer and sequence. */
+/* Publishes 1 to 65,536 messages with one time to live in a totally ordered topic. They get adjacent numbers,
+ * or none does. The receipt is that of the last one. The options are receipt, producer and sequence. */
 int boato_publish_all(boato_topic* topic, const boato_message* messages, size_t count, boato_options options,
                       int64_t timeout_ms, boato_publication** publication);
 /* Waits for the receipt. `number` may be NULL; it gets the place in the total order, or 0. */
 int boato_publication_wait(boato_publication* publication, int64_t timeout_ms, uint64_t* number);
 void boato_publication_free(boato_publication* publication);
 
-/* Reads a totally ordered topic from a number on, until the payloads reach `bytes_max`. The page has the gaps, and
- * then the events. It does not wait for new events. */
+/* Reads a totally ordered topic from a number on, until the payloads reach `bytes_max`. The page has the
+ * gaps, and then the events. It does not wait for new events. */
 int boato_read(boato_topic* topic, uint64_t first, size_t bytes_max, int64_t timeout_ms, boato_page** page);
 void boato_page_free(boato_page* page);
 /* `time_us` is 0, or the time for `at_time`. */
@@ -178,24 +180,25 @@ int boato_subscribe(boato_peer* peer, const char* pattern, boato_options options
                     boato_subscription** subscription);
 /* Errors: BOATO_TIMEOUT (there is no item), BOATO_CLOSED. */
 int boato_next(boato_subscription* subscription, int64_t timeout_ms, boato_item** item);
-/* For language bindings: like boato_next, but waiting events come as one item of the kind BOATO_EVENTS. Its payload
- * is frame 5 of the manual's page control.md. Commit with boato_commit_event. */
+/* For language bindings: like boato_next, but waiting events come as one item of the kind BOATO_EVENTS. Its
+ * payload is frame 5 of the manual's page control.md. Commit with boato_commit_event. */
 int boato_next_events(boato_subscription* subscription, int64_t timeout_ms, boato_item** item);
 /* For event loops. After boato_next has returned BOATO_TIMEOUT, it becomes readable when there is an item. */
 int boato_subscription_fd(const boato_subscription* subscription);
 /* For durable subscriptions and groups: all items so far are processed. */
 int boato_commit(boato_subscription* subscription, int64_t timeout_ms);
 /* The same up to one event, whose id is "PUBLISHER:INCARNATION:SEQ". With the timeout 0 it does not wait. */
-int boato_commit_event(boato_subscription* subscription, const char* topic, const char* id, int64_t timeout_ms);
+int boato_commit_event(boato_subscription* subscription, const char* topic, const char* id,
+                       int64_t timeout_ms);
 /* Continues at a position, which is written as for the option from. */
 int boato_seek(boato_subscription* subscription, const char* to, int64_t timeout_ms);
 void boato_subscription_free(boato_subscription* subscription);
 /* It gives back a queue's message that was not settled, and declines a request that was not answered. */
 void boato_item_free(boato_item* item);
 
-/* With options, it creates the queue unless it exists: durable, durability, replicas, lease, tries, dead_letter,
- * discard, depth, keyed, place, priority, priority_max, single_consumer, bytes, drop_oldest, and for a
- * binding: bind, where, from. */
+/* With options, it creates the queue unless it exists: durable, durability, replicas, lease, tries,
+ * dead_letter, discard, depth, keyed, place, priority, priority_max, single_consumer, bytes, drop_oldest, and
+ * for a binding: bind, where, from. */
 int boato_queue_open(boato_peer* peer, const char* name, boato_options options, int64_t timeout_ms,
                      boato_queue** queue);
 /* Like boato_publish. The receipt says that the message is in the queue. */
@@ -206,7 +209,8 @@ int boato_queue_put_with(boato_queue* queue, const boato_message* message, boato
                          int64_t timeout_ms, boato_publication** publication);
 /* The peer extends the lease until the item is settled or freed. */
 int boato_queue_get(boato_queue* queue, int64_t timeout_ms, boato_item** item);
-/* The subscription's items are messages, like those of boato_queue_get. Up to `prefetch` are unsettled at a time. */
+/* The subscription's items are messages, like those of boato_queue_get. Up to `prefetch` are unsettled at a
+ * time. */
 int boato_queue_consume(boato_queue* queue, uint32_t prefetch, boato_subscription** messages);
 void boato_queue_free(boato_queue* queue);
 /* For an item of boato_queue_get. BOATO_FENCED: its lease had expired. */
@@ -234,28 +238,29 @@ int boato_group_open(boato_peer* peer, const char* name, boato_group** group);
 /* Also makes the peer a member, until the handle is freed. It misses no message that is sent afterwards. */
 int boato_group_join(boato_peer* peer, const char* name, int64_t timeout_ms, boato_group** group);
 /* Like boato_publish_with. */
-int boato_group_send(boato_group* group, const boato_message* message, boato_options options, int64_t timeout_ms,
-                     boato_publication** publication);
+int boato_group_send(boato_group* group, const boato_message* message, boato_options options,
+                     int64_t timeout_ms, boato_publication** publication);
 /* Like boato_next. A change of the members is a status "member_joined" or "member_left". */
 int boato_group_receive(boato_group* group, int64_t timeout_ms, boato_item** item);
 void boato_group_free(boato_group* group);
 
-/* Administration, topology, logs and metrics. The peer answers the requests of a node's control socket, which the
- * manual's page control.md lists. `request` is one JSON object without "id", such as {"do":"metrics"}. `*answer` is
- * a JSON array of the items. If the last item is an error, the call fails with it. After BOATO_TIMEOUT the
- * request may still take effect. */
+/* Administration, topology, logs and metrics. The peer answers the requests of a node's control socket, which
+ * the manual's page control.md lists. `request` is one JSON object without "id", such as {"do":"metrics"}.
+ * `*answer` is a JSON array of the items. If the last item is an error, the call fails with it. After
+ * BOATO_TIMEOUT the request may still take effect. */
 int boato_call(boato_peer* peer, const char* request, int64_t timeout_ms, char** answer);
 void boato_answer_free(char* answer);
 /* For event loops: a connected stream socket on which the peer speaks that protocol. The caller closes it. */
 int boato_peer_connect(boato_peer* peer, int* socket);
 
-/* Calls that do not wait. Each takes a port, and a tag other than 0. If it returns 0, exactly one outcome with
- * that tag arrives at the port. A pending call takes no thread. */
+/* Calls that do not wait. Each takes a port, and a tag other than 0. If it returns 0, exactly one outcome
+ * with that tag arrives at the port. A pending call takes no thread. */
 int boato_port_open(boato_port** port);
 /* It is readable while the port has an outcome. */
 int boato_port_fd(const boato_port* port);
-/* Takes the oldest outcome, and returns the code of its call. `*tag` is 0 if there is none. `*number` is that of
- * a receipt. `*handle` is NULL, or the handle that the waiting form of the call makes; the caller frees it. */
+/* Takes the oldest outcome, and returns the code of its call. `*tag` is 0 if there is none. `*number` is that
+ * of a receipt. `*handle` is NULL, or the handle that the waiting form of the call makes; the caller frees
+ * it. */
 int boato_port_next(boato_port* port, uint64_t* tag, uint64_t* number, void** handle);
 void boato_port_free(boato_port* port);
 

@@ -329,6 +329,7 @@ void Session::on_commit(Id id, const Json& request, Subscribed& subscribed) {
 
 void Session::on_topic(Id id, const Json& request) {
   const std::string name = text_in(request, "topic");
+  fetch_record_at_leaf(hub_.peer(), name);
   if (const auto changed = administer_topic(hub_, request)) {
     if (!*changed) return refuse(id, changed->error());
     return (*changed)->is_null() ? answer_done(id) : answer(id, **changed, true);

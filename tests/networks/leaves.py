@@ -69,7 +69,9 @@ class Leaves(NetworkTest):
         self.assertLess(received, 360_000)
         self.assertLess(sent, 30_000)
         self.assertEqual(field.parent_of(leaf).status()["leaves"], [{"id": leaf.id, "name": "leaf"}])
+        create_topic([server, leaf], "readings", *DISK)
         machine.silence()
+        leaf.run("pub", "readings", "cut off", "--receipt", "accepted").ok()
         server.run("health").ok()
 
     def test_a_new_parent_loses_and_repeats_nothing(self):

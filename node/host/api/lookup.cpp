@@ -48,6 +48,11 @@ PartitionLayout find_partitions(const Peer& peer, const std::string& name, Durat
   return layout ? *layout : PartitionLayout{};
 }
 
+void fetch_record_at_leaf(const Peer& peer, std::string_view name) {
+  if (PeerCommon& common = *PeerAccess::impl(peer).common; common.is_leaf && is_topic_pattern(name))
+    static_cast<void>(await_call(common, look_up_topic(common, std::string{name}, std::chrono::seconds{10})));
+}
+
 Result<void> check_no_lookalike(const PeerCore& core, std::string_view pattern) {
   for (const std::string& other : {composed(pattern), decomposed(pattern)}) {
     if (other == pattern || !matches_known_topic(core, other) || matches_known_topic(core, pattern)) continue;

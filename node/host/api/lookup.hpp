@@ -28,4 +28,7 @@ class PeerCore;
 // The name of a node in the register, whether it is up or not. Empty for other peers.
 [[nodiscard]] std::string registered_name(const Peer& peer, const PeerId& id);
 
+// A leaf has only the records that it has asked for. Other peers return at once.
+void fetch_record_at_leaf(const Peer& peer, std::string_view name);
+
 }  // namespace boato

@@ -169,7 +169,8 @@ ApiCall<Queue> open_queue(PeerCommon& peer, const std::string& name,
   if (!handle) co_return Error{Errc::no_such, "the queue " + name + " was removed"};
   if (peer.is_offline) co_return QueueAccess::make(handle);
   const auto served = co_await await_keeper(*handle, deadline);
-  if (!served) co_return served.error();
+  const bool has_outbox = !declared && peer.disk_outbox.takes(handle->topic()->contract());
+  if (!served && !(has_outbox && served.error().code == Errc::timeout)) co_return served.error();
   co_return QueueAccess::make(handle);
 }
 

@@ -196,7 +196,8 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
     pending.tag.reset();
     if (!request.contract && now < pending.deadline) return false;
     request.answer.give(open_error(Errc::conflict, pending.name));
-  } else if (core_.topic_ready(*pending.tag) && (!pending.declares || core_.topic_accepted(*pending.tag))) {
+  } else if ((core_.topic_ready(*pending.tag) || outbox_stands_in(now, pending)) &&
+             (!pending.declares || core_.topic_accepted(*pending.tag))) {
     request.answer.give(handles_.acquire(*pending.tag, pending.name));
   } else if (now >= pending.deadline) {
     const char* silent = core_.topic_ready(*pending.tag) ? "too few replicas of " : "no member of ";
@@ -316,6 +317,12 @@ bool TopicOpener::may_have_other_carrier(const PendingOpen& pending, const Topic
   // A live subscription to an implicit topic moves later without a loss.
   if (carrier.implicit) return pending.feed->subscription().reads_past();
   return !subscriptions_.find_route(carrier.tag);
+}
+
+// The peer may not have noticed yet that it is offline.
+bool TopicOpener::outbox_stands_in(Time now, const PendingOpen& pending) {
+  return pending.peer->disk_outbox.takes(pending.handle->contract()) &&
+         now >= std::min(pending.discovery_deadline, pending.queued_at + std::chrono::seconds{3});
 }
 
 // The name may be a disk topic, whose publisher relies on the outbox. A topic in memory would lose its

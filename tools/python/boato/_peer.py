@@ -244,6 +244,7 @@ class Peer(PeerFacade):
         key_file: str | os.PathLike[str] | None = None,
         data_dir: str | os.PathLike[str] | None = None,
         guest: bool = False,
+        leaf: bool = False,
         settings: Mapping[str, object] | None = None,
         wait: bool = True,
         timeout: float = 10,
@@ -252,6 +253,7 @@ class Peer(PeerFacade):
 
         `invitation` is a file of `boato invite`, or its line. It has all that a guarded overlay needs.
         `settings` has further configuration keys, such as "log.level". A guest is never a replica.
+        A leaf carries no traffic for others. With a `data_dir`, it keeps its events there while it is offline.
         """
         from . import _embedded  # only this class needs the C library
         lists = {
@@ -260,7 +262,7 @@ class Peer(PeerFacade):
         }
         inner = _embedded.Peer({**lists, "node.name": name, "network.name": network, "network.key_file": key_file,
                                 "node.data_dir": data_dir, "guest": guest, "invitation": invitation,
-                                **(settings or {})})
+                                "node.leaf": leaf or None, **(settings or {})})
         if wait:
             try:
                 run(inner.wait_joined(timeout))
