@@ -58,6 +58,9 @@ class PeerContext {
   [[nodiscard]] bool may_store(Time now, const PeerId& peer, std::optional<std::string_view> name) const;
   // Whether the rights allow to subscribe to the topic, and to all topics in its domain.
   [[nodiscard]] bool covers_all_names(const Rights& rights, std::string_view carrier) const;
+  [[nodiscard]] bool may_forget(Time now, const PeerId& peer, const NodeEntry& node) const {
+    return !node.stores || access.allows(now, peer, Right::administer, "#");
+  }
   [[nodiscard]] StreamTag stream_tag(const TopicId& topic, const StreamKey& stream) const;
 
   // The peer has joined and has compared its directory with a neighbour, or it knows of no other peer.

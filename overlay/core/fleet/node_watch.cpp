@@ -180,7 +180,7 @@ void NodeWatch::review_entries(Time now) {
   for (const auto& [id, node] : peer_.nodes.all()) {
     if (!node.down()) continue;
     const LinkInfo* link = peer_.links.find(id);
-    if (!link && has_lost_address(node)) replaced.push_back(id);
+    if (!link && has_lost_address(node) && peer_.may_forget(now, peer_.self.id, node)) replaced.push_back(id);
     if (link && node.by_neighbour && (link->flags & wire::flag_register) == 0) returned.push_back(id);
   }
   for (const PeerId& id : replaced)

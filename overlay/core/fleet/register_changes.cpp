@@ -84,9 +84,12 @@ bool RegisterChanges::is_oldest_up(Time now) const {
     return node.stores && node.seniority > 0 && node.up() && !node.by_neighbour &&
            peer_.may_store(now, node.id, std::nullopt);
   };
+  const auto rank = [&](const NodeEntry& node) {
+    return std::tuple{!peer_.may_forget(now, node.id, *own), node.seniority, node.id};
+  };
   return own && acts(*own) && std::ranges::none_of(peer_.nodes.all(), [&](const auto& entry) {
            const NodeEntry& other = entry.second;
-           return std::tie(other.seniority, other.id) < std::tie(own->seniority, own->id) && acts(other);
+           return acts(other) && rank(other) < rank(*own);
          });
 }
 
@@ -104,7 +107,8 @@ void RegisterChanges::forget_one(Time now) {
   std::vector<const NodeEntry*> down;
   std::size_t storage_up = 0, storage_down = 0;
   for (const auto& [id, node] : peer_.nodes.all()) {
-    if (node.down() && !peer_.links.find(id)) down.push_back(&node);
+    if (node.down() && !peer_.links.find(id) && peer_.may_forget(now, peer_.self.id, node))
+      down.push_back(&node);
     if (node.is_storage_node())
       ++(node.up() && node.phase == wire::NodePhase::running ? storage_up : storage_down);
   }

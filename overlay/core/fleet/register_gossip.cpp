@@ -28,11 +28,30 @@ std::vector<std::uint32_t> part_hashes(const NodeRegister& nodes, std::size_t pa
   return hashes;
 }
 
+// Leaves out the remarks that forget a node without the right to do so.
+NodeRegister::Merge merge_permitted(Time now, PeerContext& peer, Bytes statements) {
+  const auto trusts = [&](const PeerId& issuer) { return peer.may_store(now, issuer, std::nullopt); };
+  for (wire::StatementView statement;
+       peer.access.has_authority() && wire::parse_statement(statements, statement);
+       statements = statements.subspan(statement.whole.size())) {
+    wire::NodeRemark remark;
+    const bool forgets = statement.type == wire::StatementType::node_remark &&
+                         wire::decode_record(statement.body, remark) &&
+                         remark.verdict >= wire::NodeVerdict::forgetting;
+    const NodeEntry* node = forgets ? peer.nodes.find(remark.node) : nullptr;
+    if (node && !peer.may_forget(now, statement.issuer, *node))
+      peer.fx.drop(DropReason::not_allowed, {}, statement.issuer);
+    else if (const auto merged = peer.nodes.merge(now, statement.whole, trusts);
+             merged != NodeRegister::Merge::done)
+      return merged;
+  }
+  return peer.nodes.merge(now, statements, trusts);
+}
+
 }  // namespace
 
 bool RegisterGossip::merge(Time now, const LinkInfo& from, Bytes statements) {
-  const NodeRegister::Merge merged = peer_.nodes.merge(
-      now, statements, [&](const PeerId& issuer) { return peer_.may_store(now, issuer, std::nullopt); });
+  const NodeRegister::Merge merged = merge_permitted(now, peer_, statements);
   if (merged == NodeRegister::Merge::done) return true;
   peer_.fx.refuse(merged == NodeRegister::Merge::forged ? DropReason::forged : DropReason::malformed, from.id,
                   from.peer);
