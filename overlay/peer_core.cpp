@@ -262,6 +262,22 @@ Result<void, Errc> PeerCore::remove_topic(Time now, std::string_view name) {
   return removed;
 }
 
+void PeerCore::set_first_number(Time now, std::string_view name, std::uint64_t number) {
+  step(now)->peer.directory.set_first_number(name, number);
+}
+
+std::size_t PeerCore::count_replicas_for(Time now, std::string_view name, Contract contract) const {
+  if (contract.place.empty()) contract.place = parts().peer.config.fleet.place;
+  return parts().replicas.placer().choose_first(now, {}, name, contract).set.size();
+}
+
+bool PeerCore::has_catalog_of(Time now, const PeerId& other, Time since) {
+  const Step core = step(now);
+  const LinkInfo* link = core->peer.links.find(other);
+  return link && core->peer.directory.check_against(now, link->id, since, core->peer.fx) &&
+         !core->access.is_fetching(link->id);
+}
+
 Result<void, Errc> PeerCore::update_topic(Time now, std::string_view name, const Contract& contract) {
   const Step core = step(now);
   const TopicRecord* record = core->peer.directory.find(name);

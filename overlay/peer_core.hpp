@@ -207,6 +207,13 @@ class PeerCore {
   // Deletes a topic. Errors: no_such, conflict (it carries a domain), and for a topic with replicas
   // would_block and no_quorum as in open_topic().
   Result<void, Errc> remove_topic(Time now, std::string_view name);
+  // See Directory::set_first_number.
+  void set_first_number(Time now, std::string_view name, std::uint64_t number);
+  // How many replicas a new topic would get.
+  [[nodiscard]] std::size_t count_replicas_for(Time now, std::string_view name, Contract contract) const;
+  // Whether this peer has the topics and access rules that a linked peer had at `since`. Repeat the call
+  // until it has them.
+  [[nodiscard]] bool has_catalog_of(Time now, const PeerId& other, Time since);
   // Takes the retention, the number of replicas and the placement of a declared topic from `contract`.
   // Errors: no_such, not_allowed (the topic is implicit or in a domain, or the result is not a supported
   // contract).

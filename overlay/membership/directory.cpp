@@ -18,6 +18,7 @@ namespace {
 constexpr std::uint64_t created_step = 1000;  // us
 constexpr std::uint64_t as_young_us = 10'000'000;
 constexpr Duration meet_others = std::chrono::seconds{1};
+constexpr std::size_t many_differences = 32;
 constexpr std::size_t statements_max = 4 + 2 * contacts_max + changes_max + extensions_max;
 
 }  // namespace
@@ -114,6 +115,8 @@ Result<std::vector<std::byte>, Errc> Directory::draft(Time now, std::string_view
   genesis.created_us =
       std::min(creation_time_max, std::max(self_.wall_us(now), greatest_created_ + created_step));
   genesis.nonce = rng_.next();
+  if (contract && name == first_number_.first && wire::is_total(contract->order))
+    genesis.first_number = first_number_.second;
   if (contract && wire::has_replicas(*contract)) {
     genesis.replicas = choose(topic_id(*self_.crypto, name, genesis.life));
     if (genesis.replicas.set.empty()) return Errc::no_quorum;
@@ -338,10 +341,33 @@ void Directory::on(Time now, const LinkInfo& from, const wire::TopicFetch& m, Ac
   }
 }
 
+bool Directory::check_against(Time now, LinkId link, Time since, Effects& fx) {
+  std::erase_if(checks_, [&](const auto& entry) {
+    return entry.first == link ? entry.second.began() < since : entry.second.ask_at() + config_.young < now;
+  });
+  if (!checks_.contains(link)) checks_.try_emplace(link, now, static_cast<std::uint32_t>(rng_.next()));
+  DirectoryCheck& check = checks_.at(link);
+  if (!check.is_complete() && now >= check.ask_at() && fetches_.size() <= many_differences) {
+    std::array<std::byte, ranges_bytes_max> room;
+    ByteWriter out{room};
+    check.ask(now, out);
+    fx.send(link, Flow::control, wire::DirectoryRanges{out.written()});
+  }
+  return check.is_complete();
+}
+
 void Directory::on(Time now, const LinkInfo& from, const wire::DirectoryRanges& m, Active, Effects& fx) {
+  // A declaration takes over the tag of an implicit topic.
+  if (const auto check = checks_.find(from.id); check != checks_.end())
+    check->second.on_message(now, ranges_, m.items, [&](const RangeEntry& entry) {
+      const TopicRecord* record = at(TopicTag{entry.place});
+      return record && (!record->implicit || record->version == entry.hash);
+    });
   // Peers that went down together come back together, and find their empty directories equal. So what a
   // process as young as ours says there counts only when there was time to meet others.
   const auto equal = [&] {
+    is_catching_up_ = !compared_ && fetches_.size() > many_differences;
+    if (is_catching_up_) return;
     const bool older = from.incarnation.raw() + as_young_us < self_.incarnation.raw();
     const Time met = young_until_ == never ? now : young_until_ - config_.young;
     exchanged_ = true;
@@ -381,7 +407,9 @@ void Directory::on(Time now, const LinkInfo& from, const wire::DirectoryRanges& 
     return;
   }
   if (out.used() == 0) equal();
-  fx.send(from.id, Flow::control, wire::DirectoryRanges{out.written()});
+  // The end of the comparison must not overtake the names.
+  fx.send(from.id, named > many_differences ? Flow::repair : Flow::control,
+          wire::DirectoryRanges{out.written()});
 }
 
 void Directory::on_deadline(Time now, Active active, Effects& fx) {

@@ -18,6 +18,7 @@
 #include "overlay/effects/self.hpp"
 #include "overlay/membership/administration.hpp"
 #include "overlay/membership/change_rates.hpp"
+#include "overlay/membership/directory_check.hpp"
 #include "overlay/membership/genesis.hpp"
 #include "overlay/membership/leases.hpp"
 #include "overlay/membership/topic_record.hpp"
@@ -106,6 +107,10 @@ class Directory {
                                              std::uint64_t first_life, const Choose& choose);
   // Merges and spreads what draft() has returned at any peer. Errors: too_large.
   Result<const TopicRecord*, Errc> create(Time now, Bytes statements, Active active, Effects& fx);
+  // The next drafts of this name get a total order that begins at `number`. It replaces an earlier call.
+  void set_first_number(std::string_view name, std::uint64_t number) {
+    first_number_ = {std::string{name}, number};
+  }
   void set_nodes_absent(bool absent) { nodes_absent_ = absent; }
   // Merges a record that this peer stored: its genesis, configurations and tombstone. Invalid parts are
   // skipped.
@@ -169,6 +174,10 @@ class Directory {
   // The same, even if the neighbour has just started too.
   [[nodiscard]] bool exchanged() const { return exchanged_ && fetches_.empty(); }
   [[nodiscard]] bool was_exchanged() const { return exchanged_; }  // later records may be on their way
+  // The first comparison has found so many differences that it may have left out others.
+  [[nodiscard]] bool is_catching_up() const { return is_catching_up_; }
+  // Whether this peer knows all topics that the link's peer had at `since`. Repeat the call until it does.
+  [[nodiscard]] bool check_against(Time now, LinkId link, Time since, Effects& fx);
   [[nodiscard]] std::span<const DirectoryChange> changes() const { return changes_; }
   void clear_changes() { changes_.clear(); }
   void check_invariants() const;
@@ -252,6 +261,9 @@ class Directory {
   Time next_compare_ = never;
   Time young_until_ = never;
   std::uint64_t removals_forgotten_us_ = 0;  // the newest removal of a declaration that was dropped
+  std::map<LinkId, DirectoryCheck> checks_;
+  std::pair<std::string, std::uint64_t> first_number_;
+  bool is_catching_up_ = false;
   bool nodes_absent_ = false;
   bool compared_ = false, exchanged_ = false;
 };

@@ -70,6 +70,8 @@ bool Directory::wanted(Time now, TopicTag topic, std::uint64_t version, LinkId f
 // last comparison (then what differs is what one side refuses).
 void Directory::fetched(TopicTag topic, LinkId from, Effects& fx) {
   if (std::erase_if(fetches_, [&](const Fetch& f) { return f.topic == topic; }) == 0) return;
+  if (fetches_.empty() && news_ == news_compared_ && std::exchange(is_catching_up_, false))
+    compared_ = exchanged_ = true;
   if (!fetches_.empty() || news_ == news_compared_) return;
   if (std::ranges::binary_search(known_active_, from)) compare(from, fx);
 }

@@ -34,7 +34,13 @@ bool decode_declaration(const wire::DeclaredGenesis& genesis, TopicRecord& recor
   return wire::is_contract(record.contract);
 }
 
-bool decode_extended(const wire::ExtendedGenesis& genesis, TopicRecord& record) {
+bool decode_extended(Bytes body, wire::ExtendedGenesis genesis, TopicRecord& record) {
+  if (wire::ContinuedGenesis continued;
+      (genesis.hold & wire::hold_with_first_number) != 0 && wire::decode_record(body, continued)) {
+    if (continued.first_number == 0 || continued.first_number >> 61 != 0) return false;
+    genesis.hold ^= wire::hold_with_first_number;
+    record.first_number = continued.first_number;
+  }
   if (genesis.note.size() > genesis.note_bytes) return false;
   record.later_contract |= Hold{genesis.hold} > Hold::checkpoint || genesis.note_bytes > wire::note_bytes_max;
   if (record.later_contract) return true;
@@ -62,18 +68,19 @@ Bytes encode_genesis(const GenesisDraft& draft, std::span<std::byte> buffer) {
   const wire::DeclaredGenesis genesis{draft.name,   contract,         draft.life,
                                       legacy_rank,  draft.nonce,      replicas,
                                       incarnations, draft.created_us, draft.contract->min_replicas};
-  const bool extended = wire::is_extended(*draft.contract);
+  const bool extended = wire::is_extended(*draft.contract) || draft.first_number > 1;
   if (draft.replicas.addresses.empty() && !extended)
     return buffer.first(*wire::encode_record(genesis, buffer));
   wire::LocatedGenesis located{genesis};
   for (const wire::AddressList& addresses : draft.replicas.addresses) located.addresses.push_back(addresses);
   if (!extended) return buffer.first(*wire::encode_record(located, buffer));
   const std::string_view note = draft.contract->note;
-  return buffer.first(
-      *wire::encode_record(wire::ExtendedGenesis{located, static_cast<std::uint8_t>(draft.contract->hold),
-                                                 static_cast<std::uint32_t>(note.size()),
-                                                 bytes(note.substr(0, wire::genesis_note_bytes_max))},
-                           buffer));
+  wire::ExtendedGenesis noted{located, static_cast<std::uint8_t>(draft.contract->hold),
+                              static_cast<std::uint32_t>(note.size()),
+                              bytes(note.substr(0, wire::genesis_note_bytes_max))};
+  if (draft.first_number == 1) return buffer.first(*wire::encode_record(noted, buffer));
+  noted.hold |= wire::hold_with_first_number;
+  return buffer.first(*wire::encode_record(wire::ContinuedGenesis{noted, draft.first_number}, buffer));
 }
 
 std::unique_ptr<TopicRecord> decode_genesis(const Crypto& crypto, const wire::StatementView& statement) {
@@ -96,7 +103,7 @@ std::unique_ptr<TopicRecord> decode_genesis(const Crypto& crypto, const wire::St
         wire::decode_record(statement.body, located) && located.addresses.size() == record->founders.size())
       record->founder_addresses.assign(located.addresses.begin(), located.addresses.end());
     if (wire::ExtendedGenesis extended;
-        wire::decode_record(statement.body, extended) && !decode_extended(extended, *record))
+        wire::decode_record(statement.body, extended) && !decode_extended(statement.body, extended, *record))
       return nullptr;
   } else {
     // Release 0.1.0 wrote declarations in the short form.

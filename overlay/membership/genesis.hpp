@@ -28,6 +28,7 @@ struct GenesisDraft {
   std::uint64_t life = 0, created_us = 0, nonce = 0;
   const TopicRecord* replaces = nullptr;  // an implicit topic with the same id
   FirstReplicas replicas{};
+  std::uint64_t first_number = 1;
 };
 
 // Returns the statement body, which lies in `buffer`.

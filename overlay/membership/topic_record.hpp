@@ -71,6 +71,7 @@ struct TopicRecord {
   TopicId id;
   TopicTag tag;
   std::uint64_t life = 0;
+  std::uint64_t first_number = 1;  // of its total order; a restored topic may begin later
   std::string name;
   Contract contract;                             // in force
   std::unique_ptr<const ContractUpdate> update;  // null: it is the declared one

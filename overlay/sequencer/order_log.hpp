@@ -41,6 +41,9 @@ class OrderLog {
   OrderLog(std::size_t streams_max, std::size_t starts_max)
       : streams_max_{streams_max}, starts_max_{starts_max} {}
 
+  // Only for an empty log.
+  void set_first_number(std::uint64_t number) { next_number_ = number; }
+
   // Payload of one stream is held from `first` to `upto`, without a hole. `conditions`: of its events, by
   // rising seq, those that are new here at least. False: no room for the stream.
   bool hold(const StreamKey& stream, Seq first, Seq upto, std::span<const wire::Condition> conditions = {});

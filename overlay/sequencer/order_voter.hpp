@@ -50,6 +50,8 @@ class OrderVoter {
   // Identifies the topic's creation record in this voter's messages (wire::WithGenesis).
   void set_genesis(const Digest& hash) { context_.genesis = get_be<std::uint32_t>(boato::view(hash).data()); }
   [[nodiscard]] std::uint32_t genesis() const { return context_.genesis; }
+  // All voters of a topic need the same number, before they recover or receive anything.
+  void set_first_number(std::uint64_t number) { log_.set_first_number(number); }
   // A voter that may have lost a log neither creates a new one nor votes for that. Only a recovery does.
   void set_may_create_log(bool may) { context_.may_create_log = may; }
   [[nodiscard]] bool has_lost_log() const { return !context_.may_create_log && slots_.active().empty(); }

@@ -75,6 +75,15 @@ struct ExtendedGenesis {
                                         &ExtendedGenesis::note_bytes, &ExtendedGenesis::note>{};
 };
 
+// The genesis of a total order that begins after 1. Its `hold` has this bit, so that a peer of release 0.3.0
+// refuses the topic instead of assigning other numbers.
+inline constexpr std::uint8_t hold_with_first_number = 0x80;
+struct ContinuedGenesis {
+  ExtendedGenesis extended;
+  std::uint64_t first_number = 1;
+  static constexpr auto fields = Fields<&ContinuedGenesis::extended, &ContinuedGenesis::first_number>{};
+};
+
 // Body of a statement of type topic_note: the creator's rest of a long note. Release 0.1.0 skips it.
 struct TopicNote {
   Digest genesis;

@@ -64,7 +64,10 @@ void AccessGossip::ban_forgers(Time now) {
 }
 
 void AccessGossip::on(const LinkInfo& from, const wire::AccessDigest& message) {
-  if (message.digest != peer_.access.digest()) peer_.fx.send(from.id, Flow::control, wire::AccessFetch{});
+  if (message.digest == peer_.access.digest()) return;
+  std::erase_if(fetching_, [&](LinkId link) { return !peer_.links.find(link); });
+  fetching_.insert(from.id);
+  peer_.fx.send(from.id, Flow::control, wire::AccessFetch{});
 }
 
 void AccessGossip::on(const LinkInfo& from, const wire::AccessFetch& message) {
@@ -103,7 +106,11 @@ void AccessGossip::on(const LinkInfo& from, const wire::AccessRules& message) {
   const bool few = news.size() <= pushed_rule_bytes_max;
   if (!news.empty()) spread(few ? Bytes{news} : Bytes{}, from.id);
   digest_due_ = digest_due_ || !few;
-  if (message.next != PeerId{}) return peer_.fx.send(from.id, Flow::control, wire::AccessFetch{message.next});
+  if (message.next != PeerId{}) {
+    fetching_.insert(from.id);
+    return peer_.fx.send(from.id, Flow::control, wire::AccessFetch{message.next});
+  }
+  fetching_.erase(from.id);
   if (!std::exchange(digest_due_, false)) return;
   for (const LinkInfo& link : peer_.links.all())
     if (speaks_access(link.flags))

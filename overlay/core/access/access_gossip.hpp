@@ -8,6 +8,7 @@
 #include "overlay/core/access/foreign_authority.hpp"
 #include "overlay/core/base/peer_context.hpp"
 
+#include <set>
 #include <vector>
 
 namespace boato {
@@ -25,6 +26,8 @@ class AccessGossip {
   // Bans the senders of the bad signatures among the pending effects.
   void ban_forgers(Time now);
 
+  // More pages of rules are on their way over this link.
+  [[nodiscard]] bool is_fetching(LinkId link) const { return fetching_.contains(link); }
   [[nodiscard]] const ForeignAuthority& foreign() const { return foreign_; }
 
   void on(const LinkInfo& from, const wire::AccessDigest& message);
@@ -39,6 +42,7 @@ class AccessGossip {
   PeerContext& peer_;
   BanList bans_;
   ForeignAuthority foreign_{peer_.self, peer_.links};
+  std::set<LinkId> fetching_;
   bool digest_due_ = false;  // rules were merged that were too many to send on
 };
 

@@ -269,7 +269,8 @@ void HistoryReaders::pass_numbers(Time now, TopicState& channel) {
   for (auto& reader : topic.readers.numbered()) {
     Reading* reading = channel.readers.find(reader->id());
     if (!reading || (reader->channel().empty() && reading->reader.live() == reader->has_read())) continue;
-    const bool from_the_start = reading->reader.knows_starts() && reading->reader.starts().empty();
+    const bool from_the_start = reading->reader.knows_starts() && reading->reader.starts().empty() &&
+                                (!record || record->first_number == 1);
     reader->take_numbers(now, from_the_start, reading->reader.live(), was_voter);
     reading->reader.set_room(now, reader->wants_numbers());
   }

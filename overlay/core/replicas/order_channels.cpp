@@ -168,6 +168,7 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
     o.start_voter(config, topic.replication->set, peer_.self, peer_.links, topic.tag, peer_.rng.fork("order"),
                   topic.replication->number);
     o.voter()->set_genesis(record.genesis_hash);
+    o.voter()->set_first_number(record.first_number);
     if (promise.empty()) o.voter()->set_founders(record.founder_incarnations);
     // The earlier voter of this process has lost its promises with the store.
     if (topic.on_disk() && storage_.replacement()) o.voter()->continue_incarnation(*storage_.replacement());
