@@ -61,7 +61,9 @@ Result<std::string> read_secret(const std::string& path, const char* what,
   if ((info.st_mode & 077) != 0 && !shared)
     return Error{Errc::bad_config,
                  std::string{what} + " " + path + " is accessible to other users: chmod 600 '" + path + "'"};
-  if (info.st_uid != ::geteuid() && !shared)
+  // Root invites hosts with the network key of the system node.
+  const bool is_for_root = readers == KeyReaders::group && ::geteuid() == 0;
+  if (info.st_uid != ::geteuid() && !shared && !is_for_root)
     return Error{Errc::bad_config, std::string{what} + " " + path +
                                        " belongs to another user: chown it, or use a file of your own"};
   std::array<char, 256> text{};
