@@ -24,12 +24,11 @@ PageLogin::Verdict PageLogin::check(const std::string& host,
   if (!login) return Verdict::unknown;
   const auto& [name, password] = *login;
   const std::lock_guard lock{mutex_};
-  const auto user = users_.find(name);
-  if (user != users_.end() && proven_.verdict(*user->second, password) == true) return Verdict::allowed;
-
-  // The pause keeps a host that guesses from using up the server's time.
+  // The pause also holds for the right password. Otherwise its answer would confirm a guess at no cost.
   std::erase_if(next_try_, [now = Clock::now()](const auto& entry) { return entry.second <= now; });
   if (next_try_.contains(host)) return Verdict::too_soon;
+  const auto user = users_.find(name);
+  if (user != users_.end() && proven_.verdict(*user->second, password) == true) return Verdict::allowed;
   if (user == users_.end()) static_cast<void>(gateway::hash_password(password));  // it takes as long
   if (user != users_.end() && user->second->has_password(password)) {
     proven_.add(*user->second, password);
